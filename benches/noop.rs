@@ -45,8 +45,8 @@ test -e /etc/noop/noted
 const SERVICE: &str = r#"        service("cron", running = True, enabled = True),"#;
 const SERVICE_SCRIPT: &str = "systemctl show -p LoadState,ActiveState,UnitFileState cron\n";
 
-/// The key exchanges of the built-in client, the best first.
-const OWN_EXCHANGES: [&str; 2] = ["mlkem768x25519-sha256", "curve25519-sha256"];
+/// A key exchange that is quicker than ssh's default, and not safe against quantum computers.
+const QUICK_EXCHANGE: &str = "KexAlgorithms=curve25519-sha256";
 
 fn main() {
     let wanted = std::env::args().filter_map(|arg| arg.parse().ok()).next().unwrap_or(20);
@@ -63,20 +63,23 @@ fn main() {
 
 /// Compares suil with ssh, in turns.
 fn compare(bench: &Bench) {
-    bench.persist("no");
+    bench.configure("no", "");
     bench.apply();
-    let [default, own] = bench.key_exchanges();
-    let mut times: [Vec<f64>; 6] = Default::default();
+    let default = bench.key_exchange();
+    let mut times: [Vec<f64>; 7] = Default::default();
     let mut cpu = Vec::new();
     for _ in 0..ROUNDS {
+        bench.configure("no", "");
         times[0].push(bench.ssh(&["-S", "none"], "true"));
         let (time, used) = bench.measured();
         times[1].push(time);
         cpu.push(used);
-        times[2].push(bench.ssh(&["-S", "none", "-o", &format!("KexAlgorithms={own}")], "true"));
+        times[2].push(bench.ssh(&["-S", "none", "-o", QUICK_EXCHANGE], "true"));
+        bench.configure("no", QUICK_EXCHANGE);
+        times[6].push(bench.measured().0);
     }
     // The masters end by themselves after the last round.
-    bench.persist("60s");
+    bench.configure("60s", "");
     bench.apply();
     bench.masters();
     let script = format!("sudo -n sh -c {}", suil_base::core::shell::quote(&bench.script()));
@@ -89,18 +92,19 @@ fn compare(bench: &Bench) {
     println!("module {}, {n} nodes, medians of {ROUNDS} rounds (fastest to slowest)", bench.module);
     let names = [
         format!("cold: ssh node true, {default}"),
-        format!("cold: suil apply, {own}"),
-        format!("cold: ssh node true, {own}"),
+        format!("cold: suil apply, {default}"),
+        "cold: ssh node true, curve25519".to_owned(),
         "warm: ssh node true".to_owned(),
         "warm: suil apply".to_owned(),
         "warm: ssh node SCRIPT".to_owned(),
+        "cold: suil apply, curve25519".to_owned(),
     ];
     for (name, times) in names.iter().zip(&times) {
         let (least, most) = times.iter().fold((f64::MAX, 0.0), |(a, b), t| (t.min(a), t.max(b)));
         println!("  {name:52}{:7.0} ms ({:.0} to {:.0})", median(times) * 1e3, least * 1e3, most * 1e3);
     }
     let ratio = |a: usize, b: usize| median(&times[a]) / median(&times[b]);
-    println!("  cold: {:.2} x ssh (target 0.5), {:.2} x ssh with the same key exchange", ratio(1, 0), ratio(1, 2));
+    println!("  cold: {:.2} x ssh (target 1.15), {:.2} x if both use curve25519", ratio(1, 0), ratio(6, 2));
     let target = if bench.module == "noop" { " (target 1.3)" } else { " of the module noop" };
     println!("  warm: {:.2} x the script{target}, {:.2} x ssh", ratio(4, 5), ratio(4, 3));
     println!("  suil's own CPU: {:.1} ms a node (target 5)", median(&cpu) * 1e3 / n as f64);
@@ -195,11 +199,11 @@ impl Bench {
     }
 
     /// Sets how long suil keeps its connections.
-    fn persist(&self, time: &str) {
+    fn configure(&self, time: &str, option: &str) {
         self.write(
             "data/common.yaml",
             &format!(
-                "deployment:\n  ssh_user: deploy\n  ssh_key: {}\n  ssh_persist: {time}\n  ssh_options: [UserKnownHostsFile={}]\nhierarchy: [\"roles/{{role}}.yaml\", \"nodes/{{node}}.yaml\"]\n",
+                "deployment:\n  ssh_user: deploy\n  ssh_key: {}\n  ssh_persist: {time}\n  ssh_options: [UserKnownHostsFile={}, {option}]\nhierarchy: [\"roles/{{role}}.yaml\", \"nodes/{{node}}.yaml\"]\n",
                 self.fleet.join("key").display(),
                 self.fleet.join("known_hosts").display()
             ),
@@ -285,17 +289,13 @@ impl Bench {
         ssh
     }
 
-    /// Returns the key exchange of ssh, and that of suil's own client with the same server.
-    fn key_exchanges(&self) -> [String; 2] {
+    /// Returns the key exchange that ssh chooses.
+    fn key_exchange(&self) -> String {
         let mut ssh = self.ssh_to(&self.nodes[0].1);
         let ended = ssh.args(["-vv", "-S", "none", "node", "true"]).output().expect("ssh");
         let words = String::from_utf8_lossy(&ended.stderr).into_owned();
-        let lists: Vec<&str> =
-            words.lines().filter_map(|line| line.split_once("KEX algorithms: ")).map(|(_, l)| l).collect();
         let chosen = words.lines().find_map(|line| line.split_once("kex: algorithm: ")).map_or("", |(_, name)| name);
-        let offered = lists.get(1).copied().unwrap_or_default();
-        let own = OWN_EXCHANGES.into_iter().find(|name| offered.split(',').any(|one| one == *name));
-        [chosen.trim().to_owned(), own.unwrap_or("unknown").to_owned()]
+        chosen.trim().to_owned()
     }
 
     fn sockets(&self) -> String {
@@ -351,7 +351,7 @@ impl Bench {
         };
         let idle = counted(&|| {});
         for (run, time) in [("cold", "no"), ("warm", "60s")] {
-            self.persist(time);
+            self.configure(time, "");
             self.apply();
             let counts = counted(&|| self.apply());
             let less = counts.iter().zip(&idle).map(|(run, idle)| format!("{}/{}", run.0 - idle.0, run.1 - idle.1));

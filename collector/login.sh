@@ -28,7 +28,7 @@ suil_login=${LOGNAME:-${USER:-}}
 [ -n "$suil_login" ] || suil_login=$(id -un)
 
 if [ "$suil_raise" = no ] || [ "$suil_user" = 0 ]; then
-	set -- "$suil_shell" "$suil_login"
+	set -- "$suil_shell" "$suil_login" "${SSH_CONNECTION:-}"
 	if [ "$suil_raise" = ask ]; then
 		printf '@@READY %s\n' "$suil_prompt"
 	fi
@@ -43,7 +43,7 @@ fi
 
 if [ "$suil_raise" = quiet ]; then
 	# Status 1 comes from sudo itself, since the session program always ends with 0.
-	"$suil_sudo" -n /bin/sh -c "$suil_reader" suil "$suil_shell" "$suil_login" 2>&1
+	"$suil_sudo" -n /bin/sh -c "$suil_reader" suil "$suil_shell" "$suil_login" "${SSH_CONNECTION:-}" 2>&1
 	suil_status=$?
 	[ "$suil_status" = 1 ] || exit "$suil_status"
 	# sudo did not start the session program, which is still in the pipe.
@@ -56,4 +56,4 @@ if [ "$suil_raise" = quiet ]; then
 fi
 
 exec "$suil_sudo" -S -p "@@PROMPT $suil_prompt@@" \
-	/bin/sh -c "printf '@@READY %s\n' $suil_prompt; $suil_reader" suil "$suil_shell" "$suil_login" 2>&1
+	/bin/sh -c "printf '@@READY %s\n' $suil_prompt; $suil_reader" suil "$suil_shell" "$suil_login" "${SSH_CONNECTION:-}" 2>&1

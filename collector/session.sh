@@ -27,6 +27,7 @@ cd / || exit 0
 
 suil_shell=${1:-unknown}
 suil_login=${2:-unknown}
+suil_connection=${3:-}
 # Stands for no private folder: nothing can exist below this path.
 suil_none=/dev/null/none
 suil_folder=$suil_none
@@ -485,7 +486,8 @@ suil_lives() {
 suil_sweep() {
 	[ "$suil_own" = 0 ] || return 0
 	for suil_old in /run/suil-* /run/user/0/suil-* /var/lib/suil-*; do
-		[ -f "$suil_old/owner" ] || continue
+		# The file is empty while its session is creating the folder.
+		[ -s "$suil_old/owner" ] || continue
 		suil_line=
 		! { IFS= read -r suil_line; } 2>/dev/null <"$suil_old/title" || suil_line=${suil_line:-work}
 		if suil_lives "$suil_old/owner"; then
@@ -536,6 +538,14 @@ suil_hardware() {
 	{ read -r _ suil_line _ </proc/meminfo && printf 'memory %s\n' "$suil_line"; } 2>/dev/null
 }
 
+# Prints a text that identifies the running machine. Clones share /etc/machine-id and host keys, so these do not.
+# Containers may share the id of the boot, but differ in their name or in the start time of their first process.
+suil_identify() {
+	{ read -r suil_boot </proc/sys/kernel/random/boot_id && read -r suil_host </proc/sys/kernel/hostname; } 2>/dev/null || return 0
+	suil_process 1
+	printf 'machine %s %s %s\n' "$suil_boot" "$suil_since" "$suil_host"
+}
+
 if [ "$suil_shell" = --work ]; then
 	suil_know_self
 	suil_folder=$suil_login
@@ -571,6 +581,8 @@ if [ -n "$suil_place" ] && suil_mine_alone "$suil_place" && suil_lives "$suil_pl
 	{ read -r suil_line && IFS= read -r suil_who && printf 'changed-by %s\n' "$suil_who"; } 2>/dev/null <"$suil_place/owner"
 fi
 [ -z "$suil_unfinished" ] || printf 'unfinished %s\n' "$suil_unfinished"
+printf 'connection %s\n' "$suil_connection"
+suil_identify
 suil_hardware
 for suil_file in /etc/os-release /usr/lib/os-release; do
 	[ -r "$suil_file" ] || continue

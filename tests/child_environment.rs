@@ -125,7 +125,7 @@ fn the_ssh_agent_is_forwarded_for_the_person_alone() {
     observer(
         &sandbox,
         "ssh",
-        "echo \"$*\" >>\"$HOME/words\"\ncase \"$*\" in *-G*) echo 'forwardagent yes';; esac\nexit 255",
+        "case $1 in -[GV]) echo 'forwardagent yes'; exit;; esac\necho \"$*\" >>\"$HOME/words\"\nexit 255",
     );
     sandbox.suil(&["plan", "--node", "far.example.com"]).expect(1);
     let words = std::fs::read_to_string(sandbox.path().join("../home/words")).expect("calls of ssh");

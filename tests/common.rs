@@ -13,4 +13,5 @@ pub mod processes;
 pub mod sandbox;
 pub mod served_workspace;
 pub mod store_history;
+pub mod terminal;
 pub mod web_server;

@@ -25,6 +25,7 @@ mod minimal_nodes;
 mod new_hosts;
 mod other_systems;
 mod package_tools;
+mod password_logins;
 mod patch_day;
 mod plans_elsewhere;
 mod rejected_configurations;

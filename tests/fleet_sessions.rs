@@ -33,13 +33,13 @@ async fn open(target: &NodeTarget) -> NodeSession {
     }
 }
 
-/// Runs the same test with both ssh clients. With `Transport::Auto`, the built-in one is chosen.
+/// Runs the same test with both ssh clients.
 macro_rules! over_both_clients {
     ($name:ident, $transport:ident, $body:block) => {
         #[tokio::test]
         #[ignore = "needs a fleet"]
         async fn $name() {
-            for $transport in [Transport::Openssh, Transport::Auto] {
+            for $transport in [Transport::Openssh, Transport::Russh] {
                 $body
             }
         }
@@ -329,6 +329,16 @@ async fn what_a_killed_session_left_is_removed_by_the_next() {
     let left = format!("ls -d {folder} /srv/.suil-* 2>/dev/null || true");
     assert_eq!(next.run("look", &left, STEP).await.expect("outcome").stdout, "");
     next.close().await;
+}
+
+/// A session creates the file `owner` a moment before it writes its process number into it.
+#[tokio::test]
+#[ignore = "needs a fleet"]
+async fn the_folder_of_a_session_that_is_starting_is_left_alone() {
+    use crate::common::fleet::{change_node, file_exists};
+    let _folder = change_node("debian1", "mkdir /run/suil-new; touch /run/suil-new/owner", "rm -rf /run/suil-new");
+    open(&target("debian1", "root")).await.close().await;
+    assert!(file_exists("debian1", "/run/suil-new/owner"));
 }
 
 over_both_clients!(a_limit_ends_what_it_limits, transport, {

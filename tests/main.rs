@@ -45,6 +45,7 @@ mod node_text_limits; // nodes that print for ever
 mod outside_links; // links of a workspace or tree that lead elsewhere
 mod run_records; // `.runs/`: list, show, diff, prune, report
 mod saved_plans; // `suil plan --out` and `suil apply PLAN`
+mod ssh_logins; // logins to an sshd on this machine, beside ssh
 mod stock_modules; // the modules inside the binary, and data-example
 mod strange_repositories; // programs that a cloned repository names
 mod system_resources; // packages, services, users: facts in, plan out

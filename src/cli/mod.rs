@@ -109,6 +109,9 @@ pub fn main() -> ExitCode {
     keep_own_access();
     ui::set_colour(crate::commands::settings::read_colour());
     let args: Vec<OsString> = std::env::args_os().collect();
+    if let Some(exit) = crate::commands::login_prompts::act_as_askpass(&args) {
+        return exit.into();
+    }
     if let Some(exit) = shell_completion::complete_command_line(&args) {
         return exit.into();
     }

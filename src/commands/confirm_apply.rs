@@ -22,17 +22,17 @@ const INTERRUPT_POLL_INTERVAL: Duration = Duration::from_millis(50);
 ///
 /// # Errors
 /// There is no terminal, or the user pressed Ctrl-C.
-fn ask_until_stopped(
-    ask: impl FnOnce() -> Result<bool, Problem> + Send + 'static,
+pub fn ask_until_stopped<T: Default + Send + 'static>(
+    ask: impl FnOnce() -> Result<T, Problem> + Send + 'static,
     cancellation: &Cancellation,
-) -> Result<bool, Problem> {
+) -> Result<T, Problem> {
     let (answer, told) = mpsc::channel();
     // After Ctrl-C this thread keeps waiting for an answer until suil exits.
     std::thread::spawn(move || answer.send(ask()));
     loop {
         match told.recv_timeout(INTERRUPT_POLL_INTERVAL) {
             Ok(answer) => return answer,
-            Err(mpsc::RecvTimeoutError::Disconnected) => return Ok(false),
+            Err(mpsc::RecvTimeoutError::Disconnected) => return Ok(T::default()),
             Err(mpsc::RecvTimeoutError::Timeout) if cancellation.is_requested() => {
                 // The terminal shows `^C` on the line of the question.
                 ui::print_stderr("\n");

@@ -112,9 +112,9 @@ fn explain_source(
 ) -> Option<ValueExplanation> {
     let key = match source.key.as_str() {
         "suil.role" => "role",
+        _ if source.from == ConfigValueSource::Node => return None,
         "suil.ssh_user" => "deployment.ssh_user",
         "suil.ssh_port" => "deployment.ssh_port",
-        _ if source.from == ConfigValueSource::Node => return None,
         key => key,
     };
     let mut rule = |entry: &_, path: &[&str]| find_schema_default(context, entry, path);

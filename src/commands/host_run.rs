@@ -4,6 +4,7 @@ use super::confirm_apply::confirm_apply;
 use super::deferred::{BlockedLayer, DeferralCheck, DeferredWork};
 use super::lazy_node_layers::LazyNodeLayers;
 use super::loaded_workspace::LoadedWorkspace;
+use super::login_prompts::build_session_context;
 use super::settings::read_variable;
 use super::stop_signals::listen_for_stop_signals;
 use super::{CliContext, SelectionArgs, digest_key};
@@ -18,7 +19,7 @@ use suil_base::core::{
 };
 use suil_hosts::catalogue::{BrokenNode, Catalogue, NodeSelection};
 use suil_hosts::node::{
-    NodeFailure, NodeFailureReason, NodeTarget, RevisionCache, SessionContext, SudoPassword,
+    NodeFailure, NodeFailureReason, NodeTarget, RevisionCache,
     host_key::{self, HostKey},
 };
 use suil_hosts::plan::Rollout;
@@ -251,13 +252,11 @@ impl HostRun {
         let mut planned_run = self.connect_and_plan(prepared, title);
         planned_run.add_broken_nodes(self.take_broken_nodes());
         let unknown = std::mem::take(&mut planned_run.unknown);
-        if unknown.is_empty() || self.cancellation.is_requested() {
-            return Ok(planned_run);
-        }
         let targets: Vec<&NodeTarget> = unknown.iter().map(|prepared| &prepared.target).collect();
         if self.confirm_host_keys(&targets)? {
             planned_run.replace(self.connect_and_plan(unknown, title));
         }
+        planned_run.warn_of_shared_machines();
         Ok(planned_run)
     }
 
@@ -279,6 +278,9 @@ impl HostRun {
 
     /// Lists unknown host keys, and asks once whether to accept them. True if they are known now.
     fn confirm_host_keys(&self, targets: &[&NodeTarget]) -> Result<bool, Problems> {
+        if self.cancellation.is_requested() {
+            return Ok(false);
+        }
         let learned = self.block_on(host_key::fetch_host_keys(targets, &self.run_context.context));
         let keys: Vec<HostKey> = learned.into_iter().flatten().collect();
         if keys.is_empty() {
@@ -345,6 +347,7 @@ impl HostRun {
             self.ask_nodes(targets, "connecting", work, |found| (&found.node, found.session.as_ref().err()))?;
         let mut planned_run = run::plan_command(connected, &self.catalogue.entries, steps, rollout);
         planned_run.add_unreached_nodes(self.take_broken_nodes());
+        planned_run.warn_of_shared_machines();
         Ok(planned_run)
     }
 
@@ -393,10 +396,7 @@ impl HostRun {
         let is_unknown = |one: &T| read(one).1.is_some_and(|f| f.reason == NodeFailureReason::UnknownHost);
         let unknown = targets.into_iter().zip(&found).filter(|(_, one)| is_unknown(one));
         let unknown: Vec<NodeTarget> = unknown.map(|(target, _)| target).collect();
-        if unknown.is_empty()
-            || self.cancellation.is_requested()
-            || !self.confirm_host_keys(&unknown.iter().collect::<Vec<_>>())?
-        {
+        if !self.confirm_host_keys(&unknown.iter().collect::<Vec<_>>())? {
             return Ok(found);
         }
         for second in self.with_progress(unknown, title, work) {
@@ -551,37 +551,9 @@ fn build_context(
     back: DeferralCheck,
 ) -> HostRunContext {
     let LoadedWorkspace { context, workspace, settings, vault, mask, modules } = loaded;
-    let sudo = match settings.sudo_password {
-        Some(word) => {
-            mask.add(&word);
-            SudoPassword::new(Some(word))
-        }
-        None if ui::prompt::require_terminal("", "").is_ok() => {
-            let screen = screen.clone();
-            SudoPassword::with_prompt(move |node| {
-                let ask =
-                    || ui::prompt::read_secret(&format!("sudo password (first for {node})"), "set SUIL_SUDO_PASSWORD");
-                let word = screen.pause(ask).ok()?;
-                mask.add(&word);
-                Some(word)
-            })
-        }
-        None => SudoPassword::new(None),
-    };
-    let run_context = SessionContext { sudo: Arc::new(sudo), ..build_ssh_context(vault.mask()) };
+    let run_context = build_session_context(settings.sudo_password, &mask, screen, &cancellation);
     let layers = Arc::new(LazyNodeLayers::new(&context, workspace.root(), vault.mask(), cancellation, back));
     HostRunContext { workspace, modules, vault, context: run_context, layers, revisions: RevisionCache::default() }
-}
-
-/// The part of the context that ssh needs, from the environment.
-pub fn build_ssh_context(mask: &Mask) -> SessionContext {
-    SessionContext {
-        mask: mask.clone(),
-        home: read_variable("HOME").map(Into::into),
-        agent: read_variable("SSH_AUTH_SOCK").map(Into::into),
-        has_kerberos_cache: read_variable("KRB5CCNAME").is_some(),
-        ..SessionContext::default()
-    }
 }
 
 /// `anna@desk: suil apply --role web`, or with a reason `anna@desk: new kernel (suil apply --role web)`. Arguments of

@@ -34,6 +34,7 @@ pub mod list_secrets;
 pub mod loaded_plan;
 pub mod loaded_workspace;
 pub mod login_args;
+pub mod login_prompts;
 pub mod node_layers;
 pub mod open_session;
 pub mod open_workspace;

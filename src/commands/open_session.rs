@@ -1,10 +1,10 @@
 //! An interactive SSH session with one node.
 
-use super::{CliContext, CliResult, host_run::build_ssh_context, settings::read_variable};
+use super::{CliContext, CliResult, settings::read_variable};
 use crate::ui::{self, ExitKind};
-use suil_base::core::{Mask, Problem, shell};
+use suil_base::core::{Problem, shell};
 use suil_hosts::catalogue::{Catalogue, NodeSelection};
-use suil_hosts::node::{InteractiveCommand, NodeTarget, Transport, describe_client};
+use suil_hosts::node::{InteractiveCommand, SshDestination, SystemSsh, Transport};
 use suil_hosts::run;
 
 /// Replaces suil with an ssh process that runs `command` on `node`, or a shell if it is empty. If `print` is set, only
@@ -19,14 +19,20 @@ pub fn open_session(node: &str, command: &[String], print: bool, context: &CliCo
         let all = format!("`suil run --node {} -- COMMAND` runs a command on all of them", shell::quote(node));
         return Err(problem.help(all).into());
     };
-    let target = run::build_target(&loaded.vault, entry, context.login_user.as_deref())?;
+    let mut target = run::build_target(&loaded.vault, entry, context.login_user.as_deref())?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| Problem::new(format!("cannot start ssh: {error}")))?;
+    if target.uses_ssh() {
+        // If ssh is missing or refuses its configuration, the session reports that.
+        target.destination = runtime.block_on(SshDestination::resolve(&target)).ok().map(Into::into);
+    }
     let own = read_variable("SHELL").unwrap_or_else(|| "/bin/sh".to_owned());
     let terminal = ui::prompt::require_terminal("", "").is_ok() && ui::terminal_width().is_some();
     let hand = InteractiveCommand::to_target(&target, command, &own, terminal)?;
     if print {
         ui::print_stdout(&format!("{}\n", loaded.mask.apply(&hand.line())))?;
-        if target.transport == Transport::Auto {
-            print_client(&target, &loaded.mask)?;
+        if runtime.block_on(SystemSsh::default().choose_transport(target.transport)) == Transport::Russh {
+            ui::print_stderr("note: runs on this node use the built-in ssh client\n");
         }
         return Ok(ExitKind::Done);
     }
@@ -37,13 +43,4 @@ pub fn open_session(node: &str, command: &[String], print: bool, context: &CliCo
             .into(),
         _ => problem.into(),
     })
-}
-
-/// Prints which client runs on the node use, since `suil ssh` always starts the system's ssh.
-fn print_client(target: &NodeTarget, mask: &Mask) -> Result<(), Problem> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| Problem::new(format!("cannot start the ssh client: {error}")))?;
-    let client = runtime.block_on(describe_client(target, &build_ssh_context(mask)));
-    ui::print_stderr(&format!("note: runs on this node use {}\n", mask.apply(&client)));
-    Ok(())
 }

@@ -102,8 +102,8 @@ pub fn check_probed_or_not(
 ) -> Problems {
     let mut problems = check_node(loaded, entry);
     if !entry.provisional {
-        // Facts of earlier releases lack the hardware, which a module may need.
-        if let Some(entry) = entry.with_example_hardware().filter(|_| !problems.is_empty()) {
+        // A module may need facts that are missing or out of date.
+        if let Some(entry) = entry.with_example_facts().filter(|_| !problems.is_empty()) {
             let found = check_node(loaded, &entry);
             problems.retain(|problem| found.iter().any(|other| other.what == problem.what));
         }

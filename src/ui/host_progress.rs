@@ -2,7 +2,7 @@
 
 use super::{ProgressOutcome, ProgressView, terminal_text};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::{Cancellation, Mask, Problem, problem::ProblemKind};
 use suil_hosts::run::{HostRunEvent, HostRunObserver, NodeOutcome};
 
@@ -11,7 +11,9 @@ pub struct HostProgressView {
     cancellation: Cancellation,
     /// True if the stage changes nodes: then a request to stop waits for the current steps.
     changes: AtomicBool,
-    progress: Mutex<Option<ProgressView>>,
+    progress: Mutex<Option<Arc<ProgressView>>>,
+    /// Held while the user is asked.
+    prompt_lock: Mutex<()>,
     /// True after the user was warned that the record is incomplete, since a full disk makes all further writes fail.
     warned_of_record: AtomicBool,
 }
@@ -23,6 +25,7 @@ impl HostProgressView {
             cancellation: cancellation.clone(),
             changes: AtomicBool::default(),
             progress: Mutex::default(),
+            prompt_lock: Mutex::default(),
             warned_of_record: AtomicBool::new(false),
         }
     }
@@ -51,10 +54,11 @@ impl HostProgressView {
         self.set(None);
     }
 
-    /// Hides the progress view while `ask` prompts the user.
+    /// Hides the progress view while `ask` prompts the user, one prompt at a time. Work on other nodes goes on.
     pub fn pause<T>(&self, ask: impl FnOnce() -> T) -> T {
-        let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
-        match &*progress {
+        let _lock = self.prompt_lock.lock().unwrap_or_else(PoisonError::into_inner);
+        let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        match progress {
             Some(progress) => progress.pause(ask),
             None => ask(),
         }
@@ -70,9 +74,11 @@ impl HostProgressView {
     }
 
     fn set(&self, next: Option<ProgressView>) {
+        // After Ctrl-C, a prompt must first restore the terminal.
+        let _lock = self.prompt_lock.lock().unwrap_or_else(PoisonError::into_inner);
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         drop(progress.take());
-        *progress = next;
+        *progress = next.map(Arc::new);
     }
 }
 

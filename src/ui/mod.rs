@@ -13,6 +13,7 @@ pub mod impact_view;
 pub mod layer_diff;
 pub mod lint_report;
 pub mod lock_table;
+pub mod login_prompt;
 pub mod multi_select;
 pub mod node_names;
 pub mod node_outcomes;

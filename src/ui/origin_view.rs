@@ -136,7 +136,7 @@ fn format_source(source: &InfluencingValue) -> String {
         (ConfigValueSource::Node, _) => match source.key.as_str() {
             "suil.node" => "  the node's name".to_owned(),
             "suil.role" => "  the node's role".to_owned(),
-            "suil.ssh_user" => "  not set in any layer".to_owned(),
+            "suil.ssh_user" if source.value.as_str() == Some("") => "  not set in any layer".to_owned(),
             _ => "  as probed".to_owned(),
         },
         (ConfigValueSource::Data, Some(at)) => format!("  {at}"),

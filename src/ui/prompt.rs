@@ -1,5 +1,6 @@
 //! Prompts the user. Without a terminal, the problem names the option that replaces the answer.
 
+use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
 use std::io::{BufRead, IsTerminal};
 use suil_base::core::Problem;
 use zeroize::Zeroizing;
@@ -48,4 +49,13 @@ pub fn read_secret(question: &str, instead: &str) -> Result<Zeroizing<String>, P
     let term = open_terminal(question, instead)?;
     term.write_str(&format!("{question}: ")).map_err(|e| explain_terminal_error(&e))?;
     term.read_secure_line().map(Zeroizing::new).map_err(|e| explain_terminal_error(&e))
+}
+
+/// Calls `ask`, and restores the modes of the terminal. A prompt that Ctrl-C ended would leave the echo off.
+pub fn keep_terminal_modes<T>(ask: impl FnOnce() -> T) -> T {
+    let before = tcgetattr(std::io::stdin());
+    let answer = ask();
+    // The terminal may be gone.
+    let _ = before.and_then(|modes| tcsetattr(std::io::stdin(), OptionalActions::Now, &modes));
+    answer
 }

@@ -1,15 +1,13 @@
 //! Lists unknown host keys.
 
-use super::terminal_text::format_count;
-use super::{Paint, TextTable, terminal_width};
+use super::Paint;
+use super::terminal_text::{clean_lines, format_count};
 use suil_hosts::node::host_key::HostKey;
 
-/// A line for each host: the node, its address, and the key's kind and fingerprint as ssh prints them.
+/// Two lines for each host: the node and its address, then the key's kind and fingerprint as ssh prints them. Nothing is
+/// cut to the width of the terminal.
 pub fn render(keys: &[HostKey], paint: Paint) -> String {
-    let mut table = TextTable::new(["NODE", "ADDRESS", "KEY", "FINGERPRINT"]);
-    for key in keys {
-        table.row([&key.node, &key.address, &key.kind, &key.fingerprint]);
-    }
+    let describe = |key: &HostKey| format!("{} ({})\n  {} {}\n", key.node, key.address, key.kind, key.fingerprint);
     let title = format!("{} not known yet", format_count(keys.len(), "host key"));
-    format!("{}\n{}", paint.heading(&title), table.render(terminal_width(), paint))
+    format!("{}\n{}", paint.heading(&title), clean_lines(&keys.iter().map(describe).collect::<String>()))
 }

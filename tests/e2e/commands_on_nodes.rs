@@ -62,7 +62,7 @@ fn ssh_reaches_a_node_as_suil_does() {
     let ran = workspace.suil(&["ssh", "debian2", "--", "hostname; id -un; exit 9"]).expect(9);
     assert_eq!(ran.stdout, "debian2\ndeploy\n");
     let ran = workspace.suil(&["ssh", "*3", "--print"]).expect(0);
-    assert!(ran.stderr.ends_with("use the built-in ssh client\n"), "{}", ran.stderr);
+    assert_eq!(ran.stderr, "", "runs use the same ssh");
     let line = ran.stdout;
     assert!(line.starts_with("ssh -o ") && line.contains("ControlPath=") && line.contains(" -- deploy@"), "{line}");
     workspace.suil(&["ssh", "debian*"]).expect(64);

@@ -125,12 +125,12 @@ fn long_names_and_stale_sockets_are_no_obstacle_and_without_persist_nothing_is_l
     assert!(!left.is_empty(), "the master is kept for the next run");
     let tools = workspace.path().join("tools");
     fs::create_dir(&tools).expect("a folder");
-    write_program(&tools.join("ssh"), "#!/bin/sh\nexit 9\n");
+    write_program(&tools.join("ssh"), "#!/bin/sh\ncase $1 in -[GV]) exec /usr/bin/ssh \"$@\" ;; esac\nexit 9\n");
     let mut command = workspace.command(&["apply", "--role", "web", "--confirm"]);
     command.env("HOME", &home).env("TMPDIR", &temporary);
     command.env("PATH", format!("{}:{}", tools.display(), std::env::var("PATH").expect("a PATH")));
     let again = CommandOutput::from(command.output().expect("suil runs"));
-    assert!(again.expect(0).stdout.contains("nothing to do"), "a kept connection needs no further process of ssh");
+    assert!(again.expect(0).stdout.contains("nothing to do"), "ssh is only asked for its settings");
     for pid in &left {
         let _ = Command::new("kill").args(["-9", pid]).status();
     }

@@ -132,6 +132,7 @@ fn build_entry(workspace: &Workspace, name: &str, answer: &NodeAnswer) -> Result
         release: Some(release.into()),
         id: Some(id),
         hardware: Some(NodeHardware::example()),
+        ..NodeSystem::default()
     });
     let mut catalogue = Catalogue::default();
     catalogue.rebuild(workspace, name, system)?;

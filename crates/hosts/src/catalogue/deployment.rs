@@ -38,7 +38,7 @@ const KEYS: [(&str, ConnectionSettingKind, &str); 11] = [
     (
         "transport",
         ConnectionSettingKind::Transport,
-        "how to connect: `auto` (the built-in ssh client where it can), the system's ssh, the built-in client, this machine, or a command",
+        "how to connect: `auto` (the system's ssh if it is installed), the system's ssh, the built-in client, this machine, or a command",
     ),
     ("exec", ConnectionSettingKind::Command, "command that starts a shell, for `transport: exec`"),
     ("sudo", ConnectionSettingKind::Sudo, "become root if the login user is not root: `yes`, `no`, or `doas`"),

@@ -38,10 +38,13 @@ impl NodeEntry {
         self.system.release()
     }
 
-    /// The entry with the hardware of an example, if that of the node is not known.
-    pub fn with_example_hardware(&self) -> Option<NodeEntry> {
-        let mut changed = self.system.hardware.is_none().then(|| self.clone())?;
-        changed.system.hardware = Some(NodeHardware::example());
+    /// The entry with examples for what only a connection can tell: unknown hardware, and the user that ssh chooses.
+    /// `None` if it needs neither.
+    pub fn with_example_facts(&self) -> Option<NodeEntry> {
+        let has_user = self.deployment().is_some_and(|settings| settings.get("ssh_user").is_some());
+        let mut changed = (self.system.hardware.is_none() || !has_user).then(|| self.clone())?;
+        changed.system.hardware.get_or_insert_with(NodeHardware::example);
+        changed.system.login.user = Some("example".to_owned());
         Some(changed)
     }
 

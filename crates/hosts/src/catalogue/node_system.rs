@@ -2,6 +2,7 @@
 
 use super::hierarchy::format_release;
 use super::node_hardware::NodeHardware;
+use super::node_login::NodeLogin;
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
 use suil_base::core::{
@@ -19,6 +20,7 @@ pub struct NodeSystem {
     /// `ID` of the os-release, such as `ubuntu`.
     pub id: Option<String>,
     pub hardware: Option<NodeHardware>,
+    pub login: NodeLogin,
 }
 
 impl NodeSystem {
@@ -58,6 +60,7 @@ impl NodeSystem {
             release: field("release")?,
             id: field("id")?.as_ref().map(format_release),
             hardware: NodeHardware::from_facts(&facts),
+            login: NodeLogin::from_facts(&facts),
         })
     }
 }

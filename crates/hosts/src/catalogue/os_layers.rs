@@ -37,6 +37,7 @@ impl Workspace {
             release: release.map(|text| text.parse().map_or_else(|_| PlainValue::from(&text), PlainValue::Int)),
             id: None,
             hardware: Some(NodeHardware::example()),
+            ..NodeSystem::default()
         };
         systems.into_iter().map(system).collect()
     }

@@ -1,7 +1,7 @@
 //! The interface of all transports: a channel to a program, and its exit code.
 
 use super::session_context::SessionLog;
-use super::{HostKey, NodeFailure, NodeTarget, SessionContext, text_limit};
+use super::{HostKey, NodeFailure, NodeFailureReason, NodeTarget, SessionContext, text_limit};
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -33,6 +33,11 @@ pub(super) trait ConnectionHandle: Send {
 
     /// From now on, closing the channel is enough to end the other side: nothing is killed.
     fn detach(&mut self);
+
+    /// True if the kernel has stopped the process, as it does if a background process reads the terminal.
+    fn is_stopped(&self) -> bool {
+        false
+    }
 }
 
 /// A transport to a node.
@@ -48,20 +53,16 @@ pub(super) trait NodeConnector: Send + Sync {
     fn host_key<'a>(
         &'a self,
         target: &'a NodeTarget,
-        _access: &'a SessionContext,
-    ) -> BoxFuture<'a, Result<HostKey, Problem>> {
-        Box::pin(async { Err(explain_missing_host_key(target)) })
+        _context: &'a SessionContext,
+    ) -> BoxFuture<'a, Result<HostKey, NodeFailure>> {
+        let what = format!("node `{}` is not reached through SSH: it has no host key", target.node);
+        Box::pin(async { Err(NodeFailure::new(target, NodeFailureReason::Local, Problem::new(what))) })
     }
 
     /// Closes kept connections, so that the next session logs in again.
     fn forget<'a>(&'a self, _target: &'a NodeTarget) -> BoxFuture<'a, ()> {
         Box::pin(async {})
     }
-}
-
-/// The problem of a transport that has no host keys.
-pub(super) fn explain_missing_host_key(target: &NodeTarget) -> Problem {
-    Problem::new(format!("node `{}` is not reached through SSH: it has no host key", target.node))
 }
 
 /// The last part of stderr, for the message of a failure.

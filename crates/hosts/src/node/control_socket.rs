@@ -1,6 +1,6 @@
 //! The paths of the sockets of ssh's master connections: short, in a private folder, named by a hash.
 
-use super::NodeTarget;
+use super::{LoginPurpose, NodeTarget};
 use rustix::fs::{Mode, Stat};
 use std::io::ErrorKind;
 use std::os::unix::net::UnixStream;
@@ -11,39 +11,39 @@ use suil_base::core::{Problem, digest};
 /// The longest path of a Unix socket, minus the part that ssh appends while it creates one.
 const LONGEST: usize = 104 - 18;
 
-/// Returns the path of the socket for `target`. Two targets share a socket only if their ssh options are the same.
+/// Returns the path of suil's socket for `target`; `None` if its connection is not kept. The name contains all that ssh
+/// resolved, so a connection is not used after its host, port, user or jump host has changed.
 ///
 /// # Errors
 /// No private folder can be created, or its path is too long.
-pub(super) fn build_socket_path(target: &NodeTarget) -> Result<PathBuf, Problem> {
+pub(super) fn build_socket_path(target: &NodeTarget) -> Result<Option<PathBuf>, Problem> {
+    let Some(destination) = target.destination.as_ref().filter(|_| !target.persist.is_zero()) else { return Ok(None) };
     let folder = find_socket_folder()?;
-    let parts = [
-        target.host.clone(),
-        target.port.map(|port| port.to_string()).unwrap_or_default(),
-        target.user.clone().unwrap_or_default(),
-        target.key.clone().unwrap_or_default(),
-        target.accept_unknown_hosts.to_string(),
-        target.options.join("\u{1}"),
-    ];
+    // `ProxyCommand` may use the name before it is resolved.
+    let parts = [destination.digest(), target.host.clone(), target.accept_unknown_hosts.to_string()];
     let name = digest::sha256(parts.join("\0").as_bytes());
     let path = folder.join(name.get(..16).unwrap_or("master"));
     match path.as_os_str().len() {
-        n if n <= LONGEST => Ok(path),
+        n if n <= LONGEST => Ok(Some(path)),
         n => Err(Problem::new(format!("the path of a control socket is too long: `{}`", path.display()))
             .expected(format!("expected at most {LONGEST} bytes, found {n}"))),
     }
 }
 
-/// The socket of a master connection that an earlier run left for `target`. Its node may be gone.
+/// The socket of an open master connection to `target`: of an earlier run, or of the user. Its node may be gone.
 pub(super) fn find_master(target: &NodeTarget) -> Option<PathBuf> {
-    if target.persist.is_zero() {
-        return None;
-    }
-    build_socket_path(target).ok().filter(|path| UnixStream::connect(path).is_ok())
+    let own = build_socket_path(target).ok().flatten().filter(|path| UnixStream::connect(path).is_ok());
+    own.or_else(|| find_user_master(target))
+}
+
+/// The socket of an open master connection at the `ControlPath` of the user's configuration.
+pub(super) fn find_user_master(target: &NodeTarget) -> Option<PathBuf> {
+    let path = target.destination.as_ref()?.control_path()?;
+    (target.purpose == LoginPurpose::First && UnixStream::connect(&path).is_ok()).then_some(path)
 }
 
 /// `/run/user/<uid>/suil`, else `/tmp/suil-<uid>`. It must be a folder of this user that no other user can open.
-fn find_socket_folder() -> Result<PathBuf, Problem> {
+pub(super) fn find_socket_folder() -> Result<PathBuf, Problem> {
     let own = rustix::process::getuid().as_raw();
     let places = [PathBuf::from(format!("/run/user/{own}/suil")), PathBuf::from(format!("/tmp/suil-{own}"))];
     let mut reason = String::new();
@@ -94,13 +94,17 @@ fn ensure_private_folder(path: &Path, own: u32) -> Result<(), String> {
 mod tests {
     use super::*;
 
-    #[test]
-    fn a_long_name_gives_a_short_path_and_another_user_another_one() {
-        let mut target = NodeTarget::new(&"x".repeat(200));
-        let first = build_socket_path(&target).expect("path");
+    #[tokio::test]
+    async fn a_long_name_gives_a_short_path_and_another_user_another_one() {
+        let build = async |user: &str| {
+            let mut target = NodeTarget::new(&"x".repeat(200));
+            (target.user, target.persist) = (Some(user.to_owned()), std::time::Duration::from_secs(1));
+            target.destination = Some(crate::node::SshDestination::resolve(&target).await.expect("settings").into());
+            build_socket_path(&target).expect("a folder").expect("a path")
+        };
+        let first = build("root").await;
         assert!(first.as_os_str().len() <= LONGEST);
-        target.user = Some("u".repeat(32));
-        assert_ne!(build_socket_path(&target).expect("path"), first);
+        assert_ne!(build(&"u".repeat(32)).await, first);
     }
 
     #[test]

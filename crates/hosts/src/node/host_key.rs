@@ -1,8 +1,9 @@
 //! Unknown host keys: read from one node after the other, shown together, and added only if the user or a setting
 //! accepts them.
 
-use super::login::build_connector;
-use super::{NodeTarget, SessionContext};
+use super::login::{build_connector, resolve_target};
+use super::prompts::LoginDialogue;
+use super::{NodeFailure, NodeTarget, SessionContext};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, STANDARD_NO_PAD};
 use sha2::{Digest, Sha256};
@@ -33,9 +34,15 @@ pub async fn fetch_host_keys(targets: &[&NodeTarget], context: &SessionContext) 
     let mut keys = Vec::new();
     for target in targets {
         let _turn = context.pace.acquire().await;
-        keys.push(build_connector(target.transport).host_key(target, context).await);
+        keys.push(fetch_host_key(target, context).await.map_err(Problem::from));
     }
     keys
+}
+
+async fn fetch_host_key(target: &NodeTarget, context: &SessionContext) -> Result<HostKey, NodeFailure> {
+    let fetch = |target: NodeTarget| async move { build_connector(target.transport).host_key(&target, context).await };
+    // A jump host may ask questions.
+    LoginDialogue::run(&resolve_target(target, context).await?, context, fetch).await
 }
 
 /// Adds keys to their known-hosts files.

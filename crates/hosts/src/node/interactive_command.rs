@@ -1,6 +1,6 @@
 //! `suil ssh`: the command that opens a terminal on a node, with the connection settings of suil.
 
-use super::{NodeTarget, Transport, UserScript, openssh};
+use super::{NodeTarget, Transport, UserScript, ssh_options};
 use std::os::unix::process::CommandExt;
 use suil_base::core::{Problem, own_variables::remove_private_variables, shell};
 
@@ -29,7 +29,7 @@ impl InteractiveCommand {
         let words = match target.transport {
             Transport::Auto | Transport::Openssh | Transport::Russh => {
                 let mut words = vec!["ssh".to_owned()];
-                words.extend(openssh::build_interactive_options(target).map_err(|failure| *failure.problem)?);
+                words.extend(ssh_options::build_interactive_options(target).map_err(|failure| *failure.problem)?);
                 if text.is_some() && terminal {
                     words.push("-t".to_owned());
                 }

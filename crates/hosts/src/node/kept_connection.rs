@@ -1,13 +1,11 @@
-//! A channel over a connection that ssh keeps. suil talks to its master process directly, since a process of ssh for each
-//! node would take half the time of a run.
+//! A channel over a master connection of ssh. suil talks to its socket directly, which saves a process for each node.
 
 use super::connector::{BoxFuture, ConnectionHandle, NodeConnection, StderrTail};
 use super::session_process::read_stderr;
-use openssh_mux_client::{Connection, EstablishedSession, NonZeroByteSlice, Session, SessionStatus};
-use std::borrow::Cow;
-use std::os::fd::{AsRawFd, OwnedFd};
+use ::openssh::{Child, Error, Session, Stdio};
 use std::path::Path;
-use tokio::net::unix::pipe;
+use std::sync::Arc;
+use std::time::Duration;
 use tokio::task::JoinHandle;
 
 /// Runs `command` through the master process at `socket`.
@@ -18,23 +16,18 @@ pub(super) async fn open_kept_connection(
     socket: &Path,
     command: &str,
     stderr: StderrTail,
-) -> std::io::Result<NodeConnection> {
-    let other = |error: openssh_mux_client::Error| std::io::Error::other(error);
-    let (their_input, input) = std::io::pipe()?;
-    let (output, their_output) = std::io::pipe()?;
-    let (errors, their_errors) = std::io::pipe()?;
-    let (Some(no_terminal), Some(command)) = (NonZeroByteSlice::new(b""), NonZeroByteSlice::new(command.as_bytes()))
+) -> Result<NodeConnection, Error> {
+    let mut command = Arc::new(Session::resume_mux(socket.into(), None)).arc_raw_command(command);
+    let mut session = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().await?;
+    let (Some(input), Some(output), Some(errors)) =
+        (session.stdin().take(), session.stdout().take(), session.stderr().take())
     else {
-        return Err(std::io::ErrorKind::InvalidInput.into());
+        return Err(Error::Disconnected);
     };
-    let session = Session::builder().term(Cow::Borrowed(no_terminal)).cmd(Cow::Borrowed(command)).build();
-    let connection = Connection::connect(socket).await.map_err(other)?;
-    let theirs = [their_input.as_raw_fd(), their_output.as_raw_fd(), their_errors.as_raw_fd()];
-    let session = connection.open_new_session(&session, &theirs).await.map_err(other)?;
-    let reader = read_stderr(pipe::Receiver::from_owned_fd(OwnedFd::from(errors))?, stderr.clone());
+    let reader = read_stderr(errors, stderr.clone());
     Ok(NodeConnection {
-        input: Box::new(pipe::Sender::from_owned_fd(OwnedFd::from(input))?),
-        output: Box::new(pipe::Receiver::from_owned_fd(OwnedFd::from(output))?),
+        input: Box::new(input),
+        output: Box::new(output),
         stderr,
         exit: Box::new(KeptSession { session: Some(session), reader: Some(reader), is_spared: false }),
         is_kept: true,
@@ -42,9 +35,16 @@ pub(super) async fn open_kept_connection(
     })
 }
 
+/// Makes the master process at `socket` accept no further session. Those of other runs go on.
+pub(super) async fn close_kept_connection(socket: &Path) {
+    // It does not matter if there is no master, or if it hangs.
+    let _ = tokio::time::timeout(Duration::from_secs(1), Session::resume_mux(socket.into(), None).close()).await;
+    let _ = std::fs::remove_file(socket);
+}
+
 struct KeptSession {
     /// `None` after it was waited for or dropped.
-    session: Option<EstablishedSession>,
+    session: Option<Child<Arc<Session>>>,
     reader: Option<JoinHandle<()>>,
     is_spared: bool,
 }
@@ -57,8 +57,10 @@ impl ConnectionHandle for KeptSession {
                 let _ = tokio::time::timeout(super::session_process::REST, reader).await;
             }
             match status {
-                Ok(SessionStatus::Exited { exit_value }) => exit_value.and_then(|value| i32::try_from(value).ok()),
-                Ok(SessionStatus::TtyAllocFail(_)) | Err(_) => None,
+                Ok(status) => status.code(),
+                // The crate reports this status as an error.
+                Err(Error::Remote(_)) => Some(127),
+                Err(_) => None,
             }
         })
     }

@@ -1,6 +1,5 @@
 //! Reads known-hosts files as ssh does: as bytes, ignoring lines that it does not understand.
 
-use super::session_program::read_random_bytes;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use russh::keys::parse_public_key_base64;
@@ -60,7 +59,7 @@ impl KnownHostKeys {
                 None if port != 22 && names_host(hosts, host, 22) => &mut self.keys_of_default_port,
                 Some("@revoked") => &mut self.revoked,
                 Some("@cert-authority") => {
-                    self.has_authority |= names_host(hosts, host, port);
+                    self.has_authority |= names_host(hosts, host, port) || names_host(hosts, host, 22);
                     continue;
                 }
                 _ => continue,
@@ -96,12 +95,6 @@ pub(super) fn format_host_name(host: &str, port: u16) -> String {
     if port == 22 { host } else { format!("[{host}]:{port}") }
 }
 
-/// The digest of a name, as `HashKnownHosts` wants it.
-pub(super) fn hash_host_name(name: &str) -> std::io::Result<String> {
-    let salt = read_random_bytes::<20>()?;
-    Ok(format!("|1|{}|{}", STANDARD.encode(salt), STANDARD.encode(hmac_sha1(&salt, name.as_bytes()))))
-}
-
 /// `salt|digest`, both base64.
 fn matches_digest(text: &str, name: &str) -> bool {
     let parts = text.split_once('|').map(|(salt, digest)| (STANDARD.decode(salt), STANDARD.decode(digest)));
@@ -109,7 +102,7 @@ fn matches_digest(text: &str, name: &str) -> bool {
 }
 
 /// `*` matches any text and `?` any character.
-pub(super) fn matches_pattern(pattern: &[u8], name: &[u8]) -> bool {
+fn matches_pattern(pattern: &[u8], name: &[u8]) -> bool {
     let (mut at, mut in_name) = (0, 0);
     // The last star, and the length of the text that it matches.
     let mut star: Option<(usize, usize)> = None;
@@ -176,7 +169,6 @@ mod tests {
             ("|1|O33ESRMWPVkMYIwJ1Uw+n877jTo=|nuuC5vEqXlEZ/8BXQR7m619W6Ak=", "example.com", 22, true),
             ("|1|O33ESRMWPVkMYIwJ1Uw+n877jTo=|nuuC5vEqXlEZ/8BXQR7m619W6Ak=", "example.net", 22, false),
             ("|1|broken", "example.com", 22, false),
-            (&hash_host_name("[web.example]:2222").expect("a digest"), "web.example", 2222, true),
         ] {
             assert_eq!(names_host(hosts, host, port), named, "{hosts} {host} {port}");
         }

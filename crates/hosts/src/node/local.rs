@@ -16,8 +16,9 @@ impl NodeConnector for LocalConnector {
         Box::pin(async move {
             let mut words = target.exec.iter().map(String::as_str);
             let shell = words.next().unwrap_or("/bin/sh");
-            let args: Vec<String> = words.chain(["-c", session_program::READER]).map(str::to_owned).collect();
-            session_process::start_process(shell, &args, StderrTail::new(&target.node, context), false)
+            let mut command = session_process::build_command(shell);
+            command.args(words).args(["-c", session_program::READER]);
+            session_process::start_process(&mut command, StderrTail::new(&target.node, context), false)
                 .map_err(|error| NodeFailure::cannot_start(target, shell, &error))
         })
     }
@@ -37,8 +38,10 @@ impl NodeConnector for ExecConnector {
             let Some((name, args)) = target.exec.split_first() else {
                 return Err(NodeFailure::cannot_start(target, "exec", &std::io::Error::other("no command")));
             };
-            let mut link = session_process::start_process(name, args, StderrTail::new(&target.node, context), true)
-                .map_err(|error| NodeFailure::cannot_start(target, name, &error))?;
+            let mut command = session_process::build_command(name);
+            let mut link =
+                session_process::start_process(command.args(args), StderrTail::new(&target.node, context), true)
+                    .map_err(|error| NodeFailure::cannot_start(target, name, &error))?;
             // If the command ends at once, the pipe is closed. Its own message explains more.
             let _ = link.input.write_all(format!("{}\n", session_program::WAITING_START_COMMAND).as_bytes()).await;
             let _ = link.input.flush().await;

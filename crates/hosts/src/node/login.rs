@@ -8,8 +8,8 @@ use super::session_program::{self, EscalationMode, SessionNonces};
 use super::system_probe::SessionGreeting;
 use super::text_limit::{self, LoginTextWatch};
 use super::{
-    NodeFailure, NodeFailureReason, NodeTarget, PrivilegeEscalation, SessionContext, Transport, node_failure,
-    sudo_failure,
+    LoginPurpose, NodeFailure, NodeFailureReason, NodeTarget, PrivilegeEscalation, SessionContext, SshDestination,
+    Transport, node_failure, sudo_failure,
 };
 use std::time::Duration;
 use suil_base::core::Problem;
@@ -24,13 +24,36 @@ const MARK: usize = 64;
 /// The number of bytes of a line that are searched again when more text arrives.
 const LINE: usize = 1024;
 
+/// How often a silent login is checked for a stopped process.
+const STOP_CHECK: Duration = Duration::from_millis(250);
+
+/// Returns `target` with the client that connects, and with the destination that ssh resolves.
+///
+/// # Errors
+/// ssh does not start, refuses its configuration, or does not answer.
+pub(super) async fn resolve_target(target: &NodeTarget, context: &SessionContext) -> Result<NodeTarget, NodeFailure> {
+    let resolve = async {
+        let mut target =
+            NodeTarget { transport: context.ssh.choose_transport(target.transport).await, ..target.clone() };
+        if target.transport == Transport::Openssh && target.destination.is_none() {
+            target.destination = Some(SshDestination::resolve(&target).await?.into());
+        }
+        Ok(target)
+    };
+    timeout(context.limits.login, resolve).await.unwrap_or_else(|_| {
+        let seconds = context.limits.login.as_secs();
+        let what = format!("node `{}`: ssh did not read its configuration within {seconds} s", target.node);
+        let problem = Problem::new(what).help("check the commands of `Match exec` in your ssh configuration");
+        Err(NodeFailure::new(target, NodeFailureReason::Limit, problem))
+    })
+}
+
 /// The transport for a setting.
 pub(super) fn build_connector(kind: Transport) -> Box<dyn super::connector::NodeConnector> {
     match kind {
-        Transport::Auto => Box::new(super::client_choice::AutomaticConnector),
         Transport::Local => Box::new(super::local::LocalConnector),
         Transport::Exec => Box::new(super::local::ExecConnector),
-        Transport::Openssh => Box::new(super::openssh::OpensshConnector),
+        Transport::Auto | Transport::Openssh => Box::new(super::openssh::OpensshConnector),
         Transport::Russh => Box::new(super::russh::RusshConnector),
     }
 }
@@ -50,8 +73,8 @@ pub(super) async fn start_session(
         Err(_) => return Err(NodeFailure::no_greeting(target, seconds, "", "")),
     };
     let is_root = link.is_root;
-    let mut first_word =
-        (link.is_kept && target.spent.is_zero()).then(|| Instant::now() + target.kept_connection_limit());
+    let purpose = if link.is_kept { LoginPurpose::AfterKeptConnection } else { LoginPurpose::Repeat };
+    let mut first_word = link.is_kept.then(|| Instant::now() + target.kept_connection_limit());
     let scanner = MarkerScanner::new(&nonces.answer, &nonces.prompt);
     let mut login = SessionLogin::new(target, context, SessionChannel::new(link, scanner), until);
     let known = context.sudo.get();
@@ -75,7 +98,8 @@ pub(super) async fn start_session(
     }
     let first = format!("{}.0", nonces.answer);
     loop {
-        let piece = match timeout_at(first_word.unwrap_or(login.until), login.channel.next_piece()).await {
+        let deadline = first_word.unwrap_or(login.until);
+        let piece = match timeout_at(deadline.min(Instant::now() + STOP_CHECK), login.channel.next_piece()).await {
             Ok(Some(piece)) => piece,
             Ok(None) if is_root => {
                 // The node logs each refusal, so the next login prompts at once if sudo wants a password.
@@ -89,6 +113,8 @@ pub(super) async fn start_session(
                 return Box::pin(start_session(&target, context, early)).await;
             }
             Ok(None) => return Err(login.explain_end().await),
+            Err(_) if login.channel.exit.is_stopped() => return Err(NodeFailure::needs_terminal(target)),
+            Err(_) if Instant::now() < deadline => continue,
             Err(_) if first_word.is_some() => return Err(NodeFailure::silent_kept_connection(target)),
             Err(_) => {
                 let (words, noise) = login.read_output();
@@ -111,7 +137,8 @@ pub(super) async fn start_session(
                 let greeting = SessionGreeting::parse(&greeting.unwrap_or_default());
                 channel.finish_login();
                 let asked = early.is_some() && greeting.unfinished.is_none();
-                return Ok(NodeSession::new(target, context, channel, nonces, greeting, asked, functions));
+                let target = NodeTarget { purpose, askpass: None, ..target.clone() };
+                return Ok(NodeSession::new(&target, context, channel, nonces, greeting, asked, functions));
             }
             ChannelPiece::Mark(SessionMarker::Ready) => login.channel.start_sending(program.clone()),
             ChannelPiece::Mark(SessionMarker::Sudo(word)) => login.retry_with_password(&word).await?,

@@ -1,10 +1,11 @@
-//! Chooses the keys with which the built-in ssh client logs in, in the order of ssh. No server is asked for that.
+//! Chooses the keys with which the built-in ssh client logs in.
 
 use super::client_settings::ClientSettings;
 use ::russh::keys::agent::AgentIdentity;
 use ::russh::keys::agent::client::AgentClient;
 use ::russh::keys::ssh_key::{Algorithm, PrivateKey, PublicKey};
 use ::russh::keys::{load_public_key, load_secret_key};
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -14,8 +15,6 @@ pub(super) struct LoginKeys {
     pub keys: Vec<LoginKey>,
     /// Why other keys are not used, for the message of a refused login.
     pub notes: Vec<String>,
-    /// A key that ssh could use, and the built-in client cannot.
-    pub only_for_ssh: Option<String>,
 }
 
 pub(super) enum LoginKey {
@@ -42,11 +41,8 @@ impl LoginKeys {
                 files.extend(found.read_key_file(path));
             }
             if add_suffix(path, "-cert.pub").exists() {
-                found.only_for_ssh = Some(format!("{} has a certificate", path.display()));
+                found.notes.push(format!("the built-in client does not use the certificate of {}", path.display()));
             }
-        }
-        if settings.identities_only {
-            identities.clear();
         }
         let others = identities.into_iter().map(|(key, comment)| LoginKey::Agent(key, comment));
         match settings.key_files_first {
@@ -69,7 +65,7 @@ impl LoginKeys {
         let identities = match agent.request_identities().await {
             Ok(identities) => identities,
             Err(error) => {
-                self.refuse(format!("the keys of the agent cannot be read: {error}"));
+                self.notes.push(format!("the keys of the agent cannot be read: {error}"));
                 return Vec::new();
             }
         };
@@ -78,7 +74,7 @@ impl LoginKeys {
             match identity {
                 AgentIdentity::PublicKey { key, comment } if is_plain(&key.algorithm()) => keys.push((key, comment)),
                 AgentIdentity::PublicKey { comment, .. } | AgentIdentity::Certificate { comment, .. } => {
-                    self.refuse(format!("`{comment}` of the agent is a hardware key or a certificate"));
+                    self.notes.push(format!("`{comment}` of the agent is a hardware key or a certificate"));
                 }
             }
         }
@@ -89,6 +85,7 @@ impl LoginKeys {
     fn read_key_file(&mut self, path: &Path) -> Option<LoginKey> {
         let shown = path.display();
         let why = match load_secret_key(path, None) {
+            Ok(_) if is_open_to_others(path) => format!("other users have access to {shown}: `chmod 600 {shown}`"),
             Ok(key) if is_plain(&key.algorithm()) && !matches!(key.algorithm(), Algorithm::Rsa { .. }) => {
                 return Some(LoginKey::File(path.to_owned(), Arc::new(key)));
             }
@@ -100,14 +97,14 @@ impl LoginKeys {
             }
             Err(error) => format!("{shown} cannot be used: {error}"),
         };
-        self.refuse(why);
+        self.notes.push(why);
         None
     }
+}
 
-    fn refuse(&mut self, why: String) {
-        self.only_for_ssh = Some(why.clone());
-        self.notes.push(why);
-    }
+/// The rule by which ssh refuses a private key.
+fn is_open_to_others(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| file.uid() == rustix::process::getuid().as_raw() && file.mode() & 0o077 != 0)
 }
 
 fn is_plain(algorithm: &Algorithm) -> bool {

@@ -1,5 +1,4 @@
-//! The built-in ssh client. It starts no process and takes a quarter of ssh's time, and does less than ssh: see
-//! `client_choice.rs`.
+//! The built-in ssh client, for `transport: russh` and for machines without ssh. It reads no configuration of ssh.
 
 use super::client_settings::ClientSettings;
 use super::connector::{BoxFuture, ConnectionHandle, NodeConnection, NodeConnector, StderrTail};
@@ -18,7 +17,6 @@ use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
-/// For `transport: russh`, which reads no configuration of ssh.
 pub(super) struct RusshConnector;
 
 const ALIVE: Duration = Duration::from_secs(15);
@@ -31,67 +29,34 @@ impl NodeConnector for RusshConnector {
         target: &'a NodeTarget,
         context: &'a SessionContext,
     ) -> BoxFuture<'a, Result<NodeConnection, NodeFailure>> {
-        Box::pin(async move {
-            let settings = ClientSettings::from_target(target, context)?;
-            let keys = LoginKeys::collect(&settings).await;
-            let check = ServerKeyCheck::new(target, &settings)?;
-            let opened = open_channel(target, context, &settings, keys, check).await;
-            opened.map_err(|error| error.into_failure(target))
-        })
+        Box::pin(open_channel(target, context))
     }
 
     fn host_key<'a>(
         &'a self,
         target: &'a NodeTarget,
         context: &'a SessionContext,
-    ) -> BoxFuture<'a, Result<HostKey, Problem>> {
-        Box::pin(async move {
-            let settings = ClientSettings::from_target(target, context).map_err(|failure| *failure.problem)?;
-            fetch_host_key(target, context, &settings).await
-        })
+    ) -> BoxFuture<'a, Result<HostKey, NodeFailure>> {
+        Box::pin(fetch_host_key(target, context))
     }
 }
 
-/// Why the built-in client did not connect.
-pub(super) enum ClientError {
-    /// No key was refused, and ssh may be able to log in.
-    NeedsSsh(String),
-    Failed(NodeFailure),
-}
-
-impl From<NodeFailure> for ClientError {
-    fn from(failure: NodeFailure) -> ClientError {
-        ClientError::Failed(failure)
-    }
-}
-
-impl ClientError {
-    fn into_failure(self, target: &NodeTarget) -> NodeFailure {
-        match self {
-            ClientError::Failed(failure) => failure,
-            ClientError::NeedsSsh(why) => {
-                let what = format!("node `{}`: the built-in ssh client cannot connect: {why}", target.node);
-                let problem = Problem::new(what).help("use `transport: openssh`");
-                NodeFailure::new(target, NodeFailureReason::Unreachable, problem)
-            }
-        }
-    }
+/// The failure of a login that may work with the system's ssh.
+fn explain_client_limit(target: &NodeTarget, why: &str) -> NodeFailure {
+    let what = format!("node `{}`: the built-in ssh client cannot connect: {why}", target.node);
+    let problem = Problem::new(what).help("use the system's ssh: `transport: openssh`");
+    NodeFailure::new(target, NodeFailureReason::Unreachable, problem)
 }
 
 /// Logs in and starts the program that reads the session.
-pub(super) async fn open_channel(
-    target: &NodeTarget,
-    context: &SessionContext,
-    settings: &ClientSettings,
-    keys: LoginKeys,
-    check: ServerKeyCheck,
-) -> Result<NodeConnection, ClientError> {
+async fn open_channel(target: &NodeTarget, context: &SessionContext) -> Result<NodeConnection, NodeFailure> {
+    let settings = ClientSettings::from_target(target, context)?;
+    let keys = LoginKeys::collect(&settings).await;
+    let check = ServerKeyCheck::new(target, &settings)?;
     let stderr = StderrTail::new(&target.node, context);
-    let mut handle = dial_server(target, settings, check, stderr.clone()).await?;
-    match log_in(&mut handle, target, settings, keys).await {
-        Ok(()) => {}
-        Err(ClientError::Failed(failure)) => return Err(stderr.explain_excess(target).unwrap_or(failure).into()),
-        Err(other) => return Err(other),
+    let mut handle = dial_server(target, &settings, check, stderr.clone()).await?;
+    if let Err(failure) = log_in(&mut handle, target, &settings, keys).await {
+        return Err(stderr.explain_excess(target).unwrap_or(failure));
     }
     let lost = |error: ::russh::Error| explain_ssh_error(target, &error.to_string());
     let channel = handle.channel_open_session().await.map_err(lost)?;
@@ -105,20 +70,20 @@ pub(super) async fn open_channel(
 }
 
 /// Reads the key of an unknown server without logging in.
-pub(super) async fn fetch_host_key(
-    target: &NodeTarget,
-    context: &SessionContext,
-    settings: &ClientSettings,
-) -> Result<HostKey, Problem> {
+async fn fetch_host_key(target: &NodeTarget, context: &SessionContext) -> Result<HostKey, NodeFailure> {
+    let settings = &ClientSettings::from_target(target, context)?;
     let mut strict = target.clone();
     strict.accept_unknown_hosts = false;
-    let check = ServerKeyCheck::new(target, settings).map_err(|failure| *failure.problem)?;
+    let check = ServerKeyCheck::new(target, settings)?;
     let stderr = StderrTail::new(&target.node, context);
     let opened = dial_server(&strict, settings, check.clone(), stderr).await;
     match (check.unknown_key(target), opened) {
         (Some(key), _) => Ok(key),
-        (None, Err(error)) => Err(*error.into_failure(target).problem),
-        (None, Ok(_)) => Err(Problem::new(format!("node `{}`: its host key is known", target.node))),
+        (None, Err(failure)) => Err(failure),
+        (None, Ok(_)) => {
+            let what = format!("node `{}`: its host key is known", target.node);
+            Err(NodeFailure::new(target, NodeFailureReason::Local, Problem::new(what)))
+        }
     }
 }
 
@@ -202,9 +167,8 @@ async fn dial_server(
     settings: &ClientSettings,
     check: ServerKeyCheck,
     stderr: StderrTail,
-) -> Result<Handle<RusshClient>, ClientError> {
-    let mut preferred = settings.preferred.clone();
-    check.prefer_known_types(&mut preferred);
+) -> Result<Handle<RusshClient>, NodeFailure> {
+    let preferred = check.choose_algorithms().map_err(|why| explain_client_limit(target, why))?;
     let config = client::Config {
         keepalive_interval: Some(ALIVE),
         keepalive_max: 3,
@@ -214,26 +178,40 @@ async fn dial_server(
     };
     let accept_unknown_hosts = target.accept_unknown_hosts;
     let handler = RusshClient { check: check.clone(), accept_unknown_hosts, stderr };
-    let work = async {
-        let stream = TcpStream::connect((settings.host.as_str(), settings.port)).await.map_err(::russh::Error::IO)?;
-        let _ = stream.set_nodelay(true);
-        client::connect_stream(Arc::new(config), stream, handler).await
-    };
-    let opened = timeout(settings.connect_timeout, work).await;
+    let stream = connect_socket(settings, target.connect_timeout).await;
+    let stream = stream.map_err(|error| explain_ssh_error(target, &to_ssh_message(&error)))?;
+    let _ = stream.set_nodelay(true);
+    let opened = timeout(target.connect_timeout, client::connect_stream(Arc::new(config), stream, handler)).await;
     if let (Ok(Err(_)), Some(failure)) = (&opened, check.explain_refusal(target)) {
-        return Err(failure.into());
+        return Err(failure);
     }
     let words = match opened {
         Ok(Ok(handle)) => return Ok(handle),
-        Ok(Err(error @ ::russh::Error::NoCommonAlgo { .. })) => return Err(ClientError::NeedsSsh(error.to_string())),
-        Ok(Err(::russh::Error::UnknownKey)) => {
-            return Err(ClientError::NeedsSsh("its host key is too short".to_owned()));
+        Ok(Err(::russh::Error::NoCommonAlgo { theirs, .. })) if theirs.iter().any(|name| name.contains("rsa")) => {
+            return Err(explain_client_limit(target, "it cannot verify RSA host keys, and the server has no other"));
         }
         Ok(Err(::russh::Error::IO(error))) => to_ssh_message(&error),
-        Ok(Err(error)) => format!("kex_exchange_identification: {error}"),
+        // A busy sshd closes the connection, or sends a line that is not its version.
+        Ok(Err(error @ (::russh::Error::Disconnect | ::russh::Error::HUP | ::russh::Error::Version))) => {
+            format!("kex_exchange_identification: {error}")
+        }
+        Ok(Err(error)) => return Err(explain_client_limit(target, &error.to_string())),
         Err(_) => "Connection timed out".to_owned(),
     };
-    Err(explain_ssh_error(target, &words).into())
+    Err(explain_ssh_error(target, &words))
+}
+
+/// Tries the addresses of the host in turn, each for up to `limit`.
+async fn connect_socket(settings: &ClientSettings, limit: Duration) -> std::io::Result<TcpStream> {
+    let mut last = std::io::Error::from(std::io::ErrorKind::HostUnreachable);
+    for address in timeout(limit, tokio::net::lookup_host((settings.host.as_str(), settings.port))).await?? {
+        match timeout(limit, TcpStream::connect(address)).await {
+            Ok(Ok(stream)) => return Ok(stream),
+            Ok(Err(error)) => last = error,
+            Err(elapsed) => last = elapsed.into(),
+        }
+    }
+    Err(last)
 }
 
 /// The error text that ssh has for the same failure.
@@ -259,9 +237,9 @@ async fn log_in(
     target: &NodeTarget,
     settings: &ClientSettings,
     keys: LoginKeys,
-) -> Result<(), ClientError> {
+) -> Result<(), NodeFailure> {
     let user = settings.user.clone().or_else(read_own_user_name).ok_or_else(|| {
-        explain_ssh_error(target, "Permission denied: `ssh_user` is not set, and the name of the local user is unknown")
+        explain_client_limit(target, "`ssh_user` is not set, and the name of the local user is unknown")
     })?;
     let mut notes = keys.notes;
     let mut methods = "publickey".to_owned();
@@ -279,7 +257,12 @@ async fn log_in(
         match result {
             Ok(AuthResult::Success) => return Ok(()),
             Ok(AuthResult::Failure { partial_success: true, .. }) => {
-                return Err(ClientError::NeedsSsh(format!("the server wants more than the key {name}")));
+                return Err(explain_client_limit(target, &format!("the server wants more than the key {name}")));
+            }
+            // russh reports the end of the connection like this.
+            Ok(AuthResult::Failure { remaining_methods, .. }) if remaining_methods.is_empty() => {
+                let why = "the login ended early: the server allows fewer keys, or its banner is not UTF-8";
+                return Err(explain_client_limit(target, why));
             }
             Ok(AuthResult::Failure { remaining_methods, .. }) => {
                 let names: Vec<&str> = remaining_methods.iter().map(Into::into).collect();
@@ -287,7 +270,7 @@ async fn log_in(
                 notes.push(format!("{name} was not accepted"));
             }
             Err(_) if handle.is_closed() => {
-                return Err(explain_ssh_error(target, "Too many authentication failures").into());
+                return Err(explain_ssh_error(target, "Too many authentication failures"));
             }
             Err(words) => notes.push(format!("{name} did not sign: {words}")),
         }
@@ -299,7 +282,7 @@ async fn log_in(
     for note in notes {
         *failure.problem = failure.problem.note(note);
     }
-    Err(failure.into())
+    Err(failure)
 }
 
 async fn sign_with_agent(

@@ -1,7 +1,7 @@
 //! Checks the key of a server for the built-in ssh client, by the rules of ssh.
 
 use super::client_settings::ClientSettings;
-use super::known_hosts::{KnownHostKeys, KnownHostLine, format_host_name, hash_host_name};
+use super::known_hosts::{KnownHostKeys, KnownHostLine, format_host_name};
 use super::{HostKey, NodeFailure, NodeFailureReason, NodeTarget, host_key};
 use ::russh::Preferred;
 use ::russh::keys::ssh_key::{Algorithm, PublicKey};
@@ -15,8 +15,6 @@ pub(super) struct ServerKeyCheck {
     known: Arc<KnownHostKeys>,
     /// The name in known-hosts files.
     name: String,
-    hashes_host_names: bool,
-    smallest_rsa_key: u32,
     /// The file for new keys.
     file: Option<PathBuf>,
     status: Arc<Mutex<Option<ServerKeyStatus>>>,
@@ -28,6 +26,8 @@ enum ServerKeyStatus {
     Unknown(PublicKey),
     Changed(PublicKey, KnownHostLine),
     Revoked(PublicKey, PathBuf),
+    /// A new key cannot be written, so a later change would not be noticed.
+    NotSaved(Problem),
 }
 
 impl ServerKeyCheck {
@@ -36,10 +36,7 @@ impl ServerKeyCheck {
     /// # Errors
     /// A known-hosts file cannot be read.
     pub fn new(target: &NodeTarget, settings: &ClientSettings) -> Result<ServerKeyCheck, NodeFailure> {
-        let (host, port) = match &settings.host_key_alias {
-            Some(alias) => (alias, 22),
-            None => (&settings.host, settings.port),
-        };
+        let (host, port) = (&settings.host, settings.port);
         let known = KnownHostKeys::read(&settings.known_hosts, host, port).map_err(|(file, words)| {
             let what = format!("node `{}`: cannot read the known hosts in `{}`: {words}", target.node, file.display());
             NodeFailure::new(target, NodeFailureReason::Local, Problem::new(what))
@@ -47,39 +44,36 @@ impl ServerKeyCheck {
         Ok(ServerKeyCheck {
             known: Arc::new(known),
             name: format_host_name(host, port),
-            hashes_host_names: settings.hashes_host_names,
-            smallest_rsa_key: settings.smallest_rsa_key,
             file: settings.known_hosts.first().cloned(),
             status: Arc::default(),
         })
     }
 
-    /// True if the server may have a certificate, which the built-in client does not check.
-    pub fn has_authority(&self) -> bool {
-        self.known.has_authority
-    }
-
-    /// Requests a key of a known type, so that a key of another type does not make the server unknown.
-    pub fn prefer_known_types(&self, preferred: &mut Preferred) {
-        let kind = |algorithm: &Algorithm| match algorithm {
-            Algorithm::Rsa { .. } => Algorithm::Rsa { hash: None },
-            other => other.clone(),
-        };
+    /// The algorithms to offer. Known types of keys come first, since a key of another type counts as changed.
+    ///
+    /// # Errors
+    /// Why the built-in client cannot check the key of this server.
+    pub fn choose_algorithms(&self) -> Result<Preferred, &'static str> {
         let lines = if self.known.keys.is_empty() { &self.known.keys_of_default_port } else { &self.known.keys };
-        let known: Vec<Algorithm> = lines.iter().map(|line| kind(&line.key.algorithm())).collect();
-        let mut order = preferred.key.to_vec();
-        order.sort_by_key(|algorithm| !known.contains(&kind(algorithm)));
-        preferred.key = order.into();
+        let known: Vec<Algorithm> = lines.iter().map(|line| line.key.algorithm()).collect();
+        // russh verifies RSA only through the crate `rsa`, which has an open security advisory.
+        let is_rsa = |algorithm: &Algorithm| matches!(algorithm, Algorithm::Rsa { .. });
+        if known.is_empty() && self.known.has_authority {
+            return Err("it cannot verify host certificates, and an authority signs the key of this host");
+        }
+        if !known.is_empty() && known.iter().all(is_rsa) {
+            return Err("it cannot verify RSA host keys, and no other key of this host is known");
+        }
+        let mut order: Vec<Algorithm> = Preferred::DEFAULT.key.iter().filter(|one| !is_rsa(one)).cloned().collect();
+        order.sort_by_key(|algorithm| !known.contains(algorithm));
+        Ok(Preferred { key: order.into(), ..Preferred::DEFAULT })
     }
 
     /// Checks the key that the server presents. With `learns`, an unknown key is added to the known-hosts file and
     /// accepted.
     pub fn accepts(&self, key: &PublicKey, learns: bool) -> bool {
-        if key.key_data().rsa().is_some_and(|rsa| rsa.key_size() < self.smallest_rsa_key) {
-            return false;
-        }
         let status = match self.find_status(key) {
-            ServerKeyStatus::Unknown(key) if learns && self.learn(&key).is_some() => ServerKeyStatus::Known,
+            ServerKeyStatus::Unknown(key) if learns => self.learn(key),
             status => status,
         };
         let accepted = matches!(status, ServerKeyStatus::Known);
@@ -87,8 +81,14 @@ impl ServerKeyCheck {
         accepted
     }
 
-    fn learn(&self, key: &PublicKey) -> Option<()> {
-        host_key::append_known_host(self.file.as_ref()?, &self.format_line(key)?).ok()
+    fn learn(&self, key: PublicKey) -> ServerKeyStatus {
+        let (Some(file), Some(line)) = (&self.file, self.format_line(&key)) else {
+            return ServerKeyStatus::Unknown(key);
+        };
+        match host_key::append_known_host(file, &line) {
+            Ok(()) => ServerKeyStatus::Known,
+            Err(error) => ServerKeyStatus::NotSaved(Problem::io("add a host key to", file, &error)),
+        }
     }
 
     /// A revoked key is always refused, and one equal line makes a key known.
@@ -100,7 +100,8 @@ impl ServerKeyCheck {
         if self.known.keys.iter().any(|line| is_equal(&line)) {
             return ServerKeyStatus::Known;
         }
-        match self.known.keys.iter().find(|line| line.key.algorithm() == key.algorithm()) {
+        // The server chooses which types it has, so a known key of any type makes this one a change.
+        match self.known.keys.iter().min_by_key(|line| line.key.algorithm() != key.algorithm()) {
             Some(line) => ServerKeyStatus::Changed(key.clone(), line.clone()),
             None if self.known.keys_of_default_port.iter().any(|line| is_equal(&line)) => ServerKeyStatus::Known,
             None => ServerKeyStatus::Unknown(key.clone()),
@@ -109,8 +110,7 @@ impl ServerKeyCheck {
 
     /// A line for a known-hosts file.
     fn format_line(&self, key: &PublicKey) -> Option<String> {
-        let name = if self.hashes_host_names { hash_host_name(&self.name).ok()? } else { self.name.clone() };
-        Some(format!("{name} {}", format_key(key)?))
+        Some(format!("{} {}", self.name, format_key(key)?))
     }
 
     /// The failure if the key was not accepted.
@@ -118,6 +118,7 @@ impl ServerKeyCheck {
         let status = self.status.lock().unwrap_or_else(|e| e.into_inner()).clone()?;
         match status {
             ServerKeyStatus::Known => None,
+            ServerKeyStatus::NotSaved(problem) => Some(NodeFailure::new(target, NodeFailureReason::Local, problem)),
             ServerKeyStatus::Unknown(key) => {
                 let mut failure = NodeFailure::before_greeting(target, Some(255), "Host key verification failed.", "");
                 if let Some((kind, print)) = describe_key(&key) {

@@ -1,7 +1,8 @@
 //! A session with a node: one channel for a whole run.
 
 use super::channel::SessionChannel;
-use super::login::{build_connector, start_session};
+use super::login::{build_connector, resolve_target, start_session};
+use super::prompts::LoginDialogue;
 use super::response_parser::{ResponseParser, StepLimit};
 use super::session_program::{self, SessionNonces};
 use super::session_response::SessionResponse;
@@ -109,8 +110,10 @@ impl NodeSession {
         let mut target = target.clone();
         loop {
             let mut turn = context.pace.acquire().await;
+            target = resolve_target(&target, context).await?;
             let opened = {
-                let mut login = std::pin::pin!(start_session(&target, context, early));
+                let start = |target: NodeTarget| async move { start_session(&target, context, early).await };
+                let mut login = Box::pin(LoginDialogue::run(&target, context, start));
                 match timeout(TURN, &mut login).await {
                     Ok(opened) => opened,
                     Err(_) => {
@@ -139,7 +142,21 @@ impl NodeSession {
     /// # Errors
     /// Its os-release is missing or empty, or names a system of no known family.
     pub fn probe(&self) -> Result<SystemProbe, Problem> {
-        self.greeting.probe(&self.target.node)
+        let mut probe = self.greeting.probe(&self.target.node)?;
+        if self.target.uses_ssh() {
+            probe.ssh_user = self.target.user.is_none().then(|| self.greeting.user.clone());
+            probe.ssh_port = self.greeting.port.filter(|port| *port != self.target.port.unwrap_or(22));
+        }
+        Ok(probe)
+    }
+
+    /// A text that only sessions on the same running machine have in common.
+    pub fn machine(&self) -> Option<&str> {
+        self.greeting.machine.as_deref()
+    }
+
+    pub fn target(&self) -> &NodeTarget {
+        &self.target
     }
 
     pub fn node(&self) -> &str {

@@ -1,6 +1,7 @@
 //! The settings that all sessions of a run share: the sudo password, timeouts, the mask, paths of sockets and keys.
 
-use super::{LoginLimiter, ResponseMemory, SshConfiguration};
+use super::prompts::LoginPrompts;
+use super::{LoginLimiter, ResponseMemory, SystemSsh};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,11 +19,9 @@ pub struct SessionContext {
     pub log: SessionLog,
     /// The memory for the long answers of all nodes together.
     pub memory: ResponseMemory,
-    /// The configuration of ssh, if a node needs it.
-    pub ssh_configuration: Arc<SshConfiguration>,
-    /// `KRB5CCNAME` is set, so the user may have a Kerberos ticket.
-    pub has_kerberos_cache: bool,
-    /// The user's home folder, for the `~/.ssh` of the built-in client.
+    pub ssh: Arc<SystemSsh>,
+    pub prompts: Arc<LoginPrompts>,
+    /// The user's home folder.
     pub home: Option<PathBuf>,
     /// The socket of the ssh agent, for the built-in client.
     pub agent: Option<PathBuf>,
@@ -37,22 +36,11 @@ impl Default for SessionContext {
             pace: LoginLimiter::default(),
             log: SessionLog::default(),
             memory: ResponseMemory::default(),
-            ssh_configuration: Arc::default(),
-            has_kerberos_cache: false,
+            ssh: Arc::default(),
+            prompts: Arc::default(),
             home: None,
             agent: None,
         }
-    }
-}
-
-impl SessionContext {
-    /// False if the user surely has no Kerberos ticket.
-    pub(super) fn may_have_kerberos_ticket(&self) -> bool {
-        let cache = format!("/tmp/krb5cc_{}", rustix::process::getuid().as_raw());
-        let is_realm = |line: &str| line.trim_start().starts_with("default_realm");
-        self.has_kerberos_cache
-            || std::path::Path::new(&cache).exists()
-            || std::fs::read_to_string("/etc/krb5.conf").is_ok_and(|text| text.lines().any(is_realm))
     }
 }
 

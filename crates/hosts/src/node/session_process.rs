@@ -2,27 +2,26 @@
 
 use super::connector::{ConnectionHandle, NodeConnection, StderrTail};
 use super::{ended_program, text_limit};
+use rustix::process::{Pid, WaitId, WaitIdOptions, waitid};
 use std::ffi::OsStr;
 use std::process::Stdio;
 use std::time::Duration;
 use suil_base::core::{own_variables::remove_private_variables, shell};
 use tokio::io::{AsyncRead, AsyncReadExt};
-use tokio::process::Child;
+use tokio::process::{Child, Command};
 use tokio::task::JoinHandle;
 
 /// How long to wait for the rest of stderr after the end. A master connection that ssh leaves running may keep it open.
 pub(super) const REST: Duration = Duration::from_millis(200);
 
-/// Starts `program` with pipes for all three streams. It gets its own process group, so that Ctrl-C reaches only suil
-/// and the current operation can finish. With `ends_with_session`, it is terminated if it does not end when its input
-/// is closed.
+/// Starts `command` with pipes for all three streams. With `ends_with_session`, it is terminated if it does not end when
+/// its input is closed.
 pub(super) fn start_process(
-    program: &str,
-    args: &[String],
+    command: &mut Command,
     stderr: StderrTail,
     ends_with_session: bool,
 ) -> std::io::Result<NodeConnection> {
-    let mut child = spawn_process(program, args, Stdio::piped())?;
+    let mut child = spawn_process(command, Stdio::piped())?;
     let (Some(input), Some(output), Some(errors)) = (child.stdin.take(), child.stdout.take(), child.stderr.take())
     else {
         return Err(std::io::Error::other("no pipes to the process"));
@@ -46,9 +45,9 @@ pub(super) fn read_stderr(mut errors: impl AsyncRead + Send + Unpin + 'static, s
     })
 }
 
-/// Runs `program` to its end. Returns its status, stdout and stderr, which may repeat text of a server.
-pub(super) async fn run_process(program: &str, args: &[String]) -> std::io::Result<std::process::Output> {
-    let mut child = spawn_process(program, args, Stdio::null())?;
+/// Runs `command` to its end. Returns its status, stdout and stderr, which may repeat text of a server.
+pub(super) async fn run_process(command: &mut Command) -> std::io::Result<std::process::Output> {
+    let mut child = spawn_process(command.kill_on_drop(true), Stdio::null())?;
     let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
     let read = tokio::try_join!(read_short_text(stdout), read_short_text(stderr));
     if read.is_err() {
@@ -72,25 +71,25 @@ async fn read_short_text(stream: Option<impl AsyncRead + Unpin>) -> std::io::Res
     }
 }
 
-/// A command in its own process group that inherits neither keys nor passwords. Otherwise ssh, every operation on this
-/// machine and every hook would get them.
+/// A command that inherits neither keys nor passwords. Otherwise ssh, every operation on this machine and every hook would
+/// get them. It has its own process group, so that Ctrl-C reaches only suil and the current operation can finish.
 #[allow(clippy::disallowed_methods)]
-pub(super) fn build_command(program: impl AsRef<OsStr>) -> tokio::process::Command {
-    let mut command = tokio::process::Command::new(program);
+pub(super) fn build_command(program: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(program);
     remove_private_variables(command.as_std_mut());
     command.process_group(0);
     command
 }
 
-fn spawn_process(program: &str, args: &[String], input: Stdio) -> std::io::Result<Child> {
-    build_command(program).args(args).stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().map_err(
-        |error| match error.kind() {
-            std::io::ErrorKind::NotFound => {
-                std::io::Error::other(format!("the program `{}` is not installed", shell::quote(program)))
-            }
-            _ => error,
-        },
-    )
+fn spawn_process(command: &mut Command, input: Stdio) -> std::io::Result<Child> {
+    let child = command.stdin(input).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
+    child.map_err(|error| match error.kind() {
+        kind @ std::io::ErrorKind::NotFound => {
+            let program = shell::quote(&command.as_std().get_program().to_string_lossy());
+            std::io::Error::new(kind, format!("the program `{program}` is not installed"))
+        }
+        _ => error,
+    })
 }
 
 struct SessionProcess {
@@ -126,5 +125,11 @@ impl ConnectionHandle for SessionProcess {
 
     fn detach(&mut self) {
         self.spared = true;
+    }
+
+    fn is_stopped(&self) -> bool {
+        let pid = self.child.as_ref().and_then(|child| Pid::from_raw(child.id()?.try_into().ok()?));
+        let options = WaitIdOptions::STOPPED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+        pid.is_some_and(|pid| matches!(waitid(WaitId::Pid(pid), options), Ok(Some(_))))
     }
 }

@@ -73,7 +73,7 @@ pub(super) const WAITING_START_COMMAND: &str = r#"exec /bin/sh -c 'echo @@SHELL;
 
 /// The same for a node where sudo is expected to need no password. It prints `@@SHELL`, and the reader runs as root at
 /// once, without [`LOGIN`], which takes a few milliseconds. If sudo refuses, the login starts again.
-pub(super) const ROOT_START_COMMAND: &str = r#"echo @@SHELL; exec sudo -n /bin/sh -c 'read -r n && { p=$(dd bs="$n" count=1 iflag=fullblock 2>/dev/null) || p=$(dd bs=1 count="$n" 2>/dev/null); } && eval "$p"' suil "$SHELL" "$LOGNAME""#;
+pub(super) const ROOT_START_COMMAND: &str = r#"echo @@SHELL; exec sudo -n /bin/sh -c 'read -r n && { p=$(dd bs="$n" count=1 iflag=fullblock 2>/dev/null) || p=$(dd bs=1 count="$n" 2>/dev/null); } && eval "$p"' suil "$SHELL" "$LOGNAME" "$SSH_CONNECTION""#;
 
 /// Random words that only this session knows. They mark its answers.
 pub(super) struct SessionNonces {

@@ -22,6 +22,10 @@ pub struct SystemProbe {
     pub cpus: i64,
     /// In MiB; 0 if the node does not say.
     pub memory: i64,
+    /// The login user, if ssh chose it.
+    pub ssh_user: Option<String>,
+    /// The port at which the session arrived, if it is not that of the data.
+    pub ssh_port: Option<u16>,
     /// True if the session acts as root.
     pub root: bool,
     /// Why the release is `rolling`, if the system is not known to be one without releases.
@@ -31,7 +35,7 @@ pub struct SystemProbe {
 impl SystemProbe {
     /// The value of `facts` in `facts/<node>/suil.yaml`.
     pub fn to_plain_value(&self) -> PlainValue {
-        PlainValue::from_iter([
+        let mut facts = PlainValue::from_iter([
             ("family", PlainValue::from(&self.family)),
             ("release", PlainValue::from(self.release)),
             ("id", PlainValue::from(&self.id)),
@@ -40,7 +44,14 @@ impl SystemProbe {
             ("architecture", PlainValue::from(&self.architecture)),
             ("cpus", PlainValue::from(self.cpus)),
             ("memory", PlainValue::from(self.memory)),
-        ])
+        ]);
+        if let Some(user) = &self.ssh_user {
+            facts.set("ssh_user", user);
+        }
+        if let Some(port) = self.ssh_port {
+            facts.set("ssh_port", i64::from(port));
+        }
+        facts
     }
 }
 
@@ -52,6 +63,10 @@ pub(super) struct SessionGreeting {
     pub shell: String,
     /// The name of the login user.
     pub user: String,
+    /// The port of the SSH server at which the session arrived.
+    pub port: Option<u16>,
+    /// Identifies the machine until its next boot.
+    pub machine: Option<String>,
     /// As `uname -m` prints it.
     pub architecture: String,
     /// The processors that are switched on, such as `0-3,5`.
@@ -86,6 +101,8 @@ impl SessionGreeting {
                 Some(("shell", value)) => greeting.shell = value.to_owned(),
                 Some(("user", value)) => greeting.user = value.to_owned(),
                 Some(("architecture", value)) => greeting.architecture = value.to_owned(),
+                Some(("connection", value)) => greeting.port = parse_server_port(value),
+                Some(("machine", value)) => greeting.machine = Some(value.to_owned()),
                 Some(("cpus", value)) => greeting.cpus = value.to_owned(),
                 Some(("memory", value)) => greeting.memory = value.to_owned(),
                 Some(("taken", value)) => {
@@ -145,10 +162,19 @@ impl SessionGreeting {
             architecture: if is_plain_word(&self.architecture) { self.architecture.clone() } else { String::new() },
             cpus: count_cpus(&self.cpus),
             memory: round_memory(self.memory.parse().unwrap_or(0)),
+            ssh_user: None,
+            ssh_port: None,
             root: self.acts_as == "0",
             warning,
         })
     }
+}
+
+/// Reads `SSH_CONNECTION`: address and port of the client, then of the server. Without TCP, sshd writes `UNKNOWN`.
+fn parse_server_port(connection: &str) -> Option<u16> {
+    let mut server = connection.split(' ').skip(2);
+    server.next().filter(|address| *address != "UNKNOWN")?;
+    server.next()?.parse().ok()
 }
 
 /// True for the name of an architecture. Module code may use it in paths and addresses.

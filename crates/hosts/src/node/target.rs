@@ -1,5 +1,8 @@
 //! The connection settings of one node.
 
+use super::SshDestination;
+use super::prompts::AskpassSettings;
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem};
 
@@ -31,6 +34,11 @@ pub struct NodeTarget {
     pub spent: Duration,
     /// sudo has refused to start the session at once: the login finds out why.
     pub sudo_refused: bool,
+    /// The settings that the system's ssh has resolved; `None` until it was asked.
+    pub destination: Option<Arc<SshDestination>>,
+    pub purpose: LoginPurpose,
+    /// Set while a login can answer the questions of ssh.
+    pub askpass: Option<AskpassSettings>,
     /// The place of the address, or else of the node's name, for messages.
     pub place: Option<Place>,
     /// The place of the login user.
@@ -39,7 +47,7 @@ pub struct NodeTarget {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Transport {
-    /// The built-in ssh client, or the system's ssh if the built-in one cannot do what is needed.
+    /// The system's ssh, or the built-in client if ssh is not installed.
     #[default]
     Auto,
     /// The system's ssh.
@@ -48,6 +56,17 @@ pub enum Transport {
     Russh,
     Local,
     Exec,
+}
+
+/// The place of a login in its run. Later logins show that the node can still be entered, so only the first may use a
+/// master connection of the user.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LoginPurpose {
+    First,
+    /// It must work with the key or password of the first login.
+    Repeat,
+    /// The first session used an open connection, so it is not known what a login needs.
+    AfterKeptConnection,
 }
 
 /// How the session becomes root if the login user is not root.
@@ -82,6 +101,9 @@ impl NodeTarget {
             connect_timeout: CONNECT,
             spent: Duration::ZERO,
             sudo_refused: false,
+            destination: None,
+            purpose: LoginPurpose::First,
+            askpass: None,
             place: None,
             login_place: None,
         }
@@ -168,20 +190,42 @@ impl NodeTarget {
     /// The same target with the user of the data, if another one replaced it.
     pub fn to_usual(&self) -> Option<NodeTarget> {
         let is_replaced = self.usual_user.is_some() && self.user != self.usual_user;
-        is_replaced.then(|| NodeTarget { user: self.usual_user.clone(), ..self.clone() })
+        is_replaced.then(|| NodeTarget { user: self.usual_user.clone(), destination: None, ..self.clone() })
     }
 
     /// `user@host`, or only `host`.
     pub fn login(&self) -> String {
         match &self.user {
+            // `--user` also replaces a user in `ssh_host`.
+            Some(user) if self.usual_user.is_none() => format!("{user}@{}", self.host_name()),
             Some(user) => format!("{user}@{}", self.host),
             None => self.host.clone(),
         }
     }
 
+    /// `ssh_host` without a user.
+    pub(super) fn host_name(&self) -> &str {
+        self.host.rsplit_once('@').map_or(&self.host, |(_, host)| host)
+    }
+
+    /// The host, after ssh's configuration.
+    pub(super) fn resolved_host(&self) -> &str {
+        self.destination.as_deref().and_then(SshDestination::host).unwrap_or(self.host_name())
+    }
+
+    /// The login user, after ssh's configuration.
+    pub(super) fn resolved_user(&self) -> Option<String> {
+        let user = self.destination.as_deref().and_then(SshDestination::user).map(str::to_owned);
+        user.or_else(|| self.login().rsplit_once('@').map(|(user, _)| user.to_owned()))
+    }
+
     /// `host:port`, for messages.
     pub fn address(&self) -> String {
-        format!("{}:{}", self.host, self.port.unwrap_or(22))
+        let port = self.destination.as_deref().and_then(SshDestination::port).or(self.port).unwrap_or(22);
+        match self.resolved_host() {
+            host if host.contains(':') => format!("[{host}]:{port}"),
+            host => format!("{host}:{port}"),
+        }
     }
 
     /// A command with which the user can test the login.
@@ -197,7 +241,16 @@ impl NodeTarget {
 
     /// The command for a shell on the node.
     pub fn login_command(&self) -> String {
-        let mut words = vec!["ssh".to_owned()];
+        self.format_command("ssh")
+    }
+
+    /// The command that installs the user's key on the node.
+    pub(super) fn copy_key_command(&self) -> String {
+        self.format_command("ssh-copy-id")
+    }
+
+    fn format_command(&self, program: &str) -> String {
+        let mut words = vec![program.to_owned()];
         if let Some(port) = self.port {
             words.extend(["-p".to_owned(), port.to_string()]);
         }

@@ -146,7 +146,7 @@ impl DesiredState {
         Ok(DesiredState {
             node: entry.name.to_string(),
             family: entry.family().map(str::to_owned),
-            ssh_user: ssh_user.to_owned(),
+            ssh_user: choose_login_user(entry, ssh_user),
             parts,
             leftovers: Leftovers::default(),
         })
@@ -454,6 +454,11 @@ fn make_revealer(vault: &Vault) -> impl FnMut(&Ciphertext, Place, &str) -> Resul
 /// Fields that are not a part of the state, or that may contain a secret: contents and password hashes.
 const PRIVATE: &[&str] = &["content", "password", "hash", "keys", "stderr", "stdout"];
 
+/// The user of the data, or else the one that ssh chose.
+fn choose_login_user(entry: &NodeEntry, ssh_user: &str) -> String {
+    entry.system.login.user.as_deref().filter(|_| ssh_user.is_empty()).unwrap_or(ssh_user).to_owned()
+}
+
 /// The value of `config.suil`.
 pub fn build_header(entry: &NodeEntry, ssh_user: &str) -> ModuleConfigHeader {
     let deployment = entry.deployment();
@@ -469,8 +474,8 @@ pub fn build_header(entry: &NodeEntry, ssh_user: &str) -> ModuleConfigHeader {
         architecture: hardware.map(|own| own.architecture.clone()),
         cpus: hardware.map(|own| own.cpus),
         memory: hardware.map(|own| own.memory),
-        ssh_user: ssh_user.to_owned(),
-        ssh_port: port.and_then(|port| port.parse().ok()).unwrap_or(22),
+        ssh_user: choose_login_user(entry, ssh_user),
+        ssh_port: entry.system.login.port.or_else(|| port?.parse().ok()).unwrap_or(22),
     }
 }
 

@@ -289,6 +289,7 @@ impl ResourceExplanation {
 fn find_value_source(entry: &NodeEntry, module: &Module, path: &[String]) -> (Option<Place>, ConfigValueSource) {
     let keys: Vec<&str> = path.iter().map(String::as_str).collect();
     match keys.as_slice() {
+        ["suil", "ssh_port"] if entry.system.login.port.is_some() => return (None, ConfigValueSource::Node),
         ["suil", key @ ("ssh_user" | "ssh_port")] => {
             let set = entry.deployment().as_ref().and_then(|settings| settings.get(key)).map(|value| value.place);
             return (set, if set.is_some() { ConfigValueSource::Data } else { ConfigValueSource::Node });

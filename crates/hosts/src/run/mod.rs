@@ -33,6 +33,7 @@ mod restart_machine;
 mod run_event_log;
 pub mod run_history;
 pub mod run_recorder;
+mod same_machine;
 pub mod saved_nodes;
 mod service_rollback;
 pub mod unlock_nodes;

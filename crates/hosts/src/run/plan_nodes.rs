@@ -11,7 +11,7 @@ use super::prepare::PreparedNode;
 use super::remote_revisions;
 use super::unselected_listener::{self, UnselectedListener};
 use super::{HostRunOptions, HostRunner, usual_login};
-use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeHardware, NodeSystem, Workspace};
+use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeHardware, NodeLogin, NodeSystem, Workspace};
 use crate::node::{NodeFacts, NodeFailure, NodeFailureReason, NodeSession};
 use crate::plan::{
     CollectedFacts, DesiredState, Facts, ForceReason, ModuleHistory, ModuleState, NodePlan, Plan, secret_content,
@@ -244,18 +244,20 @@ async fn read_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
     let finished = session.take_finished_work();
     let PreparedNode { entry, target, desired: early } = prepared;
     let found = session.probe()?;
+    let probe = found.to_plain_value();
     let system = NodeSystem {
         family: Some(found.family.clone()),
         release: Some(PlainValue::from(found.release)),
         id: Some(found.id.clone()),
-        hardware: NodeHardware::from_facts(&found.to_plain_value()),
+        hardware: NodeHardware::from_facts(&probe),
+        login: NodeLogin::from_facts(&probe),
     };
     let folder = FactsFolder::new(context.workspace.root(), &node);
     let (entry, desired, survey) = match early.zip(survey) {
         Some((desired, survey)) if system == entry.system => (entry, desired, survey),
         _ => {
             // If the facts cannot be written, `plan_from_facts` warns about it.
-            let _ = folder.write_probe(found.to_plain_value());
+            let _ = folder.write_probe(probe.clone());
             let entry = rebuild_entry(&context.workspace, &node, system)?;
             let desired = context.build_desired_state(&entry, &target, options)?;
             observer.event(&HostRunEvent::Phase { node: &node, phase: "reading facts" });
@@ -271,7 +273,7 @@ async fn read_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
         .iter()
         .map(|module_state| (module_state.name.clone(), folder.read_record(&module_state.name)))
         .collect();
-    let (bystanders, probe) = (Vec::new(), found.to_plain_value());
+    let bystanders = Vec::new();
     let planned_node =
         PlannedNode { node, session, desired, facts, collected, recorded, entry, bystanders, probe, read_at };
     Ok((planned_node, finished))

@@ -72,8 +72,8 @@ fn prepare_node(context: &HostRunContext, entry: &NodeEntry, options: &HostRunOp
         true => {
             let build = |entry: &NodeEntry| context.build_desired_state(entry, &target, options);
             match build(entry) {
-                // Facts of earlier releases lack the hardware, which a module may need. Then the node says it.
-                Err(_) if entry.with_example_hardware().is_some_and(|entry| build(&entry).is_ok()) => None,
+                // A module may need facts that are missing or out of date. Then the node says them.
+                Err(_) if entry.with_example_facts().is_some_and(|entry| build(&entry).is_ok()) => None,
                 desired => Some(desired?),
             }
         }

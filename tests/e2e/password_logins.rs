@@ -1,0 +1,104 @@
+//! Logins with a password, at a terminal.
+
+use crate::common::fleet::{
+    FleetWorkspace, NodeChange, SUDO_WITHOUT_PASSWORD, add_account, change_node, fleet_dir, node_address, run_on_node,
+    wait_for_sshd,
+};
+use crate::common::terminal::TerminalSession;
+
+const NODES: [&str; 3] = ["debian4", "debian5", "debian6"];
+const KEYS: &str = "/home/typist/.ssh/authorized_keys";
+
+/// Adds the user `typist`, whom sshd asks for a password by `method`.
+fn add_typist(node: &str, password: &str, method: &str) -> [NodeChange; 2] {
+    let account = add_account(node, "typist", "/bin/sh", SUDO_WITHOUT_PASSWORD);
+    let (file, reload) = ("/etc/ssh/sshd_config.d/00-a-typist.conf", "systemctl restart ssh");
+    let allow = format!("echo typist:{password} | chpasswd; echo '{method}Authentication yes' >{file}; {reload}");
+    let change = change_node(node, &allow, &format!("rm {file}; {reload}"));
+    wait_for_sshd(node);
+    [account, change]
+}
+
+/// A workspace whose only operation is followed by a login of the access guard.
+fn create_workspace(nodes: &[&str], command: &str) -> FleetWorkspace {
+    let workspace = FleetWorkspace::new(nodes);
+    workspace.role("modules: [door]\ndeployment: {ssh_user: typist}\n");
+    let run = format!("run = '{command}; touch ~typist/done', creates = '/home/typist/done'");
+    let undo = format!("undo = 'mv {KEYS}.old {KEYS}'");
+    workspace.module(
+        "door",
+        "Config = schema()\n",
+        &format!("def resources(config):\n    return [command('door', {run}, {undo}, guards_access = True)]\n"),
+    );
+    workspace
+}
+
+fn apply_at_terminal(workspace: &FleetWorkspace) -> TerminalSession {
+    TerminalSession::start(&workspace.command(&["apply", "--role", "web", "--confirm"]))
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn one_password_serves_all_new_servers_and_a_mistyped_one_reaches_only_one() {
+    let methods = ["Password", "KbdInteractive", "Password"];
+    let _users: Vec<_> = NODES.iter().zip(methods).map(|(node, how)| add_typist(node, "first-word", how)).collect();
+    let count_failures = || {
+        let count =
+            |node| run_on_node(node, "journalctl -u ssh | grep -c 'authentication failure.*user=typist' || true");
+        NODES.map(|node| count(node).trim().parse::<u32>().expect("a number")).iter().sum::<u32>()
+    };
+    for node in NODES {
+        run_on_node(node, &format!("rm {KEYS}"));
+    }
+    let before = count_failures();
+    let workspace = create_workspace(&NODES, "true");
+    let mut terminal = apply_at_terminal(&workspace);
+    terminal.answer_secret("assword: ", "mistyped");
+    terminal.answer_secret("assword: ", "first-word");
+    let screen = terminal.finish(0);
+    assert!(screen.matches("assword: ").count() == 2 && !screen.contains("first-word"), "{screen}");
+    assert_eq!(count_failures(), before + 1);
+    let found = std::process::Command::new("grep").args(["-rq", "first-word"]).arg(workspace.path()).status();
+    assert_eq!(found.expect("grep").code(), Some(1), "the password is in no record");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_node_does_not_get_the_password_of_its_jump_host() {
+    let [gate, node, _] = NODES;
+    let _users = [add_typist(gate, "gate-word", "Password"), add_typist(node, "node-word", "Password")];
+    run_on_node(node, &format!("rm {KEYS}"));
+    let workspace = create_workspace(&[], "true");
+    let known = fleet_dir().join("known_hosts");
+    let proxy = format!("ssh -o UserKnownHostsFile={} -W %h:%p typist@{}", known.display(), node_address(gate));
+    workspace.node(node, &node_address(node), &format!("  ssh_options: ['ProxyCommand={proxy}']\n"));
+    let mut terminal = apply_at_terminal(&workspace);
+    terminal.answer_secret(&format!("{}'s password: ", node_address(gate)), "gate-word");
+    terminal.answer_secret(&format!("{}'s password: ", node_address(node)), "node-word");
+    assert!(!terminal.finish(0).contains("not accepted"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn neither_a_password_nor_the_users_master_connection_hides_a_lost_key() {
+    let node = NODES[0];
+    let _user = add_typist(node, "first-word", "Password");
+    let workspace = create_workspace(&[node], &format!("mv {KEYS} {KEYS}.old"));
+    assert!(!apply_at_terminal(&workspace).finish(1).contains("'s password: "));
+    run_on_node(node, &format!("test -s {KEYS} && rm ~typist/done"));
+
+    let (config, ssh) = (workspace.path().join("config"), workspace.path().join("bin/ssh"));
+    let (own, fleet) = (workspace.path().display(), fleet_dir());
+    workspace.write("config", &format!("ControlPath {own}/master\nInclude {}/ssh_config\n", fleet.display()));
+    crate::common::files::write_program(
+        &ssh,
+        &format!("#!/bin/sh\nexec /usr/bin/ssh -F {} \"$@\"\n", config.display()),
+    );
+    let call = |args: &[&str]| assert!(std::process::Command::new(&ssh).args(args).status().expect("ssh").success());
+    call(&["-M", "-o", "ControlPersist=60", "-l", "typist", node, "true"]);
+    let mut apply = workspace.command(&["apply", "--role", "web", "--confirm"]);
+    let output = apply.env("PATH", format!("{own}/bin:/usr/bin:/bin")).output().expect("suil");
+    call(&["-q", "-O", "exit", node]);
+    assert_eq!(output.status.code(), Some(1), "{output:?}");
+    run_on_node(node, &format!("test -s {KEYS} && test -e ~typist/done"));
+}
