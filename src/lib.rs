@@ -9,6 +9,7 @@
 //! at [`cli::main`], then [`commands`].
 
 #![deny(unsafe_code)]
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the folders of tests need not be private"))]
 
 pub mod cli;
 pub mod commands;

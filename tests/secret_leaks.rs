@@ -4,6 +4,7 @@
 mod derived_forms;
 mod layer_leaks;
 mod old_secrets;
+mod temporary_folders;
 
 use crate::common::{
     files::write_program,

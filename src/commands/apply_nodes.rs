@@ -18,7 +18,7 @@ use crate::ui::{
 };
 use std::path::PathBuf;
 use std::sync::Arc;
-use suil_base::core::{Mask, PlainValue, Problem, Problems, clock, problem::ProblemKind};
+use suil_base::core::{Mask, PlainValue, Problem, Problems, clock, file, problem::ProblemKind};
 use suil_hosts::catalogue::{self, Catalogue};
 use suil_hosts::run::{self, NewRunRecord, RunRecorder, layer_runner, run_history::RunReport, saved_nodes};
 use tempfile::TempDir;
@@ -400,7 +400,8 @@ impl ApplyRound<'_> {
             Err(problem) if self.options.dry_run => problem,
             Err(problem) => return Err(problem),
         };
-        let folder = tempfile::tempdir().map_err(|e| Problem::io("make a folder in", &std::env::temp_dir(), &e))?;
+        let folder = file::create_temporary_folder(&std::env::temp_dir(), "suil-")
+            .map_err(|e| Problem::io("make a folder in", &std::env::temp_dir(), &e))?;
         let recorder = record.write_to(folder.path())?;
         let warning = Problem { kind: ProblemKind::Warning, ..problem };
         ui::print_warnings(&[warning.note("`suil runs` will not list this plan")], &mask);

@@ -5,9 +5,9 @@ use super::settings::read_variable;
 use rustix::process::{Pid, getpid, getuid, test_kill_process};
 use std::fs;
 use std::io::Write;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use suil_base::core::Problem;
+use suil_base::core::{Problem, file};
 use tempfile::TempDir;
 
 /// The start of such a folder's name, followed by the process id.
@@ -72,8 +72,7 @@ pub fn find_memory_folders() -> impl Iterator<Item = PathBuf> {
 
 fn create_folder(parent: &Path) -> std::io::Result<TempDir> {
     let prefix = format!("{PREFIX}{}-", getpid().as_raw_nonzero());
-    let mode = fs::Permissions::from_mode(0o700);
-    tempfile::Builder::new().prefix(&prefix).permissions(mode).tempdir_in(parent)
+    file::create_temporary_folder(parent, &prefix)
 }
 
 /// Removes the folders of killed processes.

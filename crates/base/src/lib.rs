@@ -8,6 +8,7 @@
 //! Begin reading at [`core::Problem`] and [`data::YamlValue`].
 
 #![deny(unsafe_code)]
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the folders of tests need not be private"))]
 
 pub mod core;
 pub mod data;

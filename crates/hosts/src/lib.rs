@@ -14,6 +14,7 @@
 //! Begin reading at [`catalogue::Catalogue::build`], then [`run`].
 
 #![deny(unsafe_code)]
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the folders of tests need not be private"))]
 
 pub mod catalogue;
 pub mod library;

@@ -13,6 +13,7 @@
 //! in the code. Begin reading at [`layer::render_layer`] and [`graph`].
 
 #![deny(unsafe_code)]
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the folders of tests need not be private"))]
 
 pub mod driver;
 pub mod graph;

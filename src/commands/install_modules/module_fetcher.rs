@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use suil_base::core::{
-    Problem,
+    Problem, file,
     file_tree::{DiskTree, FileTree},
     nearest::find_nearest,
 };
@@ -61,7 +61,7 @@ impl ModuleFetcher {
     /// # Errors
     /// It cannot be made.
     pub fn new(root: &Path, store: &Path) -> Result<ModuleFetcher, Problem> {
-        let room = tempfile::Builder::new().prefix(".new-").tempdir_in(store);
+        let room = file::create_temporary_folder(store, ".new-");
         let room = room.map_err(|e| Problem::io("make a folder in", store, &e))?;
         Ok(ModuleFetcher { root: root.to_owned(), room, sources: BTreeMap::new() })
     }

@@ -5,7 +5,6 @@ use rustix::fs::{FlockOperation, flock};
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs::File;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 use suil_base::core::{Cancellation, Mask, Problem, Result, file};
@@ -135,9 +134,7 @@ impl LayerPlans {
                 let _ = std::fs::remove_dir_all(entry.path());
             }
         }
-        let private = std::fs::Permissions::from_mode(0o700);
-        let made = tempfile::Builder::new().prefix("run-").permissions(private).tempdir_in(&self.folder);
-        let folder = made.map_err(failed)?;
+        let folder = file::create_temporary_folder(&self.folder, "run-").map_err(failed)?;
         let lock = lock_folder(folder.path(), FlockOperation::NonBlockingLockExclusive).map_err(failed)?;
         Ok(PlanFolder { folder, _lock: lock })
     }
@@ -196,6 +193,7 @@ fn lock_folder(folder: &Path, how: FlockOperation) -> std::io::Result<File> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::os::unix::fs::PermissionsExt;
 
     #[test]
     fn what_a_process_that_is_gone_left_is_removed_and_the_rest_is_not() {

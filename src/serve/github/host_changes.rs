@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
-use suil_base::core::{Problem, clock};
+use suil_base::core::{Problem, clock, file};
 use suil_base::git::{BareClone, is_workspace_path};
 
 /// The file that every workspace has.
@@ -90,7 +90,8 @@ pub fn compare_hosts(
     // The child process has no login, so it finds all files in the clone.
     clone.revision(from, is_workspace_path)?;
     clone.revision(to, is_workspace_path)?;
-    let room = tempfile::tempdir().map_err(|e| Problem::new(format!("cannot create a folder: {e}")))?;
+    let room = file::create_temporary_folder(&std::env::temp_dir(), "suil-")
+        .map_err(|e| Problem::new(format!("cannot create a folder: {e}")))?;
     let folder = room.path().join("workspace");
     clone.export(from, &folder)?;
     let (output, status) = run_diff(clone.folder(), &folder, from, to)?;

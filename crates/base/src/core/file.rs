@@ -5,7 +5,7 @@ use std::fs;
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
 use std::path::Path;
-use tempfile::NamedTempFile;
+use tempfile::{NamedTempFile, TempDir};
 
 /// Reads a regular file. A pipe or a device might never end.
 ///
@@ -59,6 +59,15 @@ pub fn read_text(path: &Path) -> std::io::Result<String> {
 
 fn to_text(bytes: Vec<u8>) -> std::io::Result<String> {
     String::from_utf8(bytes).map_err(|e| std::io::Error::new(std::io::ErrorKind::InvalidData, e.utf8_error()))
+}
+
+/// Creates a folder of mode 0700 in `parent`, with a random name after `prefix`. It is removed when it is dropped.
+///
+/// # Errors
+/// `parent` does not exist or cannot be written.
+#[allow(clippy::disallowed_methods, reason = "all temporary folders are made here")]
+pub fn create_temporary_folder(parent: &Path, prefix: &str) -> std::io::Result<TempDir> {
+    tempfile::Builder::new().prefix(prefix).permissions(fs::Permissions::from_mode(0o700)).tempdir_in(parent)
 }
 
 /// Writes `bytes` to `path` through a file beside it that is flushed and renamed. `mode` is the new file's mode.

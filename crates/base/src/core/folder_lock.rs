@@ -4,7 +4,6 @@ use super::file;
 use rustix::fs::{FlockOperation, flock};
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
@@ -18,8 +17,7 @@ pub struct FolderLock(#[allow(dead_code, reason = "it is open, and that is all")
 /// It cannot be made.
 pub fn create_locked_folder(all: &Path) -> io::Result<(TempDir, FolderLock)> {
     let _whole = lock_parent_folder(all)?;
-    let own = fs::Permissions::from_mode(0o700);
-    let folder = tempfile::Builder::new().prefix("").permissions(own).tempdir_in(all)?;
+    let folder = super::file::create_temporary_folder(all, "")?;
     let lock = File::open(folder.path())?;
     flock(&lock, FlockOperation::LockExclusive)?;
     Ok((folder, FolderLock(lock)))
@@ -54,6 +52,7 @@ fn lock_parent_folder(all: &Path) -> io::Result<File> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::os::unix::fs::PermissionsExt;
 
     #[test]
     fn a_folder_is_left_when_nobody_holds_it() {

@@ -90,7 +90,7 @@ impl ModuleStore {
     /// A file cannot be read or written, or the module is larger than allowed.
     pub fn add(&self, name: &str, source: &dyn FileTree, folder: &str) -> Result<String, Problem> {
         let store = self.create_folder()?;
-        let staging = tempfile::Builder::new().prefix(STAGING).tempdir_in(&store);
+        let staging = file::create_temporary_folder(&store, STAGING);
         let staging = staging.map_err(|e| Problem::io("make a folder in", &store, &e))?;
         let mut copy =
             ModuleCopy { name, source, into: staging.path().join("files"), digests: BTreeMap::new(), bytes: 0 };

@@ -2,11 +2,11 @@
 
 use super::{session_process, session_program};
 use crate::resource::{ControlDownload, FileContent, PublicKeys};
-use std::io::{Read, Write};
+use std::io::Read;
 use std::path::Path;
 use std::process::Stdio;
 use std::time::Duration;
-use suil_base::core::{Problem, digest, shell};
+use suil_base::core::{Problem, digest, file, shell};
 use tempfile::TempDir;
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
@@ -25,14 +25,13 @@ pub(super) async fn download_file(download: &ControlDownload) -> Result<(FileCon
         Problem::new(format!("the control machine cannot download `{}`", download.url)).note(words.trim().to_owned())
     };
     let io = |error: std::io::Error| wrong(error.to_string());
-    let folder = tempfile::tempdir().map_err(io)?;
+    let folder = file::create_temporary_folder(&std::env::temp_dir(), "suil-").map_err(io)?;
     let path = folder.path().join("download");
     let mut program = session_program::build_download_library();
     program.push_str(&format!("set -eu\nfetch_url {} {}", shell::quote(&download.url), quote_path(&path)));
     if !download.headers.is_empty() {
         let headers = folder.path().join("headers");
-        let mut file = std::fs::File::create(&headers).map_err(io)?;
-        file.write_all((download.headers.join("\n") + "\n").as_bytes()).map_err(io)?;
+        file::write(&headers, (download.headers.join("\n") + "\n").as_bytes(), 0o600)?;
         program.push_str(&format!(" {}", quote_path(&headers)));
     }
     let mut child = session_process::build_command("/bin/sh")

@@ -10,7 +10,7 @@ use chrono::{DateTime, Utc};
 use rustix::fs::{FlockOperation, flock};
 use std::fs;
 use std::io::Write;
-use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
@@ -88,11 +88,8 @@ impl NewRunRecord<'_> {
     pub fn write_to(&self, runs: &Path) -> Result<RunRecorder, Problem> {
         let NewRunRecord { root, started: at, about, nodes, plan, mask } = *self;
         file::ensure_private_folder(runs)?;
-        let aside = tempfile::Builder::new()
-            .prefix(".new-")
-            .permissions(fs::Permissions::from_mode(0o700))
-            .tempdir_in(runs)
-            .map_err(|e| Problem::io("make a folder in", runs, &e))?;
+        let aside =
+            file::create_temporary_folder(runs, ".new-").map_err(|e| Problem::io("make a folder in", runs, &e))?;
         for node in nodes {
             let folder = aside.path().join(&node.node);
             file::ensure_private_folder(&folder)?;

@@ -31,7 +31,7 @@ impl StateFolder {
         if let Ok(made) = create_in_tree(&root.join(STATES)) {
             return Ok(of(made, true));
         }
-        let folder = tempfile::tempdir().map_err(|e| {
+        let folder = file::create_temporary_folder(&std::env::temp_dir(), "suil-").map_err(|e| {
             let what =
                 format!("cannot create a folder to read states in, neither in `{STATES}` nor for temporary files: {e}");
             StateReadError::Message(what, Vec::new())
