@@ -48,7 +48,7 @@ class World:
         return getattr(self.github, f"do_{verb}")(repo=REPO, **words)
 
     def job(self, event, pull=None, code=0, **env):
-        """Runs the job for the newest event of this name."""
+        """Runs the job for the newest event of this name, and returns its output."""
         payload = next((one["payload"] for one in reversed(self.github.deliveries) if one["event"] == event), {"repository": self.repo.json()})
         self.runs += 1
         with tempfile.TemporaryDirectory() as room:
@@ -66,6 +66,7 @@ class World:
             done = subprocess.run([os.environ["SUIL"], "infra", "job", "here"], cwd=checkout, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if done.returncode != code:
             self.wrong.append(f"job {self.runs} ({event}) ended with {done.returncode}:\n{done.stdout[-4000:]}")
+        return done.stdout
 
     def comment(self, pull, body, by="anna", code=0, **env):
         self.do("comment", pull=pull, body=body, by=by)
@@ -161,6 +162,13 @@ def main():
     world.comment(44, "suil unlock")
     expect("reply", world.reply(44), "**Unlocked**", "`stacks/flaky`")
     expect("refs after the unlock", str("locks" in world.refs()), "False")
+
+    # A refused check fails the job, after all other work
+    world.github.do_refuse(["stackorder/resolve"])
+    world.do("open", pull=45, files={"stacks/web/other.tf": "locals {}\n"})
+    expect("log", world.job("pull_request", 45, code=1), "`stackorder/resolve`", "POST /repos/acme/infra/check-runs", "CheckRun, name, invalid")
+    expect("comment", world.text(45), "1 stack affected")
+    expect("checks", world.check(45, "stackorder/plan"), "success: 1 stack planned")
 
     # Drift
     world.job("schedule")

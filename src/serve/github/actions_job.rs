@@ -28,7 +28,7 @@ use crate::ui::{self, ExitKind};
 use chrono::{DateTime, Utc};
 use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use suil_base::core::{Mask, Problem, Problems, clock, file};
 use suil_base::git::GitRepository;
@@ -48,11 +48,13 @@ pub struct ActionsJob {
     dispatches: Mutex<VecDeque<Dispatch>>,
     /// Runs on which another job is working.
     elsewhere: Mutex<BTreeSet<String>>,
+    /// The answer to the first check that GitHub has refused.
+    pub refusal: OnceLock<GithubError>,
 }
 
 impl ActionsJob {
     fn new(workflow_run: i64) -> ActionsJob {
-        ActionsJob { workflow_run, dispatches: Mutex::default(), elsewhere: Mutex::default() }
+        ActionsJob { workflow_run, dispatches: Mutex::default(), elsewhere: Mutex::default(), refusal: OnceLock::new() }
     }
 
     pub fn add_dispatch(&self, dispatch: Dispatch) {
@@ -161,7 +163,7 @@ pub fn run_actions_job(tree: &StackTreeArgs, context: &CliContext) -> CliResult 
         return Ok(ExitKind::Done);
     }
     let parent = read_variable("RUNNER_TEMP").map_or_else(std::env::temp_dir, PathBuf::from);
-    let folder = tempfile::Builder::new().prefix("suil-job-").tempdir_in(&parent);
+    let folder = file::create_temporary_folder(&parent, "suil-job-");
     let folder = folder.map_err(|e| Problem::io("make a folder in", &parent, &e))?;
     let settings = environment.build_settings(folder.path())?;
     let job = ActionsJob::new(environment.workflow_run);
@@ -220,6 +222,9 @@ impl JobWork<'_> {
         let saved = self.pull.map(|number| stored_pull::save_pull(self.server, self.repo, number));
         worked?;
         saved.transpose()?;
+        if let Some(refusal) = self.job.refusal.get() {
+            return Err(refusal.clone().into());
+        }
         let filter = StackRunFilter { repo: Some(self.repo.name.clone()), ..StackRunFilter::default() };
         for run in self.server.store.runs(&filter)? {
             let is_of_pull = run.pull_request() == self.pull;

@@ -33,8 +33,8 @@ const API_VERSION: &str = "2022-11-28";
 pub enum GithubError {
     /// GitHub asks to wait. The request had no effect.
     Limited { until: DateTime<Utc> },
-    /// GitHub refused it.
-    Refused { status: u16, message: String },
+    /// GitHub refused it. `request` is the method and the path.
+    Refused { status: u16, message: String, request: String },
     /// There was no valid response, so it is unknown whether the request had an effect.
     Unsure(String),
     /// The server ends.
@@ -47,7 +47,9 @@ impl std::fmt::Display for GithubError {
             GithubError::Limited { until } => {
                 write!(f, "GitHub accepts no requests before {}", clock::format_timestamp(*until))
             }
-            GithubError::Refused { status, message } => write!(f, "GitHub refuses with status {status}: {message}"),
+            GithubError::Refused { status, message, request } => {
+                write!(f, "GitHub refuses {request} with status {status}: {message}")
+            }
             GithubError::Unsure(reason) => write!(f, "GitHub gives no valid answer: {reason}"),
             GithubError::Stopped => f.write_str("the server is shutting down"),
         }
@@ -93,6 +95,8 @@ pub struct GithubClient {
 }
 
 struct RawResponse {
+    /// The method and the path of the request.
+    request: String,
     status: u16,
     headers: HeaderMap,
     text: String,
@@ -394,7 +398,8 @@ impl GithubClient {
                     address = target.to_owned();
                 }
                 Some(_) => {
-                    return Err(GithubError::Refused { status, message: "it redirects to another host".to_owned() });
+                    let message = "it redirects to another host".to_owned();
+                    return Err(GithubError::Refused { status, message, request: response.request });
                 }
             }
         }
@@ -428,7 +433,8 @@ impl GithubClient {
         let (parts, mut body) = response.map_err(failed)?.into_parts();
         let bytes = body.with_config().limit(MAX_BODY).read_to_vec().map_err(failed)?;
         let text = String::from_utf8_lossy(&bytes).into_owned();
-        Ok(RawResponse { status: parts.status.as_u16(), headers: parts.headers, text })
+        let request = format!("{method} {}", address.strip_prefix(&self.api_url).unwrap_or(address));
+        Ok(RawResponse { request, status: parts.status.as_u16(), headers: parts.headers, text })
     }
 }
 
@@ -442,12 +448,22 @@ impl RawResponse {
             (200..=299, Some(value)) => Ok(JsonResponse { value, next: find_next_page(&self.headers) }),
             (200..=299, None) | (500.., _) => Err(GithubError::Unsure(format!("status {} without JSON", self.status))),
             (status, value) => {
-                let message =
-                    value.as_ref().and_then(|value| value.get("message")?.as_str()).unwrap_or("no reason given");
-                Err(GithubError::Refused { status, message: message.to_owned() })
+                let message = read_reasons(&value.unwrap_or_default());
+                Err(GithubError::Refused { status, message, request: self.request })
             }
         }
     }
+}
+
+/// The `message` of a refusal with its `errors`, which are texts or objects.
+fn read_reasons(body: &Value) -> String {
+    let message = body.get("message").and_then(Value::as_str).unwrap_or("no reason given");
+    let describe = |error: &Value| {
+        let parts = ["resource", "field", "code", "message"].into_iter().filter_map(|key| error.get(key)?.as_str());
+        parts.chain(error.as_str()).collect::<Vec<_>>().join(", ")
+    };
+    let errors = body.get("errors").and_then(Value::as_array).into_iter().flatten();
+    errors.fold(message.to_owned(), |text, error| format!("{text} ({})", describe(error)))
 }
 
 /// The address with `rel="next"` in the header `Link`.
@@ -492,14 +508,22 @@ mod tests {
     #[test]
     fn only_json_is_an_answer() {
         let read = |status, text: &str| {
-            RawResponse { status, headers: HeaderMap::new(), text: text.to_owned() }.read().map(|read| read.value)
+            let request = "GET /app".to_owned();
+            RawResponse { request, status, headers: HeaderMap::new(), text: text.to_owned() }
+                .read()
+                .map(|read| read.value)
         };
         assert_eq!(read(204, ""), Ok(Value::Null));
         assert_eq!(read(200, "[1]"), Ok(json!([1])));
         for (status, text) in [(200, ""), (200, "<html>"), (502, "<html>"), (500, "{}")] {
             assert!(matches!(read(status, text), Err(GithubError::Unsure(_))), "{status} {text}");
         }
-        let message = "Not Found".to_owned();
-        assert_eq!(read(404, "{\"message\": \"Not Found\"}"), Err(GithubError::Refused { status: 404, message }));
+        for (text, reason) in [
+            (r#"{"message": "Not Found"}"#, "Not Found"),
+            (r#"{"message": "No", "errors": [{"field": "a", "code": "invalid"}, "b"]}"#, "No (a, invalid) (b)"),
+        ] {
+            let error = read(404, text).expect_err("refused");
+            assert_eq!(error.to_string(), format!("GitHub refuses GET /app with status 404: {reason}"));
+        }
     }
 }

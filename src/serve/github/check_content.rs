@@ -101,7 +101,7 @@ impl CheckContent {
         }
     }
 
-    /// The body of the request. Fields without a value are left out, since GitHub refuses `null`.
+    /// The body of the request. Fields without a value are left out, since GitHub refuses `null` and an empty address.
     pub fn to_json(&self) -> Value {
         let mut output = json!({ "title": self.title, "summary": cut_lines(&self.summary, MOST, &self.url) });
         if let Some(text) = &self.text {
@@ -111,7 +111,10 @@ impl CheckContent {
             output["annotations"] =
                 self.annotations.iter().take(ANNOTATIONS_AT_ONCE).map(CheckAnnotation::to_json).collect();
         }
-        let mut body = json!({ "name": self.name, "details_url": self.url, "external_id": self.run, "output": output });
+        let mut body = json!({ "name": self.name, "external_id": self.run, "output": output });
+        if !self.url.is_empty() {
+            body["details_url"] = json!(self.url);
+        }
         match self.status.is_open() {
             true => body["status"] = json!(self.status.word()),
             false => {

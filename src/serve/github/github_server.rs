@@ -148,7 +148,7 @@ impl GithubServer {
     /// GitHub refuses the key. If it cannot be reached, the server starts nevertheless.
     pub fn check_app(&self) -> Result<(), Problem> {
         match self.github.call_as_app(Method::GET, "/app", None) {
-            Err(GithubError::Refused { status: 401, message }) => {
+            Err(GithubError::Refused { status: 401, message, .. }) => {
                 Err(Problem::new(format!("GitHub does not accept the private key of the App: {message}"))
                     .help("GITHUB_APP_ID and GITHUB_APP_PRIVATE_KEY must belong to the same App"))
             }

@@ -18,6 +18,9 @@ use suil_terraform::graph::{self, AffectedQuery};
 use suil_terraform::store::sql::SqlValue;
 use suil_terraform::store::{StackCheckState, StackPhase, StackRunMode};
 
+/// The number of refused checks of stacks after which the others wait. Each attempt counts towards GitHub's limits.
+const MOST_REFUSALS: usize = 5;
+
 /// The state of a pull request that is written to GitHub.
 pub struct Publication<'a> {
     pub server: &'a GithubServer,
@@ -115,7 +118,15 @@ impl Publication<'_> {
         let writer =
             CheckWriter { prefix: &server.settings.checks, view, table: "", base_url: &server.settings.base_url };
         let checks = writer.stacks(|stack| self.text(stack)).into_iter().chain(self.list_named_checks(runs)?);
-        checks.into_iter().try_for_each(|check| sync_check(server, self.repo, &self.pull.head, &check))
+        let mut refusals = 0;
+        for check in checks {
+            let written = write_check(server, self.repo, &self.pull.head, &check);
+            refusals += usize::from(report_refusal(server, &check, written)?);
+            if refusals == MOST_REFUSALS {
+                break;
+            }
+        }
+        Ok(())
     }
 
     /// The checks that jobs have reported, such as those of other programs.
@@ -278,11 +289,35 @@ fn find_known_check(
     })
 }
 
-/// Writes a check run if it has changed. One that has a conclusion is never opened again; a new one replaces it.
+/// Writes a check run if it has changed. If GitHub refuses it, the work goes on, and the next update tries it again.
 ///
 /// # Errors
 /// GitHub or the store failed.
 pub fn sync_check(
+    server: &GithubServer,
+    repo: &Repository,
+    revision: &str,
+    check: &CheckContent,
+) -> Result<(), WorkError> {
+    report_refusal(server, check, write_check(server, repo, revision, check)).map(drop)
+}
+
+/// Returns true if GitHub has refused a check. That is logged, and fails a job of GitHub Actions at its end.
+fn report_refusal(
+    server: &GithubServer,
+    check: &CheckContent,
+    written: Result<(), WorkError>,
+) -> Result<bool, WorkError> {
+    let Err(WorkError::Github(error @ GithubError::Refused { .. })) = written else { return written.map(|()| false) };
+    super::workers::log(server, &format!("cannot write the check `{}`: {error}", check.name));
+    if let Some(job) = &server.job {
+        job.refusal.get_or_init(|| error);
+    }
+    Ok(true)
+}
+
+/// A check run that has a conclusion is never opened again; a new one replaces it.
+fn write_check(
     server: &GithubServer,
     repo: &Repository,
     revision: &str,
@@ -330,7 +365,8 @@ pub fn sync_check(
     for more in check.annotations.chunks(ANNOTATIONS_AT_ONCE).skip(1) {
         let annotations: Value = more.iter().map(CheckAnnotation::to_json).collect();
         let output = json!({ "title": check.title, "summary": check.summary, "annotations": annotations });
-        api.change_check(number, &json!({ "output": output }))?;
+        let added = api.change_check(number, &json!({ "output": output }));
+        report_refusal(server, check, added.map_err(WorkError::from))?;
     }
     let known = KnownCheck { number: Some(number), run: check.run.clone(), is_open: check.status.is_open(), digest };
     Ok(put_known_check(server, repo.id, revision, &check.name, &known)?)

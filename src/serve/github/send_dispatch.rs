@@ -60,7 +60,7 @@ pub fn send_dispatch(server: &GithubServer, repo: &Repository, dispatch: &mut Di
             dispatch.workflow_run = answer.get("workflow_run_id").and_then(Value::as_i64);
             dispatch.url = answer.get("html_url").and_then(Value::as_str).map(str::to_owned);
         }
-        Err(GithubError::Refused { status, message }) => {
+        Err(GithubError::Refused { status, message, .. }) => {
             dispatch.state = DispatchState::Refused;
             dispatch.error = Some(describe_refusal(server, status, &message));
         }
