@@ -89,3 +89,41 @@ fn a_login_name_is_no_part_of_a_node() {
     assert_eq!(left.status, 64, "{left:?}");
     assert!(left.stderr.contains("use `suil adopt web-1`, with `deployment: {ssh_user: root}`"), "{left:?}");
 }
+
+#[test]
+fn passwords_of_cron_jobs_stay_out_of_the_data() {
+    let secret = [
+        "sshpass -p geheim ssh b",
+        "/usr/bin/redis-cli -h b -a geheim save",
+        "mongodump -p geheim",
+        "lftp -u me,geheim b",
+        "ldapsearch -xw geheim",
+        "curl -ume:geheim b",
+        "curl 'b/?a&c' -fsSu 'me:geheim'",
+        "wget b/cron.php?key=geheim",
+        r"smbclient -U me\%geheim",
+        "DB_PW=geheim dump",
+        "MYSQL_PWD = geheim",
+        "SSHPASS=geheim copy",
+        "REDISCLI_AUTH=geheim save",
+        "echo geheim | gpg --passphrase-fd 0",
+        "zip -rP geheim a.zip a",
+        "7z a -pgeheim a",
+        "openssl enc -k geheim",
+        "docker login -u me -p geheim",
+        "git pull https://geheim@b/r",
+        "curl -H 'Authorization: token geheim' b",
+        "$MYSQLDUMP -pgeheim shop",
+        "/opt/backup-mysql.sh -pgeheim",
+    ];
+    let harmless =
+        ["mongodump --out /b && mkdir -p /c", "rsync -aP -e 'ssh -p 22' a me@b:c", "sort --key=2 a", "zip -r a.zip a"];
+    let sandbox = build_sandbox();
+    for (number, command) in secret.iter().chain(&harmless).enumerate() {
+        sandbox.write(&format!("root/etc/cron.d/job{number}"), &format!("@daily root {command}\n"));
+    }
+    let left = sandbox.run(&["adopt", "web-1"]);
+    let text = fs::read_to_string(sandbox.path().join("data/nodes/web-1.yaml")).expect("the file");
+    assert!(!text.contains("geheim") && harmless.iter().all(|command| text.contains(command)), "{text}");
+    assert!(left.stdout.contains("read the cron jobs before you commit them"), "{left:?}");
+}

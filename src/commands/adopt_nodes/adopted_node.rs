@@ -80,7 +80,7 @@ impl AdoptedNode {
 
     pub fn render(&self) -> String {
         if !self.is_changed {
-            return format!("{}: {} has everything already\n", self.name, self.path) + &self.render_untaken();
+            return format!("{}: {} has everything already\n", self.name, self.path) + &self.render_notes();
         }
         let verb = if self.is_new { "wrote" } else { "added to" };
         let mut text = format!("{}: {verb} {}\n", self.name, self.path);
@@ -92,11 +92,19 @@ impl AdoptedNode {
             });
             text.push_str(&format!("  {module}: {}\n", fields.collect::<Vec<_>>().join(", ")));
         }
-        text + &self.render_untaken()
+        text + &self.render_notes()
     }
 
-    pub fn render_untaken(&self) -> String {
-        if self.untaken.is_empty() { String::new() } else { render_untaken_items(&self.untaken, usize::MAX, "") }
+    /// The items that were left out, and a reminder to check the others.
+    pub fn render_notes(&self) -> String {
+        let mut text = String::new();
+        if !self.untaken.is_empty() {
+            text = render_untaken_items(&self.untaken, usize::MAX, "");
+        }
+        if self.added.get("cron").is_some() {
+            text.push_str("note: read the cron jobs before you commit them: suil cannot recognize every password\n");
+        }
+        text
     }
 }
 

@@ -98,7 +98,7 @@ fn read_and_write(options: &AdoptOptions, context: &CliContext, host_run: &mut H
     let rows = || nodes.iter().map(|node| node.to_plain_value(options.dry_run)).collect::<PlainValue>();
     let value = || PlainValue::from_iter([("nodes", rows())]);
     if options.dry_run && context.output == OutputFormat::Text {
-        ui::print_stderr(&nodes.iter().map(AdoptedNode::render_untaken).collect::<String>());
+        ui::print_stderr(&nodes.iter().map(AdoptedNode::render_notes).collect::<String>());
     }
     ui::print_result(context.output, || render_nodes(&nodes, options.dry_run), value)?;
     Ok(if problems.is_empty() { ExitKind::Done } else { ui::print_problems(&problems, &host_run.mask()) })

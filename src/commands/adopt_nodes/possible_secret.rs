@@ -1,72 +1,55 @@
 //! Finds text that could be a secret. A harmless text that is left out is named, so the search may find too much.
 
-/// The end of a name whose value is a secret.
-const NAMES: &[&str] = &[
-    "password",
-    "passwd",
-    "passphrase",
-    "pass",
-    "pwd",
-    "secret",
-    "token",
-    "apikey",
-    "api_key",
-    "api-key",
-    "access_key",
-    "access-key",
-    "private_key",
-    "private-key",
-    "auth_key",
-    "authkey",
-    "secret_key",
-    "secret-key",
+use regex::RegexSet;
+use std::sync::LazyLock;
+use suil_base::core::secret_names::{ends_with_secret_name, split_at_assignments};
+
+/// Programs, and the start of the argument that gives them a password. Both are patterns.
+const PROGRAMS: &[(&str, &str)] = &[
+    (r"\w*(?i:mysql|maria)\S*|xtrabackup|7z[arz]?|rar|unrar", r"-h?p[^\s$]"),
+    (r"sshpass|mongo\w*|mydumper|ncftp\w*|cqlsh|rabbitmqadmin|useradd|usermod|login", "-p"),
+    (r"(?:redis|valkey|keydb)-cli", r"-a|(?i:auth)\s"),
+    (r"ldap\w+", "-[a-zA-Z]*w"),
+    (r"zip|unzip|ipmitool|sqlcmd|bcp|mosquitto_[ps]ub", "-[a-zA-Z]*P"),
+    ("lftp", r"(?:-u|--user)\s*\S+,|user\s"),
+    ("curl", r"(?:-[a-zA-Z]*[uU]|--(?:proxy-)?user)\s*\S*:|-b|--cookie\s"),
+    (r"smb\w+|rpcclient|net", r"(?:-U|--user)\s*\S+%"),
+    ("openssl", r"-[kK]\s"),
+    (r"snmp\w+", "-[cAX]"),
+    ("htpasswd", "-[a-zA-Z]*b"),
+    ("swaks|send[eE]mail", "-[ax]p"),
+    ("sqlplus|rman|expdp|impdp", r"\w+/\S"),
 ];
+
+/// Patterns for secrets in any command.
+const FORMS: &[&str] = &[
+    r"\s(?:-u|--user)[\s=]+\S*:",
+    r"(?i)\b(?:bearer|basic|identified by)\s+\S|authorization:",
+    // A login in an address. For HTTP, the name alone may be a token.
+    r"://[^/\s]*:[^/\s]*@|https?://[^/\s]+@",
+    // These names are too common to count everywhere.
+    r"(?i:[?&][\w-]*(?:key|auth|sig|signature))=|(?:KEY|AUTH)\s*=\s*[^\s/]|(?i:\bx-[\w-]*key):",
+    // A password on the standard input.
+    r"--pass\w*-(?:fd|stdin)|\b(?:echo|printf)\s.*\|.*\b(?:\w*passwd|kinit|cryptsetup|stdin|sudo\s+-S)\b",
+    // The placeholder of a secret that suil knows.
+    "hmac-sha256:",
+];
+
+static PATTERNS: LazyLock<Option<RegexSet>> = LazyLock::new(|| {
+    // The arguments of a program end with its command, but not within quotes.
+    let between = r#"(?:[^|;&]|"[^"]*"|'[^']*')*"#;
+    let calls = PROGRAMS.iter().map(|(name, argument)| format!(r#"\b(?:{name})(?:\s{between})?\s["']?(?:{argument})"#));
+    RegexSet::new(calls.chain(FORMS.iter().map(|form| (*form).to_owned()))).ok()
+});
 
 /// True if a part of the text could be a secret: the value of a password, a token, or a long random word.
 pub fn may_contain_secret(text: &str) -> bool {
-    let lower = text.to_ascii_lowercase();
-    let words: Vec<&str> = lower.split_whitespace().collect();
-    let named = words.iter().enumerate().any(|(at, word)| {
-        let next = words.get(at + 1).copied().unwrap_or_default();
-        has_secret_value(word) || is_secret_option(word, next, &lower)
-    });
-    // The placeholder of a secret that suil knows.
-    named || has_login_in_address(&lower) || lower.contains("hmac-sha256:") || text.split(is_boundary).any(is_random)
-}
-
-/// `DB_PASSWORD=x`, `token: x`, `password=x,uid=0`
-fn has_secret_value(word: &str) -> bool {
-    let mut rest = word;
-    while let Some((name, value)) = rest.split_once(['=', ':']) {
-        if is_secret_name(name) && !value.trim_matches(['"', '\'']).is_empty() {
-            return true;
-        }
-        rest = value;
-    }
-    false
-}
-
-fn is_secret_name(name: &str) -> bool {
-    let name = name.trim_matches(['"', '\'', '-', ',']);
-    NAMES.iter().any(|end| name.ends_with(end))
-}
-
-/// `--password x`, `-u name:x` of curl, `-px` of MySQL, `Bearer x`
-fn is_secret_option(word: &str, next: &str, line: &str) -> bool {
-    let is_client = line.contains("mysql") || line.contains("mariadb") || line.contains("sshpass");
-    word.starts_with('-') && is_secret_name(word) && !next.is_empty()
-        || word.ends_with(':') && is_secret_name(word.trim_end_matches(':')) && !next.is_empty()
-        || matches!(word, "-u" | "--user") && next.contains(':')
-        || is_client && word.starts_with("-p") && word.len() > 2 && !word.starts_with("-p$")
-        || matches!(word.trim_matches(['"', '\'']), "bearer" | "basic") && !next.is_empty()
-}
-
-/// `https://name:password@host`
-fn has_login_in_address(text: &str) -> bool {
-    text.split("://").skip(1).any(|rest| {
-        let host = rest.split(['/', ' ']).next().unwrap_or_default();
-        host.split_once('@').is_some_and(|(login, _)| login.contains(':'))
-    })
+    let is_set = |value: &str| !value.trim_matches(['"', '\'']).is_empty();
+    let mut before_last = text.split_whitespace().rev().skip(1);
+    split_at_assignments(text).any(|(name, value)| ends_with_secret_name(name) && is_set(value))
+        || before_last.any(|word| word.starts_with('-') && ends_with_secret_name(word))
+        || PATTERNS.as_ref().is_none_or(|patterns| patterns.is_match(text))
+        || text.split(is_boundary).any(is_random)
 }
 
 fn is_boundary(c: char) -> bool {

@@ -1,17 +1,8 @@
 //! Finds settings of a node whose names show that their values are secrets: `password=…`, `"api_token": …`.
 
-use regex::Regex;
 use std::borrow::Cow;
-use std::sync::LazyLock;
-use suil_base::core::{mask::mask_url_passwords, secret_names::SECRET_NAMES};
-
-/// A name followed by `=` or `:`. The value is the rest of the line, since it may contain anything.
-static NAMED: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(&format!(r#"(?i)(?:{SECRET_NAMES}|pwd|pw|(?:\b|[0-9_.-])pass)["']?[ \t]*[=:][ \t]*"#)).ok()
-});
-
-/// Values that are never secrets, whatever their name is.
-const PLAIN: &[&str] = &["yes", "no", "true", "false", "on", "off", "none", "null", "nil", "\"\"", "''", "{", "["];
+use suil_base::core::mask::mask_url_passwords;
+use suil_base::core::secret_names::{ends_with_secret_name, is_switch_or_empty, split_at_assignments};
 
 /// Folders with files that contain secrets: the paths of such files may be shown.
 const FOLDERS: &[&str] = &["/etc/", "/var/", "/run/", "/usr/", "/opt/", "/srv/", "/home/", "/root/", "/proc/"];
@@ -28,8 +19,10 @@ pub fn cover_named_secrets<'a>(text: &'a str, cover: &dyn Fn(&str) -> String) ->
 
 fn cover_line<'a>(line: &'a str, cover: &dyn Fn(&str) -> String) -> Cow<'a, str> {
     let text = line.trim_end();
-    let names = NAMED.as_ref().into_iter().flat_map(|named| named.find_iter(text));
-    let secret = names.map(|name| text.split_at(name.end())).find(|(name, value)| is_secret(name, value));
+    // The value is the rest of the line, since it may contain anything.
+    let named = split_at_assignments(text).filter(|(name, _)| ends_with_secret_name(name));
+    let secret =
+        named.map(|(_, value)| text.split_at(text.len() - value.len())).find(|(name, value)| is_secret(name, value));
     match secret {
         Some((name, value)) => {
             let end = line.get(text.len()..).unwrap_or_default();
@@ -44,9 +37,8 @@ fn is_secret(name: &str, value: &str) -> bool {
     let path = word.trim_matches(['"', '\'']);
     // `passwd: files systemd` of nsswitch.conf.
     let database = name.trim().eq_ignore_ascii_case("passwd:");
-    let plain = word.is_empty() || PLAIN.iter().any(|plain| word.eq_ignore_ascii_case(plain));
     let file = FOLDERS.iter().any(|folder| path.starts_with(folder)) && !path.contains([' ', ',']);
-    !(database || plain || file)
+    !(database || is_switch_or_empty(word) || file)
 }
 
 #[cfg(test)]
