@@ -91,7 +91,7 @@ fn render_source_line(
     let pad = " ".repeat(number.len());
     push_line(out, &format!("{pad}{} {}", paint.quiet("-->"), terminal_text::clean_line(&place.to_string())));
     let bar = paint.quiet("|");
-    let Some(raw) = place.source_line().filter(|raw| mask.apply(raw) == *raw) else {
+    let Some(raw) = place.source_line().filter(|raw| mask.apply(raw) == *raw && !place.may_show_secret()) else {
         // The line no longer exists, or contains a secret, so only its place is shown.
         if let Some(expected) = expected {
             push_line(out, &format!("{pad} {} {expected}", paint.quiet("=")));

@@ -142,3 +142,41 @@ fn every_wrong_row_of_a_list_is_named_at_its_line_of_the_data() {
         assert!(found.stderr.contains(&format!(" --> data/roles/{place}")), "{place} in\n{}", found.stderr);
     }
 }
+
+#[test]
+fn no_error_quotes_a_secret_that_is_written_in_plain_text() {
+    let sandbox = reef();
+    let schema =
+        "Config = schema(port = t.int(), password = t.secret(), licence = t.secret(), codes = t.map(t.secret()))\n";
+    sandbox.write("modules/safe/code/config.star", schema);
+    let validate = |data: &str| {
+        sandbox.write("data/nodes/safe.yaml", &format!("modules: [safe]\nsafe:\n  {data}\n"));
+        sandbox.run(&["validate"]).stderr
+    };
+    let cases = [
+        "licence: CANARY",
+        "licence: |\n    CANARY",
+        "licence: [CANARY]",
+        "license: CANARY",
+        "{licence: CANARY, port: x}",
+        "codes: {a: CANARY}",
+        "codes: a=CANARY",
+        "- licence: CANARY",
+        "password: a\n  password: CANARY",
+        "password: \"CANARY",
+        "password: CANARY: x",
+        "password: !CANARY",
+        "password: *CANARY",
+        "password: !ENC[CANARY!]",
+        "password CANARY",
+        "url: https://me:CANARY@example.com",
+        "{password:CANARY}",
+        "{password: a,CANARY}",
+        "secrets:\n    A: @CANARY",
+        "licence: |\n    -----BEGIN PRIVATE KEY-----\n  CANARY\n  port: 1",
+    ];
+    let mut wrong = cases.map(validate).to_vec();
+    wrong.retain(|errors| errors.contains("CANARY") || !errors.contains("--> data/nodes/safe.yaml:"));
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(validate("password: CANARY\n  port: many").contains("4 |   port: many"));
+}

@@ -27,6 +27,7 @@ pub mod python_number;
 pub mod run_list;
 pub mod secret_digest;
 pub mod secret_forms;
+mod secret_lines;
 pub mod secret_names;
 pub mod shell;
 pub mod source_text;

@@ -157,6 +157,7 @@ impl<'a> YamlBuilder<'a> {
             }
             Event::Alias(id) => (self.alias(id, &span, depth)?, 0),
             Event::UnresolvedAlias(name) => {
+                let name = place.hide_if_secret(&name);
                 self.problem(
                     Problem::new(format!("unknown alias `{name}`"))
                         .at(place)

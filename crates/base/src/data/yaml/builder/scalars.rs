@@ -120,6 +120,8 @@ impl YamlBuilder<'_> {
         let path = self.key();
         let item = key.is_none() && !path.is_empty();
         let what = if item { "item" } else { "key" };
+        // In `{password: a,b}` and `{password:a}`, a part of the secret is read as a key.
+        let path = key.unwrap_or(place).hide_if_secret(&path);
         self.problem(
             Problem::new(format!("the {what} `{path}` {NO_VALUE}")).at(key.unwrap_or(place)).expected(
                 "expected a value: `{}` for an empty mapping, `[]` for an empty list, `!delete` to remove it",

@@ -79,16 +79,18 @@ impl YamlBuilder<'_> {
     }
 
     fn report_unknown_tag(&mut self, written: &str, place: Place) {
-        let mut problem = Problem::new(format!("unknown tag `{written}`"))
-            .at(place)
-            .expected(format!("expected one of `{}`", KNOWN.join("`, `")));
+        let describe = |tag: &str| {
+            Problem::new(format!("unknown tag `{tag}`"))
+                .at(place)
+                .expected(format!("expected one of `{}`", KNOWN.join("`, `")))
+        };
         let of_ansible = match written {
             "!vault" => Some("`suil encrypt` encrypts the value for suil; paste what it prints"),
             "!unsafe" => Some("remove the tag: suil takes each text as it is"),
             _ => None,
         };
         if let Some(help) = of_ansible {
-            self.problem(problem.help(help));
+            self.problem(describe(written).help(help));
             return;
         }
         let lower = written.to_lowercase();
@@ -97,6 +99,8 @@ impl YamlBuilder<'_> {
             let near = find_nearest(&lower, known.iter().map(String::as_str))?;
             KNOWN.into_iter().find(|known| known.to_lowercase() == near)
         });
+        // A password that begins with `!` is read as a tag.
+        let mut problem = describe(if near.is_some() { written } else { place.hide_if_secret(written) });
         let near = near.or_else(|| lower.starts_with("!enc").then_some("!ENC[…]"));
         if let Some(near) = near {
             problem = problem.help(format!("did you mean `{near}`?"));

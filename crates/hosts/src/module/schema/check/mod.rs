@@ -11,6 +11,7 @@ pub use secret_value::is_plain_mapping;
 
 use super::{Schema, SchemaField, SchemaFields, SchemaType};
 use crate::module::module_config::{ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer};
+use secret_value::{mark_intended_secret, mark_named_secrets};
 use suil_base::core::{Mask, Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
 use suil_base::data::{self, Ciphertext, ResolvedScalar, YamlScalar, YamlValue};
 
@@ -120,7 +121,10 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             }
             (Some(schema), Some(slice)) => match slice.map() {
                 Some(map) => self.fields(&schema.fields, Some(map), Some(slice.place)),
-                None => self.report_not_a_mapping(slice),
+                None => {
+                    mark_named_secrets(&schema.fields, slice.place);
+                    self.report_not_a_mapping(slice)
+                }
             },
             (None, None) => PlainValue::map().into(),
             (None, Some(slice)) if slice.map().is_some() => self.raw(slice, true),
@@ -185,7 +189,11 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
         };
         let problem = Problem::new(format!("module `{}`: unknown key `{key}`{parent}", self.module));
         let problem = problem.at(place).expected(expected);
-        self.problems.push(match find_nearest(key, known) {
+        let nearest = find_nearest(key, known);
+        if let Some(field) = nearest.and_then(|name| fields.get(name)) {
+            mark_intended_secret(field, place);
+        }
+        self.problems.push(match nearest {
             Some(near) => problem.help(format!("did you mean `{near}`?")),
             None => problem,
         });
@@ -254,6 +262,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
     }
 
     fn report_wrong_type(&mut self, field: &SchemaField, value: &YamlValue) -> Option<CheckedValue> {
+        mark_intended_secret(field, value.place);
         self.report_wrong_value(field, value, &format!("is {}", value.type_name()))
     }
 

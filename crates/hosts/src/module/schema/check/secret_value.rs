@@ -1,7 +1,10 @@
 //! Validates secrets, and values of any type.
 
 use super::{CheckedValue, ConfigPathStep, DEPTH, SchemaValidator, add_rule_note};
-use crate::module::{module_config::RevealedSecret, schema::SchemaField};
+use crate::module::{
+    module_config::RevealedSecret,
+    schema::{SchemaField, SchemaFields, SchemaType},
+};
 use suil_base::core::{Place, PlainValue, secret_digest};
 use suil_base::data::{self, Ciphertext, YamlValue};
 use zeroize::Zeroizing;
@@ -22,6 +25,25 @@ fn is_public(value: &YamlValue, levels: usize) -> bool {
     }
 }
 
+/// Marks the line of data that does not fit `field`, if it may have been meant as one of its secrets.
+pub fn mark_intended_secret(field: &SchemaField, place: Place) {
+    match &field.kind {
+        SchemaType::Secret => place.mark_secret(),
+        SchemaType::List { item, .. } => mark_intended_secret(item, place),
+        SchemaType::Map { value, .. } => mark_intended_secret(value, place),
+        SchemaType::Object(fields) => mark_named_secrets(fields, place),
+        _ => {}
+    }
+}
+
+/// The same for those of `fields` that the line names.
+pub fn mark_named_secrets(fields: &SchemaFields, place: Place) {
+    let line = place.source_line().unwrap_or_default();
+    for (_, field) in fields.iter().filter(|(name, _)| line.contains(name.as_str())) {
+        mark_intended_secret(field, place);
+    }
+}
+
 impl SchemaValidator<'_, '_> {
     pub fn secret(&mut self, field: &SchemaField, value: &YamlValue) -> Option<CheckedValue> {
         match &value.kind {
@@ -32,6 +54,7 @@ impl SchemaValidator<'_, '_> {
             }
             // The message does not quote the text: it may be the secret itself, in plain text by mistake.
             data::YamlKind::Scalar(_) => {
+                value.place.mark_secret();
                 let problem = self.problem("is a secret, but is written in plain text").at(value.place);
                 let problem = problem.expected(format!("expected {}", field.kind.describe()));
                 self.problems.push(add_rule_note(problem.help("encrypt it with `suil encrypt`"), field));
