@@ -31,6 +31,28 @@ fn php_runs_a_site_as_its_own_user_until_the_pool_leaves_the_data() {
     assert!(!left.contains("shop.conf") && !left.contains("\nactive"), "{left}");
 }
 
+#[test]
+#[ignore = "needs the fleet"]
+fn a_site_of_files_serves_no_hidden_ones_except_the_well_known() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let files = "a.txt .well-known/a.txt .git/config app/.env .well-known/.env";
+    let _undo = change_node(
+        NODE,
+        &format!("for file in {files}; do install -D /dev/null /srv/files/$file; done"),
+        "rm -rf /srv/files /etc/nginx/conf.d/files.conf /etc/nginx/conf.d/mixed.conf; systemctl reload nginx",
+    );
+    workspace.role(
+        "modules: [nginx]\nnginx:\n  sites:\n  - {name: files, root: /srv/files}\n  - name: mixed\n    root: /srv/files\n    \
+         extra: 'location /api/ { rewrite ^ /a.txt break; proxy_set_header Host files; proxy_pass http://127.0.0.1; }'\n",
+    );
+    workspace.apply(NODE, 0);
+    for (site, passed_on) in [("files", 404), ("mixed", 200)] {
+        let ask = format!("curl -so /dev/null -w '%{{http_code}} ' -H 'Host: {site}' localhost/$path");
+        let codes = run_on_node(NODE, &format!("for path in {files} %2egit/config api/.x; do {ask}; done"));
+        assert_eq!(codes, format!("200 200 404 404 404 404 {passed_on} "), "{site}");
+    }
+}
+
 /// An ACME server of Debian, which this node alone trusts. Each name has the address of the node itself.
 const ACME_SERVER: &str = "\
 DEBIAN_FRONTEND=noninteractive apt-get -qq install -y pebble certbot >/dev/null 2>&1; mkdir -p /root/pebble && cd /root/pebble && \

@@ -21,6 +21,11 @@ resources:
                 root /var/lib/letsencrypt/webroot;
             }
             root /srv/www;
+
+            # Hidden files, such as .env and .git.
+            location ~ /\.(?!well-known/) {
+                return 404;
+            }
         }
   - file /etc/nginx/nginx.conf
   - service nginx

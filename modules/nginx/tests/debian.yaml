@@ -28,6 +28,11 @@ resources:
             ssl_certificate_key /etc/nginx/keys/www.example.com.key;
             server_name www.example.com example.com;
             root /srv/www;
+
+            # Hidden files, such as .env and .git.
+            location ~ /\.(?!well-known/) {
+                return 404;
+            }
         }
   - file /etc/nginx/conf.d/api.example.com.conf
   - file /etc/nginx/conf.d/old.example.com.conf: {ensure: absent}

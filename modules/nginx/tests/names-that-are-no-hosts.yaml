@@ -14,6 +14,11 @@ resources:
             listen [::]:80 default_server;
             server_name _;
             root /srv/none;
+
+            # Hidden files, such as .env and .git.
+            location ~ /\.(?!well-known/) {
+                return 404;
+            }
         }
   - file /etc/nginx/conf.d/_.example.com.conf:
       content: |

@@ -13,6 +13,11 @@ resources:
             server_name www.example.com;
             root /srv/www;
 
+            # Hidden files, such as .env and .git.
+            location ~ /\.(?!well-known/) {
+                return 404;
+            }
+
             index start.html;
             autoindex on;
         }
