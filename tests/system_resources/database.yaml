@@ -39,6 +39,13 @@ a server that does not answer is no empty server:
     database `shop`: MariaDB does not answer
       note: the node reported: ERROR 2002 (HY000): no socket
       help: start its service, or declare a `service` that runs before this resource
+a server that refuses root is not a stopped server:
+  facts: {sql mariadb mysql: {server: stopped, said: "ERROR 1045 (28000): Access denied for user 'root'@'localhost' (using password: NO)"}}
+  resources: [{kind: database, name: shop, server: mariadb}]
+  problem: |
+    database `shop`: MariaDB refuses the login of suil
+      note: the node reported: ERROR 1045 (28000): Access denied for user 'root'@'localhost' (using password: NO)
+      help: give root its socket login: run `mariadb -p` on the node, and there `ALTER USER root@localhost IDENTIFIED VIA unix_socket OR mysql_native_password USING PASSWORD('…');`
 a server that the plan installs has nothing yet:
   facts:
     package mariadb-server: {tool: apt, lines: ""}

@@ -20,7 +20,7 @@ Config = schema(
             absent = t.bool(default = False, doc = "remove the user"),
         ),
         default = [],
-        doc = "users of the server; `root` logs in by socket alone, unless it is in this list",
+        doc = "users of the server; `root` always logs in by socket, and with a password if this list gives it one",
     ),
     databases = t.list(
         t.object(

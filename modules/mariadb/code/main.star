@@ -16,12 +16,19 @@ def resources(config):
     if not path:
         fail("mariadb: the family `%s` is not supported, expected debian or redhat" % config.suil.family)
     settings = sized(config) | dict(config.settings.items())
+    check_socket_login(settings)
     conf = file(path, content = render("suil.cnf.j2", config, settings = settings, keys = sorted(settings.keys())), validate = CHECK)
     server = service("mariadb", enabled = True, running = True, restart_on = [conf])
     cleanup = [clean("remove users without a name", "%s | mariadb" % NAMELESS, NAMELESS, server)]
     if "test" not in [d.name for d in config.databases]:
         cleanup.append(clean("remove the empty database test", "mariadb -e 'DROP DATABASE test'", TEST, server))
     return [package("mariadb-server"), conf, server] + cleanup + content(config)
+
+def check_socket_login(settings):
+    for key, value in settings.items():
+        name = key.replace("_", "-")
+        if name.endswith("unix-socket") and ("skip-" in name or "disable-" in name or value.lower() in ["off", "0", "false", "no"]):
+            fail("mariadb: `settings.%s` turns off the login by socket, which suil itself uses" % key)
 
 # The settings that depend on the memory of the node.
 def sized(config):

@@ -54,6 +54,22 @@ impl DatabaseServer {
         }
     }
 
+    /// The remedy, if the message of the client says that the server runs and refuses the login.
+    fn find_login_help(self, message: &str) -> Option<&'static str> {
+        let (signs, help): (&[&str], _) = match self {
+            DatabaseServer::PostgreSql => (
+                &["authentication failed", "no password supplied", "pg_hba.conf"],
+                "make `local all postgres peer` the first rule of pg_hba.conf on the node, and reload the server",
+            ),
+            DatabaseServer::MariaDb => (
+                &["ERROR 1045", "ERROR 1698"],
+                "give root its socket login: run `mariadb -p` on the node, and there \
+                 `ALTER USER root@localhost IDENTIFIED VIA unix_socket OR mysql_native_password USING PASSWORD('…');`",
+            ),
+        };
+        signs.iter().any(|sign| message.contains(sign)).then_some(help)
+    }
+
     pub fn request(self, database: &str, query: &str) -> FactRequest {
         FactRequest::new(SQL_FACT, [self.word(), database, query])
     }
@@ -170,11 +186,13 @@ pub fn read_sql_answer<'a>(
             if effects.any_package() || effects.changed.iter().any(starts) {
                 return Ok(SqlAnswer::Later(format!("{title} must run then; the operation changes only what differs")));
             }
-            let what = format!("{} `{}`: {title} does not answer", resource.kind(), resource.name());
             let said = fields.text("said").unwrap_or_default();
-            Err(add_place(resource, Problem::new(what))
-                .note(format!("the node reported: {}", said.trim()))
-                .help("start its service, or declare a `service` that runs before this resource"))
+            let (state, help) = match server.find_login_help(&said) {
+                Some(help) => ("refuses the login of suil", help),
+                None => ("does not answer", "start its service, or declare a `service` that runs before this resource"),
+            };
+            let what = format!("{} `{}`: {title} {state}", resource.kind(), resource.name());
+            Err(add_place(resource, Problem::new(what)).note(format!("the node reported: {}", said.trim())).help(help))
         }
         (None, Some(_)) => {
             let database = request.args.get(1).map(String::as_str).unwrap_or_default();

@@ -40,7 +40,7 @@ pub fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem
     check_sql_name(from, "the name", from.name)?;
     let host = from.text("host")?.unwrap_or_else(|| "localhost".to_owned());
     check_host(from, &host)?;
-    let options: BTreeSet<String> = from.list("options")?.unwrap_or_default().into_iter().collect();
+    let mut options: BTreeSet<String> = from.list("options")?.unwrap_or_default().into_iter().collect();
     if let Some(unknown) = options.iter().find(|option| ![ED25519, SOCKET, TLS].contains(&option.as_str())) {
         return Err(from
             .problem(&format!("unknown option `{}`", unknown.escape_debug()))
@@ -55,7 +55,17 @@ pub fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem
     if options.contains(ED25519) && password.is_none() {
         return Err(from.problem(&format!("the option {ED25519} needs a `password`")).expected("expected a password"));
     }
-    if !present && ["root", "mysql", "mariadb.sys"].contains(&from.name) && host == "localhost" {
+    let is_local = host.eq_ignore_ascii_case("localhost");
+    // suil itself logs in as this user.
+    if present && from.name == "root" && is_local {
+        if options.contains(TLS) {
+            return Err(from
+                .problem("suil logs in as this user by the local socket, without TLS")
+                .expected(format!("expected no `{TLS}` for root@localhost")));
+        }
+        options.insert(SOCKET.to_owned());
+    }
+    if !present && ["root", "mysql", "mariadb.sys"].contains(&from.name) && is_local {
         return Err(from.problem("the server needs this user").expected("expected another one"));
     }
     let common = from.common(format!("{}@{host}", from.name))?;
