@@ -44,7 +44,7 @@ fn database_servers_serve_their_users_and_a_second_run_finds_nothing_to_do() {
          \x20 users: [{{name: shop, password: {password}}}, {{name: report, password: {password}}}]\n\
          \x20 databases: [{{name: shop, owner: shop, extensions: [pg_trgm]}}]\n\
          \x20 grants: [{{database: shop, to: report, rights: read}}]\n\
-         mariadb:\n  users: [{{name: shop, password: {password}}}, {{name: report, password: {password}}}]\n\
+         mariadb:\n  users: [{{name: root, password: {password}}}, {{name: shop, password: {password}}}, {{name: report, password: {password}}}]\n\
          \x20 databases: [{{name: shop}}]\n\
          \x20 grants: [{{database: shop, to: shop, rights: all}}, {{database: shop, to: report, rights: read}}]\n\
          valkey:\n  password: {password}\n"
@@ -77,4 +77,30 @@ fn database_servers_serve_their_users_and_a_second_run_finds_nothing_to_do() {
     assert!(again.stdout.contains("plan: nothing to do on "), "{}", again.stdout);
     let log = run_on_node("debian7", "cat /var/log/postgresql/*.log");
     assert!(!log.contains("secret") && !log.contains("SCRAM-SHA-256$"), "{log}");
+
+    let as_root =
+        "MYSQL_PWD=\"a 'secret' one\" runuser -u nobody -- mariadb -u root -Ne 'SELECT 1'; mariadb -Ne 'SELECT 2'";
+    assert_eq!(run_on_node("debian8", as_root), "1\n2\n");
+    check_that_valkey_keeps_its_keys(&workspace, &password);
+}
+
+/// Adds a key before each change of the settings that say where the server loads its keys from.
+fn check_that_valkey_keeps_its_keys(workspace: &FleetWorkspace, password: &str) {
+    let ask = |words: &str| run_on_node("debian8", &format!("REDISCLI_AUTH=\"a 'secret' one\" redis-cli {words}"));
+    let data = workspace.read("data/nodes/debian8.yaml");
+    workspace.write("data/nodes/debian8.yaml", &data.replace("mariadb, ", ""));
+    ask("config set save ''");
+    let changes = [
+        ("appendonly: yes, save: '\"\"'", 0),
+        ("appendonly: yes, dir: /var/lib", 1),
+        ("", 0),
+        ("dbfilename: b.rdb", 1),
+    ];
+    for (count, (settings, status)) in (1..).zip(changes) {
+        ask(&format!("set key{count} value"));
+        workspace.role(&format!("modules: []\nvalkey: {{password: {password}, settings: {{{settings}}}}}\n"));
+        let run = suil(workspace, &["apply", "--node", "debian8", "--confirm"]).expect(status);
+        assert_eq!(run.stderr.contains("would lose its keys"), status == 1, "{}", run.stderr);
+        assert_eq!(ask("dbsize"), format!("{count}\n"), "{settings}");
+    }
 }

@@ -24,9 +24,10 @@ def resources(config):
     # The package and its service have the same name.
     name = server + "-server" if family == "debian" else server
     folder = "/etc/" + server
+    text = "\n".join(["# Written by suil."] + ["%s %s" % pair for pair in settings(config)])
     own = file(
         folder + "/suil.conf",
-        content = "# Written by suil.\n" + "".join(["%s %s\n" % pair for pair in settings(config)]),
+        content = text + "\n",
         owner = "root",
         group = server,
         mode = "0640",
@@ -36,7 +37,16 @@ def resources(config):
     # The server rewrites its own file, and may add settings at its end. So it reads the file of suil after that one.
     start = "/usr/bin/%s-server %s/%s.conf --include %s/suil.conf --supervised systemd --daemonize no" % (server, folder, server, folder)
     drop_in = unit(name + ".service.d/suil.conf", content = "[Service]\nExecStart=\nExecStart=%s\n" % start)
-    return [package(name), own, drop_in, service(name, enabled = True, running = True, restart_on = [own, drop_in])]
+    installed = package(name)
+    script = "# the server would find its keys\n" + render("keep-data.sh", config)
+    keep = command(
+        "save the keys of %s for its new settings" % name,
+        run = script + "$step",
+        unless = script + '[ -z "$step" ]',
+        environment = {"SERVER": server, "UNIT": name, "SETTINGS": text},
+        needs = [installed],
+    )
+    return [installed, keep, own, drop_in, service(name, enabled = True, running = True, restart_on = [own, drop_in])]
 
 def settings(config):
     all = [("bind", " ".join(config.listen)), ("port", str(config.port))]

@@ -1,6 +1,7 @@
 node: {family: debian, release: 13}
 resources:
   - package valkey-server
+  - command save the keys of valkey-server for its new settings
   - file /etc/valkey/suil.conf
   - unit valkey-server.service.d/suil.conf
   - service valkey-server

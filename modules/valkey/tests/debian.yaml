@@ -1,6 +1,7 @@
 config: {password: 'a "quoted" one', memory: 256mb, eviction: allkeys-lru, listen: [127.0.0.1, 10.20.0.5], settings: {appendonly: "yes"}}
 resources:
   - package redis-server
+  - command save the keys of redis-server for its new settings
   - file /etc/redis/suil.conf:
       mode: "0640"
       group: redis

@@ -1,6 +1,7 @@
 node: {family: redhat, release: 10}
 resources:
   - package valkey
+  - command save the keys of valkey for its new settings
   - file /etc/valkey/suil.conf
   - unit valkey.service.d/suil.conf
   - service valkey

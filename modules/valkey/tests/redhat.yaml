@@ -1,6 +1,7 @@
 node: {family: redhat, release: 9}
 resources:
   - package redis
+  - command save the keys of redis for its new settings
   - file /etc/redis/suil.conf
   - unit redis.service.d/suil.conf
   - service redis

@@ -1,6 +1,7 @@
 node: {id: ubuntu, release: 22}
 resources:
   - package redis-server
+  - command save the keys of redis-server for its new settings
   - file /etc/redis/suil.conf
   - unit redis-server.service.d/suil.conf
   - service redis-server: {enabled: yes, running: yes}
