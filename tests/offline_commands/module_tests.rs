@@ -74,3 +74,31 @@ fn every_test_of_the_stock_modules_and_of_the_example_holds() {
         assert!(left.stdout.lines().any(|line| line.starts_with(module)), "{module} has no test");
     }
 }
+
+#[test]
+fn a_value_adds_no_line_to_a_unit_a_crontab_or_the_rules_of_sudo() {
+    let (timer, cron) = ("timer('a', command = 'x', every = '1h'", "cron('a', command = 'x', schedule = '@daily'");
+    let container = "container('a', image = 'docker.io/a'";
+    let sandbox = Sandbox::new();
+    sandbox.write("data/common.yaml", "hierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n");
+    let cases = [
+        (timer, r"user = 'app\rUser=root'", "expected the name of an account"),
+        (timer, "user = ' '", "expected the name of an account"),
+        (timer, r"on_calendar = 'daily\nOnBootSec=0'", "contains a line break"),
+        (timer, r"on_calendar = 'daily\x00Unit=b.service'", "contains a NUL byte"),
+        (timer, r"description = 'a\\'", "ends with a backslash"),
+        (cron, "user = 'root id;'", "expected a name without spaces"),
+        (cron, "environment = ['* * * * * root id; A=b']", "expected NAME=value"),
+        (container, r"volumes = ['a:/a\nUser=0']", "contains a line break"),
+        (container, r"volumes = ['a:/a\\']", "ends with a backslash"),
+        ("sudoer('a'", r"rule = 'a ALL=(b) /bin/id\na ALL=(ALL) ALL'", "contains a line break"),
+        ("sudoer('a'", r"rule = '# a \\\na ALL=(ALL) ALL'", "contains a line break"),
+    ];
+    for (number, (call, attribute, error)) in cases.iter().enumerate() {
+        let code = format!("def resources(config):\n    return [{call}, {attribute})]\n");
+        sandbox.write(&format!("modules/m{number}/code/main.star"), &code);
+        sandbox.write(&format!("modules/m{number}/tests/refused.yaml"), &format!("fails: {error}\n"));
+    }
+    let left = sandbox.run(&["test"]);
+    assert_eq!(left.status, 0, "{}{}", left.stdout, left.stderr);
+}

@@ -143,12 +143,26 @@ impl ResourceAttributes<'_> {
     /// # Errors
     /// The value is not a string, or contains a line break.
     pub fn line(&self, key: &str) -> Result<Option<String>, Problem> {
-        let text = self.text(key)?.map(|text| text.strip_suffix('\n').map(str::to_owned).unwrap_or(text));
-        match text {
-            Some(text) if text.contains(['\n', '\r']) => {
-                Err(self.problem(&format!("`{key}` contains a line break")).expected("expected one line"))
-            }
-            text => Ok(text),
+        self.text(key)?.map(|text| self.check_line(key, &text)).transpose()
+    }
+
+    /// A list of such lines.
+    ///
+    /// # Errors
+    /// An item is not a string, or contains a line break.
+    pub fn lines(&self, key: &str) -> Result<Vec<String>, Problem> {
+        self.list(key)?.unwrap_or_default().iter().map(|text| self.check_line(key, text)).collect()
+    }
+
+    /// Returns a text of `key` without its last line break.
+    ///
+    /// # Errors
+    /// It contains another one. For systemd, a carriage return ends a line, too.
+    pub fn check_line(&self, key: &str, text: &str) -> Result<String, Problem> {
+        let text = text.strip_suffix('\n').unwrap_or(text);
+        match text.contains(['\n', '\r']) {
+            true => Err(self.problem(&format!("`{key}` contains a line break")).expected("expected one line")),
+            false => Ok(text.to_owned()),
         }
     }
 
@@ -210,7 +224,7 @@ impl ResourceAttributes<'_> {
     pub fn list(&self, key: &str) -> Result<Option<Vec<String>>, Problem> {
         match self.value(key) {
             None => Ok(None),
-            Some(PlainValue::Str(text)) => Ok(Some(vec![text.clone()])),
+            Some(PlainValue::Str(_)) => Ok(self.text(key)?.map(|text| vec![text])),
             Some(PlainValue::List(items)) => items
                 .iter()
                 .map(|item| match item {
@@ -286,9 +300,11 @@ impl ResourceAttributes<'_> {
     /// The name would be read as an option or as two names.
     pub fn account(&self, key: &str) -> Result<Option<String>, Problem> {
         match self.text_or_number(key)? {
-            Some(name) if name.is_empty() || name.starts_with('-') || name.contains([':', '/', '\n']) => Err(self
-                .problem(&format!("`{key}` is `{}`", name.escape_debug()))
-                .expected("expected the name of an account, or its number")),
+            Some(name) if name.trim().is_empty() || name.starts_with('-') || name.contains([':', '/', '\n', '\r']) => {
+                Err(self
+                    .problem(&format!("`{key}` is `{}`", name.escape_debug()))
+                    .expected("expected the name of an account, or its number"))
+            }
             name => Ok(name),
         }
     }

@@ -1,6 +1,7 @@
 //! The declaration of a container, and the text of the unit file or quadlet that starts it.
 
 use super::ResourceAttributes;
+use super::unit_text::{escape_text, format_unit_value, quote_text};
 use regex::Regex;
 use std::sync::LazyLock;
 use suil_base::core::{PlainValue, Problem, digest, shell};
@@ -71,7 +72,7 @@ static VOLUME: LazyLock<Option<Regex>> =
 static MEMORY: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[0-9]+[bkmgBKMG]?$").ok());
 static VARIABLE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z_][A-Za-z0-9_.-]*$").ok());
 static LABEL: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z0-9][A-Za-z0-9_./-]*$").ok());
-static WORD: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"^[A-Za-z0-9][^\s]*$").ok());
+static WORD: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"^[A-Za-z0-9][^\s\\]*$").ok());
 
 /// Reads what the attributes ask for.
 ///
@@ -83,7 +84,8 @@ pub fn read_spec(
     secrets_path: &str,
 ) -> Result<ContainerSpec, Problem> {
     let list = |key: &str, form: &LazyLock<Option<Regex>>, expected: &str| {
-        let items = from.list(key)?.unwrap_or_default();
+        let items = from.lines(key)?;
+        items.iter().try_for_each(|item| format_unit_value(from, key, item).map(drop))?;
         match items.iter().find(|item| !matches(form, item)) {
             Some(bad) => Err(from.problem(&format!("`{key}` contains `{}`", bad.escape_debug())).expected(expected)),
             None => Ok(items),
@@ -350,17 +352,11 @@ fn join_words(words: &[String]) -> String {
     words.iter().map(|word| quote_word(word)).collect::<Vec<_>>().join(" ")
 }
 
-/// Text in which systemd replaces nothing.
-fn escape_text(text: &str) -> String {
-    text.replace('%', "%%").replace('$', "$$")
-}
-
 /// One word of a command line in a unit file.
 fn quote_word(word: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "_@%+=:,./-$".contains(c);
     if !word.is_empty() && word.chars().all(is_plain) {
         return escape_text(word);
     }
-    let escaped = word.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\t', "\\t");
-    format!("\"{}\"", escape_text(&escaped))
+    quote_text(word).replace('\t', "\\t")
 }

@@ -123,7 +123,7 @@ impl CronResource {
 fn build_crontab_job(from: &ResourceAttributes<'_>) -> Result<Result<CrontabJob, String>, Problem> {
     let user = from.account("user")?.unwrap_or_else(|| "root".to_owned());
     let (schedule, command) = (from.line("schedule")?.unwrap_or_default(), from.line("command")?.unwrap_or_default());
-    Ok(CrontabJob::new(&schedule, &user, &command, &from.list("environment")?.unwrap_or_default()))
+    Ok(CrontabJob::new(&schedule, &user, &command, &from.lines("environment")?))
 }
 
 /// Asks whether a program on the node reads /etc/cron.d.
@@ -150,9 +150,15 @@ fn build_crontab(from: &ResourceAttributes<'_>) -> Result<String, Problem> {
     let command =
         from.line("command")?.ok_or_else(|| missing("command").expected("expected a shell command on one line"))?;
     let user = from.account("user")?.unwrap_or_else(|| "root".to_owned());
+    // cron would take the first word as the user, and run the others.
+    if user.contains(char::is_whitespace) {
+        return Err(from.problem(&format!("`user` is `{user}`")).expected("expected a name without spaces"));
+    }
+    // With other characters, the line could be a job.
+    let is_name = |name: &str| !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c));
     let mut text = String::new();
-    for setting in from.list("environment")?.unwrap_or_default() {
-        if setting.contains('\n') || setting.split_once('=').is_none_or(|(name, _)| name.is_empty()) {
+    for setting in from.lines("environment")? {
+        if setting.split_once('=').is_none_or(|(name, _)| !is_name(name.trim())) {
             return Err(from
                 .problem(&format!("`environment` contains `{}`", setting.escape_debug()))
                 .expected("expected NAME=value"));

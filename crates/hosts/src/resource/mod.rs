@@ -82,6 +82,7 @@ mod timestamp;
 mod timezone;
 pub mod trigger_list;
 mod unit;
+mod unit_text;
 mod user;
 mod user_login;
 mod volume;

@@ -2,6 +2,7 @@
 //! starts.
 
 use super::job_user::{check_job_user, request_account};
+use super::unit_text::{format_unit_value, quote_text};
 use super::*;
 use crate::common_methods;
 
@@ -62,13 +63,16 @@ fn format_service_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<Stri
     let Some(command) = command else {
         return Err(from.problem("`command` is missing").expected("expected `command = \"…\"`"));
     };
-    let description = from.line("description")?.unwrap_or_else(|| name.to_owned());
-    let user = from.account("user")?.map(|user| format!("User={user}\n")).unwrap_or_default();
-    // systemd expands `%` and `$` itself and has no pipes, so a shell gets the command unchanged.
-    let quoted = command.replace('\\', "\\\\").replace('"', "\\\"").replace('%', "%%").replace('$', "$$");
-    Ok(format!(
-        "[Unit]\nDescription={description}\n\n[Service]\nType=oneshot\n{user}ExecStart=/bin/sh -c \"{quoted}\"\n"
-    ))
+    let description = format_description(from, name)?;
+    let user = from.account("user")?.map(|user| format_unit_value(from, "user", &user)).transpose()?;
+    let user = user.map(|user| format!("User={user}\n")).unwrap_or_default();
+    // systemd has no pipes, so a shell gets the command unchanged.
+    let quoted = quote_text(&command);
+    Ok(format!("[Unit]\nDescription={description}\n\n[Service]\nType=oneshot\n{user}ExecStart=/bin/sh -c {quoted}\n"))
+}
+
+fn format_description(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
+    format_unit_value(from, "description", from.text("description")?.as_deref().unwrap_or(name))
 }
 
 /// The units of systemd.time(7), longest names first.
@@ -109,7 +113,7 @@ fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String
     }
     let mut times = String::new();
     for when in from.list("on_calendar")?.unwrap_or_default() {
-        times.push_str(&format!("OnCalendar={when}\n"));
+        times.push_str(&format!("OnCalendar={}\n", format_unit_value(from, "on_calendar", &when)?));
     }
     if let Some(after) = from.line("on_boot")? {
         times.push_str(&format!("OnBootSec={after}\n"));
@@ -126,16 +130,13 @@ fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String
             .problem("it has no schedule")
             .expected("expected one of `on_calendar = \"daily\"`, `every = \"1h\"` and `on_boot = \"5min\"`"));
     }
-    if times.contains('\r') || times.lines().any(|line| !line.starts_with("On")) {
-        return Err(from.problem("a time contains a line break").expected("expected one line"));
-    }
     if from.boolean("persistent")?.unwrap_or(false) {
         times.push_str("Persistent=true\n");
     }
     if let Some(delay) = from.line("random_delay")? {
         times.push_str(&format!("RandomizedDelaySec={delay}\n"));
     }
-    let description = from.line("description")?.unwrap_or_else(|| name.to_owned());
+    let description = format_description(from, name)?;
     Ok(format!("[Unit]\nDescription={description}\n\n[Timer]\n{times}\n[Install]\nWantedBy=timers.target\n"))
 }
 

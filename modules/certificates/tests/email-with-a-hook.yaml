@@ -1,0 +1,2 @@
+config: {email: "a@example.com\npre-hook = id"}
+fails: does not match its pattern
