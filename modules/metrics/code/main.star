@@ -16,6 +16,11 @@ def arguments(config):
     made += ["--no-collector." + name for name in distinct(config.without)]
     if config.textfiles:
         made.append("--collector.textfile.directory=" + config.textfiles)
+
+    # systemd and sh would split the argument, or replace a part of it.
+    for argument in made:
+        if [c for c in argument.elems() if c <= " " or c in "\"'`$\\"]:
+            fail("metrics: %r cannot be passed on, expected no spaces, quotes, backslashes or `$`" % argument)
     return made
 
 # Lists of several layers concatenate, and a collector that is given twice is an error.
@@ -28,5 +33,5 @@ def from_release(config, version):
     url = version.url or URL % (version.release, version.release, version.architecture)
     account = user("node_exporter", system = True, shell = "/usr/sbin/nologin", create_home = False)
     program = archive("/opt/node_exporter", url = url, sha256 = version.sha256, strip = 1)
-    own = unit("node_exporter.service", content = render("node_exporter.service.j2", config, arguments = " ".join(arguments(config))))
+    own = unit("node_exporter.service", content = render("node_exporter.service.j2", config, arguments = " ".join(arguments(config)).replace("%", "%%")))
     return [account, program, own, service("node_exporter", enabled = True, running = True, restart_on = [program, own])]

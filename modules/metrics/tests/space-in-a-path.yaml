@@ -1,0 +1,2 @@
+config: {textfiles: /var/lib/my metrics}
+fails: cannot be passed on
