@@ -2,19 +2,26 @@
 # (facts-system.sh sets facts_newline.)
 # The facts of virtual environments of Python.
 
-# facts_python_environment ID FOLDER: the names and versions of its packages, which the names of folders contain. The state
-# is `broken` if its Python is gone, for example after an upgrade of the system.
+# facts_python_environment ID FOLDER OWNER: the names and versions of its packages, which the names of folders contain.
+# `writer` says who else can change it. The state is `broken` if its Python is gone, for example after an upgrade.
 facts_python_environment() {
     facts_there=no
     if need python3; then facts_there=yes; fi
-    while [ $# -ge 2 ]; do
+    while [ $# -ge 3 ]; do
+        if ! facts_real=$(real_path "$2/" 2>&1); then
+            fact_unknown "$1" "$facts_real"
+            shift 3
+            continue
+        fi
         facts_lines=''
         if [ ! -e "$2" ] && [ ! -L "$2" ]; then
             facts_value=absent
         elif [ -f "$2/pyvenv.cfg" ]; then
             facts_value=broken
             if [ -x "$2/bin/python3" ]; then facts_value=present; fi
-            for facts_file in "$2"/lib/python3*/site-packages/*.dist-info; do
+            # The packages of an earlier Python do not count.
+            facts_version=$(sed -n 's/^version[_a-z]* *= *\(3\.[0-9]*\).*/\1/p' "$2/pyvenv.cfg" 2>/dev/null | head -n 1)
+            for facts_file in "$2/lib/python${facts_version:-3}"*/site-packages/*.dist-info; do
                 [ -d "$facts_file" ] || continue
                 facts_file=${facts_file##*/}
                 facts_lines="$facts_lines${facts_file%.dist-info}$facts_newline"
@@ -24,7 +31,14 @@ facts_python_environment() {
         else
             facts_value=other
         fi
-        fact "$1" "state=$facts_value" "packages=$facts_lines" "python=$facts_there"
-        shift 2
+        facts_writer=$(refuse_python_writers "$3" "$facts_real" 2>&1) || :
+        fact "$1" "state=$facts_value" "packages=$facts_lines" "python=$facts_there" ${facts_writer:+"writer=$facts_writer"}
+        shift 3
     done
+}
+
+# refuse_python_writers OWNER REAL: refuse_writers for an environment and its interpreter. Other content does not matter.
+refuse_python_writers() {
+    refuse_writers "$1" "$2" pyvenv.cfg pip.conf bin lib lib64 || return 1
+    [ ! -e "$2/bin/python3" ] || refuse_writers "$1" "$(readlink -f -- "$2/bin/python3")"
 }

@@ -32,7 +32,8 @@ find_strays() (
         case $find_name in *[][*?\\]*) find_name=$(printf '%s\n' "$find_name" | sed 's/[][*?\\]/\\&/g') ;; esac
         set -- -path "./$find_name" -prune -o "$@"
     done
-    find . "$@" ! -name . -print
+    # The lines of such a name would be taken for other paths.
+    find . "$@" -name "*$fact_newline*" -prune -exec echo "find: a name in $PWD contains a newline" ';' -o ! -name . -print
 )
 
 # fact_list ID MOST COMMAND…: the answer is `count`, the number of paths that COMMAND prints, and `list`, the first MOST. A path that

@@ -159,7 +159,10 @@ fact_enter() {
 fact_link() {
     fact_stray='' fact_owner=${fact_here#*:}
     case ${fact_owner%%:*} in
-    0 | "$own_uid") if [ -O "${1%/*}/" ]; then return 0; fi ;;
+    0 | "$own_uid")
+        # Any other target may lead through a symlink of a user.
+        case $fact_real in '' | "$fact_target" | "${1%/*}/$fact_target") if [ -O "${1%/*}/" ]; then return 0; fi ;; esac
+        ;;
     esac
     fact_stray=$( (end_of_links "$1" >/dev/null) 2>&1) || :
 }

@@ -114,25 +114,22 @@ download_file() {
 # SOURCE, a URL or a path (with unpack_upload set, it is removed afterwards). STRIP is the number of top levels to leave out; with patterns, only matching files stay. The
 # new content is complete before the old one goes. OWNER and GROUP `-`: those of the session.
 unpack_archive() {
-    own_ids
-    unpack_owner=$4 unpack_group=$5
-    if [ "$4" = - ]; then unpack_owner=$own_uid; fi
-    if [ "$5" = - ]; then unpack_group=$own_gid; fi
-    unpack_from=$1 unpack_sum=$2 unpack_access=$unpack_owner:$unpack_group unpack_mark=$6 unpack_strip=$7
+    unpack_from=$1 unpack_sum=$2 unpack_access=$(archive_access "$4" "$5") unpack_mark=$6$fact_newline$4:$5 unpack_strip=$7
     go_beside "$3" make || exit 1
     unpack_name=${entry#./} unpack_above=${PWD%/}
     shift 7
     unpack_work=$unpack_above/.$unpack_name.suil-new
-    rm -rf -- "$unpack_work"
-    trap 'cd / && rm -rf -- "$unpack_work" "${unpack_upload:-$unpack_work}"' EXIT
+    trap 'cd / && rm -f -- "${unpack_upload:-}" && remove_folder "$unpack_work"' EXIT
     trap 'exit 1' HUP INT TERM
-    # No other user can open this folder.
-    mkdir -m 0700 -- "$unpack_work"
-    cd -- "$unpack_work" || exit 1
+    remove_folder "$unpack_work" || exit 1
+    # No other user can open this folder. The owner of its parent can exchange it, but not for one of root.
+    mkdir -m 0700 -- "./${unpack_work##*/}" && go_to "$unpack_work" || exit 1
+    # shellcheck disable=SC3067 # dash, bash and busybox know -O
+    [ -O . ] || fail "$unpack_work was replaced"
     case $unpack_from in
     http://* | https://*)
-        fetch_checked "$unpack_from" "$PWD/archive" "$unpack_sum"
-        unpack_from=$PWD/archive
+        fetch_checked "$unpack_from" ./archive "$unpack_sum"
+        unpack_from=./archive
         ;;
     *) check_digest "$unpack_from" "$unpack_sum" "$unpack_from" ;;
     esac
@@ -142,7 +139,7 @@ unpack_archive() {
         mkdir inner
         find tree -mindepth 2 -maxdepth 2 -exec mv -- '{}' inner/ ';'
         if [ -n "$(find tree -mindepth 2 -maxdepth 2)" ]; then fail "two folders of the archive have content of the same name, so it cannot be stripped"; fi
-        rm -rf tree
+        remove_folder "$PWD/tree"
         mv inner tree
         unpack_strip=$((unpack_strip - 1))
     done
@@ -156,14 +153,30 @@ unpack_archive() {
     chmod -R go-w,ug-s tree
     chmod 0755 tree
     chown -hR -- "$unpack_access" tree
-    printf '%s\n' "$unpack_mark" >mark
+    (printf '%s\n' "$unpack_mark" && cd tree && archive_listing) >mark
+    refuse_mounts "$unpack_above/$unpack_name" || exit 1
     if [ -e "../$unpack_name" ]; then mv -- "../$unpack_name" old; fi
-    if ! mv -- tree "../$unpack_name"; then
-        if [ -e old ]; then mv -- old "../$unpack_name"; fi
+    if ! rename_path tree "../$unpack_name"; then
+        if [ -e old ]; then rename_path old "../$unpack_name"; fi
         fail "cannot replace $unpack_above/$unpack_name"
     fi
-    mv -f -- mark "../.$unpack_name.archive"
+    rename_path mark "../.$unpack_name.archive"
     if need selinuxenabled && need restorecon && selinuxenabled; then restorecon -R -- "$unpack_above/$unpack_name" || :; fi
+}
+
+# archive_access OWNER GROUP: prints them for chown, with those of the session for `-`.
+archive_access() {
+    own_ids
+    if [ "$1" = - ]; then set -- "$own_uid" "$2"; fi
+    if [ "$2" = - ]; then set -- "$1" "$own_gid"; fi
+    printf '%s:%s' "$1" "$2"
+}
+
+# set_archive_owner FOLDER OWNER GROUP MARK: gives an unpacked archive to another owner, with all that was added to it.
+set_archive_owner() {
+    archive_lines=$(archive_open_mark "$1" && go_to "$1" && archive_unpacked) || exit 1
+    give_folder "$(archive_access "$2" "$3")" "$1"
+    rewrite "${1%/*}/.${1##*/}.archive" printf '%s\n' "$4" "$2:$3" "$archive_lines"
 }
 
 # unpack_tree ARCHIVE: unpacks into `tree`.
@@ -209,7 +222,8 @@ unpack_matches() {
 # check_out FOLDER OWNER REPO COMMIT DEPTH SUBMODULES [KEY]: KEY is a file with the private key.
 check_out() {
     need git || fail 'a checkout needs git on the node'
-    if [ ! -d "$1" ]; then make_directory "$1" "$2" "$(id -gn -- "$2")" 0755; fi
+    enter_folder_of "$1" "$2"
+    refuse_git_as "$2" "$PWD" || fail "git was not run as root in $1"
     suil_key=''
     if [ -n "${7:-}" ]; then
         suil_key=$(mktemp)
@@ -218,7 +232,8 @@ check_out() {
         cat -- "$7" >"$suil_key"
         chown -- "$2" "$suil_key"
     fi
-    export suil_checkout="$1" suil_repo="$3" suil_commit="$4" suil_depth="$5" suil_submodules="$6" suil_key
+    export suil_checkout="$PWD" suil_repo="$3" suil_commit="$4" suil_depth="$5" suil_submodules="$6" suil_key
+    cd /
     git_as "$2" "$check_out_script" || fail "git could not check out $3"
 }
 
@@ -228,7 +243,10 @@ umask 022
 export GIT_TERMINAL_PROMPT=0 GIT_SSH_COMMAND="ssh -o BatchMode=yes${suil_key:+ -o IdentitiesOnly=yes -i $suil_key}"
 cd "$suil_checkout"
 [ -e .git ] || git init -q .
+earlier=$(git config remote.origin.url) || earlier=$suil_repo
 git config remote.origin.url "$suil_repo"
+# The addresses of submodules may be made from the earlier one, with its login.
+if [ "$earlier" != "$suil_repo" ] && [ "$suil_submodules" = yes ]; then git submodule sync -q --recursive; fi
 git config remote.origin.fetch "+refs/heads/*:refs/remotes/origin/*"
 depth=
 [ "$suil_depth" = 0 ] || depth=--depth=$suil_depth
@@ -241,6 +259,6 @@ if ! git cat-file -e "$suil_commit^{commit}" 2>/dev/null; then
         git fetch -q --tags origin
     fi
 fi
-git -c advice.detachedHead=false checkout -q --detach "$suil_commit"
+git -c advice.detachedHead=false checkout -q --no-overwrite-ignore --detach "$suil_commit"
 git config suil.commit "$suil_commit"
 if [ "$suil_submodules" = yes ]; then git submodule update -q --init --recursive $depth; fi'

@@ -26,6 +26,8 @@ home_move() {
     home_other=$(HOME_FROM=$home_from awk -F: -v name="$user_name" \
         '$1 != name && index($6 "/", ENVIRON["HOME_FROM"] "/") == 1 { print $1; exit }' /etc/passwd)
     [ -z "$home_other" ] || fail "$home_from cannot be moved: it contains the home of $home_other"
+    # Between file systems, mv copies and then removes.
+    home_real=$(real_path "${home_from%/}") && refuse_mounts "$home_real" || exit 1
     home_wait
     go_beside "$home_to" make || exit 1
     mv -- "$home_from" "$entry" || fail "$home_from cannot be moved to $home_to: the account was not changed"

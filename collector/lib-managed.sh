@@ -28,6 +28,12 @@ managed_before() {
     done
 }
 
+# managed_content PATH ESCAPED: adds an entry with the digest of the file to the changes.
+managed_content() {
+    managed_sum=$(sha256sum <"$1") || managed_sum=unknown
+    managed_new="${managed_new}content$managed_tab${managed_sum%% *} $2${managed_tab}made$managed_end"
+}
+
 # managed_after: writes the list. An entry with `made` does not change if the resource is found again.
 managed_after() {
     managed_place

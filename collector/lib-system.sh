@@ -826,13 +826,21 @@ user_password() {
 # off first.
 user_remove() {
     local_user "$1" || return 0
+    user_home=''
+    # shellcheck disable=SC2154 # home_of sets home
+    if [ "$2" = yes ] && home_of "$1" && home_trim; then
+        user_home=$(real_path "$home") && refuse_mounts "$user_home" && user_shared=$(home_sharing "$1") || exit 1
+        [ -z "$user_shared" ] || fail "$1 was not removed: $user_shared"
+    fi
     user_let_go "$1"
     user_drop_jobs "$1"
-    if command -v userdel >/dev/null 2>&1; then
-        if [ "$2" = yes ]; then userdel -r -- "$1"; else userdel -- "$1"; fi
-        return
-    fi
-    user_home=$(awk -F: -v name="$1" '$1 == name { print $6 }' /etc/passwd)
+    if need userdel; then userdel -- "$1" || return; else user_drop_lines "$1"; fi
+    [ "$2" != yes ] || rm -f -- "/var/mail/$1" "/var/spool/mail/$1"
+    [ -z "$user_home" ] || remove_folder "$user_home"
+}
+
+# user_drop_lines NAME: removes the account on a node without userdel.
+user_drop_lines() {
     # shellcheck disable=SC2016
     rewrite /etc/group awk -F: -v OFS=: -v name="$1" '{
         n = split($4, part, ",")
@@ -842,7 +850,6 @@ user_remove() {
     }' /etc/group
     colon_drop /etc/passwd "$1"
     [ ! -e /etc/shadow ] || colon_drop /etc/shadow "$1"
-    case $user_home in /?*) [ "$2" != yes ] || at_path "$user_home" rm -rf ;; esac
 }
 
 # Removes the line of NAME from FILE.

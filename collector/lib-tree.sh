@@ -53,14 +53,32 @@ below_access() {
     set_access "$1" "$below_owner" "$below_group" "$below_mode"
 }
 
+# enter_folder_of FOLDER OWNER: changes to the folder. If it is missing, it is made for OWNER.
+enter_folder_of() {
+    if [ ! -d "$1" ]; then make_directory "$1" "$2" "$(id -gn -- "$2")" 0755; fi
+    go_to "$1" || exit 1
+}
+
+# give_folder OWNER[:GROUP] FOLDER: sets the owner of everything in it. Mount points and hard links may lead to files of others.
+give_folder() {
+    go_to "$2" && give_found=$(list_mounts "$PWD") || exit 1
+    give_found=$(printf '%s\n' "$give_found" | grep -vxF -e "$PWD" | head -n 1)
+    [ -z "$give_found" ] || fail "$2 was not changed: $give_found is a mount point"
+    give_found=$(find . -type f -links +1 ! -user "$(stat -c %u .)" ! -user "${1%%:*}") || exit 1
+    [ -z "$give_found" ] || fail "$2 was not changed: ${give_found%%"$fact_newline"*} is a hard link to a file of another user"
+    chown -hR -- "$1" . || exit 1
+    cd /
+}
+
 # remove_strays PATH KEEP: removes what find_strays prints, except the folders that contain one of KEEP.
 remove_strays() {
-    stray_list=$(find_strays "$1" "$2")
-    while [ -n "$stray_list" ]; do
-        stray_path=${stray_list%%"$fact_newline"*}
-        case $stray_list in *"$fact_newline"*) stray_list=${stray_list#*"$fact_newline"} ;; *) stray_list='' ;; esac
-        stray_path=${stray_path#./}
-        case $fact_newline$2 in *"$fact_newline$stray_path/"*) continue ;; esac
-        at_path "$1/$stray_path" rm -rf
+    stray_top=$(real_path "$1/") && stray_list=$(find_strays "$1" "$2") || exit 1
+    [ -n "$stray_list" ] || return 0
+    for stray_step in refuse_mounts remove_folder; do
+        printf '%s\n' "$stray_list" | while IFS= read -r stray_path; do
+            case $stray_path in ./*) stray_path=${stray_path#./} ;; *) fail "$stray_path" ;; esac
+            case $fact_newline$2 in *"$fact_newline$stray_path/"*) continue ;; esac
+            "$stray_step" "$stray_top/$stray_path" || exit 1
+        done || exit 1
     done
 }

@@ -113,6 +113,13 @@ go_to() {
         go_above=${PWD%/}
         if [ -L "./$go_name" ]; then
             link_owner "./$go_name"
+            # The target may lead through a symlink of a user. Only the kernel can resolve the symlinks in /proc.
+            if [ -z "$link_user" ] && [ -d "./$go_name" ] && [ "${PWD#/proc}" = "$PWD" ]; then
+                go_name=$(readlink -- "./$go_name" && printf .) || return 1
+                go_rest=${go_name%?.}/$go_rest
+                case $go_rest in /*) cd / || return 1 ;; esac
+                continue
+            fi
             CDPATH='' cd -P -- "./$go_name" || return 1
             [ -z "$link_user" ] || [ "$(stat -c '%u %U' .)" = "$link_user" ] || stray_link "$go_above/$go_name" "$PWD" || return 1
             continue
@@ -269,12 +276,15 @@ put_file() {
         if [ -n "$put_like" ]; then keep_capabilities "$put_like"; fi
     fi
     sync -- /proc/self/fd/9 2>/dev/null || sync
-    # Without -T, a symlink to a folder would be followed.
-    mv -fT -- "$put_staged" "$entry" 2>/dev/null || { [ ! -d "$entry" ] && mv -f -- "$put_staged" "$entry"; } ||
-        fail "cannot replace $2"
+    rename_path "$put_staged" "$entry" || fail "cannot replace $2"
     if [ -n "$put_label" ]; then label "$2"; fi
     exec 8<&- 9<&-
     cd /
+}
+
+# rename_path FROM TO: without -T, which old versions of BusyBox lack, mv would follow a symlink to a folder.
+rename_path() {
+    mv -fT -- "$1" "$2" 2>/dev/null || { [ ! -d "$2" ] && mv -f -- "$1" "$2"; }
 }
 
 # rewrite FILE COMMAND…: replaces FILE by the output of COMMAND in one step, unless COMMAND fails. An existing file keeps its
@@ -369,8 +379,12 @@ put_link() {
 }
 
 # at_path PATH COMMAND…: runs COMMAND in the folder of PATH, with the file name as the last argument. Does nothing if PATH
-# does not exist.
+# does not exist. The command `rm -rf` stands for remove_folder: saved plans contain digests of scripts with these words.
 at_path() {
+    if [ "$2 ${3:-}" = 'rm -rf' ]; then
+        remove_folder "$1" || exit 1
+        return 0
+    fi
     if [ ! -e "$1" ] && [ ! -L "$1" ]; then return 0; fi
     go_beside "$1" || exit 1
     # Error messages get the full path if no other user can change the folder.

@@ -13,6 +13,7 @@ mod other_users;
 mod path_facts;
 mod pending_triggers;
 mod posix_shells;
+mod recursive_removals;
 mod resource_cases;
 mod service_guard;
 mod system_facts;

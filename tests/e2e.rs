@@ -14,6 +14,7 @@ mod databases_on_nodes;
 mod docker_on_nodes;
 mod effects_on_nodes;
 mod guarded_host;
+mod homes_on_nodes;
 mod independent_reader;
 mod kept_access;
 mod killed_runs;

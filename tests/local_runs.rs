@@ -6,6 +6,7 @@ mod broken_nodes;
 mod changes_while_waiting;
 mod changing_commands;
 mod command_attempts;
+mod data_of_others;
 mod failed_runs;
 mod interrupted_runs;
 mod leftovers;

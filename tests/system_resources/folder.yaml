@@ -45,3 +45,16 @@ too much to be listed is not removed:
   problem: |
     directory `/etc/app`: `only` would remove 12000 paths
       help: remove them on the node, or check the folder
+a folder is removed after its mount, but not with another one:
+  facts:
+    mount: {saved: "", now: "tmpfs /data/a/up tmpfs rw 0 0"}
+    mounts_below /srv/a: {real: /data/a, mounts: /data/a/up}
+    mounts_below /srv/b: {real: /data/b, mounts: /data/b/up}
+  resources:
+    - {kind: mount, name: /srv/a/up, ensure: absent}
+    - {kind: directory, name: /srv/a, ensure: absent, purge: true}
+    - {kind: directory, name: /srv/b, ensure: absent, purge: true}
+  problem: |
+    directory `/srv/b`: /srv/b/up is a mount point
+      expected a folder without mount points, since their files would be changed or removed, too
+      help: unmount it on the node, or declare its mount() with `ensure = "absent"` before this

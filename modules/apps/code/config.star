@@ -1,3 +1,6 @@
+# systemd ends a line at some control characters, and ignores a setting with others.
+REFUSED = r"\x00-\x08\x0b-\x1f\x7f\p{Noncharacter_Code_Point}"
+
 Config = schema(
     items = t.list(
         t.object(
@@ -7,15 +10,15 @@ Config = schema(
             strip = t.int(min = 0, default = 0, doc = "how many top folders of the archive to leave out"),
             repo = t.string(optional = True, doc = "git repository to use instead of a release"),
             revision = t.string(default = "HEAD", doc = "branch, tag or commit of `repo`"),
-            run = t.string(pattern = "[^\\n]+", doc = "command that starts it, in the folder of the release"),
+            run = t.string(pattern = "[^\\n%s]+" % REFUSED, doc = "command that starts it, in the folder of the release"),
             user = t.string(optional = True, pattern = "[a-z_][a-z0-9_-]*", doc = "user that runs it; default: the name"),
-            environment = t.map(t.string(), keys = t.string(pattern = "[A-Za-z_][A-Za-z0-9_]*"), default = {}, doc = "environment variables"),
+            environment = t.map(t.string(pattern = "[^%s]*" % REFUSED), keys = t.string(pattern = "[A-Za-z_][A-Za-z0-9_]*"), default = {}, doc = "environment variables"),
             secrets = t.map(t.secret(), keys = t.string(pattern = "[A-Za-z_][A-Za-z0-9_]*"), default = {}, doc = "secret environment variables; only root can read their file"),
             ports = t.list(t.port(), default = [], doc = "ports that it listens on. Ports below 1024 need this"),
-            memory = t.string(optional = True, pattern = "[0-9]+[KMGTkmgt]", doc = "most memory that it may use, such as 512M"),
+            memory = t.string(optional = True, pattern = "[1-9][0-9]{0,6}[Tt]|[1-9][0-9]{0,9}[KMGkmg]", doc = "most memory that it may use, such as 512M"),
             health = t.string(
                 optional = True,
-                pattern = "/[^\\s'\"]*|https?://[^\\s'\"]+",
+                pattern = "/[^\\s'\"%s]*|https?://[^\\s'\"%s]+" % (REFUSED, REFUSED),
                 doc = "address that must answer after a start, or a path on the first port. If it does not, the earlier release comes back",
             ),
         ),

@@ -1,5 +1,9 @@
 ARCHIVES = (".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz", ".tar.bz2", ".tbz2", ".tar.zst", ".zip")
 
+# dash or bash, which starts the program, changes or drops these variables.
+OF_THE_SHELL = """_ IFS LINENO OLDPWD OPTERR OPTIND PPID PS1 PS2 PS4 PWD RANDOM SRANDOM SHELLOPTS SHLVL HISTCMD COMP_WORDBREAKS
+EPOCHREALTIME EPOCHSECONDS BASH BASHOPTS BASHPID BASH_ARGV0 BASH_COMMAND BASH_EXECUTION_STRING BASH_SUBSHELL BASH_VERSINFO BASH_VERSION""".split()
+
 def resources(config):
     if config.suil.family == "alpine":
         fail("apps: Alpine is not supported, expected a system with systemd")
@@ -18,6 +22,7 @@ def resources(config):
     return [package(name) for name in needed] + made
 
 def program(item):
+    check_variables(item)
     folder = "/opt/" + item.name
     runs_as = item.user or item.name
     account = user(runs_as, system = True, shell = "/usr/sbin/nologin", create_home = False)
@@ -37,9 +42,11 @@ def program(item):
         secrets_path = secrets_path(item) if item.secrets else None,
         low_port = bool([port for port in item.ports if port < 1024]),
         health = health_url(item),
+        has_brackets = bool([c for c in "[]{}".elems() if c in (item.health or "")]),
     ))
     server = service(item.name, enabled = True, running = True, restart_on = content + [current, own] + settings)
-    return [account, directory(folder)] + content + [current] + settings + [own, server, without_old(item.name, folder, current)]
+    old = old_releases(folder, current = release, repo = item.repo, needs = [current])
+    return [account, directory(folder)] + content + [current] + settings + [own, server, old]
 
 # The name of the folder of a release, and the resources in it.
 def release_of(item, folder):
@@ -55,6 +62,19 @@ def release_of(item, folder):
     if item.url.split("?")[0].endswith(ARCHIVES):
         return release, [archive(path, url = item.url, sha256 = item.sha256, strip = item.strip)]
     return release, [directory(path), download(path + "/" + item.name, url = item.url, sha256 = item.sha256, mode = "0755")]
+
+def check_variables(item):
+    for name in list(item.environment) + list(item.secrets):
+        if name in OF_THE_SHELL:
+            fail("apps: `%s` sets `%s`, which the shell replaces; expected `env %s=… COMMAND` in `run`" % (item.name, name, name))
+    for name in item.secrets:
+        if name in list(item.environment):
+            fail("apps: `%s` has `%s` in `environment` and in `secrets`, expected one of the two" % (item.name, name))
+        if [c for c in item.secrets[name].elems() if not is_for_systemd(ord(c))]:
+            fail("apps: the secret `%s` of `%s` contains NUL or a code that is no character, expected text" % (name, item.name))
+
+def is_for_systemd(code):
+    return code != 0 and code % 0x10000 < 0xFFFE and (code < 0xFDD0 or code > 0xFDEF)
 
 def secrets_path(item):
     return "/etc/suil-apps/%s.env" % item.name
@@ -75,21 +95,9 @@ def health_url(item):
 
 # systemd replaces `%` and reads escapes, also between quotes. In commands it replaces `$`, too.
 def in_unit(text):
-    return text.replace("\\", "\\\\").replace("'", "\\'").replace('"', '\\"').replace("%", "%%")
+    return text.replace("\\", "\\\\").replace("'", "\\'").replace('"', '\\"').replace("%", "%%").replace("\n", "\\n")
 
 def in_file(text):
     for c in ["\\", '"', "`", "$"]:
         text = text.replace(c, "\\" + c)
     return '"%s"' % text
-
-# The current release and the one before it stay.
-def without_old(name, folder, current):
-    old = OLD.replace("FOLDER", folder)
-    return command("remove old releases of " + name, run = old + REMOVE, only_if = old + '[ -n "$old" ]', needs = [current])
-
-OLD = """cd FOLDER && old=$(ls -dtc -- */ | grep -vxF -e current/ -e "$(readlink current)/" | tail -n +2)
-"""
-
-REMOVE = """for release in $old; do
-    rm -rf -- "./$release" "./.${release%/}.archive"
-done"""

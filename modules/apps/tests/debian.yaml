@@ -51,11 +51,11 @@ resources:
         [Install]
         WantedBy=multi-user.target
   - service wiki: {enabled: true, running: true}
-  - command remove old releases of wiki
+  - old_releases /opt/wiki: {current: 1b31c24c216a}
   - user www-data
   - directory /opt/hook
   - checkout /opt/hook/v1: {repo: "https://example.com/hook.git", revision: v1}
   - link /opt/hook/current: {target: v1}
   - unit hook.service
   - service hook
-  - command remove old releases of hook
+  - old_releases /opt/hook: {current: v1}

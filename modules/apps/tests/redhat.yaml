@@ -10,4 +10,4 @@ resources:
   - link /opt/tool/current
   - unit tool.service
   - service tool
-  - command remove old releases of tool
+  - old_releases /opt/tool

@@ -48,7 +48,7 @@ fn build_absent_fields(request: &FactRequest, family: &str) -> FactFields {
         "service" => {
             FactFields::from_pairs([("load", "not-found"), ("active", "inactive"), ("sub", "dead"), ("enabled", "")])
         }
-        "access_below" | "strays" => FactFields::from_pairs([("count", "0"), ("list", "")]),
+        "access_below" | "archive_additions" | "strays" => FactFields::from_pairs([("count", "0"), ("list", "")]),
         "timezone" => FactFields::from_pairs([("zone", "yes")]),
         // The server runs, and has nothing but its own database.
         "sql" if request.args.get(1).is_some_and(|database| ["postgres", "mysql"].contains(&database.as_str())) => {

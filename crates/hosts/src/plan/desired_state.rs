@@ -412,7 +412,7 @@ impl ModuleState {
         for resource in self.resources.iter().filter(|r| r.kind() != "file") {
             let has_secret = |wanted: PlainValue| mask.apply_to_plain_value(&wanted) != wanted;
             let wants_secret = mask.has_secrets() && has_secret(resource.wanted());
-            for request in resource.requests() {
+            for request in resource.state_requests() {
                 if let Some(FactAnswer::Known(fields)) = facts.get(&request) {
                     let fields = fields.0.iter().filter(|(name, _)| !PRIVATE.contains(&name.as_str()));
                     let fields = fields.map(|(name, value)| {

@@ -7,7 +7,10 @@ use crate::resource::{
     FactRequest, Facts, PlannedEffects, Resource, ResourceId, file_access,
     key_removal::{self, list_keys},
     managed_list::{self, MEMBERSHIP, ManagedList, ManagedOrigin},
+    mounts_below::reject_mounts,
+    path::is_below,
     removal::{build_removal, is_wanted},
+    shared_content::{list_own_digests, request_digest},
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -53,6 +56,8 @@ struct Leftover {
     part_of: Option<String>,
     /// Why it stays on the node although suil created it.
     kept: Option<&'static str>,
+    /// For a file that others may write, too: the digests of what suil wrote.
+    own_digests: Vec<String>,
 }
 
 /// The leftovers of a node.
@@ -101,7 +106,9 @@ impl Leftovers {
                 continue;
             }
             let kept = guards_login(&*removal, ssh_user).then_some("suil may need it to log in");
-            found.push(Leftover { id: id.clone(), origin, removal, part_of, kept });
+            let is_file = ["file", "download"].contains(&removal.kind());
+            let own_digests = if is_file { list_own_digests(list, removal.name()) } else { Vec::new() };
+            found.push(Leftover { id: id.clone(), origin, removal, part_of, kept, own_digests });
         }
         found.sort_by_key(|leftover| rank(leftover.removal.kind()));
         // The content of a folder is removed before the folder.
@@ -112,14 +119,33 @@ impl Leftovers {
         Leftovers { found, prune: false, users: if parts_only { Vec::new() } else { users }, declared }
     }
 
-    /// Keeps folders that contain more than this run removes.
-    pub fn keep_full_folders(&mut self, facts: &Facts) {
+    /// Keeps files that others have changed, mount points, and folders that contain more than this run removes.
+    pub fn keep_data_of_others(&mut self, facts: &Facts) {
         let paths = self.removed_paths();
-        for leftover in self.found.iter_mut().filter(|leftover| leftover.removal.kind() == "directory") {
-            let fields = facts.known_fields(&request_other_content(leftover.removal.name(), &paths));
-            if fields.map_or(true, |fields| fields.text("status").as_deref() != Some("0")) {
-                leftover.kept = Some("not empty");
-            }
+        let mut unmounts = PlannedEffects::default();
+        let mut staying: Vec<String> = Vec::new();
+        // Mounts come first, and the content of a folder comes before the folder.
+        for leftover in &mut self.found {
+            let removal = &*leftover.removal;
+            let name = removal.name();
+            let read = |request: FactRequest, field: &str| facts.known_fields(&request).ok()?.text(field);
+            let is_full = || {
+                read(request_other_content(name, &paths), "status").as_deref() != Some("0")
+                    || staying.iter().any(|path| is_below(path, name))
+            };
+            let is_own = || read(request_digest(name), "sha256").is_some_and(|now| leftover.own_digests.contains(&now));
+            let reason = match removal.kind() {
+                "mount" if leftover.origin == ManagedOrigin::Made => {
+                    unmounts.settled.push(leftover.removal.clone());
+                    continue;
+                }
+                "directory" if is_full() => "not empty",
+                "directory" if reject_mounts(removal, facts, &unmounts).is_err() => "a mount point",
+                _ if !leftover.own_digests.is_empty() && !is_own() => "it may have content of others",
+                _ => continue,
+            };
+            staying.extend(exists(removal, facts).then(|| name.to_owned()));
+            leftover.kept = Some(reason);
         }
     }
 
@@ -137,7 +163,9 @@ impl Leftovers {
         let folders = self.found.iter().filter(|leftover| leftover.removal.kind() == "directory");
         let paths = self.removed_paths();
         let content = folders.map(|folder| request_other_content(folder.removal.name(), &paths));
-        self.found.iter().flat_map(|leftover| leftover.removal.requests()).chain(content).collect()
+        let shared = self.found.iter().filter(|leftover| !leftover.own_digests.is_empty());
+        let digests = shared.map(|file| request_digest(file.removal.name()));
+        self.found.iter().flat_map(|leftover| leftover.removal.requests()).chain(content).chain(digests).collect()
     }
 
     /// The same for the leftovers that modules of a run remove.

@@ -23,7 +23,7 @@ pub(crate) use crate::resource::list_resource_paths;
 pub use crate::resource::{
     CommandGuard, FactAnswer, FactFields, FactRequest, Facts, LEFT_AS_IT_WAS, MachineRestart, OperationAction,
     OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, RemoteRevision, Resource, ResourceDiff, ResourceId,
-    SavedLayerPlan, ServiceGuard, managed_list, removal, secret_content, trigger_list, written_file,
+    SavedLayerPlan, ServiceGuard, managed_list, removal, secret_content, shared_content, trigger_list, written_file,
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{

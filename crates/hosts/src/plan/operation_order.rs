@@ -41,6 +41,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     };
     let inputs = &inputs.iter().map(in_order).collect::<Vec<ModuleInput>>();
     effects.coming = find_coming_packages(inputs.iter().flat_map(|want| &want.resources), facts);
+    effects.declared_paths = OwnedPaths::new(inputs).0;
     for (m, want) in inputs.iter().enumerate() {
         match plan_changes(&want.resources, facts, &mut effects, want.force) {
             Ok(planned) => {

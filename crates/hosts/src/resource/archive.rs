@@ -1,6 +1,7 @@
 //! `archive`: a folder with the content of an archive, from a web server, the module or the node. A new archive replaces
-//! the whole folder. A file beside the folder says which archive it is from.
+//! the whole folder. A file beside the folder says which archive it is from, and which files it had.
 
+use super::folder_content::PathList;
 use super::web_source;
 use super::*;
 use crate::common_methods;
@@ -15,6 +16,8 @@ pub const KIND: ResourceKind = ResourceKind {
 
 /// The request for the state of a folder.
 const FACT: &str = "archive";
+/// The request for the paths in it that were added or changed.
+pub const ADDITIONS_FACT: &str = "archive_additions";
 
 #[derive(Debug)]
 struct ArchiveResource {
@@ -85,7 +88,8 @@ impl Resource for ArchiveResource {
 
     fn requests(&self) -> Vec<FactRequest> {
         let by_node = matches!(self.source, ArchiveSource::Url(_));
-        std::iter::once(self.request()).chain(by_node.then(web_source::request_downloader)).collect()
+        let own = [self.request(), self.request_additions(), mounts_below::request_mounts(self.name())];
+        own.into_iter().chain(by_node.then(web_source::request_downloader)).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -128,6 +132,11 @@ impl Resource for ArchiveResource {
             }
             _ => {}
         }
+        mounts_below::reject_mounts(self, facts, effects)?;
+        let accounts = fields.text("accounts").unwrap_or_default();
+        if let Some(before) = self.find_marked_access(&mark, &accounts).filter(|_| state == "full" && !force) {
+            return Ok(vec![self.change_access(before)]);
+        }
         let judged_then = match &self.source {
             ArchiveSource::Url(_) => web_source::check_downloader(self, facts, effects)?,
             _ => None,
@@ -152,13 +161,17 @@ impl Resource for ArchiveResource {
             shell::join(words)
         );
         let before = mark.split(' ').next().and_then(|sha256| sha256.get(..12)).map(str::to_owned);
+        let mut diff = ResourceDiff::default().attribute("archive", before, Some(self.describe()));
+        let lost = facts.known_fields(&self.request_additions()).and_then(PathList::read);
+        let lost = lost.map_err(|words| path::unknown_state_problem(self, &words))?;
+        diff.attributes.extend(lost.to_attributes(self.name(), Some("added or changed on the node"), Some("removed")));
         Ok(vec![ResourceChange {
             verb: if state == "full" { OperationVerb::Change } else { OperationVerb::Create },
             title: match state.as_str() {
                 "full" => format!("replace the content of {}", self.name()),
                 _ => format!("unpack {}", self.name()),
             },
-            diff: ResourceDiff::default().attribute("archive", before, Some(self.describe())),
+            diff,
             action: OperationAction { uploads, ..OperationAction::script(script) },
             judged_then,
             brings: vec![Effect::Path(self.name().to_owned())],
@@ -181,6 +194,37 @@ impl ArchiveResource {
         FactRequest::new(FACT, [self.name()])
     }
 
+    fn request_additions(&self) -> FactRequest {
+        FactRequest::new(ADDITIONS_FACT, [self.name()])
+    }
+
+    /// The owner and group with which this archive has `mark`. The mark has only a digest of them, so this tries the
+    /// words `OWNER:GROUP` in `accounts`.
+    fn find_marked_access<'a>(&self, mark: &str, accounts: &'a str) -> Option<[&'a str; 2]> {
+        let pairs = accounts.split(' ').filter_map(|pair| pair.split_once(':')).chain([("-", "-")]);
+        let mut all = pairs.clone().flat_map(|(owner, _)| pairs.clone().map(move |(_, group)| [owner, group]));
+        all.find(|access| self.format_mark(*access) == mark)
+    }
+
+    /// The change of owner and group alone, which removes nothing.
+    fn change_access(&self, before: [&str; 2]) -> ResourceChange {
+        let [owner, group] = self.access();
+        let show = |account: &str| Some(if account == "-" { "the default" } else { account }.to_owned());
+        let mut diff = ResourceDiff::default();
+        for ((name, after), before) in [("owner", owner), ("group", group)].into_iter().zip(before) {
+            if before != after {
+                diff = diff.attribute(name, show(before), show(after));
+            }
+        }
+        let words = shell::join([self.name(), owner, group, &self.mark()]);
+        ResourceChange {
+            title: format!("set {} of everything in {}", file::format_attribute_names(&diff.attributes), self.name()),
+            diff,
+            action: OperationAction::script(format!("set_archive_owner {words}\n")),
+            ..ResourceChange::default()
+        }
+    }
+
     /// Owner and group, as arguments of `unpack_archive`.
     fn access(&self) -> [&str; 2] {
         [&self.owner, &self.group].map(|account| account.as_deref().unwrap_or("-"))
@@ -188,7 +232,10 @@ impl ArchiveResource {
 
     /// One line that identifies the archive and everything else that decides about the content.
     fn mark(&self) -> String {
-        let [owner, group] = self.access();
+        self.format_mark(self.access())
+    }
+
+    fn format_mark(&self, [owner, group]: [&str; 2]) -> String {
         let rest = format!("{} {owner}:{group} {:?}", self.strip, self.only);
         format!("{} {}", self.sha256, digest::sha256(rest.as_bytes()).get(..12).unwrap_or_default())
     }

@@ -2,7 +2,7 @@
 
 use super::attributes::{ResourceAttributes, add_suggestion};
 use super::{FileContent, Resource, ResourceChange};
-use super::{alternative, archive, checkout, download};
+use super::{alternative, archive, checkout, download, old_releases};
 use super::{authorized_key, block, command, cron, directory, file, line, link, sudoer};
 use super::{container, database, database_user, filesystem, grant, kernel_module, locale, mount, swap_area, volume};
 use super::{group, hostname, package, repository, service, sysctl, timer, timezone, unit, user};
@@ -37,6 +37,7 @@ const TABLE: &[ResourceKind] = &[
     download::KIND,
     archive::KIND,
     checkout::KIND,
+    old_releases::KIND,
     authorized_key::KIND,
     sudoer::KIND,
     cron::KIND,
@@ -166,6 +167,8 @@ mod tests {
             ("download", "/f", "{url: 'https://example.com/f', sha256: abc}", "expected 64 hexadecimal digits"),
             ("archive", "/opt/a", "url: 'https://example.com/a.tar'", "`sha256` is missing"),
             ("archive", "/opt/a", "{}", "it needs exactly one source"),
+            ("checkout", "/opt/a", "repo: 'https://TOKEN@example.com/r.git'", "`repo` contains a login"),
+            ("checkout", "/opt/a", "repo: 'HTTP://me:a b@example.com/r.git'", "`repo` contains a password"),
             ("archive", "/opt", "{}", "a top-level folder is never replaced"),
             ("checkout", "/srv/a", "{}", "`repo` is missing"),
             ("checkout", "/srv/a", "repo: 'ext::sh -c id'", "expected the address of a git repository"),

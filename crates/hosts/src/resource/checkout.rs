@@ -67,12 +67,20 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     let path = from.absolute_path("path", from.name)?;
     let repo = from.required("repo")?;
     let wrong = |what: &str, expected: &str| Err(from.problem(what).expected(expected.to_owned()));
+    // git stores the address in a file that all users can read. This comes first, since the next message shows it.
+    if let Some((scheme, rest)) = repo.split_once("://")
+        && let Some((login, _)) = rest.split('/').next().and_then(|server| server.rsplit_once('@'))
+    {
+        let expected = "expected an address for ssh, with the private key in `key`";
+        if login.contains(':') {
+            return wrong("`repo` contains a password", expected);
+        }
+        if !["ssh", "git+ssh", "ssh+git"].contains(&scheme) {
+            return wrong("`repo` contains a login", expected);
+        }
+    }
     if repo.is_empty() || repo.starts_with('-') || repo.contains(char::is_whitespace) || repo.contains("::") {
         return wrong(&format!("`repo` is `{}`", repo.escape_debug()), "expected the address of a git repository");
-    }
-    let login = repo.split_once("://").and_then(|(_, rest)| rest.split('/').next()?.rsplit_once('@'));
-    if login.is_some_and(|(login, _)| login.contains(':')) {
-        return wrong("`repo` contains a password", "expected an address for ssh, with the private key in `key`");
     }
     let revision = from.text("revision")?.unwrap_or_else(|| "HEAD".to_owned());
     if revision.is_empty() || revision.starts_with('-') || revision.contains([' ', '\n', '~', '^', ':', '*', '?', '['])
@@ -102,7 +110,7 @@ impl Resource for CheckoutResource {
     common_methods!("checkout");
 
     fn requests(&self) -> Vec<FactRequest> {
-        vec![self.request()]
+        vec![self.request(), mounts_below::request_inner_mounts(self.name())]
     }
 
     fn wanted(&self) -> PlainValue {
@@ -135,14 +143,17 @@ impl Resource for CheckoutResource {
             }
             _ => {}
         }
-        let mut judged_then = None;
-        if fields.text("git").is_some() {
+        // With another writer, the state of a clone was not read, so earlier operations do not help.
+        let earlier = if state == "clone" { &PlannedEffects::default() } else { effects };
+        let mut judged_then = other_writer::reject_other_writer(self, &self.owner, fields, earlier)?;
+        let without_git = fields.text("git").is_some();
+        if without_git {
             if !effects.any_package() {
                 return Err(problem("the node has no git").help("declare package(\"git\") before it"));
             }
             judged_then = Some("a package must bring git".to_owned());
         }
-        let commit = self.find_commit(facts, fields, judged_then.is_some())?;
+        let commit = self.find_commit(facts, fields, without_git)?;
         let clone = GitClone::parse(&fields.text("said").unwrap_or_default());
         let owner = fields.text("owner").filter(|owner| !owner.is_empty() && state == "clone");
         let mut diff = ResourceDiff::default();
@@ -177,7 +188,8 @@ impl Resource for CheckoutResource {
         let key = if self.key.is_some() { " \"$1\"" } else { "" };
         let mut script = String::new();
         if owner.is_some_and(|owner| owner != self.owner) {
-            script.push_str(&format!("chown -hR -- {} {}\n", shell::quote(&self.owner), shell::quote(self.name())));
+            mounts_below::reject_inner_mounts(self, facts, effects, |_| true)?;
+            script.push_str(&format!("give_folder {} {}\n", shell::quote(&self.owner), shell::quote(self.name())));
         }
         script.push_str(&format!("check_out {words}{key}\n"));
         let uploads = self.key.iter();
@@ -212,7 +224,7 @@ impl Resource for CheckoutResource {
 impl CheckoutResource {
     fn request(&self) -> FactRequest {
         let local = read_local_path(&self.repo).unwrap_or("-");
-        FactRequest::new(FACT, [self.name(), local, self.revision.as_str()])
+        FactRequest::new(FACT, [self.name(), local, self.revision.as_str(), &self.owner])
     }
 
     /// The commit that the revision means.

@@ -69,7 +69,9 @@ impl Resource for DirectoryResource {
 
     fn requests(&self) -> Vec<FactRequest> {
         let below = self.below.iter().map(AccessBelow::request);
-        std::iter::once(self.request()).chain(below).chain(self.only.iter().map(ExclusiveFolder::request)).collect()
+        let only = self.only.iter().flat_map(|only| [only.request(), mounts_below::request_inner_mounts(self.name())]);
+        let mounts = (!self.present).then(|| mounts_below::request_mounts(self.name()));
+        std::iter::once(self.request()).chain(below).chain(only).chain(mounts).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -91,7 +93,7 @@ impl Resource for DirectoryResource {
         let found =
             PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
         if !self.present {
-            return self.remove(&found, effects);
+            return self.remove(&found, facts, effects);
         }
         path::reject_stray_link(self, &found)?;
         let (kind, there) = found.follow_links();
@@ -207,11 +209,16 @@ impl DirectoryResource {
             .collect()
     }
 
-    fn remove(&self, found: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
+    fn remove(
+        &self,
+        found: &PathState,
+        facts: &Facts,
+        effects: &PlannedEffects,
+    ) -> Result<Vec<ResourceChange>, Problem> {
         let command = if self.purge { "rm -rf" } else { "rmdir" };
         match found.kind {
             PathType::Missing => return Ok(path::build_expected_removal(self.name(), effects, command)),
-            PathType::Directory => {}
+            PathType::Directory => mounts_below::reject_mounts(self, facts, effects)?,
             ref other => return Err(path::wrong_type_problem(self, &found.kind, other)),
         }
         let mut change = path::build_removal(self.name(), found, command);

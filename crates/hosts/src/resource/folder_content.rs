@@ -61,7 +61,11 @@ pub struct PathList {
 }
 
 impl PathList {
-    fn read(fields: &FactFields) -> Result<PathList, String> {
+    /// Reads an answer of `fact_list`.
+    ///
+    /// # Errors
+    /// It has no count.
+    pub fn read(fields: &FactFields) -> Result<PathList, String> {
         let count = fields.text("count").and_then(|count| count.parse().ok()).ok_or("the answer has no count")?;
         let list = fields.text("list").unwrap_or_default();
         let mut paths: Vec<String> =
@@ -135,7 +139,7 @@ impl ExclusiveFolder {
     /// The change that removes everything else.
     ///
     /// # Errors
-    /// The content is unknown, or is too much to be listed.
+    /// The content is unknown, is too much to be listed, or is on another mount.
     pub fn compare(
         &self,
         resource: &dyn Resource,
@@ -144,6 +148,9 @@ impl ExclusiveFolder {
     ) -> Result<Option<ResourceChange>, Problem> {
         let known = facts.known_fields(&self.request()).map_err(|words| unknown_state_problem(resource, &words))?;
         let found = PathList::read(known).map_err(|words| unknown_state_problem(resource, &words))?;
+        let lost = found.paths.iter().map(|path| format!("{}/{path}", self.folder));
+        let loses_files = |point: &str| lost.clone().any(|path| is_below(&path, point) && self.removes(&path));
+        mounts_below::reject_inner_mounts(resource, facts, effects, loses_files)?;
         if found.count > found.paths.len() {
             let what = format!("{} `{}`: `only` would remove {} paths", resource.kind(), resource.name(), found.count);
             return Err(add_place(resource, Problem::new(what)).help("remove them on the node, or check the folder"));

@@ -100,6 +100,8 @@ pub struct ManagedListUpdate {
     /// For each entry, the new origin (`None` removes the entry), and the path that must not exist before the
     /// operation.
     changes: BTreeMap<ResourceId, (Option<ManagedOrigin>, Option<String>)>,
+    /// The files whose digests the node adds after the operation.
+    contents: Vec<String>,
 }
 
 impl ManagedListUpdate {
@@ -113,6 +115,11 @@ impl ManagedListUpdate {
         self.changes.entry(id).or_insert((Some(ManagedOrigin::Found), None));
     }
 
+    /// Adds the content that the file at `path` has after the operation.
+    pub fn add_content(&mut self, path: &str) {
+        self.contents.push(path.to_owned());
+    }
+
     /// Removes an entry.
     pub fn remove(&mut self, id: ResourceId) {
         self.changes.insert(id, (None, None));
@@ -121,6 +128,7 @@ impl ManagedListUpdate {
     /// Adds the changes of a later operation.
     pub fn join(&mut self, later: ManagedListUpdate) {
         self.changes.extend(later.changes);
+        self.contents.extend(later.contents);
     }
 
     pub fn is_empty(&self) -> bool {
@@ -141,7 +149,9 @@ impl ManagedListUpdate {
         };
         let lines: String = self.changes.iter().map(line).collect();
         let words = [escape_word(node), lines].map(|word| shell::quote(&word));
-        [format!("managed_before {}\n", words.join(" ")), "managed_after\n".to_owned()]
+        let content = |path: &String| format!("managed_content {}\n", shell::join([path.as_str(), &escape_word(path)]));
+        let contents: String = self.contents.iter().map(content).collect();
+        [format!("managed_before {}\n", words.join(" ")), contents + "managed_after\n"]
     }
 }
 

@@ -50,8 +50,11 @@ mod mariadb_user;
 pub mod merge_declarations;
 mod mount;
 mod mount_source;
+pub mod mounts_below;
 mod named_secrets;
+mod old_releases;
 mod openpgp_key;
+mod other_writer;
 mod package;
 mod package_source;
 mod password_verifier;
@@ -72,6 +75,7 @@ pub mod secret_content;
 mod service;
 mod service_guard;
 mod setting;
+pub mod shared_content;
 mod sudoer;
 mod swap;
 mod swap_area;
@@ -129,6 +133,12 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
 
     /// The facts that [`Resource::compare`] needs.
     fn requests(&self) -> Vec<FactRequest>;
+
+    /// The same without those that only show what a removal would affect. Their answers are not stored.
+    fn state_requests(&self) -> Vec<FactRequest> {
+        let of_removals = [mounts_below::FACT, mounts_below::HOME_FACT, archive::ADDITIONS_FACT];
+        self.requests().into_iter().filter(|request| !of_removals.contains(&request.kind)).collect()
+    }
 
     /// The desired state as data: for tests, for `--output json`, and to compare the declarations of two modules. It
     /// has the sha256 of a content, never the text.
@@ -447,6 +457,8 @@ pub struct PlannedEffects {
     expected: Option<Facts>,
     /// The packages that the whole plan installs, including those after the current comparison.
     pub coming: BTreeSet<Effect>,
+    /// The paths of all resources of the plan, whether they change or not.
+    pub declared_paths: BTreeSet<String>,
 }
 
 impl PlannedEffects {

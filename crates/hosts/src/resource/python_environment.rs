@@ -106,6 +106,7 @@ impl Resource for PythonEnvironment {
         if !is_new && missing.is_empty() {
             return Ok(Vec::new());
         }
+        let writer = other_writer::reject_other_writer(self, &self.owner, fields, effects)?;
         let has_python = fields.text("python").as_deref() == Some("yes");
         if !has_python && !effects.any_package() {
             let what = format!("python_environment `{}`: the node has no python3", self.name());
@@ -126,7 +127,7 @@ impl Resource for PythonEnvironment {
             },
             diff,
             action: OperationAction::script(format!("python_install {}\n", shell::join(words))),
-            judged_then: (!has_python).then(|| "python3 must come with a package".to_owned()),
+            judged_then: (!has_python).then(|| "python3 must come with a package".to_owned()).or(writer),
             brings: vec![Effect::Path(self.name().to_owned())],
             ..ResourceChange::default()
         }])
@@ -158,7 +159,7 @@ impl Resource for PythonEnvironment {
 
 impl PythonEnvironment {
     fn request(&self) -> FactRequest {
-        FactRequest::new("python_environment", [self.name()])
+        FactRequest::new("python_environment", [self.name(), &self.owner])
     }
 }
 

@@ -26,6 +26,7 @@ pub fn find_managed_id(resource: &dyn Resource) -> Option<ResourceId> {
         "reboot",
         "archive",
         "checkout",
+        "old_releases",
         "filesystem",
         "volume",
     ];

@@ -132,7 +132,10 @@ impl Resource for UserResource {
 
     fn requests(&self) -> Vec<FactRequest> {
         let condition = self.not_groups_if.as_ref().map(|path| path::request_path(path, ContentDetail::Nothing));
-        [self.request()].into_iter().chain(condition).collect()
+        let new_home = self.home.as_deref().filter(|_| self.present);
+        let may_leave = new_home.is_some() || !self.present && self.remove_home;
+        let mounts = may_leave.then(|| mounts_below::request_home_mounts(self.name(), new_home));
+        [self.request()].into_iter().chain(condition).chain(mounts).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -238,7 +241,13 @@ impl UserResource {
     ) -> Result<Vec<ResourceChange>, Problem> {
         let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
         let there = fields.text("state").as_deref() == Some("present");
+        let check_home = |new_home: Option<&str>| {
+            mounts_below::check_leaving_home(self, &fields.text("home").unwrap_or_default(), new_home, facts, effects)
+        };
         if !self.present {
+            if there && self.remove_home {
+                check_home(None)?;
+            }
             return Ok(if there { vec![self.remove(fields, facts)?] } else { Vec::new() });
         }
         let shell = match &self.shell {
@@ -247,6 +256,9 @@ impl UserResource {
         };
         let wish = HomeWish { home: self.home.as_deref(), folder: self.create_home };
         let home = if there { wish.plan(self, fields)? } else { None };
+        if matches!(home, Some(HomeStep::Moves)) {
+            check_home(self.home.as_deref())?;
+        }
         let mut account = self.diff_account(fields, there);
         account.attributes.extend(self.diff_limits_and_key(fields, there)?);
         if let Some(step) = home {

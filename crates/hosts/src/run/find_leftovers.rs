@@ -58,7 +58,7 @@ pub(super) async fn find_leftovers(
         for (request, answer) in found.facts.iter() {
             facts.insert(request.clone(), answer.clone());
         }
-        leftovers.keep_full_folders(facts);
+        leftovers.keep_data_of_others(facts);
     }
     desired.leftovers = leftovers;
     Ok(warning)

@@ -7,7 +7,7 @@ use crate::node::NodeFailureReason;
 use crate::plan::{
     CONFIGURATION_ONLY, Operation, OperationVerb,
     managed_list::{MEMBERSHIP, ManagedList, ManagedListUpdate},
-    removal,
+    removal, shared_content,
 };
 use crate::plan::{Resource, ResourceId};
 use std::collections::BTreeSet;
@@ -49,6 +49,9 @@ fn add_resource(
     }
     if resource.kind() == "user" {
         add_memberships(update, operation, resource.name());
+    }
+    if operation.verb == OperationVerb::Create && shared_content::is_open_download(&**resource) {
+        update.add_content(resource.name());
     }
     match is_made(planned_node, operation, &**resource) {
         true => update.add_made(id, resource.claim().map(|(path, _)| path)),
@@ -108,7 +111,7 @@ fn remove_parts(update: &mut ManagedListUpdate, planned_node: &PlannedNode, user
 
 /// Entries for resources in the data that the list lacks, and the removal of entries that are no longer needed.
 fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask) -> ManagedListUpdate {
-    let mut update = ManagedListUpdate::default();
+    let mut update = build_content_entries(planned_node, mask);
     let Ok(Some(list)) = ManagedList::read(&planned_node.facts) else { return update };
     let wanted = planned_node.desired.resources().filter(|resource| removal::is_wanted(&***resource));
     let ids = wanted.filter_map(|resource| removal::find_managed_id(&**resource));
@@ -117,16 +120,25 @@ fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask) -> ManagedList
     update
 }
 
+/// Entries for the contents of files that others may write, too.
+fn build_content_entries(planned_node: &PlannedNode, mask: &Mask) -> ManagedListUpdate {
+    let mut update = ManagedListUpdate::default();
+    let Ok(Some(list)) = ManagedList::read(&planned_node.facts) else { return update };
+    let is_public = |resource: &&Arc<dyn Resource>| resource.claim().is_some_and(|(path, _)| mask.apply(path) == path);
+    let resources: Vec<_> = planned_node.desired.resources().filter(is_public).collect();
+    shared_content::update_contents(&mut update, &list, &resources, &planned_node.facts);
+    update
+}
+
 /// Updates the list after a run without operations, if that is needed: a node that an older suil has changed gets its
-/// first list, in which everything counts as found, and `--prune` removes the entries of resources that stay.
+/// first list, in which everything counts as found, or the contents of its shared files. `--prune` removes the entries of
+/// resources that stay.
 pub(super) async fn update_idle_node(node_run: &mut NodeRun<'_>) -> Problems {
     let NodeRun { runner, planned_node, .. } = node_run;
     let options = &runner.options;
     let is_first = matches!(ManagedList::read(&planned_node.facts), Ok(Some(list)) if !list.exists);
-    if !is_first && !options.prune {
-        return Problems::new();
-    }
-    let [before, after] = build_missing_entries(planned_node, runner.context.vault.mask()).scripts(&planned_node.node);
+    let build = if is_first || options.prune { build_missing_entries } else { build_content_entries };
+    let [before, after] = build(planned_node, runner.context.vault.mask()).scripts(&planned_node.node);
     if before.is_empty() {
         return Problems::new();
     }

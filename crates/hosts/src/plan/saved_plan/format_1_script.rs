@@ -13,6 +13,9 @@ pub fn format_1_script(script: &str) -> Cow<'_, str> {
     if let Some((now, saved)) = script.split_once('\n').filter(|(now, _)| now.starts_with("sysctl_now ")) {
         return Cow::Owned(format!("{saved}{now}\n"));
     }
+    if let Some(rest) = script.strip_prefix("give_folder ") {
+        return Cow::Owned(format!("chown -hR -- {rest}"));
+    }
     if !["at_path ", "end_of_links ", "package_together "].iter().any(|word| script.contains(word)) {
         return Cow::Borrowed(script);
     }
@@ -51,6 +54,7 @@ mod tests {
         for (now, then) in [
             ("at_path '/a b' rm -f\n", "rm -f -- '/a b'\n"),
             ("at_path /a rm -rf\n", "rm -rf -- /a\n"),
+            ("give_folder app /a\ncheck_out /a\n", "chown -hR -- app /a\ncheck_out /a\n"),
             ("at_path /a rmdir\n", "rmdir -- /a\n"),
             ("systemctl stop a\nat_path /a rm -f\nb\n", "systemctl stop a\nrm -f -- /a\nb\n"),
             (

@@ -154,7 +154,7 @@ fn digest_facts(facts: &PlainValue, mask: &Mask) -> BTreeMap<String, String> {
 /// Only the answers count, not the requests: a request may contain the desired state, for example that of a file.
 fn digest_answers(resource: &dyn Resource, facts: &Facts, mask: &Mask) -> String {
     let mut text = Vec::new();
-    for request in resource.requests() {
+    for request in resource.state_requests() {
         let about = request.args.first().map(String::as_str).unwrap_or_default();
         text.extend(format!("{} {about:?}\n", request.kind).into_bytes());
         match facts.get(&request) {

@@ -1,0 +1,3 @@
+config:
+  items: [{name: tool, repo: "https://example.com/tool.git", run: ./tool, secrets: {A: "not\0real"}}]
+fails: contains NUL
