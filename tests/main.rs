@@ -75,3 +75,6 @@ mod web_pages; // the pages in a real browser
 mod e2e; // whole runs on real nodes
 mod fleet_resources; // packages, services, users on real nodes
 mod fleet_sessions; // sessions with real nodes
+
+// A virtual machine (tests/fleet/VM.md): ignored unless asked for
+mod machines; // what a run leaves for the next boot

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures a GitHub server under load, on loopback. Started by `.ci/long`.
+"""Measures a GitHub server under load, on loopback. Started by `.ci/long load`.
 
     load.py 'COMMAND THAT STARTS THE SERVER' [WEBHOOKS] [STACKS]
 

@@ -1,0 +1,64 @@
+//! Tests on a virtual machine of `tests/fleet/vm`. They need root and take minutes, so they are ignored by default. Run
+//! them with `.ci/long machines`, or with `cargo test --test main -- --ignored machines::NAME`.
+//!
+//! `VM_NAME` names the machine (default `vm1`), and `VM_DIR` its folder. The tests overwrite its disks.
+
+use crate::common::fleet::FleetWorkspace;
+use crate::common::processes::CommandOutput;
+use std::process::{Command, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// The virtual machine, and a workspace in which it is the node `vm`. Only one test at a time has it.
+struct Machine {
+    workspace: FleetWorkspace,
+    _lock: MutexGuard<'static, ()>,
+}
+
+impl Machine {
+    /// Returns the machine as it is after its first boot. suil logs in as `deploy`.
+    fn fresh() -> Machine {
+        static LOCK: Mutex<()> = Mutex::new(());
+        let lock = LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+        let machine = Machine { workspace: FleetWorkspace::new(&[]), _lock: lock };
+        if machine.control("back", &["fresh"]).status != 0 {
+            machine.control("reset", &[]).expect(0);
+            machine.control("save", &["fresh"]).expect(0);
+        }
+        let folder = std::env::var("VM_DIR").unwrap_or_else(|_| "/var/tmp/vm".to_owned());
+        let login = format!(
+            "  ssh_key: {folder}/key\n  ssh_options: !replace\n    - UserKnownHostsFile={folder}/known_hosts\n    \
+             - HostKeyAlias=vm\n    - IdentitiesOnly=yes\n    - KexAlgorithms=curve25519-sha256\n"
+        );
+        machine.workspace.node("vm", "10.78.1.10", &login);
+        machine
+    }
+
+    /// Builds the command `vm ACTION NAME ARGS…`, which runs in the workspace.
+    fn command(&self, action: &str, args: &[&str]) -> Command {
+        let mut command = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fleet/vm"));
+        command.arg(action).arg(std::env::var("VM_NAME").unwrap_or_else(|_| "vm1".to_owned())).args(args);
+        command.current_dir(self.workspace.path()).stdin(Stdio::null());
+        command
+    }
+
+    /// Runs `vm ACTION NAME ARGS…`.
+    fn control(&self, action: &str, args: &[&str]) -> CommandOutput {
+        CommandOutput::from(self.command(action, args).output().expect("vm runs"))
+    }
+
+    /// Logs in as root, outside suil, and returns the output of a command that must succeed.
+    fn run(&self, command: &str) -> String {
+        self.control("ssh", &[command]).expect(0).stdout
+    }
+
+    /// Restarts the machine, and waits until a login works.
+    fn reboot(&self) {
+        self.control("reboot", &[]).expect(0);
+    }
+
+    /// Applies `role` as the node's data, and expects this exit code.
+    fn apply(&self, role: &str, exit: i32) -> CommandOutput {
+        self.workspace.role(role);
+        self.control("net", &[env!("CARGO_BIN_EXE_suil"), "apply", "--node", "vm", "--confirm"]).expect(exit)
+    }
+}
