@@ -272,7 +272,7 @@ put_file() {
     # Without -T, a symlink to a folder would be followed.
     mv -fT -- "$put_staged" "$entry" 2>/dev/null || { [ ! -d "$entry" ] && mv -f -- "$put_staged" "$entry"; } ||
         fail "cannot replace $2"
-    if [ -n "$put_label" ]; then label "$2"; fi
+    if [ -n "$put_label" ] && [ -z "$keep_copied" ]; then label "$2"; fi
     exec 8<&- 9<&-
     cd /
 }

@@ -10,7 +10,7 @@
 # target of a symlink there. If that is not possible, the operation still runs, but cannot be undone later.
 suil_keep_change() (
 	set +eu
-	suil_folder=$suil_folder/change-$1 suil_restore='' suil_kept=0
+	suil_folder=$suil_folder/change-$1 suil_restore='' suil_kept=0 suil_step=0
 	mkdir -- "$suil_folder" || exit 0
 	{
 		suil_keep_entry "$2" &&
@@ -39,9 +39,10 @@ suil_keep_entry() {
 suil_keep_service() (
 	set +eu
 	rm -f -- "$suil_folder/service-told" "$suil_folder/service-new"
-	suil_again='' suil_units=' '
+	suil_again='' suil_units=' ' suil_step=0
 	if [ "$2" = new ]; then
 		printf '%s\n' "$1" >"$suil_folder/service-new"
+		suil_keep_conflicts "$1"
 	else
 		suil_keep_unit "$1"
 	fi
@@ -260,7 +261,10 @@ suil_take_back() (
 		) || suil_bad=1
 	done
 	! need systemctl || systemctl daemon-reload || suil_bad=1
-	if [ -f "$suil_folder/service-told" ] && [ ! -f "$suil_folder/service-new" ]; then
+	if [ -f "$suil_folder/service-new" ]; then
+		# shellcheck disable=SC1091
+		. "$suil_folder/service-before"
+	elif [ -f "$suil_folder/service-told" ]; then
 		echo told
 		suil_runs_again || suil_bad=1
 	fi

@@ -38,4 +38,5 @@ mod sshd_options;
 mod stock_modules_on_nodes;
 mod storage_on_nodes;
 mod sudo_rules;
+mod undone_changes;
 mod unfinished_packages;

@@ -513,7 +513,7 @@ async fn a_change_that_shuts_the_door_is_seen_and_taken_back() {
     let shut = format!("echo 'AllowUsers nobody-at-all' >{conf}; systemctl reload ssh; sleep 1");
     assert_eq!(session.run("shut the door", &shut, STEP).await.expect("outcome").status, 0);
     let failure = session.prove_access().await.expect_err("the door is shut");
-    let undone = session.roll_back().await;
+    let undone = session.roll_back(&[]).await;
     assert_eq!(failure.reason, NodeFailureReason::Login, "{failure:?}");
     assert_eq!(undone.map_err(|f| f.problem).expect("undone").status, 0);
     tokio::time::sleep(Duration::from_secs(1)).await;

@@ -491,7 +491,7 @@ under_every_shell!(what_could_cut_the_access_is_taken_back, session, shell, {
     };
     guard(&mut session).await;
     session.prove_access().await.map_err(|f| f.problem).expect("access");
-    let undone = session.roll_back().await.map_err(|f| f.problem).expect("undone");
+    let undone = session.roll_back(&[]).await.map_err(|f| f.problem).expect("undone");
     assert_eq!((read(&old), read(&new), undone.status), (Some("before".into()), None, 0), "{shell:?} {undone:?}");
     assert_eq!(read(&seen), Some("before".into()), "{shell:?}: what reads the file has read it again");
 

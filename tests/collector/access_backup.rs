@@ -7,7 +7,7 @@ use std::path::Path;
 
 /// Runs `text` with the functions of the guard; `$R` is the folder of the test.
 fn guarded(shell: &Shell, root: &Path, text: &str) -> String {
-    let program = fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("collector/guard.sh")).expect("code");
+    let program = concat!(include_str!("../../collector/guard.sh"), include_str!("../../collector/network-guard.sh"));
     let folder = root.join("private");
     fs::create_dir_all(&folder).expect("a folder");
     let head =
@@ -132,5 +132,28 @@ suil_net_same || echo changed"#;
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
         assert_eq!(guarded(&shell, root.path(), text), "same\nchanged\n", "{}", shell.name);
+    }
+}
+
+#[test]
+fn a_removed_file_comes_back_with_its_extended_attributes() {
+    let text = r#"
+echo one >"$R/a" && setfattr -n user.note -v kept "$R/a" && suil_keep_path "$R/a" "$R/a" && rm "$R/a"
+suil_undo && getfattr --absolute-names --only-values -n user.note "$R/a""#;
+    for shell in shells() {
+        let root = tempfile::tempdir().expect("a folder");
+        assert_eq!(guarded(&shell, root.path(), text), "kept", "{}", shell.name);
+    }
+}
+
+#[test]
+fn only_chosen_operations_that_ran_are_undone() {
+    let text = r#"
+for suil_step in 1 2 12 13; do suil_keep_script "echo $suil_step"; done
+suil_skip_step
+suil_undo 12 13; echo all; suil_undo"#;
+    for shell in shells() {
+        let root = tempfile::tempdir().expect("a folder");
+        assert_eq!(guarded(&shell, root.path(), text), "12\nall\n12\n2\n1\n", "{}", shell.name);
     }
 }

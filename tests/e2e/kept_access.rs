@@ -159,10 +159,9 @@ fn a_firewall_that_keeps_the_link_and_refuses_the_next_one() {
 fn an_address_that_is_gone_with_its_routes() {
     let (ran, _) = taken_back(
         r#"command("move", run = "ip addr flush dev eth0 scope global; ip addr add 10.99.99.9/24 dev eth0", unless = "false", guards_access = True)"#,
-        "ip -o -4 addr show | grep -v 10.99.99.9; ip route | grep -v 10.99.99",
+        "ip -o -4 addr show; ip route",
     );
     by_the_node(&ran);
-    run_on_node(NODE, "ip addr del 10.99.99.9/24 dev eth0 2>/dev/null; true");
 }
 
 #[test]

@@ -8,8 +8,14 @@ use super::{NodeFailure, NodeFailureReason, NodeTarget, ScriptOutput, session_pr
 use std::time::Duration;
 use suil_base::core::{Problem, clock};
 
-const PROGRAM: &[&str] = &[include_str!("../../collector/guard.sh"), include_str!("../../collector/service-guard.sh")];
+const PROGRAM: &[&str] = &[
+    include_str!("../../collector/guard.sh"),
+    include_str!("../../collector/network-guard.sh"),
+    include_str!("../../collector/service-guard.sh"),
+];
 const STEP: Duration = Duration::from_secs(60);
+/// The time in which daemons apply their earlier settings. A DHCP client alone may wait for a minute.
+const UNDO: Duration = Duration::from_secs(180);
 /// The time in which a node notices that its connection is gone (twice `suil_arm`) and restores the saved state.
 const REGAIN: Duration = Duration::from_secs(180);
 const PAUSE: Duration = Duration::from_secs(2);
@@ -17,6 +23,8 @@ const PAUSE: Duration = Duration::from_secs(2);
 /// The state that an operation could change and that affects the access.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct AccessBackup {
+    /// The id of the operation, by which it can be undone alone.
+    pub operation: usize,
     /// Files, symlinks and folders, or that the path does not exist.
     pub paths: Vec<String>,
     /// Users, groups and passwords.
@@ -35,14 +43,15 @@ pub struct AccessBackup {
 
 impl AccessBackup {
     fn render(&self) -> String {
-        let mut steps = Vec::new();
+        let mut steps = vec![format!("suil_step={}", self.operation)];
         for path in &self.paths {
             let quoted = session_program::quote_word(path);
             steps.push(format!("suil_keep_path {quoted} {}", session_program::quote_word(&quoted)));
         }
-        steps.extend(self.accounts.then(|| "suil_keep_accounts".to_owned()));
         steps.extend(self.keys_of.as_ref().map(|user| format!("suil_keep_keys {}", session_program::quote_word(user))));
-        steps.extend(self.net.then(|| "suil_keep_net".to_owned()));
+        steps.extend(self.accounts.then(|| "suil_keep_accounts".to_owned()));
+        let keep_net = if self.if_network_changes { "suil_watch_net" } else { "suil_keep_net" };
+        steps.extend(self.net.then(|| keep_net.to_owned()));
         steps.extend(self.unit.as_ref().map(|unit| format!("suil_keep_unit {}", session_program::quote_word(unit))));
         steps.extend(
             self.script.as_ref().map(|script| format!("suil_keep_script {}", session_program::quote_word(script))),
@@ -135,7 +144,7 @@ impl NodeSession {
             Some(_) => {
                 Err(NodeFailure::lost(&self.target, "backing up the access settings", &self.channel.stderr_text()))
             }
-            None => self.evaluate("true").await,
+            None => self.evaluate(if self.armed { "suil_end_step" } else { "true" }).await,
         }
     }
 
@@ -147,14 +156,22 @@ impl NodeSession {
         self.evaluate("suil_next_start").await
     }
 
-    /// Undoes everything since the first [`NodeSession::back_up_access`], over this connection.
+    /// Records that the operation of the last [`NodeSession::back_up_access`] did not run, so that it is never undone.
+    ///
+    /// # Errors
+    /// The connection was lost.
+    pub async fn discard_last_backup(&mut self) -> Result<(), NodeFailure> {
+        self.evaluate("suil_skip_step").await
+    }
+
+    /// Undoes the operations with these ids over this connection; without ids, everything since the first
+    /// [`NodeSession::back_up_access`]. The guard stays armed.
     ///
     /// # Errors
     /// As [`NodeSession::run`].
-    pub async fn roll_back(&mut self) -> Result<ScriptOutput, NodeFailure> {
-        let outcome = self.run("undoing the changes", "suil_undo", STEP).await?;
-        self.disarm_rollback().await?;
-        Ok(outcome)
+    pub async fn roll_back(&mut self, operations: &[usize]) -> Result<ScriptOutput, NodeFailure> {
+        let ids: Vec<String> = operations.iter().map(usize::to_string).collect();
+        self.run("undoing the changes", &format!("suil_undo {}", ids.join(" ")), UNDO).await
     }
 
     /// Ends the guard: the access is proven, or the changes are undone.
@@ -177,6 +194,8 @@ impl NodeSession {
         self.channel.disconnect().await;
         build_connector(self.target.transport).forget(&self.target).await;
         let mut target: NodeTarget = self.target.clone();
+        // Only a new login proves the access.
+        target.persist = Duration::ZERO;
         // A login that hangs would use up all of the time.
         target.connect_timeout = target.connect_timeout.min(Duration::from_secs(5));
         loop {

@@ -5,8 +5,9 @@
 use super::apply_node::NodeRun;
 use super::observer::HostRunEvent;
 use super::plan_nodes::PlannedNode;
-use crate::node::{AccessBackup, NodeFailure, NodeFailureReason, RollbackStatus};
-use crate::plan::Operation;
+use super::unapplied_changes::UnappliedChanges;
+use crate::node::{AccessBackup, NodeFailure, NodeFailureReason, RollbackStatus, ScriptOutput};
+use crate::plan::{Operation, list_resource_paths};
 use std::time::Duration;
 use suil_base::core::{Problem, clock};
 
@@ -47,16 +48,14 @@ pub async fn watch_network(planned_node: &mut PlannedNode, undo: Option<String>)
 /// The state that the operation could change and that affects the access.
 fn build_access_backup(operation: &Operation, user: &str) -> AccessBackup {
     let beside = operation.action.uploads.iter().filter_map(|upload| upload.beside.clone());
-    let mut backup = AccessBackup { script: operation.undo.clone(), ..AccessBackup::default() };
+    let mut backup =
+        AccessBackup { operation: operation.id, script: operation.undo.clone(), ..AccessBackup::default() };
     let mut paths: Vec<String> = beside.collect();
     for resource in &operation.resources {
         let (kind, name) = resource.split_once(' ').unwrap_or((resource.as_str(), ""));
         match kind {
             "file" | "directory" | "link" | "download" => paths.push(name.to_owned()),
-            "line" | "block" | "setting" | "replace" => {
-                paths.extend(name.split_once(": ").map(|(path, _)| path.to_owned()))
-            }
-            "sudoer" => paths.push(format!("/etc/sudoers.d/{name}")),
+            "line" | "block" | "setting" | "replace" | "sudoer" | "unit" => paths.extend(list_resource_paths(resource)),
             "user" | "group" => backup.accounts = true,
             "authorized_key" => {
                 // `authorize USER …`: the resource may have another name.
@@ -78,42 +77,116 @@ fn build_access_backup(operation: &Operation, user: &str) -> AccessBackup {
 }
 
 /// Logs in a second time, and restores the saved state if that fails. The guard ends after the last operation that
-/// could cut the access was proven, so that a connection that is lost in a later one does not undo good changes.
+/// could cut the access was proven, so that a connection that is lost in a later one does not undo good changes. After
+/// a failed operation, [`end_guard_early`] ends it.
 ///
 /// # Errors
 /// The operation cut the access; the message says what was done about it.
-pub async fn prove_access(node_run: &mut NodeRun<'_>, operation: &Operation) -> Result<(), AccessLost> {
-    let NodeRun { runner, plan, planned_node } = node_run;
-    let more = plan.operations.iter().any(|later| later.id > operation.id && later.guards_access);
-    let proof = match retry_access_proof(planned_node).await {
-        Ok(()) if more => return Ok(()),
-        // Logins work now, but the next restart of the service might lock everyone out.
-        Ok(()) => planned_node.session.check_next_start().await,
+pub async fn prove_access(
+    node_run: &mut NodeRun<'_>,
+    operation: &Operation,
+    has_failed: bool,
+) -> Result<(), AccessLost> {
+    let later = node_run.plan.operations.iter().filter(|later| later.id > operation.id);
+    // A restart of the machine ends the session, which would undo proven changes.
+    let more = later.take_while(|later| later.restart.is_none()).any(|later| later.guards_access)
+        || UnappliedChanges::find(node_run.plan, operation.id + 1, &[]).is_some();
+    match retry_access_proof(&mut node_run.planned_node, RELOAD).await {
+        Ok(()) if more || has_failed => Ok(()),
+        Ok(()) => end_guard(node_run, operation).await,
+        Err(failure) => Err(undo_all(node_run, operation, &failure).await),
+    }
+}
+
+/// Ends the guard of a run that stops at `operation`. Changes that no daemon has applied are undone: no login has
+/// proven them, and the next boot would apply them. Their ids are added to `undone`. Returns a note about them.
+///
+/// # Errors
+/// The access is lost, or the changes could not be undone.
+pub async fn end_guard_early(
+    node_run: &mut NodeRun<'_>,
+    operation: &Operation,
+    undone: &mut Vec<usize>,
+) -> Result<Option<String>, AccessLost> {
+    if !node_run.planned_node.session.is_rollback_armed() {
+        return Ok(None);
+    }
+    let plan = node_run.plan;
+    let guarded = plan.operations.iter().rfind(|earlier| earlier.id <= operation.id && earlier.guards_access);
+    let guarded = guarded.unwrap_or(operation);
+    let Some(changes) = UnappliedChanges::find(plan, operation.id, undone) else {
+        return end_guard(node_run, guarded).await.map(|()| None);
+    };
+    let names = changes.resources.join(", ");
+    let result = match undo_and_log_in(node_run, &changes.operations).await {
+        Ok(outcome) if outcome.status == 0 => {
+            undone.extend(changes.operations);
+            Ok(Some(format!("these changes were undone, and a new login works: {names}")))
+        }
+        Ok(outcome) => {
+            let problem = Problem::new(format!("these changes were not applied: {names}"));
+            Err(explain_failed_undo(problem, &node_run.planned_node.node, &outcome))
+        }
+        // The node belongs to another run now.
+        Err(failure) if failure.reason == NodeFailureReason::Locked => {
+            return Ok(Some(format!("these changes stay, and the next boot applies them: {names}")));
+        }
+        Err(failure) => return Err(undo_all(node_run, guarded, &failure).await),
+    };
+    end_guard(node_run, guarded).await.and(result)
+}
+
+/// Ends the guard after a login has worked, unless the next start of sshd would lock everyone out.
+async fn end_guard(node_run: &mut NodeRun<'_>, operation: &Operation) -> Result<(), AccessLost> {
+    let session = &mut node_run.planned_node.session;
+    let ended = match session.check_next_start().await {
+        Ok(()) => session.disarm_rollback().await,
         refused => refused,
     };
-    let failure = match proof {
-        Ok(()) => match planned_node.session.disarm_rollback().await {
-            Ok(()) => return Ok(()),
-            Err(failure) => failure,
-        },
-        Err(failure) => failure,
-    };
-    let problem = explain_lost_access(&planned_node.node, operation, plan.operations.len(), &failure);
+    match ended {
+        Ok(()) => Ok(()),
+        Err(failure) => Err(undo_all(node_run, operation, &failure).await),
+    }
+}
+
+/// Restores all of the saved state, because `failure` shows that the access is lost.
+async fn undo_all(node_run: &mut NodeRun<'_>, operation: &Operation, failure: &NodeFailure) -> AccessLost {
+    let node = &node_run.planned_node.node.clone();
+    let problem = explain_lost_access(node, operation, node_run.plan.operations.len(), failure);
     if failure.reason == NodeFailureReason::Lost {
-        return Err(wait_for_rollback(node_run, operation, problem).await);
+        return wait_for_rollback(node_run, operation, problem).await;
     }
-    runner.observer.event(&HostRunEvent::Phase { node: &planned_node.node, phase: "undoing the changes" });
-    match planned_node.session.roll_back().await {
-        Ok(outcome) if outcome.status == 0 => Err(AccessLost { problem: problem.note(TAKEN), in_doubt: false }),
-        Ok(outcome) => {
-            let node = &planned_node.node;
-            let words = outcome.stderr.trim().lines().last().unwrap_or("it printed nothing").to_owned();
-            let problem =
-                problem.note(format!("undoing the changes failed: repair `{node}` now, for example on its console"));
-            Err(AccessLost { problem: problem.note(format!("{node}: {words}")), in_doubt: true })
+    let result = undo_and_log_in(node_run, &[]).await;
+    let is_unfinished = |failure: &NodeFailure| {
+        matches!(failure.reason, NodeFailureReason::Lost | NodeFailureReason::Limit | NodeFailureReason::Locked)
+    };
+    if result.as_ref().is_err_and(is_unfinished) || node_run.planned_node.session.disarm_rollback().await.is_err() {
+        return wait_for_rollback(node_run, operation, problem).await;
+    }
+    match result {
+        Ok(outcome) if outcome.status == 0 => AccessLost { problem: problem.note(TAKEN), in_doubt: false },
+        Ok(outcome) => explain_failed_undo(problem, node, &outcome),
+        Err(failure) => {
+            let problem = problem
+                .note(format!("suil tried to undo the changes, but a new login still fails: {}", failure.problem.what))
+                .help(format!("repair `{node}` now, for example on its console"));
+            AccessLost { problem, in_doubt: true }
         }
-        Err(_) => Err(wait_for_rollback(node_run, operation, problem).await),
     }
+}
+
+/// Undoes these operations, or all if the list is empty, and then proves the access. Returns the output of the undo.
+async fn undo_and_log_in(node_run: &mut NodeRun<'_>, operations: &[usize]) -> Result<ScriptOutput, NodeFailure> {
+    node_run.report_phase("undoing the changes");
+    let outcome = node_run.planned_node.session.roll_back(operations).await?;
+    retry_access_proof(&mut node_run.planned_node, RECOVERY).await?;
+    Ok(outcome)
+}
+
+fn explain_failed_undo(problem: Problem, node: &str, outcome: &ScriptOutput) -> AccessLost {
+    let words = outcome.stderr.trim().lines().last().unwrap_or("it printed nothing");
+    let problem = problem.note(format!("undoing the changes failed: repair `{node}` now, while a login works"));
+    AccessLost { problem: problem.note(format!("{node}: {words}")), in_doubt: true }
 }
 
 const TAKEN: &str = "the changes of this run to the access were undone";
@@ -193,12 +266,12 @@ async fn wait_for_rollback(node_run: &mut NodeRun<'_>, operation: &Operation, pr
 }
 
 /// A daemon refuses connections for a moment while it reloads. That does not count as lost access.
-async fn retry_access_proof(planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
+async fn retry_access_proof(planned_node: &mut PlannedNode, limit: Duration) -> Result<(), NodeFailure> {
     let begun = clock::instant();
     let mut refused_logins = 0;
     loop {
         match planned_node.session.prove_access().await {
-            Err(failure) if is_worth_another_try(failure.reason, &mut refused_logins) && begun.elapsed() < RELOAD => {
+            Err(failure) if is_worth_another_try(failure.reason, &mut refused_logins) && begun.elapsed() < limit => {
                 tokio::time::sleep(PAUSE).await;
             }
             proven => return proven,
@@ -219,6 +292,8 @@ fn is_worth_another_try(reason: NodeFailureReason, refused_logins: &mut u32) -> 
 }
 
 const RELOAD: Duration = Duration::from_secs(5);
+/// The time that links and daemons get after an undo.
+const RECOVERY: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(500);
 
 #[cfg(test)]

@@ -94,32 +94,28 @@ impl NodeRun<'_> {
                 continue;
             }
             if self.runner.cancellation.is_requested() {
-                return self.stop_early(performed, &pending).await;
+                return self.stop_early(operation, performed, pending).await;
             }
             if !pending.is_needed(operation) {
                 self.report_skipped(operation, "its triggers did not change");
                 continue;
             }
-            let triggers = match pending.add(&mut self, operation) {
-                Ok(triggers) => triggers,
-                Err(problem) => {
-                    self.planned_node.session.close().await;
-                    return NodeOutcome::Failed { performed, planned, problems: vec![problem] };
-                }
+            let result = match pending.add(&mut self, operation) {
+                Ok(triggers) => self.apply_operation(operation, &triggers).await,
+                Err(problem) => Err(OperationFailure::Failed(Box::new(problem), Vec::new())),
             };
-            match self.apply_operation(operation, &triggers).await {
+            match result {
                 Ok(OperationSuccess::Performed) => {
                     performed += 1;
                     pending.complete(operation);
                 }
                 Ok(OperationSuccess::NotNeeded) => pending.withdraw(),
                 Err(OperationFailure::Failed(problem, undone)) => {
-                    pending.forget_undone(&mut self, operation, &undone).await;
                     let problem = add_full_file_system(&mut self.planned_node.session, operation, *problem).await;
-                    let mut problems = vec![pending.announce(problem, operation)];
-                    problems.extend(self.record_failed_node(&pending).await);
-                    self.planned_node.session.close().await;
-                    return NodeOutcome::Failed { performed, planned, problems };
+                    return match self.undo_unapplied(operation, problem, undone, &mut pending).await {
+                        Ok(problem) => self.end_failed(pending.announce(problem, operation), performed, &pending).await,
+                        Err(problem) => NodeOutcome::InDoubt { performed, planned, problem: *problem },
+                    };
                 }
                 Err(OperationFailure::Lost(problem)) => {
                     return NodeOutcome::InDoubt { performed, planned, problem: *problem };
@@ -134,18 +130,53 @@ impl NodeRun<'_> {
         }
     }
 
-    /// Ends a node before its next operation, because a stop was requested.
-    async fn stop_early(mut self, performed: usize, pending: &PendingTriggers) -> NodeOutcome {
-        let planned = self.plan.operations.len();
-        let mut problems = vec![self.explain_interruption(performed)];
-        if performed > 0 {
-            problems.extend(self.record_failed_node(pending).await);
+    /// Ends a node before the operation `next`, because a stop was requested.
+    async fn stop_early(mut self, next: &Operation, performed: usize, mut pending: PendingTriggers) -> NodeOutcome {
+        let problem = self.explain_interruption(performed);
+        if performed == 0 {
+            self.planned_node.session.close().await;
+            return NodeOutcome::NotReached { problems: vec![problem] };
         }
+        match self.undo_unapplied(next, problem, Vec::new(), &mut pending).await {
+            Ok(problem) => self.end_failed(problem, performed, &pending).await,
+            Err(problem) => NodeOutcome::InDoubt { performed, planned: self.plan.operations.len(), problem: *problem },
+        }
+    }
+
+    /// Ends the access guard of a run that stops at `operation`, and adds the result to `problem`. That is returned as
+    /// an error if the state of the node is not known.
+    async fn undo_unapplied(
+        &mut self,
+        operation: &Operation,
+        problem: Problem,
+        mut undone: Vec<usize>,
+        pending: &mut PendingTriggers,
+    ) -> Result<Problem, Box<Problem>> {
+        let runner = self.runner;
+        let ended = tokio::select! {
+            biased;
+            ended = access_guard::end_guard_early(self, operation, &mut undone) => ended,
+            () = runner.cancellation.wait_for_second_request() => return Err(Box::new(problem)),
+        };
+        let failure = match ended {
+            Ok(note) => add_lost_access(note.into_iter().fold(problem, Problem::note), None, undone),
+            Err(shut) => add_lost_access(problem, Some(shut), undone),
+        };
+        match failure {
+            OperationFailure::Failed(problem, undone) => {
+                pending.forget_undone(self, operation, &undone).await;
+                Ok(*problem)
+            }
+            OperationFailure::Lost(problem) => Err(problem),
+        }
+    }
+
+    /// Records the facts of a node that failed, and ends its session.
+    async fn end_failed(mut self, problem: Problem, performed: usize, pending: &PendingTriggers) -> NodeOutcome {
+        let mut problems = vec![problem];
+        problems.extend(self.record_failed_node(pending).await);
         self.planned_node.session.close().await;
-        match performed {
-            0 => NodeOutcome::NotReached { problems },
-            _ => NodeOutcome::Failed { performed, planned, problems },
-        }
+        NodeOutcome::Failed { performed, planned: self.plan.operations.len(), problems }
     }
 
     /// Checks the node after its last operation, and ends its session.
@@ -210,10 +241,7 @@ impl NodeRun<'_> {
                 report(shut.as_ref().map(|shut| shut.problem.what.as_str()), join_output(&outcome).trim());
                 shut.map_or(Ok(OperationSuccess::Performed), |shut| Err(to_operation_failure(shut)))
             }
-            Some(OperationEnd { result: Ok(outcome), shut: None, .. })
-                if operation.guard.is_some()
-                    && CommandGuard::read_refusal(outcome.status, &outcome.stdout).is_some() =>
-            {
+            Some(OperationEnd { result: Ok(outcome), shut: None, .. }) if is_no_longer_needed(operation, &outcome) => {
                 let why = CommandGuard::read_refusal(outcome.status, &outcome.stdout).unwrap_or_default();
                 self.report_skipped(operation, why);
                 Ok(OperationSuccess::NotNeeded)
@@ -306,7 +334,12 @@ impl NodeRun<'_> {
             Ok(guard) => guard,
             Err(failure) => return unguarded(Err(failure)),
         };
-        let result = self.run_script(operation, triggers, &guard).await;
+        let mut result = self.run_script(operation, triggers, &guard).await;
+        let is_skipped = result.as_ref().is_ok_and(|outcome| is_no_longer_needed(operation, outcome));
+        if is_skipped && operation.guards_access {
+            result = self.planned_node.session.discard_last_backup().await.and(result);
+        }
+        let has_failed = !is_skipped && !result.as_ref().is_ok_and(|outcome| outcome.status == 0);
         let rollback = service_rollback::take_back_changes(self, operation, &result).await;
         let shut = match &result {
             Err(failure)
@@ -316,15 +349,17 @@ impl NodeRun<'_> {
                 Some(access_guard::recover_lost_access(self, operation, failure).await)
             }
             Err(failure) if matches!(failure.reason, NodeFailureReason::Lost | NodeFailureReason::Locked) => None,
-            _ if operation.guards_access => access_guard::prove_access(self, operation).await.err(),
+            _ if operation.guards_access => access_guard::prove_access(self, operation, has_failed).await.err(),
             _ if watches && self.planned_node.session.is_rollback_armed() => {
                 match self.planned_node.session.is_network_same(!was_armed).await {
                     Ok(true) => None,
-                    _ => access_guard::prove_access(self, operation).await.err(),
+                    _ => access_guard::prove_access(self, operation, has_failed).await.err(),
                 }
             }
             _ => None,
         };
+        // Nothing counts as undone on a node whose access is in doubt.
+        let rollback = rollback.filter(|_| shut.as_ref().is_none_or(|shut| !shut.in_doubt));
         OperationEnd { result, shut, rollback }
     }
 
@@ -432,12 +467,14 @@ impl NodeRun<'_> {
 /// True if an operation failed on a node that can still be reached.
 fn can_try_again(operation: &Operation, ended: &Result<ScriptOutput, NodeFailure>) -> bool {
     match ended {
-        Ok(outcome) => {
-            let refused = CommandGuard::read_refusal(outcome.status, &outcome.stdout).is_some();
-            outcome.status != 0 && !(operation.guard.is_some() && refused)
-        }
+        Ok(outcome) => outcome.status != 0 && !is_no_longer_needed(operation, outcome),
         Err(failure) => failure.reason == NodeFailureReason::Limit,
     }
+}
+
+/// True if a guard of the command reported that there is nothing to do.
+fn is_no_longer_needed(operation: &Operation, outcome: &ScriptOutput) -> bool {
+    operation.guard.is_some() && CommandGuard::read_refusal(outcome.status, &outcome.stdout).is_some()
 }
 
 /// How an operation succeeded.

@@ -35,6 +35,7 @@ pub mod run_history;
 pub mod run_recorder;
 pub mod saved_nodes;
 mod service_rollback;
+mod unapplied_changes;
 pub mod unlock_nodes;
 mod unselected_listener;
 mod usual_login;
