@@ -5,10 +5,23 @@ PATHS = {
     "suse": "/etc/nftables.conf",
 }
 
-# Another firewall of the distribution. Both at once would drop what one of them allows.
+# The commands that bring firewalld back are kept in the private folder of the session.
+STOP_FIREWALLD = """\
+{
+    ! systemctl is-enabled --quiet firewalld || echo 'systemctl enable firewalld || exit'
+    ! systemctl is-active --quiet firewalld || echo 'systemctl start firewalld'
+} >"$suil_folder/kept-firewalld"
+systemctl disable --now firewalld"""
+
+# Another firewall of the distribution. Both at once would drop what one of them allows. It is switched off last, so that
+# a run that fails never leaves the node without a firewall.
 OTHERS = {
-    "ufw": ("ufw status 2>/dev/null | grep -q '^Status: active'", "ufw disable"),
-    "firewalld": ("systemctl is-active --quiet firewalld || systemctl is-enabled --quiet firewalld", "systemctl disable --now firewalld"),
+    "ufw": {"only_if": "ufw status 2>/dev/null | grep -q '^Status: active'", "run": "ufw disable", "undo": "ufw --force enable"},
+    "firewalld": {
+        "only_if": "systemctl is-active --quiet firewalld || systemctl is-enabled --quiet firewalld",
+        "run": STOP_FIREWALLD,
+        "undo": '[ ! -f "$suil_folder/kept-firewalld" ] || . "$suil_folder/kept-firewalld"',
+    },
 }
 
 # The rules in force are compared with those that the file makes in a network of its own. A service that does not run
@@ -31,11 +44,8 @@ def resources(config):
         own_unit = unit("nftables.service.d/suil.conf", content = render("drop_in.conf.j2", config, path = path))
     server = service("nftables", enabled = True, running = True, reload_on = [conf])
     lost = command("load of the firewall's rules", run = "nft -f " + path, unless = IN_FORCE % path, guards_access = True)
-    return [package("nftables")] + [without(name) for name in OTHERS] + [own_unit, conf, server, lost]
-
-def without(name):
-    active, stop = OTHERS[name]
-    return command("stop of " + name, run = stop, only_if = active, guards_access = True)
+    others = [command("stop of " + name, guards_access = True, **scripts) for name, scripts in OTHERS.items()]
+    return [package("nftables"), own_unit, conf, server, lost] + others
 
 def rules(config):
     # Without it, suil would shut itself out.

@@ -8,8 +8,6 @@ config:
   extra: ip protocol vrrp accept
 resources:
   - package nftables
-  - command stop of ufw
-  - command stop of firewalld
   - unit nftables.service.d/suil.conf:
       content: |
         # Written by suil. The service of the package flushes the tables of all software when it stops.
@@ -50,3 +48,5 @@ resources:
         }
   - service nftables: {enabled: yes, running: yes}
   - command load of the firewall's rules
+  - command stop of ufw
+  - command stop of firewalld
