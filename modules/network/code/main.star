@@ -58,8 +58,16 @@ def is_v6(address):
 def masters_first(links):
     return sorted(links.values(), key = lambda link: (link["kind"] not in ("bond", "bridge"), link["name"]))
 
-def apply_settings(run, files):
-    return command("application of the network settings", run = run, triggered_by = files, guards_access = True)
+# The names in the order in which links can come up.
+def lower_first(links):
+    return sorted(links, key = lambda name: ["ethernet", "bond", "vlan", "bridge"].index(links[name]["kind"]))
+
+# `undo` runs after suil has restored the files and removed new bonds, bridges and VLANs.
+def apply_settings(run, undo, files):
+    return command("application of the network settings", run = run, undo = undo, triggered_by = files, guards_access = True)
+
+def wait_for_networkd(links):
+    return render("wait_for_networkd.sh.j2", names = list(links))
 
 def networkd(config, links):
     files = []
@@ -70,21 +78,25 @@ def networkd(config, links):
         vlans = [name for name, item in config.interfaces.items() if item.vlan and item.vlan.link == link["name"]]
         files.append(file(path + ".network", content = render("network.j2", link, search = config.search, master_kind = master_kind(links, link), vlans = vlans)))
     run = "networkctl reload\n" + "".join(["networkctl reconfigure %s\n" % name for name in links])
-    return files + [service("systemd-networkd", enabled = True, running = True), apply_settings(run, files)]
+    undo = "networkctl reload || exit\n" + "".join(["[ ! -e /sys/class/net/%s ] || networkctl reconfigure %s || exit\n" % (name, name) for name in links])
+    wait = wait_for_networkd(links)
+    return files + [service("systemd-networkd", enabled = True, running = True), apply_settings(run + wait, undo + wait, files)]
 
 def master_kind(links, link):
     return links[link["master"]]["kind"] if link["master"] else None
 
 def netplan(config, links):
     conf = file("/etc/netplan/90-suil.yaml", content = render("netplan.j2", links = links, search = config.search), mode = "0600")
-    return [package("netplan.io"), conf, apply_settings("netplan generate\nnetplan apply", [conf])]
+    run = "netplan generate && netplan apply || exit\n" + wait_for_networkd(links)
+    return [package("netplan.io"), conf, apply_settings(run, run, [conf])]
 
 def ifupdown(config, links):
     needs = ["ifupdown"] if config.suil.family == "debian" else []
     if config.search or [link for link in links.values() if link["dns"]]:
         needs.append("openresolv" if config.suil.family == "alpine" else "resolvconf")
     own = [link for link in masters_first(links) if not link["master"]]
-    conf = file("/etc/network/interfaces.d/suil", content = render("interfaces.j2", links = [stanzas(link) for link in own], search = config.search))
+    content = render("interfaces.j2", links = [stanzas(link) for link in own], search = config.search)
+    conf = file("/etc/network/interfaces.d/suil", content = content)
     include = line(
         "/etc/network/interfaces",
         line = "source /etc/network/interfaces.d/*",
@@ -97,7 +109,7 @@ def ifupdown(config, links):
         conf,
         include,
         service("networking", enabled = True),
-        apply_settings(run, [conf]),
+        apply_settings(run, render("undo_ifupdown.sh.j2", content = content, own = own, names = lower_first(links)), [conf]),
     ]
 
 # ifupdown has a stanza for each address. Commands belong to the first one.
@@ -144,9 +156,11 @@ def network_manager(config, links):
         )
         for link in links.values()
     ]
-    run = "nmcli connection reload\n" + "".join(["nmcli connection up suil-%s\n" % link["name"] for link in masters_first(links)])
+    undo = render("undo_network_manager.sh.j2", names = [link["name"] for link in masters_first(links)])
+    run = 'nmcli -g DEVICE,UUID connection show --active >"$suil_folder/kept-connections"\nnmcli connection reload\n'
+    run += "".join(["nmcli connection up suil-%s\n" % link["name"] for link in masters_first(links)])
     names = {"alpine": "networkmanager", "arch": "networkmanager", "debian": "network-manager"}
-    return [package(names.get(config.suil.family, "NetworkManager"))] + files + [service("NetworkManager", enabled = True, running = True), apply_settings(run, files)]
+    return [package(names.get(config.suil.family, "NetworkManager"))] + files + [service("NetworkManager", enabled = True, running = True), apply_settings(run, undo, files)]
 
 # The settings of a link for IPv4 or IPv6, as NetworkManager separates them.
 def version(link, v6):
