@@ -3,6 +3,10 @@
 //!
 //! `VM_NAME` names the machine (default `vm1`), and `VM_DIR` its folder. The tests overwrite its disks.
 
+mod undone_files;
+mod undone_firewall;
+mod undone_network;
+
 use crate::common::fleet::FleetWorkspace;
 use crate::common::processes::CommandOutput;
 use std::process::{Command, Stdio};

@@ -1,0 +1,47 @@
+//! Tests that restored files have their earlier SELinux labels and extended attributes.
+
+use super::Machine;
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn restored_files_keep_their_selinux_labels() {
+    let machine = Machine::fresh();
+    machine.run(
+        "DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends install selinux-policy-default && \
+         setfiles -F /etc/selinux/default/contexts/files/file_contexts /etc /home /root /usr/bin /usr/sbin /usr/lib/systemd && sync",
+    );
+    machine.control("kill", &[]).expect(0);
+    let started = machine.command("up", &[]).env("VM_APPEND", "security=selinux audit=0").output().expect("vm runs");
+    assert!(started.status.success(), "{started:?}");
+    machine.run("cd /etc/security && touch own && ln -s own link && chcon -h -t net_conf_t own link");
+    let labels = "selinuxenabled && stat -c '%C %n' /etc/passwd /etc/shadow /etc/group /etc/hosts /etc/security/*";
+    let before = machine.run(labels);
+    let lock_out = "file('/etc/security/own', ensure = 'absent'), link('/etc/security/link', target = 'other'), \
+                    user('deploy', shell = '/usr/sbin/nologin')";
+    let refused =
+        "line('/etc/hosts', line = '# new'), service('cron', restart_on = ['line /etc/hosts: # new'], check = 'false')";
+    for resources in [lock_out, refused] {
+        let code = format!("def resources(config):\n    return [{resources}]\n");
+        machine.workspace.module("wrong", "Config = schema()\n", &code);
+        let error = machine.apply("modules: [wrong]\n", 1).stderr;
+        assert!(error.contains("were undone"), "{error}");
+        assert_eq!(machine.run(labels), before, "{error}");
+    }
+    // The next boot of another test must be without SELinux.
+    machine.control("kill", &[]).expect(0);
+}
+
+/// A ramfs takes no extended attributes, like the tmpfs in `/run` before Linux 6.6.
+#[test]
+#[ignore = "needs a virtual machine"]
+fn attributes_survive_a_private_folder_that_cannot_store_them() {
+    let script = concat!(
+        "suil_folder=/mnt suil_mine=0\n",
+        include_str!("../../collector/lib.sh"),
+        include_str!("../../collector/guard.sh"),
+        include_str!("../../collector/network-guard.sh"),
+        "mount -t ramfs none /mnt && echo old >/srv/a && setcap cap_net_raw=ep /srv/a &&
+         suil_keep_path /srv/a /srv/a && rm /srv/a && suil_undo && cat /srv/a && getcap /srv/a",
+    );
+    assert_eq!(Machine::fresh().run(script), "old\n/srv/a cap_net_raw=ep\n");
+}
