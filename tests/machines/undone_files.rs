@@ -6,20 +6,19 @@ use super::Machine;
 #[ignore = "needs a virtual machine"]
 fn restored_files_keep_their_selinux_labels() {
     let machine = Machine::fresh();
-    machine.run(
-        "DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends install selinux-policy-default && \
-         setfiles -F /etc/selinux/default/contexts/files/file_contexts /etc /home /root /usr/bin /usr/sbin /usr/lib/systemd && sync",
-    );
     machine.control("kill", &[]).expect(0);
     let started = machine.command("up", &[]).env("VM_APPEND", "security=selinux audit=0").output().expect("vm runs");
     assert!(started.status.success(), "{started:?}");
-    machine.run("cd /etc/security && touch own && ln -s own link && chcon -h -t net_conf_t own link");
-    let labels = "selinuxenabled && stat -c '%C %n' /etc/passwd /etc/shadow /etc/group /etc/hosts /etc/security/*";
+    machine.run("DEBIAN_FRONTEND=noninteractive apt-get -qy --no-install-recommends install policycoreutils");
+    machine.run(concat!("cat >labels.cil <<'END'\n", include_str!("labels.cil"), "END"));
+    machine.run("mkdir -p /etc/selinux/default /var/lib/selinux && semodule -N -i labels.cil && load_policy -i");
+    machine.run("cd /etc/security && touch own && ln -s own link && chcon -h -t own_t own link");
+    let labels = "selinuxenabled && stat -c '%C %n' /etc/passwd /etc/shadow /etc/group /etc/issue /etc/security/*";
     let before = machine.run(labels);
     let lock_out = "file('/etc/security/own', ensure = 'absent'), link('/etc/security/link', target = 'other'), \
                     user('deploy', shell = '/usr/sbin/nologin')";
     let refused =
-        "line('/etc/hosts', line = '# new'), service('cron', restart_on = ['line /etc/hosts: # new'], check = 'false')";
+        "file('/etc/issue', content = ''), service('cron', restart_on = ['file /etc/issue'], check = 'false')";
     for resources in [lock_out, refused] {
         let code = format!("def resources(config):\n    return [{resources}]\n");
         machine.workspace.module("wrong", "Config = schema()\n", &code);
