@@ -277,7 +277,7 @@ put_file() {
     fi
     sync -- /proc/self/fd/9 2>/dev/null || sync
     rename_path "$put_staged" "$entry" || fail "cannot replace $2"
-    if [ -n "$put_label" ]; then label "$2"; fi
+    if [ -n "$put_label" ] && [ -z "$keep_copied" ]; then label "$2"; fi
     exec 8<&- 9<&-
     cd /
 }

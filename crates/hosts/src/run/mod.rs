@@ -36,6 +36,7 @@ pub mod run_recorder;
 mod same_machine;
 pub mod saved_nodes;
 mod service_rollback;
+mod unapplied_changes;
 pub mod unlock_nodes;
 mod unselected_listener;
 mod usual_login;
