@@ -25,3 +25,17 @@ known_read() {
     known_hash="^[^:$fact_tab]*:[^:]*[a-zA-Z0-9./$][^:]*:[-0-9]*:[-0-9]*:[-0-9]*:[-0-9]*:[-0-9]*:"
     known_lines=$(grep -aHv "$known_hash" /etc/passwd /etc/group /etc/shadow ${managed_file:+"$managed_file"} 2>/dev/null) || :
 }
+
+# True if the node has OpenSSH without PAM, which refuses the keys of an account whose password is `!`. sshd is slow to
+# answer, so it is asked only if its usual files do not turn PAM on.
+sshd_lacks_pam() {
+    if [ -z "${known_pam:-}" ]; then
+        known_pam=yes
+        need sshd || return 1
+        known_word=$(grep -his '^[[:blank:]]*UsePAM' /etc/ssh/sshd_config.d/*.conf /etc/ssh/sshd_config) || :
+        case ${known_word%%"$fact_newline"*} in *yes) return 1 ;; esac
+        known_word=$(sshd -T 2>/dev/null) || return 1
+        case $known_word in *'usepam yes'*) ;; *) known_pam=no ;; esac
+    fi
+    [ "$known_pam" = no ]
+}

@@ -533,7 +533,7 @@ facts_user_local() {
     done
     set +f
     IFS=$facts_ifs
-    facts_password=unreadable facts_expires=unreadable facts_days=unreadable
+    facts_password=unreadable facts_expires=unreadable facts_days=unreadable facts_refused=no
     if [ -r /etc/shadow ]; then
         facts_password=none facts_expires='' facts_days=''
         if known_line /etc/shadow "$facts_name"; then
@@ -553,6 +553,10 @@ facts_user_local() {
             facts_hash=
         fi
     fi
+    case $facts_refused:$facts_shell in
+        no:* | */nologin | */false) facts_refused=no ;;
+        *) sshd_lacks_pam || facts_refused=no ;;
+    esac
     facts_key=no
     for facts_word in "$facts_home/.ssh/id_ed25519" "$facts_home/.ssh/id_ecdsa" "$facts_home/.ssh/id_rsa"; do
         [ ! -e "$facts_word" ] || facts_key=yes
@@ -563,7 +567,7 @@ facts_user_local() {
     fact "$facts_id" state=present source=files "uid=$facts_uid" "gid=$facts_gid" "group=$facts_group" "groups=$facts_groups" \
         "comment=$facts_comment" "home=$facts_home" "shell=$facts_shell" "password=$facts_password" \
         "home_folder=$facts_found" "new_home=$facts_there" "shell_file=$facts_file" "locked=$facts_locked" \
-        "expires=$facts_expires" "password_days=$facts_days" "ssh_key=$facts_key"
+        "expires=$facts_expires" "password_days=$facts_days" "ssh_key=$facts_key" "keys_refused=$facts_refused"
 }
 
 # facts_shadow HASH CHANGED MIN MAX WARN INACTIVE EXPIRES: the fields of the account in /etc/shadow.
@@ -571,6 +575,7 @@ facts_shadow() {
     facts_days=${4:-} facts_expires=${7:-}
     # The day to which user_lock sets it.
     [ "$facts_expires" != 2 ] || facts_locked=yes
+    [ "$1" != '!' ] || facts_refused=yes
     # The digest shows whether it is the desired hash, and nothing else. printf is built into the shell, so the hash is in
     # no argument list.
     case $1 in

@@ -66,7 +66,7 @@ user_unlock() {
     usermod -e '' -- "$1"
     # Without a password, usermod would leave the account open, so it refuses.
     case $(awk -F: -v name="$1" '$1 == name { print $2; exit }' /etc/shadow) in
-    '!$'* | '!_'*) usermod -U -- "$1" ;;
+    '!$'* | '!_'* | '!*') usermod -U -- "$1" ;;
     esac
 }
 

@@ -731,7 +731,8 @@ user_set_shadow() {
     [ -z "$user_groups" ] || set -- "$@" -G "$user_groups"
     [ "$user_system" = no ] || set -- "$@" -r
     if [ "$user_create" = yes ]; then set -- "$@" -m; else set -- "$@" -M; fi
-    useradd "$@" -- "$user_name"
+    # No password matches `*`. The default, `!`, also locks the keys if sshd does not use PAM.
+    useradd -p '*' "$@" -- "$user_name"
 }
 
 # Edits the files directly if there are no account tools, or only those of busybox, which cannot change a user.
@@ -745,7 +746,7 @@ user_set_plain() {
         : "${user_home:=/home/$user_name}" "${user_shell:=/bin/sh}"
         user_gid=$(group_number "$user_group")
         [ -n "$user_gid" ] || fail "the group $user_group does not exist" || return 1
-        [ ! -e /etc/shadow ] || colon_add /etc/shadow "$user_name:!:$(($(date +%s) / 86400)):0:99999:7:::"
+        [ ! -e /etc/shadow ] || colon_add /etc/shadow "$user_name:*:$(($(date +%s) / 86400)):0:99999:7:::"
         colon_add /etc/passwd "$user_name:x:$user_uid:$user_gid:$user_comment:$user_home:$user_shell"
         if [ "$user_create" = yes ] && [ ! -e "$user_home" ]; then
             mkdir -p -- "$user_home"

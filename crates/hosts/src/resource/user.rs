@@ -219,6 +219,7 @@ impl UserResource {
                 fields.set("ssh_key", "yes");
             }
             fields.0.remove("locked");
+            fields.0.remove("keys_refused");
             if let Some(hash) = &self.password {
                 fields.set("password", digest::sha256(hash.as_bytes()));
             }
@@ -278,10 +279,22 @@ impl UserResource {
             must_be_local(self, fields)?;
             changes.push(self.set_password(hash, there));
         }
+        changes.extend(self.accept_keys(fields, facts));
         for change in &mut changes {
             change.guards_access = there && facts.ssh_user == self.common.name;
         }
         Ok(changes)
+    }
+
+    /// Repairs an account that an older suil created with `!` as its password, if sshd refuses its keys for that reason.
+    /// An account that others created may be locked on purpose.
+    fn accept_keys(&self, fields: &FactFields, facts: &Facts) -> Option<ResourceChange> {
+        let is_refused = self.password.is_none() && fields.text("keys_refused").as_deref() == Some("yes");
+        (is_refused && ManagedList::read(facts).ok()??.is_made(&self.id())).then(|| ResourceChange {
+            title: format!("let {} log in with keys", self.name()),
+            diff: ResourceDiff::default().attribute("login", Some("locked".into()), Some("with keys only".into())),
+            ..self.set_password("*", true)
+        })
     }
 
     /// Adds the arguments of `user_set` besides the changed attributes.
