@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 # (facts-system.sh sets facts_newline.)
-# The content of devices, and the volumes of LVM. Needs facts.sh.
+# The content of devices, and the volumes of LVM. Needs facts.sh and facts-mount.sh.
 
 # ID DEVICE TYPE: whether DEVICE is a `block` device, a `file` or `missing`, what it holds in words (`holds`; empty if it is
 # empty), the type, label and UUID of its filesystem, the size of a file, and whether the node can make a filesystem of TYPE.
+# `other_labels`: see storage_other_labels.
 facts_filesystem() {
     while [ $# -ge 3 ]; do
         facts_id=$1 facts_file=$2 facts_kind=$3
@@ -25,11 +26,26 @@ facts_filesystem() {
         fi
         if storage_probe "$facts_file"; then
             fact "$facts_id" "device=$facts_found" "type=$storage_type" "label=$storage_label" "uuid=$storage_uuid" \
-                "holds=$storage_holds" "size=$facts_value" "tool=$facts_there"
+                "holds=$storage_holds" "size=$facts_value" "tool=$facts_there" "other_labels=$(storage_other_labels)"
         else
             fact_unknown "$facts_id" "$storage_holds"
         fi
     done
+}
+
+# Prints `DEVICE LABEL` for each label by which /etc/fstab finds a device, except storage_label.
+storage_other_labels() {
+    [ -r /etc/fstab ] || return 0
+    while read -r storage_name _ || [ -n "$storage_name" ]; do
+        case $storage_name in
+            LABEL=*) storage_name=${storage_name#*=} ;;
+            /dev/disk/by-label/*) storage_name=${storage_name##*/} ;;
+            *) continue ;;
+        esac
+        storage_name=$(mount_text "$storage_name" | tr -d '"')
+        [ "$storage_name" != "$storage_label" ] || continue
+        if storage_device=$(blkid -c /dev/null -L "$storage_name" 2>/dev/null); then printf '%s %s\n' "$storage_device" "$storage_name"; fi
+    done </etc/fstab
 }
 
 # storage_probe DEVICE: sets storage_type, storage_label, storage_uuid and storage_holds. If it cannot read the device, it

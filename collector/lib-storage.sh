@@ -76,8 +76,11 @@ swap_make() {
         mkswap "$1" >/dev/null
         return
     fi
-    swap_off "$1"
     go_beside "$1" make || exit 1
+    # /etc/fstab may name the old file, so it stays unless the new one fits.
+    swap_room=$(($(stat -f -c '%a * %S' .) + $(stat -c '%b * %B' -- "$entry" 2>/dev/null || echo 0)))
+    [ "$2" -le "$swap_room" ] || fail "$1 was not changed: its filesystem has room for $((swap_room / 1048576)) MiB"
+    swap_off "$1"
     rm -f -- "$entry"
     (umask 077 && : >"$entry")
     # btrfs refuses swap files whose blocks can be copied.

@@ -3,6 +3,8 @@
 //!
 //! `VM_NAME` names the machine (default `vm1`), and `VM_DIR` its folder. The tests overwrite its disks.
 
+mod mounts;
+
 use crate::common::fleet::FleetWorkspace;
 use crate::common::processes::CommandOutput;
 use std::process::{Command, Stdio};

@@ -66,6 +66,24 @@ fn what_is_mounted_is_compared_by_folder_and_by_device() {
 }
 
 #[test]
+fn a_hidden_mount_does_not_count_in_any_order_of_the_table() {
+    let root = tempfile::tempdir().expect("a folder");
+    // The id, the id of the parent, and the folder.
+    let mounts =
+        [(1, 1, "/"), (2, 1, "/a/b"), (3, 1, "/a"), (4, 3, "/a/c"), (5, 3, "/a"), (6, 5, "/a/d"), (7, 2, "/a/b/e")];
+    let mut lines = mounts.map(|(id, parent, folder)| format!("{id} {parent} 0:9 /{id} {folder} rw - ramfs none rw\n"));
+    let requests = ["/", "/a", "/a/b", "/a/c", "/a/d", "/a/b/e"].map(|at| FactRequest::new("mount", [at, "-", "", at]));
+    for _ in 0..2 {
+        write(root.path(), "table", &lines.concat());
+        under_every_shell(&format!("mount_table='{}/table'", root.path().display()), &requests, |shell, facts| {
+            let found = requests.each_ref().map(|request| text(facts, request, "root"));
+            assert_eq!(found, ["/1", "/5", "", "", "/6", ""], "{shell}");
+        });
+        lines.reverse();
+    }
+}
+
+#[test]
 fn a_unit_that_systemd_refuses_to_answer_about_spoils_no_other_answer() {
     let tools = tempfile::tempdir().expect("a folder");
     let refuse = "case \"$*\" in *'bad@.service'*) echo 'Unit name bad@.service is not valid' >&2; exit 1 ;; esac\n\

@@ -249,12 +249,10 @@ a mount is a line of fstab and mounted now:
     Create: mount /srv/my data
       /etc/fstab: - -> nas:/vol /srv/my\040data nfs ro,nofail 0 0
       mounted: no -> yes
-      $ mount_save '/srv/my data' '/srv/my\040data' 'nas:/vol /srv/my\040data nfs ro,nofail 0 0'
-      $ mount_now '/srv/my data'
-    Change: mount /options
+      $ mount_set '/srv/my data' '/srv/my\040data' 'nas:/vol /srv/my\040data nfs ro,nofail 0 0'
+    Change: mount /options (without the option `nofail`, the machine does not start if this device is missing)
       /etc/fstab: UUID=2 /options ext4 defaults 0 2 -> UUID=2 /options ext4 noatime 0 2
-      $ mount_save /options /options 'UUID=2 /options ext4 noatime 0 2'
-      $ mount_now /options
+      $ mount_set /options /options 'UUID=2 /options ext4 noatime 0 2'
     Remove: unmount /gone
       mounted: yes -> no
       $ mount_remove /gone /gone
@@ -282,8 +280,7 @@ a mount without the options of its line is mounted with them:
   plan: |
     Change: mount /srv
       options of the mount: - -> noexec
-      $ mount_save /srv /srv 'tmpfs /srv tmpfs noexec 0 0'
-      $ mount_now /srv
+      $ mount_set /srv /srv 'tmpfs /srv tmpfs noexec 0 0'
 a mount without a source is refused:
   resources: [{kind: mount, name: /srv, type: ext4}]
   problem: |

@@ -13,8 +13,7 @@ an empty device is formatted and mounted by its UUID:
       /etc/fstab: - -> UUID=new /srv/data ext4 defaults,nofail 0 0
       mounted: no -> yes
       $ mount_line=$(mount_by_uuid /dev/sdb1 '/srv/data ext4 defaults,nofail 0 0')
-      $ mount_save /srv/data /srv/data "$mount_line"
-      $ mount_now /srv/data
+      $ mount_set /srv/data /srv/data "$mount_line"
 a filesystem that is there stays, and so does its line in fstab:
   facts:
     filesystem /dev/sdb1: {device: block, type: xfs, label: old, uuid: 1-2, holds: a filesystem of type xfs, tool: "yes"}

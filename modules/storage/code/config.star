@@ -1,13 +1,18 @@
 NAME = "[A-Za-z0-9+_][A-Za-z0-9+_.-]*"
 
+HIDE_FILES = "mount it even if the folder has content, which is hidden then"
+REPLACES = "source in /etc/fstab whose place the device may take, such as `UUID=…`"
+
 Config = schema(
     filesystems = t.list(
         t.object(
-            device = t.path(doc = "device, such as /dev/sdb1 or /dev/GROUP/VOLUME"),
+            device = t.path(doc = "device, such as /dev/disk/by-id/NAME or /dev/GROUP/VOLUME"),
             type = t.enum("ext4", "xfs", "btrfs", "vfat", default = "ext4", doc = "type; an empty device is formatted, and a device that holds anything else is refused"),
             label = t.string(optional = True, doc = "label of the filesystem"),
             mount = t.path(doc = "folder where it is mounted"),
             options = t.string(default = "defaults,nofail", doc = "options of the mount; with `nofail`, the machine also starts without the device"),
+            hide_files = t.bool(optional = True, doc = HIDE_FILES),
+            replaces = t.string(optional = True, doc = REPLACES),
         ),
         default = [],
         doc = "filesystems and where they are mounted",
@@ -19,6 +24,8 @@ Config = schema(
             type = t.string(pattern = "\\S+", doc = "type, such as nfs"),
             options = t.string(default = "defaults", doc = "options as in fstab(5)"),
             mounted = t.bool(default = True, doc = "no: only the line in /etc/fstab is managed"),
+            hide_files = t.bool(optional = True, doc = HIDE_FILES),
+            replaces = t.string(optional = True, doc = REPLACES),
             dump = t.int(min = 0, default = 0, doc = "fifth field of fstab(5)"),
             **{"pass": t.int(min = 0, max = 2, default = 0, doc = "sixth field of fstab(5): the order of checks at boot")}
         ),

@@ -34,13 +34,13 @@ def resources(config):
 def mounted(item):
     # Only ext4 and vfat are checked at boot.
     order = 2 if item.type in ["ext4", "vfat"] else 0
-    options = {"pass": order}
+    options = {"pass": order, "hide_files": item.hide_files, "replaces": item.replaces}
     return mount(item.mount, source = item.device, type = item.type, options = item.options, by_uuid = True, **options)
 
 def other_mount(item):
-    order = {"pass": item["pass"]}
+    options = {"pass": item["pass"], "hide_files": item.hide_files, "replaces": item.replaces}
     ensure = "mounted" if item.mounted else "present"
-    return mount(item.path, source = item.source, type = item.type, options = item.options, dump = item.dump, ensure = ensure, **order)
+    return mount(item.path, source = item.source, type = item.type, options = item.options, dump = item.dump, ensure = ensure, **options)
 
 def swapping(size, family):
     if not size:

@@ -9,6 +9,7 @@ pub mod drift_problems;
 pub mod leftovers;
 pub mod module_conflicts;
 pub mod module_input;
+mod mount_order;
 pub mod node_impact;
 pub mod operation_order;
 pub mod plan_json;

@@ -39,7 +39,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
         Ok(resources) => ModuleInput { resources, ..want.clone() },
         Err(_) => want.clone(),
     };
-    let inputs = &inputs.iter().map(in_order).collect::<Vec<ModuleInput>>();
+    let inputs = &super::mount_order::move_mounts_first(inputs.iter().map(in_order).collect(), facts);
     effects.coming = find_coming_packages(inputs.iter().flat_map(|want| &want.resources), facts);
     for (m, want) in inputs.iter().enumerate() {
         match plan_changes(&want.resources, facts, &mut effects, want.force) {

@@ -1,6 +1,7 @@
 //! `filesystem`: the filesystem on a device. A device that holds anything else is never formatted.
 
 use super::fact_simulation::simulate_answer;
+use super::mount_source::USE_STABLE_NAME;
 use super::*;
 use crate::common_methods;
 use suil_base::core::shell;
@@ -101,6 +102,7 @@ impl Resource for FilesystemResource {
         if ["missing", ""].contains(&text("device").as_str()) && !is_planned {
             return Err(missing_device_problem(self));
         }
+        self.check_label_is_free(&text("other_labels"))?;
         if text("type") == self.kind {
             return Ok(self.compare_label(&text("label")));
         }
@@ -143,6 +145,17 @@ impl Resource for FilesystemResource {
 impl FilesystemResource {
     fn request(&self) -> FactRequest {
         request_device(self.name(), &self.kind)
+    }
+
+    /// # Errors
+    /// /etc/fstab finds another device by the label. This device would take its place.
+    fn check_label_is_free(&self, other_labels: &str) -> Result<(), Problem> {
+        let mut others = other_labels.lines().filter_map(|line| line.split_once(' '));
+        let Some((device, label)) = others.find(|(_, label)| Some(*label) == self.label.as_deref()) else {
+            return Ok(());
+        };
+        let what = format!("filesystem `{}`: /etc/fstab mounts {device} by the label `{label}`", self.name());
+        Err(path::add_place(self, Problem::new(what)).help(format!("{USE_STABLE_NAME}, or choose another label")))
     }
 
     fn compare_label(&self, found: &str) -> Vec<ResourceChange> {

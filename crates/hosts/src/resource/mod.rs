@@ -96,6 +96,7 @@ pub use checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRevision};
 pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resources};
 pub use fact::{FactAnswer, FactFields, FactRequest, Facts};
 pub use file::LEFT_AS_IT_WAS;
+pub(crate) use mount_source::unescape_fstab;
 pub use named_secrets::cover_named_secrets;
 pub use openpgp_key::PublicKeys;
 pub(crate) use package::split_package_transaction;

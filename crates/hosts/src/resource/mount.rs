@@ -1,5 +1,7 @@
 //! `mount`: a line of /etc/fstab, and the current mount.
 
+mod mount_risks;
+
 use super::fact_simulation::simulate_answer;
 use super::filesystem::request_device;
 use super::mount_source::{MountWords, describe_mounted, escape_fstab, unescape_fstab};
@@ -9,7 +11,7 @@ use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "mount",
-    attributes: &["ensure", "source", "type", "options", "dump", "pass", "by_uuid"],
+    attributes: &["ensure", "source", "type", "options", "dump", "pass", "by_uuid", "replaces", "hide_files"],
     build,
     join: None,
 };
@@ -30,6 +32,10 @@ struct MountResource {
     line: String,
     /// The request for the filesystem of the source, if /etc/fstab should contain its UUID.
     filesystem: Option<FactRequest>,
+    /// The source in /etc/fstab whose place the device may take.
+    replaces: Option<String>,
+    /// True if the folder may have content before it is mounted.
+    hide_files: bool,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -64,7 +70,12 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         let (dump, pass) = (from.number("dump")?.unwrap_or(0), from.number("pass")?.unwrap_or(0));
         format!("{source} {} {kind} {options} {dump} {pass}", escape_fstab(&name))
     };
-    Ok(Arc::new(MountResource { common: from.common(name)?, ensure, line, filesystem }))
+    // An overlay shows the files of its lower folder.
+    let words = MountWords::parse(&line);
+    let shows_files = words.kind == "overlay" && words.options.split([',', '=', ':']).any(|word| word == name);
+    let hide_files = from.boolean("hide_files")?.unwrap_or(shows_files);
+    let replaces = from.line("replaces")?;
+    Ok(Arc::new(MountResource { common: from.common(name)?, ensure, line, filesystem, replaces, hide_files }))
 }
 
 impl Resource for MountResource {
@@ -108,38 +119,29 @@ impl Resource for MountResource {
         } else if !missing.is_empty() && saved == wanted {
             diff = diff.attribute("options of the mount", None, Some(missing.join(",")));
         }
+        if saved == wanted && !is_other {
+            self.check_saved_line(fields)?;
+        } else if saved != wanted {
+            self.check_same_disk(fields, facts)?;
+        }
         if diff.attributes.is_empty() && (shall_not || !force) {
             return Ok(Vec::new());
         }
-        let point = [self.name(), &escape_fstab(self.name())].map(shell::quote).join(" ");
-        // The UUID is known for certain only after an earlier operation has made the filesystem.
-        let (read, line) = match &self.filesystem {
-            None => (String::new(), shell::quote(&self.line)),
-            Some(_) => {
-                let rest = self.line.split_once(' ').map_or("", |(_, rest)| rest);
-                let source = unescape_fstab(words.source);
-                let read = format!("mount_line=$(mount_by_uuid {})\n", shell::join([source.as_str(), rest]));
-                (read, "\"$mount_line\"".to_owned())
-            }
-        };
-        let (verb, title, script) = match self.ensure {
-            MountEnsure::Absent => (OperationVerb::Remove, "unmount", format!("mount_remove {point}\n")),
-            MountEnsure::Present => (OperationVerb::Change, "enter the mount", format!("mount_save {point} {line}\n")),
-            MountEnsure::Mounted if is_other => {
-                let script = format!("mount_anew {point} {line}\n");
-                (OperationVerb::Change, "unmount the old source and mount", script)
-            }
-            MountEnsure::Mounted => {
-                let save = format!("mount_save {point} {line}\n");
-                (OperationVerb::Change, "mount", format!("{save}mount_now {}\n", shell::quote(self.name())))
-            }
-        };
+        let hidden = self.find_hidden_files(fields)?;
+        let guards_access = self.ensure != MountEnsure::Present && (hidden.is_some() || self.affects_login(fields));
+        if hidden.is_some() {
+            diff = diff.attribute("hides", None, hidden);
+        }
+        let (verb, title, script) = self.build_script(is_other);
         Ok(vec![ResourceChange {
             verb: if saved.is_none() && !shall_not { OperationVerb::Create } else { verb },
             title: format!("{title} {}", self.name()),
             diff,
-            action: OperationAction::script(read + &script),
+            action: OperationAction::script(script),
             brings: if shall_not { Vec::new() } else { vec![Effect::Path(self.name().to_owned())] },
+            judged_then: self.describe_boot_risks(fields).filter(|_| saved != wanted),
+            guards_access,
+            undo: guards_access.then(|| self.build_undo_script(fields)),
             ..ResourceChange::default()
         }])
     }
@@ -152,14 +154,17 @@ impl Resource for MountResource {
                 }
             });
         }
+        self.simulate_hidden_mounts(facts);
         let line = self.format_line(facts).unwrap_or_else(|_| self.line.clone());
         simulate_answer(facts, &self.request(), &[], |fields| {
             fields.set("saved", line.as_str());
+            fields.set("refused", "");
             match self.ensure {
                 MountEnsure::Mounted => {
                     fields.set("now", self.line.as_str());
                     fields.set("same", "yes");
                     fields.set("root", "");
+                    fields.set("hides", "");
                 }
                 MountEnsure::Absent => fields.set("now", ""),
                 MountEnsure::Present => {}
@@ -169,6 +174,55 @@ impl Resource for MountResource {
 }
 
 impl MountResource {
+    /// Returns the verb, the start of the title and the script. `is_other`: another source is mounted.
+    fn build_script(&self, is_other: bool) -> (OperationVerb, &'static str, String) {
+        let point = self.quote_point();
+        let (title, function, more) = match self.ensure {
+            MountEnsure::Absent => return (OperationVerb::Remove, "unmount", format!("mount_remove {point}\n")),
+            MountEnsure::Present => ("enter the mount", "mount_save", ""),
+            MountEnsure::Mounted if is_other => ("unmount the old source and mount", "mount_anew", ""),
+            MountEnsure::Mounted => ("mount", "mount_set", if self.hide_files { " hide" } else { "" }),
+        };
+        // The UUID is known for certain only after an earlier operation has made the filesystem.
+        let (read, line) = match self.line.split_once(' ').filter(|_| self.filesystem.is_some()) {
+            None => (String::new(), shell::quote(&self.line)),
+            Some((source, rest)) => {
+                let words = shell::join([unescape_fstab(source).as_str(), rest]);
+                (format!("mount_line=$(mount_by_uuid {words})\n"), "\"$mount_line\"".to_owned())
+            }
+        };
+        (OperationVerb::Change, title, format!("{read}{function} {point} {line}{more}\n"))
+    }
+
+    fn build_undo_script(&self, fields: &FactFields) -> String {
+        let before = ["saved", "now", "root"].map(|name| shell::quote(&fields.text(name).unwrap_or_default()));
+        format!("mount_restore {} {}\n", self.quote_point(), before.join(" "))
+    }
+
+    /// The arguments `PATH WORD` of the functions in `lib-mount.sh`.
+    fn quote_point(&self) -> String {
+        [self.name(), &escape_fstab(self.name())].map(shell::quote).join(" ")
+    }
+
+    /// A new mount hides the mounts below its folder, and the content of their folders.
+    fn simulate_hidden_mounts(&self, facts: &mut Facts) {
+        let now = facts.known_fields(&self.request()).ok().and_then(|fields| fields.text("now"));
+        if self.ensure != MountEnsure::Mounted || now.is_none_or(|now| !now.is_empty()) {
+            return;
+        }
+        for (request, answer) in facts.answers.iter_mut().filter(|(request, _)| request.kind == "mount") {
+            if let FactAnswer::Known(fields) = answer
+                && request.args.last().is_some_and(|folder| path::is_below(folder, self.name()))
+            {
+                fields.set("hides", "");
+                // A planned mount has no `root`. It is made after this one.
+                if fields.text("root").is_some_and(|root| !root.is_empty()) {
+                    fields.set("now", "");
+                }
+            }
+        }
+    }
+
     /// The line of /etc/fstab, with the UUID of the filesystem if it should have that.
     fn format_line(&self, facts: &Facts) -> Result<String, Problem> {
         let Some(request) = self.filesystem.as_ref().filter(|_| !self.line.is_empty()) else {

@@ -18,7 +18,7 @@ impl<'a> MountWords<'a> {
         MountWords { source, kind: rest.next().unwrap_or_default(), options: rest.next().unwrap_or_default() }
     }
 
-    fn has_option(&self, name: &str) -> bool {
+    pub fn has_option(&self, name: &str) -> bool {
         self.options.split(',').any(|option| option == name)
     }
 
@@ -107,6 +107,15 @@ impl<'a> MountWords<'a> {
         missing.map(|(set, _)| *set).collect()
     }
 }
+
+/// True for a name such as /dev/sdb, which the kernel may give to another disk at the next boot.
+pub fn is_unstable_name(device: &str) -> bool {
+    let name = device.strip_prefix("/dev/").filter(|name| !name.contains('/')).unwrap_or_default();
+    ["sd", "vd", "xvd", "hd", "nvme", "mmcblk", "dm-", "loop"].iter().any(|start| name.starts_with(start))
+}
+
+/// The help for a name that has passed to another disk.
+pub const USE_STABLE_NAME: &str = "disks can change their names at boot: name the disk as in /dev/disk/by-id";
 
 /// The current mount for a diff: `/dev/sda1`, or `/dev/sda1[/srv/old]` for a part of it.
 pub fn describe_mounted(fields: &FactFields) -> String {

@@ -2,6 +2,7 @@
 
 use super::fact_simulation::simulate_answer;
 use super::filesystem::{full_device_problem, missing_device_problem};
+use super::mount_source::{USE_STABLE_NAME, is_unstable_name};
 use super::volume::{format_size, parse_size};
 use super::*;
 use crate::common_methods;
@@ -89,6 +90,7 @@ impl Resource for SwapAreaResource {
         if self.size.is_none() && is_missing && !effects.has(&Effect::Path(self.name().to_owned())) {
             return Err(missing_device_problem(self));
         }
+        self.check_same_disk(facts)?;
         let size = self.size.map(|size| size.to_string()).unwrap_or_default();
         let what = if self.size.is_some() { "create the swap file" } else { "format the swap device" };
         let mut changes = vec![ResourceChange {
@@ -123,6 +125,17 @@ impl Resource for SwapAreaResource {
 }
 
 impl SwapAreaResource {
+    /// # Errors
+    /// The empty device was swap before, so its name may have passed to another disk.
+    fn check_same_disk(&self, facts: &Facts) -> Result<(), Problem> {
+        let saved = self.mount.requests().iter().find_map(|request| facts.known_fields(request).ok()?.text("saved"));
+        if !is_unstable_name(self.name()) || saved.is_none_or(|line| line.is_empty()) {
+            return Ok(());
+        }
+        let what = format!("swap `{}`: /etc/fstab has it as swap, but the device of this name is empty", self.name());
+        Err(path::add_place(self, Problem::new(what)).help(USE_STABLE_NAME))
+    }
+
     fn request(&self) -> FactRequest {
         filesystem::request_device(self.name(), "swap")
     }

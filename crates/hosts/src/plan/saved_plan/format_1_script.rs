@@ -13,6 +13,9 @@ pub fn format_1_script(script: &str) -> Cow<'_, str> {
     if let Some((now, saved)) = script.split_once('\n').filter(|(now, _)| now.starts_with("sysctl_now ")) {
         return Cow::Owned(format!("{saved}{now}\n"));
     }
+    if let Some(script) = format_1_mount(script) {
+        return Cow::Owned(script);
+    }
     if !["at_path ", "end_of_links ", "package_together "].iter().any(|word| script.contains(word)) {
         return Cow::Borrowed(script);
     }
@@ -26,6 +29,14 @@ fn format_1_removal(line: &str) -> Option<Cow<'_, str>> {
     let words = line.strip_prefix("at_path ")?.strip_suffix('\n')?;
     let removed = |command: &&str| Some(format!("{command} -- {}\n", words.strip_suffix(*command)?.strip_suffix(' ')?));
     ["rm -f", "rm -rf", "rmdir"].iter().find_map(removed).map(Cow::Owned)
+}
+
+/// `mount_set PATH …` was `mount_save PATH …` and `mount_now PATH`.
+fn format_1_mount(script: &str) -> Option<String> {
+    let (before, words) = script.split_once("mount_set ").filter(|_| script.starts_with("mount_"))?;
+    // The second word is the path again, in which spaces are escaped.
+    let end = if words.starts_with('\'') { words.find("' '/")? + 1 } else { words.find(' ')? };
+    Some(format!("{before}mount_save {words}mount_now {}\n", words.get(..end)?))
 }
 
 /// `readlink` followed symlinks, and the rewritten file had its staged name.
@@ -71,6 +82,8 @@ mod tests {
                 "sysctl_save /f vm.x 1\nsysctl_now /proc/sys/vm/x 1\n",
             ),
             ("sysctl_now /proc/sys/vm/x 1\n", "sysctl_now /proc/sys/vm/x 1\n"),
+            ("mount_set '/a b' '/a\\040b' 'x y'\n", "mount_save '/a b' '/a\\040b' 'x y'\nmount_now '/a b'\n"),
+            ("mount_line=x\nmount_set /a /a y\n", "mount_line=x\nmount_save /a /a y\nmount_now /a\n"),
             ("systemctl restart app\n", "systemctl restart app\n"),
             (
                 "package_together apt remove - docker.io -- install held docker-ce=5 containerd.io\n",

@@ -25,6 +25,7 @@ fn format_1_note(operation: &Operation) -> Option<String> {
     let note = operation.judged_then.as_ref()?;
     match &operation.service {
         Some(service) if service.is_new => Some(format!("the unit {} comes with this plan", service.unit)),
+        _ if operation.resources.iter().any(|id| id.starts_with("mount ")) => None,
         _ => Some(note.clone()),
     }
 }

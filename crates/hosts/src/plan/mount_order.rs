@@ -1,0 +1,157 @@
+//! The order of mounts: a folder is mounted before anything is put into it, whichever modules declare the two.
+
+use super::module_input::ModuleInput;
+use crate::resource::{Facts, PlannedEffects, Resource, path::is_below, removal::is_wanted, unescape_fstab};
+use std::sync::Arc;
+use suil_base::core::PlainValue;
+
+/// A resource, or the end of a module, where the operations of its `deploy()` are.
+#[derive(Clone, Copy)]
+struct OrderEntry<'a> {
+    module: usize,
+    resource: Option<&'a Arc<dyn Resource>>,
+}
+
+/// Moves each mount that changes before the first resource in its folder, together with the resources that it needs.
+/// That may split a module into several inputs.
+pub fn move_mounts_first(inputs: Vec<ModuleInput>, facts: &Facts) -> Vec<ModuleInput> {
+    let changes = |mount: &dyn Resource| {
+        !mount.compare(facts, &PlannedEffects::default(), false).is_ok_and(|changes| changes.is_empty())
+    };
+    let resources = inputs.iter().flat_map(|input| &input.resources);
+    let mounts: Vec<_> = resources.filter(|resource| is_mount(&***resource) && changes(&***resource)).collect();
+    if mounts.is_empty() {
+        return inputs;
+    }
+    let mut entries = Vec::new();
+    for (module, input) in inputs.iter().enumerate() {
+        let own = input.resources.iter().map(Some).chain([None]);
+        entries.extend(own.map(|resource| OrderEntry { module, resource }));
+    }
+    for mount in mounts {
+        move_mount(&mut entries, mount);
+    }
+    let build_input = |part: &[OrderEntry<'_>]| {
+        let last = part.last()?;
+        let resources = part.iter().filter_map(|entry| entry.resource.cloned()).collect();
+        let mut input = ModuleInput { resources, ..inputs.get(last.module)?.clone() };
+        if last.resource.is_some() {
+            input.queued.clear();
+            input.triggering.clear();
+        }
+        Some(input)
+    };
+    entries.chunk_by(|a, b| a.module == b.module).filter_map(build_input).collect()
+}
+
+/// Moves one mount. No resource passes one that it needs, so the results of earlier moves stay.
+fn move_mount(entries: &mut Vec<OrderEntry<'_>>, mount: &Arc<dyn Resource>) {
+    let find = |test: &dyn Fn(&Arc<dyn Resource>) -> bool| entries.iter().position(|e| e.resource.is_some_and(test));
+    let first = find(&|resource| waits_for_mount(&**resource, &**mount));
+    let own = find(&|resource| Arc::ptr_eq(resource, mount));
+    let Some((first, own)) = first.zip(own).filter(|(first, own)| first < own) else { return };
+    let (mut moved, mut passed): (Vec<OrderEntry<'_>>, Vec<_>) = (Vec::new(), Vec::new());
+    for entry in entries.drain(first..=own).rev() {
+        if moved.is_empty() || moved.iter().any(|later| later.needs(entry)) {
+            moved.push(entry);
+        } else {
+            passed.push(entry);
+        }
+    }
+    entries.splice(first..first, passed.into_iter().chain(moved).rev());
+}
+
+impl OrderEntry<'_> {
+    /// True if this resource may not work without the earlier one.
+    fn needs(self, earlier: OrderEntry<'_>) -> bool {
+        let (Some(own), Some(other)) = (self.resource, earlier.resource) else { return false };
+        let is_implied = match other.kind() {
+            "volume" | "filesystem" => true,
+            "package" | "repository" | "kernel_module" => self.module == earlier.module,
+            "user" | "group" => !is_mount(&**own) && own.claim().is_some(),
+            "mount" => is_mount(&**other) && waits_for_mount(&**own, &**other),
+            _ => other.name().starts_with('/') && uses_path(&**own, other.name()),
+        };
+        is_implied || own.needs().contains(&other.id())
+    }
+}
+
+/// True for a mount on a folder other than `/`, which is always mounted.
+fn is_mount(resource: &dyn Resource) -> bool {
+    resource.kind() == "mount" && resource.name().starts_with('/') && resource.name() != "/"
+}
+
+/// True if `resource` must come after `mount`. Folders are unmounted from the inside out.
+fn waits_for_mount(resource: &dyn Resource, mount: &dyn Resource) -> bool {
+    if resource.name() == mount.name() {
+        false
+    } else if uses_path(resource, mount.name()) {
+        is_wanted(mount) && is_wanted(resource)
+    } else {
+        is_mount(resource) && is_below(mount.name(), resource.name()) && !is_wanted(mount)
+    }
+}
+
+/// True if the resource is at or below `path`, or if its line of /etc/fstab names such a path.
+fn uses_path(resource: &dyn Resource, path: &str) -> bool {
+    if resource.kind() != "mount" {
+        return is_below(resource.name(), path);
+    }
+    let wanted = resource.wanted();
+    let line = wanted.get("fstab").and_then(PlainValue::as_str).unwrap_or_default();
+    is_below(resource.name(), path) || line.split([' ', ',', '=']).any(|word| is_below(&unescape_fstab(word), path))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::plan::operation_order::plan_node;
+    use crate::resource::{FactAnswer, FactFields, build_resource};
+
+    /// Plans modules of resources that are written `KIND NAME ATTRIBUTES`. Only the folders below /old are mounted.
+    fn plan_titles(modules: &[&[&str]]) -> String {
+        let build = |text: &&str| {
+            let words: Vec<&str> = text.splitn(3, ' ').collect();
+            let attributes = PlainValue::from_yaml(words.get(2).unwrap_or(&"{source: tmpfs, type: tmpfs}"));
+            build_resource(words[0], words[1], &attributes.expect("yaml"), None, None).expect("built")
+        };
+        let input = |own: &&[&str]| ModuleInput { resources: own.iter().map(build).collect(), ..Default::default() };
+        let inputs: Vec<ModuleInput> = modules.iter().map(input).collect();
+        let mut facts = Facts::default();
+        for request in inputs.iter().flat_map(|input| &input.resources).flat_map(|resource| resource.requests()) {
+            let field = match request.kind {
+                "filesystem" => ("device", "block"),
+                "path" => ("type", "missing"),
+                _ => ("now", if request.args[0].starts_with("/old") { "tmpfs /old tmpfs rw" } else { "" }),
+            };
+            facts.insert(request, FactAnswer::Known(FactFields::from_pairs([field])));
+        }
+        let plan = plan_node("n", &inputs, &facts);
+        assert_eq!(plan.problems, []);
+        plan.operations.iter().map(|operation| operation.title.as_str()).collect::<Vec<_>>().join(", ")
+    }
+
+    #[test]
+    fn outer_folders_are_mounted_first_and_unmounted_last() {
+        let [a, b, c] = ["mount /a", "mount /a/b", "mount /a/b/c"];
+        for [x, y, z] in [[a, b, c], [a, c, b], [b, a, c], [b, c, a], [c, a, b], [c, b, a]] {
+            assert_eq!(plan_titles(&[&[x, y, z]]), [a, b, c].join(", "));
+            assert_eq!(plan_titles(&[&[x, y], &[z]]), [a, b, c].join(", "));
+        }
+        assert_eq!(plan_titles(&[&["mount /ab", a]]), "mount /ab, mount /a");
+        let gone = ["mount /old ensure: absent", "mount /old/b ensure: absent"];
+        assert_eq!(plan_titles(&[&gone]), "unmount /old/b, unmount /old");
+    }
+
+    #[test]
+    fn a_mount_and_its_filesystem_come_before_all_that_uses_the_folder() {
+        let disk = ["filesystem /dev/sdb type: ext4", "mount /a {source: /dev/sdb, type: ext4, by_uuid: true}"];
+        for (user, title) in [
+            ("file /a/f {}", "write /a/f"),
+            ("mount /b {source: /a, type: none, options: bind}", "mount /b"),
+            ("mount none {source: /a/swap, type: swap}", "use the swap /a/swap"),
+        ] {
+            assert_eq!(plan_titles(&[&[user], &disk]), format!("format /dev/sdb with ext4, mount /a, {title}"));
+        }
+    }
+}
