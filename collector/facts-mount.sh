@@ -90,6 +90,8 @@ mount_find() {
 # mount_content PATH: sets mount_names to the first names in this folder.
 mount_content() {
     mount_names=
+    # The symlink of another user is not followed. The mount fails for that reason.
+    (go_to "$1") 2>/dev/null || return 0
     for mount_entry in "$1"/* "$1"/.[!.]* "$1"/..?*; do
         [ -e "$mount_entry" ] || [ -L "$mount_entry" ] || continue
         [ "${mount_entry##*/}" != lost+found ] || continue

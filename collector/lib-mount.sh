@@ -31,7 +31,7 @@ mount_save() {
 With the option nofail or noauto, suil writes a line that cannot be mounted yet."
         mount_failed "$@"
     }
-    [ -e "$1" ] || (go_to "$1" make) || exit 1
+    if [ -d "$1" ] || [ ! -e "$1" ]; then (go_to "$1" make) || exit 1; fi
     mount_write "$2" "$3"
 }
 
