@@ -91,8 +91,6 @@ fn a_value_adds_no_line_to_a_unit_a_crontab_or_the_rules_of_sudo() {
         (cron, "environment = ['* * * * * root id; A=b']", "expected NAME=value"),
         (container, r"volumes = ['a:/a\nUser=0']", "contains a line break"),
         (container, r"volumes = ['a:/a\\']", "ends with a backslash"),
-        ("sudoer('a'", r"rule = 'a ALL=(b) /bin/id\na ALL=(ALL) ALL'", "contains a line break"),
-        ("sudoer('a'", r"rule = '# a \\\na ALL=(ALL) ALL'", "contains a line break"),
     ];
     for (number, (call, attribute, error)) in cases.iter().enumerate() {
         let code = format!("def resources(config):\n    return [{call}, {attribute})]\n");

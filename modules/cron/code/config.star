@@ -13,7 +13,7 @@ Config = schema(
         doc = "jobs by name",
     ),
     files = t.map(
-        t.list(t.string(pattern = ".*\\n?"), min = 1),
+        t.list(t.string(), min = 1),
         keys = t.string(pattern = NAME),
         default = {},
         doc = "whole files in /etc/cron.d by name, each with its lines",

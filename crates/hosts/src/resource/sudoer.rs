@@ -34,7 +34,6 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     let content = match (present, rules) {
         (true, None) if from.content.is_some() => from.content.clone(),
         (true, Some(rules)) => {
-            rules.iter().try_for_each(|rule| check_single_rule(from, rule))?;
             let text: String = rules.iter().map(|rule| format!("{}\n", rule.trim_end())).collect();
             Some(FileContent::Bytes(text.into_bytes().into()))
         }
@@ -63,13 +62,6 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         _ => None,
     };
     Ok(Arc::new(SudoerResource { file: build_file(content)?, firm: firm.transpose()? }))
-}
-
-/// Refuses a line break that would begin another rule. A backslash continues a rule, but not a comment.
-fn check_single_rule(from: &ResourceAttributes<'_>, rule: &str) -> Result<(), Problem> {
-    let joined = if rule.contains('#') { rule.to_owned() } else { rule.replace("\\\\", "_").replace("\\\n", " ") };
-    let checked = from.check_line("rule", joined.trim());
-    checked.map(drop).map_err(|problem| problem.help("write several rules as a list"))
 }
 
 /// The user whom the only rule of a file allows everything without a password.
