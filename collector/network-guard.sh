@@ -139,7 +139,7 @@ suil_firewall_back() {
 # suil_routes FAMILY: the routes, one per line in the format of `ip route`. Routes that the kernel adds by itself are
 # left out.
 suil_routes() {
-	ip -o "-$1" route show | sed -e 's/\\/ /g; s/ linkdown//g; s/ dead//g; s/[[:blank:]]*$//; / expires /d; / proto ra /d'
+	ip -o "-$1" route show | sed -e 's/\\/ /g; s/ linkdown//g; s/ dead//g; s/[[:blank:]]*$//; / expires /d; / proto ra /d; /^fe80::\/64 /d'
 }
 
 suil_ways_back() {

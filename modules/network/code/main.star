@@ -157,7 +157,7 @@ def network_manager(config, links):
         for link in links.values()
     ]
     undo = render("undo_network_manager.sh.j2", names = [link["name"] for link in masters_first(links)])
-    run = 'nmcli -g DEVICE,UUID connection show --active >"$suil_folder/kept-connections"\nnmcli connection reload\n'
+    run = 'nmcli -g DEVICE,STATE,UUID connection show --active >"$suil_folder/kept-connections"\nnmcli connection reload\n'
     run += "".join(["nmcli connection up suil-%s\n" % link["name"] for link in masters_first(links)])
     names = {"alpine": "networkmanager", "arch": "networkmanager", "debian": "network-manager"}
     return [package(names.get(config.suil.family, "NetworkManager"))] + files + [service("NetworkManager", enabled = True, running = True), apply_settings(run, undo, files)]
