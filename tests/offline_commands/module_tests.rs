@@ -76,7 +76,7 @@ fn every_test_of_the_stock_modules_and_of_the_example_holds() {
 }
 
 #[test]
-fn a_value_adds_no_line_to_a_unit_a_crontab_or_the_rules_of_sudo() {
+fn a_value_adds_no_line_to_a_unit_or_a_crontab() {
     let (timer, cron) = ("timer('a', command = 'x', every = '1h'", "cron('a', command = 'x', schedule = '@daily'");
     let container = "container('a', image = 'docker.io/a'";
     let sandbox = Sandbox::new();
