@@ -24,6 +24,9 @@ pub fn ask_question(question: &LoginQuestion, mask: &Mask) -> Result<Zeroizing<S
             let is_accepted = prompt::confirm(&text.replace(" (yes/no/[fingerprint])", ""), "")?;
             return Ok(Zeroizing::new(if is_accepted { "yes" } else { "" }.to_owned()));
         }
+        QuestionKind::NodePassword(_) if question.is_repeated => {
+            print_stderr(&format!("The last password was not accepted by {node}.\n"));
+        }
         _ if question.is_repeated => print_stderr(&format!("{node}: the last answer was not accepted.\n")),
         QuestionKind::NodePassword(_) => {
             print_stderr(&format!("{node} asks for a password. Other nodes that ask get it, too.\n"));

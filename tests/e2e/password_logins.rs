@@ -4,7 +4,7 @@ use crate::common::fleet::{
     FleetWorkspace, NodeChange, SUDO_WITHOUT_PASSWORD, add_account, change_node, fleet_dir, node_address, run_on_node,
     wait_for_sshd,
 };
-use crate::common::terminal::TerminalSession;
+use crate::common::{processes::CommandOutput, terminal::TerminalSession};
 
 const NODES: [&str; 3] = ["debian4", "debian5", "debian6"];
 const KEYS: &str = "/home/typist/.ssh/authorized_keys";
@@ -84,8 +84,13 @@ fn neither_a_password_nor_the_users_master_connection_hides_a_lost_key() {
     let node = NODES[0];
     let _user = add_typist(node, "first-word", "Password");
     let workspace = create_workspace(&[node], &format!("mv {KEYS} {KEYS}.old"));
-    assert!(!apply_at_terminal(&workspace).finish(1).contains("'s password: "));
-    run_on_node(node, &format!("test -s {KEYS} && rm ~typist/done"));
+    // The second run finds the connection of the first one.
+    workspace.node(node, &node_address(node), "  ssh_persist: 5s\n");
+    for _ in 0..2 {
+        assert!(!apply_at_terminal(&workspace).finish(1).contains("'s password: "));
+        run_on_node(node, &format!("test -s {KEYS} && rm ~typist/done"));
+    }
+    workspace.node(node, &node_address(node), "");
 
     let (config, ssh) = (workspace.path().join("config"), workspace.path().join("bin/ssh"));
     let (own, fleet) = (workspace.path().display(), fleet_dir());
@@ -97,8 +102,25 @@ fn neither_a_password_nor_the_users_master_connection_hides_a_lost_key() {
     let call = |args: &[&str]| assert!(std::process::Command::new(&ssh).args(args).status().expect("ssh").success());
     call(&["-M", "-o", "ControlPersist=60", "-l", "typist", node, "true"]);
     let mut apply = workspace.command(&["apply", "--role", "web", "--confirm"]);
-    let output = apply.env("PATH", format!("{own}/bin:/usr/bin:/bin")).output().expect("suil");
+    apply.env("PATH", format!("{own}/bin:/usr/bin:/bin"));
+    CommandOutput::from(apply.output().expect("suil")).expect(1);
+    run_on_node(node, &format!("test -s {KEYS} && rm ~typist/done {KEYS}"));
+    // Now only the master connection works.
+    let message = CommandOutput::from(apply.output().expect("suil")).expect(1).stderr;
     call(&["-q", "-O", "exit", node]);
-    assert_eq!(output.status.code(), Some(1), "{output:?}");
-    run_on_node(node, &format!("test -s {KEYS} && test -e ~typist/done"));
+    assert!(message.contains("was not started") && message.contains("needs a terminal"), "{message}");
+    assert_eq!(workspace.outcome(node), "failed");
+    run_on_node(node, "test ! -e ~typist/done");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_guard_asks_again_if_the_password_of_the_run_no_longer_holds() {
+    let _user = add_typist(NODES[1], "first-word", "Password");
+    run_on_node(NODES[1], &format!("rm {KEYS}"));
+    let workspace = create_workspace(&[NODES[1]], "echo typist:second-word | chpasswd");
+    let mut terminal = apply_at_terminal(&workspace);
+    terminal.answer_secret("assword: ", "first-word");
+    terminal.answer_secret("assword: ", "second-word");
+    terminal.finish(0);
 }

@@ -49,6 +49,17 @@ fn a_kept_connection_is_not_used_after_the_configuration_has_changed() {
 }
 
 #[test]
+fn a_master_of_the_user_is_not_used_if_the_data_leads_elsewhere() {
+    let mut sandbox = SshSandbox::new(&format!("{ONE_KEY}; open_master"));
+    let other = sandbox.listen("127.0.0.1", 0);
+    let proxy = format!("ssh_options: ['ProxyCommand=ssh -S none -W 127.0.0.1:{other} gate']");
+    for setting in [format!("ssh_port: {other}"), proxy] {
+        write_file(sandbox.path(), "data/nodes/node.yaml", &format!("role: web\ndeployment: {{{setting}}}\n"));
+        assert_eq!(find_arrival(&sandbox), format!("127.0.0.1 {other}"), "{setting}");
+    }
+}
+
+#[test]
 fn a_silent_master_of_the_user_is_passed_over_and_stays() {
     let sandbox = SshSandbox::new("open_master; data 'connect_timeout: 6s'");
     let master = sandbox.shell("ssh -O check node 2>&1 | tr -dc 0-9");
@@ -60,7 +71,7 @@ fn a_silent_master_of_the_user_is_passed_over_and_stays() {
 
 #[test]
 fn the_plan_warns_of_different_addresses_of_one_machine() {
-    let sandbox = SshSandbox::new("echo 'deployment: {ssh_host: node}' >>data/nodes/node3.yaml");
+    let sandbox = SshSandbox::new("echo \"deployment: {ssh_host: $(id -un)@node}\" >>data/nodes/node3.yaml");
     let output = run_to_end(&mut sandbox.suil(&["plan", "--role", "web"])).expect(0);
     let text = output.stdout + &output.stderr;
     assert!(text.contains("nodes `node` and `node2` are the same machine"), "{text}");

@@ -4,7 +4,7 @@
 
 use super::login::build_connector;
 use super::session::NodeSession;
-use super::{NodeFailure, NodeFailureReason, NodeTarget, ScriptOutput, session_program};
+use super::{LoginPurpose, NodeFailure, NodeFailureReason, NodeTarget, ScriptOutput, session_program};
 use std::time::Duration;
 use suil_base::core::{Problem, clock};
 
@@ -79,8 +79,24 @@ impl NodeSession {
     /// # Errors
     /// The state cannot be saved: then the operation must not run.
     pub async fn back_up_access(&mut self, backup: &AccessBackup) -> Result<(), NodeFailure> {
+        if self.target.purpose == LoginPurpose::AfterKeptConnection && !backup.if_network_changes {
+            self.test_new_login().await?;
+        }
         self.evaluate_with_guard(&backup.render()).await?;
         self.armed = true;
+        Ok(())
+    }
+
+    /// Logs in before anything is changed, since an open connection shows neither that a login works nor what it needs.
+    async fn test_new_login(&mut self) -> Result<(), NodeFailure> {
+        let target = NodeTarget { persist: Duration::ZERO, ..self.target.clone() };
+        let explain = |failure: NodeFailure| {
+            let note =
+                "suil came in over an open connection. The operation was not started: only a new login can test it";
+            NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(failure.problem.note(note)) }
+        };
+        NodeSession::open_as_any_user(&target, &self.context).await.map_err(explain)?.close().await;
+        self.target.purpose = LoginPurpose::Repeat;
         Ok(())
     }
 
@@ -137,6 +153,7 @@ impl NodeSession {
         let mut target = self.target.clone();
         target.persist = Duration::ZERO;
         let second = NodeSession::open_as_any_user(&target, &self.context).await?;
+        self.target.prefers_usual_user = second.target.user != self.target.user;
         self.regained = second.find_rollback(self.name());
         second.close().await;
         match self.regained {

@@ -38,8 +38,7 @@ pub(super) fn find_master(target: &NodeTarget) -> Option<PathBuf> {
 
 /// The socket of an open master connection at the `ControlPath` of the user's configuration.
 pub(super) fn find_user_master(target: &NodeTarget) -> Option<PathBuf> {
-    let path = target.destination.as_ref()?.control_path()?;
-    (target.purpose == LoginPurpose::First && UnixStream::connect(&path).is_ok()).then_some(path)
+    target.destination.as_ref()?.user_master.clone().filter(|_| target.purpose == LoginPurpose::First)
 }
 
 /// `/run/user/<uid>/suil`, else `/tmp/suil-<uid>`. It must be a folder of this user that no other user can open.

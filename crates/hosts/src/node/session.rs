@@ -282,9 +282,13 @@ impl NodeSession {
         target: &NodeTarget,
         context: &SessionContext,
     ) -> Result<NodeSession, NodeFailure> {
-        match (NodeSession::open(target, context).await, target.to_usual()) {
-            (Err(failure), Some(usual)) if failure.reason == NodeFailureReason::Login => {
-                NodeSession::open(&usual, context).await.map_err(|_| failure)
+        let (first, second) = match target.to_usual() {
+            Some(usual) if target.prefers_usual_user => (usual, Some(target.clone())),
+            usual => (target.clone(), usual),
+        };
+        match (NodeSession::open(&first, context).await, second) {
+            (Err(failure), Some(second)) if failure.reason == NodeFailureReason::Login => {
+                NodeSession::open(&second, context).await.map_err(|_| failure)
             }
             (opened, _) => opened,
         }

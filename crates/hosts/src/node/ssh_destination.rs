@@ -3,6 +3,7 @@
 //! ssh is asked for each node and each run. Only ssh knows how it rewrites a name, so no answer is shared or stored.
 
 use super::{NodeFailure, NodeTarget, session_process, ssh_options};
+use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use suil_base::core::digest;
 
@@ -13,6 +14,8 @@ pub struct SshDestination {
     settings: String,
     /// The same for all jump hosts. They are read only for kept connections.
     jump_settings: String,
+    /// The socket of an open master connection of the user to this node.
+    pub(super) user_master: Option<PathBuf>,
 }
 
 /// Jump hosts can name each other in a circle.
@@ -34,7 +37,8 @@ impl SshDestination {
             pending.extend(list_jump_hosts(&found));
             jump_settings.push_str(&found);
         }
-        Ok(SshDestination { settings, jump_settings })
+        let user_master = find_open_master(target, &settings).await;
+        Ok(SshDestination { settings, jump_settings, user_master })
     }
 
     fn get(&self, option: &str) -> Option<&str> {
@@ -62,11 +66,6 @@ impl SshDestination {
         self.get("proxyjump")
     }
 
-    /// The socket that a master connection of the user would have.
-    pub(super) fn control_path(&self) -> Option<PathBuf> {
-        self.get("controlpath").map(PathBuf::from)
-    }
-
     /// The value is `no`, `yes` or the path of a socket.
     pub(super) fn forwards_agent(&self) -> bool {
         self.get("forwardagent").is_some_and(|value| value != "no")
@@ -83,6 +82,20 @@ impl SshDestination {
     pub(super) fn digest(&self) -> String {
         digest::sha256(format!("{}\0{}", self.settings, self.jump_settings).as_bytes())
     }
+}
+
+/// The socket at the user's `ControlPath`, if it is open and surely leads to the node.
+///
+/// The user's own ssh does not know the data. If the data leads elsewhere and the path does not show that, the socket
+/// may be that of another machine: the same private address behind another jump host, or another forwarded port.
+async fn find_open_master(target: &NodeTarget, settings: &str) -> Option<PathBuf> {
+    let path = find_setting(settings, "controlpath").filter(|path| UnixStream::connect(path).is_ok())?;
+    let without_data = read_settings(target, &[], &target.login()).await.ok()?;
+    let is_same = |options: &[&str]| {
+        options.iter().all(|option| find_setting(settings, option) == find_setting(&without_data, option))
+    };
+    let is_same_route = is_same(&["hostname", "proxyjump", "proxycommand", "hostkeyalias"]);
+    (is_same_route && (is_same(&["port"]) || !is_same(&["controlpath"]))).then(|| path.into())
 }
 
 async fn read_settings(target: &NodeTarget, options: &[String], host: &str) -> Result<String, NodeFailure> {

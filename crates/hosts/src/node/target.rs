@@ -18,6 +18,8 @@ pub struct NodeTarget {
     pub user: Option<String>,
     /// The user in the data. `--user` replaces it for one run.
     pub usual_user: Option<String>,
+    /// The node no longer accepts the user of `--user`. Each further attempt would count as a failed login.
+    pub prefers_usual_user: bool,
     pub key: Option<String>,
     pub accept_unknown_hosts: bool,
     /// `Option=value` for ssh, as it follows `-o`.
@@ -91,6 +93,7 @@ impl NodeTarget {
             port: None,
             user: None,
             usual_user: None,
+            prefers_usual_user: false,
             key: None,
             accept_unknown_hosts: false,
             options: Vec::new(),
@@ -204,7 +207,7 @@ impl NodeTarget {
     }
 
     /// `ssh_host` without a user.
-    pub(super) fn host_name(&self) -> &str {
+    pub fn host_name(&self) -> &str {
         self.host.rsplit_once('@').map_or(&self.host, |(_, host)| host)
     }
 

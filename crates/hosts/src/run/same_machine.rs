@@ -14,7 +14,7 @@ impl PlannedRun {
             let Some(machine) = session.machine().filter(|_| session.is_remote()) else { continue };
             let own = session.target();
             let first = *machines.entry(machine).or_insert(own);
-            if (&first.host, first.port, &first.options) != (&own.host, own.port, &own.options) {
+            if (first.host_name(), first.address(), &first.options) != (own.host_name(), own.address(), &own.options) {
                 plan.warnings.push(explain_shared_machine(first, own));
             }
         }

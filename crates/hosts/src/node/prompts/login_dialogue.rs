@@ -164,7 +164,7 @@ impl<'a> LoginDialogue<'a> {
             return Err("the server does not stop asking");
         }
         let mut known = self.recall_answer(question);
-        if known.is_none() && self.is_password_check(question) {
+        if known.is_none() && self.is_password_check(question) && !self.may_renew_password(question) {
             return Err("the login of this run no longer works");
         }
         if known.is_none() && self.user_lock.is_none() {
@@ -180,9 +180,15 @@ impl<'a> LoginDialogue<'a> {
         answer.ok_or("the question was declined")
     }
 
-    /// True if a new password would hide that the run has broken the login with which it began.
+    /// True if a password could hide that the run has broken the login with which it began.
     fn is_password_check(&self, question: &LoginQuestion) -> bool {
         self.target.purpose == LoginPurpose::Repeat && matches!(question.kind, QuestionKind::NodePassword(_))
+    }
+
+    /// True if the run began with a password, which may hold only once or may have been changed. With `--user`, the user of
+    /// the data is tried instead.
+    fn may_renew_password(&self, question: &LoginQuestion) -> bool {
+        self.prompts.find_answer(&question.kind, Some(&question.node)).is_some() && self.target.to_usual().is_none()
     }
 
     /// An earlier answer that may be right for this question.
@@ -222,11 +228,10 @@ impl<'a> LoginDialogue<'a> {
                 QuestionKind::JumpPassword(_) => !is_refused || self.count_asked(kind) == 1,
                 QuestionKind::Other(_) | QuestionKind::Notice => false,
             };
-            if is_reusable {
-                all.insert((kind.clone(), Some(self.target.node.clone())), answer.clone());
-                // An answer that worked stays if the user skips a node.
-                let shared = all.entry((kind.clone(), None)).or_default();
-                *shared = answer.clone().or(shared.take());
+            for node in [Some(self.target.node.clone()), None].into_iter().filter(|_| is_reusable) {
+                // An answer that worked stays if the user declines later.
+                let known = all.entry((kind.clone(), node)).or_default();
+                *known = answer.clone().or(known.take());
             }
         }
     }
