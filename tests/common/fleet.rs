@@ -33,11 +33,14 @@ pub fn run_on_node(node: &str, command: &str) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
+/// The tests log in thousands of times. `ssh_logins/` and `fleet_sessions.rs` use the default key exchange.
+const QUICK_EXCHANGE: &str = "KexAlgorithms=curve25519-sha256";
+
 fn ssh(node: &str, command: &str) -> Output {
     Command::new("ssh")
         .arg("-F")
         .arg(fleet_dir().join("ssh_config"))
-        .args(["-o", "BatchMode=yes", &format!("root@{node}"), command])
+        .args(["-o", "BatchMode=yes", "-o", QUICK_EXCHANGE, &format!("root@{node}"), command])
         .stdin(Stdio::null())
         .output()
         .expect("ssh runs")
@@ -74,7 +77,7 @@ impl FleetWorkspace {
         workspace.write(
             "data/common.yaml",
             &format!(
-                "deployment:\n  ssh_user: deploy\n  ssh_key: {key}\n  ssh_options:\n    - UserKnownHostsFile={hosts}\n    - IdentitiesOnly=yes\n\
+                "deployment:\n  ssh_user: deploy\n  ssh_key: {key}\n  ssh_options:\n    - UserKnownHostsFile={hosts}\n    - IdentitiesOnly=yes\n    - {QUICK_EXCHANGE}\n\
                  hierarchy:\n  - os/{{family}}/{{release}}.yaml\n  - roles/{{role}}.yaml\n  - nodes/{{node}}.yaml\n",
                 key = fleet.join("key").display(),
                 hosts = fleet.join("known_hosts").display(),
@@ -156,7 +159,8 @@ impl Drop for NodeChange {
         let mut ssh = Command::new("ssh");
         ssh.arg("-F").arg(fleet_dir().join("ssh_config"));
         let node = format!("root@{}", self.node);
-        let ended = ssh.args(["-o", "BatchMode=yes", &node, &self.command]).stdin(Stdio::null()).output();
+        let ended =
+            ssh.args(["-o", "BatchMode=yes", "-o", QUICK_EXCHANGE, &node, &self.command]).stdin(Stdio::null()).output();
         if !ended.is_ok_and(|output| output.status.success()) && !std::thread::panicking() {
             panic!("{} was not put back by `{}`", self.node, self.command);
         }
