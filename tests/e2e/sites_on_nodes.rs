@@ -42,14 +42,19 @@ fn a_site_of_files_serves_no_hidden_ones_except_the_well_known() {
         "rm -rf /srv/files /etc/nginx/conf.d/files.conf /etc/nginx/conf.d/mixed.conf; systemctl reload nginx",
     );
     workspace.role(
-        "modules: [nginx]\nnginx:\n  sites:\n  - {name: files, root: /srv/files}\n  - name: mixed\n    root: /srv/files\n    \
-         extra: 'location /api/ { rewrite ^ /a.txt break; proxy_set_header Host files; proxy_pass http://127.0.0.1; }'\n",
+        "modules: [nginx]\nnginx:\n  sites:\n  - {name: files, root: /srv/files, extra: 'location ^~ /app/ { expires 1d; }'}\n  \
+         - name: mixed\n    root: /srv/files\n    \
+         extra: 'location /api/ { rewrite ^ /a.txt break; proxy_set_header Host files; proxy_pass http://127.0.0.1; } \
+         location /assets/ { alias /srv/files/; }'\n",
     );
     workspace.apply(NODE, 0);
     for (site, passed_on) in [("files", 404), ("mixed", 200)] {
         let ask = format!("curl -so /dev/null -w '%{{http_code}} ' -H 'Host: {site}' localhost/$path");
-        let codes = run_on_node(NODE, &format!("for path in {files} %2egit/config api/.x; do {ask}; done"));
-        assert_eq!(codes, format!("200 200 404 404 404 404 {passed_on} "), "{site}");
+        let codes = run_on_node(
+            NODE,
+            &format!("for path in {files} %2egit/config assets/.git/config api/.x assets/a.txt; do {ask}; done"),
+        );
+        assert_eq!(codes, format!("200 200 404 404 404 404 404 {passed_on} {passed_on} "), "{site}");
     }
 }
 

@@ -81,6 +81,22 @@ def php_folders(sites):
         made.setdefault(site.root, directory(site.root, owner = owner, group = None if site.owner else owner))
     return made.values()
 
+# Refuses hidden files in each location with a folder of its own, which the rules of the server do not know.
+def guard_locations(extra):
+    parts = extra.split("{")
+    guarded = parts[:1]
+    for before, body in zip(parts, parts[1:]):
+        is_location = list_directives(before)[-1:] == ["location"]
+        own = list_directives(body.split("}")[0])
+        guarded.append(NO_HIDDEN_FILES + body if is_location and ("alias" in own or "root" in own) else body)
+    return "{".join(guarded)
+
+NO_HIDDEN_FILES = ' if ($uri ~ "/\\.(?!well-known/)") { return 404; }'
+
+def list_directives(text):
+    code = " ".join([line.split("#")[0] for line in text.split("\n")])
+    return [part.split()[0] for part in code.replace("}", ";").split(";") if part.strip()]
+
 # nginx accepts one for each port.
 def check_default_sites(sites):
     first = {}
@@ -125,6 +141,7 @@ def conf(site, folder, family):
         key_path = "%s/%s/privkey.pem" % (ACME, site.name) if site.certificate == "acme" else key_path(site),
         backend = plain(site.name),
         socket = "/run/%s/%s.sock" % ("php" if family == "debian" else "php-fpm", site.php),
+        guarded_extra = guard_locations(site.extra),
         # nginx accepts one location of each name.
         own_location = "location / {" in " ".join(site.extra.split()),
         names = [quoted(name) for name in [site.name] + site.aliases],
