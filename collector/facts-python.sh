@@ -37,8 +37,28 @@ facts_python_environment() {
     done
 }
 
-# refuse_python_writers OWNER REAL: refuse_writers for an environment and its interpreter. Other content does not matter.
+# refuse_python_writers OWNER REAL: refuse_writers for an environment, its interpreter and the folders that it imports from.
+# Other content does not matter.
 refuse_python_writers() {
     refuse_writers "$1" "$2" pyvenv.cfg pip.conf bin lib lib64 || return 1
-    [ ! -e "$2/bin/python3" ] || refuse_writers "$1" "$(readlink -f -- "$2/bin/python3")"
+    [ ! -e "$2/bin/python3" ] || refuse_writers "$1" "$(readlink -f -- "$2/bin/python3")" || return 1
+    for python_site in "$2"/lib*/python*/site-packages; do
+        list_import_paths "$python_site" | while IFS= read -r python_path; do
+            case $python_path in /*) ;; *) python_path=$python_site/$python_path ;; esac
+            python_real=$(readlink -f -- "$python_path") || python_real=$python_path
+            python_writer=$({ refuse_writers "$1" "$python_path" && refuse_writers "$1" "$python_real" .; } 2>&1) ||
+                fail "$python_writer, and the environment imports from $python_path"
+        done || return 1
+    done
+}
+
+# list_import_paths SITE: prints the paths in the .pth files of this folder, and in the finders that `pip install -e` writes.
+list_import_paths() {
+    for python_file in "$1"/*.pth "$1"/.*.pth "$1"/__editable__*finder.py; do
+        [ -f "$python_file" ] || continue
+        case $python_file in
+            *.pth) awk '{ sub(/[ \t\r]+$/, "") } !/^(#|import[ \t]|$)/' "$python_file" ;;
+            *) awk -F "'" '/^MAPPING/ { for (n = 4; n < NF; n += 4) print $n }' "$python_file" ;;
+        esac
+    done
 }

@@ -24,7 +24,8 @@ list_open_paths() {
     shift
     for writers_name; do
         shift
-        if [ -e "$writers_top/$writers_name" ]; then set -- "$@" "$writers_top/$writers_name"; fi
+        writers_name=$writers_top/$writers_name
+        if [ -e "$writers_name" ]; then set -- "$@" "${writers_name%/.}"; fi
     done
     [ $# = 0 ] || find_open_paths 0 "$@"
     [ ! -e "$writers_top" ] || find_open_paths 0 "$writers_top" -maxdepth 0
