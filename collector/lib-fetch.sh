@@ -151,7 +151,8 @@ unpack_archive() {
     fi
     if [ -z "$(find tree -mindepth 1 | head -n 1)" ]; then fail 'strip and only leave nothing of the archive'; fi
     chmod -R go-w,ug-s tree
-    chmod 0755 tree
+    unpack_mode=$(find "../$unpack_name" -maxdepth 0 -type d -exec stat -c %a '{}' + 2>/dev/null) || :
+    chmod "0${unpack_mode:-755}" tree
     chown -hR -- "$unpack_access" tree
     (printf '%s\n' "$unpack_mark" && cd tree && archive_listing) >mark
     refuse_mounts "$unpack_above/$unpack_name" || exit 1

@@ -13,6 +13,8 @@ apply 1 "archive('@/app', $one, owner = 'daemon')"
 [ "$(stat -c %U secret)" = root ]
 
 two=$(pack 2)
+chmod 700 app
 apply 0 "archive('@/app', $two), archive('@/early', $two)"
 for path in app/up/photo early/up/photo app/settings early/settings; do says "@/$path"; done
 omits /version
+[ "$(stat -c %a app early | xargs)" = '700 755' ]
