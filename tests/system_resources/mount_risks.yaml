@@ -66,3 +66,17 @@ a mount that a new one hides is made again:
     Change: mount /a/b
       mounted: no -> yes
       $ mount_set /a/b /a/b 'tmpfs /a/b tmpfs defaults 0 0'
+a line over the keys of the login user is not saved without a test:
+  facts: {mount /home: {now: "", saved: "", hides: deploy, login: "yes"}}
+  resources: [{kind: mount, name: /home, source: tmpfs, type: tmpfs, ensure: present, hide_files: true}]
+  problem: |
+    mount `/home`: the next boot would hide the keys of the login user, and no login can test that now
+      help: use `ensure = "mounted"`: then suil tests a new login, and undoes the mount if it fails
+only an optional line may need a folder that a boot removes:
+  facts: {mount: {now: "", saved: ""}}
+  resources:
+    - {kind: mount, name: /a, source: overlay, type: overlay, options: "lowerdir=/srv/lo:/run/lo,nofail"}
+    - {kind: mount, name: /b, source: overlay, type: overlay, options: "lowerdir=/srv/lo:/run/lo"}
+  problem: |
+    mount `/b`: /run/lo does not survive a boot, and the machine would not start without it
+      help: use a path on a disk, or add the option `nofail` or `noauto`

@@ -119,6 +119,7 @@ impl Resource for MountResource {
         } else if !missing.is_empty() && saved == wanted {
             diff = diff.attribute("options of the mount", None, Some(missing.join(",")));
         }
+        self.check_lasting_sources()?;
         if saved == wanted && !is_other {
             self.check_saved_line(fields)?;
         } else if saved != wanted {
@@ -128,6 +129,9 @@ impl Resource for MountResource {
             return Ok(Vec::new());
         }
         let hidden = self.find_hidden_files(fields)?;
+        if saved != wanted {
+            self.check_untested_login(fields, saved.as_deref())?;
+        }
         let guards_access = self.ensure != MountEnsure::Present && (hidden.is_some() || self.affects_login(fields));
         if hidden.is_some() {
             diff = diff.attribute("hides", None, hidden);

@@ -22,6 +22,19 @@ impl<'a> MountWords<'a> {
         self.options.split(',').any(|option| option == name)
     }
 
+    /// True if the machine also starts if this line fails.
+    pub fn is_optional(&self) -> bool {
+        ["nofail", "noauto", "_netdev", "x-systemd.automount"].iter().any(|option| self.has_option(option))
+    }
+
+    /// The paths that the mount needs: the folders of an overlay, or else the source.
+    pub fn list_source_paths(&self) -> Vec<String> {
+        let options = self.options.split(',').filter_map(|option| option.split_once('='));
+        let layers = options.filter(|(name, _)| ["lowerdir", "lowerdir+", "upperdir", "workdir"].contains(name));
+        let paths = layers.flat_map(|(_, folders)| folders.split(':')).chain([self.source]);
+        paths.filter(|path| path.starts_with('/')).map(unescape_fstab).collect()
+    }
+
     /// How the node compares the source with the current mount, and the path of the source.
     pub fn comparison(&self) -> (&'static str, String) {
         if self.has_option("bind") || self.has_option("rbind") {

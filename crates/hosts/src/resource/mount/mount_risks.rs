@@ -8,6 +8,9 @@ use suil_base::core::Problem;
 /// Folders with programs and files that each login needs.
 const SYSTEM_FOLDERS: &[&str] = &["/", "/dev", "/etc", "/proc", "/run", "/tmp", "/usr", "/var"];
 
+/// Folders that a boot empties.
+const VOLATILE_FOLDERS: &[&str] = &["/dev/shm/", "/run/", "/tmp/", "/var/run/"];
+
 impl MountResource {
     fn problem(&self, what: &str) -> Problem {
         path::add_place(self, Problem::new(format!("mount `{}`: {what}", self.name())))
@@ -70,6 +73,37 @@ impl MountResource {
         }
     }
 
+    /// # Errors
+    /// The boot depends on the line, and the line on a path that is gone by then.
+    pub(super) fn check_lasting_sources(&self) -> Result<(), Problem> {
+        let words = MountWords::parse(&self.line);
+        // systemd creates the missing source of a bind mount. A required unit may create other paths.
+        if words.is_optional() || words.comparison().0 == "bind" || words.options.contains("x-systemd.requires=") {
+            return Ok(());
+        }
+        let is_volatile = |path: &String| VOLATILE_FOLDERS.iter().any(|folder| path.starts_with(folder));
+        let Some(path) = words.list_source_paths().into_iter().find(is_volatile) else { return Ok(()) };
+        Err(self
+            .problem(&format!("{path} does not survive a boot, and the machine would not start without it"))
+            .help("use a path on a disk, or add the option `nofail` or `noauto`"))
+    }
+
+    /// # Errors
+    /// The next boot would put other files in the place of the login user's keys.
+    pub(super) fn check_untested_login(&self, fields: &FactFields, saved: Option<&str>) -> Result<(), Problem> {
+        let words = MountWords::parse(&self.line);
+        let is_manual = words.has_option("noauto") && !words.has_option("x-systemd.automount");
+        let is_mounted =
+            fields.text("now").is_some_and(|now| !now.is_empty()) && !words.differs_from_mounted(fields, saved);
+        let has_keys = fields.text("login").as_deref() == Some("yes");
+        if self.ensure != MountEnsure::Present || is_manual || is_mounted || !has_keys {
+            return Ok(());
+        }
+        Err(self
+            .problem("the next boot would hide the keys of the login user, and no login can test that now")
+            .help("use `ensure = \"mounted\"`: then suil tests a new login, and undoes the mount if it fails"))
+    }
+
     pub(super) fn affects_login(&self, fields: &FactFields) -> bool {
         fields.text("login").as_deref() == Some("yes")
             || SYSTEM_FOLDERS.contains(&self.name())
@@ -79,9 +113,8 @@ impl MountResource {
     /// The note of the plan for a line that works now, but may not work at a later boot.
     pub(super) fn describe_boot_risks(&self, fields: &FactFields) -> Option<String> {
         let words = MountWords::parse(&self.line);
-        let is_optional = ["nofail", "noauto", "_netdev", "x-systemd.automount"].iter().any(|o| words.has_option(o));
         let mut risks = Vec::new();
-        if words.comparison().0 == "device" && !is_optional && !SYSTEM_FOLDERS.contains(&self.name()) {
+        if words.comparison().0 == "device" && !words.is_optional() && !SYSTEM_FOLDERS.contains(&self.name()) {
             risks.push("without the option `nofail`, the machine does not start if this device is missing");
         }
         if self.filesystem.is_none() && is_unstable_name(words.source) {
