@@ -1,10 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 # (lib.sh sets own_uid.)
-# Reads and searches everything below a folder. Needs facts.sh.
+# Reads and searches everything below a folder. Needs facts.sh and lib-remove.sh.
 
 # find_access PATH OWNER GROUP MODE ACTION…: runs ACTION of find for each folder and file below PATH that does not have this
 # owner, group and mode; `-` accepts any. The execute bits of MODE count only for files that are executable already. The
-# content of a folder comes before the folder.
+# content of a folder comes before the folder. Mounts below PATH are left out.
 find_access() (
     go_to "$1" || exit 1
     find_owner=$2 find_group=$3 find_mode=$4
@@ -18,7 +18,15 @@ find_access() (
     fi
     if [ "$find_group" != - ]; then set -- -o ! -group "$find_group" "$@"; fi
     if [ "$find_owner" != - ]; then set -- -o ! -user "$find_owner" "$@"; fi
-    find . -depth ! -name . '(' -type d -o -type f ')' '(' -type l "$@"
+    set -- '(' -type l "$@"
+    find_mounts=$(list_mounts "$PWD")$fact_newline || exit 1
+    while [ -n "$find_mounts" ]; do
+        find_name=${find_mounts%%"$fact_newline"*} find_mounts=${find_mounts#*"$fact_newline"}
+        case $find_name in '' | "$PWD") continue ;; esac
+        find_name=$(printf '%s\n' ".${find_name#"$PWD"}" | sed 's/[][*?\\]/\\&/g; s/\\\\012/*/g')
+        set -- ! -path "$find_name" ! -path "$find_name/*" "$@"
+    done
+    find . -depth ! -name . '(' -type d -o -type f ')' "$@"
 )
 
 # find_strays PATH KEEP: prints everything in a folder, except the paths KEEP, one a line, and what is in them.
@@ -89,3 +97,17 @@ facts_strays() {
         shift 3
     done
 }
+
+# facts_folder_entries ID PATH…: the output of list_entries, as a list.
+facts_folder_entries() {
+    while [ $# -ge 2 ]; do
+        fact_list "$1" 100 list_entries "$2"
+        shift 2
+    done
+}
+
+# list_entries PATH: prints the top level of a folder, sorted.
+list_entries() (
+    [ ! -L "$1" ] && [ -d "$1" ] && go_to "$1" || exit 0
+    find . -mindepth 1 -maxdepth 1 | sort
+)

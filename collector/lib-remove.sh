@@ -12,26 +12,60 @@ remove_folder() (
     rm -rf -- "$entry" || fail "cannot remove $1"
 )
 
-# list_mounts REAL: prints the mount points at or below a path without symlinks, with `\012` for a newline. Device numbers
-# would not show a bind mount.
-list_mounts() {
+# read_mounts REAL PROGRAM: runs awk on the table of mounts. `top` is REAL; `show` prints a path, with `\012` for a newline.
+read_mounts() {
     mounts_top=$1 awk '
-        BEGIN { plain["040"] = " "; plain["011"] = "\t"; plain["012"] = "\n"; plain["134"] = "\\"; plain["043"] = "#" }
-        {
-            path = shown = ""
-            for (rest = $5; (at = index(rest, "\\")) > 0; rest = substr(rest, at + 4)) {
-                code = substr(rest, at + 1, 3)
-                path = path substr(rest, 1, at - 1) plain[code]
-                shown = shown substr(rest, 1, at - 1) (code == "012" ? "\\012" : plain[code])
+        function decode(rest,    path, at, code) {
+            for (path = ""; (at = match(rest, /\\[01][0-7][0-7]/)) > 0; rest = substr(rest, at + 4)) {
+                code = substr(rest, at + 1, 1) * 64 + substr(rest, at + 2, 1) * 8 + substr(rest, at + 3, 1)
+                path = path substr(rest, 1, at - 1) sprintf("%c", code)
             }
-            if (index(path rest "/", ENVIRON["mounts_top"] "/") == 1) print shown rest
-        }' /proc/self/mountinfo
+            return (path rest) == "/" ? "" : path rest
+        }
+        function show(path,    at) {
+            while ((at = index(path, "\n")) > 0) path = substr(path, 1, at - 1) "\\012" substr(path, at + 1)
+            print (path == "" ? "/" : path)
+        }
+        function within(path, folder) { return index(path "/", folder "/") == 1 }
+        BEGIN { top = ENVIRON["mounts_top"] }
+        { device[NR] = $3; root[NR] = decode($4); point[NR] = decode($5); type = $(NF - 2); options = $NF }
+        '"$2" /proc/self/mountinfo
 }
 
-# refuse_mounts REAL: returns 1 with a message if a mount point is at or below the path, or if that is unknown.
+# list_mounts REAL: prints the mount points at or below a path without symlinks. Device numbers would not show a bind mount.
+list_mounts() {
+    read_mounts "$1" 'within(point[NR], top) { show(point[NR]) }'
+}
+
+# list_mount_sources REAL: prints two lines for each path at or below REAL that a bind mount or an overlay shows: the path, and
+# the mount point. The table names the source of a bind mount by its device and its path in that filesystem.
+list_mount_sources() {
+    read_mounts "$1" '
+        type == "overlay" && point[NR] != "" {
+            for (n = split(options, word, /[,=:]/); n > 0; n--)
+                if (within(decode(word[n]), top)) { show(decode(word[n])); show(point[NR]) }
+        }
+        END {
+            for (above = 1; above <= NR; above++) {
+                if (!within(top, point[above])) continue
+                inner = root[above] substr(top, length(point[above]) + 1)
+                for (n = 1; n <= NR; n++) {
+                    if (n == above || device[n] != device[above] || !within(root[n], inner) || index(root[n], "//deleted")) continue
+                    show(top substr(root[n], length(inner) + 1))
+                    show(point[n])
+                }
+            }
+        }'
+}
+
+# refuse_mounts REAL: returns 1 with a message if the point or the source of a mount is at or below the path, or if that is unknown.
 refuse_mounts() {
     mounts_found=$(list_mounts "$1") || return 1
-    [ -z "$mounts_found" ] || refuse "$1 was not changed: ${mounts_found%%"$fact_newline"*} is a mount point"
+    [ -z "$mounts_found" ] || refuse "$1 was not changed: ${mounts_found%%"$fact_newline"*} is a mount point" || return 1
+    mounts_found=$(list_mount_sources "$1") || return 1
+    mounts_point=${mounts_found#*"$fact_newline"}
+    [ -z "$mounts_found" ] ||
+        refuse "$1 was not changed: ${mounts_found%%"$fact_newline"*} is mounted on ${mounts_point%%"$fact_newline"*}"
 }
 
 # real_path PATH: prints PATH with the symlinks of its parent folders resolved, under the rules of go_to. With a slash at
@@ -44,7 +78,7 @@ real_path() (
     printf '%s' "${PWD%/}${real_rest%/}"
 )
 
-# facts_mounts_below ID PATH…: `real`, as real_path prints it, and the `mounts` at or below it.
+# facts_mounts_below ID PATH…: `real`, as real_path prints it, and the `mounts` and their `sources` at or below it.
 facts_mounts_below() {
     while [ $# -ge 2 ]; do
         fact_mounts "$1" "$2"
@@ -58,8 +92,8 @@ fact_mounts() {
         fact "$1" mounts=
     elif ! fact_real=$(real_path "$2" 2>&1); then
         fact_unknown "$1" "$fact_real"
-    elif fact_lines=$(list_mounts "$fact_real" 2>&1); then
-        fact "$1" "real=$fact_real" "mounts=$fact_lines" ${3:+"$3"}
+    elif fact_lines=$(list_mounts "$fact_real" 2>&1) && fact_sources=$(list_mount_sources "$fact_real"); then
+        fact "$1" "real=$fact_real" "mounts=$fact_lines" "sources=$fact_sources" ${3:+"$3"}
     else
         fact_unknown "$1" "$fact_lines"
     fi

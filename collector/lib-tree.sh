@@ -7,7 +7,8 @@ set_access_below() {
     own_ids
     # If another user can change a folder, a path could be exchanged meanwhile, so that each one is opened first.
     if [ -n "$(cd -P -- "$1" && find . -type d ! -user "$own_uid" | head -n 1)" ]; then
-        find_access "$1" "$2" "$3" "$4" -print | set_access_of_each "$@"
+        # The lines of a name with a newline would be taken for other paths.
+        find_access "$1" "$2" "$3" "$4" ! -path "*$fact_newline*" -print | set_access_of_each "$@"
         return
     fi
     below_owner=$2 below_group=$3

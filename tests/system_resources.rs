@@ -121,7 +121,7 @@ fn unsaid(request: &FactRequest) -> Option<FactAnswer> {
         ("sql", Some("postgres" | "mysql")) => FactFields::default(),
         ("sql", _) => FactFields::from_pairs([("database", "missing")]),
         ("mounts_below" | "leaving_home", _) => FactFields::default(),
-        ("archive_additions", _) => FactFields::from_pairs([("count", "0")]),
+        ("archive_additions" | "folder_entries", _) => FactFields::from_pairs([("count", "0")]),
         ("machine", _) => FactFields::from_pairs([("machine", "m")]),
         ("account" | "cron_daemon" | "crontab_job" | "sudoers_after", _) => FactFields::default(),
         _ => return None,

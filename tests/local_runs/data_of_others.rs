@@ -29,6 +29,11 @@ fn a_folder_with_a_mount_point_is_not_removed() {
 }
 
 #[test]
+fn recursive_access_leaves_out_mounts() {
+    play_story("recursive", ALL_TOOLS);
+}
+
+#[test]
 fn an_archive_changes_its_owner_in_place_and_names_what_it_removes() {
     play_story("archive", ALL_TOOLS);
 }

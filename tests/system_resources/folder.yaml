@@ -58,3 +58,16 @@ a folder is removed after its mount, but not with another one:
     directory `/srv/b`: /srv/b/up is a mount point
       expected a folder without mount points, since their files would be changed or removed, too
       help: unmount it on the node, or declare its mount() with `ensure = "absent"` before this
+the source of a mount is removed only after the mount:
+  facts:
+    mount: {saved: "", now: "/dev/sda /live/a ext4 rw 0 0"}
+    mounts_below /srv/a: {sources: "/srv/a/db\n/live/a"}
+    mounts_below /srv/b: {sources: "/srv/b/db\n/live/b"}
+  resources:
+    - {kind: mount, name: /live/a, ensure: absent}
+    - {kind: directory, name: /srv/a, ensure: absent, purge: true}
+    - {kind: directory, name: /srv/b, ensure: absent, purge: true}
+  problem: |
+    directory `/srv/b`: /srv/b/db is mounted on /live/b
+      expected a folder that no mount uses, since the mount would lose its files
+      help: unmount it on the node, or declare its mount() with `ensure = "absent"` before this

@@ -132,11 +132,15 @@ impl Resource for ArchiveResource {
             }
             _ => {}
         }
-        mounts_below::reject_mounts(self, facts, effects)?;
+        let request = mounts_below::request_mounts(self.name());
+        let mounts = mounts_below::MountsBelow::read(self, self.name(), &request, facts, effects)?;
         let accounts = fields.text("accounts").unwrap_or_default();
         if let Some(before) = self.find_marked_access(&mark, &accounts).filter(|_| state == "full" && !force) {
+            mounts.reject(|_| true)?;
             return Ok(vec![self.change_access(before)]);
         }
+        // The first archive may be the source of a mount that is only declared so far.
+        if state == "full" { mounts.reject_removal(|_| true) } else { mounts.reject(|_| true) }?;
         let judged_then = match &self.source {
             ArchiveSource::Url(_) => web_source::check_downloader(self, facts, effects)?,
             _ => None,

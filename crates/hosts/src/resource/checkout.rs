@@ -188,7 +188,7 @@ impl Resource for CheckoutResource {
         let key = if self.key.is_some() { " \"$1\"" } else { "" };
         let mut script = String::new();
         if owner.is_some_and(|owner| owner != self.owner) {
-            mounts_below::reject_inner_mounts(self, facts, effects, |_| true)?;
+            mounts_below::reject_inner_mounts(self, facts, effects)?;
             script.push_str(&format!("give_folder {} {}\n", shell::quote(&self.owner), shell::quote(self.name())));
         }
         script.push_str(&format!("check_out {words}{key}\n"));

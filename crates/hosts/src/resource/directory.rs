@@ -1,7 +1,7 @@
 //! `directory`: owner, group and mode of a folder. Missing parent folders are created.
 
 use super::file_access::DesiredAccess;
-use super::folder_content::{AccessBelow, ExclusiveFolder};
+use super::folder_content::{AccessBelow, ExclusiveFolder, PathList};
 use super::path::{self, ContentDetail, PathState, PathType};
 use super::*;
 use crate::common_methods;
@@ -13,6 +13,8 @@ pub const KIND: ResourceKind = ResourceKind {
     build,
     join: None,
 };
+
+pub const ENTRIES_FACT: &str = "folder_entries";
 
 #[derive(Debug)]
 struct DirectoryResource {
@@ -71,7 +73,8 @@ impl Resource for DirectoryResource {
         let below = self.below.iter().map(AccessBelow::request);
         let only = self.only.iter().flat_map(|only| [only.request(), mounts_below::request_inner_mounts(self.name())]);
         let mounts = (!self.present).then(|| mounts_below::request_mounts(self.name()));
-        std::iter::once(self.request()).chain(below).chain(only).chain(mounts).collect()
+        let entries = self.purge.then(|| self.request_entries());
+        std::iter::once(self.request()).chain(below).chain(only).chain(mounts).chain(entries).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -177,6 +180,10 @@ impl DirectoryResource {
         path::request_path(&self.common.name, ContentDetail::Nothing)
     }
 
+    fn request_entries(&self) -> FactRequest {
+        FactRequest::new(ENTRIES_FACT, [self.name()])
+    }
+
     /// The change of the access of everything below the folder.
     fn compare_below(&self, facts: &Facts, force: bool) -> Result<Option<ResourceChange>, Problem> {
         let Some(below) = &self.below else { return Ok(None) };
@@ -225,6 +232,9 @@ impl DirectoryResource {
         change.title = format!("remove directory {}{}", self.name(), found.format_through(self.name()));
         if self.purge {
             change.title.push_str(" and all that is in it");
+            let entries = facts.known_fields(&self.request_entries()).and_then(PathList::read);
+            let entries = entries.map_err(|words| path::unknown_state_problem(self, &words))?;
+            change.diff.attributes.extend(entries.to_attributes(self.name(), Some("present"), Some("absent")));
         } else {
             change.judged_then = Some("it is removed only if it is empty".to_owned());
         }

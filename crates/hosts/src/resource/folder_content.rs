@@ -150,7 +150,10 @@ impl ExclusiveFolder {
         let found = PathList::read(known).map_err(|words| unknown_state_problem(resource, &words))?;
         let lost = found.paths.iter().map(|path| format!("{}/{path}", self.folder));
         let loses_files = |point: &str| lost.clone().any(|path| is_below(&path, point) && self.removes(&path));
-        mounts_below::reject_inner_mounts(resource, facts, effects, loses_files)?;
+        let request = mounts_below::request_inner_mounts(&self.folder);
+        let mounts = mounts_below::MountsBelow::read(resource, &self.folder, &request, facts, effects)?;
+        mounts.reject(|point| point != self.folder && loses_files(point))?;
+        mounts.reject_removal(|path| self.removes(path) && loses_files(path))?;
         if found.count > found.paths.len() {
             let what = format!("{} `{}`: `only` would remove {} paths", resource.kind(), resource.name(), found.count);
             return Err(add_place(resource, Problem::new(what)).help("remove them on the node, or check the folder"));

@@ -138,7 +138,8 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
 
     /// The same without those that only show what a removal would affect. Their answers are not stored.
     fn state_requests(&self) -> Vec<FactRequest> {
-        let of_removals = [mounts_below::FACT, mounts_below::HOME_FACT, archive::ADDITIONS_FACT];
+        let of_removals =
+            [mounts_below::FACT, mounts_below::HOME_FACT, archive::ADDITIONS_FACT, directory::ENTRIES_FACT];
         self.requests().into_iter().filter(|request| !of_removals.contains(&request.kind)).collect()
     }
 
