@@ -28,8 +28,16 @@ suil_keep_path() {
 		suil_copy "$1" "$suil_folder/kept-$suil_kept" || return 1
 		suil_back "suil_put_back \"\$suil_folder/kept-$suil_kept\" $2"
 	else
-		suil_back "at_path $2 rm -rf"
+		suil_back "suil_remove_new $2"
 	fi
+}
+
+# suil_remove_new PATH: removes a path that did not exist before. The saved paths in a folder have gone by now. Anything
+# else in it may be older than the run, so then the folder stays.
+suil_remove_new() {
+	[ -e "$1" ] || [ -L "$1" ] || return 0
+	go_beside "$1" || return 1
+	if [ -d "$entry" ] && [ ! -L "$entry" ]; then rmdir -- "$entry" 2>/dev/null || :; else rm -f -- "$entry"; fi
 }
 
 # suil_copy PATH KEPT: copies a file or a symlink with its SELinux label, capabilities, ACL and extended attributes.

@@ -32,7 +32,7 @@ fn files_links_and_folders_come_back_as_they_were_before_the_first_change() {
 keep() { suil_keep_path "$R/$1" "\"\$R/$1\""; }
 keep "it's" && keep link && keep folder && keep new || exit 1
 echo two >"$R/it's"; keep "it's"; echo three >"$R/it's"; chmod 600 "$R/it's"
-rm "$R/link"; chmod 777 "$R/folder"; mkdir "$R/new"; touch "$R/new/x"
+rm "$R/link"; chmod 777 "$R/folder"; mkdir "$R/new"; keep new/x; touch "$R/new/x"
 suil_undo; echo "$?"
 suil_settled; ls "$suil_folder""#;
         assert_eq!(guarded(&shell, root.path(), text), "0\n", "{}", shell.name);
@@ -40,6 +40,19 @@ suil_settled; ls "$suil_folder""#;
         assert_eq!(fs::read_to_string(at("it's")).expect("a file"), "one\n", "{}", shell.name);
         assert_eq!((mode("it's"), mode("folder"), at("new").exists()), (0o640, 0o750, false), "{}", shell.name);
         assert_eq!(fs::read_link(at("link")).expect("a link"), Path::new("it's"), "{}", shell.name);
+    }
+}
+
+#[test]
+fn a_new_folder_stays_with_an_older_file_that_was_moved_into_it() {
+    let text = r#"
+echo old >"$R/old"
+suil_keep_path "$R/new" "$R/new" && mkdir "$R/new" && mv "$R/old" "$R/new"
+suil_keep_path "$R/new/link" "$R/new/link" && ln -s . "$R/new/link"
+suil_undo && ls "$R/new""#;
+    for shell in shells() {
+        let root = tempfile::tempdir().expect("a folder");
+        assert_eq!(guarded(&shell, root.path(), text), "old\n", "{}", shell.name);
     }
 }
 
