@@ -8,12 +8,17 @@ use std::time::{Duration, Instant};
 
 const NODE: &str = "debian3";
 
-/// Applies `resources`, which would lock suil out of the node. Checks that the apply fails, and that `state` prints the
-/// same on the node as before. Returns how long it took.
-fn taken_back(resources: &str, state: &str) -> (CommandOutput, Duration) {
+fn workspace_with(resources: &str) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [shut]\n");
     workspace.module("shut", "Config = schema()\n", &format!("def resources(config):\n    return [{resources}]\n"));
+    workspace
+}
+
+/// Applies `resources`, which would lock suil out of the node. Checks that the apply fails, and that `state` prints the
+/// same on the node as before. Returns how long it took.
+fn taken_back(resources: &str, state: &str) -> (CommandOutput, Duration) {
+    let workspace = workspace_with(resources);
     let before = run_on_node(NODE, state);
     let begun = Instant::now();
     let ran = workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(1);
@@ -82,6 +87,69 @@ fn a_file_with_which_sshd_could_not_start_again() {
         "ls /etc/ssh/sshd_config.d; sshd -t",
     );
     assert!(ran.stderr.contains("Bad configuration option: NoSuchOption"), "{}", ran.stderr);
+}
+
+fn sshd_file(line: &str) -> String {
+    format!(r#"file("/etc/ssh/sshd_config.d/0.conf", content = "{line}\n")"#)
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn settings_that_refuse_the_login_after_the_next_start() {
+    let _back = change_node(NODE, "true", "rm -f /etc/ssh/sshd_config.d/0.conf /run/later");
+    let later = r#"file("/run/later", content = "")"#;
+    for (option, value) in
+        [("AllowUsers", "root"), ("DenyGroups", "dep*"), ("PubkeyAuthentication", "no"), ("ListenAddress", "127.0.0.1")]
+    {
+        let (ran, _) =
+            taken_back(&format!("{}, {later}", sshd_file(&format!("{option} {value}"))), "ls /etc/ssh/sshd_config.d");
+        assert!(
+            ran.stderr.lines().any(|line| line.contains("would refuse `deploy`") && line.contains(option)),
+            "{}",
+            ran.stderr
+        );
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_next_start_is_judged_for_the_user_of_the_data_and_after_the_last_operation() {
+    let _back = change_node(NODE, "true", "rm -f /etc/ssh/sshd_config.d/0.conf; groupdel late || true");
+    let as_root = ["apply", "--node", NODE, "--confirm", "--user", "root"];
+    workspace_with(&sshd_file("AllowUsers root")).suil(&as_root).expect(1);
+    workspace_with(&sshd_file("AllowUsers deploy@0.0.0.0/0")).suil(&as_root).expect(0);
+    let join = r#"command("join", run = "groupadd -U deploy late", unless = "getent group late")"#;
+    workspace_with(&format!("{}, {join}", sshd_file("AllowGroups late")))
+        .suil(&["apply", "--node", NODE, "--confirm"])
+        .expect(0);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn an_sshd_that_no_unit_starts_at_boot() {
+    let _back = change_node(NODE, "true", "systemctl disable -q ssh.socket; systemctl enable -q ssh");
+    let disable = r#"service("ssh", enabled = False)"#;
+    taken_back(disable, "systemctl is-enabled ssh");
+    workspace_with(&format!(r#"{disable}, service("ssh.socket", enabled = True)"#))
+        .suil(&["apply", "--node", NODE, "--confirm"])
+        .expect(0);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_plan_warns_of_a_firewall_that_starts_only_at_boot() {
+    install_package(NODE, "nftables");
+    run_on_node(NODE, "systemctl disable -q --now nftables");
+    for (more, warns) in [("", true), (", running = True", false)] {
+        let ran = workspace_with(&format!(r#"service("nftables", enabled = True{more})"#)).suil(&[
+            "apply",
+            "--node",
+            NODE,
+            "--dry-run",
+        ]);
+        let printed = format!("{}{}", ran.stdout, ran.stderr);
+        assert_eq!(printed.contains("gets enabled, but not started"), warns, "{printed}");
+    }
 }
 
 #[test]

@@ -3,11 +3,12 @@
 //! by itself.
 
 use super::apply_node::NodeRun;
+use super::next_boot;
 use super::observer::HostRunEvent;
 use super::plan_nodes::PlannedNode;
 use super::unapplied_changes::UnappliedChanges;
 use crate::node::{AccessBackup, NodeFailure, NodeFailureReason, RollbackStatus, ScriptOutput};
-use crate::plan::{Operation, list_resource_paths};
+use crate::plan::{NodePlan, Operation, list_resource_paths};
 use std::time::Duration;
 use suil_base::core::{Problem, clock};
 
@@ -22,7 +23,8 @@ pub struct AccessLost {
 /// it by itself, since a lost connection cannot request that.
 pub async fn back_up_access(planned_node: &mut PlannedNode, operation: &Operation) -> Result<(), NodeFailure> {
     let user = planned_node.session.user().to_owned();
-    planned_node.session.back_up_access(&build_access_backup(operation, &user)).await
+    planned_node.session.back_up_access(&build_access_backup(operation, &user)).await?;
+    next_boot::record_login(planned_node).await
 }
 
 /// True for an operation that runs programs of the node. They may change the firewall or the routes without any sign in
@@ -93,9 +95,32 @@ pub async fn prove_access(
         || UnappliedChanges::find(node_run.plan, operation.id + 1, &[]).is_some();
     match retry_access_proof(&mut node_run.planned_node, RELOAD).await {
         Ok(()) if more || has_failed => Ok(()),
-        Ok(()) => end_guard(node_run, operation).await,
+        Ok(()) => match next_boot::check_login(&mut node_run.planned_node).await {
+            // A later operation may still add the user to a group, or enable another unit: see `end_open_guard`.
+            Err(failure)
+                if failure.reason == NodeFailureReason::Local && operation.id < node_run.plan.operations.len() =>
+            {
+                Ok(())
+            }
+            checked => disarm_or_undo(node_run, operation, checked).await,
+        },
         Err(failure) => Err(undo_all(node_run, operation, &failure).await),
     }
+}
+
+/// Ends a guard that is still armed after the operation `last`, because the run ends or the machine restarts.
+///
+/// # Errors
+/// As [`prove_access`].
+pub async fn end_open_guard(node_run: &mut NodeRun<'_>, last: usize) -> Result<(), AccessLost> {
+    match find_last_guarded(node_run.plan, last) {
+        Some(guarded) if node_run.planned_node.session.is_rollback_armed() => end_guard(node_run, guarded).await,
+        _ => Ok(()),
+    }
+}
+
+fn find_last_guarded(plan: &NodePlan, last: usize) -> Option<&Operation> {
+    plan.operations.iter().rfind(|operation| operation.id <= last && operation.guards_access)
 }
 
 /// Ends the guard of a run that stops at `operation`. Changes that no daemon has applied are undone: no login has
@@ -112,8 +137,7 @@ pub async fn end_guard_early(
         return Ok(None);
     }
     let plan = node_run.plan;
-    let guarded = plan.operations.iter().rfind(|earlier| earlier.id <= operation.id && earlier.guards_access);
-    let guarded = guarded.unwrap_or(operation);
+    let guarded = find_last_guarded(plan, operation.id).unwrap_or(operation);
     let Some(changes) = UnappliedChanges::find(plan, operation.id, undone) else {
         return end_guard(node_run, guarded).await.map(|()| None);
     };
@@ -138,12 +162,23 @@ pub async fn end_guard_early(
 
 /// Ends the guard after a login has worked, unless the next start of sshd would lock everyone out.
 async fn end_guard(node_run: &mut NodeRun<'_>, operation: &Operation) -> Result<(), AccessLost> {
+    let checked = next_boot::check_login(&mut node_run.planned_node).await;
+    disarm_or_undo(node_run, operation, checked).await
+}
+
+/// `checked` is the result of [`next_boot::check_login`].
+async fn disarm_or_undo(
+    node_run: &mut NodeRun<'_>,
+    operation: &Operation,
+    checked: Result<(), NodeFailure>,
+) -> Result<(), AccessLost> {
     let session = &mut node_run.planned_node.session;
-    let ended = match session.check_next_start().await {
-        Ok(()) => session.disarm_rollback().await,
-        refused => refused,
+    let ended = async {
+        checked?;
+        session.check_next_start().await?;
+        session.disarm_rollback().await
     };
-    match ended {
+    match ended.await {
         Ok(()) => Ok(()),
         Err(failure) => Err(undo_all(node_run, operation, &failure).await),
     }
@@ -204,7 +239,7 @@ pub async fn recover_lost_access(
 }
 
 fn explain_lost_access(node: &str, operation: &Operation, planned: usize, failure: &NodeFailure) -> Problem {
-    // If the session answers, the access is not lost: the problem is that sshd could not start again.
+    // If the session answers, the access is not lost: the problem is the next start of sshd.
     let shut = match failure.reason {
         NodeFailureReason::Local if failure.problem.what.contains("sudo refuses its files") => "breaks sudo",
         NodeFailureReason::Local => "would shut suil out",

@@ -122,6 +122,11 @@ impl NodeRun<'_> {
                 }
             }
         }
+        match access_guard::end_open_guard(&mut self, planned).await {
+            Ok(()) => {}
+            Err(AccessLost { problem, in_doubt: true }) => return NodeOutcome::InDoubt { performed, planned, problem },
+            Err(AccessLost { problem, .. }) => return self.end_failed(problem, performed, &pending).await,
+        }
         let problems = self.check_and_close(pending, began).await;
         match (problems.is_empty(), if problems.is_empty() { performed } else { planned }) {
             (true, 0) => NodeOutcome::Nothing,
@@ -214,6 +219,9 @@ impl NodeRun<'_> {
         operation: &Operation,
         triggers: &[TriggerListUpdate; 2],
     ) -> Result<OperationSuccess, OperationFailure> {
+        if operation.restart.is_some() {
+            access_guard::end_open_guard(self, operation.id).await.map_err(to_operation_failure)?;
+        }
         let (runner, planned) = (self.runner, self.plan.operations.len());
         runner.observer.event(&HostRunEvent::Starting { node: &self.planned_node.node, operation, of: planned });
         let started = clock::instant();

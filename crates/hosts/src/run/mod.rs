@@ -21,6 +21,7 @@ mod lock_and_recheck;
 pub mod lookup_record;
 mod managed_updates;
 pub mod newer_commit;
+mod next_boot;
 pub mod node_outcome;
 pub mod observer;
 mod pending_triggers;

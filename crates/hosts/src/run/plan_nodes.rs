@@ -213,6 +213,8 @@ async fn plan_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
                 .extend(planned_node.session.changed_by().map(|who| warn_of_other_run(&planned_node.node, &who)));
             plan.warnings.extend(unlisted.into_iter().chain(finished));
             plan.warnings.extend(usual_login::warn_of_missing_user(&mut planned_node).await);
+            let untested = super::next_boot::warn_of_untested_firewalls(&mut planned_node, &plan).await;
+            plan.warnings.extend(untested);
             Ok((planned_node, plan))
         }
         Err(problems) => {

@@ -1,0 +1,67 @@
+//! Changes of the access that act only at the next boot, so that no test login shows them.
+
+use super::plan_nodes::PlannedNode;
+use crate::node::{NodeFailure, NodeFailureReason};
+use crate::plan::{NodePlan, Operation};
+use std::time::Duration;
+use suil_base::core::{Problem, Problems, shell};
+
+const PROGRAM: &str = include_str!("../../collector/boot-guard.sh");
+const LIMIT: Duration = Duration::from_secs(30);
+
+const FIREWALLS: &[&str] =
+    &["nftables", "iptables", "ip6tables", "netfilter-persistent", "firewalld", "ufw", "ferm", "shorewall"];
+
+/// Records on the node whether a login would work after a boot. The first record counts until the guard ends.
+pub(super) async fn record_login(planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
+    call_function(planned_node, "boot_record").await.map(drop)
+}
+
+/// Fails if a login after a boot would have worked at [`record_login`], and would not work now.
+pub(super) async fn check_login(planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
+    match call_function(planned_node, "boot_check").await?.trim() {
+        "" => Ok(()),
+        why => Err(NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(Problem::new(why.to_owned())) }),
+    }
+}
+
+async fn call_function(planned_node: &mut PlannedNode, function: &str) -> Result<String, NodeFailure> {
+    let session = &mut planned_node.session;
+    if !session.is_remote() {
+        return Ok(String::new());
+    }
+    let user = shell::quote(session.usual_user().unwrap_or(session.user()));
+    let script = format!("{PROGRAM}{function} {user} 2>/dev/null\n");
+    match session.run("checking the next start of sshd", &script, LIMIT).await {
+        Ok(output) => Ok(output.stdout),
+        Err(failure) if failure.reason == NodeFailureReason::Lost => Err(failure),
+        // A missing answer is no reason for an undo.
+        Err(_) => Ok(String::new()),
+    }
+}
+
+/// Warns of each firewall that the plan enables, but that neither runs nor is started.
+pub(super) async fn warn_of_untested_firewalls(planned_node: &mut PlannedNode, plan: &NodePlan) -> Problems {
+    let mut warnings = Problems::new();
+    for operation in &plan.operations {
+        let Some(unit) = find_firewall_enabled_without_start(operation) else { continue };
+        let script = format!("systemctl is-active -q -- {unit}\n");
+        // If the connection is lost, the next step reports it.
+        let found = planned_node.session.run("checking whether the firewall runs", &script, LIMIT).await;
+        if found.is_ok_and(|output| output.status != 0) {
+            let what = format!("node `{}`: the firewall `{unit}` gets enabled, but not started", planned_node.node);
+            let mut warning = Problem::warning(what)
+                .note("the next boot loads its rules untested, and they could shut suil out")
+                .help("set `running = True`: then suil tests a login, and undoes the change if that fails");
+            warning.place = operation.place;
+            warnings.push(warning);
+        }
+    }
+    warnings
+}
+
+fn find_firewall_enabled_without_start(operation: &Operation) -> Option<&str> {
+    let unit = operation.resources.first()?.strip_prefix("service ")?.trim_end_matches(".service");
+    let has = |verbs: &[&str]| operation.action.script.split_whitespace().any(|word| verbs.contains(&word));
+    (FIREWALLS.contains(&unit) && has(&["enable"]) && !has(&["start", "start-anew", "restart"])).then_some(unit)
+}
