@@ -12,7 +12,7 @@ mod other_tools;
 mod other_users;
 mod path_facts;
 mod pending_triggers;
-mod posix_shells;
+pub mod posix_shells;
 mod recursive_removals;
 mod resource_cases;
 mod service_guard;

@@ -1,6 +1,7 @@
 //! Code that several tests share: folders in which suil runs without the settings of this machine, servers, and
 //! functions that start programs and read how they end.
 
+mod borrowed_nodes;
 pub mod expected_digests;
 pub mod files;
 pub mod fleet;

@@ -1,7 +1,7 @@
-//! Tests that need real nodes. The nodes come from `tests/fleet/fleet`, so these tests are ignored by default. Run them
-//! with `cargo test --test main -- --ignored --test-threads 1 e2e::`.
+//! Whole runs on real nodes, which each test borrows from `tests/fleet/fleet`. They need root on Debian:
+//! `.ci/test --fleet`.
 //!
-//! `FLEET_DIR` names the folder in which the fleet keeps its key and its list of hosts (default `/var/tmp/fleet`).
+//! `FLEET_DIR` names the folder in which the fleet keeps its files (default `/var/tmp/fleet`).
 
 mod adopted_node;
 mod apply_on_nodes;

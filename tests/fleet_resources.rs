@@ -5,6 +5,7 @@
 //! second plan must be empty.
 
 use crate::common::files::read_node_library;
+use crate::common::fleet::{QUICK_EXCHANGE, fleet_dir, node_address};
 use base64::Engine;
 use std::io::Write;
 use std::path::Path;
@@ -35,8 +36,9 @@ fn every_step_on_busybox_is_planned_performed_and_then_at_rest() {
 }
 
 fn walk(kind: &str, family: &'static str, name: &str) {
-    let fleet = std::env::var("FLEET_DIR").unwrap_or_else(|_| "/var/tmp/fleet".to_owned());
-    let command = ["ssh", "-F", &format!("{fleet}/ssh_config"), "-o", "BatchMode=yes", &format!("root@{name}")];
+    let login = format!("root@{}", node_address(name));
+    let config = fleet_dir().join("ssh_config").display().to_string();
+    let command = ["ssh", "-F", &config, "-o", "BatchMode=yes", "-o", QUICK_EXCHANGE, &login];
     let node = Node { command: command.map(str::to_owned).to_vec(), family };
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fleet_resources").join(format!("{kind}.yaml"));
     let steps = PlainValue::from_yaml(&std::fs::read_to_string(file).expect("steps")).expect("YAML");

@@ -1,6 +1,7 @@
-//! Sessions with real nodes of the fleet. After `fleet up 1`:
-//! `FLEET_DIR=… cargo test --test main -- --ignored --test-threads 1 fleet_sessions::`.
+//! Sessions with real nodes of the fleet.
 
+use crate::common::fleet::{file_exists, fleet_dir, node_address, run_on_node};
+use crate::common::processes::wait_until;
 use std::time::Duration;
 use suil_hosts::node::{
     AccessBackup, NodeFailureReason, NodeSession, NodeTarget, SessionContext, SudoPassword, Transport,
@@ -10,16 +11,13 @@ use suil_hosts::resource::{FileContent, FileUpload, OperationAction};
 const STEP: Duration = Duration::from_secs(60);
 
 fn fleet() -> String {
-    std::env::var("FLEET_DIR").unwrap_or_else(|_| "/var/tmp/fleet".to_owned())
+    fleet_dir().display().to_string()
 }
 
-/// Returns a target for `user` on the node of this name, with its address from the fleet's ssh_config.
+/// Returns a target for `user` on the node of this name.
 fn target(node: &str, user: &str) -> NodeTarget {
-    let config = std::fs::read_to_string(format!("{}/ssh_config", fleet())).expect("a fleet");
-    let mut lines = config.lines().skip_while(|line| *line != format!("Host {node}"));
-    let host = lines.nth(1).and_then(|line| line.trim().strip_prefix("HostName ")).expect("the node");
     let mut target = NodeTarget::new(node);
-    target.host = host.to_owned();
+    target.host = node_address(node);
     target.user = Some(user.to_owned());
     target.key = Some(format!("{}/key", fleet()));
     target.options = vec![format!("UserKnownHostsFile={}/known_hosts", fleet())];
@@ -33,11 +31,20 @@ async fn open(target: &NodeTarget) -> NodeSession {
     }
 }
 
+/// Waits until a command succeeds on the node. The sessions of the test go on meanwhile.
+async fn wait_on_node(node: &str, command: &str) {
+    let end = std::time::Instant::now() + STEP;
+    while run_on_node(node, &format!("{{ {command}; }} >/dev/null; echo $?")) != "0\n" {
+        assert!(std::time::Instant::now() < end, "not within a minute: {command}");
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
 /// Runs the same test with both ssh clients.
 macro_rules! over_both_clients {
     ($name:ident, $transport:ident, $body:block) => {
         #[tokio::test]
-        #[ignore = "needs a fleet"]
+        #[ignore = "needs the fleet"]
         async fn $name() {
             for $transport in [Transport::Openssh, Transport::Russh] {
                 $body
@@ -74,7 +81,7 @@ over_both_clients!(every_login_user_acts_as_root, transport, {
 });
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn sudo_refusals_are_told_apart() {
     let failure =
         NodeSession::open(&target("debian1", "ops"), &SessionContext::default()).await.err().expect("a failure");
@@ -171,7 +178,7 @@ chage -d 0 expired
 "#;
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn login_shells_and_sudo_rules_are_worked_with_or_named() {
     let mut root = open(&target("debian2", "root")).await;
     let made = root.run("make users", USERS, Duration::from_secs(300)).await.expect("outcome");
@@ -295,20 +302,18 @@ over_both_clients!(a_cut_connection_ends_what_was_running_and_leaves_nothing, tr
             beside: Some("/opt/cut-target".into()),
         }];
         let action = OperationAction { script: "exec sleep 98765".into(), uploads, layer: None };
-        let cut = tokio::time::timeout(Duration::from_secs(1), session.perform("hang", &action, STEP)).await;
-        assert!(cut.is_err());
+        tokio::select! {
+            outcome = session.perform("hang", &action, STEP) => panic!("{outcome:?}"),
+            () = wait_on_node("debian1", "pgrep -f 'sleep 9876[5]'") => {}
+        }
         drop(session);
-        tokio::time::sleep(Duration::from_secs(3)).await;
-        let mut look = open(&over(transport, "debian1", "root")).await;
-        let left = format!("ls -d {folder} /opt/.suil-* 2>/dev/null; pgrep -f 'sleep 9876[5]' || true");
-        let left = look.run("look", &left, STEP).await.expect("outcome").stdout;
-        assert_eq!(left, "", "{transport:?} {user}");
-        look.close().await;
+        wait_on_node("debian1", &format!("! {{ ls -d {folder} /opt/.suil-*; pgrep -f 'sleep 9876[5]'; }} | grep ."))
+            .await;
     }
 });
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn what_a_killed_session_left_is_removed_by_the_next() {
     let mut session = open(&target("debian1", "deploy")).await;
     let folder = session.run("look", "printf %s $suil_folder", STEP).await.expect("outcome").stdout;
@@ -324,7 +329,7 @@ async fn what_a_killed_session_left_is_removed_by_the_next() {
         "{failure:?}"
     );
     drop(session);
-    tokio::time::sleep(Duration::from_secs(4)).await;
+    wait_on_node("debian1", "! pgrep -x sudo").await;
     let mut next = open(&target("debian1", "root")).await;
     let left = format!("ls -d {folder} /srv/.suil-* 2>/dev/null || true");
     assert_eq!(next.run("look", &left, STEP).await.expect("outcome").stdout, "");
@@ -333,10 +338,9 @@ async fn what_a_killed_session_left_is_removed_by_the_next() {
 
 /// A session creates the file `owner` a moment before it writes its process number into it.
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn the_folder_of_a_session_that_is_starting_is_left_alone() {
-    use crate::common::fleet::{change_node, file_exists};
-    let _folder = change_node("debian1", "mkdir /run/suil-new; touch /run/suil-new/owner", "rm -rf /run/suil-new");
+    run_on_node("debian1", "mkdir /run/suil-new; touch /run/suil-new/owner");
     open(&target("debian1", "root")).await.close().await;
     assert!(file_exists("debian1", "/run/suil-new/owner"));
 }
@@ -354,7 +358,7 @@ over_both_clients!(a_limit_ends_what_it_limits, transport, {
 });
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn a_new_login_has_the_new_groups() {
     let mut root = open(&target("debian2", "root")).await;
     let script = "id joiner >/dev/null 2>&1 || useradd -m -s /bin/sh joiner; gpasswd -d joiner newgroup >/dev/null 2>&1
@@ -380,8 +384,8 @@ over_both_clients!(a_server_that_lets_few_in_is_worked_with, transport, {
     let mut root = open(&target("debian2", "root")).await;
     let port = if transport == Transport::Openssh { 2201 } else { 2202 };
     let serve = format!(
-        "pkill -f 'sshd.*-p {port}' || true; mkdir -p /run/sshd
-         /usr/sbin/sshd -p {port} -o MaxStartups=2:70:3 -o MaxSessions=1 -o PidFile=none; sleep 2"
+        "/usr/sbin/sshd -p {port} -o MaxStartups=2:70:3 -o MaxSessions=1 -o PidFile=none
+         until ss -Hltn sport {port} | grep -q .; do sleep 0.1; done"
     );
     assert_eq!(root.run("serve", &serve, STEP).await.expect("outcome").status, 0);
     let access = SessionContext::default();
@@ -410,11 +414,12 @@ over_both_clients!(a_server_that_lets_few_in_is_worked_with, transport, {
 });
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn two_sessions_fit_on_a_server_of_one_session_a_connection() {
     let folder = tempfile::tempdir().expect("folder");
     let mut root = open(&target("debian2", "root")).await;
-    let serve = "pkill -f 'sshd.*-p 2203' || true; /usr/sbin/sshd -p 2203 -o MaxSessions=1 -o PidFile=none; sleep 2";
+    let serve = "/usr/sbin/sshd -p 2203 -o MaxSessions=1 -o PidFile=none
+        until ss -Hltn sport 2203 | grep -q .; do sleep 0.1; done";
     assert_eq!(root.run("serve", serve, STEP).await.expect("outcome").status, 0);
     let mut target = target("debian2", "deploy");
     target.port = Some(2203);
@@ -432,7 +437,7 @@ async fn two_sessions_fit_on_a_server_of_one_session_a_connection() {
 }
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn a_node_without_a_place_to_execute_in_is_worked_with() {
     let mut root = open(&target("debian2", "root")).await;
     let mount = "for d in /tmp /var/tmp /dev/shm /run; do mount --bind $d $d && mount -o remount,bind,noexec,nosuid,nodev $d; done";
@@ -457,12 +462,12 @@ async fn a_node_without_a_place_to_execute_in_is_worked_with() {
 }
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn the_built_in_client_signs_through_the_agent_and_names_rsa_keys() {
     let folder = tempfile::tempdir().expect("folder");
     let socket = folder.path().join("agent");
     let mut agent = std::process::Command::new("ssh-agent").args(["-D", "-a"]).arg(&socket).spawn().expect("an agent");
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    wait_until("the agent listens", || socket.exists());
     let add = |key: &str| {
         let status = std::process::Command::new("ssh-add").arg(key).env("SSH_AUTH_SOCK", &socket).status();
         assert!(status.expect("ssh-add").success());
@@ -486,7 +491,7 @@ async fn the_built_in_client_signs_through_the_agent_and_names_rsa_keys() {
 }
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn doas_works_where_it_asks_nothing() {
     let mut root = open(&target("debian2", "root")).await;
     let make = "command -v doas >/dev/null || apt-get install -y -qq doas; id doer >/dev/null 2>&1 || useradd -m doer
@@ -513,7 +518,7 @@ async fn doas_works_where_it_asks_nothing() {
 
 /// Tests the change that administrators fear most: sshd accepts no more logins.
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn a_change_that_shuts_the_door_is_seen_and_taken_back() {
     let mut session = open(&target("debian2", "deploy")).await;
     let conf = "/etc/ssh/sshd_config.d/00-shut.conf";
@@ -532,7 +537,7 @@ async fn a_change_that_shuts_the_door_is_seen_and_taken_back() {
 }
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn a_node_behind_another_is_reached_through_it() {
     let mut target = target("debian2", "deploy");
     let jump = over(Transport::Openssh, "debian1", "root").host;
@@ -546,7 +551,7 @@ async fn a_node_behind_another_is_reached_through_it() {
 }
 
 #[tokio::test]
-#[ignore = "needs a fleet"]
+#[ignore = "needs the fleet"]
 async fn a_login_that_never_ends_is_given_up_with_a_hint() {
     let mut root = open(&target("debian2", "root")).await;
     let make = "id slow >/dev/null 2>&1 || useradd -m -s /bin/bash slow

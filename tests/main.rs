@@ -1,6 +1,6 @@
 //! The integration tests of suil. They are one program, because each test program would link all of suil again.
 //!
-//! `cargo test --test main NAME::` runs one module. Tests that need a fleet of SSH nodes are ignored by default.
+//! A test that needs more than Rust, a C compiler and git says so in `#[ignore]`. `.ci/test NAME::` runs all of a module.
 
 #![allow(clippy::disallowed_methods, reason = "tests start what they test")]
 
@@ -78,4 +78,4 @@ mod fleet_resources; // packages, services, users on real nodes
 mod fleet_sessions; // sessions with real nodes
 
 // A virtual machine (tests/fleet/VM.md): ignored unless asked for
-mod machines; // what a run leaves for the next boot
+mod virtual_machines; // what a run leaves for the next boot

@@ -9,8 +9,11 @@ use suil_hosts::node::{
 };
 use suil_hosts::resource::{FactRequest, FileContent, FileUpload, OperationAction};
 
-const SHELLS: &[&[&str]] = &[&["dash"], &["bash"], &["busybox", "sh"]];
 const STEP: Duration = Duration::from_secs(20);
+
+fn shells() -> Vec<&'static [&'static str]> {
+    crate::collector::posix_shells::shells().iter().map(|shell| shell.program).collect()
+}
 
 fn target(shell: &[&str]) -> NodeTarget {
     let mut target = NodeTarget::new("here");
@@ -32,7 +35,7 @@ macro_rules! under_every_shell {
     ($name:ident, $session:ident, $shell:ident, $body:block) => {
         #[tokio::test]
         async fn $name() {
-            for $shell in SHELLS {
+            for $shell in shells() {
                 #[allow(unused_mut)]
                 let mut $session = open($shell).await;
                 $body
@@ -138,7 +141,7 @@ under_every_shell!(a_script_that_goes_over_its_limit_is_ended, session, shell, {
 #[tokio::test]
 async fn a_job_whose_shell_was_killed_is_missed_at_the_next_ping() {
     let limits = SessionTimeouts { ping: Duration::from_millis(200), ..SessionTimeouts::default() };
-    for shell in SHELLS {
+    for shell in shells() {
         let access = SessionContext { limits, ..SessionContext::default() };
         let mut session = NodeSession::open(&target(shell), &access).await.map_err(|f| f.problem).expect("a session");
         // Pings during a healthy job, and after it, change nothing.
@@ -228,7 +231,7 @@ under_every_shell!(facts_and_collectors_come_in_one_round_trip, session, shell, 
 
 #[tokio::test]
 async fn a_collector_that_hangs_spoils_only_its_own_facts() {
-    for shell in SHELLS {
+    for shell in shells() {
         let access = SessionContext {
             limits: SessionTimeouts { collector: Duration::from_secs(1), ..SessionTimeouts::default() },
             ..SessionContext::default()
@@ -353,8 +356,19 @@ async fn secrets_are_covered_in_what_a_node_says() {
     session.close().await;
 }
 
-under_every_shell!(a_node_is_changed_by_one_session_at_a_time, session, shell, {
-    // The lock belongs to the machine, so the shells of this test use it one after another.
+#[tokio::test]
+#[ignore = "needs root"]
+async fn a_node_is_changed_by_one_session_at_a_time() {
+    for shell in shells() {
+        // The lock is in /run, where the sessions of other tests would count as runs.
+        let run = tempfile::tempdir().expect("a folder");
+        let own_run = ["unshare", "-m", "sh", "-c", "mount -n --bind \"$0\" /run && exec \"$@\""];
+        check_locks(&[&own_run[..], &[run.path().to_str().expect("text")], shell].concat()).await;
+    }
+}
+
+async fn check_locks(shell: &[&str]) {
+    let mut session = open(shell).await;
     session.lock("anna@desk since noon: suil apply --role web").await.map_err(|f| f.problem).expect("the lock");
     session.lock("anna again").await.map_err(|f| f.problem).expect("a lock that is held is held");
     let mut other = open(shell).await;
@@ -402,24 +416,18 @@ under_every_shell!(a_node_is_changed_by_one_session_at_a_time, session, shell, {
     between.close().await;
     assert!(quick.lock("ida@desk").await.map_err(|f| f.problem).expect("the lock is free"), "{shell:?}");
     quick.close().await;
-    // Without another run, it learns nothing. Other tests count as runs, so some attempts may fail.
-    let mut heard = true;
-    for _ in 0..20 {
-        let mut alone = survey().await;
-        heard &= alone.lock("jon@desk").await.map_err(|f| f.problem).expect("the lock is free");
-        alone.close().await;
-    }
-    assert!(!heard, "{shell:?}");
-});
+    // Without another run, it learns nothing.
+    let mut alone = survey().await;
+    assert!(!alone.lock("jon@desk").await.map_err(|f| f.problem).expect("the lock is free"), "{shell:?}");
+    alone.close().await;
+}
 
 /// Without its own folder below /run, the lock of a login user is in a folder where other users can create folders,
 /// too.
 #[tokio::test]
+#[ignore = "needs root"]
 async fn a_lock_that_another_user_made_counts_for_nothing() {
-    if !rustix::process::getuid().is_root() {
-        return; // Nobody else can play two users.
-    }
-    for (i, shell) in SHELLS.iter().enumerate() {
+    for (i, shell) in shells().iter().enumerate() {
         // A user number that no account has.
         let user = (3_000_000 + 10 * std::process::id() as usize + i).to_string();
         let words = ["env", "-u", "XDG_RUNTIME_DIR", "setpriv", "--reuid", &user, "--clear-groups"];

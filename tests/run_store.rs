@@ -78,7 +78,7 @@ macro_rules! on_both_stores {
             $(#[test] fn $name() { super::$name(&$crate::run_store::TestStore::sqlite()); })*
         }
         mod on_postgres {
-            $(#[test] fn $name() { super::$name(&$crate::run_store::TestStore::postgres()); })*
+            $(#[test] #[ignore = "needs PostgreSQL"] fn $name() { super::$name(&$crate::run_store::TestStore::postgres()); })*
         }
     };
 }

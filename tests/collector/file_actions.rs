@@ -239,10 +239,7 @@ fn a_replaced_file_keeps_its_capabilities_and_attributes_with_the_tools_of_the_n
             tool("chmod", &["0644"]);
             tool("setfattr", &["-n", "user.note", "-v", "kept"]);
             tool("setcap", &["cap_net_raw=ep"]);
-            if !tool("getcap", &[]).contains("cap_net_raw=ep") {
-                // Only root can set capabilities, and not in every container.
-                return;
-            }
+            assert!(tool("getcap", &[]).contains("cap_net_raw=ep"));
             let staged = root.path().join("staged");
             std::fs::write(&staged, "new\n").expect("written");
             let words = [staged.to_str().expect("text"), path].map(shell::quote);

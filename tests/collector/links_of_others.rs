@@ -15,10 +15,7 @@ struct Node {
 }
 
 impl Node {
-    fn new() -> Option<Node> {
-        if !rustix::process::geteuid().is_root() {
-            return None;
-        }
+    fn new() -> Node {
         let node = Node { folder: tempfile::tempdir().expect("a folder") };
         fs::set_permissions(node.folder.path(), fs::Permissions::from_mode(0o755)).expect("a mode");
         for folder in ["root", "root/etc", "home", "home/own"] {
@@ -29,7 +26,7 @@ impl Node {
         for path in ["home", "home/own"] {
             lchown(node.at(path), Some(KIM), Some(KIM)).expect("given");
         }
-        Some(node)
+        node
     }
 
     fn at(&self, path: &str) -> PathBuf {
@@ -64,8 +61,9 @@ impl Node {
 
 /// Tries each change that an operation can make to a path, with a symlink of Kim's at the path or above it.
 #[test]
+#[ignore = "needs root"]
 fn no_operation_follows_a_symlink_out_of_a_folder_of_somebody_else() {
-    let Some(node) = Node::new() else { return };
+    let node = Node::new();
     node.link("../root/shadow", "home/file");
     node.link("../root/etc", "home/folder");
     node.link("../root/none", "home/dangling");
@@ -104,8 +102,9 @@ fn no_operation_follows_a_symlink_out_of_a_folder_of_somebody_else() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn symlinks_to_what_is_theirs_and_those_of_root_are_followed() {
-    let Some(node) = Node::new() else { return };
+    let node = Node::new();
     node.link("own", "home/conf");
     symlink("etc", node.at("root/led")).expect("a link");
     for shell in shells() {
@@ -125,8 +124,9 @@ fn symlinks_to_what_is_theirs_and_those_of_root_are_followed() {
 
 /// The owner of a folder replaces the staged file between two steps of root.
 #[test]
+#[ignore = "needs root"]
 fn an_exchanged_name_leads_root_nowhere() {
-    let Some(node) = Node::new() else { return };
+    let node = Node::new();
     let swap = "swap() { rm -f \"$1\"; ln -s \"$R/root/shadow\" \"$1\"; chown -h nobody \"$1\"; }\n";
     for shell in shells() {
         // The replacement happens after the file is created and before it gets its owner.
@@ -164,8 +164,9 @@ fn an_exchanged_name_leads_root_nowhere() {
 
 /// A plan neither reads nor compares the target of such a symlink.
 #[test]
+#[ignore = "needs root"]
 fn a_plan_shows_nothing_behind_such_a_symlink() {
-    let Some(node) = Node::new() else { return };
+    let node = Node::new();
     node.link("../root/shadow", "home/file");
     node.link("../root", "home/folder");
     node.link("own/mine", "home/mine");

@@ -3,18 +3,29 @@
 use crate::common::files::read_node_library;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::LazyLock;
 use suil_hosts::resource::{FactRequest, Facts, fact};
 
+#[derive(Clone)]
 pub struct Shell {
     pub name: &'static str,
-    program: &'static [&'static str],
+    pub program: &'static [&'static str],
     path: String,
-    /// Keeps the links of busybox while the shell is used.
-    _tools: Option<tempfile::TempDir>,
 }
 
 /// Returns every supported shell of this machine; at least one.
 pub fn shells() -> Vec<Shell> {
+    static SHELLS: LazyLock<Vec<Shell>> = LazyLock::new(find_shells);
+    SHELLS.clone()
+}
+
+#[test]
+#[ignore = "needs dash, bash and busybox: the tests of shell code use only those that are installed"]
+fn shell_code_is_tested_under_all_shells() {
+    assert_eq!(shells().iter().map(|shell| shell.name).collect::<Vec<_>>(), ["dash", "bash", "busybox"]);
+}
+
+fn find_shells() -> Vec<Shell> {
     let path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
     let there = |program: &str| {
         path.split(':').map(|folder| Path::new(folder).join(program)).find(|file: &PathBuf| file.exists())
@@ -23,16 +34,17 @@ pub fn shells() -> Vec<Shell> {
     for name in ["dash", "bash"] {
         if there(name).is_some() {
             let program: &[&str] = if name == "dash" { &["dash"] } else { &["bash"] };
-            shells.push(Shell { name, program, path: path.to_owned(), _tools: None });
+            shells.push(Shell { name, program, path: path.to_owned() });
         }
     }
     if let Some(busybox) = there("busybox") {
         // Only busybox's own tools are in `PATH`, as on a minimal node.
-        let tools = tempfile::tempdir().expect("a folder");
-        let installed = Command::new(&busybox).args(["--install", "-s"]).arg(tools.path()).status();
+        let tools = Path::new(env!("CARGO_TARGET_TMPDIR")).join("busybox");
+        std::fs::create_dir_all(&tools).expect("a folder");
+        let installed = Command::new(&busybox).args(["--install", "-s"]).arg(&tools).status();
         assert!(installed.expect("busybox runs").success());
-        let path = tools.path().display().to_string();
-        shells.push(Shell { name: "busybox", program: &["busybox", "sh"], path, _tools: Some(tools) });
+        let path = tools.display().to_string();
+        shells.push(Shell { name: "busybox", program: &["busybox", "sh"], path });
     }
     assert!(!shells.is_empty(), "expected dash, bash or busybox on this machine");
     shells

@@ -69,11 +69,9 @@ fn expect_files(folder: &Path, files: &[(String, String)], shell: &str) {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn many_files_cost_a_node_as_many_programs_as_one() {
     // Only root can give files to other users.
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
     let odd = "it's ä Ж\u{1}\u{7f} \\n %s $x `y`\r\n\ttab\n\n";
     let every: String = (1..0x900).filter_map(char::from_u32).collect();
     for shell in shells() {
@@ -95,10 +93,8 @@ fn many_files_cost_a_node_as_many_programs_as_one() {
 }
 
 #[test]
+#[ignore = "needs root"]
 fn replaced_files_keep_what_the_plan_does_not_change() {
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
         let path = |name: &str| root.path().join(name);
@@ -134,11 +130,9 @@ fn replaced_files_keep_what_the_plan_does_not_change() {
 
 /// Then each operation runs by itself, and finds the node as the plan was made for.
 #[test]
+#[ignore = "needs root"]
 fn if_one_file_cannot_be_created_none_is() {
     // Only root can give files to other users.
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
         let files = ["a", "b", "c"].map(|name| (name.to_owned(), "new\n".to_owned()));

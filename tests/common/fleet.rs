@@ -1,27 +1,16 @@
 //! The nodes of the fleet (`tests/fleet`), and a workspace for them.
 
-use crate::common::processes::CommandOutput;
+pub use crate::common::borrowed_nodes::{fleet_dir, node_address, run_on_console};
+use crate::common::processes::{CommandOutput, wait_until};
 use std::fs;
-use std::path::{Path, PathBuf};
-use std::process::{Command, Output, Stdio};
-
-pub fn fleet_dir() -> PathBuf {
-    std::env::var_os("FLEET_DIR").map_or_else(|| PathBuf::from("/var/tmp/fleet"), PathBuf::from)
-}
-
-/// Returns the address of a node, read from the fleet's ssh_config.
-pub fn node_address(node: &str) -> String {
-    let config = fs::read_to_string(fleet_dir().join("ssh_config")).expect("the fleet is up");
-    let mut lines = config.lines().skip_while(|line| *line != format!("Host {node}"));
-    let host = lines.nth(1).unwrap_or_else(|| panic!("{node} is in the fleet"));
-    host.trim().trim_start_matches("HostName ").to_owned()
-}
+use std::path::Path;
+use std::process::{Child, Command, Output, Stdio};
 
 /// Runs a command on a node as root, outside suil.
 pub fn run_on_node(node: &str, command: &str) -> String {
     let mut output = ssh(node, command);
     for _ in 0..100 {
-        // The previous test may have restarted sshd; in that case the command did not run.
+        // sshd does not listen for a moment after a reload; in that case the command did not run.
         if output.status.code() != Some(255) || !String::from_utf8_lossy(&output.stderr).contains("Connection refused")
         {
             break;
@@ -34,13 +23,14 @@ pub fn run_on_node(node: &str, command: &str) -> String {
 }
 
 /// The tests log in thousands of times. `ssh_logins/` and `fleet_sessions.rs` use the default key exchange.
-const QUICK_EXCHANGE: &str = "KexAlgorithms=curve25519-sha256";
+pub const QUICK_EXCHANGE: &str = "KexAlgorithms=curve25519-sha256";
 
 fn ssh(node: &str, command: &str) -> Output {
+    let login = format!("root@{}", node_address(node));
     Command::new("ssh")
         .arg("-F")
         .arg(fleet_dir().join("ssh_config"))
-        .args(["-o", "BatchMode=yes", "-o", QUICK_EXCHANGE, &format!("root@{node}"), command])
+        .args(["-o", "BatchMode=yes", "-o", QUICK_EXCHANGE, &login, command])
         .stdin(Stdio::null())
         .output()
         .expect("ssh runs")
@@ -125,6 +115,16 @@ impl FleetWorkspace {
         CommandOutput::from(self.command(args).output().expect("suil runs"))
     }
 
+    pub fn start(&self, args: &[&str]) -> Child {
+        self.command(args).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("suil starts")
+    }
+
+    /// Waits until the record of the latest run has an event with this text.
+    pub fn wait_for_event(&self, text: &str) {
+        let events = self.path().join(".runs/latest/events.jsonl");
+        wait_until(text, || fs::read_to_string(&events).is_ok_and(|events| events.contains(text)));
+    }
+
     /// Gives the nodes these entries of `accounts.users`, applies them to `node`, and expects this exit code.
     pub fn apply_users(&self, node: &str, users: &str, exit: i32) -> CommandOutput {
         self.role(&format!("modules: [accounts]\naccounts: {{users: [{users}]}}\n"));
@@ -148,7 +148,7 @@ impl FleetWorkspace {
     }
 }
 
-/// A test's change of a node, which is undone when the test ends, even if it fails.
+/// A change of a node for a part of a test. It is undone when this is dropped.
 pub struct NodeChange {
     node: String,
     command: String,
@@ -156,36 +156,28 @@ pub struct NodeChange {
 
 impl Drop for NodeChange {
     fn drop(&mut self) {
-        let mut ssh = Command::new("ssh");
-        ssh.arg("-F").arg(fleet_dir().join("ssh_config"));
-        let node = format!("root@{}", self.node);
-        let ended =
-            ssh.args(["-o", "BatchMode=yes", "-o", QUICK_EXCHANGE, &node, &self.command]).stdin(Stdio::null()).output();
-        if !ended.is_ok_and(|output| output.status.success()) && !std::thread::panicking() {
-            panic!("{} was not put back by `{}`", self.node, self.command);
+        if !std::thread::panicking() {
+            run_on_node(&self.node, &self.command);
         }
     }
 }
 
-/// Changes a node, and undoes the change with `back` when the test ends.
+/// Changes a node, and undoes the change with `back` when the result is dropped.
 pub fn change_node(node: &str, command: &str, back: &str) -> NodeChange {
-    let undo = NodeChange { node: node.to_owned(), command: back.to_owned() };
     run_on_node(node, command);
-    undo
+    NodeChange { node: node.to_owned(), command: back.to_owned() }
 }
 
-/// Adds a user with the fleet's key, this login shell and the sudo rule `rule`, until the test ends.
-pub fn add_account(node: &str, name: &str, shell: &str, rule: &str) -> NodeChange {
-    change_node(
+/// Adds a user with the fleet's key, this login shell and the sudo rule `rule`.
+pub fn add_account(node: &str, name: &str, shell: &str, rule: &str) {
+    run_on_node(
         node,
         &format!(
-            "userdel -rf {name} 2>/dev/null; useradd -m -s {shell} {name} && \
-             install -d -m 700 -o {name} -g {name} /home/{name}/.ssh && \
+            "useradd -m -s {shell} {name} && install -d -m 700 -o {name} -g {name} /home/{name}/.ssh && \
              install -m 600 -o {name} -g {name} /root/.ssh/authorized_keys /home/{name}/.ssh/authorized_keys && \
              printf '%s\\n' '{name} {rule}' >/etc/sudoers.d/{name} && chmod 440 /etc/sudoers.d/{name}"
         ),
-        &format!("pkill -9 -u {name}; userdel -rf {name} 2>/dev/null; rm -rf /etc/sudoers.d/{name} /home/{name}; true"),
-    )
+    );
 }
 
 pub const SUDO_WITHOUT_PASSWORD: &str = "ALL=(ALL:ALL) NOPASSWD: ALL";

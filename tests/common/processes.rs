@@ -75,7 +75,7 @@ pub fn run_in_own_process(name: &str, test: impl FnOnce()) {
         return test();
     }
     let mut command = Command::new(std::env::current_exe().expect("this program"));
-    command.args(["--exact", name, "--nocapture"]).env(STARTED, "1").stdin(Stdio::null());
+    command.args(["--exact", name, "--nocapture", "--include-ignored"]).env(STARTED, "1").stdin(Stdio::null());
     let output = CommandOutput::from(command.output().expect("this program starts")).expect(0);
     assert!(output.stdout.contains("1 passed"), "no test has the name {name}:\n{}", output.stdout);
 }

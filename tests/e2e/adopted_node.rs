@@ -1,6 +1,6 @@
 //! Tests that a node that was set up by hand needs no change after `suil adopt`.
 
-use crate::common::fleet::{FleetWorkspace, change_node, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 
 const NODE: &str = "debian5";
 
@@ -16,14 +16,10 @@ echo '30 3 * * * root /usr/local/bin/backup' >/etc/cron.d/own; echo '@daily true
 systemctl -q disable e2scrub_reap
 mkdir /srv/cache; echo 'tmpfs /srv/cache tmpfs size=16m 0 0' >>/etc/fstab; mount /srv/cache";
 
-const BACK: &str = "umount /srv/cache; rmdir /srv/cache; sed -i '/srv.cache/d' /etc/fstab; systemctl -q enable e2scrub_reap
-crontab -r -u anna; rm -f /etc/cron.d/own /etc/ssh/sshd_config.d/own.conf /etc/ssh/sshd_config.d/00-suil.conf
-rm -f /etc/sysctl.d/60-own.conf /etc/sysctl.d/90-suil.conf /etc/sudoers.d/anna; systemctl reload ssh; userdel -r anna 2>/dev/null; true";
-
 #[test]
 #[ignore = "needs the fleet"]
 fn the_first_plan_changes_nothing_that_is_in_force_and_the_second_is_empty() {
-    let _back = change_node(NODE, SETUP, BACK);
+    run_on_node(NODE, SETUP);
     let workspace = FleetWorkspace::new(&[]);
     let node = format!("# ours\ndeployment:\n  ssh_host: {}\n", node_address(NODE));
     workspace.write(&format!("data/nodes/{NAME}.yaml"), &node);

@@ -1,6 +1,6 @@
 //! Tests an apply on real nodes, and a second one after it.
 
-use crate::common::fleet::{FleetWorkspace, node_address, run_on_node, wait_for_sshd};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node};
 use serde_json::Value;
 
 const NODES: [&str; 4] = ["debian1", "debian2", "debian3", "redhat1"];
@@ -151,17 +151,14 @@ fn a_stopped_sshd_is_reported_while_the_others_are_applied() {
     let workspace = workspace();
     // A master connection of an earlier run would survive when sshd stops.
     workspace.node("debian2", &node_address("debian2"), "  ssh_persist: false\n");
-    run_on_node(
-        "debian2",
-        "systemd-run -q sh -c \"sleep 12; systemctl start ssh\"; systemctl stop ssh ssh.socket 2>/dev/null; true",
-    );
+    run_on_node("debian2", "systemctl stop ssh ssh.socket");
     let ran = workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(1);
     assert_eq!(workspace.outcome("debian2"), "not reached");
     for node in ["debian1", "debian3", "redhat1"] {
         assert_eq!(workspace.outcome(node), "done");
     }
     assert!(ran.stderr.contains("node `debian2` is unreachable"), "{}", ran.stderr);
-    wait_for_sshd("debian2");
+    run_on_console("debian2", "systemctl start ssh").expect("sshd starts");
     workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(0);
     assert_eq!(workspace.outcome("debian2"), "done");
 }

@@ -1,7 +1,7 @@
 //! Applies to ten nodes in batches: which nodes change, which do not, and how the next run continues.
 
 use crate::common::{
-    fleet::{FleetWorkspace, change_node, node_address, run_on_node},
+    fleet::{FleetWorkspace, node_address, run_on_node},
     processes::{CommandOutput, wait_until},
 };
 use serde_json::Value;
@@ -83,7 +83,7 @@ fn a_fault_in_the_fourth_node_leaves_exactly_the_last_four_untouched() {
     assert!(dry.stdout.contains("4 batches, one after the other"), "fresh nodes can be planned: {}", dry.stdout);
     assert!(have().is_empty() && !log.exists(), "a dry run changes nothing and runs no hook");
 
-    let _mend = change_node("debian4", "touch /run/roll-break", "rm -f /run/roll-break");
+    run_on_node("debian4", "touch /run/roll-break");
     let ran = workspace.suil(&["apply", "--role", "web", "--confirm", "--batch", "3"]).expect(1);
     assert_eq!(ended(&workspace, "done"), names([1, 2, 3, 5, 6]));
     assert_eq!(ended(&workspace, "failed"), names([4]));
@@ -113,7 +113,7 @@ fn a_fault_in_the_fourth_node_leaves_exactly_the_last_four_untouched() {
 #[ignore = "needs the fleet"]
 fn a_run_that_is_killed_in_its_second_batch_is_ended_by_the_next() {
     let workspace = workspace();
-    let _clean = change_node("debian5", "touch /run/roll-slow", "rm -f /run/roll-slow");
+    run_on_node("debian5", "touch /run/roll-slow");
     let mut command = workspace.command(&["apply", "--role", "web", "--confirm", "--batch", "3"]);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("suil starts");
     let begun = || {
@@ -141,7 +141,7 @@ fn a_run_that_is_killed_in_its_second_batch_is_ended_by_the_next() {
 #[ignore = "needs the fleet"]
 fn a_connection_that_breaks_while_its_node_waits_is_made_again() {
     let workspace = workspace();
-    let _clean = change_node("debian1", "touch /run/roll-slow", "rm -f /run/roll-slow");
+    run_on_node("debian1", "touch /run/roll-slow");
     let mut command = workspace.command(&["apply", "--node", "n01", "n02", "n03", "--confirm", "--batch", "1"]);
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("suil starts");
     wait_until("the slow operation begins", || {
@@ -194,9 +194,6 @@ fn second(first: &FleetWorkspace) -> FleetWorkspace {
 #[ignore = "needs the fleet"]
 fn another_control_machine_does_what_a_failed_run_still_owes() {
     const LOGS: &str = "cat /run/roll-restart.log /run/roll-reload.log /run/roll-react.log 2>/dev/null; true";
-    const CLEAN: &str = "systemctl stop roll-restart roll-reload 2>/dev/null; \
-        rm -rf /etc/roll /run/roll-* /etc/systemd/system/roll-*.service /var/lib/suil; systemctl daemon-reload";
-    let _clean = change_node("debian6", CLEAN, CLEAN);
     let first = FleetWorkspace::new(&[]);
     first.role("modules: [owing]\n");
     first.module("owing", "Config = schema(text = t.string(default = \"one\"))\n", &owing());

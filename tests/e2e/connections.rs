@@ -2,7 +2,7 @@
 
 use crate::common::{
     files::write_program,
-    fleet::{FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, change_node, fleet_dir, node_address, run_on_node},
+    fleet::{FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, fleet_dir, node_address, run_on_node},
     processes::{CommandOutput, wait_until},
 };
 use std::fs;
@@ -44,7 +44,7 @@ fn nodes_that_hang_end_by_their_own_limits_while_the_others_are_done() {
         let _ = stream.write_all(b"SSH-2.0-OpenSSH_9.2\r\n");
         drop(stream.read_to_end(&mut Vec::new()));
     });
-    let _drowsy = add_account("debian3", "drowsy", "/bin/bash", SUDO_WITHOUT_PASSWORD);
+    add_account("debian3", "drowsy", "/bin/bash", SUDO_WITHOUT_PASSWORD);
     run_on_node("debian3", "echo 'sleep 12' >/home/drowsy/.bashrc");
     let workspace = workspace(&["debian1", "debian2"], SMALL);
     for (name, port) in [("silent", silent), ("greeting", greeting)] {
@@ -103,7 +103,7 @@ fn ctrl_c_twice_stops_at_once_with_a_report_and_leaves_nothing_running() {
 #[ignore = "needs the fleet"]
 fn long_names_and_stale_sockets_are_no_obstacle_and_without_persist_nothing_is_left() {
     let user = "u2345678901234567890123456789012";
-    let _long = add_account("debian1", user, "/bin/bash", SUDO_WITHOUT_PASSWORD);
+    add_account("debian1", user, "/bin/bash", SUDO_WITHOUT_PASSWORD);
     let node = format!("{}.{}.example.com", "n".repeat(63), "m".repeat(63));
     let workspace = workspace(&[], SMALL.replace("config.suil.node", "\"long\"").as_str());
     workspace.node(&node, &node_address("debian1"), &format!("  ssh_user: {user}\n  ssh_persist: 60s\n"));
@@ -151,8 +151,6 @@ fn long_names_and_stale_sockets_are_no_obstacle_and_without_persist_nothing_is_l
 #[test]
 #[ignore = "needs the fleet"]
 fn a_module_may_restart_sshd() {
-    let _conf =
-        change_node("debian1", "true", "rm -f /etc/ssh/sshd_config.d/e2e.conf /etc/after-sshd; systemctl restart ssh");
     let workspace = workspace(
         &["debian1"],
         r#"
@@ -172,11 +170,7 @@ def resources(config):
 #[test]
 #[ignore = "needs the fleet"]
 fn forty_nodes_behind_a_jump_host_with_default_limits_are_all_reached() {
-    let _limits = change_node(
-        "debian3",
-        "echo 'MaxSessions 1' >/etc/ssh/sshd_config.d/one.conf; systemctl reload ssh",
-        "rm -f /etc/ssh/sshd_config.d/one.conf; systemctl reload ssh",
-    );
+    run_on_node("debian3", "echo 'MaxSessions 1' >/etc/ssh/sshd_config.d/one.conf; systemctl reload ssh");
     let workspace = workspace(&[], "def resources(config):\n    return []\n");
     let hop = format!("ProxyCommand=ssh -F {} -W %h:%p debian1", fleet_dir().join("ssh_config").display());
     for n in 0..40 {

@@ -1,12 +1,9 @@
 //! Tests containers as services. The kernel of a node does not let Podman start containers, so a stand-in takes its place.
 
-use crate::common::fleet::{FleetWorkspace, change_node, install_package, run_on_node};
+use crate::common::fleet::{FleetWorkspace, install_package, run_on_node};
 
 const NODE: &str = "debian10";
 const STAND_IN: &str = include_str!("containers/podman");
-
-const CLEAN: &str = "systemctl disable -q --now whoami 2>/dev/null; dpkg -P podman >/dev/null 2>&1; \
-     rm -rf /srv/podman /etc/systemd/system/whoami.service /etc/containers/env /var/lib/suil; systemctl daemon-reload";
 
 fn declare(workspace: &FleetWorkspace, attributes: &str) {
     let code = format!("def resources(config):\n    return [container('whoami', {attributes})]\n");
@@ -24,7 +21,7 @@ fn attributes(tag: &str) -> String {
 #[ignore = "needs the fleet"]
 fn a_container_is_a_service_and_runs_until_the_new_image_is_there() {
     let install = format!(
-        "{CLEAN}; set -e; mkdir -p /tmp/p/DEBIAN /tmp/p/usr/bin /srv/podman/registry; cat >/tmp/p/usr/bin/podman <<'END'\n{STAND_IN}\nEND\n\
+        "set -e; mkdir -p /tmp/p/DEBIAN /tmp/p/usr/bin /srv/podman/registry; cat >/tmp/p/usr/bin/podman <<'END'\n{STAND_IN}\nEND\n\
          chmod 755 /tmp/p/usr/bin/podman; printf 'Package: podman\\nVersion: 4.3.1\\nArchitecture: all\\nMaintainer: x\\n\
          Description: stand-in\\n' >/tmp/p/DEBIAN/control; dpkg-deb --root-owner-group -b /tmp/p /tmp/p.deb >/dev/null; \
          dpkg -i /tmp/p.deb >/dev/null; rm -r /tmp/p /tmp/p.deb; cd /srv/podman/registry; \
@@ -32,7 +29,7 @@ fn a_container_is_a_service_and_runs_until_the_new_image_is_there() {
     );
     // The web server of the stand-in.
     install_package(NODE, "busybox");
-    let _back = change_node(NODE, &install, CLEAN);
+    run_on_node(NODE, &install);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [app]\n");
     let answer = || run_on_node(NODE, "curl -s --retry 5 --retry-connrefused http://127.0.0.1:8080/");

@@ -1,6 +1,6 @@
 //! Tests the modules `postgresql`, `mariadb` and `valkey` with the real servers.
 
-use crate::common::fleet::{FleetWorkspace, NodeChange, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
 
 const NODES: [&str; 2] = ["debian7", "debian8"];
@@ -19,20 +19,10 @@ fn suil(workspace: &FleetWorkspace, args: &[&str]) -> CommandOutput {
     CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", key).output().expect("suil runs"))
 }
 
-/// Removes the servers with their data now, and again when the test ends.
-fn without_servers(node: &str) -> NodeChange {
-    let remove = "ip addr del 10.20.0.5/24 dev eth0 2>/dev/null; rm -rf /root/case; systemctl stop postgresql mariadb redis-server 2>/dev/null; \
-                  DEBIAN_FRONTEND=noninteractive apt-get -qq purge -y 'postgresql*' 'mariadb*' mysql-common 'redis*' >/dev/null 2>&1; \
-                  rm -rf /etc/postgresql /var/lib/postgresql /etc/mysql /var/lib/mysql /etc/redis /var/lib/redis \
-                  /etc/systemd/system/redis-server.service.d; systemctl daemon-reload";
-    change_node(node, remove, remove)
-}
-
 #[test]
 #[ignore = "needs the fleet"]
 fn database_servers_serve_their_users_and_a_second_run_finds_nothing_to_do() {
     let workspace = FleetWorkspace::new(&NODES);
-    let _removed = NODES.map(without_servers);
     let common = workspace.read("data/common.yaml");
     let recipient = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
     workspace.write("data/common.yaml", &format!("{common}recipients: [{recipient}]\n"));

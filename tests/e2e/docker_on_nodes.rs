@@ -1,15 +1,11 @@
 //! Tests the stock module `docker`, with stand-ins for Docker's packages in a repository on the node.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 use std::fs;
 use std::path::Path;
 
 const NODE: &str = "debian10";
 const REPOSITORY: &str = include_str!("docker/repository.sh");
-
-const CLEAN: &str = "dpkg -P docker-ce docker-ce-cli containerd.io docker-buildx-plugin docker-compose-plugin docker.io >/dev/null 2>&1; \
-     rm -rf /srv/docker-repo /etc/docker /etc/apt/sources.list.d/docker.* /var/lib/apt/lists/_srv_docker* /var/lib/suil; \
-     gpasswd -q -d deploy docker 2>/dev/null; groupdel docker 2>/dev/null; true";
 
 /// Copies the module, with the repository on the node in place of Docker's.
 fn copy_module(workspace: &FleetWorkspace) {
@@ -25,7 +21,7 @@ fn copy_module(workspace: &FleetWorkspace) {
 #[test]
 #[ignore = "needs the fleet"]
 fn docker_replaces_the_package_of_debian_and_keeps_good_settings() {
-    let _back = change_node(NODE, &format!("{CLEAN}\n{REPOSITORY}"), CLEAN);
+    run_on_node(NODE, REPOSITORY);
     let workspace = FleetWorkspace::new(&[NODE]);
     copy_module(&workspace);
     let declare = |daemon: &str| {

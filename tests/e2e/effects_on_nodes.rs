@@ -1,6 +1,6 @@
 //! Tests how programs on the node react to a change: a login, a package tool, systemd, the kernel.
 
-use crate::common::fleet::{FleetWorkspace, change_node, fleet_dir, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, fleet_dir, node_address, run_on_node};
 use std::process::{Command, Stdio};
 
 const NODE: &str = "debian2";
@@ -17,7 +17,6 @@ fn can_log_in(user: &str) -> bool {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_user_whose_home_moves_can_still_log_in() {
-    let _back = change_node(NODE, "true", "userdel -rf anna 2>/dev/null; rm -rf /srv/home /home/anna; true");
     let key = run_on_node(NODE, "head -n 1 /root/.ssh/authorized_keys");
     let workspace = FleetWorkspace::new(&[NODE]);
     let role = |more: &str| {
@@ -43,8 +42,6 @@ fn a_user_whose_home_moves_can_still_log_in() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_version_is_kept_until_the_data_say_otherwise() {
-    let remove = "apt-get -qq -y purge fleet-tool >/dev/null; rm -f /etc/apt/preferences.d/suil";
-    let _back = change_node(NODE, "true", remove);
     let workspace = FleetWorkspace::new(&[NODE]);
     let version =
         || run_on_node(NODE, "apt-get -qq -y upgrade fleet-tool >/dev/null; dpkg-query -W -f '${Version}' fleet-tool");

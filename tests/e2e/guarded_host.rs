@@ -1,6 +1,6 @@
 //! Tests the modules `firewall`, `fail2ban`, `updates` and `network` with the real services.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian10";
 
@@ -15,17 +15,13 @@ network:
   interfaces: {suil0: {bridge: {}, addresses: [192.0.2.5/24]}}
 "#;
 
-/// Other tests use the node, too.
-const BACK: &str = "systemctl disable --now nftables fail2ban apt-daily-upgrade.timer apt-daily.timer; \
-                    nft delete table inet other; ip link del suil0; rm /etc/systemd/network/10-suil-*";
-
 #[test]
 #[ignore = "needs the fleet"]
 fn a_host_is_guarded_updates_itself_and_keeps_the_rules_of_others() {
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role(DATA);
     run_on_node(NODE, "apt-get -q update && apt-get -qy --no-install-recommends install nftables");
-    let _other = change_node(NODE, "nft add table inet other && nft add chain inet other keep", BACK);
+    run_on_node(NODE, "nft add table inet other && nft add chain inet other keep");
     workspace.apply(NODE, 0);
 
     let conf = "apt-config dump Unattended-Upgrade | sed -n 's/^[^ ]*:: //p'";

@@ -1,16 +1,15 @@
 //! Tests that a home folder is not removed or moved with data of others.
 
-use crate::common::fleet::{FleetWorkspace, change_node, file_exists, run_on_node};
+use crate::common::fleet::{FleetWorkspace, file_exists, run_on_node};
 
 const NODE: &str = "debian2";
 
 #[test]
 #[ignore = "needs the fleet"]
 fn a_home_with_a_mount_point_or_another_home_stays() {
-    let _undo = change_node(
+    run_on_node(
         NODE,
         "useradd -m suil-lea && mkdir /srv/team ~suil-lea/team && touch /srv/team/file && mount --bind /srv/team ~suil-lea/team",
-        "umount /home/suil-lea/team; userdel suil-guest; userdel suil-lea; rm -rf /srv/team /home/suil-lea",
     );
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [app]\n");

@@ -5,7 +5,7 @@
 //! host. So `time.client` and such keys are not tested here.
 
 use crate::common::{
-    fleet::{FleetWorkspace, change_node, fleet_dir, node_address, run_on_node, wait_for_sshd},
+    fleet::{FleetWorkspace, fleet_dir, node_address, run_on_console, run_on_node},
     processes::{CommandOutput, wait_until},
 };
 use std::process::{Command, Stdio};
@@ -85,18 +85,16 @@ fn read(node: &str, readers: &[(&str, &str)], when: &str) {
     assert_eq!(CommandOutput::from(login).expect(0).stdout, "anna\n", "{when}");
 }
 
-fn boot(node: &str) -> String {
-    run_on_node(node, "stat -c %Y /proc/1")
+/// Returns the ID of the node's boot, once all its units have started.
+fn read_finished_boot(node: &str) -> Option<String> {
+    run_on_console(
+        node,
+        "systemctl is-system-running --wait | grep -qE 'running|degraded' && cat /proc/sys/kernel/random/boot_id",
+    )
 }
 
 fn programs_agree(node: &str, more: &str, readers: &[(&str, &str)]) {
-    let _clean = change_node(
-        node,
-        "mkdir -p /srv/reader-site; echo here >/srv/reader-site/index.html; cp -a /etc/motd /root/motd-of-reader",
-        "umount /srv/reader; sed -i '\\|/srv/reader|d' /etc/fstab; userdel -f anna; userdel -f batch; groupdel readers; \
-         rm -rf /home/anna /srv/batch /srv/reader* /etc/sudoers.d/anna /etc/ssh/sshd_config.d/*suil*; mv /root/motd-of-reader /etc/motd; \
-         systemctl restart ssh sshd 2>/dev/null; true",
-    );
+    run_on_node(node, "mkdir -p /srv/reader-site; echo here >/srv/reader-site/index.html");
     let key = std::fs::read_to_string(fleet_dir().join("key.pub")).expect("the fleet is up");
     let workspace = FleetWorkspace::new(&[node]);
     workspace.module("mounts", "Config = schema()\n", MOUNT);
@@ -112,14 +110,9 @@ fn programs_agree(node: &str, more: &str, readers: &[(&str, &str)]) {
     workspace.suil(&["apply", "--node", node, "--confirm"]).expect(0);
     assert_eq!(workspace.outcome(node), "nothing to do");
 
-    let before = boot(node);
-    run_on_node(node, "(sleep 0.5; systemctl reboot) >/dev/null 2>&1 &");
-    std::thread::sleep(std::time::Duration::from_secs(2));
-    wait_for_sshd(node);
-    wait_until("the node has booted", || boot(node) != before);
-    wait_until("its units have started", || {
-        run_on_node(node, "systemctl is-system-running || true").trim() != "starting"
-    });
+    let before = read_finished_boot(node).expect("a boot");
+    run_on_console(node, "systemctl reboot");
+    wait_until("the node has booted", || read_finished_boot(node).is_some_and(|boot| boot != before));
     read(node, READERS, "after the reboot");
     read(node, readers, "after the reboot");
     workspace.suil(&["apply", "--node", node, "--confirm"]).expect(0);

@@ -1,7 +1,7 @@
 //! Tests changes that would lock suil out of a node: the node itself undoes them.
 
 use crate::common::{
-    fleet::{FleetWorkspace, change_node, fleet_dir, install_package, node_address, run_on_node},
+    fleet::{FleetWorkspace, fleet_dir, install_package, node_address, run_on_node},
     processes::CommandOutput,
 };
 use std::time::{Duration, Instant};
@@ -62,7 +62,6 @@ fn the_last_key_of_the_login_user() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_rule_that_sudo_refuses_with_the_others() {
-    let _back = change_node(NODE, "true", "rm -f /etc/sudoers.d/first /etc/sudoers.d/second");
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.node(NODE, &node_address(NODE), "  ssh_user: root\n");
     workspace.role("modules: [rules]\n");
@@ -96,7 +95,6 @@ fn sshd_file(line: &str) -> String {
 #[test]
 #[ignore = "needs the fleet"]
 fn settings_that_refuse_the_login_after_the_next_start() {
-    let _back = change_node(NODE, "true", "rm -f /etc/ssh/sshd_config.d/0.conf /run/later");
     let later = r#"file("/run/later", content = "")"#;
     for (option, value) in
         [("AllowUsers", "root"), ("DenyGroups", "dep*"), ("PubkeyAuthentication", "no"), ("ListenAddress", "127.0.0.1")]
@@ -114,7 +112,6 @@ fn settings_that_refuse_the_login_after_the_next_start() {
 #[test]
 #[ignore = "needs the fleet"]
 fn the_next_start_is_judged_for_the_user_of_the_data_and_after_the_last_operation() {
-    let _back = change_node(NODE, "true", "rm -f /etc/ssh/sshd_config.d/0.conf; groupdel late || true");
     let as_root = ["apply", "--node", NODE, "--confirm", "--user", "root"];
     workspace_with(&sshd_file("AllowUsers root")).suil(&as_root).expect(1);
     workspace_with(&sshd_file("AllowUsers deploy@0.0.0.0/0")).suil(&as_root).expect(0);
@@ -127,7 +124,6 @@ fn the_next_start_is_judged_for_the_user_of_the_data_and_after_the_last_operatio
 #[test]
 #[ignore = "needs the fleet"]
 fn an_sshd_that_no_unit_starts_at_boot() {
-    let _back = change_node(NODE, "true", "systemctl disable -q ssh.socket; systemctl enable -q ssh");
     let disable = r#"service("ssh", enabled = False)"#;
     taken_back(disable, "systemctl is-enabled ssh");
     workspace_with(&format!(r#"{disable}, service("ssh.socket", enabled = True)"#))
@@ -205,7 +201,7 @@ fn firewall(input: &str) -> String {
 #[ignore = "needs the fleet"]
 fn a_firewall_that_drops_the_link_without_a_word_is_taken_back_by_the_node_itself() {
     install_package(NODE, "nftables");
-    let _back = change_node(NODE, "nft add table inet mine", "nft flush ruleset; systemctl disable -q --now nftables");
+    run_on_node(NODE, "nft add table inet mine");
     let (ran, took) = taken_back(&firewall("drop"), RULES);
     by_the_node(&ran);
     // Without the guard, the node would end a silent session only after 100 seconds.
@@ -217,7 +213,7 @@ fn a_firewall_that_drops_the_link_without_a_word_is_taken_back_by_the_node_itsel
 #[ignore = "needs the fleet"]
 fn a_firewall_that_keeps_the_link_and_refuses_the_next_one() {
     install_package(NODE, "nftables");
-    let _back = change_node(NODE, "nft flush ruleset", "nft flush ruleset; systemctl disable -q --now nftables");
+    run_on_node(NODE, "nft flush ruleset");
     let (ran, _) = taken_back(&firewall("ct state established accept; tcp dport 22 drop"), RULES);
     assert!(!ran.stderr.contains("by the node itself"), "{}", ran.stderr);
 }
@@ -260,7 +256,7 @@ fn a_link_that_is_taken_down() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_command_says_how_it_is_taken_back() {
-    let _back = change_node(NODE, "touch /run/own-gate", "rm -f /run/own-gate");
+    run_on_node(NODE, "touch /run/own-gate");
     let shut =
         "rm /run/own-gate; mkdir -p /run/systemd/system/ssh.service.d; chmod 0 /usr/sbin/sshd; systemctl restart ssh";
     taken_back(
@@ -275,11 +271,7 @@ fn a_command_says_how_it_is_taken_back() {
 #[test]
 #[ignore = "needs the fleet"]
 fn what_does_not_shut_suil_out_stays() {
-    let _back = change_node(
-        NODE,
-        "rm -f /etc/ssh/sshd_config.d/50-fine.conf",
-        "rm -f /etc/ssh/sshd_config.d/50-fine.conf /etc/sudoers.d/fine; systemctl reload ssh",
-    );
+    run_on_node(NODE, "rm -f /etc/ssh/sshd_config.d/50-fine.conf");
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [fine]\n");
     workspace.module(
@@ -303,11 +295,7 @@ def resources(config):
 #[ignore = "needs the fleet"]
 fn a_rule_of_iptables_under_the_built_in_client() {
     install_package(NODE, "iptables");
-    let _back = change_node(
-        NODE,
-        "iptables -N OWN; iptables -A OWN -j RETURN",
-        "iptables -P INPUT ACCEPT; iptables -F; iptables -X",
-    );
+    run_on_node(NODE, "iptables -N OWN; iptables -A OWN -j RETURN");
     let workspace = FleetWorkspace::new(&[NODE]);
     let hosts = fleet_dir().join("known_hosts").display().to_string();
     let options = format!("!replace [\"UserKnownHostsFile={hosts}\"]");
@@ -340,7 +328,7 @@ const OWN_RULES: &str = "nft list ruleset; ls /etc/own-rules /etc/systemd/system
 #[ignore = "needs the fleet"]
 fn a_firewall_of_a_service_that_suil_does_not_know() {
     install_package(NODE, "nftables");
-    let _back = change_node(NODE, "nft flush ruleset; nft add table inet mine", "nft flush ruleset");
+    run_on_node(NODE, "nft flush ruleset; nft add table inet mine");
     let (ran, _) = taken_back(&own_firewall("ct state established accept; tcp dport 22 drop"), OWN_RULES);
     assert!(!ran.stderr.contains("by the node itself"), "{}", ran.stderr);
     let (ran, _) = taken_back(&own_firewall("drop"), OWN_RULES);
@@ -351,7 +339,6 @@ fn a_firewall_of_a_service_that_suil_does_not_know() {
 #[ignore = "needs the fleet"]
 fn a_command_that_closes_the_firewall() {
     install_package(NODE, "nftables");
-    let _back = change_node(NODE, "nft flush ruleset", "nft flush ruleset");
     taken_back(
         r#"command("close", run = "nft add table inet shut; nft add chain inet shut in '{ type filter hook input priority 0; }'; nft add rule inet shut in ct state new drop", unless = "nft list table inet shut")"#,
         "nft list ruleset",

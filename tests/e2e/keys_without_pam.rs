@@ -1,15 +1,12 @@
 //! Tests logins with keys where OpenSSH does not use PAM, as on Alpine. It takes the password `!` for a lock.
 
-use crate::common::fleet::{FleetWorkspace, change_node, fleet_dir, run_on_node};
+use crate::common::fleet::{FleetWorkspace, fleet_dir, run_on_node};
 use std::process::Command;
 
 const NODE: &str = "debian2";
 
 const BEFORE: &str = "cp -p /etc/shadow /etc/shadow.kept; usermod -p '*' root; usermod -p '*' deploy; useradd -m found
 echo 'UsePAM no' >/etc/ssh/sshd_config.d/00-pam.conf; systemctl restart ssh";
-
-const BACK: &str = "mv /usr/sbin/useradd.away /usr/sbin/useradd; for name in ida jon found; do userdel -rf $name; done
-mv /etc/shadow.kept /etc/shadow; rm -rf /etc/ssh/sshd_config.d/00-pam.conf /var/lib/suil; systemctl restart ssh";
 
 fn can_log_in(user: &str) -> bool {
     let mut ssh = Command::new("ssh");
@@ -20,7 +17,7 @@ fn can_log_in(user: &str) -> bool {
 #[test]
 #[ignore = "needs the fleet"]
 fn users_that_suil_has_created_can_log_in() {
-    let _back = change_node(NODE, BEFORE, BACK);
+    run_on_node(NODE, BEFORE);
     let key = std::fs::read_to_string(fleet_dir().join("key.pub")).expect("the fleet is up");
     let user = |name: &str| format!("{{name: {name}, ssh_keys: ['{}']}}", key.trim());
     let workspace = FleetWorkspace::new(&[NODE]);

@@ -1,12 +1,10 @@
 //! Tests resources that were removed from the data, on a real node: permissions are withdrawn, services free their
 //! ports, and users are removed even if they are logged in.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian1";
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl kim@desk";
-const CLEAN: &str = "pkill -KILL -u kim; userdel -r kim; rm -rf /etc/sudoers.d/kim /etc/systemd/system/holds-*.service \
-    /var/lib/suil; systemctl stop holds-one holds-two; systemctl daemon-reload; systemctl reset-failed; true";
 
 /// A service of which only one can run at a time, because both need the same lock.
 const MAIN: &str = r#"
@@ -19,7 +17,6 @@ def resources(config):
 #[test]
 #[ignore = "needs the fleet"]
 fn rights_that_leave_the_data_leave_the_node() {
-    let _clean = change_node(NODE, CLEAN, CLEAN);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.apply_users(NODE, &format!("{{name: kim, admin: yes, groups: [audio, video], ssh_keys: ['{KEY}']}}"), 0);
     assert_eq!(run_on_node(NODE, "id -nG kim"), "kim sudo audio video\n");
@@ -47,7 +44,6 @@ fn rights_that_leave_the_data_leave_the_node() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_user_who_is_logged_in_is_let_go_and_does_not_come_back_with_old_keys() {
-    let _clean = change_node(NODE, CLEAN, CLEAN);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.apply_users(NODE, &format!("{{name: kim, ssh_keys: ['{KEY}']}}"), 0);
     run_on_node(
@@ -71,7 +67,6 @@ fn a_user_who_is_logged_in_is_let_go_and_does_not_come_back_with_old_keys() {
 #[test]
 #[ignore = "needs the fleet"]
 fn an_old_service_makes_room_for_the_renamed_one() {
-    let _clean = change_node(NODE, CLEAN, CLEAN);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.module("holds", "Config = schema(name = t.string())\n", MAIN);
     let role = |name: &str| workspace.role(&format!("modules: [holds]\nholds: {{name: {name}}}\n"));

@@ -1,7 +1,7 @@
 //! N01, N02, N03: login shells, and output that comes before the session.
 
 use crate::common::fleet::{
-    FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, change_node, install_package, node_address, run_on_node,
+    FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, install_package, node_address, run_on_node,
 };
 use std::time::{Duration, Instant};
 
@@ -47,8 +47,8 @@ fn fish_and_tcsh_as_login_shells_change_nothing() {
     for shell in ["fish", "tcsh"] {
         install_package("debian1", shell);
     }
-    let _fishy = add_account("debian1", "fishy", "/usr/bin/fish", SUDO_WITHOUT_PASSWORD);
-    let _tcshy = add_account("debian1", "tcshy", "/bin/tcsh", SUDO_WITHOUT_PASSWORD);
+    add_account("debian1", "fishy", "/usr/bin/fish", SUDO_WITHOUT_PASSWORD);
+    add_account("debian1", "tcshy", "/bin/tcsh", SUDO_WITHOUT_PASSWORD);
     for (user, shell) in [("fishy", "/usr/bin/fish"), ("tcshy", "/bin/tcsh")] {
         let workspace = workspace(&["debian1", "debian2"]);
         let settings = format!("  ssh_user: {user}\n  ssh_persist: 60s\n");
@@ -71,13 +71,12 @@ fn fish_and_tcsh_as_login_shells_change_nothing() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_login_shell_that_is_none_is_named_with_what_it_said() {
-    let _vendor = change_node(
+    run_on_node(
         "debian1",
         "mkdir -p /opt/vendor; printf '#!/bin/sh\\necho \"invalid option -- c\"\\nexit 2\\n' >/opt/vendor/cli; chmod 755 /opt/vendor/cli",
-        "rm -rf /opt/vendor",
     );
-    let _closed = add_account("debian1", "closed", "/usr/sbin/nologin", SUDO_WITHOUT_PASSWORD);
-    let _boxed = add_account("debian1", "boxed", "/opt/vendor/cli", SUDO_WITHOUT_PASSWORD);
+    add_account("debian1", "closed", "/usr/sbin/nologin", SUDO_WITHOUT_PASSWORD);
+    add_account("debian1", "boxed", "/opt/vendor/cli", SUDO_WITHOUT_PASSWORD);
     let workspace = workspace(&["debian1", "debian2"]);
     workspace.node("debian1", &node_address("debian1"), "  ssh_user: closed\n");
     workspace.node("debian3", &node_address("debian1"), "  ssh_user: boxed\n");
@@ -98,18 +97,17 @@ fn a_login_shell_that_is_none_is_named_with_what_it_said() {
 #[test]
 #[ignore = "needs the fleet"]
 fn what_servers_and_start_up_files_say_is_no_answer() {
-    let _banner = change_node(
+    run_on_node(
         "debian1",
         "echo NOISE-BANNER >/etc/issue.noise; echo 'Banner /etc/issue.noise' >/etc/ssh/sshd_config.d/noise.conf; systemctl reload ssh",
-        "rm -f /etc/issue.noise /etc/ssh/sshd_config.d/noise.conf; systemctl reload ssh",
     );
-    let _noisy = add_account("debian1", "noisy", "/bin/bash", SUDO_WITHOUT_PASSWORD);
+    add_account("debian1", "noisy", "/bin/bash", SUDO_WITHOUT_PASSWORD);
     run_on_node(
         "debian1",
         "printf 'printf \"\\\\033[31mNOISE-RC\\\\033[0m\\\\n\"; echo NOISE-ERR >&2\\n' | tee /home/noisy/.bashrc >/home/noisy/.profile; \
          echo 'echo NOISE-SSH' >/home/noisy/.ssh/rc; echo 'echo NOISE-OUT; false' >/home/noisy/.bash_logout; chown -R noisy: /home/noisy",
     );
-    let _expired = add_account("debian2", "expired", "/bin/bash", SUDO_WITHOUT_PASSWORD);
+    add_account("debian2", "expired", "/bin/bash", SUDO_WITHOUT_PASSWORD);
     run_on_node("debian2", "chage -d 0 expired");
     let workspace = workspace(&["debian1", "debian2"]);
     workspace.node("debian1", &node_address("debian1"), "  ssh_user: noisy\n  ssh_persist: false\n");

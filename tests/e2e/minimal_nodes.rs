@@ -1,6 +1,6 @@
 //! N04, N20: nodes with little disk space and few programs.
 
-use crate::common::fleet::{FleetWorkspace, change_node, node_address, ops_password, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, ops_password, run_on_node};
 use std::fs;
 
 const FOLDERS: &str = "ls -d /run/suil-* /run/user/*/suil-* /var/lib/suil-* /dev/shm/suil-* /tmp/suil-* /var/tmp/suil-* 2>/dev/null; true";
@@ -9,12 +9,11 @@ const FOLDERS: &str = "ls -d /run/suil-* /run/user/*/suil-* /var/lib/suil-* /dev
 #[test]
 #[ignore = "needs the fleet"]
 fn a_node_whose_temporary_folders_are_noexec_and_swept_is_worked_with() {
-    let _mounts = change_node(
+    run_on_node(
         "debian3",
         "for at in /tmp /var/tmp /dev/shm; do mount -t tmpfs -o noexec,nosuid,nodev,mode=1777 tmpfs $at; done; \
          mount --bind /home/ops /home/ops; mount -o remount,ro,bind /home/ops; \
          systemd-run -q --unit sweep sh -c 'while sleep 0.2; do find /tmp -mindepth 1 -mmin +0.016 -delete; done'",
-        "systemctl stop sweep; umount /home/ops; for at in /tmp /var/tmp /dev/shm; do umount $at; done",
     );
     let workspace = FleetWorkspace::new(&[]);
     workspace.node("debian3", &node_address("debian3"), "  ssh_user: ops\n");
@@ -56,10 +55,9 @@ def check(config, facts):
 #[ignore = "needs the fleet"]
 fn a_node_without_a_place_to_write_names_the_places() {
     // The login user has no root permissions, and no logind creates a folder for users.
-    let _mounts = change_node(
+    run_on_node(
         "busybox1",
         "for at in /tmp /var/tmp /dev/shm; do mount --bind $at $at && mount -o remount,ro,bind $at $at || exit 1; done",
-        "for at in /dev/shm /var/tmp /tmp; do umount $at; done",
     );
     let workspace = FleetWorkspace::new(&[]);
     workspace.node("busybox1", &node_address("busybox1"), "  sudo: false\n");

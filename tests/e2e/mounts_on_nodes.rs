@@ -1,16 +1,14 @@
-//! Tests that mounts leave no wrong line in /etc/fstab, hide nothing, and keep the login. `machines::mounts` has disks
+//! Tests that mounts leave no wrong line in /etc/fstab, hide nothing, and keep the login. `virtual_machines::mounts` has disks
 //! and boots.
 
-use crate::common::fleet::{FleetWorkspace, NodeChange, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
 
 const NODE: &str = "debian2";
 
-/// Runs `before` on the node. Mounts at /srv/m and /home end with the result.
-fn prepare_node(node: &str, before: &str) -> NodeChange {
-    let back = "for round in 1 2; do umount -l /srv/m/in /srv/m /home /home/deploy/.ssh; done; mv /etc/fstab.kept /etc/fstab; \
-                rm -rf /srv/m /var/lib/suil; systemctl daemon-reload; true";
-    change_node(node, &format!("touch /etc/fstab; cp /etc/fstab /etc/fstab.kept; mkdir -p /srv/m; {before}"), back)
+/// Creates /etc/fstab and /srv/m on the node, and runs `before`.
+fn prepare_node(node: &str, before: &str) {
+    run_on_node(node, &format!("touch /etc/fstab; mkdir -p /srv/m; {before}"));
 }
 
 /// Applies these resources. `memory(…)` is a mount of tmpfs.
@@ -40,7 +38,7 @@ fn expect_refusal(node: &str, resources: &str, words: &str) {
 #[ignore = "needs the fleet"]
 fn a_line_that_fails_is_not_written() {
     for node in [NODE, "busybox1"] {
-        let _back = prepare_node(node, "");
+        prepare_node(node, "");
         for wrong in [
             "mount('/srv/m', source = '/dev/vdz1', type = 'ext4', options = 'nofail')",
             "memory('/srv/m', options = 'notime', ensure = 'present')",
@@ -59,7 +57,7 @@ fn a_line_that_fails_is_not_written() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_wrong_line_of_an_earlier_run_is_reported() {
-    let _back = prepare_node(NODE, "echo 'tmpfs /srv/m tmpfs notime 0 0' >>/etc/fstab; mount -t tmpfs tmpfs /srv/m");
+    prepare_node(NODE, "echo 'tmpfs /srv/m tmpfs notime 0 0' >>/etc/fstab; mount -t tmpfs tmpfs /srv/m");
     expect_refusal(NODE, "memory('/srv/m', options = 'notime')", "will fail at the next boot");
     run_on_node(NODE, "umount /srv/m");
     expect_refusal(NODE, "memory('/srv/m', options = 'notime')", "can stop the next boot");
@@ -70,7 +68,7 @@ fn a_wrong_line_of_an_earlier_run_is_reported() {
 #[ignore = "needs the fleet"]
 fn a_swap_file_stays_if_the_new_one_does_not_fit() {
     let before = "mount -t tmpfs -o size=4m tmpfs /srv/m; head -c 1M /dev/zero >/srv/m/swap; mkswap /srv/m/swap";
-    let _back = prepare_node(NODE, before);
+    prepare_node(NODE, before);
     expect_refusal(NODE, "swap('/srv/m/swap', size = '8M')", "has room for 4 MiB");
     run_on_node(NODE, "test -s /srv/m/swap");
 }
@@ -78,7 +76,7 @@ fn a_swap_file_stays_if_the_new_one_does_not_fit() {
 #[test]
 #[ignore = "needs the fleet"]
 fn files_are_not_hidden() {
-    let _back = prepare_node(NODE, "");
+    prepare_node(NODE, "");
     let fill = "command('fill', run = 'touch /srv/m/.data', creates = '/srv/m/.data')";
     expect_refusal(NODE, &format!("{fill}, memory('/srv/m')"), "that would hide .data");
     expect_refusal(NODE, "memory('/srv/m')", "the folder is not empty");
@@ -87,7 +85,7 @@ fn files_are_not_hidden() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_mount_that_hides_the_keys_is_undone() {
-    let _back = prepare_node(NODE, "");
+    prepare_node(NODE, "");
     expect_refusal(NODE, "memory('/home', hide_files = True)", "were undone");
 }
 
@@ -96,14 +94,14 @@ fn a_mount_that_hides_the_keys_is_undone() {
 fn the_mount_with_the_keys_returns() {
     let keys = "/home/deploy/.ssh";
     let before = format!("cp -a {keys} /srv/m; echo '/srv/m/.ssh {keys} none bind 0 0' >>/etc/fstab; mount {keys}");
-    let _back = prepare_node(NODE, &before);
+    prepare_node(NODE, &before);
     expect_refusal(NODE, &format!("memory('{keys}')"), "were undone");
 }
 
 #[test]
 #[ignore = "needs the fleet"]
 fn an_inner_mount_follows_the_outer_one_now_and_in_fstab() {
-    let _back = prepare_node(NODE, "");
+    prepare_node(NODE, "");
     for options in ["defaults", "noexec"] {
         apply_resources(NODE, &format!("memory('/srv/m/in'), memory('/srv/m', options = '{options}')"), 0);
         let found = run_on_node(NODE, "stat -c %m /srv/m/in && grep -o '/srv/m[/in]*' /etc/fstab");

@@ -1,6 +1,6 @@
 //! Tests the first run on a host that has only root.
 
-use crate::common::fleet::{FleetWorkspace, change_node, fleet_dir};
+use crate::common::fleet::{FleetWorkspace, fleet_dir};
 use std::fs;
 
 const NODE: &str = "debian3";
@@ -12,11 +12,6 @@ fn the_first_run_as_root_creates_the_user_of_all_later_runs() {
     let workspace = FleetWorkspace::new(&[NODE]);
     let common = workspace.read("data/common.yaml").replace("ssh_user: deploy", &format!("ssh_user: {USER}"));
     workspace.write("data/common.yaml", &common);
-    let clean = format!(
-        "pkill -KILL -u {USER}; while pgrep -u {USER} >/dev/null 2>&1; do sleep 0.1; done; \
-         userdel -r {USER} 2>/dev/null; rm -f /etc/sudoers.d/{USER}; ! id {USER} 2>/dev/null"
-    );
-    let _clean = change_node(NODE, &clean, &clean);
     workspace.role("modules: []\n");
     let warned = workspace.suil(&["plan", "--node", NODE, "--user", "root"]).expect(0).stderr;
     assert!(warned.contains("has no user `steward`, and its data creates none"), "{warned}");

@@ -1,6 +1,6 @@
 //! Tests services of OpenRC, the cron of BusyBox, and pacman on real nodes. Debian has the packages of OpenRC and pacman.
 
-use crate::common::fleet::{FleetWorkspace, change_node, fleet_dir, run_on_node};
+use crate::common::fleet::{FleetWorkspace, fleet_dir, node_address, run_on_node};
 use std::process::Command;
 
 /// Unpacks the files of OpenRC on a node of the kind `busybox`. Another node downloads them.
@@ -8,6 +8,7 @@ fn install_openrc(from: &str, node: &str) {
     let download = "cd $(mktemp -d) && apt-get -qq download openrc librc1 libeinfo1 2>/dev/null && \
                     for f in *.deb; do dpkg-deb -x $f .; done && rm -rf etc/init.d usr *.deb && \
                     mkdir -p etc/init.d etc/insserv.conf.d etc/runlevels/default && : >etc/insserv.conf && tar cz *";
+    let [from, node] = [from, node].map(node_address);
     let ssh = format!("ssh -o BatchMode=yes -F {}", fleet_dir().join("ssh_config").display());
     let copy = format!("{ssh} root@{from} '{download}' | {ssh} root@{node} 'tar xz -C / && openrc default'");
     let output = Command::new("sh").args(["-c", &copy]).output().expect("sh runs");
@@ -45,12 +46,6 @@ def resources(config):
 #[test]
 #[ignore = "needs the fleet"]
 fn a_service_of_openrc_starts_reloads_and_gets_its_old_file_back() {
-    let _openrc = change_node(
-        "busybox1",
-        "true",
-        "rc-service app stop; rm -rf /sbin/rc-* /sbin/openrc* /bin/rc-status /sbin/supervise-daemon /lib/rc /run/openrc /etc/rc.conf \
-         /etc/init.d /etc/runlevels /etc/insserv.conf* /etc/app.conf /usr/local/bin/app /var/spool/cron/crontabs/ops; true",
-    );
     install_openrc("debian9", "busybox1");
     let workspace = FleetWorkspace::new(&["busybox1"]);
     workspace.module("app", "Config = schema(text = t.string())\n", OPENRC_MODULE);
@@ -78,7 +73,7 @@ fn a_service_of_openrc_starts_reloads_and_gets_its_old_file_back() {
 #[test]
 #[ignore = "needs the fleet"]
 fn pacman_installs_a_package_from_a_repository_of_the_data() {
-    let _arch = change_node(
+    run_on_node(
         "debian9",
         "set -e; export LC_ALL=C DEBIAN_FRONTEND=noninteractive; \
          apt-get -qq install -y --no-install-recommends pacman-package-manager makepkg libarchive-tools zstd >/dev/null 2>&1; \
@@ -87,9 +82,6 @@ fn pacman_installs_a_package_from_a_repository_of_the_data() {
          tar --zstd -cf ../app-1.0-1-any.pkg.tar.zst .PKGINFO usr; cd ..; repo-add -q own.db.tar.gz app-*.zst >/dev/null 2>&1; \
          cp -P /etc/os-release /root/os-release; cp /etc/pacman.conf /root/pacman.conf; mv /etc/debian_version /root; \
          rm /etc/os-release; printf 'ID=arch\\nNAME=Arch\\n' >/etc/os-release; touch /etc/arch-release",
-        "pacman -R --noconfirm app >/dev/null 2>&1; rm -rf /srv/arch /etc/arch-release; \
-         for file in os-release debian_version pacman.conf; do \
-         [ ! -e /root/$file ] && [ ! -L /root/$file ] || { rm -f /etc/$file; mv /root/$file /etc; }; done; true",
     );
     let workspace = FleetWorkspace::new(&["debian9"]);
     workspace.role("modules: [tool]\n");

@@ -1,6 +1,7 @@
 //! N07, N08: tests package tools that wait, ask or refuse.
 
-use crate::common::fleet::{FleetWorkspace, NodeChange, change_node, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
+use crate::common::processes::CommandOutput;
 use std::time::{Duration, Instant};
 
 fn workspace(nodes: &[&str], resources: &str) -> FleetWorkspace {
@@ -10,38 +11,35 @@ fn workspace(nodes: &[&str], resources: &str) -> FleetWorkspace {
     workspace
 }
 
-/// Holds a lock as dpkg and dnf do, for this number of seconds. The file is created again, because `/proc/locks` shows
+/// Holds a lock as dpkg and dnf do, until the unit `holder` is stopped. The file is created again, because `/proc/locks` shows
 /// another inode for a file in the lower layer of an overlay.
-fn hold(node: &str, path: &str, seconds: u32) -> NodeChange {
-    change_node(
+fn hold(node: &str, path: &str) {
+    run_on_node(
         node,
         &format!(
             "rm -f {path}; systemd-run -q --collect --unit holder perl -e 'open F, \"+>>\", \"{path}\" or die; \
-             $$lock = pack(\"s s x4 q q i x4\", 1, 0, 0, 0, 0); fcntl(F, 6, $$lock) or die; sleep {seconds}'; \
-             for n in 1 2 3 4 5 6 7 8 9; do sleep 0.2; grep -q POSIX /proc/locks && exit 0; done; exit 1"
+             $$lock = pack(\"s s x4 q q i x4\", 1, 0, 0, 0, 0); fcntl(F, 6, $$lock) or die; sleep'; \
+             for n in $(seq 300); do sleep 0.2; grep -q POSIX /proc/locks && exit 0; done; exit 1"
         ),
-        "systemctl stop holder 2>/dev/null; systemctl reset-failed holder 2>/dev/null; true",
-    )
+    );
 }
 
 const REMOVE: &str = "if command -v dpkg >/dev/null; then dpkg --purge fleet-app fleet-tool fleet-lib >/dev/null 2>&1; else for p in fleet-app fleet-tool fleet-lib; do rpm -e $p >/dev/null 2>&1; done; fi; true";
 
-/// N07, nodes 1, 3 and 4. Here the lock is held for a few seconds, not for 40.
+/// N07, nodes 1, 3 and 4.
 #[test]
 #[ignore = "needs the fleet"]
 fn a_held_lock_is_waited_for_by_name_and_a_left_over_lock_file_is_none() {
     let workspace = workspace(&["debian1", "debian2", "redhat1"], "package(\"fleet-lib\")");
-    for node in ["debian1", "debian2", "redhat1"] {
-        run_on_node(node, REMOVE);
-    }
-    let _apt = hold("debian1", "/var/lib/dpkg/lock-frontend", 8);
+    hold("debian1", "/var/lib/dpkg/lock-frontend");
     run_on_node("debian2", "touch /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock");
-    let _dnf = hold("redhat1", "/var/lib/rpm/.rpm.lock", 8);
-    workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(0);
-    let events = workspace.read(".runs/latest/events.jsonl");
-    for whose in ["dpkg", "dnf"] {
-        assert!(events.contains(&format!("waiting for {whose} lock held by perl (pid ")), "{events}");
+    hold("redhat1", "/var/lib/rpm/.rpm.lock");
+    let apply = workspace.start(&["apply", "--role", "web", "--confirm"]);
+    for (node, tool) in [("debian1", "dpkg"), ("redhat1", "dnf")] {
+        workspace.wait_for_event(&format!("waiting for {tool} lock held by perl (pid "));
+        run_on_node(node, "systemctl stop holder");
     }
+    CommandOutput::from(apply.wait_with_output().expect("an end")).expect(0);
     for node in ["debian1", "debian2", "redhat1"] {
         assert_eq!(workspace.outcome(node), "done");
     }
@@ -55,11 +53,7 @@ fn a_held_lock_is_waited_for_by_name_and_a_left_over_lock_file_is_none() {
 fn an_interrupted_dpkg_is_repaired_or_said_in_its_own_words() {
     let workspace = workspace(&["debian1"], "package(\"fleet-lib\")");
     run_on_node("debian1", REMOVE);
-    let _half = change_node(
-        "debian1",
-        "touch /var/lib/dpkg/updates/0000",
-        "rm -f /var/lib/dpkg/updates/*; dpkg --configure -a; true",
-    );
+    run_on_node("debian1", "touch /var/lib/dpkg/updates/0000");
     let ran = workspace.suil(&["apply", "--role", "web", "--confirm"]);
     match ran.status {
         0 => drop(run_on_node("debian1", "dpkg -s fleet-lib >/dev/null")),
@@ -95,11 +89,7 @@ fn repository(version: &str) -> String {
 #[test]
 #[ignore = "needs the fleet"]
 fn packages_that_ask_get_their_defaults_and_a_conffile_of_ones_own_is_kept() {
-    let _clean = change_node(
-        "debian2",
-        &repository("1.0"),
-        "dpkg --purge asks >/dev/null 2>&1; rm -rf /srv/asks /etc/apt/sources.list.d/asks.list /root/asked /etc/asks.conf*; true",
-    );
+    run_on_node("debian2", &repository("1.0"));
     let workspace = workspace(&["debian2"], "package(\"asks\", version = \"1.0\")");
     let begun = Instant::now();
     workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(0);
@@ -133,11 +123,7 @@ fn a_held_package_stays_as_it_is() {
     workspace.node("debian3", &node_address("debian3"), "");
     run_on_node("debian3", REMOVE);
     workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(0);
-    let _held = change_node(
-        "debian3",
-        "apt-mark -q hold fleet-tool",
-        "apt-mark -q unhold fleet-tool; dpkg --purge fleet-tool; true",
-    );
+    run_on_node("debian3", "apt-mark -q hold fleet-tool");
     workspace.module(
         "tool",
         "Config = schema()\n",
@@ -156,11 +142,7 @@ fn a_download_that_fails_leaves_the_package_that_would_go() {
     let first = workspace(&["debian1"], "package(\"fleet-lib\")");
     first.suil(&["apply", "--role", "web", "--confirm"]).expect(0);
     let repository = repository("1.0");
-    let _new = change_node(
-        "debian1",
-        &format!("{repository}; mv /srv/asks/asks_1.0.deb /srv/asks/away"),
-        "dpkg --purge asks fleet-lib >/dev/null 2>&1; rm -rf /srv/asks /etc/apt/sources.list.d/asks.list /root/asked /etc/asks.conf*; true",
-    );
+    run_on_node("debian1", &format!("{repository}; mv /srv/asks/asks_1.0.deb /srv/asks/away"));
     let swap = workspace(&["debian1"], "package(\"fleet-lib\", ensure = \"absent\"), package(\"asks\")");
     let installed = || {
         run_on_node("debian1", "dpkg-query -W -f '${Package} ${db:Status-Status}\\n' asks fleet-lib 2>/dev/null; true")

@@ -1,8 +1,7 @@
 //! Logins with a password, at a terminal.
 
 use crate::common::fleet::{
-    FleetWorkspace, NodeChange, SUDO_WITHOUT_PASSWORD, add_account, change_node, fleet_dir, node_address, run_on_node,
-    wait_for_sshd,
+    FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, fleet_dir, node_address, run_on_node, wait_for_sshd,
 };
 use crate::common::{processes::CommandOutput, terminal::TerminalSession};
 
@@ -10,13 +9,12 @@ const NODES: [&str; 3] = ["debian4", "debian5", "debian6"];
 const KEYS: &str = "/home/typist/.ssh/authorized_keys";
 
 /// Adds the user `typist`, whom sshd asks for a password by `method`.
-fn add_typist(node: &str, password: &str, method: &str) -> [NodeChange; 2] {
-    let account = add_account(node, "typist", "/bin/sh", SUDO_WITHOUT_PASSWORD);
+fn add_typist(node: &str, password: &str, method: &str) {
+    add_account(node, "typist", "/bin/sh", SUDO_WITHOUT_PASSWORD);
     let (file, reload) = ("/etc/ssh/sshd_config.d/00-a-typist.conf", "systemctl restart ssh");
     let allow = format!("echo typist:{password} | chpasswd; echo '{method}Authentication yes' >{file}; {reload}");
-    let change = change_node(node, &allow, &format!("rm {file}; {reload}"));
+    run_on_node(node, &allow);
     wait_for_sshd(node);
-    [account, change]
 }
 
 /// A workspace whose only operation is followed by a login of the access guard.
@@ -41,7 +39,9 @@ fn apply_at_terminal(workspace: &FleetWorkspace) -> TerminalSession {
 #[ignore = "needs the fleet"]
 fn one_password_serves_all_new_servers_and_a_mistyped_one_reaches_only_one() {
     let methods = ["Password", "KbdInteractive", "Password"];
-    let _users: Vec<_> = NODES.iter().zip(methods).map(|(node, how)| add_typist(node, "first-word", how)).collect();
+    for (node, method) in NODES.iter().zip(methods) {
+        add_typist(node, "first-word", method);
+    }
     let count_failures = || {
         let count =
             |node| run_on_node(node, "journalctl -u ssh | grep -c 'authentication failure.*user=typist' || true");
@@ -66,7 +66,8 @@ fn one_password_serves_all_new_servers_and_a_mistyped_one_reaches_only_one() {
 #[ignore = "needs the fleet"]
 fn a_node_does_not_get_the_password_of_its_jump_host() {
     let [gate, node, _] = NODES;
-    let _users = [add_typist(gate, "gate-word", "Password"), add_typist(node, "node-word", "Password")];
+    add_typist(gate, "gate-word", "Password");
+    add_typist(node, "node-word", "Password");
     run_on_node(node, &format!("rm {KEYS}"));
     let workspace = create_workspace(&[], "true");
     let known = fleet_dir().join("known_hosts");
@@ -82,7 +83,7 @@ fn a_node_does_not_get_the_password_of_its_jump_host() {
 #[ignore = "needs the fleet"]
 fn neither_a_password_nor_the_users_master_connection_hides_a_lost_key() {
     let node = NODES[0];
-    let _user = add_typist(node, "first-word", "Password");
+    add_typist(node, "first-word", "Password");
     let workspace = create_workspace(&[node], &format!("mv {KEYS} {KEYS}.old"));
     // The second run finds the connection of the first one.
     workspace.node(node, &node_address(node), "  ssh_persist: 5s\n");
@@ -116,7 +117,7 @@ fn neither_a_password_nor_the_users_master_connection_hides_a_lost_key() {
 #[test]
 #[ignore = "needs the fleet"]
 fn the_guard_asks_again_if_the_password_of_the_run_no_longer_holds() {
-    let _user = add_typist(NODES[1], "first-word", "Password");
+    add_typist(NODES[1], "first-word", "Password");
     run_on_node(NODES[1], &format!("rm {KEYS}"));
     let workspace = create_workspace(&[NODES[1]], "echo typist:second-word | chpasswd");
     let mut terminal = apply_at_terminal(&workspace);

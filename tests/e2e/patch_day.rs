@@ -1,6 +1,6 @@
 //! Tests the command of a patch day: all updates in batches, with hooks and the restarts that are required.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const BOOT: &str = "cut -d' ' -f22 /proc/1/stat";
 
@@ -11,8 +11,8 @@ fn updates_are_installed_in_batches_and_only_required_restarts_are_made() {
     workspace
         .role("modules: []\nbefore_batch: 'echo out $SUIL_NODES >>log'\nafter_batch: 'echo in $SUIL_NODES >>log'\n");
     let old = "apt-get -q -y --allow-downgrades install fleet-tool=1.0";
-    let _one = change_node("debian1", old, "apt-get -q -y remove fleet-tool");
-    let _two = change_node("debian2", "touch /run/reboot-required", "rm -f /run/reboot-required");
+    run_on_node("debian1", old);
+    run_on_node("debian2", "touch /run/reboot-required");
     let boots = || ["debian1", "debian2"].map(|node| run_on_node(node, BOOT));
     let before = boots();
     let options = ["--batch", "1", "--hooks", "--updates", "--reboot", "--reason", "patch day"];

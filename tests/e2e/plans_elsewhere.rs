@@ -1,7 +1,7 @@
 //! Tests plans that are saved on one machine and applied from another.
 
 use super::apply_on_nodes::{CONFIG, MAIN, performed, planned, reset};
-use crate::common::fleet::{FleetWorkspace, change_node, node_address, run_on_node, wait_for_sshd};
+use crate::common::fleet::{FleetWorkspace, change_node, node_address, run_on_console, run_on_node};
 use serde_json::Value;
 use std::fs;
 
@@ -119,14 +119,11 @@ fn a_stopped_sshd_leaves_the_rest_of_the_plan() {
     let workspace = workspace();
     workspace.node("debian2", &node_address("debian2"), "  ssh_persist: false\n");
     plan(&workspace);
-    run_on_node(
-        "debian2",
-        "systemd-run -q sh -c \"sleep 12; systemctl start ssh\"; systemctl stop ssh ssh.socket 2>/dev/null; true",
-    );
+    run_on_node("debian2", "systemctl stop ssh ssh.socket");
     let ran = apply(&workspace, 1);
     assert!(ran.stderr.contains("node `debian2` is unreachable"), "{}", ran.stderr);
     assert_eq!((workspace.outcome("debian1"), workspace.outcome("debian2")), ("done".into(), "not reached".into()));
-    wait_for_sshd("debian2");
+    run_on_console("debian2", "systemctl start ssh").expect("sshd starts");
     let ran = apply(&workspace, 3);
     assert!(ran.stderr.contains("node `debian1` is already as planned"), "{}", ran.stderr);
 }

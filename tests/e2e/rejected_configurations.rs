@@ -1,6 +1,6 @@
 //! Tests changes that would break a service: suil undoes them, and the next run plans them again.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 /// Applies a role whose configuration a service refuses. Checks that the error has all `words`, that `state` prints the
 /// same on the node as before, and that the change is still planned.
@@ -22,12 +22,7 @@ fn refused(node: &str, workspace: &FleetWorkspace, role: &str, state: &str, word
 /// runs on the node first.
 fn refused_by_nginx(preparation: &str, more: &str, words: &str) {
     const NODE: &str = "debian7";
-    let _back = change_node(
-        NODE,
-        &format!("cp -p /etc/nginx/nginx.conf /root/nginx.conf; {preparation}"),
-        "systemctl disable -q --now nginx; systemctl stop holder 2>/dev/null; mv /root/nginx.conf /etc/nginx/nginx.conf; \
-         rm -rf /etc/nginx/conf.d/www.example.com.conf /srv/www /var/lib/suil",
-    );
+    run_on_node(NODE, preparation);
     let workspace = FleetWorkspace::new(&[NODE]);
     let role = "modules: [nginx]\nnginx:\n  sites:\n    - name: www.example.com\n      root: /srv/www\n";
     workspace.role(role);
@@ -63,8 +58,6 @@ fn a_site_on_a_port_of_another_program_is_taken_back() {
 fn a_time_that_systemd_does_not_know_is_taken_back() {
     const NODE: &str = "debian7";
     let files = "/etc/systemd/system/tidy.timer /etc/systemd/system/tidy.service";
-    let clean = format!("systemctl disable -q --now tidy.timer; rm -rf {files} /var/lib/suil; systemctl daemon-reload");
-    let _back = change_node(NODE, "true", &clean);
     let workspace = FleetWorkspace::new(&[NODE]);
     let code = "def resources(config):\n    return [timer('tidy', command = 'true', on_calendar = config.time)]\n";
     workspace.module("tidy", "Config = schema(time = t.string(doc = 'when'))\n", code);
@@ -80,8 +73,6 @@ fn a_time_that_systemd_does_not_know_is_taken_back() {
 #[ignore = "needs the fleet"]
 fn a_drop_in_that_sshd_refuses_with_the_rest_is_taken_back() {
     const NODE: &str = "debian8";
-    let _back =
-        change_node(NODE, "true", "rm -rf /etc/ssh/sshd_config.d/10-sftp.conf /var/lib/suil; systemctl reload ssh");
     let workspace = FleetWorkspace::new(&[NODE]);
     // The file is correct alone, but sshd_config has a line with the same name.
     workspace.module(
@@ -116,11 +107,6 @@ def resources(config):
 #[ignore = "needs the fleet"]
 fn a_service_that_does_not_start_on_its_new_files_starts_on_the_old_ones() {
     const NODE: &str = "debian7";
-    let _back = change_node(
-        NODE,
-        "true",
-        "systemctl disable -q --now gate; rm -rf /etc/gate.conf /etc/systemd/system/gate.service /var/lib/suil; systemctl daemon-reload; systemctl reset-failed",
-    );
     let workspace = FleetWorkspace::new(&[NODE]);
     let (schema, code) = GATE.split_once("\n\n").expect("two parts");
     workspace.module("gate", schema, code);

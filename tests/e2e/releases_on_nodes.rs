@@ -1,6 +1,6 @@
 //! Tests the stock modules that run programs of their own, with releases from a web server on the node itself.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian6";
 
@@ -19,12 +19,7 @@ const LINES: &str = "one\nUser=root\n\t\"two\" 'é' \\n %h ${A} \\\n";
 #[ignore = "needs the fleet"]
 fn a_release_runs_as_its_own_user_and_one_that_does_not_start_is_taken_back() {
     let workspace = FleetWorkspace::new(&[NODE]);
-    let _undo = change_node(
-        NODE,
-        RELEASES,
-        "systemctl disable -q --now suil-test-app; systemctl stop suil-files; userdel suil-test-app; \
-         rm -rf /srv/files /opt/suil-test-app /var/lib/suil-test-app /etc/suil-apps /etc/systemd/system/suil-test-app.service",
-    );
+    run_on_node(NODE, RELEASES);
     let apply = |release: &str, exit: i32| {
         let sum = run_on_node(NODE, &format!("sha256sum </srv/files/{release}.tgz"));
         let sum = sum.split(' ').next().unwrap_or_default();

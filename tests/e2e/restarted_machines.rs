@@ -1,6 +1,6 @@
 //! Tests plans that restart their machine, and go on afterwards.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian3";
 
@@ -30,7 +30,6 @@ fn a_plan_goes_on_after_the_restart_of_its_machine() {
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [restart]\n");
     workspace.module("restart", "Config = schema()\n", MAIN);
-    let _back = change_node(NODE, "rm -rf /srv/restart", "rm -rf /srv/restart");
     let before = run_on_node(NODE, "cat /proc/sys/kernel/random/boot_id");
     let applied = workspace.apply(NODE, 0);
     assert!(applied.stdout.contains("wait for sshd"), "{}", applied.stdout);

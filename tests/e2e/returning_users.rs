@@ -1,11 +1,9 @@
 //! Tests users who are created again: after a removal that failed, and after another user got their number.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian1";
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl kim@desk";
-const CLEAN: &str = "systemctl stop kims; rm -f /run/systemd/system/kims.service /etc/sudoers.d/[aek]*; systemctl daemon-reload; \
-    for u in eva kim kay; do pkill -KILL -u $u; userdel -r $u; done; rm -rf /home/kim /home/eva /var/lib/suil; true";
 
 /// Prints whether PAM accepts the user, as sshd asks after it has accepted the key.
 const LOGIN: &str =
@@ -14,7 +12,6 @@ const LOGIN: &str =
 #[test]
 #[ignore = "needs the fleet"]
 fn a_user_whose_removal_failed_can_log_in_again_if_the_data_keep_the_user() {
-    let _clean = change_node(NODE, CLEAN, CLEAN);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.apply_users(NODE, &format!("{{name: kim, ssh_keys: ['{KEY}']}}"), 0);
     let own = "echo 'kim:own words' | chpasswd; grep ^kim: /etc/shadow | cut -d: -f2";
@@ -38,7 +35,6 @@ fn a_user_whose_removal_failed_can_log_in_again_if_the_data_keep_the_user() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_user_who_comes_back_gets_the_home_folder_and_no_old_jobs() {
-    let _clean = change_node(NODE, CLEAN, CLEAN);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.apply_users(NODE, "{name: kim}", 0);
     run_on_node(NODE, "echo '0 0 1 1 * true' | crontab -u kim -; su kim -c 'echo mine >~/notes'");
@@ -63,7 +59,6 @@ fn a_user_who_comes_back_gets_the_home_folder_and_no_old_jobs() {
 #[test]
 #[ignore = "needs the fleet"]
 fn an_administrator_needs_no_password_whatever_a_later_rule_says() {
-    let _clean = change_node(NODE, CLEAN, CLEAN);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [accounts]\naccounts: {users: [{name: eva, admin: yes}, {name: kim, admin: yes}]}\n");
     workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(0);

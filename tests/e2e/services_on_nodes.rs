@@ -1,6 +1,6 @@
 //! Tests services that do not run as the data says, and services that other people change.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian2";
 
@@ -14,14 +14,10 @@ printf '[Service]\nExecStart=/bin/sleep 1000\n' >steady.service
 printf '[Service]\nExecStart=/bin/sh -c "sleep 5; echo no database; exit 1"\n' >late.service
 systemctl daemon-reload"#;
 
-const CLEAN: &str = "cd /etc/systemd/system; systemctl disable -q --now crashes limited once steady late; \
-     rm -rf crashes.service limited.service once.service late.service steady.service steady.service.d /var/lib/suil; \
-     systemctl daemon-reload; systemctl reset-failed";
-
 #[test]
 #[ignore = "needs the fleet"]
 fn a_service_that_does_not_run_is_reported_with_its_reason() {
-    let _back = change_node(NODE, UNITS, CLEAN);
+    run_on_node(NODE, UNITS);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [app]\n");
     let declare = |services: &str| {
@@ -53,7 +49,7 @@ fn a_service_that_does_not_run_is_reported_with_its_reason() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_service_that_ends_after_five_seconds_is_reported_by_the_next_run() {
-    let _back = change_node(NODE, UNITS, CLEAN);
+    run_on_node(NODE, UNITS);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [app]\n");
     workspace.module(
@@ -72,7 +68,7 @@ fn a_service_that_ends_after_five_seconds_is_reported_by_the_next_run() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_changed_unit_file_restarts_its_service_and_a_removed_one_stops_it() {
-    let _back = change_node(NODE, UNITS, CLEAN);
+    run_on_node(NODE, UNITS);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [app]\n");
     let declare = |resource: &str| {
@@ -101,12 +97,7 @@ fn a_changed_unit_file_restarts_its_service_and_a_removed_one_stops_it() {
 fn nginx_serves_a_certificate_that_another_program_renewed() {
     let make = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 9 -subj /CN=www.example.com \
          -keyout /root/www.key -out /etc/ssl/www.crt 2>/dev/null";
-    let _back = change_node(
-        NODE,
-        &format!("cp -p /etc/nginx/nginx.conf /root/nginx.conf; {make}"),
-        "systemctl disable -q --now nginx; mv /root/nginx.conf /etc/nginx/nginx.conf; \
-         rm -rf /etc/nginx/conf.d/* /etc/nginx/keys /etc/ssl/www.crt /root/www.key /srv/www /var/lib/suil",
-    );
+    run_on_node(NODE, &format!("cp -p /etc/nginx/nginx.conf /root/nginx.conf; {make}"));
     let workspace = FleetWorkspace::new(&[NODE]);
     // The module's own key is a secret in the data; this site uses a key that is on the node.
     workspace.role(

@@ -1,6 +1,6 @@
 //! Tests the stock modules that serve a site on a real node.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian5";
 
@@ -8,10 +8,9 @@ const NODE: &str = "debian5";
 #[ignore = "needs the fleet"]
 fn php_runs_a_site_as_its_own_user_until_the_pool_leaves_the_data() {
     let workspace = FleetWorkspace::new(&[NODE]);
-    let _undo = change_node(
+    run_on_node(
         NODE,
         "install -d /srv/shop; echo '<?php echo get_current_user(), posix_geteuid() ? \" \" : \"root\", ini_get(\"memory_limit\");' >/srv/shop/index.php",
-        "rm -rf /srv/shop /etc/nginx/conf.d/shop.example.com.conf; systemctl reload nginx",
     );
     let apply = |pools: &str| {
         workspace.role(&format!(
@@ -36,11 +35,7 @@ fn php_runs_a_site_as_its_own_user_until_the_pool_leaves_the_data() {
 fn a_site_of_files_serves_no_hidden_ones_except_the_well_known() {
     let workspace = FleetWorkspace::new(&[NODE]);
     let files = "a.txt .well-known/a.txt .git/config app/.env .well-known/.env";
-    let _undo = change_node(
-        NODE,
-        &format!("for file in {files}; do install -D /dev/null /srv/files/$file; done"),
-        "rm -rf /srv/files /etc/nginx/conf.d/files.conf /etc/nginx/conf.d/mixed.conf; systemctl reload nginx",
-    );
+    run_on_node(NODE, &format!("for file in {files}; do install -D /dev/null /srv/files/$file; done"));
     workspace.role(
         "modules: [nginx]\nnginx:\n  sites:\n  - {name: files, root: /srv/files, extra: 'location ^~ /app/ { expires 1d; }'}\n  \
          - name: mixed\n    root: /srv/files\n    \
@@ -76,14 +71,7 @@ until curl -fs -o /dev/null https://localhost:14000/dir; do sleep 0.2; done";
 #[ignore = "needs the fleet"]
 fn nginx_serves_the_certificate_of_an_acme_server_after_one_run() {
     let workspace = FleetWorkspace::new(&[NODE]);
-    let _undo = change_node(
-        NODE,
-        ACME_SERVER,
-        "systemctl stop pebble pebble-dns; certbot delete -n --cert-name www.example.com >/dev/null 2>&1; \
-         rm -rf /root/pebble /usr/local/share/ca-certificates/pebble.crt /etc/nginx/acme /etc/letsencrypt/accounts \
-           /etc/letsencrypt/cli.ini /etc/nginx/conf.d/www.example.com.conf; \
-         update-ca-certificates --fresh >/dev/null 2>&1; systemctl reload nginx",
-    );
+    run_on_node(NODE, ACME_SERVER);
     workspace.role(
         "modules: [nginx, certificates]\n\
          nginx: {sites: [{name: www.example.com, root: /srv/www, certificate: acme}]}\n\

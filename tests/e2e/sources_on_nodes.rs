@@ -1,7 +1,7 @@
 //! Tests what comes from a named place: the key of a repository, packages of a suite and of a file, copies on the node.
 //! Also the limits and the SSH key of an account.
 
-use crate::common::fleet::{FleetWorkspace, change_node, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 
 const NODE: &str = "debian9";
 
@@ -30,15 +30,11 @@ def resources(config):
     ]
 "#;
 
-const AFTER: &str = "systemctl stop suil-keys; apt-get -q -y purge tmux at fleet-tool; userdel -r suil-jane; \
-     update-alternatives --remove-all multiplexer; \
-     rm -rf /root/tool.deb /etc/apt/sources.list.d/backports.sources /etc/apt/keyrings/backports.asc /var/lib/suil";
-
 #[test]
 #[ignore = "needs the fleet"]
 fn packages_and_keys_come_from_where_the_data_says() {
     let serve = "systemd-run -q --unit suil-keys python3 -m http.server 8079 -d /etc/apt/trusted.gpg.d && sleep 1";
-    let _back = change_node(NODE, serve, AFTER);
+    run_on_node(NODE, serve);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.module("app", CONFIG, MAIN);
     let key = format!("http://{}:8079/debian-archive-bookworm-automatic.asc", node_address(NODE));

@@ -1,11 +1,8 @@
 //! Tests the settings that the stock module `ssh` gives a real sshd, as `sshd -T` reports them.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian5";
-const BEFORE: &str = "cp -a /etc/ssh /root/ssh-before";
-const AFTER: &str = "cp -a /root/ssh-before/. /etc/ssh; rm -rf /root/ssh-before /etc/ssh/more \
-                     /etc/ssh/sshd_config.d/00-suil.conf /etc/ssh/sshd_config.d/60-image.conf; systemctl reload ssh";
 
 fn workspace(options: &str) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
@@ -23,7 +20,7 @@ fn lists_that_sshd_adds_up_have_only_what_the_data_name() {
     let more = "printf 'allowusers=*\\nMatch User bob\\nAllowUsers bob\\n' >/etc/ssh/sshd_config.d/60-image.conf; \
                 mkdir /etc/ssh/more; printf '  Port \"2200\"\\nDenyUsers x\\n' >/etc/ssh/more/a.conf; \
                 printf 'Include more/*.conf\\nPort 22\\nMatch Group x\\nAllowUsers kept\\n' >>/etc/ssh/sshd_config";
-    let _back = change_node(NODE, &format!("{BEFORE}; {more}"), AFTER);
+    run_on_node(NODE, more);
     let workspace =
         workspace("  port: [22]\n  allow_users: [anna, root]\n  options: {Subsystem: sftp internal-sftp}\n");
     workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(0);
@@ -50,8 +47,7 @@ fn lists_that_sshd_adds_up_have_only_what_the_data_name() {
 fn lines_that_sshd_reads_before_those_of_suil_do_not_win() {
     let earlier = "sed -i '1i PasswordAuthentication yes' /etc/ssh/sshd_config; \
                    echo 'PermitRootLogin yes' >/etc/ssh/sshd_config.d/00-image.conf";
-    let after = format!("rm /etc/ssh/sshd_config.d/00-image.conf; {AFTER}");
-    let _back = change_node(NODE, &format!("{BEFORE}; {earlier}"), &after);
+    run_on_node(NODE, earlier);
     let workspace = workspace("  root_login: prohibit-password\n");
     workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(0);
     assert_eq!(
@@ -76,13 +72,10 @@ END
 chmod +x /etc/systemd/system-generators/addresses
 ln -s /lib/systemd/system/ssh.socket /etc/systemd/system/ssh.service.requires/
 systemctl daemon-reload; systemctl stop ssh; systemctl start ssh.socket ssh"#;
-const NO_SOCKET: &str = "rm -rf /etc/systemd/system-generators /etc/systemd/system/ssh.service.requires; \
-                         systemctl daemon-reload; systemctl stop ssh ssh.socket; systemctl start ssh";
 
 #[test]
 #[ignore = "needs the fleet"]
 fn a_new_port_is_listened_on_where_systemd_listens() {
-    let _back = change_node(NODE, BEFORE, &format!("{AFTER}; {NO_SOCKET}"));
     run_on_node(NODE, SOCKET);
     let workspace = workspace("  port: [22, 2222]\n");
     let ports = "systemctl show --property Listen --value ssh.socket | grep -o ':[0-9]* ' | sort -u | tr -d '\\n'";

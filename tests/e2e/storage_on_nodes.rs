@@ -1,7 +1,7 @@
 //! Tests the stock module `storage` as far as a container allows: it has no loop devices, no swap and no NFS in its
 //! kernel.
 
-use crate::common::fleet::{FleetWorkspace, change_node, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "debian10";
 
@@ -10,13 +10,10 @@ const BEFORE: &str = r"truncate -s 20M /srv/full.img /srv/empty.img && mkfs.ext4
 printf '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/usr/sbin/exportfs -r\nExecReload=/usr/sbin/exportfs -r\n[Install]\nWantedBy=multi-user.target\n' \
   >/etc/systemd/system/nfs-server.service; systemctl daemon-reload";
 
-const AFTER: &str = "systemctl disable -q --now nfs-server; rm -rf /etc/systemd/system/nfs-server.service /etc/exports.d/suil.exports \
-     /srv/full.img /srv/empty.img /var/lib/suil; systemctl daemon-reload; exportfs -r";
-
 #[test]
 #[ignore = "needs the fleet"]
 fn a_full_device_is_left_alone_and_folders_are_shared() {
-    let _back = change_node(NODE, BEFORE, AFTER);
+    run_on_node(NODE, BEFORE);
     let workspace = FleetWorkspace::new(&[NODE]);
     let sum = "cksum /srv/full.img";
     let before = run_on_node(NODE, sum);

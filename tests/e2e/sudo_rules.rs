@@ -1,11 +1,11 @@
 //! N05, N06: sudo passwords, requiretty and narrow rules.
 
 use crate::common::{
-    fleet::{FleetWorkspace, NodeChange, SUDO_WITHOUT_PASSWORD, add_account, change_node, node_address, run_on_node},
+    fleet::{FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, node_address, run_on_node},
     processes::CommandOutput,
+    terminal::TerminalSession,
 };
 use std::fs;
-use std::io::{Read, Write};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
@@ -20,7 +20,6 @@ fn workspace(users: &[&str]) -> FleetWorkspace {
         "Config = schema()\n",
         "def resources(config):\n    return [file(\"/etc/who-\" + config.suil.ssh_user, content = \"root\\n\")]\n",
     );
-    run_on_node("debian1", "rm -f /etc/who-*");
     for user in users {
         workspace.node(&format!("n-{user}"), &node_address("debian1"), &format!("  ssh_user: {user}\n"));
     }
@@ -29,8 +28,7 @@ fn workspace(users: &[&str]) -> FleetWorkspace {
 
 /// Adds four users whom sudo asks for a password, and one whom it does not ask. The second user gets the lecture, the
 /// third a slow sudo, and the fourth has another password.
-fn five() -> Vec<NodeChange> {
-    let mut undo = Vec::new();
+fn add_five_users() {
     for (user, password, rule) in [
         ("one", PASSWORD, ASKS),
         ("lectured", PASSWORD, ASKS),
@@ -38,18 +36,17 @@ fn five() -> Vec<NodeChange> {
         ("other", "other", ASKS),
         ("free", "x", SUDO_WITHOUT_PASSWORD),
     ] {
-        undo.push(add_account("debian1", user, "/bin/bash", rule));
-        let line = format!("{user}:{password}").replace('\'', r"'\''");
-        run_on_node("debian1", &format!("printf '%s\\n' '{line}' | chpasswd"));
+        add_account("debian1", user, "/bin/bash", rule);
+        // As octal escapes, because another test searches the arguments of all processes for the password.
+        let escaped: String = password.bytes().map(|byte| format!("\\{byte:03o}")).collect();
+        run_on_node("debian1", &format!("printf '{user}:{escaped}\\n' | chpasswd"));
     }
     run_on_node("debian1", "printf 'Defaults:lectured lecture=always\\n' >>/etc/sudoers.d/lectured");
-    undo.push(change_node(
+    run_on_node(
         "debian1",
-        "printf '#!/bin/sh\\n[ \"$PAM_USER\" != slow ] || sleep 6\\n' >/root/slow; chmod 755 /root/slow; cp /etc/pam.d/sudo /root/sudo.pam; \
+        "printf '#!/bin/sh\\n[ \"$PAM_USER\" != slow ] || sleep 6\\n' >/root/slow; chmod 755 /root/slow; \
          sed -i '2i auth optional pam_exec.so quiet /root/slow' /etc/pam.d/sudo",
-        "[ ! -e /root/sudo.pam ] || cp /root/sudo.pam /etc/pam.d/sudo; rm -f /root/slow /root/sudo.pam",
-    ));
-    undo
+    );
 }
 
 const FIVE: [&str; 5] = ["one", "lectured", "slow", "other", "free"];
@@ -58,15 +55,14 @@ const FIVE: [&str; 5] = ["one", "lectured", "slow", "other", "free"];
 #[test]
 #[ignore = "needs the fleet"]
 fn the_sudo_password_of_the_environment_is_used_once_a_node_and_seen_nowhere() {
-    let _undo = five();
+    add_five_users();
     let workspace = workspace(&FIVE);
     let before = refusals();
     let mut command = workspace.command(&["apply", "--role", "web", "--confirm"]);
     let child = command.env("SUIL_SUDO_PASSWORD", PASSWORD).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
     let mut child = child.expect("suil starts");
-    let own = child.id();
     while child.try_wait().expect("a child").is_none() {
-        unseen(own);
+        expect_unseen();
         std::thread::sleep(Duration::from_millis(20));
     }
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(1);
@@ -102,8 +98,8 @@ fn missing_passwords() -> u32 {
 }
 
 /// Checks that the password is in no argument, and in no environment except suil's own.
-fn unseen(own: u32) {
-    let program = fs::read_link(format!("/proc/{own}/exe")).ok();
+fn expect_unseen() {
+    let program = fs::canonicalize(env!("CARGO_BIN_EXE_suil")).expect("suil");
     for entry in fs::read_dir("/proc").expect("/proc").flatten() {
         let shows = |file: &str| {
             let text = fs::read(entry.path().join(file)).unwrap_or_default();
@@ -111,13 +107,9 @@ fn unseen(own: u32) {
         };
         let pid = entry.file_name().to_string_lossy().into_owned();
         assert!(!shows("cmdline"), "process {pid} shows the password in its arguments");
-        if shows("environ") && pid != own.to_string() {
-            // Until it executes another program, a child process still has suil's environment. That takes only a
-            // moment.
-            std::thread::sleep(Duration::from_millis(100));
-            let other = fs::read_link(entry.path().join("exe")).ok() != program;
-            assert!(!(other && shows("environ")), "process {pid} shows the password in its environment");
-        }
+        // Until it executes another program, a child process still has suil's environment.
+        let is_other = fs::read_link(entry.path().join("exe")).is_ok_and(|found| found != program);
+        assert!(!(is_other && shows("environ")), "process {pid} shows the password in its environment");
     }
 }
 
@@ -125,7 +117,7 @@ fn unseen(own: u32) {
 #[test]
 #[ignore = "needs the fleet"]
 fn without_a_password_and_a_terminal_the_nodes_that_need_one_are_named_at_once() {
-    let _undo = five();
+    add_five_users();
     let workspace = workspace(&["one", "free"]);
     workspace.node("n-one", &node_address("debian1"), "  ssh_user: one\n  ssh_persist: 60s\n");
     // The second run uses the connection that the first one keeps.
@@ -144,37 +136,11 @@ fn without_a_password_and_a_terminal_the_nodes_that_need_one_are_named_at_once()
 #[test]
 #[ignore = "needs the fleet"]
 fn a_terminal_is_asked_once_for_all_nodes() {
-    let _undo = five();
+    add_five_users();
     let workspace = workspace(&["one", "lectured", "free"]);
-    let mut command = workspace.command(&[]);
-    let suil = command.get_program().to_string_lossy().into_owned();
-    let line = format!("{suil} apply --role web --confirm");
-    let mut terminal = std::process::Command::new("script");
-    terminal
-        .args(["-q", "-e", "-c", &line, "/dev/null"])
-        .current_dir(workspace.path())
-        .env_remove("SUIL_SUDO_PASSWORD");
-    command = terminal;
-    let mut child =
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("a terminal");
-    let mut keys = child.stdin.take().expect("stdin");
-    let mut screen = child.stdout.take().expect("stdout");
-    let (mut shown, mut part) = (String::new(), [0; 4096]);
-    loop {
-        let n = screen.read(&mut part).expect("the screen");
-        shown.push_str(&String::from_utf8_lossy(&part[..n]));
-        if n == 0 || shown.contains("sudo password") {
-            break;
-        }
-    }
-    // The terminal shows typed characters until suil turns that off, immediately after the question.
-    std::thread::sleep(Duration::from_millis(500));
-    keys.write_all(format!("{PASSWORD}\r").as_bytes()).expect("keys");
-    let mut rest = Vec::new();
-    screen.read_to_end(&mut rest).expect("the screen");
-    shown.push_str(&String::from_utf8_lossy(&rest));
-    drop(keys);
-    assert!(child.wait().expect("an end").success(), "{shown}");
+    let mut terminal = TerminalSession::start(&workspace.command(&["apply", "--role", "web", "--confirm"]));
+    terminal.answer_secret("sudo password", PASSWORD);
+    let shown = terminal.finish(0);
     assert_eq!(shown.matches("sudo password").count(), 1, "{shown}");
     assert!(!shown.contains("c$d;e"), "{shown}");
     for user in ["one", "lectured", "free"] {
@@ -192,9 +158,8 @@ fn requiretty_and_narrow_rules_work_or_are_named() {
         ("shonly", "ALL=(root) NOPASSWD: /bin/sh", ""),
         ("named", "ALL=(root) /usr/bin/id, /usr/bin/ls", ""),
     ];
-    let mut undo = Vec::new();
     for (user, rule, more) in rules {
-        undo.push(add_account("debian1", user, "/bin/bash", rule));
+        add_account("debian1", user, "/bin/bash", rule);
         run_on_node("debian1", &format!("printf '%s\\n' '{more}' >>/etc/sudoers.d/{user}"));
     }
     let workspace = workspace(&["noterm", "pty", "shonly", "named"]);

@@ -26,7 +26,6 @@ fn assert_undone(resources: &str, state: &str) {
 #[test]
 #[ignore = "needs the fleet"]
 fn nothing_is_called_undone_while_a_login_fails() {
-    let _back = change_node(NODE, "true", "rm -f /etc/sudoers.d/zz-shut");
     let error = apply_failing(
         r#"command("shut", run = "echo 'deploy ALL=(ALL:ALL) !ALL' >/etc/sudoers.d/zz-shut", unless = "false", guards_access = True)"#,
         "in doubt",
@@ -52,7 +51,6 @@ fn a_file_that_was_not_applied_is_undone_and_proven_changes_stay() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_run_that_fails_early_leaves_an_sshd_that_can_start() {
-    let _back = change_node(NODE, "true", "rm -f /etc/ssh/sshd_config.d/zz-shut.conf");
     assert_undone(
         r#"file("/etc/ssh/sshd_config.d/zz-shut.conf", content = "NoSuchOption yes\n"),
            command("other", run = "false", unless = "false"), file("/etc/security/later", content = "")"#,
@@ -63,7 +61,7 @@ fn a_run_that_fails_early_leaves_an_sshd_that_can_start() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_command_that_did_not_run_is_not_undone() {
-    let _back = change_node(NODE, "mkdir /run/gate", "rm -r /run/gate");
+    run_on_node(NODE, "mkdir /run/gate");
     let resources = format!(
         r#"file("/run/gate/closed", content = ""),
            command("close", run = "true", unless = "test -e /run/gate/closed", guards_access = True, undo = "touch /run/gate/opened"),
@@ -75,11 +73,7 @@ fn a_command_that_did_not_run_is_not_undone() {
 #[test]
 #[ignore = "needs the fleet"]
 fn new_addresses_and_links_go_but_not_the_links_and_groups_of_other_programs() {
-    let _back = change_node(
-        NODE,
-        "ip link add left type veth peer name right && ip addr add 192.0.2.5/24 dev left",
-        "ip link del left; ip link del wrong0; ip link del other0; groupdel other0",
-    );
+    run_on_node(NODE, "ip link add left type veth peer name right && ip addr add 192.0.2.5/24 dev left");
     let change = "ip link add wrong0 type bridge; ip link set left master wrong0 mtu 1300 up; \
                   ip addr add 198.51.100.5/24 dev left; ip addr add 198.51.100.6/24 dev left; \
                   ip addr add 2001:db8::5/64 dev left; ip addr del 192.0.2.5/24 dev left";
@@ -96,11 +90,10 @@ fn new_addresses_and_links_go_but_not_the_links_and_groups_of_other_programs() {
 #[ignore = "needs the fleet"]
 fn a_service_that_systemd_stopped_for_another_one_runs_again() {
     install_package(NODE, "nftables");
-    let _back = change_node(
+    run_on_node(
         NODE,
         "printf '[Unit]\\nConflicts=nftables.service\\n[Service]\\nExecStart=sleep infinity\\n' \
          >/run/systemd/system/old-wall.service && systemctl daemon-reload && systemctl start old-wall",
-        "systemctl stop old-wall nftables; rm /run/systemd/system/old-wall.service; systemctl daemon-reload",
     );
     let resources = format!(r#"service("nftables", running = True), {LOCK_OUT}"#);
     assert_undone(&resources, "systemctl is-active old-wall nftables; true");

@@ -2,7 +2,7 @@
 //! The next run waits for the tool.
 
 use crate::common::{
-    fleet::{FleetWorkspace, NodeChange, change_node, file_exists, run_on_node},
+    fleet::{FleetWorkspace, file_exists, run_on_node},
     processes::{CommandOutput, wait_until},
 };
 use rustix::process::{Pid, Signal, kill_process};
@@ -11,7 +11,7 @@ use std::process::{Child, Stdio};
 const NODE: &str = "debian1";
 
 /// Offers a package whose own script waits until `/run/slow-go` exists, and fails if the file says so.
-fn serve_slow_package() -> NodeChange {
+fn serve_slow_package() {
     let build = "set -e; rm -rf /tmp/slow /srv/slow /run/slow-*; mkdir -p /tmp/slow/DEBIAN /srv/slow; cd /tmp/slow; \
         printf 'Package: slow\\nVersion: 1\\nArchitecture: all\\nMaintainer: e2e <e2e@example.com>\\nDescription: slow\\n' >DEBIAN/control; \
         printf '#!/bin/sh\\ntouch /run/slow-begun\\nwhile [ ! -e /run/slow-go ]; do sleep 0.1; done\\n! grep -q fail /run/slow-go || { echo no luck >&2; exit 1; }\\n' >DEBIAN/postinst; \
@@ -19,9 +19,7 @@ fn serve_slow_package() -> NodeChange {
         { dpkg-deb -f slow.deb; echo \"Filename: ./slow.deb\"; echo \"Size: $(stat -c %s slow.deb)\"; echo \"SHA256: $(sha256sum <slow.deb | cut -d' ' -f1)\"; } >Packages; \
         echo 'deb [trusted=yes] file:/srv/slow ./' >/etc/apt/sources.list.d/slow.list; rm -rf /tmp/slow; \
         apt-get -qq update -o Dir::Etc::sourcelist=sources.list.d/slow.list -o Dir::Etc::sourceparts=- -o APT::Get::List-Cleanup=0";
-    let back = "echo >/run/slow-go; while fuser -s /var/lib/dpkg/lock; do sleep 0.1; done; dpkg --purge slow >/dev/null 2>&1; \
-        rm -rf /srv/slow /etc/apt/sources.list.d/slow.list /run/slow-* /etc/after-slow; true";
-    change_node(NODE, build, back)
+    run_on_node(NODE, build);
 }
 
 /// Starts an apply, and returns in the middle of the package's installation.
@@ -63,7 +61,7 @@ fn next_run_waits(workspace: &FleetWorkspace) -> CommandOutput {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_killed_suil_leaves_the_package_tool_at_work_and_the_next_run_waits_for_it() {
-    let _package = serve_slow_package();
+    serve_slow_package();
     let (workspace, mut child) = begin_apply();
     child.kill().expect("a kill");
     child.wait().expect("an end");
@@ -75,7 +73,7 @@ fn a_killed_suil_leaves_the_package_tool_at_work_and_the_next_run_waits_for_it()
 #[test]
 #[ignore = "needs the fleet"]
 fn a_second_ctrl_c_ends_suil_at_once_and_not_the_package_tool() {
-    let _package = serve_slow_package();
+    serve_slow_package();
     let (workspace, child) = begin_apply();
     send(&child, Signal::INT);
     std::thread::sleep(std::time::Duration::from_millis(300));
@@ -89,7 +87,7 @@ fn a_second_ctrl_c_ends_suil_at_once_and_not_the_package_tool() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_closed_terminal_is_one_ctrl_c_however_often_it_says_so() {
-    let _package = serve_slow_package();
+    serve_slow_package();
     let (workspace, child) = begin_apply();
     send(&child, Signal::HUP);
     std::thread::sleep(std::time::Duration::from_millis(300));
@@ -104,7 +102,7 @@ fn a_closed_terminal_is_one_ctrl_c_however_often_it_says_so() {
 #[test]
 #[ignore = "needs the fleet"]
 fn the_next_run_says_that_the_package_failed_meanwhile() {
-    let _package = serve_slow_package();
+    serve_slow_package();
     let (workspace, mut child) = begin_apply();
     child.kill().expect("a kill");
     child.wait().expect("an end");

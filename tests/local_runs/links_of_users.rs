@@ -7,10 +7,8 @@ use std::os::unix::fs::{MetadataExt, PermissionsExt, lchown, symlink};
 const KIM: u32 = 65534;
 
 #[test]
+#[ignore = "needs root"]
 fn a_symlink_of_a_user_is_named_and_not_followed() {
-    if !rustix::process::geteuid().is_root() {
-        return;
-    }
     for (resource, target, path, said) in [
         (
             r#"file("@/home/x", content = "x\n", owner = "nobody")"#,
