@@ -1,4 +1,4 @@
-//! Runs the examples in `docs/ci` as a forge would: their steps unchanged, each job in its own clone, with a bare
+//! Runs the examples in `docs/automation/ci` as a forge would: their steps unchanged, each job in its own clone, with a bare
 //! repository and with nodes that are this machine. Only the functions of the forge itself are imitated: checkouts,
 //! artifacts, comments.
 
@@ -154,7 +154,7 @@ impl Site {
 const COMMON: &str = "deployment: {transport: local, sudo: false}\nhierarchy: [all.yaml, \"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n";
 
 fn example(name: &str) -> Value {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/ci").join(name);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/automation/ci").join(name);
     serde_saphyr::from_str(&fs::read_to_string(path).expect("the example")).expect("YAML")
 }
 

@@ -1,4 +1,4 @@
-//! The JSON and YAML output of every command, compared with `json_keys/keys.md`, and every exit code.
+//! The JSON and YAML output of every command, compared with `json-keys.md`, and every exit code.
 //!
 //! These fail: a key that occurs and is not listed there, a listed key that never occurs, a command without a section
 //! there, and a command that is never run here. `BLESS=1 cargo test json_keys` adds the rows of new keys to the list.
@@ -48,12 +48,12 @@ mod with_terraform {
                 (true, true, _) => {
                     wrong.push(format!("`suil {command}` has keys, and is listed as a command without a result"))
                 }
-                (false, false, _) => wrong.push(format!("`suil {command}` has no section in keys.md")),
+                (false, false, _) => wrong.push(format!("`suil {command}` has no section in json-keys.md")),
                 (false, true, false) => wrong.push(format!("`suil {command}` is never run here")),
             }
         }
         for command in tables.shapeless.iter().chain(&documented).filter(|command| !all.contains(command)) {
-            wrong.push(format!("keys.md has a section of `suil {command}`, which is not a command"));
+            wrong.push(format!("json-keys.md has a section of `suil {command}`, which is not a command"));
         }
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     }
@@ -98,30 +98,30 @@ mod with_terraform {
             common.extend(found.iter().cloned());
             let Some(shape) = tables.shape(section) else {
                 let keys: Vec<String> = found.iter().map(ToString::to_string).collect();
-                wrong.push(format!("keys.md has no section {section}, of {}", keys.join(", ")));
+                wrong.push(format!("json-keys.md has no section {section}, of {}", keys.join(", ")));
                 continue;
             };
             for path in found {
                 if !shape.iter().chain(&tables.common).any(|key| key.covers(path)) {
-                    wrong.push(format!("{section}: `{path}` occurs and is not in keys.md"));
+                    wrong.push(format!("{section}: `{path}` occurs and is not in json-keys.md"));
                 }
             }
             for key in shape.iter().filter(|key| !found.iter().any(|path| key.is(path))) {
-                wrong.push(format!("{section}: `{key}` is in keys.md and never occurs"));
+                wrong.push(format!("{section}: `{key}` is in json-keys.md and never occurs"));
             }
         }
         for key in tables.common.iter().filter(|key| !common.iter().any(|path| key.is(path))) {
             wrong.push(format!("`{key}` of every result never occurs"));
         }
         for section in tables.sections().filter(|section| !found.contains_key(section)) {
-            wrong.push(format!("keys.md: section {section} is of nothing that is run here"));
+            wrong.push(format!("json-keys.md: section {section} is of nothing that is run here"));
         }
         wrong.dedup();
         assert!(wrong.is_empty(), "{} faults\n{}", wrong.len(), wrong.join("\n"));
     }
 }
 
-/// Returns the text of `keys.md` with a row for each key of `found` that it does not have.
+/// Returns the text of `json-keys.md` with a row for each key of `found` that it does not have.
 fn add_new_keys(mut text: String, found: &BTreeMap<&str, BTreeSet<KeyPath>>) -> String {
     for (section, found) in found {
         let tables = KeyTables::parse(&text);

@@ -7,7 +7,7 @@
 mod common; // sandboxes, servers, and how programs end
 
 // The repository
-mod ci_examples; // the pipelines in docs/ci
+mod ci_examples; // the pipelines in docs/automation/ci
 mod import_rules; // which module of suil may import which
 mod manual_links; // links in the README and docs/
 mod readme_commands; // the commands that README.md shows
@@ -29,8 +29,8 @@ mod installed_modules; // `suil install`, `suil update`, and installed modules i
 
 // The command line
 mod child_environment; // what the programs that suil starts find in their environment
-mod json_keys; // every command's JSON against tests/json_keys/keys.md, and every exit code
-mod manual_limits; // the numbers in docs/limits.md
+mod json_keys; // every command's JSON against docs/reference/json-keys.md, and every exit code
+mod manual_limits; // the numbers in docs/reference/limits.md
 mod manual_pages; // `suil man`
 mod offline_commands; // whole output of commands that need no node
 mod panic_report; // a fault of suil itself

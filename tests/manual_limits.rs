@@ -1,4 +1,4 @@
-//! Each number in `docs/limits.md` must equal the constant in the code.
+//! Each number in `docs/reference/limits.md` must equal the constant in the code.
 
 use regex::Regex;
 use std::path::Path;
@@ -66,7 +66,7 @@ fn evaluate(text: &str) -> u64 {
 
 #[test]
 fn the_manual_states_every_limit_as_the_code_has_it() {
-    let manual = read("docs/limits.md");
+    let manual = read("docs/reference/limits.md");
     let row = Regex::new(r"(?m)^\| (.+) \| ([0-9,]+)( [A-Za-z]+)? \|$").expect("a pattern");
     let mut stated: Vec<(String, u64)> = Vec::new();
     for found in row.captures_iter(&manual) {

@@ -9,9 +9,7 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 #[test]
 fn every_relative_link_leads_to_a_file_and_to_a_heading_of_it() {
     let mut pages: Vec<PathBuf> = ["README.md", "CONTRIBUTING.md", "SECURITY.md"].map(PathBuf::from).to_vec();
-    let manual = std::fs::read_dir(Path::new(ROOT).join("docs")).expect("docs");
-    let manual = manual.map(|entry| Path::new("docs").join(entry.expect("an entry").file_name()));
-    pages.extend(manual.filter(|path| path.extension().is_some_and(|extension| extension == "md")));
+    pages.extend(list_pages(Path::new("docs")));
     pages.sort();
     let texts: BTreeMap<PathBuf, String> = pages.into_iter().map(|path| (path.clone(), read_prose(&path))).collect();
 
@@ -39,6 +37,21 @@ fn every_relative_link_leads_to_a_file_and_to_a_heading_of_it() {
     assert!(broken.is_empty(), "these links lead nowhere:\n{}", broken.join("\n"));
 }
 
+/// The Markdown files in a folder of the repository and below it.
+fn list_pages(folder: &Path) -> Vec<PathBuf> {
+    let mut pages = Vec::new();
+    for entry in std::fs::read_dir(Path::new(ROOT).join(folder)).expect("a folder") {
+        let entry = entry.expect("an entry");
+        let path = folder.join(entry.file_name());
+        if entry.path().is_dir() {
+            pages.extend(list_pages(&path));
+        } else if path.extension().is_some_and(|extension| extension == "md") {
+            pages.push(path);
+        }
+    }
+    pages
+}
+
 /// The text of a page with empty lines in place of its code blocks.
 fn read_prose(path: &Path) -> String {
     let text = std::fs::read_to_string(Path::new(ROOT).join(path)).expect("a page");
@@ -51,7 +64,7 @@ fn read_prose(path: &Path) -> String {
     lines.collect()
 }
 
-/// `docs/data.md` and `../README.md` give `README.md`.
+/// `docs/hosts/data.md` and `../README.md` give `docs/README.md`.
 fn join_path(page: &Path, link: &str) -> PathBuf {
     let mut path = page.parent().map(Path::to_owned).unwrap_or_default();
     for step in link.split('/') {

@@ -16,18 +16,18 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 /// The pages, and the folder in which their first command runs.
 const PAGES: [(&str, &str); 13] = [
     ("README.md", ""),
-    ("docs/tour.md", ""),
-    ("docs/data.md", "data-example"),
-    ("docs/editors.md", "data-example"),
-    ("docs/impact.md", "data-example"),
-    ("docs/plans.md", "data-example"),
-    ("docs/secrets.md", "data-example"),
-    ("docs/affected.md", "stacks-example"),
-    ("docs/cisco-stacks.md", "stacks-example"),
-    ("docs/layer-secrets.md", "stacks-example"),
-    ("docs/layers.md", "stacks-example"),
-    ("docs/serve.md", "stacks-example"),
-    ("docs/stacks.md", "stacks-example"),
+    ("docs/start/tour.md", ""),
+    ("docs/hosts/data.md", "data-example"),
+    ("docs/reference/editors.md", "data-example"),
+    ("docs/hosts/impact.md", "data-example"),
+    ("docs/hosts/plans.md", "data-example"),
+    ("docs/hosts/secrets.md", "data-example"),
+    ("docs/stacks/affected.md", "stacks-example"),
+    ("docs/migrate/cisco-stacks.md", "stacks-example"),
+    ("docs/stacks/layer-secrets.md", "stacks-example"),
+    ("docs/stacks/layers.md", "stacks-example"),
+    ("docs/automation/serve.md", "stacks-example"),
+    ("docs/stacks/stacks.md", "stacks-example"),
 ];
 
 struct Fence {
@@ -61,7 +61,7 @@ pub fn check_pages(pages: &[(&str, &str)], least: usize) {
 mod with_terraform {
     #[test]
     fn the_page_about_json_output_shows_what_suil_prints() {
-        let (ran, wrong) = super::run_page("docs/output.md", "");
+        let (ran, wrong) = super::run_page("docs/reference/output.md", "");
         assert!(ran >= 6, "only {ran} commands were found");
         assert!(wrong.is_empty(), "suil prints this instead (BLESS=1 writes it):\n\n{}", wrong.join("\n\n"));
     }

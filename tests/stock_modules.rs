@@ -27,9 +27,12 @@ fn every_stock_module_compiles_and_documents_each_field() {
         }
         names.push(name);
     }
-    let manual = include_str!("../docs/modules.md");
+    let manual = include_str!("../docs/hosts/writing-modules.md");
     let missing: Vec<_> = names.iter().filter(|name| !manual.contains(&format!("\n| `{name}` | "))).collect();
-    assert!(names.len() >= 9 && missing.is_empty(), "docs/modules.md does not list {missing:?} of {names:?}");
+    assert!(
+        names.len() >= 9 && missing.is_empty(),
+        "docs/hosts/writing-modules.md does not list {missing:?} of {names:?}"
+    );
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -96,7 +99,7 @@ fn read(folder: &Path, into: &mut String) {
 
 #[test]
 fn the_manual_names_every_kind_and_every_attribute() {
-    let manual = include_str!("../docs/resources.md");
+    let manual = include_str!("../docs/reference/resources/README.md");
     let mut missing = Vec::new();
     for name in suil_hosts::resource::KINDS {
         let start = format!("| `{name}` *");
@@ -112,5 +115,5 @@ fn the_manual_names_every_kind_and_every_attribute() {
             kind.attributes.iter().filter(|a| !rows.contains(&format!("`{a}`"))).map(|a| format!("`{name}.{a}`")),
         );
     }
-    assert!(missing.is_empty(), "docs/resources.md does not name {}", missing.join(", "));
+    assert!(missing.is_empty(), "docs/reference/resources/README.md does not name {}", missing.join(", "));
 }

@@ -1,7 +1,7 @@
 //! The three formats of a result: text for users, JSON and YAML for programs.
 //!
 //! JSON and YAML are always one document. It is printed when the command has ended, with `version` first and all
-//! problems and warnings last. `docs/output.md` describes the formats.
+//! problems and warnings last. `docs/reference/output.md` describes the formats.
 
 use super::hidden_characters::{write_json, write_quoted_char, write_yaml};
 use super::problem_view::merge_repeated;

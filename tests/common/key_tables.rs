@@ -1,11 +1,11 @@
-//! The tables of `tests/json_keys/keys.md` and `docs/api.md` as data: the keys of each section.
+//! The tables of `docs/reference/json-keys.md` and `docs/reference/api.md` as data: the keys of each section.
 
 use std::collections::BTreeSet;
 use std::fmt;
 use suil_base::core::PlainValue;
 
 /// The list of every key that suil prints for programs.
-pub const RECORDED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/json_keys/keys.md");
+pub const RECORDED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/reference/json-keys.md");
 
 /// The way to a value: keys, and `[]` for the items of a list.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -7,7 +7,7 @@ use suil_base::core::PlainValue;
 
 /// One command and its output.
 pub struct CommandExample {
-    /// The title of the section of `keys.md` that has its keys.
+    /// The title of the section of `json-keys.md` that has its keys.
     pub section: String,
     args: Vec<String>,
     /// The result in JSON and in YAML, or the content of a file.

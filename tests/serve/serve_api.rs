@@ -1,4 +1,4 @@
-//! Compares answers of the API with docs/api.md.
+//! Compares answers of the API with docs/reference/api.md.
 
 use crate::common::{
     key_tables::{KeyPath, KeyTables, key_paths},
@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::PlainValue;
 
 fn manual() -> KeyTables {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/api.md");
-    KeyTables::parse(&std::fs::read_to_string(path).expect("docs/api.md"))
+    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/api.md");
+    KeyTables::parse(&std::fs::read_to_string(path).expect("docs/reference/api.md"))
 }
 
 /// Returns every call of the API, by its section of the manual.
@@ -99,16 +99,16 @@ fn the_api_tells_what_its_manual_says_and_no_plaintext() {
     }
     let metrics = server.get("/metrics").body;
     assert!(!metrics.contains(CANARY) && metrics.contains("\nsuil_stacks 12\n"), "{metrics}");
-    let page = include_str!("../../docs/serve.md");
+    let page = include_str!("../../docs/automation/serve.md");
     for name in metrics.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()) {
-        assert!(page.contains(&format!("`{name}`")), "docs/serve.md does not name {name}");
+        assert!(page.contains(&format!("`{name}`")), "docs/automation/serve.md does not name {name}");
     }
     let mut common = BTreeSet::new();
     for (section, found) in &found {
         common.extend(found.iter().cloned());
         let Some(shape) = manual.shape(section) else {
             let keys: Vec<String> = found.iter().map(ToString::to_string).collect();
-            wrong.push(format!("docs/api.md has no section {section}, of {}", keys.join(", ")));
+            wrong.push(format!("docs/reference/api.md has no section {section}, of {}", keys.join(", ")));
             continue;
         };
         for path in found.iter().filter(|path| !shape.iter().chain(&manual.common).any(|key| key.covers(path))) {

@@ -46,8 +46,8 @@ fn a_template_looks_up_what_hosts_are_told() {
 /// Uses the example of the manual without changes.
 #[test]
 fn the_lookups_of_the_manual_give_lists_and_the_one_value_of_a_list() {
-    let manual =
-        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/layer-functions.md")).expect("the manual");
+    let manual = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/stacks/layer-functions.md"))
+        .expect("the manual");
     let mut blocks = manual.split("```jinja\n").skip(1).filter_map(|block| block.split("```").next());
     let example = blocks.find(|block| block.contains("lookup(")).expect("an example");
     let sandbox = LayerSandbox::new(&[

@@ -113,9 +113,13 @@ fn every_rule_finds_what_it_is_for() {
     for rule in LintRule::ALL {
         assert!(found.iter().any(|found| found.starts_with(rule.name())), "{}", rule.name());
     }
-    let manual = include_str!("../../docs/cisco-stacks.md");
+    let manual = include_str!("../../docs/migrate/cisco-stacks.md");
     for rule in LintRule::ALL {
-        assert!(manual.contains(&format!("| `{}` |", rule.name())), "{} is not in docs/cisco-stacks.md", rule.name());
+        assert!(
+            manual.contains(&format!("| `{}` |", rule.name())),
+            "{} is not in docs/migrate/cisco-stacks.md",
+            rule.name()
+        );
     }
 }
 

@@ -3,7 +3,7 @@
 use clap_mangen::roff::{Inline, Roff, bold, roman};
 
 /// The keys of every command and file. The tests hold the program against them, so they are in a file of the tests.
-const KEYS: &str = include_str!("../../../tests/json_keys/keys.md");
+const KEYS: &str = include_str!("../../../docs/reference/json-keys.md");
 
 /// The command whose page has the keys of a file, by the first folder of the file.
 const FILE_PAGES: [(&str, &str); 2] = [(".runs/", "suil runs"), ("facts/", "suil facts")];

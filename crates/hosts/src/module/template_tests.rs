@@ -186,7 +186,7 @@ fn templates_come_out_as_jinja2_renders_them() {
     assert!(differ.is_empty(), "{}", differ.join("\n"));
 }
 
-/// `docs/limits.md` contains this number, which comes from the template engine.
+/// `docs/reference/limits.md` contains this number, which comes from the template engine.
 #[test]
 fn a_range_of_a_template_has_up_to_a_hundred_thousand_items() {
     for (items, works) in [(100_000, true), (100_001, false)] {

@@ -1,4 +1,4 @@
-//! Writes the record of a run, `.runs/<timestamp>/`. It contains no secrets; `docs/runs.md` describes all files.
+//! Writes the record of a run, `.runs/<timestamp>/`. It contains no secrets; `docs/hosts/runs.md` describes all files.
 
 use super::RunMode;
 use super::git_commit;

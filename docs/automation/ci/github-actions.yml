@@ -1,0 +1,104 @@
+# .github/workflows/suil.yml: a pull request is planned, a merge is applied. docs/automation/ci.md says what it needs.
+name: suil
+on:
+  pull_request:
+  push:
+    branches: [main]
+
+# One run at a time touches the nodes; none is broken off in the middle.
+concurrency:
+  group: suil
+  cancel-in-progress: false
+
+jobs:
+  plan:
+    # A plan reads the nodes with what the pull request says: only from branches of this repository.
+    if: github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name == github.repository
+    # A runner that reaches the nodes and has suil, git and ssh.
+    runs-on: [self-hosted, suil]
+    permissions:
+      contents: read
+      pull-requests: write
+    env:
+      SUIL_AGE_KEY: ${{ secrets.SUIL_AGE_KEY }}
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - name: Keys
+        env:
+          SSH_KEY: ${{ secrets.SSH_KEY }}
+          KNOWN_HOSTS: ${{ vars.KNOWN_HOSTS }}
+        run: |
+          umask 077
+          mkdir -p ~/.ssh
+          printf '%s\n' "$SSH_KEY" >~/.ssh/id_ed25519
+          printf '%s\n' "$KNOWN_HOSTS" >~/.ssh/known_hosts
+      - name: Validate
+        run: suil validate
+      - name: Plan
+        id: plan
+        run: |
+          status=0
+          suil plan --affected "origin/$GITHUB_BASE_REF" --detailed-exitcode \
+            --report markdown=plan.md --report junit=plan.xml || status=$?
+          echo "status=$status" >>"$GITHUB_OUTPUT"
+          # 0: nothing to do, 2: something would change. Anything else is a failure.
+          [ "$status" -eq 0 ] || [ "$status" -eq 2 ]
+      - name: Comment
+        if: always() && steps.plan.outputs.status
+        env:
+          GH_TOKEN: ${{ github.token }}
+          PULL: ${{ github.event.pull_request.number }}
+        run: gh pr comment "$PULL" --body-file plan.md --edit-last --create-if-none
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: plan
+          path: |
+            plan.md
+            plan.xml
+      - name: Remove the key
+        if: always()
+        run: rm -f ~/.ssh/id_ed25519
+
+  apply:
+    if: github.event_name == 'push'
+    runs-on: [self-hosted, suil]
+    # Who may approve, and which secrets it has, is said in the settings of this environment.
+    environment: production
+    permissions:
+      contents: read
+    env:
+      SUIL_AGE_KEY: ${{ secrets.SUIL_AGE_KEY }}
+    steps:
+      - uses: actions/checkout@v4
+      - name: Keys
+        env:
+          SSH_KEY: ${{ secrets.SSH_KEY }}
+          KNOWN_HOSTS: ${{ vars.KNOWN_HOSTS }}
+        run: |
+          umask 077
+          mkdir -p ~/.ssh
+          printf '%s\n' "$SSH_KEY" >~/.ssh/id_ed25519
+          printf '%s\n' "$KNOWN_HOSTS" >~/.ssh/known_hosts
+      - name: Apply
+        # All nodes: what an earlier merge left undone is done now, and a node that matches costs one round trip.
+        run: |
+          suil apply --node '*' --confirm --reason "merge of ${GITHUB_SHA:0:12}" \
+            --report markdown=apply.md --report junit=apply.xml
+      - name: Summary
+        if: always()
+        run: '[ ! -f apply.md ] || cat apply.md >>"$GITHUB_STEP_SUMMARY"'
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: apply
+          path: |
+            apply.md
+            apply.xml
+            .runs/
+          include-hidden-files: true
+      - name: Remove the key
+        if: always()
+        run: rm -f ~/.ssh/id_ed25519
