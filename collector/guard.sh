@@ -16,7 +16,7 @@ $suil_restore"
 
 # suil_keep_path PATH QUOTED: saves the state of PATH. QUOTED is PATH, quoted for sh.
 suil_keep_path() {
-	suil_kept=$((suil_kept + 1))
+	while [ -e "$suil_folder/kept-$suil_kept" ] || [ -L "$suil_folder/kept-$suil_kept" ]; do suil_kept=$((suil_kept + 1)); done
 	# The last step for this path: a power cut must not bring the change back.
 	suil_back "{ go_beside $2 && sync -- .; } 2>/dev/null || :"
 	if [ -d "$1" ] && [ ! -L "$1" ]; then
@@ -102,7 +102,9 @@ suil_account_state() {
 # would delete the users that later packages add.
 suil_end_step() {
 	[ -z "$suil_accounts" ] || [ "$suil_accounts" != "$(suil_account_state)" ] || suil_restore=$suil_other_paths
-	suil_accounts=''
+	[ ! -f "$suil_job_steps" ] || suil_restore="$(cat -- "$suil_job_steps")
+$suil_restore"
+	suil_accounts='' suil_job_steps=''
 	suil_keep_new_links
 }
 
@@ -159,9 +161,9 @@ suil_keep_conflicts() {
 
 # suil_arm: from now on, the session restores the saved state by itself if it ends, or receives nothing for a while.
 suil_arm() {
-	case $suil_sshd$suil_restore in /*) ;; *"/etc/ssh/"*) suil_judge_sshd && suil_sshd=/sound || suil_sshd=/broken ;; esac
+	case $suil_sshd$suil_restore in /*) ;; */etc/ssh*) suil_judge_sshd && suil_sshd=/sound || suil_sshd=/broken ;; esac
 	case $suil_sudo$suil_restore in /*) ;; *"/etc/sudoers"*) suil_judge_sudo && suil_sudo=/sound || suil_sudo=/broken ;; esac
-	suil_armed=yes
+	suil_armed=yes suil_job_steps=$suil_folder/kept-steps-$suil_step
 	suil_guard 30
 }
 
@@ -226,7 +228,7 @@ suil_settled() {
 }
 
 suil_forget() {
-	suil_restore='' suil_again='' suil_accounts='' suil_net='' suil_links_of=''
+	suil_restore='' suil_again='' suil_accounts='' suil_net='' suil_links_of='' suil_job_steps=''
 	suil_units=' ' suil_skipped=' ' suil_sshd='' suil_sudo=''
 }
 

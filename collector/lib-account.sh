@@ -24,3 +24,26 @@ user_make_key() {
     user_public=$(run_as "$user_name" 'cat "$HOME/.ssh/id_ed25519.pub"')
     printf 'the public key of %s: %s\n' "$user_name" "$user_public"
 }
+
+# protect_login_shell TOOL VERB ALLOW SPEC… [-- VERB ALLOW SPEC…]…: fails if that would remove the package of the shell
+# with which suil logs in. The access guard cannot bring a package back.
+protect_login_shell() {
+    case " $* " in *' remove '* | *' purge '*) ;; *) return 0 ;; esac
+    [ -n "${suil_login:-}" ] && shell_path=$(passwd_of "$suil_login") && shell_path=$(readlink -f -- "${shell_path##*:}") || return 0
+    case $1 in
+        apt) shell_package=$(dpkg-query -S -- "$shell_path" "${shell_path#/usr}" | sed -n 's/^\([^ :]*\):.*/\1/p' | head -n 1) ;;
+        dnf | zypper) shell_package=$(rpm -qf --qf '%{NAME}' -- "$shell_path") ;;
+        pacman) shell_package=$(pacman -Qqo -- "$shell_path") ;;
+        apk) shell_package=$(apk info -qW -- "$shell_path") ;;
+    esac 2>/dev/null || return 0
+    shell_verb=--
+    shift
+    for shell_word; do
+        case $shell_verb:$shell_word in
+            --:* | *:--) shell_verb=$shell_word ;;
+            remove:"$shell_package" | purge:"$shell_package")
+                fail "$shell_package is not removed: suil logs in as $suil_login, whose shell is $shell_path. Change the shell first"
+                ;;
+        esac
+    done
+}

@@ -94,7 +94,7 @@ with_replacement() {
     printf '%s\n' "$2" | sed -E -f - -- "$1"
 }
 
-# back_up_file PATH BACKUP: copies a file with its owner and mode to BACKUP in the same folder, unless that exists.
+# back_up_file PATH BACKUP [MODE]: copies a file with its owner and mode to BACKUP in the same folder, unless that exists.
 back_up_file() {
     if [ -e "$2" ]; then return 0; fi
     go_beside "$1" && open_entry || exit 1
@@ -102,7 +102,7 @@ back_up_file() {
     rm -f -- "$backup_new"
     stage_file "$backup_new" && cat <"$entry_at" >&9 || exit 1
     # shellcheck disable=SC2046 # three words
-    put_file "${PWD%/}/${backup_new#./}" "$2" $(stat -L -c '%u %g %a' -- "$entry_at") "$entry_at"
+    put_file "${PWD%/}/${backup_new#./}" "$2" $(stat -L -c "%u %g ${3:-%a}" -- "$entry_at") "$entry_at"
 }
 
 # stage_copy SOURCE SHA256 TARGET: copies SOURCE beside TARGET, and sets staged to the path of the copy. With `-`, any

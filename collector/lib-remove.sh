@@ -9,6 +9,7 @@ remove_folder() (
     go_beside "$1" || exit 1
     case $entry in ./ | ./. | ./..) fail "$1 is not removed: the path does not end with a name" ;; esac
     refuse_mounts "${PWD%/}/${entry#./}" || exit 1
+    guard_saves suil_keep_tree "${PWD%/}/${entry#./}"
     rm -rf -- "$entry" || fail "cannot remove $1"
 )
 

@@ -130,6 +130,7 @@ apt_repair() {
 # NAME@REPOSITORY or NAME@/FILE. `avoid` removes the installed ones. `keep` changes no package: it marks them as manually
 # installed. ALLOW: `-`, or words separated by commas: removals, downgrades, held, repair, no-recommends.
 package_change() {
+    protect_login_shell "$@"
     outlive "$(package_title "$@")" package_transaction "$@"
 }
 
@@ -161,6 +162,7 @@ package_transaction() {
 # package_together TOOL VERB ALLOW SPEC… [-- VERB ALLOW SPEC…]…: removes and installs in one transaction, so that a
 # failed download changes nothing.
 package_together() {
+    protect_login_shell "$@"
     outlive "change packages: $(printf '%s ' "$@" | sed 's/^[a-z]* //; s/ -- /, /g; s/ $//')" package_exchange "$@"
 }
 
@@ -905,6 +907,7 @@ sysctl_save() {
     sysctl_old=/dev/null
     if [ -e "$sysctl_file" ]; then sysctl_old=$sysctl_file; elif [ $# -lt 3 ]; then return 0; fi
     mkdir -p -- "${sysctl_file%/*}"
+    guard_saves suil_keep_entry "$(end_of_links "$sysctl_file")"
     rewrite "$sysctl_file" sysctl_lines "$@"
     if [ ! -s "$sysctl_file" ] && [ ! -L "$sysctl_file" ]; then rm -f -- "$sysctl_file"; fi
 }

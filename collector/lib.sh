@@ -378,6 +378,11 @@ put_link() {
     cd /
 }
 
+# guard_saves COMMAND…: in an operation that could cut suil's access, saves a state with a function of path-guard.sh.
+guard_saves() {
+    [ -z "${suil_job_steps:-}" ] || suil_keep_in_job "$@" || fail "$2 was not changed: its state could not be saved"
+}
+
 # at_path PATH COMMAND…: runs COMMAND in the folder of PATH, with the file name as the last argument. Does nothing if PATH
 # does not exist. The command `rm -rf` stands for remove_folder: saved plans contain digests of scripts with these words.
 at_path() {

@@ -120,3 +120,65 @@ fn both_kinds_of_undo_keep_capabilities_acls_and_extended_attributes() {
         );
     }
 }
+
+const LIST_FILES: &str =
+    "find /etc/ssh /etc/sudoers.d -printf '%p %y %U %G %m %l\\n' -type f -exec sha256sum {} + | sort";
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_content_of_a_folder_returns() {
+    run_on_node(
+        NODE,
+        r#"cd /etc/sudoers.d; install -d -o ops -m 710 "it's"; echo x >"it's/a b"; ln -s /etc "it's/link""#,
+    );
+    for resources in [
+        r#"directory("/etc/sudoers.d", only = [file("/etc/sudoers.d/README")])"#,
+        r#"directory("/etc/sudoers.d", ensure = "absent", purge = True)"#,
+        r#"directory("/etc/ssh", mode = "0755", recursive = True)"#,
+    ] {
+        assert_undone(resources, LIST_FILES);
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn of_a_large_folder_the_keys_return_and_suil_says_that_the_rest_did_not() {
+    run_on_node(NODE, "cd ~deploy; seq 300 | xargs touch");
+    let error = apply_failing(r#"directory("/home", owner = "root", recursive = True)"#, "in doubt");
+    assert!(error.contains("while a login works") && error.contains("restored only in part"), "{error}");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn an_undone_sysctl_is_not_saved_for_the_next_boot() {
+    assert_undone(
+        &format!(r#"sysctl("net.ipv4.conf.all.log_martians", value = "1"), {LOCK_OUT}"#),
+        "grep -r log_martians /etc/sysctl*; sysctl net.ipv4.conf.all.log_martians",
+    );
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_login_user_keeps_the_groups_that_sshd_wants() {
+    run_on_node(
+        NODE,
+        "groupadd -U deploy admitted; printf 'AllowGroups admitted root\\nDenyGroups banned\\n' >/etc/ssh/sshd_config.d/0.conf; \
+         systemctl restart ssh",
+    );
+    for group in
+        [r#""admitted", ensure = "absent""#, r#""admitted", members = ["ops"]"#, r#""banned", members = ["deploy"]"#]
+    {
+        assert_undone(&format!("group({group})"), "id deploy");
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_package_of_the_login_shell_stays() {
+    install_package(NODE, "mksh");
+    run_on_node(NODE, "usermod -s /bin/mksh deploy");
+    for more in ["", r#"package("fleet-lib"), "#] {
+        let error = apply_failing(&format!(r#"{more}package("mksh", ensure = "absent")"#), "failed");
+        assert!(error.contains("mksh is not removed: suil logs in as deploy"), "{error}");
+    }
+}

@@ -12,5 +12,5 @@ Config = schema(
     ),
     ping = t.bool(default = True, doc = "answers pings"),
     log = t.bool(default = False, doc = "logs what is dropped, at most 5 lines a minute"),
-    extra = t.string(default = "", doc = "lines of nftables to add to the chain `input`"),
+    extra = t.string(default = "", doc = "lines of nftables to add to the chain `input`. Write `iifname`, not `iif`: with `iif`, no rule loads at a boot at which that interface is missing"),
 )

@@ -221,11 +221,11 @@ def keyboard(options, password_login):
             return [(name, "yes") for name in names]
     return [] if password_login else [(name, "no") for name in names]
 
-# suil always keeps its own login user in the list.
+# suil always keeps its own login user in the list. A bare name would cancel the limit of `NAME@ADDRESS`.
 def with_own(users, own):
     if not own:
         fail("ssh: `allow_users` could shut suil out: name the user it logs in as in `deployment.ssh_user`")
-    return users if own in users else users + [own]
+    return users if own in [user.rsplit("@", 1)[0] for user in users] + list(users) else users + [own]
 
 def root_login(config):
     if config.suil.ssh_user == "root" and config.root_login in ("no", "forced-commands-only"):

@@ -10,6 +10,7 @@ use suil_base::core::{Problem, clock};
 
 const PROGRAM: &[&str] = &[
     include_str!("../../collector/guard.sh"),
+    include_str!("../../collector/path-guard.sh"),
     include_str!("../../collector/network-guard.sh"),
     include_str!("../../collector/service-guard.sh"),
 ];
@@ -158,9 +159,7 @@ impl NodeSession {
         second.close().await;
         match self.regained {
             // The connection was cut, and the node restored the access before this login.
-            Some(_) => {
-                Err(NodeFailure::lost(&self.target, "backing up the access settings", &self.channel.stderr_text()))
-            }
+            Some(_) => Err(NodeFailure::lost(&self.target, "the test of a new login", &self.channel.stderr_text())),
             None => self.evaluate(if self.armed { "suil_end_step" } else { "true" }).await,
         }
     }

@@ -204,7 +204,7 @@ impl DirectoryResource {
             diff: ResourceDiff { attributes: found.to_attributes(name, None, Some(&values.join(" "))), text: None },
             action: OperationAction::script(below.build_script()),
             judged_then: unknown,
-            guards_access: file_access::is_access_path(name),
+            guards_access: file_access::contains_access_path(name),
             ..ResourceChange::default()
         }))
     }

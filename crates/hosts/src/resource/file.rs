@@ -370,7 +370,10 @@ impl FileResource {
         let time = found.changed_at.and_then(|time| chrono::DateTime::from_timestamp(time, 0));
         let time = time.map(|time| time.format(".%Y%m%dT%H%M%SZ").to_string()).unwrap_or_default();
         let copy = format!("{real}{time}~");
-        let script = format!("(back_up_file {} {})\n", shell::quote(real), shell::quote(&copy));
+        // The copy may hold the secret for which the file is closed to others now.
+        let closed = self.access.mode.zip(found.follow_links().1.mode).filter(|(new, old)| old & !new & 0o044 != 0);
+        let mode = closed.map(|(new, old)| format!(" {:o}", old & (new | 0o700))).unwrap_or_default();
+        let script = format!("(back_up_file {} {}{mode})\n", shell::quote(real), shell::quote(&copy));
         let attribute = AttributeDiff { name: "backup".to_owned(), before: None, after: Some(copy) };
         self.backup.then_some((script, attribute))
     }

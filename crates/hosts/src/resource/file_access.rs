@@ -152,6 +152,11 @@ pub fn is_access_path(path: &str) -> bool {
         || BEGINNINGS.iter().any(|beginning| path.starts_with(beginning))
 }
 
+/// True for a folder if a change of its content may cut suil's own access.
+pub fn contains_access_path(folder: &str) -> bool {
+    is_access_path(folder) || ROOTS.iter().any(|root| path::is_below(root, folder))
+}
+
 /// Folders that count together with their whole content.
 const ROOTS: &[&str] = &[
     "/etc/ssh",

@@ -169,7 +169,7 @@ impl ExclusiveFolder {
                 title: format!("remove what a package adds to {}", self.folder),
                 action: OperationAction::script(script),
                 judged_then: Some(AFTER_INSTALL.to_owned()),
-                guards_access: file_access::is_access_path(&self.folder),
+                guards_access: file_access::contains_access_path(&self.folder),
                 ..ResourceChange::default()
             }));
         }
@@ -190,7 +190,7 @@ impl ExclusiveFolder {
                 text: None,
             },
             action: OperationAction::script(script),
-            guards_access: file_access::is_access_path(&self.folder),
+            guards_access: file_access::contains_access_path(&self.folder),
             ..ResourceChange::default()
         }))
     }

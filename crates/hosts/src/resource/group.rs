@@ -88,7 +88,7 @@ impl Resource for GroupResource {
         let there = fields.text("state").as_deref() == Some("present");
         let mut diff = ResourceDiff::default();
         if !self.present {
-            return Ok(if there { vec![self.remove(fields)?] } else { Vec::new() });
+            return Ok(if there { vec![self.remove(fields, facts)?] } else { Vec::new() });
         }
         if let Some(gid) = self.gid.map(|gid| gid.to_string())
             && fields.text("gid").as_ref() != Some(&gid)
@@ -115,7 +115,7 @@ impl Resource for GroupResource {
             diff,
             action: OperationAction::script(format!("{}\n", shell::join(words))),
             brings: vec![Effect::Group(self.name().to_owned())],
-            guards_access: there && file_access::GROUPS.contains(&self.name()),
+            guards_access: (there || self.members.is_some()) && self.may_cut_access(fields, facts),
             ..ResourceChange::default()
         }])
     }
@@ -147,14 +147,20 @@ impl GroupResource {
         must_be_local(self, fields)
     }
 
-    fn remove(&self, fields: &FactFields) -> Result<ResourceChange, Problem> {
+    /// Rules of sshd and sudo can name any group, to admit its members or to refuse them.
+    fn may_cut_access(&self, fields: &FactFields, facts: &Facts) -> bool {
+        file_access::GROUPS.contains(&self.name())
+            || read_members(fields).iter().chain(self.members.iter().flatten()).any(|user| *user == facts.ssh_user)
+    }
+
+    fn remove(&self, fields: &FactFields, facts: &Facts) -> Result<ResourceChange, Problem> {
         self.must_be_local(fields)?;
         Ok(ResourceChange {
             verb: OperationVerb::Remove,
             title: format!("remove group {}", self.name()),
             diff: ResourceDiff::default().attribute("gid", fields.text("gid"), None),
             action: OperationAction::script(format!("group_remove {}\n", self.name())),
-            guards_access: file_access::GROUPS.contains(&self.name()),
+            guards_access: self.may_cut_access(fields, facts),
             ..ResourceChange::default()
         })
     }

@@ -1,0 +1,28 @@
+about: the user that suil logs in as stays limited to its addresses
+node: {family: debian, release: 12, ssh_user: deploy}
+config:
+  root_login: "no"
+  allow_users: [alice, deploy@192.0.2.0/24]
+  options: {X11Forwarding: "no"}
+facts:
+  - package openssh-server
+  - file /etc/ssh/sshd_config: {content: "Include /etc/ssh/sshd_config.d/*.conf\nUsePAM yes\n"}
+  - service ssh: {enabled: yes, running: yes}
+resources:
+  - package openssh-server
+  - directory /etc/ssh/sshd_config.d
+  - file /etc/ssh/sshd_config.d/00-suil.conf:
+      mode: "0600"
+      content: |
+        # Written by suil.
+        PermitRootLogin no
+        PasswordAuthentication no
+        KbdInteractiveAuthentication no
+        ChallengeResponseAuthentication no
+        AllowUsers alice deploy@192.0.2.0/24
+        X11Forwarding no
+  - "line /etc/ssh/sshd_config: ^Include\\s+/etc/ssh/sshd_config\\.d/\\*\\.conf\\s*$"
+  - command removal of AllowUsers from other files of sshd
+  - command removal of earlier values from other files of sshd
+  - command restart of ssh.socket with the ports of sshd
+  - service ssh: {enabled: true, running: true}
