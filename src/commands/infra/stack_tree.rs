@@ -240,14 +240,10 @@ impl StackTree {
     /// The code of such a stack exists and cannot be read, so it is unknown whether it is still a stack.
     pub fn removed_stacks(&self, changes: &ChangedPaths) -> Result<Vec<graph::RemovedStack>, Problems> {
         let mut removed = self.find_removed_stacks(changes);
-        let unread: Vec<&graph::GraphWarning> =
-            self.graph.warnings.iter().filter(|warning| warning.code == WarningCode::HclSyntax).collect();
         let mut problems = Problems::new();
         for stack in &removed {
-            let mut own =
-                unread.iter().filter(|warning| graph::stack_key::parent_folder(&warning.subject) == stack.path);
-            let Some(warning) = own.next() else { continue };
-            for problem in ui::graph::to_problems(std::slice::from_ref(*warning), &self.root) {
+            let Some(warning) = self.graph.find_syntax_error(&stack.path) else { continue };
+            for problem in ui::graph::to_problems(std::slice::from_ref(warning), &self.root) {
                 let problem = problem.note(format!("`{}` was a stack before this change", stack.key));
                 problems.push(Problem { kind: ProblemKind::Failed, ..problem });
             }

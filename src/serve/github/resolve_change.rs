@@ -130,6 +130,9 @@ impl ChangeResolver<'_> {
         let own = RootConfigFile(self.clone.read_file(head, ROOT_FILE)?);
         let query = AffectedQuery { changed: changed.to_vec(), requested: Vec::new() };
         let mut graph = (*self.clones.graph(self.clone, self.repo, head, None)?).clone();
+        if let Some(failure) = find_unreadable_stack(&graph, &default, changed) {
+            return Ok(ResolvedChange { failure: Some(failure), ..ResolvedChange::default() });
+        }
         if changed.iter().any(|path| path == ROOT_FILE) {
             let before = self.clones.graph(self.clone, self.repo, merge_base, None).ok();
             watch_changed_settings(&mut graph, before.as_deref());
@@ -182,6 +185,15 @@ fn list_warnings(graph: &Graph, changed: &[String]) -> Vec<CheckAnnotation> {
         })
     });
     warnings.take(MOST_ANNOTATIONS).collect()
+}
+
+/// A stack of the default branch that seems to be removed only because a changed file has a syntax error.
+fn find_unreadable_stack(graph: &Graph, default: &Graph, changed: &[String]) -> Option<ResolveFailure> {
+    let known: BTreeSet<&str> = graph.stacks.iter().map(|stack| stack.key.as_str()).collect();
+    let missing = default.stacks.iter().filter(|stack| !stack.external && !known.contains(stack.key.as_str()));
+    let mut errors = missing.filter_map(|stack| graph.find_syntax_error(&stack.path));
+    let error = errors.find(|error| changed.contains(&error.subject))?;
+    Some(ResolveFailure { title: "a stack has a syntax error".to_owned(), details: error.message.clone() })
 }
 
 /// Notes about changed folders that are no stacks in the pull request, since nothing plans them.

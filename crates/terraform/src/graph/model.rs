@@ -64,6 +64,12 @@ pub struct StateBlock {
 }
 
 impl Graph {
+    /// The first syntax error in the files of a folder. With one, it is unknown whether the folder is a stack.
+    pub fn find_syntax_error(&self, folder: &str) -> Option<&GraphWarning> {
+        let mut errors = self.warnings.iter().filter(|warning| warning.code == WarningCode::HclSyntax);
+        errors.find(|warning| super::stack_key::parent_folder(&warning.subject) == folder)
+    }
+
     /// The same graph with the nodes of the workspace around its tree, and the edges between them and the stacks.
     #[must_use]
     pub fn with_nodes(mut self, nodes: Vec<GraphHost>, edges: impl IntoIterator<Item = Edge>) -> Graph {
