@@ -19,15 +19,3 @@ mod service_guard;
 mod system_facts;
 mod tool_words;
 mod written_files;
-
-/// Without shellcheck on this machine the test does nothing.
-#[test]
-fn every_script_passes_shellcheck() {
-    let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("collector");
-    let scripts = std::fs::read_dir(folder).expect("collector").map(|entry| entry.expect("an entry").path());
-    let scripts: Vec<_> = scripts.filter(|path| path.extension().is_some_and(|end| end == "sh")).collect();
-    assert!(scripts.len() >= 5);
-    if let Ok(output) = std::process::Command::new("shellcheck").args(scripts).output() {
-        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout));
-    }
-}

@@ -11,11 +11,12 @@ use crate::common::{
     node_sandbox::{NODE, NodeSandbox},
     processes::{CommandOutput, wait_until},
 };
+use regex::Regex;
 use std::fs;
 use std::io::Write;
 use std::path::Path;
 use std::process::Stdio;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{LazyLock, Mutex, MutexGuard};
 
 const IDENTITY: &str = "AGE-SECRET-KEY-12GYFDP8EJUL8X9LYVLFEDFMTRPFRA8EF9U5LW70KL0UJL3R60FPSCTX67M";
 const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
@@ -74,9 +75,15 @@ fn base64(text: &str) -> String {
 #[track_caller]
 fn sealed(what: &str, text: &[u8]) {
     let text = String::from_utf8_lossy(text);
-    for form in forms() {
-        assert!(!text.contains(&form), "{form:?} in {what}:\n{text}");
-    }
+    assert_eq!(find_canary(&text), None, "in {what}:\n{text}");
+}
+
+fn find_canary(text: &str) -> Option<&str> {
+    static ANY_FORM: LazyLock<Regex> = LazyLock::new(|| {
+        let forms: Vec<String> = forms().iter().map(|form| regex::escape(form)).collect();
+        Regex::new(&forms.join("|")).expect("a pattern")
+    });
+    ANY_FORM.find(text).map(|found| found.as_str())
 }
 
 /// Returns every file below `folder`.
@@ -149,9 +156,8 @@ fn look(sandbox: &NodeSandbox, ran: CommandOutput) -> CommandOutput {
 }
 
 fn holds(folders: &[std::path::PathBuf]) -> bool {
-    let forms = forms();
-    let texts = folders.iter().flat_map(|folder| files(folder)).filter_map(|path| fs::read(path).ok());
-    texts.map(|text| String::from_utf8_lossy(&text).into_owned()).any(|text| forms.iter().any(|f| text.contains(f)))
+    let mut texts = folders.iter().flat_map(|folder| files(folder)).filter_map(|path| fs::read(path).ok());
+    texts.any(|text| find_canary(&String::from_utf8_lossy(&text)).is_some())
 }
 
 /// Lets one test run at a time, because a test could take the private folder of another for its own.
@@ -469,8 +475,8 @@ fn no_plaintext_stands_in_arguments_environments_or_the_private_folder_while_an_
 def resources(config):
     return [
         file("@/all", template = "all.j2", mode = "0600"),
-        command("slow", run = "word='%s'; touch @/begun; sleep 2; [ -n \"$word\" ]" % config.pem, creates = "@/begun"),
-        file("@/put", content = config.pem, validate = "touch @/judging; sleep 1; test -s %s"),
+        command("slow", run = "word='%s'; touch @/begun; while [ -e @/begun ]; do sleep 0.1; done; touch @/ended; [ -n \"$word\" ]" % config.pem, creates = "@/ended"),
+        file("@/put", content = config.pem, validate = "touch @/judging; while [ -e @/judging ]; do sleep 0.1; done; test -s %s"),
     ]
 "#,
     );
@@ -480,13 +486,11 @@ def resources(config):
             processes();
             sandbox.node().join(mark).exists()
         });
-        for _ in 0..10 {
-            processes();
-            std::thread::sleep(std::time::Duration::from_millis(50));
-        }
+        processes();
         for folder in private_folders() {
             sealed_folder(&folder);
         }
+        sandbox.remove_node_file(mark);
     }
     look(&sandbox, CommandOutput::from(child.wait_with_output().expect("an end"))).expect(0);
     assert_eq!(sandbox.read_node_file("put"), PEM);

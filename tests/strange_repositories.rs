@@ -147,6 +147,8 @@ fn a_filter_of_the_users_configuration_keeps_working() {
     let clean = "filter.upper.clean=tr a-z A-Z";
     sandbox.write(".gitattributes", "modules/page/templates/* filter=upper\n");
     sandbox.git(&["-c", clean, "add", "--all"]);
+    // git reads a file that seems unchanged only if it is as new as the index.
+    sandbox.git(&["-c", clean, "add", "--renormalize", "."]);
     sandbox.git(&["-c", clean, "commit", "--quiet", "--message=two"]);
     assert!(sandbox.git(&["show", "HEAD:modules/page/templates/page.j2"]).contains("THE END"));
     sandbox.variables.push(("GIT_CONFIG_GLOBAL".to_owned(), file.display().to_string()));

@@ -10,7 +10,7 @@ fn tree() -> Sandbox {
         format!("terraform {{\n  backend \"local\" {{\n    path = \"{backend}\"\n  }}\n{more}}}\n{resource}")
     };
     let variable = "variable \"env\" {\n  type = string\n}\n";
-    let encryption = "  encryption {\n    key_provider \"pbkdf2\" \"it\" {\n      passphrase = \"correct horse battery staple\"\n    }\n    \
+    let encryption = "  encryption {\n    key_provider \"pbkdf2\" \"it\" {\n      passphrase = \"correct horse battery staple\"\n      iterations = 200000\n      hash_function = \"sha256\"\n    }\n    \
          method \"aes_gcm\" \"it\" {\n      keys = key_provider.pbkdf2.it\n    }\n    state {\n      method = method.aes_gcm.it\n    }\n    \
          plan {\n      method = method.aes_gcm.it\n    }\n  }\n";
     let reads = "data \"terraform_remote_state\" \"other\" {\n  backend = \"local\"\n  config = { path = \"../../states/dev-named.tfstate\" }\n}\n\

@@ -12,12 +12,14 @@ pub fn build_sandbox() -> Sandbox {
     sandbox.write(
         "data/common.yaml",
         &format!(
-            "deployment:\n  transport: exec\n  sudo: no\n  exec: [env, \"adopt_root={}\", sh]\n\
+            "deployment:\n  transport: exec\n  sudo: no\n  exec: [env, \"adopt_root={0}\", \"APT_CONFIG={0}/apt.conf\", sh]\n\
              hierarchy: [\"roles/{{role}}.yaml\", \"nodes/{{node}}.yaml\"]\n",
             root.display()
         ),
     );
     for (path, text) in [
+        // Without its cache, apt takes seconds to read the lists of this machine's repositories.
+        ("apt.conf", "Dir::Etc::SourceList /dev/null;\nDir::Etc::SourceParts /dev/null;\n"),
         ("etc/os-release", "ID=debian\nVERSION_ID=12\n"),
         ("etc/passwd", "anna:x:1000:1000:Anna:/home/anna:/bin/bash\nben:x:1001:1001::/home/ben:/bin/bash\n"),
         ("etc/group", "anna:x:1000:\nben:x:1001:\nadm:x:4:anna\n"),
