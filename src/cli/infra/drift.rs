@@ -8,6 +8,7 @@ use crate::commands::{
     },
 };
 use chrono::TimeDelta;
+use suil_base::core::duration::parse_duration;
 
 /// Check whether real resources still match the states of stacks
 ///
@@ -41,17 +42,9 @@ pub fn run(args: Args, context: &CliContext) -> CliResult {
 
 /// Parses a length of time such as `24h`.
 fn parse_age(text: &str) -> Result<TimeDelta, String> {
-    let expected = || "a number and `s`, `m`, `h` or `d`, such as `24h`".to_owned();
-    let unit = text.chars().last().ok_or_else(expected)?;
-    let seconds = match unit {
-        's' => 1,
-        'm' => 60,
-        'h' => 3600,
-        'd' => 86_400,
-        _ => return Err(expected()),
-    };
-    let number = text.strip_suffix(unit).unwrap_or_default().parse::<u32>().map_err(|_| expected())?;
-    TimeDelta::try_seconds(i64::from(number) * seconds).ok_or_else(expected)
+    let age = parse_duration(text).and_then(|age| TimeDelta::from_std(age).ok());
+    let age = age.filter(|age| u32::try_from(age.num_days()).is_ok());
+    age.ok_or_else(|| "a number and `s`, `m`, `h` or `d`, such as `24h`".to_owned())
 }
 
 #[cfg(test)]

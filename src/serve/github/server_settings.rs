@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::{Place, Problem, Problems, file, problem::ProblemKind};
+use suil_base::core::{Place, Problem, Problems, duration::parse_duration, file, problem::ProblemKind};
 use suil_terraform::layer::settings_reader::{self, SettingsReader};
 use suil_terraform::store::sql::SqlDatabase;
 use suil_terraform::store::{self, DatabaseLocation, RetentionTimes, StoreServer};
@@ -420,20 +420,6 @@ fn read_section(reader: &mut SettingsReader, above: &str, found: &mut Vec<FileVa
             }
         }
     }
-}
-
-/// Reads `50ms`, `30s`, `10m`, `720h`.
-pub fn parse_duration(text: &str) -> Option<Duration> {
-    let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-    let count: u64 = digits.parse().ok()?;
-    let unit = match text.get(digits.len()..)? {
-        "ms" => return Some(Duration::from_millis(count)),
-        "s" => 1,
-        "m" => 60,
-        "h" => 3600,
-        _ => return None,
-    };
-    count.checked_mul(unit).map(Duration::from_secs)
 }
 
 fn parse_base_url(text: &str) -> Option<String> {

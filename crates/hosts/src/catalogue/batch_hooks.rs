@@ -5,7 +5,7 @@ use super::workspace::Workspace;
 use super::yaml_layer::YamlLayer;
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::{Place, Problem, Problems, Result, duration::parse_duration, nearest::find_nearest};
+use suil_base::core::{Place, Problem, Problems, Result, duration::parse_timeout, nearest::find_nearest};
 use suil_base::data::{TaggedValue, YamlValue, yaml_value::ResolvedScalar};
 
 /// The keys of `data/common.yaml` and of role files that name a hook.
@@ -110,8 +110,7 @@ fn read_hook(key: &str, value: &TaggedValue) -> Result<Option<BatchHook>> {
             });
         }
         if let Some(entry) = map.get("timeout") {
-            match entry.value.scalar().and_then(|scalar| parse_duration(&scalar.text)).filter(|limit| !limit.is_zero())
-            {
+            match entry.value.scalar().and_then(|scalar| parse_timeout(&scalar.text)).filter(|limit| !limit.is_zero()) {
                 Some(limit) => timeout = limit,
                 None => problems.push(
                     Problem::new(format!("`timeout` of `{key}` is not a valid duration"))

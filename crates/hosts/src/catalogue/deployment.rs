@@ -2,7 +2,9 @@
 
 use super::build_catalogue::Catalogue;
 use super::node_entry::NodeEntry;
-use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest, problem};
+use suil_base::core::{
+    Place, PlainValue, Problem, Problems, Result, duration::parse_seconds, nearest::find_nearest, problem,
+};
 use suil_base::data::{ResolvedScalar, YamlKind, YamlValue, editor_schema, secret::Vault};
 
 /// The type of a connection setting.
@@ -154,7 +156,7 @@ impl ConnectionSettingKind {
             }
             ConnectionSettingKind::Time => editor_schema::of_types(
                 &["string", "integer", "boolean"],
-                "^(no|No|NO|off|Off|OFF|false|[0-9]+[smh]?)?$",
+                "^(no|No|NO|off|Off|OFF|false|[0-9]+[smhd]?)?$",
             ),
             ConnectionSettingKind::Command => editor_schema::any_of([words(), text()]),
             ConnectionSettingKind::Sudo => {
@@ -186,7 +188,7 @@ impl ConnectionSettingKind {
             ConnectionSettingKind::Time => match get_resolved(value) {
                 Some(ResolvedScalar::Int(seconds)) => seconds >= 0,
                 Some(ResolvedScalar::Bool(keep)) => !keep,
-                _ => value.as_str().is_some_and(is_duration),
+                _ => value.as_str().and_then(parse_seconds).is_some(),
             },
             ConnectionSettingKind::Command => {
                 value.list().map_or(text(value), |list| !list.is_empty() && list.iter().all(word))
@@ -215,9 +217,4 @@ impl ConnectionSettingKind {
 
 fn get_resolved(value: &YamlValue) -> Option<ResolvedScalar> {
     value.scalar().map(|scalar| scalar.resolved)
-}
-
-fn is_duration(text: &str) -> bool {
-    let digits = text.strip_suffix(['s', 'm', 'h']).unwrap_or(text);
-    !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit())
 }

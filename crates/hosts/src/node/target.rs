@@ -4,7 +4,7 @@ use super::SshDestination;
 use super::prompts::AskpassSettings;
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::{Place, PlainValue, Problem};
+use suil_base::core::{Place, PlainValue, Problem, duration::parse_seconds};
 
 /// The connection settings of a node, from its `deployment`.
 #[derive(Clone, PartialEq, Debug)]
@@ -150,10 +150,9 @@ impl NodeTarget {
             "ssh_key" => self.key = Some(value.as_str().ok_or("a path")?.to_owned()),
             "ssh_accept_unknown_hosts" => self.accept_unknown_hosts = value.as_bool().ok_or("true or false")?,
             "ssh_options" => self.options = parse_ssh_options(value).ok_or("a list of `Option=value`")?,
-            "ssh_persist" => self.persist = parse_duration(value).ok_or("a duration such as `10m`, or false")?,
+            "ssh_persist" => self.persist = to_duration(value).ok_or("a duration such as `10m`, or false")?,
             "connect_timeout" => {
-                self.connect_timeout =
-                    parse_duration(value).filter(|d| !d.is_zero()).ok_or("a duration such as `10s`")?;
+                self.connect_timeout = to_duration(value).filter(|d| !d.is_zero()).ok_or("a duration such as `10s`")?;
             }
             "transport" => {
                 self.transport = match value.as_str() {
@@ -311,25 +310,13 @@ fn parse_command(value: &PlainValue) -> Option<Vec<String>> {
     }
 }
 
-/// Accepts seconds, or a number with `s`, `m` or `h`; `false` is zero.
-fn parse_duration(value: &PlainValue) -> Option<Duration> {
-    let seconds = match value {
-        PlainValue::Bool(false) => 0,
-        PlainValue::Int(n) => u64::try_from(*n).ok()?,
-        PlainValue::Str(text) => {
-            let text = text.trim();
-            let digits = text.trim_end_matches(['s', 'm', 'h']);
-            let factor = match &text[digits.len()..] {
-                "" | "s" => 1,
-                "m" => 60,
-                "h" => 3600,
-                _ => return None,
-            };
-            digits.parse::<u64>().ok()?.checked_mul(factor)?
-        }
-        _ => return None,
-    };
-    Some(Duration::from_secs(seconds))
+/// `false` is zero.
+fn to_duration(value: &PlainValue) -> Option<Duration> {
+    match value {
+        PlainValue::Bool(false) => Some(Duration::ZERO),
+        PlainValue::Int(seconds) => u64::try_from(*seconds).ok().map(Duration::from_secs),
+        _ => parse_seconds(value.as_str()?),
+    }
 }
 
 #[cfg(test)]

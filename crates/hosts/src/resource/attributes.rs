@@ -3,7 +3,7 @@
 use super::{FileContent, ResourceId, path};
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::{Place, PlainValue, Problem, duration::parse_duration, nearest::find_nearest};
+use suil_base::core::{Place, PlainValue, Problem, duration::parse_timeout, nearest::find_nearest};
 
 /// The attributes of every resource.
 #[derive(Clone, Debug)]
@@ -211,7 +211,7 @@ impl ResourceAttributes<'_> {
     /// The value is not a duration.
     pub fn duration(&self, key: &str) -> Result<Option<Duration>, Problem> {
         let Some(text) = self.text_or_number(key)? else { return Ok(None) };
-        parse_duration(&text).map(Some).ok_or_else(|| {
+        parse_timeout(&text).map(Some).ok_or_else(|| {
             self.problem(&format!("`{key}` is `{}`", text.escape_debug()))
                 .expected("expected a duration such as `90s`, `10m` or `1h`")
         })
