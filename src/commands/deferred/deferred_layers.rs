@@ -11,7 +11,7 @@ use crate::commands::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
-use suil_base::core::{FileId, Place, Problem, Problems, file};
+use suil_base::core::{FileId, Place, Problem, Problems, digraph::find_cycles, file};
 use suil_hosts::catalogue::{Catalogue, FactDependency, NodeSelection, fact_dependency};
 use suil_hosts::run::{PlannedRun, layer_runner};
 use suil_terraform::graph::{self, Edge, Graph, VertexKind};
@@ -445,15 +445,14 @@ fn check_cycles(
         let links = links.entry(NodeOrLayer::Layer(from.clone())).or_default();
         links.entry(NodeOrLayer::Layer(to.clone())).or_insert(WaitForEdge { words, place: None, within: true });
     }
-    let round = find_cycle(&links)?;
-    let names: Vec<String> = round.iter().chain(round.first()).map(NodeOrLayer::describe).collect();
-    let problem = Problem::new(format!("nodes and layers wait for each other in a cycle: {}", names.join(" -> ")));
-    let pairs = round.iter().zip(round.iter().skip(1).chain(round.first()));
-    let steps: Vec<&WaitForEdge> = pairs.filter_map(|(from, to)| links.get(from)?.get(to)).collect();
+    let edges: Vec<_> =
+        links.iter().flat_map(|(from, own)| own.iter().map(move |(to, link)| (from, to, link))).collect();
     // A cycle among the layers of one node is reported with the graph of their tree.
-    if steps.iter().all(|link| link.within) {
-        return None;
-    }
+    let cycles = find_cycles(&edges, |(from, to, _)| (from, to));
+    let cycle = cycles.iter().find(|cycle| cycle.iter().any(|(.., link)| !link.within))?;
+    let names: Vec<String> = cycle.iter().chain(cycle.first()).map(|(from, ..)| from.describe()).collect();
+    let problem = Problem::new(format!("nodes and layers wait for each other in a cycle: {}", names.join(" -> ")));
+    let steps: Vec<&WaitForEdge> = cycle.iter().map(|(.., link)| *link).collect();
     let problem = match steps.iter().find_map(|link| link.place) {
         Some(place) => problem.at(place),
         None => problem,
@@ -463,30 +462,6 @@ fn check_cycles(
         None => problem.note(link.words.clone()),
     });
     Some(problem.help("remove one of these reads, or move the value that is read into a layer of its own"))
-}
-
-/// The first cycle, along the edges.
-fn find_cycle(links: &BTreeMap<NodeOrLayer, BTreeMap<NodeOrLayer, WaitForEdge>>) -> Option<Vec<NodeOrLayer>> {
-    // A member that waits for no remaining member is not in a cycle.
-    let mut left: BTreeMap<&NodeOrLayer, BTreeSet<&NodeOrLayer>> =
-        links.iter().map(|(from, to)| (from, to.keys().collect())).collect();
-    loop {
-        let known: BTreeSet<&NodeOrLayer> = left.keys().copied().collect();
-        let before: usize = left.values().map(BTreeSet::len).sum();
-        left.values_mut().for_each(|to| to.retain(|who| known.contains(who)));
-        left.retain(|_, to| !to.is_empty());
-        if left.values().map(BTreeSet::len).sum::<usize>() == before {
-            break;
-        }
-    }
-    let mut trail: Vec<&NodeOrLayer> = vec![left.keys().next().copied()?];
-    loop {
-        let next = *left.get(trail.last()?)?.first()?;
-        if let Some(from) = trail.iter().position(|who| *who == next) {
-            return Some(trail.into_iter().skip(from).cloned().collect());
-        }
-        trail.push(next);
-    }
 }
 
 impl LayerDependency {

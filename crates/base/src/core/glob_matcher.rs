@@ -16,7 +16,7 @@ pub enum GlobStep {
 }
 
 impl GlobStep {
-    /// True if the step matches this character. [`GlobStep::Any`] matches any number, which [`match_sequence`] handles.
+    /// True if the step matches this character. [`GlobStep::Any`] matches any number, which [`matches()`] handles.
     pub fn matches_char(&self, c: char) -> bool {
         match self {
             GlobStep::Any | GlobStep::One => true,
@@ -28,42 +28,31 @@ impl GlobStep {
     }
 }
 
-/// True if the steps match the whole `name`.
-pub fn matches(steps: &[GlobStep], name: &str) -> bool {
+/// True if the steps match the whole `name`. The time is proportional to the product of both lengths.
+pub fn matches(pattern: &[GlobStep], name: &str) -> bool {
     let chars: Vec<char> = name.chars().collect();
-    match_sequence(steps, &chars, |step| *step == GlobStep::Any, |step, c| step.matches_char(*c))
-}
-
-/// Matches `things` with `pattern`, whose steps may match any number of things. The time is proportional to the product
-/// of both lengths.
-pub fn match_sequence<P, T>(
-    pattern: &[P],
-    things: &[T],
-    any: impl Fn(&P) -> bool,
-    takes: impl Fn(&P, &T) -> bool,
-) -> bool {
-    let (mut at, mut thing) = (0, 0);
+    let (mut at, mut next) = (0, 0);
     let mut star: Option<(usize, usize)> = None;
     loop {
-        match (pattern.get(at), things.get(thing)) {
+        match (pattern.get(at), chars.get(next)) {
             (None, None) => return true,
-            (Some(part), _) if any(part) => {
-                star = Some((at, thing));
+            (Some(GlobStep::Any), _) => {
+                star = Some((at, next));
                 at += 1;
                 continue;
             }
-            (Some(part), Some(one)) if takes(part, one) => {
+            (Some(part), Some(one)) if part.matches_char(*one) => {
                 at += 1;
-                thing += 1;
+                next += 1;
                 continue;
             }
             _ => {}
         }
         match star {
-            Some((part, from)) if from < things.len() => {
+            Some((part, from)) if from < chars.len() => {
                 star = Some((part, from + 1));
                 at = part + 1;
-                thing = from + 1;
+                next = from + 1;
             }
             _ => return false,
         }

@@ -6,6 +6,7 @@ pub mod atomic_update;
 mod cancellation;
 pub mod clock;
 pub mod digest;
+pub mod digraph;
 pub mod duration;
 pub mod file;
 pub mod file_stamp;

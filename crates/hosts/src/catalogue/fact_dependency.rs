@@ -6,7 +6,7 @@ use super::node_selection::{NodeSelection, select_nodes};
 use super::workspace::Workspace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::{Place, Problem, Problems, Result};
+use suil_base::core::{Place, Problem, Problems, Result, digraph::find_cycles};
 use suil_base::data::{
     LookupQuery, YamlKind, YamlValue,
     yaml_value::{LookupSource, SelfInclusion},
@@ -155,31 +155,12 @@ fn visit_lookups(value: &YamlValue, found: &mut dyn FnMut(&LookupQuery, Place)) 
 
 /// Nodes that wait for each other, so none of them could be the first.
 pub fn find_cycle(needs: &[FactDependency]) -> Option<Problem> {
-    let mut open: Vec<&FactDependency> = needs.iter().collect();
-    loop {
-        let before = open.len();
-        let waiting: BTreeSet<&str> = open.iter().map(|need| need.reader.as_str()).collect();
-        open.retain(|need| waiting.contains(need.provider.as_str()));
-        if open.len() == before {
-            break;
-        }
-    }
-    // Every node that is left waits for another one that is left, so following them leads to the cycle.
-    let mut trail: Vec<&FactDependency> = vec![open.first()?];
-    loop {
-        let last = trail.last()?;
-        let next = open.iter().find(|need| need.reader == last.provider)?;
-        if let Some(from) = trail.iter().position(|need| need.reader == next.reader) {
-            let round = trail.iter().skip(from);
-            let names: Vec<&str> =
-                round.clone().map(|need| need.reader.as_str()).chain([next.reader.as_str()]).collect();
-            let what = format!("nodes read each other's facts in a cycle: {}", names.join(" -> "));
-            let problem = Problem::new(what).at(trail.get(from)?.place);
-            let problem = round.skip(1).fold(problem, |problem, need| {
-                problem.note_at(format!("`{}` reads `{}` at", need.reader, need.field), need.place)
-            });
-            return Some(problem.help("assign the layers that all of them read to one of these nodes"));
-        }
-        trail.push(next);
-    }
+    let cycle = find_cycles(needs, |need| (&need.reader, &need.provider)).into_iter().next()?;
+    let (first, others) = cycle.split_first()?;
+    let names: Vec<&str> = cycle.iter().chain([first]).map(|need| need.reader.as_str()).collect();
+    let what = format!("nodes read each other's facts in a cycle: {}", names.join(" -> "));
+    let problem = others.iter().fold(Problem::new(what).at(first.place), |problem, need| {
+        problem.note_at(format!("`{}` reads `{}` at", need.reader, need.field), need.place)
+    });
+    Some(problem.help("assign the layers that all of them read to one of these nodes"))
 }

@@ -1,7 +1,7 @@
 //! The order of modules: dependencies first, otherwise as listed.
 
 use std::collections::{BTreeMap, HashSet};
-use suil_base::core::{Place, Problem, Problems, nearest::find_nearest};
+use suil_base::core::{Place, Problem, Problems, digraph::find_cycles, nearest::find_nearest};
 
 /// The dependencies of each module, with the place of every name.
 #[derive(Clone, Debug, Default)]
@@ -42,10 +42,7 @@ impl ModuleGraph {
                 problems.push(self.suggest_module(problem, name).at(*place).expected("expected the name of a module"));
             }
         }
-        let mut done = HashSet::new();
-        for module in self.requires.keys() {
-            problems.extend(self.cycles_from(module, &mut done));
-        }
+        problems.extend(list_cycle_problems(&self.requires, "modules require each other", "requires"));
         problems
     }
 
@@ -57,32 +54,6 @@ impl ModuleGraph {
             }
             None => problem.help(format!("`suil modules` lists all {}", self.requires.len())),
         }
-    }
-
-    fn cycles_from<'a>(&'a self, start: &'a str, done: &mut HashSet<&'a str>) -> Problems {
-        let mut problems = Vec::new();
-        let mut trail: Vec<(&str, usize)> = vec![(start, 0)];
-        while let Some(top) = trail.last_mut() {
-            let (module, next) = *top;
-            top.1 += 1;
-            if done.contains(module) {
-                trail.pop();
-                continue;
-            }
-            let Some((name, place)) = self.edges(module).get(next) else {
-                done.insert(module);
-                trail.pop();
-                continue;
-            };
-            if let Some(from) = trail.iter().position(|(other, _)| other == name) {
-                let path: Vec<&str> = trail.iter().skip(from).map(|(other, _)| *other).chain([name.as_str()]).collect();
-                let what = format!("modules require each other in a cycle: {}", path.join(" -> "));
-                problems.push(Problem::new(what).at(*place).help("remove one of these from its `requires`"));
-            } else if let Some((name, _)) = self.requires.get_key_value(name) {
-                trail.push((name, 0));
-            }
-        }
-        problems
     }
 
     /// Returns `listed` and all their dependencies, each once, dependencies first. Unknown names keep their position. A
@@ -110,6 +81,19 @@ impl ModuleGraph {
         }
         order
     }
+}
+
+/// A problem for each cycle among names, at the name that closes it. `lists` has the value of `key` for each name.
+pub(super) fn list_cycle_problems(lists: &BTreeMap<String, Vec<(String, Place)>>, what: &str, key: &str) -> Problems {
+    let edges = lists.iter().flat_map(|(from, list)| list.iter().map(move |(to, place)| (&**from, &**to, *place)));
+    let edges: Vec<(&str, &str, Place)> = edges.collect();
+    let problems = find_cycles(&edges, |(from, to, _)| (from, to)).into_iter().filter_map(|cycle| {
+        let (_, first, place) = cycle.last()?;
+        let names: Vec<&str> = cycle.iter().map(|(from, ..)| *from).chain([*first]).collect();
+        let problem = Problem::new(format!("{what} in a cycle: {}", names.join(" -> ")));
+        Some(problem.at(*place).help(format!("remove one of these from its `{key}`")))
+    });
+    problems.collect()
 }
 
 /// Returns `listed` without repeated names; the first of each stays.

@@ -1,5 +1,6 @@
 //! The order of roles: `after` in role files.
 
+use super::module_graph::list_cycle_problems;
 use super::node_roles::NodeRoles;
 use super::workspace::Workspace;
 use super::yaml_layer::collect_problems;
@@ -71,7 +72,7 @@ impl Workspace {
             open.extend(found.iter().map(|(name, _)| name.clone()));
             edges.insert(role, found);
         }
-        problems.extend(find_cycles(&edges));
+        problems.extend(list_cycle_problems(&edges, "roles come after each other", "after"));
         problem::sort(&mut problems);
         if !problems.is_empty() {
             return Err(problems);
@@ -121,35 +122,6 @@ fn find_all_before(edges: &RoleEdges, role: &str) -> BTreeSet<String> {
         }
     }
     found
-}
-
-/// Every cycle once, written out.
-fn find_cycles(edges: &RoleEdges) -> Problems {
-    let mut problems = Problems::new();
-    let mut done: BTreeSet<&str> = BTreeSet::new();
-    for start in edges.keys() {
-        let mut trail: Vec<(&str, usize)> = vec![(start, 0)];
-        while let Some(top) = trail.last_mut() {
-            let (role, next) = *top;
-            top.1 += 1;
-            let edge = if done.contains(role) { None } else { edges.get(role).and_then(|names| names.get(next)) };
-            let Some((name, place)) = edge else {
-                done.insert(role);
-                trail.pop();
-                continue;
-            };
-            match trail.iter().position(|(other, _)| other == name) {
-                Some(from) => {
-                    let roles = trail.iter().skip(from).map(|(role, _)| *role).chain([name.as_str()]);
-                    let what =
-                        format!("roles come after each other in a cycle: {}", roles.collect::<Vec<_>>().join(" -> "));
-                    problems.push(Problem::new(what).at(*place).help("remove one of these from its `after`"));
-                }
-                None => trail.push((name, 0)),
-            }
-        }
-    }
-    problems
 }
 
 #[cfg(test)]

@@ -1,13 +1,13 @@
 //! Finds the stacks that a change affects. The result depends only on a graph and a list of paths.
 
 use super::changed_path_index::ChangedPathIndex;
-use super::digraph::Digraph;
 use super::stack_order::StackOrder;
 use super::{
     AffectedReason, AffectedSet, AffectedStack, CiMatrix, CiMatrixEntry, EdgeKind, Graph, GraphWarning,
     IndirectDependency, ModulePath, Stack, VertexKind, WarningCode, stack_key,
 };
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use suil_base::core::digraph::Digraph;
 
 /// The input of the search.
 #[derive(Clone, Debug, Default)]

@@ -1,9 +1,9 @@
 //! Checks a graph as a whole.
 
-use super::digraph::Digraph;
 use super::stack_order::{StackOrder, format_cycle};
 use super::{EdgeKind, Graph, GraphWarning, VertexKind, WarningCode};
 use std::collections::{BTreeSet, HashMap};
+use suil_base::core::digraph::Digraph;
 
 /// The results of the check.
 #[derive(Clone, PartialEq, Debug, Default)]

@@ -1,31 +1,40 @@
 //! Patterns for whole paths: `*` matches within a name, `**` any number of names; also `?`, `[a-z]`, `{a,b}`, `\`.
 
-use suil_base::core::glob_matcher::{self, GlobStep, match_sequence, parse_class};
+use super::globset_syntax::{compile_globs, format_steps};
+use regex::Regex;
+use std::sync::{Arc, OnceLock};
+use suil_base::core::glob_matcher::{GlobStep, parse_class};
 
 /// The largest number of patterns from the braces of one pattern.
 const MOST: usize = 256;
 
+/// Patterns up to this length always fit into the memory of an expression.
+const SHORT: usize = 1024;
+
 /// A parsed pattern.
 #[derive(Clone, Debug)]
 pub struct PathGlob {
-    /// The pattern matches if one of these does.
-    ways: Vec<Vec<GlobSegment>>,
+    /// The literal names at the beginning of every match.
+    fixed: Vec<String>,
+    /// One of these must match the other names. Each name ends with `/`, so that `stacks/**` matches `stacks`.
+    globs: Vec<String>,
+    /// Compiled when a path first has the fixed names: a tree may have a pattern for each stack.
+    matcher: Arc<OnceLock<Option<Regex>>>,
 }
 
-#[derive(Clone, PartialEq, Debug)]
-enum GlobSegment {
-    /// `**`
-    Any,
-    /// A literal name.
-    Name(String),
-    Steps(Vec<GlobStep>),
+/// The pattern of one name.
+struct GlobSegment {
+    /// In the syntax of `globset`.
+    glob: String,
+    /// The name, if the pattern is literal.
+    name: Option<String>,
 }
 
 impl PathGlob {
     /// # Errors
-    /// A bracket or a brace is not closed, or there are too many combinations.
+    /// A bracket or a brace is not closed, or the pattern is too large.
     pub fn new(pattern: &str) -> Result<PathGlob, &'static str> {
-        let mut ways = Vec::new();
+        let mut ways: Vec<Vec<GlobSegment>> = Vec::new();
         let mut plain = vec![pattern.to_owned()];
         let mut made = 1;
         while let Some(text) = plain.pop() {
@@ -42,35 +51,39 @@ impl PathGlob {
                 ),
             }
         }
-        Ok(PathGlob { ways })
+        let fixed: Vec<String> = match ways.as_slice() {
+            [way] => way.iter().map_while(|segment| segment.name.clone()).collect(),
+            _ => Vec::new(),
+        };
+        let join = |way: &Vec<GlobSegment>| way.iter().skip(fixed.len()).flat_map(|one| [&*one.glob, "/"]).collect();
+        let glob = PathGlob { globs: ways.iter().map(join).collect(), fixed, matcher: Arc::default() };
+        if glob.globs.iter().map(String::len).sum::<usize>() > SHORT && glob.matcher().is_none() {
+            return Err("it is too long");
+        }
+        Ok(glob)
+    }
+
+    fn matcher(&self) -> Option<&Regex> {
+        self.matcher.get_or_init(|| compile_globs(&self.globs)).as_ref()
     }
 
     /// True if the whole `path` matches.
     pub fn matches(&self, path: &str) -> bool {
-        let names: Vec<&str> = path.split('/').filter(|name| !name.is_empty()).collect();
-        self.ways
-            .iter()
-            .any(|way| match_sequence(way, &names, |part| *part == GlobSegment::Any, |part, name| part.matches(name)))
+        let mut names = path.split('/').filter(|name| !name.is_empty());
+        if !self.fixed.iter().all(|fixed| names.next() == Some(fixed)) {
+            return false;
+        }
+        let rest: String = names.flat_map(|name| [name, "/"]).collect();
+        match self.globs.as_slice() {
+            [glob] if glob.is_empty() => rest.is_empty(),
+            [glob] if glob == "**/" => true,
+            _ => self.matcher().is_some_and(|matcher| matcher.is_match(&rest)),
+        }
     }
 
     /// The literal names at the beginning of every match.
     pub fn fixed_prefix(&self) -> String {
-        let [way] = self.ways.as_slice() else { return String::new() };
-        let names = way.iter().map_while(|part| match part {
-            GlobSegment::Name(name) => Some(name.as_str()),
-            _ => None,
-        });
-        names.collect::<Vec<_>>().join("/")
-    }
-}
-
-impl GlobSegment {
-    fn matches(&self, name: &str) -> bool {
-        match self {
-            GlobSegment::Any => true,
-            GlobSegment::Name(own) => own == name,
-            GlobSegment::Steps(steps) => glob_matcher::matches(steps, name),
-        }
+        self.fixed.join("/")
     }
 }
 
@@ -113,9 +126,6 @@ fn expand_braces(pattern: &str) -> Result<Option<Vec<String>>, &'static str> {
 }
 
 fn parse_segment(name: &str) -> Result<GlobSegment, &'static str> {
-    if name == "**" {
-        return Ok(GlobSegment::Any);
-    }
     let chars: Vec<char> = name.chars().collect();
     let mut steps = Vec::new();
     let mut at = 0;
@@ -140,10 +150,7 @@ fn parse_segment(name: &str) -> Result<GlobSegment, &'static str> {
         GlobStep::Char(c) => Some(*c),
         _ => None,
     });
-    Ok(match plain.collect::<Option<String>>() {
-        Some(name) => GlobSegment::Name(name),
-        None => GlobSegment::Steps(steps),
-    })
+    Ok(GlobSegment { glob: format_steps(&steps), name: plain.collect() })
 }
 
 #[cfg(test)]
@@ -170,6 +177,19 @@ mod tests {
             ("[a-c]x", "dx", false),
             ("a\\*", "a*", true),
             ("a\\*", "ab", false),
+            ("*/**", "stacks", true),
+            ("caf?", "café", true),
+            ("caf??", "café", false),
+            ("[à-ü][!é]", "éè", true),
+            ("*\\\\xc3", "a\\xc3", true),
+            ("*\\{a\\}\\[0]}", "x{a}[0]}", true),
+            ("[]-a][+--][a!]", "^-!", true),
+            ("[z-a]", "m", false),
+            ("[[:alpha:]]", "a]", true),
+            ("a[!x]b", "a/b", false),
+            ("***", "a/b", false),
+            ("a{,/b}", "a", true),
+            ("**/a", "x\ny//a/", true),
         ];
         for (pattern, path, want) in table {
             assert_eq!(PathGlob::new(pattern).expect(pattern).matches(path), want, "{pattern} {path}");
@@ -182,6 +202,12 @@ mod tests {
             assert!(PathGlob::new(pattern).is_err(), "{pattern}");
         }
         assert!(PathGlob::new(&"{a,b}".repeat(9)).is_err());
+    }
+
+    #[test]
+    fn a_long_pattern_matches_or_is_refused() {
+        assert!(PathGlob::new(&"?".repeat(SHORT - 1)).expect("a glob").matches(&"é".repeat(SHORT - 1)));
+        assert_eq!(PathGlob::new(&"?".repeat(50_000)).err(), Some("it is too long"));
     }
 
     #[test]

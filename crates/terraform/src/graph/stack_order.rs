@@ -1,8 +1,8 @@
 //! The order of stacks, if there is one.
 
-use super::digraph::Digraph;
 use super::{EdgeKind, Graph, VertexKind};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use suil_base::core::digraph::Digraph;
 
 /// The stacks of a graph with the edges that order them. Indexes are in the order of keys.
 pub struct StackOrder<'a> {

@@ -1,6 +1,5 @@
 //! Collects the results of blocks that read states: edges, and warnings about blocks without an edge.
 
-use super::digraph::Digraph;
 use super::edges::{format_arrow, format_keys};
 use super::instances::ResolvedStack;
 use super::scanned_tree::ScanFindings;
@@ -8,6 +7,7 @@ use super::state_reads::StateRead;
 use super::terraform_folder::display_folder;
 use super::{Edge, EdgeKind, StateBlock, TreePlace, WarningCode};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use suil_base::core::digraph::Digraph;
 
 /// The results of blocks that read states.
 #[derive(Debug, Default)]

@@ -1,11 +1,11 @@
 //! Directed graphs of numbers: components, cycles, levels. If the nodes are numbered in the order of their keys, all
 //! results are in that order, too.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::{BTreeMap, HashSet, VecDeque};
 
 /// For each node, those that it needs.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Digraph {
+pub struct Digraph {
     needs: Vec<Vec<usize>>,
 }
 
@@ -196,6 +196,28 @@ impl Digraph {
     }
 }
 
+/// The cycles among `edges`, each as its edges in order: one for each component, and each edge from a node to itself.
+/// A cycle begins at the node that `edges` names first. `ends` returns the two nodes of an edge.
+pub fn find_cycles<'a, E, N: Ord>(edges: &'a [E], ends: impl Fn(&'a E) -> (N, N)) -> Vec<Vec<&'a E>> {
+    let mut numbers = BTreeMap::new();
+    let mut number = |node: N| {
+        let next = numbers.len();
+        *numbers.entry(node).or_insert(next)
+    };
+    let mut numbered = BTreeMap::new();
+    for edge in edges {
+        let (from, to) = ends(edge);
+        numbered.entry((number(from), number(to))).or_insert(edge);
+    }
+    let mut cycles = Digraph::new(numbers.len(), numbered.keys().copied()).cycles();
+    cycles.extend(numbered.keys().filter(|(from, to)| from == to).map(|(from, to)| vec![*from, *to]));
+    cycles.sort();
+    let list_edges = |cycle: &Vec<usize>| {
+        cycle.iter().zip(cycle.iter().skip(1)).filter_map(|(from, to)| numbered.get(&(*from, *to)).copied()).collect()
+    };
+    cycles.iter().map(list_edges).collect()
+}
+
 fn collect_nearest(
     digraph: &Digraph,
     node: usize,
@@ -235,6 +257,12 @@ mod tests {
         assert_eq!(digraph.cycles(), [vec![0, 1, 2, 0], vec![4, 5, 4]]);
         let chords = Digraph::new(4, [(0, 1), (1, 2), (2, 3), (3, 0), (2, 0)]);
         assert_eq!(chords.cycles(), [vec![0, 1, 2, 0]]);
+    }
+
+    #[test]
+    fn cycles_of_names_are_returned_as_their_edges() {
+        let edges = ["ac", "bc", "cb", "dd", "de"];
+        assert_eq!(find_cycles(&edges, |edge| edge.split_at(1)), [vec![&"cb", &"bc"], vec![&"dd"]]);
     }
 
     #[test]
