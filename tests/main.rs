@@ -54,6 +54,7 @@ mod system_resources; // packages, services, users: facts in, plan out
 mod graph_corpus; // tests/conformance/infra-graph: stacks, their order, what a change affects
 mod hcl_values; // values of tfvars files as Terraform reads them
 mod layer_corpus; // tests/conformance/stacks: each layer rendered, byte for byte
+mod released_plans; // saved plans of released commits
 mod render_layers; // `suil infra render`
 mod run_store; // the store of stack runs, on SQLite and PostgreSQL
 mod secret_envelopes; // encrypted values of tfvars files

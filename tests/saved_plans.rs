@@ -243,16 +243,9 @@ const MATTERS: &[(&str, Change, &[&str])] = &[
         &["module `other` was removed since the plan was made", "in the plan app, other"],
     ),
     (
-        "the version of suil",
-        |sandbox| forge(sandbox, |plan| plan["suil"] = json!("0.0.1")),
-        &["this is suil 0.1.0, and the plan was made by suil 0.0.1"],
-    ),
-    (
         "the version of suil by hand",
-        |sandbox| {
-            sandbox.write("plan.json", &sandbox.read("plan.json").replace("\"suil\": \"0.1.0\"", "\"suil\": \"0.0.1\""))
-        },
-        &["the plan was made by suil 0.0.1", "`plan.json` was edited after suil wrote it"],
+        |sandbox| sandbox.write("plan.json", &sandbox.read("plan.json").replace("\"suil\": \"", "\"suil\": \"1")),
+        &["`plan.json` was edited after suil wrote it"],
     ),
     (
         "the release of the system",
@@ -304,6 +297,7 @@ fn every_input_that_matters_is_named_and_nothing_is_changed() {
 
 /// Changes that cannot alter an operation must not make the plan invalid.
 const HARMLESS: &[(&str, Change)] = &[
+    ("the version of suil", |sandbox| forge(sandbox, |plan| plan["suil"] = json!("0.0.1"))),
     ("nothing", |_| ()),
     ("a comment and another layout of the data", |sandbox| sandbox.data("# more\napp:   {workers:   4}  # so many\n")),
     ("the order of keys", |sandbox| sandbox.write("data/roles/demo.yaml", "other: {}\nmodules: [app, other]\n")),
@@ -636,7 +630,14 @@ fn a_file_that_is_no_whole_plan_is_refused_without_a_word_of_rust() {
         assert!(!ran.stderr.contains("panicked") && !ran.stderr.contains("serde"), "{}", ran.stderr);
     }
     sandbox.write("plan.json", &whole.replace("\"version\": 1", "\"version\": 2"));
-    refused(&sandbox, &["`plan.json` is a plan of version 2", "expected version 1", "it was made by suil 0.1.0"]);
+    refused(
+        &sandbox,
+        &[
+            "`plan.json` is a plan of version 2",
+            "expected version 1",
+            concat!("it was made by suil ", env!("CARGO_PKG_VERSION")),
+        ],
+    );
     fs::write(sandbox.path().join("plan.json"), b"\xff\xfe").expect("a file");
     let ran = sandbox.suil(&["apply", "--plan", "plan.json", "--confirm"]).expect(1);
     assert!(ran.stderr.contains("`plan.json`: it is not UTF-8"), "{}", ran.stderr);

@@ -1,10 +1,9 @@
 //! Finds the inputs that have changed since a plan was made, and decides whether the plan is still valid.
 //!
-//! These must be the same: the version of suil, the nodes, their connections, systems, modules and code. Values and
+//! These must be the same: the nodes, their connections, systems, modules and code. Values and
 //! facts may change as long as every operation stays the same. If an operation differs, the changed inputs behind it
-//! are named.
+//! are named. The version of suil that made the plan does not count.
 
-use super::plan_reader::OWN;
 use super::{ModuleCode, SavedModule, SavedNode, SavedOperation, SavedPlan};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{Place, Problem, Problems, problem::ProblemKind};
@@ -28,11 +27,6 @@ impl ChangedInput {
     }
 }
 
-/// Another version of suil may run other code for the same operation.
-pub fn other_version_problem(made_by: &str) -> Problem {
-    Problem::new(format!("this is suil {OWN}, and the plan was made by suil {made_by}")).kind(ProblemKind::Refused)
-}
-
 /// Checks everything that is known before suil connects. `now` contains the nodes of the plan's selection, as known
 /// from their last probes.
 ///
@@ -44,12 +38,8 @@ pub fn check_before_connecting(
     code: &BTreeMap<String, ModuleCode>,
     places: &PlaceFinder<'_>,
 ) -> Result<(), Problems> {
-    let mut moved = Vec::new();
+    let mut moved = compare_modules(saved, code);
     let mut values = Vec::new();
-    if saved.suil != OWN {
-        moved.push(ChangedInput::new(other_version_problem(&saved.suil).what));
-    }
-    moved.extend(compare_modules(saved, code));
     for (was, is) in pair_nodes(saved, now) {
         moved.extend(compare_connections(was, is, places));
         // The last probe may be out of date, and the modules and values depend on it.

@@ -66,9 +66,6 @@ fn edited_plan_problems(path: &str, saved: &SavedPlan) -> Problems {
         };
         problems.extend(node.operations.iter().enumerate().filter_map(wrong));
     }
-    if saved.suil != OWN {
-        problems.push(super::changed_inputs::other_version_problem(&saved.suil));
-    }
     problems
         .push(Problem::new(format!("`{path}` was edited after suil wrote it: its digest does not match")).help(AGAIN));
     problems.into_iter().map(|problem| problem.kind(ProblemKind::Refused)).collect()

@@ -1,0 +1,50 @@
+//! Saved plans of released commits. Each archive has the plan, its workspace, and `/tmp/suil-demo` as the plan found it.
+
+use crate::common::processes::CommandOutput;
+use std::fs;
+use std::process::Command;
+use suil_hosts::plan::saved_plan::SavedPlan;
+
+const ARCHIVES: [&[u8]; 2] =
+    [include_bytes!("released_plans/1bbea95.tar.gz"), include_bytes!("released_plans/aeb2717.tar.gz")];
+
+fn unpack(archive: &[u8]) -> (tempfile::TempDir, String) {
+    let folder = tempfile::tempdir().expect("a folder");
+    tar::Archive::new(flate2::read::GzDecoder::new(archive)).unpack(folder.path()).expect("an archive");
+    let plan = fs::read_to_string(folder.path().join("plan.json")).expect("a plan");
+    (folder, plan)
+}
+
+#[test]
+fn plans_of_released_commits_open() {
+    for (_folder, text) in ARCHIVES.map(unpack) {
+        let (plan, _) = SavedPlan::read("plan.json", &text).expect("a plan");
+        assert_eq!((plan.suil.as_str(), plan.nodes[0].operations.len()), ("0.1.0", 2));
+    }
+}
+
+/// The plans name their folder and their system, so suil gets a `/tmp` and an os-release of its own.
+const APPLY: &str = r#"
+mv demo-state suil-demo
+printf 'ID=debian\nVERSION_ID=12\n' >os-release
+touch suil
+mount --bind "$0" suil
+mount --bind os-release /etc/os-release
+mount --rbind . /tmp
+cd /tmp/workspace
+exec ../suil apply --plan ../plan.json --confirm
+"#;
+
+#[test]
+#[ignore = "needs root"]
+fn plans_of_released_commits_are_applied() {
+    for (folder, plan) in ARCHIVES.map(unpack) {
+        let mut command = Command::new("unshare");
+        command.args(["--mount", "sh", "-ec", APPLY, env!("CARGO_BIN_EXE_suil")]).current_dir(folder.path());
+        command.env_clear().envs([("PATH", "/usr/bin:/bin"), ("HOME", "/tmp"), ("XDG_STATE_HOME", "/tmp")]);
+        CommandOutput::from(command.output().expect("unshare")).expect(0);
+        let plan: serde_json::Value = serde_json::from_str(&plan).expect("JSON");
+        let page = fs::read(folder.path().join("suil-demo/status.txt")).expect("the page");
+        assert_eq!(plan["nodes"][0]["operations"][0]["uploads"][0]["sha256"], suil_base::core::digest::sha256(&page));
+    }
+}
