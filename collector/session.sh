@@ -531,7 +531,11 @@ suil_await_work() {
 
 # Prints the architecture, the list of processors, and the memory in KiB, each if the node says it. The files need no
 # process, but kernels before 6.1 have no file for the architecture.
+# Prints `container yes` if systemd, Docker, Podman or LXC has left its mark of a container.
 suil_hardware() {
+	for suil_line in /run/systemd/container /.dockerenv /run/.containerenv /dev/.lxc-boot-id /dev/.lxc; do
+		[ ! -e "$suil_line" ] || printf 'container yes\n'
+	done
 	{ read -r suil_line </proc/sys/kernel/arch; } 2>/dev/null || suil_line=$(uname -m) || return 0
 	printf 'architecture %s\n' "$suil_line"
 	{ read -r suil_line </sys/devices/system/cpu/online && printf 'cpus %s\n' "$suil_line"; } 2>/dev/null

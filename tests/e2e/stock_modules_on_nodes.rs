@@ -19,7 +19,7 @@ fn workspace() -> tempfile::TempDir {
     let fleet = fleet_dir();
     let more = format!(
         "deployment:\n  ssh_host: {}\n  ssh_key: {}\n  ssh_options: [UserKnownHostsFile={}, IdentitiesOnly=yes]\n\
-         ssh:\n  allow_users: [root]\ntime:\n  # The clock of a container is its host's.\n  client: none\n",
+         ssh:\n  allow_users: [root]\n",
         node_address(NODE),
         fleet.join("key").display(),
         fleet.join("known_hosts").display(),

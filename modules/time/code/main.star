@@ -19,6 +19,10 @@ def resources(config):
     client = config.client or ("timesyncd" if family in ("debian", "arch") else "chrony")
     if client == "timesyncd" and family == "alpine":
         fail("time: Alpine has no timesyncd: set `client` to chrony or none")
+
+    # A container has the clock of its host, and systemd does not start timesyncd there.
+    if config.suil.container and config.client != "chrony":
+        client = "none"
     keeper = {"none": nothing, "chrony": chrony, "timesyncd": timesyncd}[client]
 
     # Alpine comes without time zones.

@@ -74,8 +74,8 @@ impl ModuleTestCase {
     }
 }
 
-const NODE_KEYS: [&str; 10] =
-    ["name", "role", "family", "release", "id", "architecture", "cpus", "memory", "ssh_user", "ssh_port"];
+const NODE_KEYS: [&str; 11] =
+    ["name", "role", "family", "release", "id", "architecture", "cpus", "memory", "container", "ssh_user", "ssh_port"];
 
 struct ModuleTestReader<'a> {
     root: &'a YamlValue,
@@ -105,6 +105,7 @@ impl ModuleTestReader<'_> {
             architecture: Some(text("architecture", &usual.architecture)),
             cpus: Some(number("cpus", usual.cpus)),
             memory: Some(number("memory", usual.memory)),
+            is_container: Some(field("container") == Some(PlainValue::Bool(true))),
             ssh_user: text("ssh_user", "root"),
             ssh_port: field("ssh_port").and_then(|port| port.as_int()?.try_into().ok()).unwrap_or(22),
         }

@@ -11,12 +11,14 @@ pub struct NodeHardware {
     pub cpus: i64,
     /// In MiB.
     pub memory: i64,
+    /// True if the node shares the kernel and the clock of its host.
+    pub is_container: bool,
 }
 
 impl NodeHardware {
     /// The hardware of an ordinary small server, to check modules for a node whose hardware is not known.
     pub fn example() -> NodeHardware {
-        NodeHardware { architecture: "x86_64".to_owned(), cpus: 2, memory: 2048 }
+        NodeHardware { architecture: "x86_64".to_owned(), cpus: 2, memory: 2048, is_container: false }
     }
 
     /// The hardware in the facts of a probe. `None` if one of the facts is missing, as in files of earlier releases.
@@ -26,6 +28,7 @@ impl NodeHardware {
             architecture: facts.get("architecture")?.as_str().filter(|name| !name.is_empty())?.to_owned(),
             cpus: number("cpus")?,
             memory: number("memory")?,
+            is_container: facts.get("container") == Some(&PlainValue::Bool(true)),
         })
     }
 }

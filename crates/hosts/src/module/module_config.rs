@@ -93,11 +93,12 @@ pub struct ModuleConfigHeader {
     pub release: PlainValue,
     /// The distribution within its family, such as `ubuntu`; `None` if the node was never probed.
     pub id: Option<String>,
-    /// As `uname -m` prints it; `None` if the node was never probed, as for the next two.
+    /// As `uname -m` prints it; `None` if the node was never probed, as for the next three.
     pub architecture: Option<String>,
     pub cpus: Option<i64>,
     /// In MiB.
     pub memory: Option<i64>,
+    pub is_container: Option<bool>,
     pub ssh_user: String,
     /// The port that suil connects to.
     pub ssh_port: u16,
@@ -114,6 +115,7 @@ impl ModuleConfigHeader {
             ("architecture", PlainValue::from(self.architecture.as_deref())),
             ("cpus", PlainValue::from(self.cpus.map(PlainValue::Int))),
             ("memory", PlainValue::from(self.memory.map(PlainValue::Int))),
+            ("container", PlainValue::from(self.is_container.map(PlainValue::Bool))),
             ("ssh_user", PlainValue::from(&self.ssh_user)),
             ("ssh_port", PlainValue::from(i64::from(self.ssh_port))),
         ])

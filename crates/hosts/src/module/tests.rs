@@ -109,6 +109,7 @@ pub fn header() -> ModuleConfigHeader {
         id: Some("debian".to_owned()),
         architecture: Some("x86_64".to_owned()),
         cpus: Some(2),
+        is_container: Some(false),
         memory: Some(2048),
         ssh_user: "deploy".to_owned(),
         ssh_port: 22,

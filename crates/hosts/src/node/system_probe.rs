@@ -22,6 +22,7 @@ pub struct SystemProbe {
     pub cpus: i64,
     /// In MiB; 0 if the node does not say.
     pub memory: i64,
+    pub is_container: bool,
     /// The login user, if ssh chose it.
     pub ssh_user: Option<String>,
     /// The port at which the session arrived, if it is not that of the data.
@@ -44,6 +45,7 @@ impl SystemProbe {
             ("architecture", PlainValue::from(&self.architecture)),
             ("cpus", PlainValue::from(self.cpus)),
             ("memory", PlainValue::from(self.memory)),
+            ("container", PlainValue::from(self.is_container)),
         ]);
         if let Some(user) = &self.ssh_user {
             facts.set("ssh_user", user);
@@ -73,6 +75,7 @@ pub(super) struct SessionGreeting {
     pub cpus: String,
     /// In KiB.
     pub memory: String,
+    pub is_container: bool,
     /// Earlier sessions that restored the saved access: whether they restored all of it, and their names.
     pub taken: Vec<(bool, String)>,
     /// The holder of the node's lock, in the format of [`super::node_lock::format_lock_holder`].
@@ -105,6 +108,7 @@ impl SessionGreeting {
                 Some(("machine", value)) => greeting.machine = Some(value.to_owned()),
                 Some(("cpus", value)) => greeting.cpus = value.to_owned(),
                 Some(("memory", value)) => greeting.memory = value.to_owned(),
+                Some(("container", _)) => greeting.is_container = true,
                 Some(("taken", value)) => {
                     let (word, name) = value.split_once(' ').unwrap_or((value, ""));
                     greeting.taken.push((word == "back", name.to_owned()));
@@ -162,6 +166,7 @@ impl SessionGreeting {
             architecture: if is_plain_word(&self.architecture) { self.architecture.clone() } else { String::new() },
             cpus: count_cpus(&self.cpus),
             memory: round_memory(self.memory.parse().unwrap_or(0)),
+            is_container: self.is_container,
             ssh_user: None,
             ssh_port: None,
             root: self.acts_as == "0",

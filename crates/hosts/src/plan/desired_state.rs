@@ -474,6 +474,7 @@ pub fn build_header(entry: &NodeEntry, ssh_user: &str) -> ModuleConfigHeader {
         architecture: hardware.map(|own| own.architecture.clone()),
         cpus: hardware.map(|own| own.cpus),
         memory: hardware.map(|own| own.memory),
+        is_container: hardware.map(|own| own.is_container),
         ssh_user: choose_login_user(entry, ssh_user),
         ssh_port: entry.system.login.port.or_else(|| port?.parse().ok()).unwrap_or(22),
     }

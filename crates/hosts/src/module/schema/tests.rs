@@ -31,7 +31,7 @@ fn checked(schema: &str, yaml: &str) -> Result<PlainValue, String> {
 fn defaults_fill_what_is_not_there_in_the_order_of_the_schema() {
     let found = checked(SCHEMA, "").expect("config");
     let want = "{\"suil\":{\"node\":\"n1.example.net\",\"role\":\"solo\",\"family\":\"debian\",\"release\":12,\
-                \"id\":\"debian\",\"architecture\":\"x86_64\",\"cpus\":2,\"memory\":2048,\"ssh_user\":\"deploy\",\"ssh_port\":22},\"workers\":2,\"version\":null,\"sites\":[],\"users\":{},\"mode\":\"prod\",\
+                \"id\":\"debian\",\"architecture\":\"x86_64\",\"cpus\":2,\"memory\":2048,\"container\":false,\"ssh_user\":\"deploy\",\"ssh_port\":22},\"workers\":2,\"version\":null,\"sites\":[],\"users\":{},\"mode\":\"prod\",\
                 \"ports\":[80],\"net\":null,\"ratio\":null,\"log\":{\"level\":\"info\"},\"key\":null,\"extra\":null}";
     assert_eq!(found.to_json_line(), want);
 }

@@ -1,3 +1,0 @@
-time:
-  # systemd-timesyncd is not part of this release.
-  client: chrony

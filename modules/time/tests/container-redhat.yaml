@@ -1,0 +1,4 @@
+node: {family: redhat, release: 9, container: true}
+config: {}
+resources:
+  - timezone Etc/UTC

@@ -1,0 +1,5 @@
+about: timesyncd does not start in a container
+node: {container: true}
+config: {client: timesyncd}
+resources:
+  - timezone Etc/UTC
