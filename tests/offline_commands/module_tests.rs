@@ -100,3 +100,40 @@ fn a_value_adds_no_line_to_a_unit_or_a_crontab() {
     let left = sandbox.run(&["test"]);
     assert_eq!(left.status, 0, "{}{}", left.stdout, left.stderr);
 }
+
+#[test]
+fn a_wrong_content_is_shown_as_a_diff() {
+    let failed =
+        surf("config: {port: 80}\nresources:\n  - file /etc/surf: {content: port=81}\n").run(&["test", "surf"]);
+    let want = "\
+note: --- expected
+      +++ found
+      @@ -1 +1 @@
+      -port=81
+      \\ No newline at end of file
+      +port=80
+";
+    assert!(failed.status == 1 && failed.stderr.ends_with(want), "{failed:?}");
+}
+
+#[test]
+fn a_mapping_of_the_config_is_taken_wherever_a_dict_is() {
+    let sandbox = surf("config: {a: {x: 1}}\nresources: []\n");
+    sandbox.write("modules/surf/code/config.star", "Config = schema(a = t.map(t.int()))\n");
+    let main = r#"
+def resources(config):
+    for a in [config.a, json.decode('{"x": 1}')]:
+        updated, joined = {}, {}
+        updated.update(a)
+        joined |= a
+        dict(a)["x"] = 2
+        for made in [dict(a), dict(**a), (lambda x: {"x": x})(**a), {} | a, a | (a), updated, joined]:
+            if made != {"x": 1}:
+                fail(made)
+        if (1 | 2) | (4 & 4) | (3 + 1) * (1 + 1) != 15:
+            fail("`|` of numbers has changed")
+    return []
+"#;
+    sandbox.write("modules/surf/code/main.star", main);
+    sandbox.run(&["test", "surf"]).expect(0);
+}

@@ -3,6 +3,7 @@
 use super::absent_facts;
 use super::test_case::{ModuleTestCase, ModuleTestResource};
 use std::sync::Arc;
+use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem, Problems, digest};
 use suil_hosts::module::{Module, ModuleConfig};
 use suil_hosts::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
@@ -154,6 +155,15 @@ fn compare_resources(case: &ModuleTestCase, wanted: &[ModuleTestResource], found
     for (wanted, found) in wanted.iter().zip(found).filter(|(w, f)| w.kind == f.kind() && w.name == f.name()) {
         let state = found.wanted();
         for (name, value) in wanted.attributes.as_map().into_iter().flatten() {
+            if let ("content", Some(text), Some(FileContent::Bytes(bytes))) =
+                (name.as_str(), value.as_str(), &found.declaration().content)
+            {
+                if text.as_bytes() != &**bytes {
+                    let problem = case.problem(&format!("`content` of `{}` is not as expected", found.id()));
+                    problems.push(problem.at(wanted.place).note(format_diff(text, &String::from_utf8_lossy(bytes))));
+                }
+                continue;
+            }
             let (name, value) = match (name.as_str(), value) {
                 ("content", PlainValue::Str(text)) => ("sha256", PlainValue::from(digest::sha256(text.as_bytes()))),
                 (name, value) => (name, value.clone()),
@@ -171,6 +181,11 @@ fn compare_resources(case: &ModuleTestCase, wanted: &[ModuleTestResource], found
         }
     }
     problems
+}
+
+fn format_diff(expected: &str, found: &str) -> String {
+    let diff = similar::TextDiff::configure().timeout(Duration::from_secs(1)).diff_lines(expected, found);
+    diff.unified_diff().header("expected", "found").to_string().trim_end_matches('\n').to_owned()
 }
 
 /// Returns a value as text, so that `0644` and `"0644"` are equal in a test.

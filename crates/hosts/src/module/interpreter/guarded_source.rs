@@ -7,7 +7,7 @@
 use starlark::codemap::Span;
 use starlark::syntax::AstModule;
 use starlark_syntax::syntax::ast::{
-    ArgumentP, AssignOp, AstAssignTarget, AstExpr, AstStmt, ClauseP, ExprP, ForClauseP, StmtP,
+    ArgumentP, AssignOp, AstAssignTarget, AstExpr, AstStmt, BinOp, ClauseP, ExprP, ForClauseP, StmtP,
 };
 
 /// The operators that are replaced by function calls, each with its function.
@@ -73,6 +73,7 @@ impl GuardInsertions<'_> {
             AssignOp::Percent => "__suil_filled",
             AssignOp::LeftShift => "__suil_shifted",
             AssignOp::Add => "__suil_added",
+            AssignOp::BitOr => return self.call(value.span, "__suil_dict"),
             _ => return,
         };
         let range = target.span.begin().get() as usize..target.span.end().get() as usize;
@@ -90,16 +91,21 @@ impl GuardInsertions<'_> {
                     ExprP::Identifier(name) => match name.node.ident.as_str() {
                         "str" | "repr" | "fail" => Some("__suil_shown"),
                         "int" => Some("__suil_digits"),
+                        "dict" => Some("__suil_dict"),
                         _ => None,
                     },
+                    ExprP::Dot(_, method) if method.node == "update" => Some("__suil_dict"),
                     _ => None,
                 };
                 for argument in &arguments.args {
-                    if let (Some(guard), ArgumentP::Positional(given)) = (guard, &argument.node) {
-                        self.call(given.span, guard);
+                    match (guard, &argument.node) {
+                        (Some(guard), ArgumentP::Positional(given)) => self.call(given.span, guard),
+                        (_, ArgumentP::KwArgs(given)) => self.call(given.span, "__suil_dict"),
+                        _ => {}
                     }
                 }
             }
+            ExprP::Op(_, BinOp::BitOr, right) => self.call(right.span, "__suil_dict"),
             ExprP::FString(text) => {
                 let names: Vec<&str> = text
                     .expressions

@@ -3,7 +3,7 @@
 use super::limit::{check_memory, count_guard_call};
 use super::sized_range::SizedRange;
 use super::sized_text::SizedText;
-use super::starlark_mapping::as_dict;
+use super::starlark_mapping::{as_dict, unwrap_mapping};
 use starlark::environment::GlobalsBuilder;
 use starlark::starlark_module;
 use starlark::values::float::UnpackFloat;
@@ -182,6 +182,12 @@ pub fn add_size_guard_functions(builder: &mut GlobalsBuilder) {
     fn __suil_methods<'v>(owner: Value<'v>, heap: Heap<'v>) -> starlark::Result<Value<'v>> {
         count_guard_call();
         Ok(if owner.unpack_str().is_some() { SizedText::alloc(owner, heap) } else { owner })
+    }
+
+    /// A value in a place where the interpreter takes a dict, but no mapping of a config.
+    fn __suil_dict<'v>(value: Value<'v>) -> starlark::Result<Value<'v>> {
+        count_guard_call();
+        Ok(unwrap_mapping(value))
     }
 
     /// A value that is converted to text.

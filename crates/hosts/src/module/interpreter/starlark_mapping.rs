@@ -1,7 +1,8 @@
 //! A mapping with access by key and by attribute: `config["workers"]`, `config.workers`.
 //!
 //! Otherwise it behaves like a dict: `in`, `len`, iteration, `get`, `items`, `keys`, `values`, `==`, `|`. If a key has
-//! the name of one of these methods, the attribute is the method; use the index to get the key.
+//! the name of one of these methods, the attribute is the method; use the index to get the key. Where the interpreter
+//! only takes a real dict, as in `dict(x)` and `**x`, [`super::guarded_source`] unwraps the mapping.
 
 #![allow(unsafe_code, reason = "the interpreter's derive implements an unsafe marker trait; none is written here")]
 
@@ -26,7 +27,7 @@ pub fn as_dict<'v>(value: Value<'v>) -> Option<DictRef<'v>> {
 }
 
 /// The dict in a record; other values are returned unchanged.
-fn unwrap_mapping<'v>(value: Value<'v>) -> Value<'v> {
+pub fn unwrap_mapping<'v>(value: Value<'v>) -> Value<'v> {
     use starlark::values::ValueLike;
     value.downcast_ref::<StarlarkMapping>().map_or(value, |record| record.dict)
 }
