@@ -180,3 +180,19 @@ fn no_error_quotes_a_secret_that_is_written_in_plain_text() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     assert!(validate("password: CANARY\n  port: many").contains("4 |   port: many"));
 }
+
+#[test]
+fn jinja_in_data_gets_a_warning_and_templates_of_other_programs_do_not() {
+    let sandbox = super::workspace_lists::reef();
+    let jinja = ["{{ x }}", "/{{root}}/docs", "{{ a.b | default(1) }}", "{{ lookup('env', 'A') }}"];
+    let others = ["{{ .Name }}", "${{ github.sha }}", "{{ $labels.job }}", "{{ range .A }}x{{ end }}", "a\n{{ x }}"];
+    for text in jinja.iter().chain(&others) {
+        sandbox.write("data/nodes/kelp-01.yaml", &format!("role: reef\nsurf: {{hosts: !replace [{text:?}]}}\n"));
+        let said = sandbox.run(&["validate"]).expect(0).stderr;
+        assert_eq!(
+            said.contains("is not replaced") && said.contains("kelp-01.yaml:2:"),
+            jinja.contains(text),
+            "{text}"
+        );
+    }
+}

@@ -16,6 +16,7 @@ pub mod fact_dependency;
 mod group_layers;
 mod hierarchy;
 mod inventory;
+mod jinja_in_data;
 mod layer_keys;
 mod layer_pattern;
 mod layer_set;

@@ -2,6 +2,7 @@
 
 use super::build_catalogue::Catalogue;
 use super::group_layers;
+use super::jinja_in_data::check_jinja;
 use super::layer_keys::YamlLayerKind;
 use super::layer_pattern::LayerPattern;
 use super::node_selection::NodeSelection;
@@ -39,6 +40,7 @@ fn check_data_files(workspace: &Workspace, files: &[String], problems: &mut Prob
                 problems.extend(module.and_then(|module| unknown_module_problem(workspace, pattern, path, &module)));
                 if let Some(layer) = collect_problems(workspace.layer(path, YamlLayerKind::Other), problems).flatten() {
                     problems.extend(layer.problems.iter().cloned());
+                    check_jinja(&layer.data, problems);
                 }
             }
         }
@@ -77,6 +79,7 @@ fn check_module_files(workspace: &Workspace, problems: &mut Problems) {
         for rel in files.iter().filter(|rel| rel.ends_with(".yaml")) {
             if let Some(layer) = collect_problems(workspace.module_file(module, rel), problems).flatten() {
                 problems.extend(layer.problems.iter().cloned());
+                check_jinja(&layer.data, problems);
             }
         }
     }
