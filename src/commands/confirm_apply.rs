@@ -12,7 +12,7 @@ use suil_base::core::{Cancellation, Problem, problem::ProblemKind};
 pub fn confirm_apply(question: &str, cancellation: &Cancellation) -> Result<bool, Problem> {
     let question = question.to_owned();
     let ask = move || ui::prompt::confirm(&question, "apply without asking with `--confirm`");
-    ask_until_stopped(ask, cancellation)
+    ui::prompt::keep_terminal_modes(|| ask_until_stopped(ask, cancellation))
 }
 
 /// Time between two checks for Ctrl-C while the question is open.
@@ -31,16 +31,16 @@ pub fn ask_until_stopped<T: Default + Send + 'static>(
     std::thread::spawn(move || answer.send(ask()));
     loop {
         match told.recv_timeout(INTERRUPT_POLL_INTERVAL) {
+            Ok(Err(problem)) if problem.kind == ProblemKind::Interrupted => break,
             Ok(answer) => return answer,
             Err(mpsc::RecvTimeoutError::Disconnected) => return Ok(T::default()),
-            Err(mpsc::RecvTimeoutError::Timeout) if cancellation.is_requested() => {
-                // The terminal shows `^C` on the line of the question.
-                ui::print_stderr("\n");
-                return Err(Problem::new("interrupted, nothing was changed").kind(ProblemKind::Interrupted));
-            }
+            Err(mpsc::RecvTimeoutError::Timeout) if cancellation.is_requested() => break,
             Err(mpsc::RecvTimeoutError::Timeout) => {}
         }
     }
+    // The cursor is still on the line of the question.
+    ui::print_stderr("\n");
+    Err(Problem::new("interrupted, nothing was changed").kind(ProblemKind::Interrupted))
 }
 
 #[cfg(test)]

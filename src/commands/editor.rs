@@ -109,17 +109,20 @@ impl Editor {
     /// # Errors
     /// There is no terminal, or the user pressed Ctrl-C.
     pub fn confirm(&self, question: &'static str, instead: &'static str) -> Result<bool, Problems> {
-        let answer = self.runtime.block_on(async {
+        let answer = async {
             let asked = tokio::task::spawn_blocking(move || crate::ui::prompt::confirm(question, instead));
             let Ok(mut interrupt) = signal(SignalKind::interrupt()) else { return Ok(false) };
             let mut stop = self.stop.clone();
             tokio::select! {
-                answer = asked => answer.unwrap_or(Ok(false)),
+                answer = asked => match answer {
+                    Ok(Err(problem)) if problem.kind == ProblemKind::Interrupted => Err(edit_interrupted_problem()),
+                    answer => answer.unwrap_or(Ok(false)),
+                },
                 _ = interrupt.recv() => Err(edit_interrupted_problem()),
                 _ = stop.wait_for(|stop| *stop) => Err(edit_interrupted_problem()),
             }
-        });
-        Ok(answer?)
+        };
+        Ok(crate::ui::prompt::keep_terminal_modes(|| self.runtime.block_on(answer))?)
     }
 
     /// Ends without waiting for an open question.

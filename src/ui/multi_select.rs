@@ -13,7 +13,7 @@ pub struct SelectItem {
     pub detail: String,
 }
 
-/// Lets the user select items. `None` if the user pressed Esc or selected nothing.
+/// Lets the user select items; with none checked, Enter takes that under the cursor. `None` after Esc.
 ///
 /// # Errors
 /// There is no terminal; `instead` is the remedy.
@@ -37,9 +37,7 @@ pub fn select_items(title: &str, items: &[SelectItem], instead: &str) -> Result<
     match step? {
         SelectAction::Stop => Err(Problem::new("interrupted").kind(ProblemKind::Interrupted)),
         SelectAction::Leave => Ok(None),
-        SelectAction::On | SelectAction::Take => {
-            Ok(Some(list.checked.into_iter().collect::<Vec<_>>()).filter(|all| !all.is_empty()))
-        }
+        SelectAction::On | SelectAction::Take => Ok(Some(list.checked.into_iter().collect())),
     }
 }
 
@@ -77,7 +75,14 @@ impl<'a> MultiSelect<'a> {
         let matching = self.matching();
         match key {
             Key::CtrlC => return SelectAction::Stop,
-            Key::Enter => return SelectAction::Take,
+            Key::Enter => {
+                if self.checked.is_empty() {
+                    self.checked.extend(matching.get(self.cursor));
+                }
+                if !self.checked.is_empty() {
+                    return SelectAction::Take;
+                }
+            }
             Key::Escape if self.filter.is_empty() => return SelectAction::Leave,
             Key::Escape => self.filter.clear(),
             Key::ArrowUp => self.cursor = self.cursor.checked_sub(1).unwrap_or(matching.len().saturating_sub(1)),

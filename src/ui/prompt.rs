@@ -1,8 +1,11 @@
 //! Prompts the user. Without a terminal, the problem names the option that replaces the answer.
 
+use super::terminal_text::measure_width;
+use dialoguer::{Input, Password, theme::Theme};
 use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
-use std::io::{BufRead, IsTerminal};
-use suil_base::core::Problem;
+use std::fmt;
+use std::io::{ErrorKind, IsTerminal};
+use suil_base::core::{Problem, problem::ProblemKind};
 use zeroize::Zeroizing;
 
 /// The terminal for a prompt. The problem without a terminal names `question` and `instead`.
@@ -26,19 +29,49 @@ pub(super) fn explain_terminal_error(error: &std::io::Error) -> Problem {
     Problem::io("read from", std::path::Path::new("terminal"), error)
 }
 
-/// Asks a question. `y` or `yes` means yes; other answers and the end of the input mean no.
+/// Shows a question as `Apply? [y/N] `, and then as `Apply? yes`.
+struct QuestionTheme;
+
+impl Theme for QuestionTheme {
+    fn format_input_prompt(&self, f: &mut dyn fmt::Write, question: &str, _: Option<&str>) -> fmt::Result {
+        write!(f, "{}", format!("{question} [y/N] ").trim_start())
+    }
+
+    fn format_input_prompt_selection(&self, f: &mut dyn fmt::Write, question: &str, answer: &str) -> fmt::Result {
+        write!(f, "{}", format!("{question} {}", if is_yes(answer) { "yes" } else { "no" }).trim_start())
+    }
+}
+
+fn is_yes(answer: &str) -> bool {
+    matches!(answer.trim().to_lowercase().as_str(), "y" | "yes")
+}
+
+/// Prints all of `question` but a last line that fits beside an answer, and returns that line. dialoguer erases its
+/// prompt after the answer, and would miss a part of one that the terminal has wrapped.
+fn print_long_part<'a>(term: &console::Term, question: &'a str) -> Result<&'a str, Problem> {
+    let (before, last) = question.rsplit_once('\n').unwrap_or(("", question));
+    let fits = measure_width(last) + " [y/N] yes".len() < usize::from(term.size().1);
+    let (before, last) = if fits { (before, last) } else { (question, "") };
+    if !before.is_empty() {
+        term.write_line(before).map_err(|e| explain_terminal_error(&e))?;
+    }
+    Ok(last)
+}
+
+/// Asks a question. `y` or `yes` means yes; other answers and a closed terminal mean no.
 ///
 /// # Errors
 /// There is no terminal; `instead` is the remedy.
 pub fn confirm(question: &str, instead: &str) -> Result<bool, Problem> {
     let term = open_terminal(question, instead)?;
-    term.write_str(&format!("{question} [y/N] ")).map_err(|e| explain_terminal_error(&e))?;
-    let mut answer = String::new();
-    std::io::stdin().lock().read_line(&mut answer).map_err(|e| explain_terminal_error(&e))?;
-    if !answer.ends_with('\n') {
-        let _ = term.write_line("");
+    // `Confirm` reads single keys, and would take "no way" for yes.
+    let input = Input::<String>::with_theme(&QuestionTheme).with_prompt(print_long_part(&term, question)?);
+    match input.allow_empty(true).interact_on(&term).map_err(std::io::Error::from) {
+        Ok(answer) => Ok(is_yes(&answer)),
+        Err(e) if e.kind() == ErrorKind::UnexpectedEof => Ok(false),
+        Err(e) if e.kind() == ErrorKind::Interrupted => Err(Problem::new("interrupted").kind(ProblemKind::Interrupted)),
+        Err(e) => Err(explain_terminal_error(&e)),
     }
-    Ok(matches!(answer.trim().to_lowercase().as_str(), "y" | "yes"))
 }
 
 /// Asks for a text that is not shown while it is typed.
@@ -47,11 +80,11 @@ pub fn confirm(question: &str, instead: &str) -> Result<bool, Problem> {
 /// There is no terminal; `instead` is the remedy.
 pub fn read_secret(question: &str, instead: &str) -> Result<Zeroizing<String>, Problem> {
     let term = open_terminal(question, instead)?;
-    term.write_str(&format!("{question}: ")).map_err(|e| explain_terminal_error(&e))?;
-    term.read_secure_line().map(Zeroizing::new).map_err(|e| explain_terminal_error(&e))
+    let password = Password::new().with_prompt(print_long_part(&term, question)?).allow_empty_password(true);
+    password.report(false).interact_on(&term).map(Zeroizing::new).map_err(|e| explain_terminal_error(&e.into()))
 }
 
-/// Calls `ask`, and restores the modes of the terminal. A prompt that Ctrl-C ended would leave the echo off.
+/// Calls `ask`, and restores the modes of the terminal. A prompt that a signal ended would leave the echo off.
 pub fn keep_terminal_modes<T>(ask: impl FnOnce() -> T) -> T {
     let before = tcgetattr(std::io::stdin());
     let answer = ask();
