@@ -14,7 +14,7 @@ pub fn parse(args: &[OsString]) -> Result<Cli, ExitKind> {
     // Error messages and help name all options.
     let parsed = with_lazy_args(|| Cli::try_parse_from(args)).or_else(|error| match error.kind() {
         ErrorKind::DisplayVersion => Err(error),
-        _ => Cli::try_parse_from(args),
+        _ => Cli::try_parse_from(rewrite_help_command(&error, args)),
     });
     parsed.map_err(|error| match error.kind() {
         ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => {
@@ -25,6 +25,15 @@ pub fn parse(args: &[OsString]) -> Result<Cli, ExitKind> {
         }
         _ => ui::print_problems(&[to_problem(&error, args)], &Mask::new()),
     })
+}
+
+/// Turns `suil help apply` into `suil apply --help`. clap's own `help` would be listed below each group of commands, and
+/// get manual pages.
+fn rewrite_help_command(error: &Error, args: &[OsString]) -> Vec<OsString> {
+    if error.get(ContextKind::InvalidSubcommand).and_then(join_context_values).as_deref() != Some("help") {
+        return args.to_vec();
+    }
+    args.iter().filter(|word| *word != "help").cloned().chain(["--help".into()]).collect()
 }
 
 /// The output format that a command line requests, even if the rest of it is invalid.
@@ -167,6 +176,11 @@ fn find_likely_command(kind: ErrorKind, arg: &str, args: &[OsString]) -> Option<
     let has_option = |name: &str| command.get_arguments().any(|one| one.get_long() == Some(name));
     let words: Vec<&str> = args.iter().skip(1).map(|word| word.to_str()).collect::<Option<_>>()?;
     let takes_command = command.get_arguments().any(clap::Arg::is_last_set);
+    // Without `--`, the option may belong to the command for the node.
+    let is_own = kind == ErrorKind::UnknownArgument && (!takes_command || words.contains(&"--"));
+    if let Some(hint) = super::foreign_options::find_hint(arg, command).filter(|_| is_own) {
+        return Some(hint.to_owned());
+    }
     let at = match kind {
         ErrorKind::UnknownArgument if takes_command => words.iter().position(|word| *word == arg)?,
         // `--node` takes all following words, including the command.

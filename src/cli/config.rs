@@ -8,6 +8,9 @@ use crate::commands::{CliContext, CliResult, SelectionArgs, print_configs};
 #[derive(clap::Args, Debug)]
 #[command(after_help = "Without a key, secrets are shown as `secret (no key)`. No node is contacted.")]
 pub struct Args {
+    /// Take these nodes, as `--node` does
+    #[arg(value_name = "NODE")]
+    more_nodes: Vec<String>,
     #[command(flatten)]
     selection: SelectionArgs,
     /// Print the merged data as it is before modules check it and add their defaults
@@ -16,6 +19,7 @@ pub struct Args {
 }
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {
-    let Args { selection, merged } = args;
+    let Args { more_nodes, mut selection, merged } = args;
+    selection.nodes.extend(more_nodes);
     print_configs::print_configs(&selection, merged, context)
 }

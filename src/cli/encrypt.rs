@@ -7,7 +7,7 @@ use crate::commands::{CliContext, CliResult, encrypt_value};
 /// Without a value, asks for it and does not show it.
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-A value given as an argument is visible in the process list while suil runs, and stays in the history of your
+A value given as an argument is visible in the process list while suil runs, and stays in the history of your \
 shell. Prefer the prompt, or --from-stdin, which takes every byte as it is, including a final newline:
   printf %s \"$password\" | suil encrypt --from-stdin")]
 pub struct Args {

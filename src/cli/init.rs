@@ -1,14 +1,18 @@
 //! `suil init`.
 
-use crate::commands::{CliContext, CliResult, create_workspace, from_ansible};
+use crate::commands::create_workspace::{self, HostAddress};
+use crate::commands::{CliContext, CliResult, from_ansible};
 use std::path::PathBuf;
 
-/// Create a small workspace to start from, or one from an Ansible inventory
+/// Create a workspace: an example, for a host, or from Ansible
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// The folder to create; it may exist, but not be a workspace yet [default with --from-ansible: .]
     #[arg(value_name = "DIR", required_unless_present = "from_ansible")]
     folder: Option<PathBuf>,
+    /// Write it for this host: a name, an address or an alias of ~/.ssh/config. Its first apply changes no login
+    #[arg(long, value_name = "[USER@]ADDRESS[:PORT]", value_parser = HostAddress::parse, conflicts_with = "from_ansible")]
+    host: Option<HostAddress>,
     /// Take the hosts, groups and variables of an inventory: a file, or the folder of the playbooks
     #[arg(long, value_name = "DIR")]
     from_ansible: Option<PathBuf>,
@@ -18,6 +22,6 @@ pub fn run(args: Args, context: &CliContext) -> CliResult {
     let folder = args.folder.unwrap_or_else(|| PathBuf::from("."));
     match args.from_ansible {
         Some(source) => from_ansible::create_from_ansible(&source, &folder, context),
-        None => create_workspace::create_workspace(&folder, context),
+        None => create_workspace::create_workspace(&folder, args.host.as_ref(), context),
     }
 }

@@ -172,9 +172,10 @@ fn render_extra_sections(command: &Command, related: &[String]) -> String {
     let mut roff = Roff::new();
     if let Some(notes) = command.get_after_long_help().or_else(|| command.get_after_help()) {
         roff.control("SH", ["NOTES"]);
-        roff.control("nf", []);
         // The exit codes have a section of their own.
         for line in notes.to_string().lines().take_while(|line| *line != EXIT_CODES) {
+            // Indented lines are tables and examples. All others are wrapped.
+            roff.control(if line.starts_with(' ') { "nf" } else { "fi" }, []);
             roff.text([roman(line)]);
         }
         roff.control("fi", []);

@@ -13,9 +13,11 @@ mod edit;
 mod encrypt;
 mod explain;
 mod facts;
+mod foreign_options;
 pub mod infra;
 mod init;
 mod install;
+mod keygen;
 mod lazy_args;
 mod man;
 mod modules;
@@ -88,6 +90,7 @@ enum CliCommand {
     Modules(LazyArgs<modules::Args>),
     Runs(LazyArgs<runs::Args>),
     Validate(LazyArgs<validate::Args>),
+    Keygen(LazyArgs<keygen::Args>),
     Encrypt(LazyArgs<encrypt::Args>),
     Decrypt(LazyArgs<decrypt::Args>),
     Edit(LazyArgs<edit::Args>),
@@ -160,6 +163,7 @@ fn run_command(cli: Cli) -> ExitKind {
         Some(CliCommand::Modules(LazyArgs(args))) => modules::run(args, &context),
         Some(CliCommand::Runs(LazyArgs(args))) => runs::run(args, &context),
         Some(CliCommand::Validate(LazyArgs(args))) => validate::run(args, &context),
+        Some(CliCommand::Keygen(LazyArgs(args))) => keygen::run(args, &context),
         Some(CliCommand::Encrypt(LazyArgs(args))) => encrypt::run(args, &context),
         Some(CliCommand::Decrypt(LazyArgs(args))) => decrypt::run(args, &context),
         Some(CliCommand::Edit(LazyArgs(args))) => edit::run(args, &context),

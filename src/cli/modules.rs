@@ -5,7 +5,7 @@ use crate::commands::{CliContext, CliResult, list_modules, show_module};
 /// List the modules in run order, or show what one module does
 ///
 /// Shows the source of each module, and the modules that it requires. With a name, it shows what the module is for, and
-/// the fields of its data with their types, defaults and meanings.
+/// the fields of its data with their types, defaults and meanings. Outside a workspace, it shows the stock modules.
 #[derive(clap::Args, Debug)]
 pub struct Args {
     /// Show this module

@@ -10,8 +10,10 @@ use crate::commands::{
 /// Editors complete, explain and check data files with it.
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-suil schema --write                                  write the schemas to .suil/schema/; repeat after a module changed
-suil schema --editor vscode > .vscode/settings.json  make the editor use them, and know the tags")]
+Write the schemas to .suil/schema/, and again after a module changed:
+  suil schema --write
+Make the editor use them, and know the tags:
+  suil schema --editor vscode > .vscode/settings.json")]
 pub struct Args {
     /// Print the schema of this module's config, with defaults, instead
     #[arg(value_name = "MODULE", conflicts_with_all = ["file", "editor", "write"])]

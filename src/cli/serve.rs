@@ -15,7 +15,7 @@ use std::path::PathBuf;
     after_help = "A server for a workspace is read-only: nothing can be applied or unlocked through it. If it listens \
                   only on local addresses, every user of this machine can read it. On other addresses a token is \
                   required, and a proxy should add TLS. Ctrl-C stops the server.\n\nExamples:\n  suil serve --listen \
-                  0.0.0.0:8420 --token-file /etc/suil/token --host suil.example.com\n  suil serve --config server.yaml"
+                  0.0.0.0:8420 --token-file token --host suil.example.com\n  suil serve --config server.yaml"
 )]
 pub struct Args {
     #[command(subcommand)]

@@ -6,17 +6,18 @@ use crate::commands::{CliContext, CliResult, test_modules};
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 A test file says what a module makes of a config:
-  config: {who: world}                     the module's slice of the data
-  node: {family: debian, release: 12}      also name, role, ssh_user; may be left out
-  facts: [{file /etc/motd: {content: x}}]  what is on the node already; all else is not there
-  collected: {version: 3}                  what the module's own collector reports
-  force: true                              as with --force
-  resources: [package nginx]               what resources() must return, with any of their attributes
-  operations: [install nginx]              the titles of the plan, in order
-  check: [the site is down]                what check() must find
-  fails: unknown key                       instead: words of the error
-After each test suil plans again on what the operations leave (or on `after`, written like `facts`): nothing may be left
-to do.")]
+  config: {who: world}         the module's slice of the data
+  node: {family: debian}       also release, name, role, ssh_user; optional
+  facts: [package nginx]       what is on the node already; all else is not
+  collected: {version: 3}      what the module's own collector reports
+  force: true                  as with --force
+  resources: [package nginx]   what resources() must return
+  operations: [install nginx]  the titles of the plan, in order
+  check: [the site is down]    what check() must find
+  fails: unknown key           instead: words of the error
+
+Facts and resources may have attributes: {file /etc/motd: {content: x}}. After each test suil plans again on what the \
+operations leave (or on `after`, written like `facts`): nothing may be left to do.")]
 pub struct Args {
     /// Test only this module
     #[arg(value_name = "MODULE")]

@@ -1,15 +1,25 @@
 //! Creates a small workspace that works without changes, with explaining comments.
 
+mod host_address;
+
+pub use host_address::HostAddress;
+
 use super::{CliContext, CliResult, digest_key};
 use crate::ui::{self, ExitKind};
 use std::fs;
 use std::path::Path;
 use suil_base::core::{PlainValue, Problem, Problems, shell};
 
-/// The path and text of each file.
-const FILES: [(&str, &str); 8] = [
-    (".gitignore", include_str!("create_workspace/gitignore")),
-    ("data/common.yaml", include_str!("create_workspace/common.yaml")),
+/// The path and text of the file that every new workspace has.
+const COMMON: (&str, &str) = ("data/common.yaml", include_str!("create_workspace/common.yaml"));
+
+/// The files of a workspace for a host, besides that of its node.
+const SERVER_FILES: [(&str, &str); 2] =
+    [COMMON, ("data/roles/server.yaml", include_str!("create_workspace/server_role.yaml"))];
+
+/// The files of a workspace that needs no server.
+const EXAMPLE_FILES: [(&str, &str); 7] = [
+    COMMON,
     ("data/roles/example.yaml", include_str!("create_workspace/role.yaml")),
     ("data/nodes/here.yaml", include_str!("create_workspace/node.yaml")),
     ("modules/greeting/code/config.star", include_str!("create_workspace/config.star")),
@@ -19,7 +29,7 @@ const FILES: [(&str, &str); 8] = [
 ];
 
 /// The only file that may already exist. It is kept.
-const IGNORED: &str = ".gitignore";
+const IGNORED: (&str, &str) = (".gitignore", include_str!("create_workspace/gitignore"));
 
 /// A file of a new workspace.
 pub struct CreatedFile {
@@ -28,17 +38,29 @@ pub struct CreatedFile {
     pub text: String,
 }
 
-/// Creates a workspace in the folder `root`, and prints its files.
-pub fn create_workspace(root: &Path, context: &CliContext) -> CliResult {
-    let files = FILES.iter().filter(|(path, _)| *path != IGNORED);
-    let files = files.map(|(path, text)| CreatedFile { path: (*path).to_owned(), text: (*text).to_owned() });
-    let paths = create_files(root, files.collect(), context)?;
+impl From<(&str, &str)> for CreatedFile {
+    fn from((path, text): (&str, &str)) -> CreatedFile {
+        CreatedFile { path: path.to_owned(), text: text.to_owned() }
+    }
+}
+
+/// Creates a workspace in the folder `root`, for `host` or else for this machine, and prints its files.
+pub fn create_workspace(root: &Path, host: Option<&HostAddress>, context: &CliContext) -> CliResult {
+    let (files, options) = match host {
+        Some(_) => (&SERVER_FILES[..], "--role server"),
+        None => (&EXAMPLE_FILES[..], "--role example --dry-run"),
+    };
+    let node = host.map(|host| CreatedFile {
+        path: format!("data/nodes/{}.yaml", host.node_name()),
+        text: format!("{}{}", include_str!("create_workspace/server_node.yaml"), host.format_deployment()),
+    });
+    let paths = create_files(root, files.iter().copied().map(CreatedFile::from).chain(node).collect(), context)?;
     let mut text = format!("created a workspace in {}:\n", root.display());
     for path in &paths {
         text.push_str(&format!("  {path}\n"));
     }
     let folder = shell::quote(&root.to_string_lossy());
-    text.push_str(&format!("next: cd {folder} && suil apply --role example --dry-run\n"));
+    text.push_str(&format!("next: cd {folder} && suil apply {options}\n"));
     let value = || {
         let files = paths.iter().map(PlainValue::from).collect();
         PlainValue::from_iter([("folder", PlainValue::from(root.display().to_string())), ("files", files)])
@@ -64,10 +86,9 @@ pub fn create_files(root: &Path, files: Vec<CreatedFile>, context: &CliContext) 
     if !taken.is_empty() {
         return Err(taken);
     }
-    let ignored = FILES.iter().filter(|(path, _)| *path == IGNORED && !exists(path));
-    let ignored = ignored.map(|(path, text)| CreatedFile { path: (*path).to_owned(), text: (*text).to_owned() });
+    let ignored = Some(CreatedFile::from(IGNORED)).filter(|file| !exists(&file.path));
     let mut paths = Vec::new();
-    for file in ignored.chain(files) {
+    for file in ignored.into_iter().chain(files) {
         write_file(&root.join(&file.path), &file.text)?;
         paths.push(file.path);
     }

@@ -53,7 +53,7 @@ impl Settings {
         match &self.age_recipient {
             Some(text) => Recipients::parse(text, "SUIL_AGE_RECIPIENT"),
             None => Err(Problem::new("no recipient is set to encrypt for")
-                .help("list `recipients` in data/common.yaml, or set SUIL_AGE_RECIPIENT to the `age1…` of your key")),
+                .help("`suil keygen` makes a key and lists it in data/common.yaml; or set SUIL_AGE_RECIPIENT")),
         }
     }
 }

@@ -6,7 +6,7 @@ use suil_base::core::{Mask, PlainValue, Problem, Problems, problem::ProblemKind}
 
 /// Prints the modules in run order, with their origin and the modules that they require.
 pub fn list_modules(context: &CliContext) -> CliResult {
-    let workspace = context.open_workspace()?;
+    let workspace = context.open_workspace_or_stock()?;
     let rows = workspace.modules();
     let text = || {
         let mut table = TextTable::new(["MODULE", "FROM", "REQUIRES"]);

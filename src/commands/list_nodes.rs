@@ -5,13 +5,17 @@ use crate::ui::{self, ExitKind, Paint, TextTable, terminal_text::format_age};
 use chrono::{DateTime, Utc};
 use std::sync::Arc;
 use suil_base::core::{Mask, PlainValue, Problems, clock};
-use suil_hosts::catalogue::NodeRow;
+use suil_hosts::catalogue::{NodeRow, NodeSelection, select_node_names};
 use suil_hosts::run::facts_folder::find_last_read;
 
-/// Prints the nodes with their roles, systems and the age of their facts.
-pub fn list_nodes(context: &CliContext) -> CliResult {
+/// Prints the nodes with their roles, systems and the age of their facts. Without `roles` and `nodes`, prints all.
+pub fn list_nodes(roles: Vec<String>, nodes: Vec<String>, context: &CliContext) -> CliResult {
     let workspace = context.open_workspace()?;
-    let (rows, problems) = workspace.valid_nodes();
+    let (mut rows, problems) = workspace.valid_nodes();
+    if !roles.is_empty() || !nodes.is_empty() {
+        let selected = select_node_names(&workspace, &NodeSelection { roles, nodes })?;
+        rows.retain(|row| selected.contains(&row.name));
+    }
     if rows.is_empty() && !problems.is_empty() {
         return Err(problems);
     }

@@ -19,6 +19,7 @@ pub mod explain_resource;
 pub mod export_schemas;
 pub mod failed_nodes;
 pub mod from_ansible;
+pub mod generate_key;
 pub mod host_run;
 pub mod http_agent;
 pub mod infra;

@@ -5,20 +5,22 @@ use crate::ui::{self, ExitKind, Paint, TextTable};
 use suil_base::core::{PlainValue, Problem, Problems};
 use suil_hosts::library::ModuleDir;
 use suil_hosts::module::ModuleField;
+use suil_hosts::plan::ModuleSet;
 
 /// Prints the purpose, source, requirements and fields of a module.
 pub fn show_module(name: &str, context: &CliContext) -> CliResult {
-    let loaded = context.load_workspace()?;
-    let library = loaded.workspace.library();
+    let workspace = context.open_workspace_or_stock()?;
+    let library = workspace.library();
+    let modules = ModuleSet::open(library);
     if let Some(problem) = library.absent(name) {
         return Err(problem.clone().into());
     }
-    let (Some(dir), Some(module)) = (library.get(name), loaded.modules.get(name)) else {
-        return Err(unknown_module_problem(name, &loaded.modules).into());
+    let (Some(dir), Some(module)) = (library.get(name), modules.get(name)) else {
+        return Err(unknown_module_problem(name, &modules).into());
     };
     let purpose = read_purpose(dir)?;
     let fields = module.fields()?;
-    let requires: Vec<&str> = loaded.workspace.graph().requires(name).collect();
+    let requires: Vec<&str> = workspace.graph().requires(name).collect();
     let text = || {
         let mut out = format!("{name}\n");
         if let Some(purpose) = &purpose {

@@ -176,6 +176,7 @@ impl ExampleRecorder {
         self.server_keys();
         let made = Sandbox::new();
         self.record(&made, "`suil init`", &["init", "."], &[0, 1], false);
+        self.record(&made, "`suil keygen`", &["keygen"], &[0], false);
         let ansible =
             Sandbox::with(&[("hosts", "[web]\nn1 x='{{ y }}'\n"), ("site.yml", "- {hosts: web, roles: [nginx]}\n")]);
         self.record(&ansible, "`suil init --from-ansible`", &["init", "--from-ansible", ".", "new"], &[0, 1], false);

@@ -47,7 +47,7 @@ help: pipe the value in with `--from-stdin`
 fn without_a_recipient_or_a_key_the_help_names_the_setting() {
     let want = "\
 suil: no recipient is set to encrypt for
-help: list `recipients` in data/common.yaml, or set SUIL_AGE_RECIPIENT to the `age1…` of your key
+help: `suil keygen` makes a key and lists it in data/common.yaml; or set SUIL_AGE_RECIPIENT
 ";
     Sandbox::new().run(&["encrypt", "x"]).is(1, "", want);
     let sealed = sandbox().run(&["encrypt", "x"]).stdout;

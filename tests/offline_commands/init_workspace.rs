@@ -41,3 +41,35 @@ fn a_new_workspace_is_sound_and_its_test_holds() {
     let want = "MODULE    TEST      OUTCOME\ngreeting  greeting  ok\n1 test, 0 failed\n";
     sandbox.run(&["test", "--workspace", "ws"]).is(0, want, "");
 }
+
+#[test]
+fn a_workspace_for_a_host_has_its_login() {
+    let hosts = [
+        ("root@192.0.2.10", "192.0.2.10", "192.0.2.10\n  ssh_user: root"),
+        ("web", "web", "web"),
+        ("ssh://no@1.10:2222", "1.10", "\"1.10\"\n  ssh_user: \"no\"\n  ssh_port: 2222"),
+        ("a@corp@2001:db8::22", "2001-db8--22", "\"2001:db8::22\"\n  ssh_user: a@corp"),
+        ("[::1]:22", "0--1", "\"::1\"\n  ssh_port: 22"),
+        ("[fe80::1%eth0]", "fe80--1-eth0", "\"fe80::1%eth0\""),
+    ];
+    for (host, node, login) in hosts {
+        let (sandbox, path) = (Sandbox::new(), format!("data/nodes/{node}.yaml"));
+        let want = format!(
+            "created a workspace in ws:\n  .gitignore\n  data/common.yaml\n  data/roles/server.yaml\n  {path}\n\
+             next: cd ws && suil apply --role server\n"
+        );
+        sandbox.run(&["init", "ws", "--host", host]).is(0, &want, "");
+        let text = std::fs::read_to_string(sandbox.path().join("ws").join(path)).expect("the node");
+        assert!(text.ends_with(&format!("deployment:\n  ssh_host: {login}\n")), "{text}");
+        assert_eq!(sandbox.run_in("ws", &[], &["validate"]).expect(0).stderr, "");
+    }
+}
+
+#[test]
+fn a_wrong_host_creates_nothing() {
+    let sandbox = Sandbox::new();
+    for host in ["", "a@", "@b", "a b", "a,b", "../a", "a@-b", "a:0", "a:65536", "a:", "a:b@c", "[::1", "a:b:c", "a*"] {
+        sandbox.run(&["init", "ws", "--host", host]).expect(64);
+    }
+    assert!(!sandbox.path().join("ws").exists());
+}

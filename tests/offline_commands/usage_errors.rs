@@ -98,3 +98,44 @@ fn a_command_without_two_dashes_and_a_role_without_its_option_are_recognised() {
         assert!(refused.stderr.ends_with(&format!("help: {want}\n")), "{args:?}: {}", refused.stderr);
     }
 }
+
+#[test]
+fn help_is_a_command_too() {
+    let sandbox = Sandbox::new();
+    let run = |line: &str| sandbox.run(&line.split_whitespace().collect::<Vec<_>>());
+    for line in ["help", "help apply", "help infra plan", "infra help plan"] {
+        run(line).is(0, &run(&format!("{} --help", line.replace("help", ""))).stdout, "");
+    }
+    assert!(run("help aply").expect(64).stderr.contains("did you mean `apply`?"));
+}
+
+#[test]
+fn options_of_other_tools_get_a_hint_that_fits_the_command() {
+    let hints = [
+        ("apply --check", "`--dry-run`"),
+        ("plan --check", "a plan changes nothing"),
+        ("apply --limit=web", "`--node NODE`"),
+        ("plan -e a=b", "all values come from data/"),
+        ("apply -y", "`--confirm`"),
+        ("infra apply -y", "`--confirm`"),
+        ("roles -y", "`suil roles --help`"),
+    ];
+    for (line, hint) in hints {
+        let refused = Sandbox::new().run(&line.split(' ').collect::<Vec<_>>()).expect(64);
+        assert!(refused.stderr.contains(hint), "{line}: {}", refused.stderr);
+    }
+}
+
+#[test]
+fn no_help_is_wrapped_twice_at_80_columns() {
+    let root = <suil::cli::Cli as clap::CommandFactory>::command();
+    let mut open = vec![&root];
+    while let Some(command) = open.pop() {
+        open.extend(command.get_subcommands());
+        let notes = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        for line in notes.lines().filter(|line| line.chars().count() > 80) {
+            let is_paragraph = line.ends_with(['.', ':', '`']) || line.starts_with("Example");
+            assert!(is_paragraph && !line.contains("  "), "{}: {line}", command.get_name());
+        }
+    }
+}

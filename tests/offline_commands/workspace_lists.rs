@@ -243,3 +243,24 @@ fn every_family_that_a_probe_finds_may_have_layers() {
         assert!(suil_hosts::catalogue::SYSTEM_FAMILIES.contains(&family), "{family}");
     }
 }
+
+#[test]
+fn the_stock_modules_are_shown_outside_a_workspace() {
+    let sandbox = Sandbox::with(&[("modules/nginx/requires.yaml", "not of suil"), ("modules.yaml", "[")]);
+    sandbox.run(&["init", "ws", "--host", "web"]).expect(0);
+    for args in [&["modules"][..], &["modules", "nginx"]] {
+        sandbox.run(args).is(0, &sandbox.run_in("ws", &[], args).expect(0).stdout, "");
+    }
+    sandbox.run(&["modules", "--workspace", "missing"]).expect(1);
+}
+
+#[test]
+fn nodes_and_configs_are_selected_as_in_other_commands() {
+    let sandbox = reef();
+    sandbox.write("data/nodes/dune.yaml", "role: shore\n");
+    for option in ["--role=shore", "--node=d*"] {
+        sandbox.run(&["nodes", option]).is(0, "NODE  ROLE   SYSTEM      FACTS\ndune  shore  not probed  never\n", "");
+    }
+    sandbox.run(&["nodes", "--role", "shoer"]).expect(1);
+    sandbox.run(&["config", "kelp-01"]).is(0, &sandbox.run(&["config", "--node", "kelp-01"]).stdout, "");
+}

@@ -18,7 +18,8 @@ Examples:
   suil infra affected
   suil infra affected --base origin/main --output json
   suil infra affected --stacks stacks/vpc,stacks/dns
-  git diff --no-renames --name-only HEAD~1 | suil infra affected --changed-from -
+  git diff --no-renames --name-only HEAD~1 |
+    suil infra affected --changed-from -
   suil infra affected --matrix >> \"$GITHUB_OUTPUT\"")]
 pub struct Args {
     #[command(flatten)]

@@ -8,7 +8,7 @@ use crate::commands::{CliContext, CliResult, infra::decrypt_envelope};
 /// it.
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-On a terminal a newline is added; a pipe gets exactly the bytes that were encrypted. age markers, !ENC[…], are
+On a terminal a newline is added; a pipe gets exactly the bytes that were encrypted. age markers, !ENC[…], are \
 decrypted with SUIL_AGE_KEY. The default of --private-key-path is STACKS_PRIVATE_KEY_PATH.")]
 pub struct Args {
     /// Try these private keys in turn, comma separated

@@ -7,7 +7,7 @@ use crate::commands::{CliContext, CliResult, infra::encrypt_envelope};
 /// Without a string, reads stdin; on a terminal, asks for the string and does not show it.
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-A string given as an argument is visible in the process list while suil runs, and stays in the history of your
+A string given as an argument is visible in the process list while suil runs, and stays in the history of your \
 shell. Prefer the prompt, or stdin, where every byte counts, including a final newline:
   printf %s \"$password\" | suil infra encrypt --public-key-path public.pem
 The default of --public-key-path is STACKS_PUBLIC_KEY_PATH.")]

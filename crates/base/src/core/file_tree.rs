@@ -4,10 +4,12 @@
 //! tree: they belong to no revision and are always read from the disk.
 
 mod disk;
+mod empty_tree;
 mod overlay_tree;
 mod tree_bounds;
 
 pub use disk::DiskTree;
+pub use empty_tree::EmptyTree;
 pub use overlay_tree::OverlayTree;
 pub use tree_bounds::{LINKED_FOLDERS, OutsideLink, TreeBounds};
 

@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{
     Place, Problem, Problems, Result,
-    file_tree::{DiskTree, FileTree, OverlayTree},
+    file_tree::{DiskTree, EmptyTree, FileTree, OverlayTree},
     nearest::find_nearest,
     problem::ProblemKind,
 };
@@ -65,6 +65,16 @@ impl Workspace {
     /// All problems in those files.
     pub fn open(root: &Path) -> Result<Workspace> {
         Workspace::read(root, Arc::new(DiskTree::new(root)), None)
+    }
+
+    /// A workspace without a folder, which only has the stock modules.
+    ///
+    /// # Errors
+    /// As for [`Workspace::open`].
+    pub fn open_empty() -> Result<Workspace> {
+        let common = b"hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']";
+        let tree = OverlayTree { below: Arc::new(EmptyTree), files: [(COMMON.to_owned(), common.to_vec())].into() };
+        Workspace::read(Path::new(""), Arc::new(tree), None)
     }
 
     /// The same workspace with the files of `tree`, for example a revision. Files that are the same in both are parsed

@@ -12,7 +12,8 @@ use crate::commands::{
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 suil increments the serial for you. The text is in a private folder, in memory if the system allows that, and is \
-removed when the editor exits. Example: EDITOR='code --wait' suil infra surgery edit")]
+removed when the editor exits.
+Example: EDITOR='code --wait' suil infra surgery edit")]
 pub struct Args {
     /// Write without asking
     #[arg(long, short)]

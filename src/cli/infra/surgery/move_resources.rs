@@ -15,9 +15,10 @@ use crate::commands::{
 /// matches.
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
-Examples: suil infra surgery move aws_instance.a stacks/shop/layers/prod,
-suil infra surgery move module.a module.b --to ../prod,
-suil infra surgery move aws_instance.a stacks/shop/layers/prod --as 'aws_instance.b[0]'.
+Examples:
+  suil infra surgery move aws_instance.a stacks/shop/layers/prod
+  suil infra surgery move module.a module.b --to ../prod
+  suil infra surgery move aws_instance.a ../prod --as 'aws_instance.b[0]'
 Three arguments are read as in cisco-open/stacks: FROM TO LAYER.")]
 pub struct Args {
     /// The addresses to move, then the target layer

@@ -37,6 +37,13 @@ impl SecretKeys {
         Ok(SecretKeys { identities, origin: origin.to_owned() })
     }
 
+    /// The text of a key file with a new identity, in the format of `age-keygen`.
+    pub fn generate_file_text() -> Zeroizing<String> {
+        let identity = Identity::generate();
+        let public = identity.to_public().to_string();
+        Zeroizing::new(["# public key: ", &public, "\n", identity.to_string().expose_secret(), "\n"].concat())
+    }
+
     /// Adds the identities of another source; they are tried last.
     pub fn join(mut self, other: SecretKeys) -> SecretKeys {
         self.origin = format!("{}, {}", self.origin, other.origin);
