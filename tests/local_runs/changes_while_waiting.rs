@@ -98,3 +98,17 @@ fn a_run_that_waited_for_nothing_reads_its_node_once() {
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!((sandbox.read_node_file("port").as_str(), readings(&sandbox)), ("2", 1));
 }
+
+#[test]
+fn nodes_of_one_machine_wait_longer_for_each_other_than_for_another_run() {
+    let sandbox = NodeSandbox::new(&["slow"]);
+    sandbox.write("data/nodes/twin.yaml", "role: demo\n");
+    let main = r#"
+def resources(config):
+    mark = "@/" + config.suil.node
+    return [command("slow", run = "! mkdir @/first || sleep 7; touch " + mark, creates = mark)]
+"#;
+    sandbox.module("slow", "", main);
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert_eq!(sandbox.performed(), ["run slow", "run slow"]);
+}
