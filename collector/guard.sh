@@ -14,6 +14,13 @@ $1
 $suil_restore"
 }
 
+# suil_quote TEXT: prints TEXT, quoted for sh.
+suil_quote() {
+	printf "'"
+	printf %s "$1" | sed "s/'/'\\\\''/g"
+	printf "'"
+}
+
 # suil_keep_path PATH QUOTED: saves the state of PATH. QUOTED is PATH, quoted for sh.
 suil_keep_path() {
 	while [ -e "$suil_folder/kept-$suil_kept" ] || [ -L "$suil_folder/kept-$suil_kept" ]; do suil_kept=$((suil_kept + 1)); done

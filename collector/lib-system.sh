@@ -907,7 +907,7 @@ sysctl_save() {
     sysctl_old=/dev/null
     if [ -e "$sysctl_file" ]; then sysctl_old=$sysctl_file; elif [ $# -lt 3 ]; then return 0; fi
     mkdir -p -- "${sysctl_file%/*}"
-    guard_saves suil_keep_entry "$(end_of_links "$sysctl_file")"
+    guard_saves suil_keep_one "$(end_of_links "$sysctl_file")"
     rewrite "$sysctl_file" sysctl_lines "$@"
     if [ ! -s "$sysctl_file" ] && [ ! -L "$sysctl_file" ]; then rm -f -- "$sysctl_file"; fi
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Part of the access guard, after guard.sh: saves paths that are known only while an operation runs, such as the content
+# Part of the access guard, with guard.sh and service-guard.sh: saves paths that are known only while an operation runs, such as the content
 # of a folder. The functions that change them call guard_saves of lib.sh.
 
 # shellcheck disable=SC2154,SC2030,SC2031 # of guard.sh; subshells keep their own
@@ -13,16 +13,12 @@ suil_keep_in_job() (
 	"$@" && printf '%s\n' "$suil_restore" >"$suil_job_steps.new" && mv -f -- "$suil_job_steps.new" "$suil_job_steps"
 )
 
-suil_quote() {
-	printf "'%s'" "$(printf '%s\n' "$1" | sed "s/'/'\\\\''/g")"
-}
-
-# suil_keep_entry PATH: saves a file, a symlink, or a folder without its content.
-suil_keep_entry() {
+# suil_keep_one PATH: saves a file, a symlink, or a folder without its content.
+suil_keep_one() {
 	if [ -d "$1" ] && [ ! -L "$1" ]; then
 		suil_line=$(go_to "$1" && stat -c '%u %g %a' .) && suil_back "make_directory $(suil_quote "$1") $suil_line"
 	else
-		suil_keep_path "$1" "$(suil_quote "$1")"
+		suil_keep_entry "$1"
 	fi
 }
 
@@ -36,7 +32,7 @@ suil_keep_tree() {
 	set -- "$1" '(' -type d -o -type l -o -type f -size -512 ')' ! -path "*$lib_newline*"
 	suil_list=$(suil_top=$1 && shift && find "$suil_top" -depth "$@") || return 1
 	[ "$suil_list" = "$(find "$1" -depth)" ] || suil_leave_out "$1"
-	suil_keep_list suil_keep_entry "$1"
+	suil_keep_list suil_keep_one "$1"
 }
 
 # suil_keep_access_below FOLDER OWNER GROUP MODE: saves what set_access_below changes.
@@ -49,7 +45,7 @@ suil_keep_access_below() {
 # suil_keep_list FUNCTION FOLDER: saves each path of suil_list. Of more than 200, it saves only those that a login reads.
 suil_keep_list() {
 	if [ "$(printf '%s\n' "$suil_list" | wc -l)" -gt 200 ]; then
-		suil_list=$(printf '%s\n' "$suil_list" | grep -E '/\.ssh(/|$)|^/home/[^/]*$|^/etc/(ssh|dropbear|sudo|doas|pam\.d|g?shadow)')
+		suil_list=$(printf '%s\n' "$suil_list" | grep -E '/\.ssh(/|$)|^/etc/(ssh|dropbear|sudo|doas|pam\.d)')
 		suil_leave_out "$2"
 	fi
 	while IFS= read -r suil_path; do

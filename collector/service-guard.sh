@@ -27,11 +27,7 @@ suil_keep_entry() {
 		[ -f "$1" ] || refuse "$1 is not a regular file" || return 1
 		[ "$(stat -c %s -- "$1")" -le 10485760 ] || refuse "$1 is larger than 10 MiB" || return 1
 	fi
-	suil_keep_path "$1" "$(
-		printf "'"
-		printf %s "$1" | sed "s/'/'\\\\''/g"
-		printf "'"
-	)"
+	suil_keep_path "$1" "$(suil_quote "$1")"
 }
 
 # suil_keep_service UNIT reload|restart|new: saves the state of the service before the operation; `new`: the unit did
