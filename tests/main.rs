@@ -10,9 +10,10 @@ mod common; // sandboxes, servers, and how programs end
 mod ci_examples; // the pipelines in docs/automation/ci
 mod import_rules; // which module of suil may import which
 mod manual_links; // links in the README and docs/
+mod outside_references; // documents that pages and comments name are in the repository
 mod readme_commands; // the commands that README.md shows
 mod test_files; // every file below tests/ belongs to this program
-mod user_cases; // tests/cases: what users will try, and which test covers it
+mod user_cases; // tests/cases: what users will try
 
 // Data and secrets
 mod catalogue; // lookups, order, selection and explanations

@@ -31,7 +31,7 @@ impl Said {
     }
 }
 
-/// The model has no answer here, because the design calls the case an error or leaves it open.
+/// The model has no answer here, because the case is an error or has no rule.
 struct Open;
 
 /// Applies the merge rules. `None` means that there is no value.

@@ -58,7 +58,7 @@ fn h01_a_value_is_the_same_to_terraform_before_and_after_a_render() {
     }
 }
 
-/// The measured specification overrides the case in one point: the suffix is part of the name, so `tags_override` is a
+/// The corpus of layers overrides the case in one point: the suffix is part of the name, so `tags_override` is a
 /// separate variable, and `tags` keeps its value. `tests/conformance/stacks/cases/006-override-suffix` shows this.
 #[test]
 fn h03_what_is_set_is_declared_once_and_an_override_is_a_name_of_its_own() {

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn the_names_of_plans_are_those_of_the_specification() {
+    fn the_names_of_plans_are_those_of_stackorder() {
         assert_eq!(to_slug("stacks/prod/vpc"), "stacks-prod-vpc-69df0ef0");
         assert_eq!(format_artifact_name("stacks/prod/apps", None), "stackorder-plan-stacks-prod-apps-4b32b4c4-local");
     }
