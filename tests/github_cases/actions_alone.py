@@ -3,17 +3,13 @@
 
 There is no server. After each thing that people do, this script starts the job that GitHub would start. Started by with_terraform/real_jobs.rs.
 """
-import argparse
 import json
 import os
 import subprocess
-import sys
 import tempfile
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "cases")]
-import fake_github  # noqa: E402
-from play import MARKER, PEOPLE  # noqa: E402
+import fake_github
+from play import MARKER, PEOPLE, run_test
 
 TOKEN = "ghs_" + "job" * 10
 REPO = "acme/infra"
@@ -39,13 +35,13 @@ class World:
     """A repository at GitHub, and its jobs."""
 
     def __init__(self, files):
-        self.github = fake_github.serve(argparse.Namespace(port=0, hook=None, skip_jwt_signature=False, no_run_details=False))[1]
+        self.github = fake_github.serve()
         self.github.tokens[TOKEN] = self.github.now() + 36000
         self.do("repo", files=files, people=PEOPLE)
         self.repo, self.runs, self.wrong = self.github.repo(REPO), 0, []
 
     def do(self, verb, **words):
-        return getattr(self.github, f"do_{verb}")(repo=REPO, **words)
+        return self.github.do(verb, repo=REPO, **words)
 
     def job(self, event, pull=None, code=0, **env):
         """Runs the job for the newest event of this name, and returns its output."""
@@ -55,11 +51,7 @@ class World:
             checkout, file = os.path.join(room, "checkout"), os.path.join(room, "event.json")
             with open(file, "w") as text:
                 json.dump({key: value for key, value in payload.items() if key != "installation"}, text)
-            subprocess.run(["git", "clone", "-q", self.repo.dir, checkout], check=True)
-            head = self.repo.pulls[pull]["head"] if pull else "origin/main"
-            subprocess.run(["git", "-C", checkout, "fetch", "-q", "origin", "refs/pull/*/head:refs/pulls/*"], check=True)
-            subprocess.run(["git", "-C", checkout, "checkout", "-q", "--detach", head], check=True)
-            subprocess.run(["git", "-C", checkout, "remote", "set-url", "origin", f"https://github.com/{REPO}.git"], check=True)
+            self.repo.check_out(self.repo.pulls[pull]["head"] if pull else "origin/main", checkout)
             env = os.environ | {
                 "GITHUB_ACTIONS": "true", "GITHUB_TOKEN": TOKEN, "GITHUB_REPOSITORY": REPO, "GITHUB_RUN_ID": str(self.runs), "GITHUB_EVENT_NAME": event,
                 "GITHUB_EVENT_PATH": file, "GITHUB_API_URL": self.github.base, "GITHUB_SERVER_URL": self.github.base, "RUNNER_TEMP": room} | env
@@ -176,8 +168,4 @@ def main():
 
 
 if __name__ == "__main__":
-    wrong = main()
-    if wrong:
-        print(*wrong, sep="\n")
-    sys.stdout.flush()
-    os._exit(1 if wrong else 0)
+    run_test(main)

@@ -18,11 +18,10 @@ import sys
 import threading
 import time
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "cases")]
-import play  # noqa: E402
+import play
 
 RATE, SENDERS = 200, 4
+TIMES = {"SUIL_TIME_RECONCILE": "500ms", "SUIL_TIME_REDELIVER": "500ms"}
 
 
 def memory(pid):
@@ -52,7 +51,7 @@ def send(story, numbers, times, wrong):
 
 
 def webhooks(start, count):
-    story = play.Play({"given": {"stacks": {"stacks/a": []}}, "steps": [], "expect": {}}, start, 0.7)
+    story = play.Play({"given": {"stacks": {"stacks/a": []}, "server": TIMES}}, start)
     story.step({"do": "open", "pull": 1, "files": {"README.md": "x"}})
     times, wrong, begun = [], [], time.time()
     threads = [threading.Thread(target=send, args=(story, range(2 + n, 2 + count, SENDERS), times, wrong)) for n in range(SENDERS)]
@@ -61,48 +60,35 @@ def webhooks(start, count):
     for thread in threads:
         thread.join()
     sent = time.time() - begun
-    for _ in range(600):
-        if not any(play.ask("GET", story.server + "/v1/queue")[1][name] for name in ("events", "jobs", "running")):
-            break
-        time.sleep(0.1)
+    story.settle()
     path = os.environ["LOAD_STORE"]
     base = sqlite3.connect(path)
     states = dict(base.execute("SELECT state || ' ' || tries, COUNT(*) FROM server_work WHERE id LIKE 'load-%' GROUP BY 1"))
     wrong += [] if states == {"done 0": count} else [f"stored: {states}"]
     print(f"{count} webhooks in {sent:.0f} s, handled after {time.time() - begun:.0f} s, {memory(story.process.pid)} MiB; "
           f"answers after {statistics.median(times) * 1e3:.1f} ms (median), {max(times) * 1e3:.0f} ms (longest)")
-    story.process.terminate()
-    story.process.wait()
+    story.process.stop()
     return wrong
 
 
 def many_stacks(start, count):
     stacks = {f"stacks/s{number:04}": [] for number in range(count)}
-    story = play.Play({"given": {"stacks": stacks}, "steps": [], "expect": {}}, start, 0.7)
+    story = play.Play({"given": {"stacks": stacks, "server": TIMES}}, start)
     # Jobs that do nothing, and whose results come from here: a thousand real ones would measure this machine.
-    story.do("runner", repo=None, command=["sleep", "1000"])
+    story.world.runner = lambda job, _: int(not story.world.hold_job(job))
     begun, seen = time.time(), len(story.world.log)
     story.do("open", pull=42, files={f"{key}/more.tf": "# more\n" for key in stacks})
-    story.heads["42"] = [pull["head"] for pull in story.state()["pulls"]]
-    while sum(bool(job["process"]) for job in list(story.world.jobs.values())) < count and time.time() - begun < 300:
-        time.sleep(0.1)
+    story.world.wait_for("all jobs have begun", lambda: sum(job["held"] for job in story.world.jobs.values()) == count)
     planned, jobs = time.time() - begun, list(story.world.jobs.values())
     with concurrent.futures.ThreadPoolExecutor(4) as pool:
         answers = list(pool.map(lambda job: report(story, job), jobs))
-    for job in jobs:
-        job["process"].kill()
+    story.do("finish", repo=None)
     told = time.time() - begun
     story.settle()
-    for _ in range(600):
-        state = story.judge({"checks": {"42": {"stackorder/plan": ["success", f"{count} stacks planned"]}}})
-        if not state:
-            break
-        time.sleep(0.2)
     calls = [one for one in story.world.log[seen:] if not one["path"].startswith("/_")]
     print(f"{count} affected stacks: jobs begun after {planned:.0f} s, results sent after {told:.0f} s, all written after {time.time() - begun:.0f} s; "
           f"{len(calls)} requests to GitHub, of them {sum(one['method'] != 'GET' for one in calls)} writes; {memory(story.process.pid)} MiB")
-    story.process.terminate()
-    story.process.wait()
+    state = story.judge({"checks": {"42": {"stackorder/plan": ["success", f"{count} stacks planned"]}}})
     return state + [f"{status} results were answered with {answers.count(status)}" for status in set(answers) - {200}]
 
 
@@ -117,11 +103,8 @@ def report(story, job):
 
 def main():
     start, count, stacks = (sys.argv[1:] + ["10000", "1000"][len(sys.argv) - 2:])[:3]
-    wrong = webhooks(start, int(count)) + many_stacks(start, int(stacks))
-    print(*wrong, sep="\n")
-    sys.stdout.flush()
-    os._exit(1 if wrong else 0)
+    return webhooks(start, int(count)) + many_stacks(start, int(stacks))
 
 
 if __name__ == "__main__":
-    main()
+    play.run_test(main)

@@ -1,68 +1,63 @@
 #!/usr/bin/env python3
 """Uses the page of a GitHub server in a real browser: signs in, plans again, applies, unlocks. Started by github_cases.rs.
 
-    page.py 'COMMAND THAT STARTS THE SERVER' [FOLDER FOR SCREENSHOTS]
+    page.py [FOLDER FOR SCREENSHOTS]
 """
 import base64
 import json
 import os
-import socket
 import subprocess
 import sys
-import time
-import urllib.error
-import urllib.request
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "cases")]
-import play  # noqa: E402
+import play
+from loopback import reserve_port, send, wait_until
+
+BUTTON = "[...document.querySelectorAll('button')].find((one) => one.textContent === arguments[0])"
+WATCH_REQUEST = """
+window.isAnswered = false;
+window.plainFetch ??= fetch;
+window.fetch = (url, options) => plainFetch(url, options).finally(() => { window.isAnswered ||= (options?.method ?? "GET") !== "GET"; });
+"""
 
 
 class Browser:
     """Chromium, driven over WebDriver."""
 
     def __init__(self):
-        with socket.socket() as free:
-            free.bind(("127.0.0.1", 0))
-            port = free.getsockname()[1]
-        self.process = subprocess.Popen(["chromedriver", f"--port={port}"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        port = reserve_port()
+        self.process = subprocess.Popen(["chromedriver", f"--port={port}"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         self.base = f"http://127.0.0.1:{port}"
+        assert any("started successfully" in line for line in self.process.stdout), "chromedriver did not start"
         options = {"args": ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--window-size=1200,900"]}
-        for _ in range(100):
-            try:
-                made = self.call("POST", "/session", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})
-                break
-            except OSError:
-                time.sleep(0.1)
+        made = self.call("POST", "/session", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})
         self.base += "/session/" + made["sessionId"]
 
     def call(self, method, path, body=None):
-        request = urllib.request.Request(self.base + path, None if body is None else json.dumps(body).encode(), {"Content-Type": "application/json"}, method=method)
-        try:
-            with urllib.request.urlopen(request, timeout=60) as answer:
-                return json.loads(answer.read())["value"]
-        except urllib.error.HTTPError as error:
-            raise RuntimeError(json.loads(error.read())["value"]["message"][:400]) from None
+        status, _, text = send(method, self.base + path, None if body is None else json.dumps(body).encode(), {"Content-Type": "application/json"})
+        value = json.loads(text)["value"]
+        if status != 200:
+            raise RuntimeError(value["message"][:400])
+        return value
 
     def run(self, script, *arguments):
         return self.call("POST", "/execute/sync", {"script": script, "args": list(arguments)})
 
     def wait(self, script, *arguments):
-        for _ in range(150):
-            found = self.run("return " + script, *arguments)
-            if found:
-                return found
-            time.sleep(0.1)
-        raise RuntimeError(f"never came: {script} {arguments}: " + self.run("return document.body.innerText")[:600])
+        return wait_until(f"{script} {arguments}", lambda: self.run("return " + script, *arguments))
+
+    def go(self, place):
+        """Returns when the old view is gone, so that none of its buttons is pressed."""
+        script = "addEventListener('hashchange', () => arguments[1](), {once: true}); location.hash = arguments[0]"
+        self.call("POST", "/execute/async", {"script": script, "args": [place]})
 
     def press(self, label, confirm=False):
-        self.wait("[...document.querySelectorAll('button')].find((one) => one.textContent === arguments[0])", label)
-        self.run("setTimeout(() => [...document.querySelectorAll('button')].find((one) => one.textContent === arguments[0]).click())", label)
-        for _ in range(50 if confirm else 0):
-            try:
-                return self.call("POST", "/alert/accept", {})
-            except RuntimeError:
-                time.sleep(0.1)
+        """Presses a button, and waits for the server's answer to its request."""
+        self.wait(f"(window.pressed = {BUTTON}) && true", label)
+        self.run(WATCH_REQUEST + "setTimeout(() => pressed.click())")
+        if confirm:
+            wait_until(f"`{label}` asks", lambda: send("GET", self.base + "/alert/text")[0] == 200)
+            self.call("POST", "/alert/accept", {})
+        self.wait("window.isAnswered")
 
     def picture(self, folder, name):
         if folder:
@@ -83,23 +78,23 @@ def use(story, browser, folder):
     browser.wait(text, "Log out")
     browser.picture(folder, "overview")
     run = play.ask("GET", story.server + "/v1/runs")[1]["runs"][0]["id"]
-    browser.run("location.hash = arguments[0]", "#/runs/" + run)
+    browser.go("#/runs/" + run)
     browser.press("Plan again")
     story.settle()
     browser.wait(text, "#42")
     browser.picture(folder, "run")
     run = play.ask("GET", story.server + "/v1/runs")[1]["runs"][0]["id"]
-    browser.run("location.hash = arguments[0]", "#/runs/" + run)
+    browser.go("#/runs/" + run)
     browser.press("Apply", confirm=True)
     story.settle()
     wrong = story.judge({"checks": {"42": {"stackorder/apply": "success"}}, "locks": {"stacks/a": 42},
                          "runs": [{"mode": "plan"}, {"mode": "plan"}, {"mode": "apply", "state": "applied"}]})
-    browser.run("location.hash = '#/locks'")
+    browser.go("#/locks")
     browser.wait(text, "stacks/a")
     browser.picture(folder, "locks")
     browser.press("Unlock", confirm=True)
     story.settle()
-    browser.run("location.hash = '#/access'")
+    browser.go("#/access")
     browser.wait(text, "everyone who may push")
     browser.run("const field = document.querySelector('form.bar input'); field.value = 'dashboard'")
     browser.press("Create key")
@@ -108,7 +103,7 @@ def use(story, browser, folder):
     browser.press("Revoke", confirm=True)
     browser.wait(text, "There is no key for this repository")
     browser.call("POST", "/window/rect", {"width": 400, "height": 800})
-    browser.run("location.hash = arguments[0]", "#/runs/" + run)
+    browser.go("#/runs/" + run)
     browser.wait(text, "Plan again")
     browser.picture(folder, "phone")
     wide = browser.run("return document.documentElement.scrollWidth - document.documentElement.clientWidth")
@@ -116,22 +111,16 @@ def use(story, browser, folder):
 
 
 def main():
-    folder = sys.argv[2] if len(sys.argv) > 2 else None
-    # First, since a server that was started would outlive a missing browser.
+    folder = sys.argv[1] if len(sys.argv) > 1 else None
     browser = Browser()
-    story = play.Play({"given": {"stacks": {"stacks/a": []}, "people": {"anna": "admin"}}, "steps": [], "expect": {}}, sys.argv[1], 0.7)
     try:
-        wrong = use(story, browser, folder)
-    except RuntimeError as error:
-        wrong = [str(error)]
+        return use(play.Play({"given": {"stacks": {"stacks/a": []}, "people": {"anna": "admin"}}}), browser, folder)
+    except (RuntimeError, TimeoutError) as error:
         browser.picture(folder, "error")
-    browser.end()
-    story.process.terminate()
-    story.process.wait()
-    print(*wrong, sep="\n")
-    sys.stdout.flush()
-    os._exit(1 if wrong else 0)
+        return [f"{error}: " + browser.run("return document.body.innerText")[:600]]
+    finally:
+        browser.end()
 
 
 if __name__ == "__main__":
-    main()
+    play.run_test(main)

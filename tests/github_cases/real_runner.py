@@ -1,17 +1,15 @@
 #!/usr/bin/env python3
 """Plays a pull request whose jobs run `suil infra job` with real Terraform and states in files. Started by with_terraform/real_jobs.rs.
 
-`real_runner.py job` is what the fake GitHub starts in place of a runner: a checkout, the job, and the upload of its artifact.
+    real_runner.py resumed|merged
 """
 import os
 import subprocess
 import sys
 import tempfile
-import urllib.request
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "cases")]
-import play  # noqa: E402
+import play
+from loopback import send
 
 TOKEN = "ghs_" + "job" * 10
 
@@ -31,31 +29,24 @@ resource "terraform_data" "it" {{
 '''
 
 
-def job():
-    env = os.environ
-    with tempfile.TemporaryDirectory() as room:
-        checkout, outputs = os.path.join(room, "checkout"), os.path.join(room, "outputs")
-        subprocess.run(["git", "clone", "-q", env["REAL_REPO"], checkout], check=True)
-        subprocess.run(["git", "-C", checkout, "checkout", "-q", env["SHA"]], check=True)
-        subprocess.run(["git", "-C", checkout, "remote", "set-url", "origin", f"https://github.com/{env['GITHUB_REPOSITORY']}.git"], check=True)
-        more = {"SUIL_SERVER_URL": env["PLAY_SERVER"], "GITHUB_TOKEN": TOKEN, "GITHUB_OUTPUT": outputs, "RUNNER_TEMP": room}
-        done = subprocess.run([env["SUIL"], "infra", "job", env["MODE"], "--run", env["RUN_ID"], "--stack", env["STACK"]], cwd=checkout, env=env | more)
-        told = dict(line.split("=", 1) for line in open(outputs).read().splitlines()) if os.path.exists(outputs) else {}
-        if told.get("file"):
-            with open(told["file"], "rb") as file:
-                address = f"{env['GITHUB_API_URL']}/_artifacts/{env['GITHUB_RUN_ID']}/{told['artifact']}"
-                urllib.request.urlopen(urllib.request.Request(address, file.read(), method="PUT"))
-        return done.returncode
-
-
 class Real(play.Play):
     """A story whose jobs are real."""
 
-    def jobs(self, jobs):
+    def run_job(self, job, env):
+        """A checkout, the job, and the upload of its artifact."""
         self.world.tokens[TOKEN] = self.world.now() + 36000
-        env = {"PLAY_SERVER": self.server, "SUIL": os.environ["SUIL"], "REAL_REPO": next(iter(self.world.repos.values())).dir,
-               "PYTHONDONTWRITEBYTECODE": "1"}
-        self.do("runner", repo=None, command=[sys.executable, os.path.abspath(__file__), "job"], env=env)
+        with tempfile.TemporaryDirectory() as room:
+            checkout, outputs = os.path.join(room, "checkout"), os.path.join(room, "outputs")
+            job["repo"].check_out(env["SHA"], checkout)
+            env = os.environ | env | {"SUIL_SERVER_URL": self.server, "GITHUB_TOKEN": TOKEN, "GITHUB_OUTPUT": outputs, "RUNNER_TEMP": room}
+            done = subprocess.run([env["SUIL"], "infra", "job", env["MODE"], "--run", env["RUN_ID"], "--stack", env["STACK"]], cwd=checkout, env=env,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            job["output"] = done.stdout
+            told = dict(line.split("=", 1) for line in open(outputs).read().splitlines()) if os.path.exists(outputs) else {}
+            if told.get("file"):
+                with open(told["file"], "rb") as file:
+                    send("PUT", f"{self.fake}/_artifacts/{env['GITHUB_RUN_ID']}/{told['artifact']}", file.read())
+            return done.returncode
 
 
 def merged():
@@ -74,17 +65,13 @@ def merged():
             {"do": "push", "files": {f"{key}/more.tf": more}},
             {"do": "merge", "pull": 43}],
         "expect": {"checks": {"43 merged": {"stackorder/apply": "failure"}}, "replies": {"43": [["**Merged, but not applied**", key]]}}}
-    story = Real(case, sys.argv[1], 0.7)
-    wrong = story.play()
-    with open(path) as file:
-        text = file.read()
-    wrong += [] if '"new"' in text and "more" not in text else [text[:500]]
-    if wrong:
-        print(*wrong, *(one["output"][-3000:] for one in story.world.jobs.values()), sep="\n")
-    return wrong
+    wrong = Real(case).play()
+    text = open(path).read() if os.path.exists(path) else "no state"
+    return wrong + ([] if '"new"' in text and "more" not in text else [text[:500]])
 
 
-def main():
+def resumed():
+    """Three stacks are planned and applied. One fails at first, and is resumed."""
     states = tempfile.mkdtemp()
     keys = ["stacks/net", "stacks/web"]
     files = {f"{key}/main.tf": stack(key, states, "old") for key in keys} | {"stacks/web/.stackorder.yaml": "depends_on: [stacks/net]\n"}
@@ -109,7 +96,7 @@ def main():
             {"do": "comment", "pull": 42, "body": "suil resume"}],
         "expect": {"checks": {"42": {"stackorder/apply": ["success", "3 stacks applied"]}},
                    "locks": {"stacks/flaky": 42, "stacks/net": 42, "stacks/web": 42}}}
-    story = Real(case, sys.argv[1], 0.7)
+    story = Real(case)
     wrong = story.play()
     for key, value in (("stacks-flaky", "new"), ("stacks-net", "new"), ("stacks-web", "old")):
         path = os.path.join(states, key + ".tfstate")
@@ -117,13 +104,8 @@ def main():
         wrong += [] if f'"{value}"' in text else [f"{key}: {text[:300]}"]
     plans = [one["data"] for repo in story.world.repos.values() for one in repo.artifacts.values()]
     wrong += [] if len(plans) == 3 and all(plan.startswith(b"age-encryption.org/") for plan in plans) else ["plan files are not encrypted"]
-    if wrong:
-        outputs = [one["output"][-3000:] for one in story.world.jobs.values()]
-        print(*wrong, *outputs, sep="\n")
-    wrong += merged()
-    sys.stdout.flush()
-    os._exit(1 if wrong else 0)
+    return wrong
 
 
 if __name__ == "__main__":
-    sys.exit(job()) if sys.argv[1:] == ["job"] else main()
+    play.run_test({"resumed": resumed, "merged": merged}[sys.argv[1]])

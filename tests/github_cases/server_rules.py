@@ -1,42 +1,27 @@
 #!/usr/bin/env python3
-"""Tries a GitHub server as its users do: set-up, sign-in, keys, the buttons of the page. Started by github_cases.rs.
-
-    server_rules.py 'COMMAND THAT STARTS THE SERVER'
-"""
+"""Tries a GitHub server as its users do: set-up, sign-in, keys, the buttons of the page. Started by github_cases.rs."""
+import contextlib
 import glob
 import html
 import json
 import os
 import re
+import select
 import socket
 import subprocess
-import sys
 import tempfile
-import time
-import urllib.error
 import urllib.parse
-import urllib.request
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "cases")]
-import play  # noqa: E402
+import play
+from loopback import DEADLINE, reserve_port, send, wait_until
 
 WRONG = []
 
 
-class Stay(urllib.request.HTTPRedirectHandler):
-    def redirect_request(self, *_):
-        return None
-
-
 def get(url, cookie="", method="GET", body=None, **headers):
     """Status, headers and text of an answer; redirects are not followed."""
-    request = urllib.request.Request(url, body, {**({"Cookie": cookie} if cookie else {}), **headers}, method=method)
-    try:
-        with urllib.request.build_opener(Stay).open(request, timeout=20) as answer:
-            return answer.status, answer.headers, answer.read().decode()
-    except urllib.error.HTTPError as error:
-        return error.code, error.headers, error.read().decode()
+    status, headers, text = send(method, url, body, ({"Cookie": cookie} if cookie else {}) | headers)
+    return status, headers, text.decode()
 
 
 def same(what, have, wanted):
@@ -123,22 +108,17 @@ def keys(story):
 
 def addresses(story):
     """The server calls no address that a webhook names."""
-    calls = []
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        listener.settimeout(2)
         there = f"http://127.0.0.1:{listener.getsockname()[1]}/"
         repo = story.world.repo("acme/infra").json()
         named = repo | {name: there for name in repo if name.endswith("url")} | {"url": there, "clone_url": there}
         pull = {"number": 42, "url": there, "head": {"repo": named}, "base": {"repo": named}}
         for event, more in (("pull_request", {"action": "edited", "pull_request": pull}), ("push", {"ref": "refs/heads/main"}),
                             ("deployment_protection_rule", {"action": "requested", "deployment_callback_url": there})):
-            story.do("event", repo="acme/infra", event=event, payload={**more, "repository": named})
-        try:
-            calls.append(listener.accept()[1])
-        except TimeoutError:
-            pass
-    story.settle()
-    same("calls of others", calls, [])
+            story.do("event", repo=None, event=event, payload={**more, "repository": named})
+        story.settle()
+        story.await_periodic_work()
+        same("calls of others", select.select([listener], [], [], 0)[0], [])
 
 
 def desk(story):
@@ -191,33 +171,36 @@ def changes(story):
     for base, title in (("release", "no stacks affected"), ("main", "1 stack planned")):
         story.step({"do": "set", "pull": 43, "base": base, "action": "edited"})
         WRONG.extend(story.judge({"checks": {"43": {"stackorder/plan": ["success", title]}}}))
-    story.step({"jobs": {"stacks/a": {"apply": {"seconds": 3}}}})
-    story.step({"do": "comment", "pull": 43, "body": "suil apply", "settle": False})
-    story.step({"until": "apply", "settle": False})
+    story.step({"jobs": {"stacks/a": {"apply": {"held": True}}}})
+    story.step({"do": "comment", "pull": 43, "body": "suil apply"})
     unlock = {"repo": "acme/infra", "stack_key": "stacks/a"}
     same("unlock during an apply", play.ask("POST", story.server + "/v1/unlock", unlock)[0], 409)
-    story.settle()
+    story.step({"do": "finish", "repo": None})
     same("unlock afterwards", play.ask("POST", story.server + "/v1/unlock", unlock)[0], 200)
+    story.settle()
 
 
-def setup(story, start):
+def is_healthy(server):
+    try:
+        return get(server + "/healthz")[0] == 200
+    except ConnectionRefusedError:
+        return False
+
+
+def setup(story):
     """The page that lets GitHub create the App, against the same GitHub."""
-    story.process.terminate()
-    story.process.wait()
-    with tempfile.TemporaryDirectory() as room:
+    story.process.stop()
+    story.server = f"http://127.0.0.1:{reserve_port()}"
+    with tempfile.TemporaryDirectory() as room, contextlib.ExitStack() as at_end:
         env = {name: value for name, value in os.environ.items() if not name.startswith("GITHUB_")}
         listen = story.server.removeprefix("http://")
         config = os.path.join(room, "server.yaml")
         with open(config, "w") as file:
             file.write(f"version: 1\nbase_url: {story.server}\nlisten: {listen}\ngithub: {{api_url: {story.fake}, web_url: {story.fake}}}\n")
         process = subprocess.Popen([env["SUIL"], "serve", "--config", config], env=env, stderr=subprocess.PIPE, text=True, cwd=room)
+        at_end.callback(process.kill)
         address = re.search(r"http\S+", process.stderr.readline())[0]
-        for _ in range(100):
-            try:
-                if get(story.server + "/healthz")[0] == 200:
-                    break
-            except OSError:
-                time.sleep(0.05)
+        wait_until("the server listens", lambda: is_healthy(story.server))
         same("without the token", get(story.server + "/setup")[0], 403)
         same("other pages", get(story.server + "/v1/runs")[0], 503)
         _, _, page = get(address)
@@ -230,7 +213,7 @@ def setup(story, start):
         status, _, page = get(f"{story.server}/setup/callback?code=manifest&state={state}")
         same("callback", (status, "GITHUB_APP_ID=77" in page, "GITHUB_WEBHOOK_SECRET=" in page), (200, True, True))
         process.terminate()
-        same("end", process.wait(), 0)
+        same("end", process.wait(DEADLINE), 0)
 
 
 def leaks(story, folder):
@@ -245,9 +228,8 @@ def leaks(story, folder):
 
 
 def main():
-    start = sys.argv[1]
-    case = {"given": {"stacks": {"stacks/a": []}}, "steps": [], "expect": {}}
-    story = play.Play(case, start, 0.7)
+    story = play.Play({"given": {"stacks": {"stacks/a": []}}})
+    same("health", is_healthy(story.server), True)
     WRONG.extend(people(story))
     WRONG.extend(keys(story))
     addresses(story)
@@ -256,12 +238,10 @@ def main():
     modules(story)
     metrics(story)
     changes(story)
-    leaks(story, os.environ["TMPDIR"])
-    setup(story, start)
-    print(*WRONG, sep="\n")
-    sys.stdout.flush()
-    os._exit(1 if WRONG else 0)
+    leaks(story, tempfile.gettempdir())
+    setup(story)
+    return WRONG
 
 
 if __name__ == "__main__":
-    main()
+    play.run_test(main)

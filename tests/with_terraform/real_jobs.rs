@@ -1,14 +1,21 @@
 //! A pull request whose jobs run `suil infra job` with Terraform, from the first plan to the states.
 
-use crate::github_cases::{ONE_PROCESS, run_script};
-use std::path::Path;
+use crate::github_cases::run_script;
 
 #[test]
+#[ignore = "needs terraform and python3"]
 fn a_pull_request_is_planned_and_applied_by_real_jobs() {
-    run_script("real_runner.py", &[Path::new(ONE_PROCESS)]).unwrap_or_else(|wrong| panic!("{wrong}"));
+    run_script("real_runner.py", &["resumed"]);
 }
 
 #[test]
+#[ignore = "needs terraform and python3"]
+fn a_merge_is_applied_only_if_it_does_what_was_shown() {
+    run_script("real_runner.py", &["merged"]);
+}
+
+#[test]
+#[ignore = "needs terraform and python3"]
 fn github_actions_alone_plans_and_applies_pull_requests() {
-    run_script("actions_alone.py", &[]).unwrap_or_else(|wrong| panic!("{wrong}"));
+    run_script("actions_alone.py", &[]);
 }
