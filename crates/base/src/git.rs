@@ -180,8 +180,11 @@ impl GitRepository {
             let asked = self.run_git(&["rev-parse", "--verify", "--quiet", "--end-of-options", name])?;
             Ok(asked.map(|id| to_text(id).trim().to_owned()))
         };
+        let is_id = name.len() >= 40 && name.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_exact = is_id || name.starts_with("refs/") && !name.contains(':');
         let asked = match name.is_empty() || name.starts_with('-') || name.contains('\0') {
             true => Err("a revision is a branch, a tag, a commit, or relative to one, such as `HEAD~1`".to_owned()),
+            false if is_exact => parse(&format!("{name}^{{commit}}"))?,
             // In two steps: git takes everything after `:/words` as a part of the search text.
             false => match parse(name)? {
                 Ok(id) => parse(&format!("{id}^{{commit}}"))?,

@@ -80,6 +80,8 @@ enum GithubLogin {
     App {
         id: String,
         key: EncodingKey,
+        /// The last token, and the second when it was signed.
+        signed: Mutex<Option<(Zeroizing<String>, i64)>>,
     },
     /// The token of a job of GitHub Actions.
     Job(Arc<Zeroizing<String>>),
@@ -132,7 +134,11 @@ impl GithubClient {
             Problem::new("the private key of the GitHub App is not a valid RSA key")
                 .help("use the file that GitHub offered as `Private keys` on the page of the App")
         })?;
-        GithubClient::with_login(settings, GithubLogin::App { id: app.id.clone(), key }, cancellation)
+        GithubClient::with_login(
+            settings,
+            GithubLogin::App { id: app.id.clone(), key, signed: Mutex::default() },
+            cancellation,
+        )
     }
 
     /// A client for a job of GitHub Actions, with the job's token.
@@ -177,7 +183,7 @@ impl GithubClient {
         lock(&self.installations).entry(installation).or_default().clone()
     }
 
-    /// The token with which the App proves its identity.
+    /// The token with which the App proves its identity. It is used for a minute, since signing is slow.
     fn create_app_token(&self) -> Result<String, GithubError> {
         #[derive(Serialize)]
         struct Claims<'a> {
@@ -185,14 +191,19 @@ impl GithubClient {
             exp: i64,
             iss: &'a str,
         }
-        let GithubLogin::App { id, key } = &self.login else {
+        let GithubLogin::App { id, key, signed } = &self.login else {
             return Err(GithubError::Unsure("a job has no token of an App".to_owned()));
         };
         let now = clock::now().timestamp();
+        if let Some((token, _)) = lock(signed).as_ref().filter(|(_, at)| (0..60).contains(&(now - at))) {
+            return Ok(token.to_string());
+        }
         // The clocks of both sides may differ.
         let claims = Claims { iat: now - 60, exp: now + 540, iss: id };
-        jsonwebtoken::encode(&Header::new(Algorithm::RS256), &claims, key)
-            .map_err(|_| GithubError::Unsure("the token of the App cannot be signed".to_owned()))
+        let token = jsonwebtoken::encode(&Header::new(Algorithm::RS256), &claims, key)
+            .map_err(|_| GithubError::Unsure("the token of the App cannot be signed".to_owned()))?;
+        *lock(signed) = Some((Zeroizing::new(token.clone()), now));
+        Ok(token)
     }
 
     /// The token of an installation, from the cache or a new one.

@@ -34,7 +34,8 @@ pub struct CloneCache {
 /// Git cannot configure a clone, or fetch the same refs, twice at a time.
 #[derive(Default)]
 struct CloneLocks {
-    opening: Mutex<()>,
+    /// The clone as it was last opened, which starts git at least twice.
+    opening: Mutex<Option<BareClone>>,
     fetching: Mutex<()>,
 }
 
@@ -66,8 +67,13 @@ impl CloneCache {
         let login = base64::engine::general_purpose::STANDARD.encode(format!("x-access-token:{}", token.as_str()));
         let address = format!("{}/{}.git", self.web_url, repo.name);
         let locks = self.locks(repo);
-        let _opening = lock(&locks.opening);
-        Ok(BareClone::open(&self.folder.join(format!("{}.git", repo.id)), &address, Some(&format!("Basic {login}")))?)
+        let mut opened = lock(&locks.opening);
+        let authorization = format!("Basic {login}");
+        let clone = match opened.take().filter(|clone| clone.is_open_for(&address, &authorization)) {
+            Some(clone) => clone,
+            None => BareClone::open(&self.folder.join(format!("{}.git", repo.id)), &address, Some(&authorization))?,
+        };
+        Ok(opened.insert(clone).clone())
     }
 
     fn locks(&self, repo: &Repository) -> Arc<CloneLocks> {

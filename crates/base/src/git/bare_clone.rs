@@ -91,6 +91,14 @@ impl BareClone {
         Ok(clone)
     }
 
+    /// True if the clone still exists, and was opened with this address and login.
+    pub fn is_open_for(&self, address: &str, authorization: &str) -> bool {
+        let login = self.repository.bare.as_ref().and_then(|access| access.login.as_ref());
+        login.is_some_and(|(own, header)| {
+            own == address && header.strip_prefix("Authorization: ") == Some(authorization)
+        }) && self.folder().join("config").exists()
+    }
+
     fn git(&self, args: &[&str], failure: &str) -> Result<Vec<u8>, Problem> {
         self.repository.run_git(args)?.map_err(|words| git_problem(failure, &words))
     }
@@ -242,5 +250,22 @@ impl BareClone {
             true => Ok(()),
             false => Err(git_problem("cannot download files of the repository", &to_text(output.stderr))),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_new_address_a_new_login_or_a_deleted_folder_needs_another_opening() {
+        let room = tempfile::tempdir().expect("a folder");
+        let address = "https://example.com/a.git";
+        let clone = BareClone::open(&room.path().join("a.git"), address, Some("Basic a")).expect("a clone");
+        assert!(clone.is_open_for(address, "Basic a"));
+        assert!(!clone.is_open_for(address, "Basic b"));
+        assert!(!clone.is_open_for("https://example.com/b.git", "Basic a"));
+        std::fs::remove_dir_all(clone.folder()).expect("no folder");
+        assert!(!clone.is_open_for(address, "Basic a"));
     }
 }
