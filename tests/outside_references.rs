@@ -7,16 +7,17 @@ const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const FOLDERS: [&str; 9] = [".ci", ".github", "benches", "collector", "crates", "docs", "modules", "src", "tests"];
 /// The folders of a case that contain invented trees.
 const INVENTED: [&str; 4] = ["expected", "input", "repo", "workspace"];
+/// Pages that suil writes for its user.
+const WRITTEN: [&str; 1] = ["from-ansible.md"];
 
 /// Adds the paths of the files below `folder`, which is empty or ends with a slash.
 fn list_files(folder: &str, found: &mut Vec<String>) {
     for entry in std::fs::read_dir(Path::new(ROOT).join(folder)).expect("a folder") {
         let entry = entry.expect("an entry");
         let name = entry.file_name().to_string_lossy().into_owned();
-        let is_invented = folder.starts_with("tests/") && INVENTED.contains(&name.as_str());
         if !entry.file_type().expect("a type").is_dir() {
             found.push(format!("{folder}{name}"));
-        } else if !is_invented && (!folder.is_empty() || FOLDERS.contains(&name.as_str())) {
+        } else if !folder.is_empty() || FOLDERS.contains(&name.as_str()) {
             list_files(&format!("{folder}{name}/"), found);
         }
     }
@@ -43,7 +44,7 @@ impl ReferenceFinder {
 
     fn is_missing(&self, page: &str) -> bool {
         let end = format!("/{}", page.trim_start_matches("modules/NAME/"));
-        !self.pages.iter().any(|known| known.ends_with(&end))
+        !WRITTEN.contains(&page) && !self.pages.iter().any(|known| known.ends_with(&end))
     }
 
     /// The lines of prose in a file that refer to a missing document.
@@ -70,7 +71,8 @@ fn no_text_refers_to_a_document_that_a_clone_lacks() {
     assert!(files.len() > 1000, "only {} files were found", files.len());
     let finder = ReferenceFinder::new(&files);
     let mut found = Vec::new();
-    for file in &files {
+    let is_invented = |file: &str| file.starts_with("tests/") && file.split('/').any(|name| INVENTED.contains(&name));
+    for file in files.iter().filter(|file| !is_invented(file)) {
         // Pictures and links to folders have no text.
         let Ok(text) = std::fs::read_to_string(Path::new(ROOT).join(file)) else { continue };
         found.extend(finder.find_lines(file, &text));

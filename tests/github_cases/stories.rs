@@ -62,7 +62,7 @@ story_tests! {
     long_plan
     many_stacks
     secondary_limit
-    html_instead_of.json
+    html_instead_of_json
     merge_webhook_lost
     closed_after_apply
     closed_while_planning

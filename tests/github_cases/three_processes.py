@@ -18,7 +18,7 @@ import play
 class ThreeProcesses(play.Play):
     def __init__(self, case, request):
         super().__init__(case)
-        self.request, self.restarting, self.turns = request, threading.RLock(), itertools.cycle((0, 1))
+        self.request, self.restarting, self.turns = request, threading.Lock(), itertools.cycle((0, 1))
         # Each has an address of GitHub for itself, which shows whose request it is.
         self.ports = [fake_github.listen(self.world) for _ in range(2)]
         self.others = [self.start_other(number) for number in range(2)]
@@ -40,10 +40,9 @@ class ThreeProcesses(play.Play):
             return self.others[next(self.turns)].url + "/webhooks/github"
 
     def kill_at_work(self, request, port):
-        with self.restarting:
-            if port in self.ports and fnmatch.fnmatchcase(request, self.request):
-                self.request = ""
-                self.restart(self.ports.index(port))
+        if port in self.ports and fnmatch.fnmatchcase(request, self.request):
+            self.request = ""
+            self.restart(self.ports.index(port))
 
     def step(self, step):
         wrong = super().step(step)
