@@ -34,11 +34,11 @@ struct QuestionTheme;
 
 impl Theme for QuestionTheme {
     fn format_input_prompt(&self, f: &mut dyn fmt::Write, question: &str, _: Option<&str>) -> fmt::Result {
-        write!(f, "{}", format!("{question} [y/N] ").trim_start())
+        write!(f, "{question} [y/N] ")
     }
 
     fn format_input_prompt_selection(&self, f: &mut dyn fmt::Write, question: &str, answer: &str) -> fmt::Result {
-        write!(f, "{}", format!("{question} {}", if is_yes(answer) { "yes" } else { "no" }).trim_start())
+        write!(f, "{question} {}", if is_yes(answer) { "yes" } else { "no" })
     }
 }
 
@@ -46,12 +46,12 @@ fn is_yes(answer: &str) -> bool {
     matches!(answer.trim().to_lowercase().as_str(), "y" | "yes")
 }
 
-/// Prints all of `question` but a last line that fits beside an answer, and returns that line. dialoguer erases its
+/// Prints all of `question` but an end that fits in a line with an answer, and returns that end. dialoguer erases its
 /// prompt after the answer, and would miss a part of one that the terminal has wrapped.
 fn print_long_part<'a>(term: &console::Term, question: &'a str) -> Result<&'a str, Problem> {
     let (before, last) = question.rsplit_once('\n').unwrap_or(("", question));
     let fits = measure_width(last) + " [y/N] yes".len() < usize::from(term.size().1);
-    let (before, last) = if fits { (before, last) } else { (question, "") };
+    let (before, last) = if fits { (before, last) } else { question.rsplit_once(' ').unwrap_or((before, last)) };
     if !before.is_empty() {
         term.write_line(before).map_err(|e| explain_terminal_error(&e))?;
     }

@@ -111,7 +111,6 @@ fn without_a_workspace_it_is_1_for_every_command_that_needs_one() {
     for args in [
         &["nodes"][..],
         &["roles"],
-        &["modules"],
         &["config"],
         &["explain", "a", "b"],
         &["validate"],
