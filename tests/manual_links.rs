@@ -64,7 +64,7 @@ fn read_prose(path: &Path) -> String {
     lines.collect()
 }
 
-/// `docs/hosts/data.md` and `../README.md` give `docs/README.md`.
+/// `docs/hosts/data.md` and `../../README.md` give `README.md`.
 fn join_path(page: &Path, link: &str) -> PathBuf {
     let mut path = page.parent().map(Path::to_owned).unwrap_or_default();
     for step in link.split('/') {
