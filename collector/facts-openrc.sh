@@ -25,7 +25,7 @@ openrc_state() {
         # Only the script of the service can tell whether its process still runs.
         openrc_said=$(rc-service "$1" status 2>&1) && openrc_status=0 || openrc_status=$?
         case $openrc_status in
-            0) openrc_active=active ;;
+            0) if openrc_lost_child "$1"; then openrc_active=failed; else openrc_active=active; fi ;;
             4) openrc_active=deactivating ;;
             8 | 16) openrc_active=activating ;;
             # Stopped, crashed, or without its supervisor; 1 and 2 are the words of old scripts for a dead process.
@@ -91,4 +91,10 @@ facts_service_openrc() {
         fact "$facts_id" manager=openrc load=loaded "active=$openrc_active" "enabled=$facts_enabled" need_reload=no \
             "started_at=$facts_started" "changed_at=$facts_changed" ${facts_restarts:+"restarts=$facts_restarts"}
     done
+}
+
+# openrc_lost_child NAME: true if the supervised process has ended, and supervise-daemon has not noticed it.
+openrc_lost_child() {
+    openrc_child=$(cat "$openrc_root/run/openrc/options/$1/child_pid" 2>/dev/null) &&
+        grep -qs '^State:.Z' "/proc/$openrc_child/status"
 }

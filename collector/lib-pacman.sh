@@ -131,7 +131,7 @@ pacman_exchange() {
         { pacman_run -Sy && pacman_run -Sw -- $pacman_names; } || pacman_words || return 1
     package_verb=remove
     [ -z "$package_purge" ] || package_verb=purge
-    with_words "$package_gone" pacman_change || return 1
+    [ -z "$package_gone" ] || with_words "$package_gone" pacman_change || return 1
     package_verb=install
     with_words "$pacman_new" pacman_change
 }

@@ -223,7 +223,7 @@ dnf_exchange() {
         "$(dnf_tool)" -q -y install --setopt=keepcache=1 --allowerasing --downloadonly 2>&1) || refuse "$dnf_said" || return 1
     dnf_exchange_new=$*
     package_verb=remove
-    with_words "$package_gone" dnf_change
+    [ -z "$package_gone" ] || with_words "$package_gone" dnf_change
     package_verb=install
     with_words "$dnf_exchange_new" dnf_change
 }
