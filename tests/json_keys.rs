@@ -32,6 +32,7 @@ mod with_terraform {
     use super::*;
 
     #[test]
+    #[ignore = "needs Terraform"]
     fn every_command_has_a_documented_shape_and_is_run_here() {
         let tables = KeyTables::read();
         let mut cli = suil::cli::Cli::command();
@@ -59,6 +60,7 @@ mod with_terraform {
     }
 
     #[test]
+    #[ignore = "needs Terraform"]
     fn what_occurs_is_documented_and_what_is_documented_occurs() {
         let mut found: BTreeMap<&str, BTreeSet<KeyPath>> = BTreeMap::new();
         let examples = examples();

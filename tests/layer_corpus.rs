@@ -424,6 +424,7 @@ mod with_terraform {
     use super::*;
 
     #[test]
+    #[ignore = "needs Terraform"]
     #[allow(clippy::print_stdout, reason = "it lists the cases that may differ")]
     fn every_case_of_the_corpus_renders_as_it_should() {
         let all = cases();

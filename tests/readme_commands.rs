@@ -60,6 +60,7 @@ pub fn check_pages(pages: &[(&str, &str)], least: usize) {
 /// `.ci/test` skips modules of this name where Terraform is not installed.
 mod with_terraform {
     #[test]
+    #[ignore = "needs Terraform"]
     fn the_page_about_json_output_shows_what_suil_prints() {
         let (ran, wrong) = super::run_page("docs/reference/output.md", "");
         assert!(ran >= 6, "only {ran} commands were found");

@@ -35,6 +35,7 @@ fn run(sandbox: &Sandbox, words: &[&str]) -> CommandOutput {
 }
 
 #[test]
+#[ignore = "needs OpenTofu"]
 fn stacks_with_variables_in_a_backend_and_encrypted_states_are_applied_and_destroyed() {
     let sandbox = tree();
     run(&sandbox, &["apply", "--all", "--fresh", "--confirm"]);
@@ -51,6 +52,7 @@ fn stacks_with_variables_in_a_backend_and_encrypted_states_are_applied_and_destr
 
 /// OpenTofu writes a state on one line, which nobody could edit.
 #[test]
+#[ignore = "needs OpenTofu"]
 fn an_editor_gets_a_state_in_lines() {
     let code = "terraform {\n  backend \"local\" {\n    path = \"../../../harbor.tfstate\"\n  }\n}\nresource \"terraform_data\" \"pot\" {\n  input = \"oak\"\n}\n";
     let path = std::env::var("PATH").unwrap_or_default();
@@ -70,6 +72,7 @@ fn an_editor_gets_a_state_in_lines() {
 /// The backend of both layers has variables from a file that only the configuration names, and the states are encrypted
 /// with a passphrase from `env`.
 #[test]
+#[ignore = "needs OpenTofu"]
 fn layers_with_variables_in_a_backend_are_applied_read_and_edited() {
     let backend = r#"variable "site" {}
 variable "phrase" {}

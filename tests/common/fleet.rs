@@ -1,7 +1,7 @@
 //! The nodes of the fleet (`tests/fleet`), and a workspace for them.
 
 pub use crate::common::borrowed_nodes::{fleet_dir, node_address, run_on_console};
-use crate::common::processes::{CommandOutput, wait_until};
+use crate::common::processes::CommandOutput;
 use std::fs;
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
@@ -47,6 +47,11 @@ pub fn wait_for_sshd(node: &str) {
         std::thread::sleep(std::time::Duration::from_millis(100));
     }
     panic!("{node} has no sshd again");
+}
+
+/// Waits up to a minute until a command succeeds on the node.
+pub fn wait_for_success(node: &str, command: &str) {
+    run_on_node(node, &format!("for _ in $(seq 1200); do {command} && exit; sleep 0.05; done; exit 1"));
 }
 
 /// True if a node has this file.
@@ -117,12 +122,6 @@ impl FleetWorkspace {
 
     pub fn start(&self, args: &[&str]) -> Child {
         self.command(args).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("suil starts")
-    }
-
-    /// Waits until the record of the latest run has an event with this text.
-    pub fn wait_for_event(&self, text: &str) {
-        let events = self.path().join(".runs/latest/events.jsonl");
-        wait_until(text, || fs::read_to_string(&events).is_ok_and(|events| events.contains(text)));
     }
 
     /// Gives the nodes these entries of `accounts.users`, applies them to `node`, and expects this exit code.

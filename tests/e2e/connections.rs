@@ -172,7 +172,8 @@ def resources(config):
 fn forty_nodes_behind_a_jump_host_with_default_limits_are_all_reached() {
     run_on_node("debian3", "echo 'MaxSessions 1' >/etc/ssh/sshd_config.d/one.conf; systemctl reload ssh");
     let workspace = workspace(&[], "def resources(config):\n    return []\n");
-    let hop = format!("ProxyCommand=ssh -F {} -W %h:%p debian1", fleet_dir().join("ssh_config").display());
+    let jump_host = node_address("debian1");
+    let hop = format!("ProxyCommand=ssh -F {} -W %h:%p {jump_host}", fleet_dir().join("ssh_config").display());
     for n in 0..40 {
         let host = node_address(if n % 2 == 0 { "debian2" } else { "debian3" });
         let hosts = fleet_dir().join("known_hosts").display().to_string();

@@ -1,17 +1,16 @@
 //! Tests runs during which suil or the node is killed.
 
 use crate::common::{
-    fleet::{FleetWorkspace, file_exists, fleet_dir, node_address, run_on_node},
+    fleet::{FleetWorkspace, file_exists, fleet_dir, node_address, run_on_node, wait_for_success},
     processes::wait_until,
 };
 use std::process::Stdio;
-use std::time::Duration;
 
 const MAIN: &str = r#"
 def resources(config):
     return [directory("/etc/fault")] + [
-        file("/etc/fault/%d" % n, content = "".join(["%d of node %s\n" % (n, config.suil.node)] * 2000)) for n in range(40)
-    ] + [command("slow", run = "sleep 0.5; touch /run/fault-begun; while [ -e /run/fault-hold ]; do sleep 0.1; done; touch /etc/fault/end", creates = "/etc/fault/end")]
+        file("/etc/fault/%d" % n, content = "".join(["%d of node %s\n" % (n, config.suil.node)] * 2000), diff = False) for n in range(40)
+    ] + [command("slow", run = "touch /run/fault-begun; while [ -e /run/fault-hold ]; do sleep 0.1; done; touch /etc/fault/end", creates = "/etc/fault/end")]
 "#;
 
 fn workspace() -> FleetWorkspace {
@@ -39,17 +38,19 @@ fn nothing_is_left() {
 #[test]
 #[ignore = "needs the fleet"]
 fn killing_suil_in_mid_apply_leaves_whole_files_and_the_next_run_converges() {
-    for wait in [120, 250, 400, 700] {
+    for reached in ["/run/suil.lock", "/etc/fault", "/etc/fault/1", "/run/fault-begun"] {
         let workspace = workspace();
+        run_on_node("debian1", "touch /run/fault-hold");
         let mut child = workspace
             .command(&["apply", "--node", "debian1", "--confirm"])
             .stdout(Stdio::null())
             .stderr(Stdio::null())
             .spawn()
             .expect("suil starts");
-        std::thread::sleep(Duration::from_millis(wait));
+        wait_for_success("debian1", &format!("test -e {reached}"));
         child.kill().expect("a kill");
         child.wait().expect("an end");
+        run_on_node("debian1", "rm /run/fault-hold");
         no_half_files();
         workspace.suil(&["apply", "--node", "debian1", "--confirm"]).expect(0);
         no_half_files();
@@ -67,12 +68,11 @@ fn killing_the_session_on_the_node_is_in_doubt_or_failed_and_the_next_run_conver
     run_on_node("debian1", "touch /run/fault-hold");
     let child = workspace
         .command(&["apply", "--node", "debian1", "--confirm"])
-        // The plan is longer than the buffer of a pipe.
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
         .spawn()
         .expect("suil starts");
-    wait_until("the slow command begins", || file_exists("debian1", "/run/fault-begun"));
+    wait_for_success("debian1", "test -e /run/fault-begun");
     run_on_node("debian1", "pkill -9 -u deploy || true");
     let output = child.wait_with_output().expect("an end");
     assert_eq!(output.status.code(), Some(1), "{}", String::from_utf8_lossy(&output.stderr));

@@ -1,6 +1,6 @@
 //! N07, N08: tests package tools that wait, ask or refuse.
 
-use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node, wait_for_success};
 use crate::common::processes::CommandOutput;
 use std::time::{Duration, Instant};
 
@@ -35,11 +35,15 @@ fn a_held_lock_is_waited_for_by_name_and_a_left_over_lock_file_is_none() {
     run_on_node("debian2", "touch /var/lib/dpkg/lock-frontend /var/lib/dpkg/lock");
     hold("redhat1", "/var/lib/rpm/.rpm.lock");
     let apply = workspace.start(&["apply", "--role", "web", "--confirm"]);
-    for (node, tool) in [("debian1", "dpkg"), ("redhat1", "dnf")] {
-        workspace.wait_for_event(&format!("waiting for {tool} lock held by perl (pid "));
+    for node in ["debian1", "redhat1"] {
+        wait_for_success(node, "grep -rqs 'lock held by perl' /run/suil-*");
         run_on_node(node, "systemctl stop holder");
     }
     CommandOutput::from(apply.wait_with_output().expect("an end")).expect(0);
+    let events = workspace.read(".runs/latest/events.jsonl");
+    for whose in ["dpkg", "dnf"] {
+        assert!(events.contains(&format!("waiting for {whose} lock held by perl (pid ")), "{events}");
+    }
     for node in ["debian1", "debian2", "redhat1"] {
         assert_eq!(workspace.outcome(node), "done");
     }

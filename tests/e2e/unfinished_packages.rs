@@ -106,7 +106,7 @@ fn the_next_run_says_that_the_package_failed_meanwhile() {
     let (workspace, mut child) = begin_apply();
     child.kill().expect("a kill");
     child.wait().expect("an end");
-    run_on_node(NODE, "echo fail >/run/slow-go; while fuser -s /var/lib/dpkg/lock; do sleep 0.1; done");
+    run_on_node(NODE, "echo fail >/run/slow-go");
     wait_until("the session has ended", || run_on_node(NODE, "ls /run/suil.lock 2>/dev/null; true").is_empty());
     let next = workspace.suil(&["apply", "--node", NODE, "--dry-run"]);
     let told = next.stdout + &next.stderr;

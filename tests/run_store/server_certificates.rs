@@ -34,6 +34,7 @@ fn make_version_1(folder: &Path, name: &str, host: &str, by: &str) {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn certificates_of_the_postgresql_manual_are_believed_as_libpq_believes_them() {
     let server = PostgresServer::start();
     let room = tempfile::tempdir().expect("a folder");

@@ -10,6 +10,7 @@ fn create_sandbox(setup: &str) -> SshSandbox {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn it_is_the_default_only_without_ssh() {
     let sandbox = SshSandbox::new(DATA);
     sandbox.run("node", "true").expect(0);
@@ -19,6 +20,7 @@ fn it_is_the_default_only_without_ssh() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn each_refusal_names_its_cause_without_a_retry() {
     for (setup, text) in [
         ("key ecdsa ecdsa; known ecdsa; accept_new", "has changed"),
@@ -42,6 +44,7 @@ fn each_refusal_names_its_cause_without_a_retry() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_known_rsa_key_beside_another_one_does_no_harm() {
     let setup = r#"cp known first; key rsa rsa 2048; server "HostKey $PWD/rsa"; known rsa; cat first >>known"#;
     create_sandbox(setup).run("node", "true").expect(0);

@@ -12,6 +12,7 @@ fn find_arrival(sandbox: &SshSandbox) -> String {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn names_that_ssh_rewrites_lead_to_their_own_addresses() {
     let mut sandbox = SshSandbox::new(ONE_KEY);
     for host in ["127.0.0.2", "127.0.0.3"] {
@@ -26,6 +27,7 @@ fn names_that_ssh_rewrites_lead_to_their_own_addresses() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_kept_connection_is_not_used_after_the_configuration_has_changed() {
     let mut sandbox = SshSandbox::new(&format!("{ONE_KEY}; data 'ssh_persist: 60s'"));
     let (port, other) = (sandbox.listen("127.0.0.2", sandbox.port), sandbox.listen("127.0.0.2", 0));
@@ -49,6 +51,7 @@ fn a_kept_connection_is_not_used_after_the_configuration_has_changed() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_master_of_the_user_is_not_used_if_the_data_leads_elsewhere() {
     let mut sandbox = SshSandbox::new(&format!("{ONE_KEY}; open_master"));
     let other = sandbox.listen("127.0.0.1", 0);
@@ -60,6 +63,7 @@ fn a_master_of_the_user_is_not_used_if_the_data_leads_elsewhere() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_silent_master_of_the_user_is_passed_over_and_stays() {
     let sandbox = SshSandbox::new("open_master; data 'connect_timeout: 6s'");
     let master = sandbox.shell("ssh -O check node 2>&1 | tr -dc 0-9");
@@ -70,6 +74,7 @@ fn a_silent_master_of_the_user_is_passed_over_and_stays() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn the_plan_warns_of_different_addresses_of_one_machine() {
     let sandbox = SshSandbox::new("echo \"deployment: {ssh_host: $(id -un)@node}\" >>data/nodes/node3.yaml");
     let output = run_to_end(&mut sandbox.suil(&["plan", "--role", "web"])).expect(0);
@@ -79,6 +84,7 @@ fn the_plan_warns_of_different_addresses_of_one_machine() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn modules_get_the_real_user_and_the_port_of_arrival() {
     let sandbox = SshSandbox::new("echo 'modules: [login]' >data/roles/web.yaml");
     let code = "def resources(config):\n    if not config.suil.ssh_user:\n        fail('no user')\n    \
@@ -98,6 +104,7 @@ fn modules_get_the_real_user_and_the_port_of_arrival() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn messages_name_the_address_and_user_of_the_ssh_configuration() {
     let sandbox = SshSandbox::new("client 'User no-such-user'");
     expect_failure(sandbox.run("node", "true"), &["the login as `no-such-user@node`"]);

@@ -8,6 +8,7 @@ fn run_at_terminal(sandbox: &SshSandbox) -> TerminalSession {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_passphrase_is_asked_once_for_all_nodes_and_again_if_it_is_wrong() {
     let sandbox = SshSandbox::new("lock_key");
     let mut terminal = run_at_terminal(&sandbox);
@@ -18,6 +19,7 @@ fn a_passphrase_is_asked_once_for_all_nodes_and_again_if_it_is_wrong() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_jump_host_asks_once_even_if_the_answer_takes_longer_than_the_timeout() {
     let sandbox = SshSandbox::new("jump_host; lock_key; data 'connect_timeout: 5s'");
     let mut terminal = run_at_terminal(&sandbox);
@@ -30,6 +32,7 @@ fn a_jump_host_asks_once_even_if_the_answer_takes_longer_than_the_timeout() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_declined_jump_host_is_not_asked_about_again() {
     let sandbox = SshSandbox::new("jump_host");
     let mut terminal = run_at_terminal(&sandbox);
@@ -39,6 +42,7 @@ fn a_declined_jump_host_is_not_asked_about_again() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn ctrl_c_ends_a_question_and_restores_the_terminal() {
     let sandbox = SshSandbox::new("lock_key");
     let mut terminal = run_at_terminal(&sandbox);
@@ -48,6 +52,7 @@ fn ctrl_c_ends_a_question_and_restores_the_terminal() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_proxy_command_that_reads_the_terminal_is_named() {
     let sandbox = SshSandbox::new("client 'ProxyCommand head -n 1 /dev/tty'");
     let screen = run_at_terminal(&sandbox).finish(1);
@@ -55,6 +60,7 @@ fn a_proxy_command_that_reads_the_terminal_is_named() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn without_a_terminal_the_failure_names_the_question() {
     let password = ": >authorized; server 'PasswordAuthentication yes'";
     let jump_password = format!("{password}; jump_host; echo gate $(cat host.pub) >>known");
@@ -72,6 +78,7 @@ fn without_a_terminal_the_failure_names_the_question() {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn a_whole_fingerprint_is_confirmed_and_added_to_a_path_with_a_space() {
     let setup = ": >known; known_with_space; mv data/nodes/node3.yaml data/nodes/web-02.prod.fra.example.com.yaml";
     let sandbox = SshSandbox::new(setup);

@@ -22,6 +22,7 @@ fn compare_with_ssh(setup: &str, command: &str, refusal: Option<&str>) {
 macro_rules! both_log_in {
     ($($name:ident: $setup:expr,)*) => {$(
         #[test]
+        #[ignore = "needs ssh and sshd"]
         fn $name() {
             compare_with_ssh($setup, "true", None);
         }
@@ -31,6 +32,7 @@ macro_rules! both_log_in {
 macro_rules! both_refuse {
     ($($name:ident: $setup:expr => $text:expr,)*) => {$(
         #[test]
+        #[ignore = "needs ssh and sshd"]
         fn $name() {
             compare_with_ssh($setup, "true", Some($text));
         }
@@ -99,17 +101,20 @@ both_refuse! {
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn client_alive_and_rekey_by_time() {
     let setup = "server 'ClientAliveInterval 1' 'ClientAliveCountMax 2' 'RekeyLimit default 2'";
     compare_with_ssh(setup, "sleep 4", None);
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn rekey_by_size() {
     compare_with_ssh("server 'RekeyLimit 2M'", "head -c 4000000 /dev/urandom | base64", None);
 }
 
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn passphrase_from_the_users_askpass() {
     let sandbox = SshSandbox::new("lock_key");
     for mut command in [sandbox.command("ssh", &["node", "true"]), sandbox.suil(&["run", "--node", "*", "--", "true"])]
@@ -120,6 +125,7 @@ fn passphrase_from_the_users_askpass() {
 
 /// The manual names this difference.
 #[test]
+#[ignore = "needs ssh and sshd"]
 fn only_the_data_can_accept_unknown_hosts() {
     let sandbox = SshSandbox::new(": >known; client 'StrictHostKeyChecking accept-new'");
     expect_failure(sandbox.run("node", "true"), &["is not known", "ssh_accept_unknown_hosts"]);

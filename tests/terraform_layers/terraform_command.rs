@@ -160,6 +160,7 @@ mod with_terraform {
 
     /// After Ctrl-C in the middle of an apply, Terraform must end normally and write its state.
     #[test]
+    #[ignore = "needs Terraform"]
     fn terraform_itself_ends_in_order_after_ctrl_c() {
         let sandbox = sandbox();
         sandbox.write(

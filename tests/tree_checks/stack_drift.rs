@@ -32,6 +32,7 @@ mod with_terraform {
 
     /// `b` copies an output of `a`, so when `a` changes, `b` is out of date.
     #[test]
+    #[ignore = "needs Terraform"]
     fn what_another_stack_changed_is_drift_and_nothing_is_written() {
         let program = terraform().display().to_string();
         let sandbox = Sandbox::with(&[

@@ -63,6 +63,7 @@ fn written(workspace: &served_workspace::ServedWorkspace, args: &[&str]) -> Stri
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn the_page_is_panned_zoomed_filtered_and_clicked_and_asks_for_nothing() {
     let workspace = served_workspace::only_stacks();
     std::fs::write(workspace.path().join("changed"), "modules/vpc/main.tf\n").expect("a file");
@@ -194,6 +195,7 @@ fn large() -> Graph {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_thousand_stacks_are_drawn_in_groups_that_open() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("large.html");
@@ -233,6 +235,7 @@ fn a_thousand_stacks_are_drawn_in_groups_that_open() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn names_and_cycles_of_whatever_kind_are_shown_as_they_are() {
     let key = "stacks/</script><img src=x onerror=alert(1)>\u{2028}\"'&".to_owned();
     let stack = |key: &str| Stack {
@@ -280,6 +283,7 @@ fn names_and_cycles_of_whatever_kind_are_shown_as_they_are() {
 
 /// Draws first five and then forty nodes between two stacks.
 #[test]
+#[ignore = "needs Chromium"]
 fn nodes_stand_between_stacks_and_can_be_left_out_and_many_are_groups_by_role() {
     let stack = |key: &str| Stack {
         key: key.to_owned(),

@@ -30,6 +30,7 @@ fn see(browser: &Browser, server: &WebServer, view: &str, words: &[&str]) {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn every_view_shows_what_the_store_and_the_tree_say() {
     let workspace = served_workspace::nodes_and_stacks();
     let server = WebServer::start(&workspace.path(), &[]);
@@ -74,6 +75,7 @@ fn every_view_shows_what_the_store_and_the_tree_say() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_run_opens_stack_by_stack_and_is_replayed_on_the_graph() {
     let workspace = served_workspace::nodes_and_stacks();
     let server = WebServer::start(&workspace.path(), &[]);
@@ -123,6 +125,7 @@ fn a_run_opens_stack_by_stack_and_is_replayed_on_the_graph() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_list_is_filtered_and_grows() {
     let workspace = served_workspace::only_stacks();
     for n in 0..70 {
@@ -151,6 +154,7 @@ fn a_list_is_filtered_and_grows() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_browser_logs_in_and_out() {
     let workspace = served_workspace::only_nodes();
     std::fs::write(workspace.path().join("token"), "a token of many words\n").expect("a token");
@@ -179,6 +183,7 @@ fn a_browser_logs_in_and_out() {
 }
 
 #[test]
+#[ignore = "needs Chromium"]
 fn a_page_says_when_its_server_is_gone() {
     let workspace = served_workspace::only_nodes();
     let server = WebServer::start(&workspace.path(), &[]);
@@ -192,6 +197,7 @@ fn a_page_says_when_its_server_is_gone() {
 
 /// Tests the page of a node, the drawing with nodes, and the drawing of a commit without them.
 #[test]
+#[ignore = "needs Chromium"]
 fn nodes_lead_to_stacks_and_back_and_a_commit_is_shown_as_it_was() {
     let workspace = served_workspace::linked_nodes_and_stacks();
     let git = |args: &[&str]| {

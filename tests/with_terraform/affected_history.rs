@@ -159,6 +159,7 @@ const STEPS: [Step; 17] = [
 ];
 
 #[test]
+#[ignore = "needs Terraform"]
 fn every_stack_that_a_commit_changes_for_terraform_is_affected() {
     let sandbox = tree();
     git(&sandbox, &["init", "-q"]);

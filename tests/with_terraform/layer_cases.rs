@@ -31,6 +31,7 @@ fn render(sandbox: &Sandbox, layer: &str) {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn h01_a_value_is_the_same_to_terraform_before_and_after_a_render() {
     let case = crate::user_cases::expected_answer::folder("H01-tfvars-scalars-and-keys");
     let input = std::fs::read_to_string(case.join("input/layer.tfvars")).expect("the input");
@@ -61,6 +62,7 @@ fn h01_a_value_is_the_same_to_terraform_before_and_after_a_render() {
 /// The corpus of layers overrides the case in one point: the suffix is part of the name, so `tags_override` is a
 /// separate variable, and `tags` keeps its value. `tests/conformance/stacks/cases/006-override-suffix` shows this.
 #[test]
+#[ignore = "needs Terraform"]
 fn h03_what_is_set_is_declared_once_and_an_override_is_a_name_of_its_own() {
     let case = "H03-universe-and-override";
     let sandbox = Sandbox::copy(&format!("tests/cases/open/{case}/input"));

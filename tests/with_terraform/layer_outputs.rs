@@ -48,6 +48,7 @@ fn sandbox(ferry: &str) -> LayerSandbox {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_is_planned_applied_read_and_found_drifted() {
     let sandbox = sandbox("");
     let plan = ["terraform", "plan", "-detailed-exitcode", "-no-color"];
@@ -66,6 +67,7 @@ fn a_layer_is_planned_applied_read_and_found_drifted() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn outputs_and_resources_of_another_layer_are_values() {
     let sandbox = sandbox(
         r#"
@@ -88,6 +90,7 @@ fn outputs_and_resources_of_another_layer_are_values() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_terraform_calls_sensitive_is_for_the_owners_eyes() {
     let sandbox = sandbox("# {{ output(\"key\", stack=\"kiln\").pem }}\n");
     sandbox.write(
@@ -113,6 +116,7 @@ fn what_terraform_calls_sensitive_is_for_the_owners_eyes() {
 /// If the code names no path for a state, the state is in the output folder of its layer. Readers in any folder must
 /// find it there.
 #[test]
+#[ignore = "needs Terraform"]
 fn local_paths_start_at_the_output_folder_of_the_layer_that_is_read() {
     for (backend, state) in [
         ("terraform {\n  backend \"local\" {}\n}\n", "stacks.out/terraform.tfstate"),
@@ -140,6 +144,7 @@ fn local_paths_start_at_the_output_folder_of_the_layer_that_is_read() {
 const LOGGED: &str = r#"echo "$2" >> "$0.log"; exec terraform "$@""#;
 
 #[test]
+#[ignore = "needs Terraform"]
 fn many_layers_that_read_one_initialise_it_once() {
     let mut sandbox = sandbox(
         "# {{ output(\"word\", stack=\"kiln\") }} {{ resource(\"terraform_data.pot\", stack=\"kiln\").id | length }}\n",
@@ -159,6 +164,7 @@ fn many_layers_that_read_one_initialise_it_once() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn layers_that_read_each_other_are_named_in_a_chain_and_none_waits_for_ever() {
     let ring = [("a", "b"), ("b", "c"), ("c", "a")];
     let files: Vec<(String, String)> = ring
@@ -179,6 +185,7 @@ fn layers_that_read_each_other_are_named_in_a_chain_and_none_waits_for_ever() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn an_error_says_which_layer_which_line_and_what_terraform_said() {
     let mut sandbox = sandbox("\n# {{ output(\"word\", stack=\"kiln\") }}\n");
     sandbox.write("stacks/kiln/base/odd.tf", "terraform {\n  backend \"odd\" {}\n}\n");
@@ -204,6 +211,7 @@ fn an_error_says_which_layer_which_line_and_what_terraform_said() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_that_was_never_applied_has_no_outputs() {
     let sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") | default(\"later\") }}\n");
     sandbox.suil(FERRY, &["render", "--init=never"]).expect(0);
@@ -220,6 +228,7 @@ const FOREIGN: &str = r#"{"version": 4, "terraform_version": "1.5.0", "serial": 
     "instances": [{"schema_version": 0, "attributes": {"id": "1"}}]}]}"#;
 
 #[test]
+#[ignore = "needs Terraform"]
 fn outputs_are_read_without_the_providers_that_made_the_state() {
     let sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") }}\n");
     sandbox.write("state/kiln-harbor.tfstate", FOREIGN);
@@ -235,6 +244,7 @@ fn outputs_are_read_without_the_providers_that_made_the_state() {
 
 /// A killed run leaves files behind. The next run removes them, but not those of runs that are still active.
 #[test]
+#[ignore = "needs Terraform"]
 fn what_a_killed_run_left_is_removed_by_the_next() {
     use rustix::fs::{FlockOperation, flock};
     let sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") | default(\"\") }}\n");
@@ -249,6 +259,7 @@ fn what_a_killed_run_left_is_removed_by_the_next() {
 /// The user may set Terraform's data folder for the layer that is rendered. The backend of another layer must not be
 /// written there.
 #[test]
+#[ignore = "needs Terraform"]
 fn the_data_folder_of_the_caller_is_left_alone() {
     let mut sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") }}\n");
     sandbox.suil(KILN, &["terraform", "apply", "-auto-approve"]).expect(0);

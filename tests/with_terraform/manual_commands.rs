@@ -5,6 +5,7 @@ use crate::readme_commands::check_pages;
 const PAGES: [&str; 5] = ["apply", "destroy", "locks", "plan", "surgery"];
 
 #[test]
+#[ignore = "needs Terraform"]
 fn the_commands_of_the_manual_plan_and_apply_what_it_shows() {
     let pages = PAGES.map(|name| format!("docs/stacks/{name}.md"));
     let pages: Vec<(&str, &str)> = pages.iter().map(|page| (page.as_str(), "stacks-example")).collect();

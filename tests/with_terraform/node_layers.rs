@@ -71,6 +71,7 @@ fn state(sandbox: &NodeSandbox, layer: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn layers_of_a_role_are_planned_applied_and_checked() {
     let sandbox = nest(&["harbor", "island"]);
     let ran = sealed(&sandbox, sandbox.apply(&["--dry-run", "--detailed-exitcode"])).expect(2);
@@ -119,6 +120,7 @@ here.example.com
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_saved_plan_is_applied_as_it_was_shown_or_not_at_all() {
     let sandbox = nest(&["harbor"]);
     sandbox.suil(&["plan", "--role", "demo", "--out", "it.plan"]).expect(0);
@@ -133,6 +135,7 @@ fn a_saved_plan_is_applied_as_it_was_shown_or_not_at_all() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_is_wrong_with_a_layer_is_told_where_it_stands() {
     let sandbox = nest(&["harbor"]);
     sandbox.data("infra:\n  layers:\n  - kiln/harbor\n  - kiln/habor\n");
@@ -151,6 +154,7 @@ suil: layer `kiln/habor` does not exist in `infra`
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_that_fails_to_apply_stops_its_node_and_the_next_run_continues() {
     let sandbox = nest(&["harbor", "island"]);
     let trap = "resource \"terraform_data\" \"trap\" {\n  depends_on = [terraform_data.key]\n  provisioner \"local-exec\" { command = \"test ! -e ${path.root}/../trap\" }\n}\n";
@@ -168,6 +172,7 @@ fn a_layer_that_fails_to_apply_stops_its_node_and_the_next_run_continues() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_that_differs_after_its_apply_fails_the_check() {
     let sandbox = nest(&["harbor"]);
     sandbox.write("infra/stacks/kiln/base/ever.tf", "resource \"terraform_data\" \"ever\" { input = timestamp() }\n");
@@ -177,6 +182,7 @@ fn a_layer_that_differs_after_its_apply_fails_the_check() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_that_reads_one_before_it_waits_until_that_is_applied() {
     let sandbox = nest(&["harbor"]);
     sandbox.write(
@@ -226,6 +232,7 @@ output "address" { value = terraform_data.yard.output }
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_is_held_by_one_node() {
     let sandbox = nest(&["harbor"]);
     sandbox.write("data/nodes/there.example.com.yaml", "role: demo\ninfra: {layers: [kiln/harbor]}\n");
@@ -239,6 +246,7 @@ fn a_layer_is_held_by_one_node() {
 
 /// Another program changed the state between the plan and its apply, so Terraform refuses the plan and suil reports it.
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stale_plan_is_refused() {
     use suil::commands::node_layers::{LayerEnvironment, NodeLayers, StackLocks};
     use suil_hosts::run::LayerRequest;
@@ -306,6 +314,7 @@ fn sites(nodes: &[&str]) -> NodeSandbox {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_node_whose_data_reads_an_output_comes_after_the_layer() {
     let sandbox = sites(&["site-1", "site-2"]);
     let all = ["apply", "--node", "*"];
@@ -344,6 +353,7 @@ waiting: site-1, site-2 (2 nodes)
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_node_does_not_come_where_the_layer_failed() {
     let sandbox = sites(&["site-1"]);
     let trap = "resource \"terraform_data\" \"trap\" {\n  provisioner \"local-exec\" { command = \"false\" }\n}\n";
@@ -359,6 +369,7 @@ fn a_node_does_not_come_where_the_layer_failed() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_is_wrong_with_a_node_that_waits_is_told_before_anything_is_applied() {
     let sandbox = sites(&["site-1"]);
     let field = "upstreams: !replace [!LOOKUP {from: facts, field: infra.kiln/habor.address}]";
@@ -377,6 +388,7 @@ fn what_is_wrong_with_a_node_that_waits_is_told_before_anything_is_applied() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_whose_lock_somebody_holds_is_refused() {
     let sandbox = nest(&["harbor"]);
     let root = sandbox.path().join("infra");
@@ -421,6 +433,7 @@ fn interrupt(child: &std::process::Child) {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_that_is_being_applied_is_applied_to_its_end_when_the_run_is_interrupted() {
     let sandbox = slow();
     let layer = sandbox.path().join("infra/stacks/kiln/layers/harbor");
@@ -436,6 +449,7 @@ fn a_layer_that_is_being_applied_is_applied_to_its_end_when_the_run_is_interrupt
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_that_is_left_alone_is_in_doubt_and_the_next_run_takes_its_lock_over() {
     let sandbox = slow();
     let layer = sandbox.path().join("infra/stacks/kiln/layers/harbor");
@@ -458,6 +472,7 @@ fn a_layer_that_is_left_alone_is_in_doubt_and_the_next_run_takes_its_lock_over()
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_comes_after_those_that_its_template_reads_however_they_are_listed() {
     let sandbox = nest(&["harbor"]);
     let main = "terraform {\n  backend \"local\" {}\n}\nresource \"terraform_data\" \"yard\" { input = \"{{ output('address', stack='kiln') }}\" }\noutput \"address\" { value = terraform_data.yard.output }\n";

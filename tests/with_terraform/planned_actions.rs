@@ -26,6 +26,7 @@ fn run(sandbox: &Sandbox, arguments: &[&str]) -> CommandOutput {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_a_plan_forgets_is_shown_counted_and_applied() {
     let sandbox = tree();
     run(&sandbox, &["apply", "--all", "--fresh", "--confirm"]);
@@ -47,6 +48,7 @@ fn what_a_plan_forgets_is_shown_counted_and_applied() {
 
 /// Such a stack has no other difference, so an apply could leave it out by mistake.
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_that_only_follows_another_forgets_all_the_same() {
     let sandbox = tree();
     write_stack(&sandbox, "net", "resource \"terraform_data\" \"a\" {}\n");
@@ -63,6 +65,7 @@ fn a_stack_that_only_follows_another_forgets_all_the_same() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_provisional_plan_counts_imports_and_additions_apart() {
     let sandbox = tree();
     write_stack(
@@ -99,6 +102,7 @@ fn on_a_terminal(sandbox: &Sandbox, answer: &str, arguments: &str) -> (i32, Stri
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn an_apply_without_a_plan_plans_and_asks_if_a_user_can_answer() {
     let sandbox = tree();
     let refused = sandbox.run(&["infra", "apply", "--all", "--confirm"]);

@@ -71,6 +71,7 @@ fn assert_kept(sandbox: &Sandbox, name: &str, left: &CommandOutput, status: i32,
 
 /// The tree is a folder of the repository, and the module is removed together with the stack.
 #[test]
+#[ignore = "needs Terraform"]
 fn a_removed_stack_may_have_its_module_and_its_state_beside_the_tree() {
     let module = "module \"pot\" {\n  source = \"../../../modules/pot\"\n}\n";
     let beside = |name: &str| code(name, module).replace("../../states", "../../../states");
@@ -89,6 +90,7 @@ fn a_removed_stack_may_have_its_module_and_its_state_beside_the_tree() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn the_state_of_a_renamed_stack_is_not_destroyed() {
     let sandbox = applied(&[("stacks/barn/main.tf", &code("barn", ""))]);
     git(&sandbox, &["mv", "stacks/barn", "stacks/granary"]);
@@ -111,6 +113,7 @@ fn the_state_of_a_renamed_stack_is_not_destroyed() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_state_that_a_second_stack_has_is_not_destroyed() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("both", ""))]);
     sandbox.write("stacks/b/main.tf", &code("both", ""));
@@ -121,6 +124,7 @@ fn a_state_that_a_second_stack_has_is_not_destroyed() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_that_the_configuration_leaves_out_is_not_removed() {
     let sandbox = applied(&[("stacks/silo/main.tf", &code("silo", ""))]);
     for text in [
@@ -141,6 +145,7 @@ fn a_stack_that_the_configuration_leaves_out_is_not_removed() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_state_that_a_stack_of_the_tree_reads_is_not_destroyed() {
     let sandbox = applied(&[
         ("stacks/spring/main.tf", &code("spring", "")),
@@ -167,6 +172,7 @@ fn a_state_that_a_stack_of_the_tree_reads_is_not_destroyed() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_commit_that_is_older_than_the_last_apply_destroys_nothing() {
     let sandbox = applied(&[("stacks/loft/main.tf", &code("loft", "")), ("stacks/yard/main.tf", &code("yard", ""))]);
     git(&sandbox, &["rm", "-q", "-r", "stacks/loft"]);
@@ -187,6 +193,7 @@ fn a_commit_that_is_older_than_the_last_apply_destroys_nothing() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_that_is_not_checked_out_is_not_removed() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", "")), ("stacks/b/main.tf", &code("b", ""))]);
     git(&sandbox, &["sparse-checkout", "set", "--no-cone", "/*", "!/stacks/b"]);
@@ -199,6 +206,7 @@ fn a_stack_that_is_not_checked_out_is_not_removed() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_is_destroyed_if_its_code_came_and_went_on_a_merged_branch() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", ""))]);
     git(&sandbox, &["checkout", "-q", "-b", "trial"]);
@@ -214,6 +222,7 @@ fn a_stack_is_destroyed_if_its_code_came_and_went_on_a_merged_branch() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn nothing_is_destroyed_while_the_place_of_a_state_is_not_known() {
     let open = |name: &str| code(name, "").replace(&format!("    path = \"../../states/{name}.tfstate\"\n"), "");
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", "")), ("stacks/b/main.tf", &code("b", ""))]);
@@ -229,6 +238,7 @@ fn nothing_is_destroyed_while_the_place_of_a_state_is_not_known() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn settings_of_backends_from_the_environment_are_part_of_the_place() {
     let open = "terraform {\n  backend \"local\" {}\n}\nresource \"terraform_data\" \"it\" {}\n";
     let sandbox = Sandbox::with(&[("stacks/a/main.tf", open), (".gitignore", IGNORED)]).set("PATH", PATH);
@@ -247,6 +257,7 @@ fn settings_of_backends_from_the_environment_are_part_of_the_place() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_state_that_moved_to_another_tree_of_the_repository_is_not_destroyed() {
     let sandbox = Sandbox::new().set("PATH", PATH);
     let shared = code("x", "").replace("../../states", "../../../states");
@@ -270,6 +281,7 @@ fn a_state_that_moved_to_another_tree_of_the_repository_is_not_destroyed() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn an_instance_that_is_no_longer_listed_is_removed_and_the_others_stay() {
     let text = |instances: &str| {
         format!("instances: [{instances}]\nbackend_config: ['path=../../states/{{{{ .Instance }}}}.tfstate']\n")
@@ -289,6 +301,7 @@ fn an_instance_that_is_no_longer_listed_is_removed_and_the_others_stay() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_run_that_destroys_a_removed_stack_is_not_resumed_once_the_stack_is_back() {
     let fails = "resource \"terraform_data\" \"more\" {\n  provisioner \"local-exec\" {\n    when    = destroy\n    command = \"false\"\n  }\n}\n";
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", fails)), ("stacks/b/main.tf", &code("b", ""))]);
@@ -309,6 +322,7 @@ fn a_run_that_destroys_a_removed_stack_is_not_resumed_once_the_stack_is_back() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_that_was_renamed_and_then_removed_is_destroyed_once() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", ""))]);
     git(&sandbox, &["mv", "stacks/a", "stacks/b"]);

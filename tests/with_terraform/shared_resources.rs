@@ -18,6 +18,7 @@ fn first_id(sandbox: &Sandbox, name: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_a_stack_manages_is_not_destroyed_by_the_old_copy_of_its_state() {
     let sandbox = applied(&[("stacks/old/main.tf", &code("old", "")), ("stacks/gone/main.tf", &code("gone", ""))]);
     git(&sandbox, &["mv", "stacks/old", "stacks/new"]);
@@ -35,6 +36,7 @@ fn what_a_stack_manages_is_not_destroyed_by_the_old_copy_of_its_state() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_another_stack_imported_is_not_destroyed_and_an_unreadable_state_is_refused() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", "")), ("stacks/b/main.tf", &code("b", ""))]);
     let import = format!(
@@ -59,6 +61,7 @@ fn what_another_stack_imported_is_not_destroyed_and_an_unreadable_state_is_refus
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_copied_stack_with_the_state_of_the_first_one_changes_nothing() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", ""))]);
     sandbox.write("stacks/b/main.tf", &code("a", "").replace(".it.", ".other.").replace("\"it\"", "\"other\""));
@@ -80,6 +83,7 @@ fn a_copied_stack_with_the_state_of_the_first_one_changes_nothing() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_plan_and_a_look_for_drift_tell_that_the_state_of_an_applied_stack_is_gone() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", ""))]);
     let plan = |sandbox: &Sandbox| sandbox.run(&["infra", "plan", "--all"]);
@@ -103,6 +107,7 @@ fn a_plan_and_a_look_for_drift_tell_that_the_state_of_an_applied_stack_is_gone()
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_that_was_removed_later_is_destroyed_before_what_it_reads() {
     let web =
         code("web", &read_of("net")).replace("input = \"web\"", "input = data.terraform_remote_state.net.outputs.id");
@@ -118,6 +123,7 @@ fn a_stack_that_was_removed_later_is_destroyed_before_what_it_reads() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn an_included_folder_without_code_is_a_removed_stack() {
     let root = code("root", "").replace("../../states", "states");
     let include = "version: 1\nstacks: {backends: all, include: ['.', stacks/a]}\n";
@@ -130,6 +136,7 @@ fn an_included_folder_without_code_is_a_removed_stack() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_state_beside_the_tree_is_the_same_one_from_every_depth() {
     let beside = |up: &str| code("x", "").replace("../../states", &format!("{up}/states"));
     let root = "version: 1\nstacks: {backends: all}\n";

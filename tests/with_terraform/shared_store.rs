@@ -20,6 +20,7 @@ fn count_runs(left: &CommandOutput) -> usize {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn two_trees_of_a_repository_keep_their_runs_locks_and_drift_apart() {
     let server = postgres_server::shared_server();
     let sandbox = Sandbox::with(&[

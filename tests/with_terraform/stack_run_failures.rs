@@ -78,6 +78,7 @@ fn count(states: &BTreeMap<String, String>, state: &str) -> usize {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_failure_blocks_exactly_its_dependents_and_resume_finishes_the_rest() {
     let sandbox = thirty(|key| match key {
         "s11" => format!("test -e ../../repaired && {}", counted(key)),
@@ -122,6 +123,7 @@ fn a_failure_blocks_exactly_its_dependents_and_resume_finishes_the_rest() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn kills_at_any_moment_lose_nothing_and_apply_nothing_twice() {
     let sandbox = thirty(|key| format!("sleep 0.1; {}", counted(key)));
     let left = sandbox.run(&["infra", "plan", "--all"]);
@@ -172,6 +174,7 @@ fn kills_at_any_moment_lose_nothing_and_apply_nothing_twice() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn stacks_whose_folders_are_gone_are_destroyed_with_the_code_of_the_last_commit_that_had_them() {
     let sandbox = Sandbox::new().set("PATH", PATH);
     sandbox.write("stackorder.yaml", "version: 1\nstacks: {backends: all}\n");
@@ -213,6 +216,7 @@ fn stacks_whose_folders_are_gone_are_destroyed_with_the_code_of_the_last_commit_
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn an_input_is_unknown_exactly_where_it_is_to_change() {
     let sandbox = Sandbox::new().set("PATH", PATH);
     sandbox.write("stackorder.yaml", "version: 1\nstacks: {backends: all}\n");
@@ -244,6 +248,7 @@ fn an_input_is_unknown_exactly_where_it_is_to_change() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_that_asks_for_an_output_is_planned_when_that_is_there() {
     let sandbox = Sandbox::new().set("PATH", PATH);
     for (path, text) in [
@@ -299,6 +304,7 @@ fn git(sandbox: &Sandbox, arguments: &[&str]) {
 
 /// The tree of the manual: layers whose code reads the state of another layer.
 #[test]
+#[ignore = "needs Terraform"]
 fn layers_of_the_example_are_planned_with_inputs_that_are_not_there_yet_and_applied_in_their_order() {
     let sandbox = Sandbox::copy("stacks-example").set("PATH", PATH);
     let line = |text: &str, stack: &str| {
@@ -343,6 +349,7 @@ fn holders(folder: &std::path::Path, text: &[u8], found: &mut Vec<(String, u32)>
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_secret_of_a_layer_is_shown_by_no_run_and_stands_in_no_file_that_others_may_read() {
     const CANARY: &str = "kanarienvogel-4711-xyz";
     let sandbox = Sandbox::copy("stacks-example").set("PATH", PATH).set("STACKS_PRIVATE_KEY_PATH", "private.pem");

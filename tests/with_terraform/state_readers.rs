@@ -13,6 +13,7 @@ fn apply_all(sandbox: &Sandbox) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn instances_that_read_the_state_of_their_own_workspace_are_applied_after_it() {
     let backend = "terraform {\n  backend \"local\" {}\n}\nvariable \"town\" {\n  type = string\n}\n";
     let bread = r#"
@@ -54,6 +55,7 @@ output "grams" {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_whose_modules_read_a_state_is_planned_before_that_is_there() {
     let backend = "terraform {\n  backend \"local\" {}\n}\n";
     let lookup = r#"
@@ -88,6 +90,7 @@ output "depth" {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_module_of_a_layer_may_read_a_state_that_is_not_there_yet() {
     let pot = "data \"terraform_remote_state\" \"kiln\" {\n  backend = \"local\"\n  config = {\n    path = \"../../../../../state/kiln\"\n  }\n}\noutput \"word\" {\n  value = data.terraform_remote_state.kiln.outputs.word\n}\n";
     let ferry = "module \"pot\" {\n  source = \"./modules/pot\"\n}\nresource \"terraform_data\" \"it\" {\n  input = module.pot.word\n}\n";

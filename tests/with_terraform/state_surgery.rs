@@ -183,6 +183,7 @@ const ALL: [&str; 5] = [
 ];
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_list_is_terraforms_own() {
     let tree = tree();
     let left = tree.well(&["list"]);
@@ -200,6 +201,7 @@ fn a_list_is_terraforms_own() {
 
 /// The original imports a renamed resource, which loses `input`, because terraform_data cannot read it back.
 #[test]
+#[ignore = "needs Terraform"]
 fn a_rename_keeps_every_attribute_and_an_undo_takes_it_back() {
     let tree = tree();
     let before = tree.held("harbor");
@@ -232,6 +234,7 @@ fn a_rename_keeps_every_attribute_and_an_undo_takes_it_back() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_move_changes_both_states_and_is_verified_by_a_plan() {
     let tree = tree();
     let (lineage, serial) = (tree.state("harbor").and_then(|s| s.get("lineage").cloned()), tree.held("harbor").1);
@@ -276,6 +279,7 @@ fn a_move_changes_both_states_and_is_verified_by_a_plan() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn the_words_of_the_original_work() {
     let tree = tree();
     let wheel = "terraform_data.wheel";
@@ -293,6 +297,7 @@ fn the_words_of_the_original_work() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_cannot_be_moved_changes_nothing() {
     let tree = tree();
     tree.well(&["move", "terraform_data.wheel", BLUE, "--no-plan"]);
@@ -323,6 +328,7 @@ fn what_cannot_be_moved_changes_nothing() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_dry_run_tells_what_it_would_do_and_changes_nothing() {
     let tree = tree();
     let before = fs::read(tree.path("states/harbor.tfstate")).expect("a state");
@@ -349,6 +355,7 @@ fn a_dry_run_tells_what_it_would_do_and_changes_nothing() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_is_imported_and_what_is_removed_can_be_undone() {
     let tree = tree();
     let left = tree.well(&["remove", "terraform_data.pot", "module.shelf"]);
@@ -369,6 +376,7 @@ fn what_is_imported_and_what_is_removed_can_be_undone() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_target_gets_its_state_back_where_the_source_cannot_be_pushed() {
     let tree = tree();
     tree.well(&["move", "terraform_data.wheel", BLUE, "--no-plan"]);
@@ -394,6 +402,7 @@ fn a_target_gets_its_state_back_where_the_source_cannot_be_pushed() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_killed_suil_leaves_what_an_undo_repairs() {
     // Interrupts before the first push, before the second, after it, and inside a rename.
     let push = |layer: &str, before: bool| match before {
@@ -446,6 +455,7 @@ fn a_killed_suil_leaves_what_an_undo_repairs() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn an_interrupt_waits_for_the_pushes_and_a_second_one_does_not() {
     let shift = ["move", "terraform_data.pot", BLUE];
     let strike =
@@ -467,6 +477,7 @@ fn an_interrupt_waits_for_the_pushes_and_a_second_one_does_not() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_state_that_changes_meanwhile_is_not_overwritten() {
     let tree = tree();
     // Another program changes the state first and increases its serial, so Terraform refuses the push.
@@ -483,6 +494,7 @@ fn a_state_that_changes_meanwhile_is_not_overwritten() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn an_undo_refuses_where_the_state_went_on() {
     let tree = tree();
     tree.well(&["rename", "terraform_data.wheel", "terraform_data.disc"]);
@@ -506,6 +518,7 @@ fn an_undo_refuses_where_the_state_went_on() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn an_edit_shows_its_change_without_secrets_and_leaves_no_copy() {
     let tree = tree();
     let places = ["/dev/shm".to_owned(), tree.path(".suil").display().to_string()];

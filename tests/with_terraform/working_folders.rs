@@ -44,6 +44,7 @@ fn states(sandbox: &Sandbox) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_is_applied_in_its_own_workspace_whatever_is_exported() {
     let sandbox = stack("workspace: prod\n");
     well(&sandbox.run_in("", &[("TF_WORKSPACE", "dev")], &APPLY));
@@ -55,6 +56,7 @@ fn a_stack_is_applied_in_its_own_workspace_whatever_is_exported() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_stack_without_a_workspace_is_in_the_default_one_whatever_was_selected_by_hand() {
     for config in ["", "workspace: default\n"] {
         let sandbox = stack(config);
@@ -67,6 +69,7 @@ fn a_stack_without_a_workspace_is_in_the_default_one_whatever_was_selected_by_ha
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_selected_workspace_that_is_gone_is_in_nobodys_way() {
     let sandbox = stack("");
     by_hand(&sandbox, &["init"]);
@@ -77,6 +80,7 @@ fn a_selected_workspace_that_is_gone_is_in_nobodys_way() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_missing_workspace_is_made_beside_others() {
     let sandbox = stack("workspace: prod\n");
     by_hand(&sandbox, &["init"]);
@@ -88,6 +92,7 @@ fn a_missing_workspace_is_made_beside_others() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn stacks_keep_their_states_apart_with_one_data_folder_for_all() {
     let sandbox = Sandbox::new().set("PATH", PATH);
     for name in ["a", "b"] {
@@ -128,6 +133,7 @@ fn layers() -> LayerSandbox {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layers_state_is_read_in_its_own_workspace() {
     let sandbox = layers();
     let apply = ["apply", "--all", "--fresh", "--confirm"];
@@ -142,6 +148,7 @@ fn a_layers_state_is_read_in_its_own_workspace() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_user_chooses_the_workspace_of_their_own_commands() {
     let sandbox = layers();
     sandbox.write("stacks/kiln/layers/harbor/.stackorder.yaml", "");

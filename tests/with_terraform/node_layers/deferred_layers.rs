@@ -57,6 +57,7 @@ fn texts(sandbox: &NodeSandbox) -> Value {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_whose_template_reads_facts_comes_after_the_nodes_that_they_are_of() {
     let sandbox = yard(&[("site-1", "one"), ("site-2", "two")], READS);
     let ran = all(&sandbox, &["--dry-run"]).expect(0);
@@ -96,6 +97,7 @@ fn site_between_layers() -> NodeSandbox {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_run_ends_if_its_layers_cannot_be_planned_and_others_wait_for_them() {
     let mut sandbox = site_between_layers();
     sandbox.set("STACKS_TERRAFORM_PATH", "no-such-terraform");
@@ -107,6 +109,7 @@ fn a_run_ends_if_its_layers_cannot_be_planned_and_others_wait_for_them() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_node_between_two_layers_of_one_node_comes_between_them() {
     let sandbox = site_between_layers();
     let ran = all(&sandbox, &["--confirm"]).expect(0);
@@ -131,6 +134,7 @@ fn a_node_between_two_layers_of_one_node_comes_between_them() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_does_not_come_where_a_node_that_it_reads_failed_and_the_others_do() {
     let sandbox = yard(&[("site-1", "one"), ("site-2", "two")], READS);
     // The file of the second node cannot be written, because there is a folder in its place.
@@ -150,6 +154,7 @@ fn a_layer_does_not_come_where_a_node_that_it_reads_failed_and_the_others_do() {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn nodes_and_layers_that_wait_for_each_other_are_named() {
     let sandbox = yard(&[("site-1", "one")], READS);
     let data = "role: site\nsite:\n  name: site-1\n  text: x\n  texts: !LOOKUP {from: facts, field: infra.yard/harbor.texts}\n";
@@ -173,6 +178,7 @@ suil: nodes and layers wait for each other in a cycle: `site-1` -> `yard/harbor`
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_saved_plan_has_no_part_of_a_layer_that_waits_and_one_that_was_made_after_has() {
     let sandbox = yard(&[("site-1", "one")], READS);
     sandbox.suil(&["plan", "--node", "*", "--out", "it.plan"]).expect(0);
@@ -186,6 +192,7 @@ fn a_saved_plan_has_no_part_of_a_layer_that_waits_and_one_that_was_made_after_ha
 
 /// If a node is not part of the run, its last facts count.
 #[test]
+#[ignore = "needs Terraform"]
 fn a_node_that_is_not_selected_is_not_waited_for_and_one_that_cannot_be_reached_is() {
     let sandbox = yard(&[("site-1", "one")], READS);
     all(&sandbox, &["--confirm"]).expect(0);
@@ -200,6 +207,7 @@ fn a_node_that_is_not_selected_is_not_waited_for_and_one_that_cannot_be_reached_
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_comes_after_the_one_of_another_node_that_it_needs() {
     let sandbox = yard(&[], "[output('address', stack='kiln')]");
     sandbox.data("infra: {layers: [yard/harbor]}\n");

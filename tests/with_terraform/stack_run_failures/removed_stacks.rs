@@ -99,6 +99,7 @@ fn keys<'a>(answer: &'a PlainValue, list: &str) -> Vec<&'a str> {
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn removed_layers_and_a_removed_stack_are_destroyed_those_first_that_nobody_needs() {
     let sandbox = mixed();
     // Each stack is removed in its own commit, and their shared files before the last of them.
@@ -143,6 +144,7 @@ WAVE  STACK                STATE
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_removed_layer_is_not_destroyed_where_its_state_its_key_or_who_needs_it_is_in_the_way() {
     let sandbox = Sandbox::new().set("PATH", PATH);
     assert_eq!(sandbox.run(&["infra", "genkey", "--bits", "2048"]).status, 0);
@@ -236,6 +238,7 @@ find .suil/infra/removed -path \"*/${SUIL_STACK##*:}/*\" -name zzz.auto.tfvars.j
 }
 
 #[test]
+#[ignore = "needs Terraform"]
 fn what_a_killed_destroy_left_is_removed_by_a_later_run_and_never_while_terraform_works_there() {
     let sandbox = mixed();
     // Terraform works in `ferry` until this file is removed.
