@@ -100,5 +100,6 @@ story_tests! {
     refused_check
     removed_stack
     secrets
+    syntax_error
     typos
 }
