@@ -95,6 +95,7 @@ story_tests! {
     no_barrier
     one_person
     other_repository
+    planned_while_github_answers
     protection_rule
     pushed_while_github_waits
     refused_check

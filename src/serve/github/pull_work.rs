@@ -386,11 +386,10 @@ impl PullWork<'_> {
     ) -> Result<NextStep, WorkError> {
         if run.run.mode == StackRunMode::Plan {
             let is_first = run.run.trigger == StackRunTrigger::PullRequest;
-            return Ok(if is_first && self.server.job.is_none() && self.is_planned_by_github(row, resolved)? {
-                NextStep::Wait
-            } else {
-                NextStep::Begin
-            });
+            let waits = is_first
+                && self.server.job.is_none()
+                && (self.is_planned_by_github(row, resolved)? || self.has_new_foreign_jobs(run)?);
+            return Ok(if waits { NextStep::Wait } else { NextStep::Begin });
         }
         let is_merge = run.applies_merge();
         if !is_merge {
@@ -410,6 +409,12 @@ impl PullWork<'_> {
                 Ok(NextStep::Wait)
             }
         }
+    }
+
+    /// True if a workflow of GitHub has taken stacks since the run was loaded. Its call has requested the next step.
+    fn has_new_foreign_jobs(&self, run: &LoadedRun) -> Result<bool, WorkError> {
+        let jobs = dispatches::list_jobs(&self.server.database, &run.run.id)?;
+        Ok(jobs.values().any(|job| job.dispatch.is_none() && !run.jobs.contains_key(&job.stack)))
     }
 
     /// True if the default branch has a workflow that plans pull requests, and its job may still call.
