@@ -3,6 +3,7 @@
 //! Input: problems, plans, lists, events. Output: text on stdout (the requested result) and on stderr (everything
 //! else). Makes no decisions, and never prompts without a terminal.
 
+mod answer_echo;
 pub mod command_replies;
 pub mod drift_report;
 pub mod graph;

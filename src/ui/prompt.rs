@@ -1,5 +1,6 @@
 //! Prompts the user. Without a terminal, the problem names the option that replaces the answer.
 
+use super::answer_echo::AnswerEcho;
 use super::terminal_text::measure_width;
 use dialoguer::{Input, Password, theme::Theme};
 use rustix::termios::{OptionalActions, tcgetattr, tcsetattr};
@@ -58,7 +59,7 @@ fn print_long_part<'a>(term: &console::Term, question: &'a str) -> Result<&'a st
     Ok(last)
 }
 
-/// Asks a question. `y` or `yes` means yes; other answers and a closed terminal mean no.
+/// Asks a question. `y` or `yes` means yes; other answers and the end of the input mean no.
 ///
 /// # Errors
 /// There is no terminal; `instead` is the remedy.
@@ -66,6 +67,7 @@ pub fn confirm(question: &str, instead: &str) -> Result<bool, Problem> {
     let term = open_terminal(question, instead)?;
     // `Confirm` reads single keys, and would take "no way" for yes.
     let input = Input::<String>::with_theme(&QuestionTheme).with_prompt(print_long_part(&term, question)?);
+    let term = console::Term::read_write_pair(std::io::stdin(), AnswerEcho);
     match input.allow_empty(true).interact_on(&term).map_err(std::io::Error::from) {
         Ok(answer) => Ok(is_yes(&answer)),
         Err(e) if e.kind() == ErrorKind::UnexpectedEof => Ok(false),
