@@ -40,9 +40,9 @@ pub struct DirHandle(OwnedFd);
 
 impl DirHandle {
     /// # Errors
-    /// The folder does not exist.
+    /// The folder does not exist, or cannot be read.
     pub fn open(path: &Path) -> io::Result<DirHandle> {
-        Ok(DirHandle(open(path, OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?))
+        Ok(DirHandle(open(path, OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?))
     }
 
     /// The stamp of a path below the folder, and whether it is a folder. An empty path is the folder itself.
