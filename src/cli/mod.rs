@@ -67,6 +67,9 @@ pub struct Cli {
     /// Print results in this form [default: text]
     #[arg(long, global = true, value_enum, value_name = "FORM")]
     output: Option<OutputFormat>,
+    /// Log connections, steps, starts of Terraform and HTTP requests on stderr; -vv adds scripts
+    #[arg(short, long, global = true, action = clap::ArgAction::Count)]
+    verbose: u8,
     #[command(subcommand)]
     command: Option<CliCommand>,
 }
@@ -141,6 +144,7 @@ fn keep_own_access() {
 }
 
 fn run_command(cli: Cli) -> ExitKind {
+    ui::verbose_log::start_log(cli.verbose);
     let output = cli.output.unwrap_or_default();
     let context = crate::commands::CliContext { workspace: cli.workspace, output, login_user: None };
     let outcome = match cli.command {

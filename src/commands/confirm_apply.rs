@@ -26,6 +26,7 @@ pub fn ask_until_stopped<T: Default + Send + 'static>(
     ask: impl FnOnce() -> Result<T, Problem> + Send + 'static,
     cancellation: &Cancellation,
 ) -> Result<T, Problem> {
+    let _log = ui::verbose_log::LogDelay::begin();
     let (answer, told) = mpsc::channel();
     // After Ctrl-C this thread keeps waiting for an answer until suil exits.
     std::thread::spawn(move || answer.send(ask()));

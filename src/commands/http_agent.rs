@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 use suil_base::core::Problem;
-use suil_terraform::versions::trust_system_certificates;
+use suil_terraform::versions::{log_request, trust_system_certificates};
 use ureq::Agent;
 use ureq::tls::TlsConfig;
 
@@ -20,6 +20,7 @@ pub fn create_agent(is_plain: bool) -> Result<Agent, Problem> {
     let config = Agent::config_builder()
         .tls_config(tls)
         .http_status_as_error(false)
+        .middleware(log_request)
         .max_redirects(0)
         .max_redirects_will_error(false)
         .timeout_global(Some(TIMEOUT))
@@ -40,6 +41,7 @@ pub fn create_download_agent(is_plain: bool) -> Result<Agent, Problem> {
                 .or_else(|problem| if is_plain { Ok(TlsConfig::default()) } else { Err(problem) })?,
         )
         .http_status_as_error(false)
+        .middleware(log_request)
         .https_only(!is_plain)
         .max_redirects(5)
         .timeout_global(Some(DOWNLOAD_TIMEOUT))

@@ -35,6 +35,7 @@ pub mod stack_runs;
 pub mod table;
 pub mod terminal_text;
 pub mod unknown_host_keys;
+pub mod verbose_log;
 pub mod version_table;
 
 pub use output::{ListWriter, OutputFormat, print_document, print_result};

@@ -3,6 +3,7 @@
 
 use super::quiet_terminal::QuietTerminal;
 use super::terminal_text::{self, format_count};
+use super::verbose_log::{self, LogDelay};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
@@ -53,6 +54,7 @@ struct LiveProgress {
     bar: ProgressBar,
     thread: Option<JoinHandle<()>>,
     _quiet: Option<QuietTerminal>,
+    _log: LogDelay,
 }
 
 #[derive(Default)]
@@ -86,6 +88,7 @@ impl ProgressView {
         if !console::Term::stderr().is_term() {
             return ProgressView { live: None };
         }
+        let log = LogDelay::begin();
         let state = ProgressState { title: title.to_owned(), noun, total, ..ProgressState::default() };
         let shared = Arc::new((Mutex::new(state), Condvar::new()));
         let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
@@ -96,7 +99,9 @@ impl ProgressView {
             let (shared, bar, cancellation) = (shared.clone(), bar.clone(), cancellation.clone());
             move || draw_frames(&shared, &bar, &cancellation)
         });
-        ProgressView { live: Some(LiveProgress { shared, bar, thread: thread.ok(), _quiet: QuietTerminal::new() }) }
+        ProgressView {
+            live: Some(LiveProgress { shared, bar, thread: thread.ok(), _quiet: QuietTerminal::new(), _log: log }),
+        }
     }
 
     /// Changes the title in the last line.
@@ -136,16 +141,16 @@ impl ProgressView {
 
     /// Prints permanent lines above the progress view.
     pub fn print_above(&self, text: &str) {
-        match &self.live {
-            Some(live) => live.bar.suspend(|| super::print_stderr(text)),
-            None => super::print_stderr(text),
-        }
+        self.pause(|| super::print_stderr(text));
     }
 
     /// Hides the progress view while `talk` prompts the user.
     pub fn pause<T>(&self, talk: impl FnOnce() -> T) -> T {
         match &self.live {
-            Some(live) => live.bar.suspend(talk),
+            Some(live) => live.bar.suspend(|| {
+                verbose_log::print_delayed_lines();
+                talk()
+            }),
             None => talk(),
         }
     }
@@ -182,6 +187,9 @@ fn draw_frames(shared: &(Mutex<ProgressState>, Condvar), bar: &ProgressBar, canc
         let frame = render_frame(&state, clock::instant(), rows.into(), columns.into());
         // The state is unlocked before the terminal is written to, which may be slow.
         drop(state);
+        if verbose_log::has_delayed_lines() {
+            bar.suspend(verbose_log::print_delayed_lines);
+        }
         bar.set_message(frame.join("\n"));
         bar.tick();
         state = lock_state(&shared.0);

@@ -16,7 +16,7 @@ use std::ffi::OsString;
     after_help = "\
 Examples: suil infra terraform plan, suil infra terraform apply -auto-approve, suil infra terraform -help
 --init, --allow-outside and --help are options of suil if they come before a `--`; Terraform gets everything else.
-Put --workspace and --output before `terraform`."
+Put --workspace, --output and -v before `terraform`."
 )]
 pub struct Args {
     /// Run `terraform init` first; `auto` runs it only if it has never run
@@ -65,7 +65,7 @@ fn find_arguments_start(args: &[OsString]) -> Option<usize> {
         let (at, word) = words.next()?;
         match word.to_str()? {
             "--workspace" | "--output" => drop(words.next()),
-            text if text.starts_with("--") => {}
+            text if text.starts_with('-') => {}
             text if text == *next => {
                 path.next();
                 if path.peek().is_none() {
@@ -100,6 +100,7 @@ mod tests {
             ("suil --output json infra terraform x", "suil --output json infra terraform -- x"),
             ("suil infra --workspace=w terraform x", "suil infra --workspace=w terraform -- x"),
             ("suil infra render terraform", "suil infra render terraform"),
+            ("suil -vv infra terraform -v", "suil -vv infra terraform -- -v"),
             ("suil nodes", "suil nodes"),
         ] {
             assert_eq!(reorder_arguments(&words(line)), words(want), "{line}");

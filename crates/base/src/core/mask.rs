@@ -64,6 +64,7 @@ impl Mask {
         let MaskedTexts { words, substrings, .. } = &mut *inner;
         for form in forms {
             if form.chars().count() >= 3 {
+                super::log_mask::add_secret_form(&form);
                 substrings.insert(words, (form, cover.clone()), |(word, _)| word);
             }
         }

@@ -71,6 +71,11 @@ impl SubstringSet {
         (!found.is_empty()).then_some(out)
     }
 
+    /// The places of the words in `text`, in order and without overlaps.
+    pub fn find_ranges<T>(&self, text: &str, words: &[T], of: impl Fn(&T) -> &str) -> Vec<Range<usize>> {
+        self.find(text, words, &of).into_iter().map(|found| found.range).collect()
+    }
+
     /// The words in `text`, in order. Overlapping ones become one, with the index of the longest.
     fn find<T>(&self, text: &str, words: &[T], of: &impl Fn(&T) -> &str) -> Vec<FoundWord> {
         if words.is_empty() {

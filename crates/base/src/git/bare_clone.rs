@@ -1,7 +1,7 @@
 //! A bare clone of a remote repository. suil reads its commits and never runs its code.
 
 use super::{GitRepository, GitRevision, git_problem, to_text};
-use crate::core::{Problem, digest, file};
+use crate::core::{LoggedStep, Problem, digest, file};
 use std::collections::HashSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -106,7 +106,8 @@ impl BareClone {
         let mut args: Vec<&str> = transfer.iter().copied().chain(options).collect();
         args.extend(["--filter=blob:none", REMOTE]);
         args.extend(refs.iter().map(String::as_str));
-        self.git(&args, "cannot fetch from the repository").map(drop)
+        let step = LoggedStep::start(format_args!("git fetch {}", refs.join(" ")));
+        self.git(&args, "cannot fetch from the repository").map(|_| step.finish("done"))
     }
 
     /// Removes a ref of the clone. Its commits stay until the clone is deleted.
@@ -232,12 +233,14 @@ impl BareClone {
         let failed = |e: std::io::Error| Problem::new(format!("git cannot download files: {e}"));
         let mut command = self.repository.command(&args);
         let command = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
+        let step = LoggedStep::start(format_args!("git fetch of the files of {commit}"));
         let mut child = command.spawn().map_err(failed)?;
         if let Some(mut ask) = child.stdin.take() {
             // If git ends early, its own message explains more than the broken pipe.
             let _ = ask.write_all(missing.as_bytes());
         }
         let output = child.wait_with_output().map_err(failed)?;
+        step.finish(output.status);
         match output.status.success() {
             true => Ok(()),
             false => Err(git_problem("cannot download files of the repository", &to_text(output.stderr))),

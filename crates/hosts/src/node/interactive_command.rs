@@ -58,6 +58,7 @@ impl InteractiveCommand {
         #[allow(clippy::disallowed_methods)]
         let mut command = std::process::Command::new(program);
         remove_private_variables(&mut command);
+        tracing::debug!("command: {}", self.line());
         let error = command.args(args).exec();
         match error.kind() {
             std::io::ErrorKind::NotFound => Problem::new(format!("the program `{program}` is not installed")),

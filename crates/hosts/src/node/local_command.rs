@@ -4,7 +4,7 @@ use super::session_process;
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::path::Path;
 use std::time::Duration;
-use suil_base::core::clock;
+use suil_base::core::{LoggedStep, clock};
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe::Receiver;
 use tokio::time::timeout;
@@ -49,6 +49,7 @@ impl LocalCommand<'_> {
         let (reader, writer) = std::io::pipe()?;
         let mut reader = Receiver::from_owned_fd(reader.into())?;
         let begun = clock::instant();
+        let step = LoggedStep::start(format_args!("local command {}", self.words.first().map_or("", String::as_str)));
         let mut child = {
             let (program, args) = self.words.split_first().ok_or(std::io::ErrorKind::InvalidInput)?;
             let program = if program.contains('/') { self.folder.join(program) } else { program.into() };
@@ -95,6 +96,7 @@ impl LocalCommand<'_> {
             }
             append_output(&mut returned.output, chunk.get(..n).unwrap_or_default());
         }
+        step.finish(status);
         returned.status = status.code();
         returned.seconds = begun.elapsed().as_secs_f64();
         Ok(returned)

@@ -12,7 +12,7 @@ use super::{
     Transport, node_failure, sudo_failure,
 };
 use std::time::Duration;
-use suil_base::core::Problem;
+use suil_base::core::{LoggedStep, Problem};
 use tokio::time::{Instant, timeout, timeout_at};
 
 /// How long to wait for the exit code after the channel has ended.
@@ -68,11 +68,12 @@ pub(super) async fn start_session(
     let local = |error: std::io::Error| NodeFailure::cannot_start(target, "/dev/urandom", &error);
     let nonces = SessionNonces::new().map_err(local)?;
     let seconds = (target.connect_timeout + context.limits.login).as_secs();
+    let step = LoggedStep::start(format_args!("{}: login {}", target.node, describe_route(target)));
     let link = match timeout_at(until, build_connector(target.transport).open(target, context)).await {
         Ok(link) => link?,
         Err(_) => return Err(NodeFailure::no_greeting(target, seconds, "", "")),
     };
-    let is_root = link.is_root;
+    let (is_root, is_kept) = (link.is_root, link.is_kept);
     let purpose = if link.is_kept { LoginPurpose::AfterKeptConnection } else { LoginPurpose::Repeat };
     let mut first_word = link.is_kept.then(|| Instant::now() + target.kept_connection_limit());
     let scanner = MarkerScanner::new(&nonces.answer, &nonces.prompt);
@@ -109,6 +110,7 @@ pub(super) async fn start_session(
                 {
                     return Err(sudo_failure::explain_missing_password(target));
                 }
+                step.finish("sudo refused");
                 let target = NodeTarget { sudo_refused: true, ..target.clone() };
                 return Box::pin(start_session(&target, context, early)).await;
             }
@@ -137,6 +139,11 @@ pub(super) async fn start_session(
                 let greeting = SessionGreeting::parse(&greeting.unwrap_or_default());
                 channel.finish_login();
                 let asked = early.is_some() && greeting.unfinished.is_none();
+                let kept = if is_kept { ", kept connection" } else { "" };
+                step.finish(format_args!("user {}, working as uid {}{kept}", greeting.user, greeting.acts_as));
+                if let Some(script) = first_job.as_deref().filter(|_| asked) {
+                    session_program::log_script(&target.node, &nonces, script);
+                }
                 let target = NodeTarget { purpose, askpass: None, ..target.clone() };
                 return Ok(NodeSession::new(&target, context, channel, nonces, greeting, asked, functions));
             }
@@ -149,6 +156,15 @@ pub(super) async fn start_session(
             }
             ChannelPiece::Mark(_) => {}
         }
+    }
+}
+
+fn describe_route(target: &NodeTarget) -> String {
+    match target.transport {
+        Transport::Local => "on this machine".to_owned(),
+        Transport::Exec => "by `exec`".to_owned(),
+        Transport::Auto | Transport::Openssh => format!("to {} by ssh", target.address()),
+        Transport::Russh => format!("to {} by russh", target.address()),
     }
 }
 
@@ -226,6 +242,7 @@ impl<'a> SessionLogin<'a> {
             return Err(sudo_failure::explain_refused_password(self.target, &self.read_output().1));
         };
         self.prompted = true;
+        tracing::debug!("{}: sending the password to sudo", self.target.node);
         let line = zeroize::Zeroizing::new(format!("{}\n", word.as_str()));
         self.try_send(line.as_bytes()).await;
         Ok(())

@@ -9,7 +9,7 @@ use super::{
     session_process, session_program,
 };
 use std::time::Duration;
-use suil_base::core::Problem;
+use suil_base::core::{Problem, shell};
 use tokio::process::Command;
 
 pub(super) struct OpensshConnector;
@@ -68,7 +68,9 @@ fn build_ssh_command(target: &NodeTarget, first: &[&str], command: &str) -> Resu
         Some(askpass) => askpass.configure(&mut ssh),
         None => _ = ssh.args(["-o", "BatchMode=yes"]),
     }
-    ssh.args(build_session_options(target)?).args(["--", &target.login(), command]);
+    ssh.args(build_session_options(target)?).args(["--", &target.login()]);
+    tracing::trace!("{}: ssh {}", target.node, shell::join(ssh.as_std().get_args().filter_map(|word| word.to_str())));
+    ssh.arg(command);
     Ok(ssh)
 }
 

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::resource::OperationAction;
 use std::time::Duration;
-use suil_base::core::Problem;
+use suil_base::core::{LoggedStep, Problem};
 use tokio::time::{Instant, timeout, timeout_at};
 
 /// An open channel to the session program on a node. Dropping it ends the session, and the node cleans up by itself.
@@ -377,7 +377,9 @@ impl NodeSession {
         self.count += 1;
         self.unread = true;
         let token = self.token();
-        let request = session_program::format_request(verb, &token, &text(&token));
+        let script = text(&token);
+        session_program::log_script(self.node(), &self.nonces, &script);
+        let request = session_program::format_request(verb, &token, &script);
         let _ = timeout(self.context.limits.stall, self.channel.send(&request)).await;
     }
 
@@ -390,6 +392,7 @@ impl NodeSession {
         steps: &[StepLimit],
     ) -> Result<(SessionResponse, Vec<SessionResponse>), NodeFailure> {
         let token = self.token();
+        let logged = LoggedStep::start(format_args!("{}: {title}", self.node()));
         let whole_until = Instant::now() + limit;
         let mut reading = ResponseParser::new(&token, steps);
         let memory = self.context.memory.start_share();
@@ -483,6 +486,7 @@ impl NodeSession {
             let problem = words.into_iter().fold(problem, |problem, line| problem.note(format!("it printed: {line}")));
             return Err(NodeFailure::new(&self.target, NodeFailureReason::Limit, problem));
         }
+        logged.finish(format_args!("status {}", reading.whole.status));
         reading.whole.memory = memory;
         Ok((reading.whole, reading.inner))
     }

@@ -197,6 +197,12 @@ pub(super) fn format_request(verb: &str, token: &str, text: &str) -> Vec<u8> {
     format!("{verb} {} {token}\n{text}", text.len()).into_bytes()
 }
 
+/// Logs a script for `-vv`, without the nonce of the answers and the long list of [`build_function_reset`].
+pub(super) fn log_script(node: &str, nonces: &SessionNonces, script: &str) {
+    let shorten = || script.replace(&nonces.answer, "NONCE").replace(&build_function_reset(), "");
+    tracing::trace!(text = %shorten(), "{node}: script");
+}
+
 /// Quotes a text so that the session reads it as one word.
 pub(super) fn quote_word(text: &str) -> String {
     shell::quote(text)

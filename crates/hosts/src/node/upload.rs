@@ -3,7 +3,7 @@
 use super::session::NodeSession;
 use super::{NodeFailure, NodeFailureReason, control_download, session_program};
 use crate::resource::{FileContent, FileUpload, OperationAction};
-use suil_base::core::{Problem, shell};
+use suil_base::core::{LoggedStep, Problem, shell};
 use tokio::io::AsyncReadExt;
 use tokio::time::timeout;
 
@@ -73,6 +73,7 @@ pub(super) async fn send_uploads(
     }
     for (i, ((content, name), file)) in contents.iter().zip(names).zip(files).enumerate() {
         let quoted = &name.quoted;
+        let step = LoggedStep::start(format_args!("{}: {title}: upload {}", session.node(), i + 1));
         let fresh = if i == 0 { "suil_fresh; " } else { "" };
         let (size, digest) = (content.size(), content.sha256());
         let text = format!("{fresh}suil_receive {size} {digest} {quoted} {}", session_program::quote_word(quoted));
@@ -89,6 +90,7 @@ pub(super) async fn send_uploads(
             (_, Some(file)) => send_file(session, file, size, title).await?,
             (FileContent::File { .. } | FileContent::Download(_), None) => {}
         }
+        step.finish("sent");
     }
     Ok(())
 }

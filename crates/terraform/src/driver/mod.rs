@@ -4,6 +4,7 @@ mod backend_secrets;
 mod cli_arguments;
 mod command_inputs;
 mod log_tail;
+mod logged_start;
 mod resource_action;
 pub mod secret_names;
 mod signal_forwarding;

@@ -1,5 +1,6 @@
 //! Commands that read or change a state, or plan without writing, and the messages if they fail.
 
+use super::logged_start::log_start;
 use super::terraform_errors::extract_error_lines;
 use super::{CapturedOutput, TerraformTool, WorkingFolder};
 use rustix::fs::Mode;
@@ -86,6 +87,7 @@ impl TerraformTool {
         command.args(words).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         // Ctrl-C must reach only suil, which interrupts Terraform when it should.
         command.process_group(0);
+        let step = log_start(&command);
         // A local backend keeps backups of earlier states, which contain the same secrets.
         let before = umask(Mode::RWXG | Mode::RWXO);
         let spawned = command.spawn();
@@ -105,6 +107,7 @@ impl TerraformTool {
             ended
         });
         let output = ended.map_err(|e| Problem::io("wait for", &self.program, &e))?;
+        step.finish(output.status);
         let finished = CapturedOutput { status: output.status, stdout: output.stdout, stderr: output.stderr };
         let kind = if cancellation.is_requested() { ProblemKind::Interrupted } else { ProblemKind::Failed };
         self.check_success(arguments, whose, finished).map(drop).map_err(|problem| problem.kind(kind))

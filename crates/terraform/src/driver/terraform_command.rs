@@ -5,6 +5,7 @@
 //! program inherits them. So [`is_running`] can tell from the file alone whether the program is still running.
 
 use super::log_tail::{LogTail, read_truncated};
+use super::logged_start::log_start;
 use super::terraform_errors::needs_init;
 use super::terraform_tool::set_unattended;
 use super::{TerraformTool, WorkingFolder, to_exit_code};
@@ -204,6 +205,7 @@ fn run_command(
     command.args(&job.arguments).stdin(Stdio::null()).process_group(0);
     let same = |file: &File, path: &Path| file.try_clone().map_err(|e| Problem::io("open", path, &e));
     command.stdout(Stdio::from(same(&stdout, &out)?)).stderr(Stdio::from(same(&stderr, &err)?));
+    let step = log_start(&command);
     let child = command.spawn().map_err(|e| missing(&e))?;
     // This closes suil's copies of the files, so that only the program holds the lock.
     drop((command, stdout, stderr));
@@ -213,7 +215,8 @@ fn run_command(
         .map_err(|e| Problem::io("wait for", command_name(job).as_ref(), &e))?;
     lines.read_new_lines(observer);
     let (stdout, stderr) = (read_truncated(&out, job.limits.0)?, read_truncated(&err, job.limits.1)?);
-    if status.is_some() {
+    if let Some(status) = status {
+        step.finish(status);
         remove_logs(job.logs, job.name);
     }
     Ok(TerraformCommandResult {

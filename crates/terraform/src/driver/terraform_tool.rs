@@ -1,6 +1,7 @@
 //! The Terraform program, and the ways to run it.
 
 use super::WorkingFolder;
+use super::logged_start::{log_exec, log_start};
 use super::signal_forwarding::{self, TerraformExit};
 use std::ffi::OsStr;
 use std::os::unix::process::CommandExt;
@@ -31,7 +32,9 @@ impl TerraformTool {
     /// Replaces suil by the program, so that terminal, signals and exit status are the program's own. Returns only if
     /// that fails.
     pub fn exec(&self, at: &WorkingFolder, arguments: &[impl AsRef<OsStr>]) -> Problem {
-        self.start_problem(&self.command(at).args(arguments).exec())
+        let mut command = self.command(at);
+        log_exec(command.args(arguments));
+        self.start_problem(&command.exec())
     }
 
     /// Runs it in suil's terminal, and sends its stdout to stderr, since suil's own stdout is for suil's result.
@@ -52,7 +55,9 @@ impl TerraformTool {
         let mut command = self.unattended_command();
         let (arguments, _files) = at.prepare(&mut command, arguments)?;
         command.args(arguments).stdin(Stdio::null());
+        let step = log_start(&command);
         let Output { status, stdout, stderr } = command.output().map_err(|e| self.start_problem(&e))?;
+        step.finish(status);
         Ok(CapturedOutput { status, stdout, stderr })
     }
 
@@ -87,7 +92,10 @@ impl TerraformTool {
     }
 
     pub(super) fn wait(&self, command: Command) -> Result<TerraformExit, Problem> {
-        signal_forwarding::run_forwarding_signals(command).map_err(|e| self.start_problem(&e))
+        let step = log_start(&command);
+        let exit = signal_forwarding::run_forwarding_signals(command).map_err(|e| self.start_problem(&e))?;
+        step.finish(exit.status);
+        Ok(exit)
     }
 
     /// Waits for a program that is one of several steps. An interrupt ends all of them.

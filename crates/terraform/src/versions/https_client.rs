@@ -133,6 +133,7 @@ pub fn trust_system_certificates() -> Result<TlsConfig, Problem> {
 fn build_agent(tls: TlsConfig) -> Agent {
     let config = Agent::config_builder()
         .tls_config(tls)
+        .middleware(super::log_request)
         .proxy(None)
         .http_status_as_error(false)
         // `get` follows redirects, because it decides who gets the token.

@@ -10,7 +10,7 @@ use crate::store::sql::{SqlError, SqlValue, TransactionBody};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use std::time::Duration;
-use suil_base::core::Problem;
+use suil_base::core::{LoggedStep, Problem};
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 use tokio_postgres::config::SslMode;
@@ -196,6 +196,7 @@ impl PostgresThread {
         self.held = None;
         let tls = self.address.tls.trust.as_ref().map(TlsVerification::connector).transpose()?;
         let connector = PostgresConnector { tls, optional: self.address.tls.optional };
+        let step = LoggedStep::start(format_args!("connection to the store {}", self.place));
         let mut held = None;
         for config in &self.address.configs {
             held = Some(self.runtime.block_on(open_client(config, connector.clone())));
@@ -206,6 +207,7 @@ impl PostgresThread {
         }
         let held = held.ok_or_else(|| Problem::new(format!("the store `{}` has no host", self.place)))?;
         self.held = Some(held.map_err(|error: Error| self.unreachable(&error))?);
+        step.finish("open");
         Ok(())
     }
 
