@@ -343,3 +343,15 @@ fn archives_are_installed_from_a_server_and_a_file() {
         assert!(refused.contains(want) && refused.contains("modules.yaml:2:"), "{refused}");
     }
 }
+
+#[test]
+fn names_that_are_the_same_on_macos_are_refused() {
+    for names in [["motd", "MOTD"], ["etc/a", "Etc/b"], ["caf\u{e9}", "cafe\u{301}"]] {
+        let there = Installation::new("");
+        names.iter().for_each(|name| there.write_source(&format!("hello/files/{name}"), name));
+        there.commit_source("two");
+        there.declare(", modules: {hello: main}");
+        let refused = there.suil(&["install"]).expect(1).stderr;
+        assert!(refused.contains("module `hello` has both `files/"), "{refused}");
+    }
+}

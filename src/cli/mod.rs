@@ -110,6 +110,7 @@ enum CliCommand {
 /// Runs suil.
 pub fn main() -> ExitCode {
     keep_own_access();
+    raise_open_file_limit();
     ui::set_colour(crate::commands::settings::read_colour());
     let args: Vec<OsString> = std::env::args_os().collect();
     if let Some(exit) = crate::commands::login_prompts::act_as_askpass(&args) {
@@ -141,6 +142,19 @@ fn keep_own_access() {
     use rustix::{fs::Mode, process::umask};
     let mask = umask(Mode::RWXG | Mode::RWXO);
     umask(mask - Mode::RWXU);
+}
+
+/// Each open session needs several file descriptors, and macOS starts a program with a limit of 256.
+fn raise_open_file_limit() {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    /// The highest limit that every macOS accepts.
+    const WANTED: u64 = 10_240;
+    let limit = getrlimit(Resource::Nofile);
+    let wanted = limit.maximum.unwrap_or(WANTED).min(WANTED);
+    if limit.current.is_some_and(|current| current < wanted) {
+        // Most runs also work with the old limit.
+        let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limit });
+    }
 }
 
 fn run_command(cli: Cli) -> ExitKind {

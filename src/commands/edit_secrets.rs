@@ -55,7 +55,7 @@ pub fn edit_secrets(file: &Path, context: &CliContext) -> CliResult {
         Ok(settings.recipients(Some(&workspace))?)
     };
     let editor = Editor::find()?;
-    let edited = edit_view(&editor, &view, &subject, &root, &recipients, &mask);
+    let edited = edit_view(&editor, &view, &subject, &recipients, &mask);
     editor.close();
     let saved = match edited? {
         Some(saved) => saved,
@@ -111,11 +111,10 @@ fn edit_view(
     editor: &Editor,
     view: &DecryptedView,
     subject: &EditedFile,
-    root: &Path,
     recipients: &dyn Fn() -> Result<Recipients, Problems>,
     mask: &Mask,
 ) -> Result<Option<SecretEditResult>, Problems> {
-    let folder = PrivateFolder::new(&root.join(".suil"))?;
+    let folder = PrivateFolder::new()?;
     let name = subject.path.file_name().unwrap_or_default().to_string_lossy().into_owned();
     let path = folder.write(&name, view.text().as_bytes())?;
     loop {

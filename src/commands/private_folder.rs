@@ -5,7 +5,7 @@ use super::settings::read_variable;
 use rustix::process::{Pid, getpid, getuid, test_kill_process};
 use std::fs;
 use std::io::Write;
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use suil_base::core::{Problem, file};
 use tempfile::TempDir;
@@ -20,24 +20,23 @@ const LIMIT: usize = 64 * 1024 * 1024;
 pub struct PrivateFolder(TempDir);
 
 impl PrivateFolder {
-    /// Creates a folder in `XDG_RUNTIME_DIR` or `/dev/shm`, or else in `instead`.
+    /// Creates a folder in `XDG_RUNTIME_DIR` or `/dev/shm`. macOS has neither, so there it is in `TMPDIR`. The workspace
+    /// is no place for it, since backups and file sharing copy that.
     ///
     /// # Errors
     /// None of these places is writable.
-    pub fn new(instead: &Path) -> Result<PrivateFolder, Problem> {
+    pub fn new() -> Result<PrivateFolder, Problem> {
         for parent in find_memory_folders() {
             remove_abandoned_folders(&parent);
             if let Ok(folder) = create_folder(&parent) {
                 return Ok(PrivateFolder(folder));
             }
         }
-        fs::DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(instead)
-            .map_err(|e| Problem::io("make folder", instead, &e))?;
-        remove_abandoned_folders(instead);
-        create_folder(instead).map(PrivateFolder).map_err(|e| Problem::io("make a folder in", instead, &e))
+        let parent = std::env::temp_dir();
+        remove_abandoned_folders(&parent);
+        create_folder(&parent).map(PrivateFolder).map_err(|e| {
+            Problem::io("make a folder in", &parent, &e).help("set TMPDIR to a folder that you can write to")
+        })
     }
 
     pub fn path(&self) -> &Path {

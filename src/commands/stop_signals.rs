@@ -24,7 +24,7 @@ pub fn listen_for_stop_signals(cancellation: &Cancellation, answer: impl Fn() + 
                 }
             };
             let hangup = async {
-                if !is_hangup_ignored() {
+                if !is_hangup_ignored().await {
                     forward(SignalKind::hangup(), true).await;
                 }
             };
@@ -34,24 +34,11 @@ pub fn listen_for_stop_signals(cancellation: &Cancellation, answer: impl Fn() + 
 }
 
 /// True if suil was started by `nohup`. Then it must not handle SIGHUP.
-fn is_hangup_ignored() -> bool {
-    let Ok(status) = std::fs::read_to_string("/proc/self/status") else { return true };
-    is_hangup_in_mask(&status)
-}
-
-/// Reads the line `SigIgn:` of `/proc/PID/status`, a mask in hexadecimal digits. SIGHUP is signal 1, its lowest bit.
-fn is_hangup_in_mask(status: &str) -> bool {
-    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
-    mask.and_then(|digits| u64::from_str_radix(digits.trim(), 16).ok()).is_some_and(|mask| mask & 1 == 1)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn nohup_is_seen_in_the_mask_of_ignored_signals() {
-        assert!(is_hangup_in_mask("SigBlk:\t0000000000000000\nSigIgn:\t0000000000001001\n"));
-        assert!(!is_hangup_in_mask("SigBlk:\t0000000000000001\nSigIgn:\t0000000000001000\n"));
-    }
+///
+/// A child process inherits ignored signals, so it survives its own SIGHUP. macOS has no `/proc` to ask instead.
+#[allow(clippy::disallowed_methods, reason = "reading the action of a signal needs `unsafe`")]
+async fn is_hangup_ignored() -> bool {
+    let mut shell = tokio::process::Command::new("/bin/sh");
+    shell.args(["-c", "kill -HUP $$"]).env_clear().process_group(0);
+    shell.output().await.is_ok_and(|output| output.status.success())
 }

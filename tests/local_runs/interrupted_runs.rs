@@ -110,3 +110,18 @@ def resources(config):
     assert!(ran.stderr.starts_with("suil: "), "{}", ran.stderr);
     assert_eq!(sandbox.read_node_file("one"), "none");
 }
+
+#[test]
+fn a_closed_terminal_stops_a_run_unless_it_was_started_by_nohup() {
+    for (starter, status, after) in [("--", 130, "none"), ("nohup", 0, "after")] {
+        let sandbox = sandbox();
+        let words = ["--default-signal=HUP", starter, &sandbox.suil_path(), "apply", "--role", "demo", "--confirm"];
+        let child = sandbox.command_of("env", &words).spawn().expect("suil starts");
+        wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
+        signal(&child, Signal::HUP);
+        pause();
+        sandbox.remove_node_file("hold");
+        CommandOutput::from(child.wait_with_output().expect("an end")).expect(status);
+        assert_eq!(sandbox.read_node_file("after"), after);
+    }
+}

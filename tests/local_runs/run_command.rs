@@ -192,3 +192,12 @@ fn secrets_of_the_workspace_are_masked_in_what_a_command_prints() {
     let refused = sandbox.suil(&["run", "--node", "web-01", "--module", "demo", "--", "true"]).expect(64);
     assert!(refused.stderr.contains("whole nodes"), "{}", refused.stderr);
 }
+
+#[test]
+fn a_low_default_for_open_files_does_not_limit_the_nodes() {
+    let sandbox = NodeSandbox::new(&[]);
+    (0..10).for_each(|number| sandbox.write(&format!("data/nodes/n{number}.yaml"), "role: demo\n"));
+    let script = "ulimit -Sn 24 && exec \"$0\" run --role demo -- true";
+    let output = sandbox.command_of("sh", &["-c", script, &sandbox.suil_path()]).output().expect("suil runs");
+    assert!(output.status.success(), "{output:?}");
+}

@@ -6,6 +6,7 @@ mod module_dir;
 mod module_lock;
 mod module_source;
 mod module_store;
+mod portable_names;
 mod stock;
 
 pub use manifest::{DeclaredModule, ModuleManifest};
@@ -13,6 +14,7 @@ pub use module_dir::ModuleDir;
 pub use module_lock::{LOCK_FILE, LockedModule, ModuleLock};
 pub use module_source::{ModuleSource, find_module_folder};
 pub use module_store::ModuleStore;
+pub use portable_names::PortableNames;
 
 use module_dir::list_folder;
 use std::collections::BTreeMap;

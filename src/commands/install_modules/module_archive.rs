@@ -11,6 +11,7 @@ use std::io::{self, Read, Seek, Write};
 use std::os::unix::fs::symlink;
 use std::path::{Component, Path, PathBuf};
 use suil_base::core::{Problem, digest, file};
+use suil_hosts::library::PortableNames;
 use tar::EntryType;
 use zip::ZipArchive;
 
@@ -53,7 +54,13 @@ pub fn download_archive(address: &str, sha256: Option<&str>, room: &Path) -> Res
         }
         archive.rewind().map_err(failed)?;
     }
-    let mut unpacked = ArchiveFolder { folder: room.join("files"), links: Vec::new(), bytes: 0, entries: 0 };
+    let mut unpacked = ArchiveFolder {
+        folder: room.join("files"),
+        links: Vec::new(),
+        bytes: 0,
+        entries: 0,
+        names: PortableNames::default(),
+    };
     file::create_private_folder(&unpacked.folder)?;
     let path = address.split(['?', '#']).next().unwrap_or_default().to_ascii_lowercase();
     let done = match path.rsplit('.').next() {
@@ -93,6 +100,8 @@ struct ArchiveFolder {
     links: Vec<(PathBuf, PathBuf)>,
     bytes: u64,
     entries: usize,
+    /// On macOS, the second of two similar names would replace the first before the module is read.
+    names: PortableNames,
 }
 
 impl ArchiveFolder {
@@ -146,10 +155,12 @@ impl ArchiveFolder {
         if self.entries > MAX_ENTRIES {
             return Err(io::Error::other(format!("it has more than {MAX_ENTRIES} files and folders")));
         }
-        let inner = self.folder.join(to_inner_path(path)?);
+        let path = to_inner_path(path)?;
+        let inner = self.folder.join(&path);
         if let Some(parent) = inner.parent().filter(|_| inner != self.folder) {
             fs::create_dir_all(parent)?;
         }
+        self.names.add(&path.to_string_lossy()).map_err(|what| io::Error::other(format!("it {what}")))?;
         Ok(inner)
     }
 
@@ -254,6 +265,7 @@ mod tests {
             (Regular, "/tmp/x", "x", "`/tmp/x` leads out of the archive"),
             (Symlink, "../x", "a", "leads out of the archive"),
             (Link, "x", "../archive", "leads out of the archive"),
+            (Regular, "A/File", "2", "has both `a/file` and `A/File`"),
             (Fifo, "x", "", "neither a file nor a folder"),
             (Block, "x", "", "neither a file nor a folder"),
         ] {

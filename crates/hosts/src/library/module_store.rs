@@ -5,7 +5,7 @@
 
 use super::module_lock::{LockedModule, ModuleLock};
 use super::module_source::join_path;
-use super::{ModuleDir, ModuleOrigin};
+use super::{ModuleDir, ModuleOrigin, PortableNames};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
@@ -233,6 +233,7 @@ impl ModuleCopy<'_> {
         file::create_private_folder(&into)?;
         let entries =
             self.source.entries(from).map_err(|e| Problem::io("read", &self.source.display_path(from), &e))?;
+        let mut names = PortableNames::default();
         for (name, is_folder) in entries {
             if name == ".git" {
                 continue;
@@ -241,6 +242,7 @@ impl ModuleCopy<'_> {
                 return Err(refused(format!("has a file with the name {name:?}")));
             }
             let (path, rel) = (join_path(from, &name), join_path(to, &name));
+            names.add(&rel).map_err(|what| refused(what).help("rename one of them in the source of the module"))?;
             if is_folder {
                 self.copy_folder(&path, &rel, level + 1)?;
                 continue;

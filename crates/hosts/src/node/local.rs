@@ -1,7 +1,8 @@
 //! The transports without ssh: a shell on this machine, or any command that starts a shell.
 
 use super::connector::{BoxFuture, NodeConnection, NodeConnector, StderrTail};
-use super::{NodeFailure, NodeTarget, SessionContext, session_process, session_program};
+use super::{NodeFailure, NodeFailureReason, NodeTarget, SessionContext, session_process, session_program};
+use suil_base::core::Problem;
 use tokio::io::AsyncWriteExt;
 
 /// Starts `/bin/sh`, or the shell in `exec`.
@@ -14,6 +15,7 @@ impl NodeConnector for LocalConnector {
         context: &'a SessionContext,
     ) -> BoxFuture<'a, Result<NodeConnection, NodeFailure>> {
         Box::pin(async move {
+            require_linux(target, std::env::consts::OS)?;
             let mut words = target.exec.iter().map(String::as_str);
             let shell = words.next().unwrap_or("/bin/sh");
             let mut command = session_process::build_command(shell);
@@ -22,6 +24,16 @@ impl NodeConnector for LocalConnector {
                 .map_err(|error| NodeFailure::cannot_start(target, shell, &error))
         })
     }
+}
+
+/// The code for nodes needs `/proc`, `/etc/os-release` and the tools of Linux.
+fn require_linux(target: &NodeTarget, system: &str) -> Result<(), NodeFailure> {
+    if system == "linux" {
+        return Ok(());
+    }
+    let what = format!("node `{}`: `transport: local` needs Linux, and this machine runs `{system}`", target.node);
+    let help = "use a Linux host or virtual machine: `suil init DIR --host USER@ADDRESS` writes a workspace for it";
+    Err(NodeFailure::new(target, NodeFailureReason::Local, Problem::new(what).help(help)))
 }
 
 /// Starts a command that gives a shell. The shell reads its commands from stdin in blocks, so it may read more than the
@@ -47,5 +59,16 @@ impl NodeConnector for ExecConnector {
             let _ = link.input.flush().await;
             Ok(link)
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mac_is_no_node() {
+        let failure = require_linux(&NodeTarget::new("here"), "macos").expect_err("refused");
+        assert_eq!(failure.problem.what, "node `here`: `transport: local` needs Linux, and this machine runs `macos`");
     }
 }

@@ -238,7 +238,7 @@ async fn log_in(
     settings: &ClientSettings,
     keys: LoginKeys,
 ) -> Result<(), NodeFailure> {
-    let user = settings.user.clone().or_else(read_own_user_name).ok_or_else(|| {
+    let user = settings.user.clone().or_else(|| whoami::username().ok()).ok_or_else(|| {
         explain_client_limit(target, "`ssh_user` is not set, and the name of the local user is unknown")
     })?;
     let mut notes = keys.notes;
@@ -299,12 +299,4 @@ async fn sign_with_agent(
     };
     let signed = handle.authenticate_publickey_with(user, key.clone(), hash, &mut agent).await;
     signed.map_err(|error| error.to_string())
-}
-
-/// The name of the user who runs suil, from /etc/passwd.
-fn read_own_user_name() -> Option<String> {
-    let own = rustix::process::getuid().as_raw().to_string();
-    let text = std::fs::read_to_string("/etc/passwd").ok()?;
-    let line = text.lines().find(|line| line.split(':').nth(2) == Some(own.as_str()))?;
-    line.split(':').next().map(str::to_owned)
 }

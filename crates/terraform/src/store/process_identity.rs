@@ -4,6 +4,10 @@ use rustix::process::{Pid, test_kill_process};
 use serde::ser::{Serialize, SerializeStruct, Serializer};
 use std::fs;
 
+/// The `start` of a process on macOS. That has no `/proc`, and no containers that share its name, so the process id
+/// alone decides. If the id was used again, the process counts as alive.
+const WITHOUT_PROC: &str = "pid";
+
 /// A process of suil. Another process can check whether it has ended.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ProcessIdentity {
@@ -58,7 +62,10 @@ impl ProcessIdentity {
             host: read_host_name(),
             user: user.to_owned(),
             pid,
-            start: read_start_identity(pid).unwrap_or_default(),
+            start: match cfg!(target_os = "macos") {
+                true => WITHOUT_PROC.to_owned(),
+                false => read_start_identity(pid).unwrap_or_default(),
+            },
         }
     }
 
@@ -66,6 +73,11 @@ impl ProcessIdentity {
     pub fn liveness(&self) -> ProcessLiveness {
         if self.host != read_host_name() {
             return ProcessLiveness::Unknown;
+        }
+        let pid = i32::try_from(self.pid).ok().and_then(Pid::from_raw);
+        let there = pid.is_some_and(|pid| !matches!(test_kill_process(pid), Err(rustix::io::Errno::SRCH)));
+        if self.start == WITHOUT_PROC {
+            return if there { ProcessLiveness::Alive } else { ProcessLiveness::Gone };
         }
         let (Some((boot, space, _)), Some((our_boot, our_space))) =
             (split_start_identity(&self.start), read_boot_identity())
@@ -78,8 +90,6 @@ impl ProcessIdentity {
         if space != our_space {
             return ProcessLiveness::Unknown;
         }
-        let pid = i32::try_from(self.pid).ok().and_then(Pid::from_raw);
-        let there = pid.is_some_and(|pid| !matches!(test_kill_process(pid), Err(rustix::io::Errno::SRCH)));
         match there && read_start_identity(self.pid).is_none_or(|start| start == self.start) {
             true => ProcessLiveness::Alive,
             false => ProcessLiveness::Gone,
@@ -141,5 +151,14 @@ mod tests {
             ProcessLiveness::Unknown
         );
         assert_eq!(ProcessIdentity { pid: u32::MAX, ..this }.liveness(), ProcessLiveness::Gone);
+    }
+
+    #[test]
+    fn without_proc_the_process_id_decides_on_the_same_machine() {
+        let this = ProcessIdentity { start: WITHOUT_PROC.to_owned(), ..ProcessIdentity::current("anna") };
+        assert_eq!(this.liveness(), ProcessLiveness::Alive);
+        let ended = ProcessIdentity { pid: i32::MAX.unsigned_abs(), ..this };
+        assert_eq!(ended.liveness(), ProcessLiveness::Gone);
+        assert_eq!(ProcessIdentity { host: "elsewhere".to_owned(), ..ended }.liveness(), ProcessLiveness::Unknown);
     }
 }

@@ -65,7 +65,7 @@ pub fn edit_layer_state(yes: bool, change: &StateEditArgs, context: &CliContext)
 fn edit_state(editor: &Editor, target: &LayerTarget, state: &TerraformState) -> Result<Option<TerraformState>> {
     // OpenTofu writes a state on one line.
     let text = state.text();
-    let folder = PrivateFolder::new(&target.layer.root.join(".suil"))?;
+    let folder = PrivateFolder::new()?;
     let name = format!("{}.tfstate", target.layer.layer_name());
     let path = folder.write(&name, text.as_bytes())?;
     loop {
