@@ -49,6 +49,7 @@ mod ssh_logins; // logins to an sshd on this machine, beside ssh
 mod stock_modules; // the modules inside the binary, and data-example
 mod strange_repositories; // programs that a cloned repository names
 mod system_resources; // packages, services, users: facts in, plan out
+mod verbose_log; // `-v` and `-vv`
 
 // Terraform
 mod graph_corpus; // tests/conformance/infra-graph: stacks, their order, what a change affects

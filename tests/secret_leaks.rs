@@ -3,6 +3,7 @@
 
 mod derived_forms;
 mod layer_leaks;
+mod log_leaks;
 mod old_secrets;
 mod temporary_folders;
 
@@ -160,9 +161,10 @@ fn alone() -> MutexGuard<'static, ()> {
     ALONE.lock().unwrap_or_else(|e| e.into_inner())
 }
 
+/// Runs a command with its log, and searches for the canaries.
 #[track_caller]
 fn run(sandbox: &NodeSandbox, args: &[&str]) -> CommandOutput {
-    look(sandbox, sandbox.suil(args))
+    look(sandbox, sandbox.suil(&[&["-vv"], args].concat()))
 }
 
 /// Returns the ids of the resources, as suil lists them.

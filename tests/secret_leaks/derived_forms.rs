@@ -41,8 +41,9 @@ fn nothing_that_is_made_of_a_secret_leaves() {
     super::old_secrets::set_secret(&sandbox, SECRET);
     let mut told = String::new();
     for form in ["json", "text"] {
-        let planned = sandbox.suil(&["plan", "--node", NODE, "--output", form]).expect(0);
-        let applied = sandbox.suil(&[&["apply", "--node", NODE, "--confirm", "--output", form][..], &REPORTS].concat());
+        let planned = sandbox.suil(&["plan", "-vv", "--node", NODE, "--output", form]).expect(0);
+        let applied =
+            sandbox.suil(&[&["apply", "-vv", "--node", NODE, "--confirm", "--output", form][..], &REPORTS].concat());
         let shown = sandbox.suil(&["runs", "show", "--output", form]);
         for ran in [planned, applied.expect(1), shown] {
             told.push_str(&format!("{}\n{}\n", ran.stdout, ran.stderr));

@@ -39,7 +39,7 @@ fn look(sandbox: &NodeSandbox, args: &[&str], ran: CommandOutput) -> CommandOutp
 
 #[track_caller]
 fn run(sandbox: &NodeSandbox, args: &[&str]) -> CommandOutput {
-    look(sandbox, args, sandbox.suil(args))
+    look(sandbox, args, sandbox.suil(&[&["-vv"], args].concat()))
 }
 
 fn git(sandbox: &NodeSandbox, args: &[&str]) {

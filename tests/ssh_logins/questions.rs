@@ -81,3 +81,23 @@ fn a_whole_fingerprint_is_confirmed_and_added_to_a_path_with_a_space() {
     assert_eq!(screen.matches(sandbox.shell("ssh-keygen -lf host.pub | cut -d' ' -f2").trim()).count(), 3, "{screen}");
     sandbox.shell("ssh -o BatchMode=yes node true");
 }
+
+#[test]
+#[ignore = "needs sshd"]
+fn the_log_has_no_passphrase_and_waits_while_a_question_is_open() {
+    let sandbox = SshSandbox::new("lock_key");
+    // This node logs in, and runs its command, while the others wait for the answer.
+    sandbox.shell(
+        "echo 'until [ -e asked ]; do sleep 0.05; done; sh; touch ended' >late
+        { grep ^role: data/nodes/node3.yaml; echo 'deployment: {transport: exec, exec: [sh, late]}'; } >data/nodes/late.yaml",
+    );
+    let mut terminal = TerminalSession::start(&sandbox.suil(&["run", "-vv", "--node", "*", "--", "true"]));
+    terminal.wait_for_secret("Enter passphrase");
+    sandbox.shell("touch asked");
+    wait_until("the other node has ended", || sandbox.shell("ls").contains("ended"));
+    terminal.type_keys("sesame\n");
+    let screen = terminal.finish(0);
+    assert!(screen.contains("late: the command: status 0") && screen.contains(": ssh -o "), "{screen}");
+    let question = screen.lines().find(|line| line.contains("Enter passphrase")).expect("a question");
+    assert!(!question.contains("Z late: ") && !screen.contains("sesame"), "{screen}");
+}
