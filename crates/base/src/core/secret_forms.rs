@@ -11,6 +11,8 @@ const SHORTEST_DERIVED: usize = 4;
 const SHORTEST_LINE: usize = 6;
 /// A longer text has few forms: each would be as large as the text, and its lines have theirs.
 const LONG: usize = 1024;
+/// How often a script of suil quotes the same text for a shell.
+const DEEPEST_QUOTING: usize = 3;
 
 /// Returns the text and all its forms, and those of each of its lines, since a diff shows lines.
 ///
@@ -86,8 +88,14 @@ fn write_escaped(text: &str) -> BTreeSet<String> {
     let backslash = |special: &dyn Fn(char) -> bool| -> String {
         text.chars().flat_map(|c| special(c).then_some('\\').into_iter().chain([c])).collect()
     };
+    // A script may be a word of another script, such as a guard that runs as another user. The second text is for sed.
+    for mut word in [text.to_owned(), backslash(&|c| "\\&\n".contains(c))] {
+        for _ in 0..DEEPEST_QUOTING {
+            word = word.replace('\'', r"'\''");
+            forms.insert(word.clone());
+        }
+    }
     forms.extend([
-        text.replace('\'', r"'\''"),
         text.replace('\'', r#"'"'"'"#),
         text.replace('\'', "''"),
         backslash(&|c| r#"\"$`"#.contains(c)),
@@ -183,6 +191,8 @@ mod tests {
         ("a string of Terraform", "a${b}", "a$${b}"),
         ("a list of Python", "a\"\\b", r#"['a"\\b']"#),
         ("shell", "it's", r"'it'\''s'"),
+        ("shell in shell", "it's", r"it'\''\'\'''\''s"),
+        ("sed in shell", "it's a&b", r"it'\''s a\&b"),
         ("shell by Python", "it's", r#"'it'"'"'s'"#),
         ("shell in double quotes", "a$b\"c", r#""a\$b\"c""#),
         ("shell without quotes", "a b&c", r"a\ b\&c"),
