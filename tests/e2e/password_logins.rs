@@ -52,7 +52,7 @@ fn one_password_serves_all_new_servers_and_a_mistyped_one_reaches_only_one() {
     }
     let before = count_failures();
     let workspace = create_workspace(&NODES, "true");
-    let mut terminal = apply_at_terminal(&workspace);
+    let mut terminal = TerminalSession::start(&workspace.command(&["apply", "--role", "web", "--confirm", "-vv"]));
     terminal.answer_secret("assword: ", "mistyped");
     terminal.answer_secret("assword: ", "first-word");
     let screen = terminal.finish(0);

@@ -58,7 +58,7 @@ fn the_sudo_password_of_the_environment_is_used_once_a_node_and_seen_nowhere() {
     add_five_users();
     let workspace = workspace(&FIVE);
     let before = refusals();
-    let mut command = workspace.command(&["apply", "--role", "web", "--confirm"]);
+    let mut command = workspace.command(&["apply", "--role", "web", "--confirm", "-vv"]);
     let child = command.env("SUIL_SUDO_PASSWORD", PASSWORD).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
     let mut child = child.expect("suil starts");
     while child.try_wait().expect("a child").is_none() {

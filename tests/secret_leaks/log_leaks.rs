@@ -91,10 +91,11 @@ fn no_token_of_github_is_logged() {
     let room = tempfile::tempdir().expect("a folder");
     let (program, log) = (room.path().join("suil"), room.path().join("log"));
     let suil = env!("CARGO_BIN_EXE_suil");
-    write_program(&program, &format!("#!/bin/sh\nexec '{suil}' serve -vv 2>>'{}'\n", log.display()));
-    let start = program.display().to_string();
-    let story = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/github_cases/cases/02-apply-in-waves.json");
-    crate::github_cases::run_script("play.py", &["--start", &start, story].map(AsRef::as_ref));
+    write_program(&program, &format!("#!/bin/sh\nexec '{suil}' -vv \"$@\" 2>>'{}'\n", log.display()));
+    let mut story = std::process::Command::new("python3");
+    story.args(["-B", "play.py", "cases/02-apply-in-waves.json"]).env("SUIL", program);
+    let played = story.current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/github_cases")).output();
+    assert!(played.as_ref().expect("python3").status.success(), "{played:?}");
     let log = fs::read_to_string(log).expect("a log");
     check_log(&log, &["/access_tokens: 201 Created (", "/dispatches", "git fetch"]);
     // The starts of a token, a JWT, and the login of git in base64.
