@@ -69,6 +69,9 @@ pub struct Cli {
     /// Print results in this form [default: text]
     #[arg(long, global = true, value_enum, value_name = "FORM")]
     output: Option<OutputFormat>,
+    /// Log connections, steps, starts of Terraform and HTTP requests on stderr; -vv adds scripts
+    #[arg(short, long, global = true, action = clap::ArgAction::Count)]
+    verbose: u8,
     #[command(subcommand)]
     command: Option<CliCommand>,
 }
@@ -110,6 +113,7 @@ enum CliCommand {
 /// Runs suil.
 pub fn main() -> ExitCode {
     keep_own_access();
+    raise_open_file_limit();
     ui::set_colour(crate::commands::settings::read_colour());
     let args: Vec<OsString> = std::env::args_os().collect();
     if let Some(exit) = crate::commands::login_prompts::act_as_askpass(&args) {
@@ -143,7 +147,21 @@ fn keep_own_access() {
     umask(mask - Mode::RWXU);
 }
 
+/// Each open session needs several file descriptors, and macOS starts a program with a limit of 256.
+fn raise_open_file_limit() {
+    use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+    /// The highest limit that every macOS accepts.
+    const WANTED: u64 = 10_240;
+    let limit = getrlimit(Resource::Nofile);
+    let wanted = limit.maximum.unwrap_or(WANTED).min(WANTED);
+    if limit.current.is_some_and(|current| current < wanted) {
+        // Most runs also work with the old limit.
+        let _ = setrlimit(Resource::Nofile, Rlimit { current: Some(wanted), ..limit });
+    }
+}
+
 fn run_command(cli: Cli) -> ExitKind {
+    ui::verbose_log::start_log(cli.verbose);
     let output = cli.output.unwrap_or_default();
     let context = crate::commands::CliContext { workspace: cli.workspace, output, login_user: None };
     let outcome = match cli.command {
