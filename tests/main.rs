@@ -9,7 +9,7 @@ mod common; // sandboxes, servers, and how programs end
 // The repository
 mod ci_examples; // the pipelines in docs/automation/ci
 mod import_rules; // which module of suil may import which
-mod manual_links; // links in the README and docs/
+mod manual; // links, index, generated parts and examples of docs/
 mod readme_commands; // the commands that README.md shows
 mod test_files; // every file below tests/ belongs to this program
 mod user_cases; // tests/cases: what users will try, and which test covers it

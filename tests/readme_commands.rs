@@ -3,7 +3,7 @@
 //! If a fence begins with a language and a path, its text is written to that path. The commands of `console` fences run
 //! in order, in one folder with copies of the examples. In their output `…` stands for any text in a line and a line
 //! `...` for any number of lines. `BLESS=1 cargo test readme_commands` writes the real output into the pages: read the
-//! difference before you commit it.
+//! difference before you commit it. `e2e/first_server.rs` runs the fences `console with server`.
 
 use crate::common::files::write_program;
 use std::fs;
@@ -14,9 +14,10 @@ use std::sync::{Mutex, PoisonError};
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
 /// The pages, and the folder in which their first command runs.
-const PAGES: [(&str, &str); 13] = [
+const PAGES: [(&str, &str); 14] = [
     ("README.md", ""),
     ("docs/start/tour.md", ""),
+    ("docs/hosts/collectors.md", "data-example"),
     ("docs/hosts/data.md", "data-example"),
     ("docs/reference/editors.md", "data-example"),
     ("docs/hosts/impact.md", "data-example"),
@@ -30,10 +31,10 @@ const PAGES: [(&str, &str); 13] = [
     ("docs/stacks/stacks.md", "stacks-example"),
 ];
 
-struct Fence {
-    info: String,
+pub struct Fence {
+    pub info: String,
     line: usize,
-    body: Vec<String>,
+    pub body: Vec<String>,
 }
 
 #[test]
@@ -156,7 +157,7 @@ fn the_test_command_of_the_readme_is_the_one_that_the_runner_calls() {
     assert!(runner.lines().any(|line| line == ".ci/test"), ".ci/run does not call .ci/test");
 }
 
-fn fences(text: &str) -> Vec<Fence> {
+pub fn fences(text: &str) -> Vec<Fence> {
     let mut found: Vec<Fence> = Vec::new();
     let mut open = false;
     for (i, line) in text.lines().enumerate() {
@@ -174,7 +175,7 @@ fn fences(text: &str) -> Vec<Fence> {
 }
 
 /// Returns the commands of a fence, each with the output below it.
-fn commands(page: &str, fence: &Fence) -> Vec<(String, Vec<String>)> {
+pub fn commands(page: &str, fence: &Fence) -> Vec<(String, Vec<String>)> {
     let mut found: Vec<(String, Vec<String>)> = Vec::new();
     for line in &fence.body {
         match (line.strip_prefix("$ "), found.last_mut()) {
@@ -199,6 +200,7 @@ fn run(command: &str, here: &Path, tools: &Path) -> String {
         // As root, suil would use this machine's own list of managed resources, which other tries of the examples may
         // have filled.
         .env("XDG_STATE_HOME", tools)
+        .envs([("GIT_AUTHOR_NAME", "anna"), ("GIT_COMMITTER_NAME", "anna"), ("EMAIL", "anna@example.com")])
         .env("COLUMNS", "120")
         .env("LC_ALL", "C.UTF-8")
         .stdin(Stdio::null())
@@ -219,7 +221,7 @@ fn as_root(found: &str, tools: &Path) -> String {
     found.lines().map(|text| line(text) + "\n").collect()
 }
 
-fn matches(wanted: &[String], found: &[String]) -> bool {
+pub fn matches(wanted: &[String], found: &[String]) -> bool {
     match wanted.split_first() {
         None => found.is_empty(),
         Some((first, rest)) if first == "..." => (0..=found.len()).any(|skip| matches(rest, &found[skip..])),

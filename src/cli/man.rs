@@ -1,6 +1,6 @@
 //! `suil man`.
 
-mod json_keys;
+pub(super) mod json_keys;
 
 use crate::cli::Cli;
 use crate::commands::{CliContext, CliResult};

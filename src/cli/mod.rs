@@ -36,6 +36,7 @@ mod unlock;
 mod update;
 mod validate;
 
+pub use man::json_keys::expand_key_tables;
 pub use panics::catch_panics;
 
 use crate::ui::{self, ExitKind, OutputFormat};

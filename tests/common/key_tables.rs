@@ -103,7 +103,7 @@ impl KeyTables {
 
     pub fn parse(text: &str) -> KeyTables {
         let mut tables = KeyTables { common: Vec::new(), shapeless: BTreeSet::new(), sections: Vec::new() };
-        for part in text.split("\n## ").skip(1) {
+        for part in suil::cli::expand_key_tables(text).split("\n## ").skip(1) {
             let (title, body) = part.split_once('\n').unwrap_or((part, ""));
             // A row can have several keys: "| `a`, `b` | both |".
             let rows = body.lines().filter_map(|line| key(line, "| `", "` |"));

@@ -10,3 +10,9 @@ fn the_commands_of_the_manual_plan_and_apply_what_it_shows() {
     let pages: Vec<(&str, &str)> = pages.iter().map(|page| (page.as_str(), "stacks-example")).collect();
     check_pages(&pages, 14);
 }
+
+#[test]
+#[ignore = "needs terraform"]
+fn the_first_stacks_work_as_their_page_shows() {
+    check_pages(&[("docs/start/first-stacks.md", "")], 11);
+}

@@ -1,12 +1,32 @@
 //! The section JSON KEYS of a manual page: the keys of the command's result, with their meanings.
 
 use clap_mangen::roff::{Inline, Roff, bold, roman};
+use std::sync::LazyLock;
 
-/// The keys of every command and file. The tests hold the program against them, so they are in a file of the tests.
-const KEYS: &str = include_str!("../../../docs/reference/json-keys.md");
+/// The keys of every command and file. The tests hold the program against them.
+static KEYS: LazyLock<String> =
+    LazyLock::new(|| expand_key_tables(include_str!("../../../docs/reference/json-keys.md")));
 
 /// The command whose page has the keys of a file, by the first folder of the file.
 const FILE_PAGES: [(&str, &str); 2] = [(".runs/", "suil runs"), ("facts/", "suil facts")];
+
+/// Replaces each row such as "`stack` | the keys of `stacks[]` in `suil infra graph`" by those rows, except for the keys
+/// that its own table explains.
+pub fn expand_key_tables(tables: &str) -> String {
+    let sections = tables.split_inclusive("\n## ");
+    let lines = sections.flat_map(|section| section.split_inclusive('\n').map(move |line| (section, line)));
+    lines.map(|(section, line)| expand_reference(tables, section, line).unwrap_or_else(|| line.to_owned())).collect()
+}
+
+fn expand_reference(tables: &str, section: &str, row: &str) -> Option<String> {
+    let (start, reference) = row.strip_suffix(" |\n")?.split_once("` | the keys of `")?;
+    let (parent, title) = reference.split_once("` in ")?;
+    let source = tables.split("\n## ").find(|source| source.starts_with(title))?;
+    let prefix = format!("| `{parent}.");
+    let rows = source.lines().filter_map(|line| line.strip_prefix(&prefix)?.split_once('`'));
+    let rows = rows.filter(|(key, _)| !section.contains(&format!("\n{start}.{key}`")));
+    Some(rows.map(|(key, meaning)| format!("{start}.{key}`{meaning}\n")).collect())
+}
 
 /// Adds the section to the page of `command`, such as `suil infra plan`. A command that only groups others has none.
 pub fn add_section(roff: &mut Roff, command: &str) {

@@ -1,0 +1,103 @@
+//! The parts of pages between `<!-- generated: NAME -->` and `<!-- end -->`. `BLESS=1 cargo test manual::` writes them.
+
+use super::{ROOT, list_pages, read_page, read_prose, split_sections, to_anchor};
+use crate::common::sandbox::Sandbox;
+use regex::{Captures, Regex};
+use serde_json::Value;
+use std::collections::BTreeMap;
+use std::path::Path;
+use suil_hosts::{library::stock_modules, resource::KINDS};
+
+#[test]
+fn the_generated_parts_are_up_to_date() {
+    let sandbox = Sandbox::with(&[("data/common.yaml", "hierarchy: ['nodes/{node}.yaml']\n")]);
+    let describe = |name: String| {
+        let output = sandbox.run(&["modules", &name, "--output", "json"]).expect(0);
+        (name, serde_json::from_str(&output.stdout).expect("JSON"))
+    };
+    let modules: BTreeMap<String, Value> = stock_modules().map(|folder| describe(folder.name)).collect();
+    let part = Regex::new(r"(?s)<!-- generated: (\w+) -->.*?<!-- end -->").expect("a pattern");
+    let mut stale = Vec::new();
+    for page in list_pages(Path::new("docs")) {
+        let text = read_page(&page);
+        let wanted = part.replace_all(&text, |found: &Captures| {
+            let content = match &found[1] {
+                "contents" => format_contents(&page),
+                "kinds" => format_kinds(),
+                "modules" => format_modules(&modules),
+                "purpose" => format_cell(&modules[page_name(&page)]["purpose"]),
+                "fields" => format_fields(&modules[page_name(&page)]),
+                other => panic!("{}: nothing generates `{other}`", page.display()),
+            };
+            format!("<!-- generated: {} -->\n\n{}\n\n<!-- end -->", &found[1], content.trim())
+        });
+        if wanted == text {
+            continue;
+        }
+        match std::env::var_os("BLESS") {
+            Some(_) => std::fs::write(Path::new(ROOT).join(&page), &*wanted).expect("a page"),
+            None => stale.push(page),
+        }
+    }
+    assert!(stale.is_empty(), "these pages are out of date (BLESS=1 writes them): {stale:?}");
+}
+
+fn page_name(page: &Path) -> &str {
+    page.file_stem().and_then(|name| name.to_str()).expect("a name")
+}
+
+fn format_contents(page: &Path) -> String {
+    let prose = read_prose(page);
+    let links = split_sections(&prose).map(|(title, _)| format!("[{title}](#{})", to_anchor(title)));
+    links.collect::<Vec<_>>().join(" ·\n")
+}
+
+fn format_kinds() -> String {
+    let mut table = "| page | kinds |\n| --- | --- |\n".to_owned();
+    for page in list_pages(Path::new("docs/reference/resources")) {
+        let (name, prose) = (page_name(&page), read_prose(&page));
+        let kinds = split_sections(&prose).filter(|(title, _)| KINDS.contains(title));
+        let links: Vec<String> = kinds.map(|(kind, _)| format!("[`{kind}`]({name}.md#{kind})")).collect();
+        if !links.is_empty() {
+            let title = prose.lines().next().expect("a title").trim_start_matches("# ");
+            table += &format!("| [{title}]({name}.md) | {} |\n", links.join(", "));
+        }
+    }
+    table
+}
+
+fn format_modules(modules: &BTreeMap<String, Value>) -> String {
+    let mut table = "| module | purpose |\n| --- | --- |\n".to_owned();
+    for (name, module) in modules {
+        table += &format!("| [`{name}`]({name}.md) | {} |\n", format_cell(&module["purpose"]));
+    }
+    table
+}
+
+fn format_fields(module: &Value) -> String {
+    let mut text = String::new();
+    let requires = module["requires"].as_array().expect("a list").iter().map(format_cell);
+    let requires: Vec<String> = requires.map(|name| format!("[`{name}`]({name}.md)")).collect();
+    if !requires.is_empty() {
+        text += &format!("Requires {}.\n\n", requires.join(", "));
+    }
+    let Some(fields) = module["fields"].as_array().filter(|fields| !fields.is_empty()) else {
+        return text + "It has no fields.";
+    };
+    text += "## Fields\n\n| field | type | default | meaning |\n| --- | --- | --- | --- |\n";
+    for field in fields {
+        let default = match &field["default"] {
+            _ if field["required"] == true => "required".to_owned(),
+            Value::Null => String::new(),
+            value => format!("`{value}`"),
+        };
+        let [path, kind, meaning] = ["path", "type", "meaning"].map(|key| format_cell(&field[key]));
+        let kind = kind.trim_start_matches("an ").trim_start_matches("a ");
+        text += &format!("| `{path}` | {kind} | {default} | {meaning} |\n");
+    }
+    text
+}
+
+fn format_cell(text: &Value) -> String {
+    text.as_str().expect("each module has a purpose, and each field a doc").replace('|', "\\|")
+}

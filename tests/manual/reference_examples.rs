@@ -1,0 +1,71 @@
+//! Evaluates the examples of kinds and stock modules for a Debian node, without a connection.
+
+use super::{list_pages, read_page, split_sections};
+use crate::common::sandbox::Sandbox;
+use crate::readme_commands::fences;
+use regex::Regex;
+use std::collections::BTreeMap;
+use std::path::Path;
+use suil_hosts::library::stock_modules;
+use suil_hosts::resource::{KINDS, build_resource::find_kind};
+
+#[test]
+fn each_kind_has_a_heading_with_a_valid_example_and_all_its_attributes() {
+    let pages: Vec<String> = list_pages(Path::new("docs/reference/resources")).iter().map(read_page).collect();
+    let sections: BTreeMap<&str, &str> = pages.iter().flat_map(|page| split_sections(page)).collect();
+    let sandbox = Sandbox::copy("data-example");
+    let call = Regex::new(r"(?s)^(?:(\w+) = )?(.*)").expect("a pattern");
+    for name in KINDS {
+        let section = sections.get(name).unwrap_or_else(|| panic!("`{name}` has no heading"));
+        let rows: String = section.lines().filter(|line| line.starts_with('|')).collect();
+        for attribute in find_kind(name).expect("a kind").attributes {
+            assert!(rows.contains(&format!("`{attribute}`")), "the table of `{name}` lacks `{attribute}`");
+        }
+        let example = first_example(section, "python").replace("\n    ", " ");
+        assert!(example.lines().any(|line| line.starts_with(&format!("{name}("))), "`{name}` has no example");
+        let mut code = "def resources(config):\n    made = []\n".to_owned();
+        for found in example.lines().filter_map(|line| call.captures(line)) {
+            let variable = found.get(1).map_or("last", |name| name.as_str());
+            code += &format!("    {variable} = {}\n    made.append({variable})\n", &found[2]);
+        }
+        sandbox.write(&format!("modules/with_{name}/code/main.star"), &(code + "    return made\n"));
+        add_node(&sandbox, &name.replace('_', "-"), &format!("modules: [with_{name}]\n"));
+    }
+    sandbox.write("modules/with_tree/files/site/index.html", "Hello\n");
+    sandbox.run(&["validate"]).expect(0);
+}
+
+#[test]
+fn each_stock_module_has_a_page_with_a_valid_example_and_its_fields() {
+    let sandbox = Sandbox::copy("data-example").input("a password");
+    let secret = sandbox.run(&["encrypt", "--from-stdin"]).expect(0).stdout;
+    let sandbox = sandbox.input("");
+    let top_key = Regex::new(r"(?m)^(\w+):").expect("a pattern");
+    for name in stock_modules().map(|folder| folder.name) {
+        let page = read_page(format!("docs/reference/modules/{name}.md"));
+        assert!(page.contains("<!-- generated: fields -->"), "the page of `{name}` has no fields");
+        let mut data = first_example(&page, "yaml").replace("!ENC[…]", secret.trim());
+        assert!(data.contains(&name), "`{name}` has no example");
+        let keys: Vec<String> = top_key.captures_iter(&data).map(|found| found[1].to_owned()).collect();
+        if !keys.iter().any(|key| key == "modules") {
+            data += &format!("\nmodules: [{}]\n", keys.join(", "));
+        }
+        add_node(&sandbox, &name, &data);
+    }
+    for stack in ["network", "web"] {
+        sandbox.write(&format!("infra/stacks/{stack}/base/main.tf"), "");
+        sandbox.write(&format!("infra/stacks/{stack}/layers/prod/layer.tfvars"), "");
+    }
+    sandbox.write("infra/environments/prod/env.tfvars", "");
+    sandbox.run(&["validate"]).expect(0);
+}
+
+fn first_example(text: &str, language: &str) -> String {
+    fences(text).iter().find(|fence| fence.info == language).map(|fence| fence.body.join("\n")).unwrap_or_default()
+}
+
+fn add_node(sandbox: &Sandbox, name: &str, data: &str) {
+    sandbox.write(&format!("data/nodes/{name}.yaml"), data);
+    let facts = "facts: {family: debian, release: 12, id: debian, architecture: x86_64, cpus: 2, memory: 2048}\n";
+    sandbox.write(&format!("facts/{name}/suil.yaml"), facts);
+}
