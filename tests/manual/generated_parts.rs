@@ -10,7 +10,7 @@ use suil_hosts::{library::stock_modules, resource::KINDS};
 
 #[test]
 fn the_generated_parts_are_up_to_date() {
-    let sandbox = Sandbox::with(&[("data/common.yaml", "hierarchy: ['nodes/{node}.yaml']\n")]);
+    let sandbox = Sandbox::new();
     let describe = |name: String| {
         let output = sandbox.run(&["modules", &name, "--output", "json"]).expect(0);
         (name, serde_json::from_str(&output.stdout).expect("JSON"))

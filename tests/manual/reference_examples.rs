@@ -29,7 +29,11 @@ fn each_kind_has_a_heading_with_a_valid_example_and_all_its_attributes() {
             code += &format!("    {variable} = {}\n    made.append({variable})\n", &found[2]);
         }
         sandbox.write(&format!("modules/with_{name}/code/main.star"), &(code + "    return made\n"));
-        add_node(&sandbox, &name.replace('_', "-"), &format!("modules: [with_{name}]\n"));
+        add_node(
+            &sandbox,
+            &name.replace('_', "-"),
+            &format!("modules: [with_{name}]\nwith_{name}: {{password: example}}\n"),
+        );
     }
     sandbox.write("modules/with_tree/files/site/index.html", "Hello\n");
     sandbox.run(&["validate"]).expect(0);
