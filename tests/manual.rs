@@ -13,6 +13,11 @@ pub fn read_page(path: impl AsRef<Path>) -> String {
     std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
+/// The kinds of resources, and `tree`, which module code turns into files and directories.
+fn list_kinds() -> impl Iterator<Item = &'static str> {
+    suil_hosts::resource::KINDS.iter().copied().chain(["tree"])
+}
+
 /// The Markdown files in a folder of the repository and below it, sorted.
 fn list_pages(folder: &Path) -> Vec<PathBuf> {
     let mut pages = Vec::new();

@@ -1,12 +1,12 @@
 //! The parts of pages between `<!-- generated: NAME -->` and `<!-- end -->`. `BLESS=1 cargo test manual::` writes them.
 
-use super::{ROOT, list_pages, read_page, read_prose, split_sections, to_anchor};
+use super::{ROOT, list_kinds, list_pages, read_page, read_prose, split_sections, to_anchor};
 use crate::common::sandbox::Sandbox;
 use regex::{Captures, Regex};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::Path;
-use suil_hosts::{library::stock_modules, resource::KINDS};
+use suil_hosts::library::stock_modules;
 
 #[test]
 fn the_generated_parts_are_up_to_date() {
@@ -56,7 +56,7 @@ fn format_kinds() -> String {
     let mut table = "| page | kinds |\n| --- | --- |\n".to_owned();
     for page in list_pages(Path::new("docs/reference/resources")) {
         let (name, prose) = (page_name(&page), read_prose(&page));
-        let kinds = split_sections(&prose).filter(|(title, _)| KINDS.contains(title));
+        let kinds = split_sections(&prose).filter(|(title, _)| list_kinds().any(|kind| kind == *title));
         let links: Vec<String> = kinds.map(|(kind, _)| format!("[`{kind}`]({name}.md#{kind})")).collect();
         if !links.is_empty() {
             let title = prose.lines().next().expect("a title").trim_start_matches("# ");

@@ -1,13 +1,13 @@
 //! Evaluates the examples of kinds and stock modules for a Debian node, without a connection.
 
-use super::{list_pages, read_page, split_sections};
+use super::{list_kinds, list_pages, read_page, split_sections};
 use crate::common::sandbox::Sandbox;
 use crate::readme_commands::fences;
 use regex::Regex;
 use std::collections::BTreeMap;
 use std::path::Path;
 use suil_hosts::library::stock_modules;
-use suil_hosts::resource::{KINDS, build_resource::find_kind};
+use suil_hosts::resource::build_resource::find_kind;
 
 #[test]
 fn each_kind_has_a_heading_with_a_valid_example_and_all_its_attributes() {
@@ -15,10 +15,10 @@ fn each_kind_has_a_heading_with_a_valid_example_and_all_its_attributes() {
     let sections: BTreeMap<&str, &str> = pages.iter().flat_map(|page| split_sections(page)).collect();
     let sandbox = Sandbox::copy("data-example");
     let call = Regex::new(r"(?s)^(?:(\w+) = )?(.*)").expect("a pattern");
-    for name in KINDS {
+    for name in list_kinds() {
         let section = sections.get(name).unwrap_or_else(|| panic!("`{name}` has no heading"));
         let rows: String = section.lines().filter(|line| line.starts_with('|')).collect();
-        for attribute in find_kind(name).expect("a kind").attributes {
+        for attribute in find_kind(name).iter().flat_map(|kind| kind.attributes) {
             assert!(rows.contains(&format!("`{attribute}`")), "the table of `{name}` lacks `{attribute}`");
         }
         let example = first_example(section, "python").replace("\n    ", " ");
