@@ -25,6 +25,8 @@ fn one_v_shows_steps_and_two_add_scripts_without_control_characters() {
 fn stdout_is_the_same_with_the_log() {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "", "def resources(config):\n    return [file('@/a', content = 'a')]\n");
+    // A plan says whether the node was probed before.
+    sandbox.suil(&["plan", "--node", NODE]).expect(0);
     for words in [&["plan", "--node", NODE][..], &["config", "--node", NODE, "--output", "json"]] {
         let [quiet, verbose] = [&[][..], &["-vv"]].map(|flag| sandbox.suil(&[flag, words].concat()).expect(0));
         assert_eq!(quiet.stdout, verbose.stdout);

@@ -27,8 +27,8 @@ def resources(config):
         command("guarded", run = "true", unless = "true", environment = words),
         command("own", run = "echo old >@/made", creates = "@/made", environment = words),
         replace("@/made", **{"match": "old", "with": config.pw}),
-        line("@/made", line = config.pw.splitlines()[0]),
-        block("@/made", marker = "pw", content = config.pw),
+        line("@/lines", create = True, line = config.pw.splitlines()[0]),
+        block("@/lines", marker = "pw", content = config.pw),
         command("other", run = "false", creates = "@/none", user = "nobody", environment = words),
     ]
 "#,

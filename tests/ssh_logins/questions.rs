@@ -104,7 +104,7 @@ fn the_log_has_no_passphrase_and_waits_while_a_question_is_open() {
     wait_until("the other node has ended", || sandbox.shell("ls").contains("ended"));
     terminal.type_keys("sesame\n");
     let screen = terminal.finish(0);
-    assert!(screen.contains("late: the command: status 0") && screen.contains(": ssh -o "), "{screen}");
+    assert!(screen.contains("late: the command: status 0") && screen.contains("node: ssh -T -o "), "{screen}");
     let question = screen.lines().find(|line| line.contains("Enter passphrase")).expect("a question");
     assert!(!question.contains("Z late: ") && !screen.contains("sesame"), "{screen}");
 }
