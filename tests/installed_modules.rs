@@ -279,6 +279,7 @@ fn serve_files(files: Vec<(&'static str, Vec<u8>)>) -> String {
 }
 
 #[test]
+#[ignore = "needs xz"]
 fn archives_are_installed_from_a_server_and_a_file() {
     let there = Installation::new("");
     let pack = |command: &str| {

@@ -32,8 +32,9 @@ async fn open(shell: &[&str]) -> NodeSession {
 
 /// Runs `test` with a session under each shell.
 macro_rules! under_every_shell {
-    ($name:ident, $session:ident, $shell:ident, $body:block) => {
+    ($(#[$attribute:meta])* $name:ident, $session:ident, $shell:ident, $body:block) => {
         #[tokio::test]
+        $(#[$attribute])*
         async fn $name() {
             for $shell in shells() {
                 #[allow(unused_mut)]
@@ -199,35 +200,41 @@ under_every_shell!(nothing_is_left_when_the_session_ends, session, shell, {
     assert_eq!(std::fs::read_dir(place.path()).expect("folder").count(), 0, "{shell:?}: staged files are gone");
 });
 
-under_every_shell!(facts_and_collectors_come_in_one_round_trip, session, shell, {
-    let collector = |module: &str, file: &str, text: &str| CollectorJob {
-        module: module.to_owned(),
-        file: file.to_owned(),
-        text: text.to_owned(),
-        config: PlainValue::from_json(r#"{"a": [{"b": "it's"}]}"#).expect("json"),
-    };
-    let facter = "from suil.sdk import Facter\nclass A(Facter):\n    def collect(self) -> dict:\n        \
+under_every_shell!(
+    #[ignore = "needs python3"]
+    facts_and_collectors_come_in_one_round_trip,
+    session,
+    shell,
+    {
+        let collector = |module: &str, file: &str, text: &str| CollectorJob {
+            module: module.to_owned(),
+            file: file.to_owned(),
+            text: text.to_owned(),
+            config: PlainValue::from_json(r#"{"a": [{"b": "it's"}]}"#).expect("json"),
+        };
+        let facter = "from suil.sdk import Facter\nclass A(Facter):\n    def collect(self) -> dict:\n        \
                   print('noise')\n        return {'b': self.config.a[0]['b']}\n";
-    let collectors = [
-        collector("sh", "collector", "#!/bin/sh\ncat\n"),
-        collector("python", "collector.py", "#!/usr/bin/env python3\nprint('{\"n\": 1.5}')\n"),
-        collector("facter", "collector.py", facter),
-        collector("broken", "collector.sh", "#!/bin/sh\necho '{}'; echo sorry >&2; exit 3\n"),
-        collector("missing", "collector", "#!/no/such/interpreter\n"),
-        collector("noisy", "collector", "echo warning; echo '{}'\n"),
-    ];
-    let requests = [FactRequest::new("path", ["/etc/passwd", "-"])];
-    let survey = session.read_facts(&requests, &collectors).await.expect("a survey");
-    assert!(survey.facts.known_fields(&requests[0]).is_ok(), "{shell:?}: {:?}", survey.facts);
-    let got = |module: &str| survey.collected.get(module).expect("an answer").clone();
-    assert_eq!(got("sh").expect("sh").get_path(&["a", "0", "b"]), Some(&PlainValue::from("it's")), "{shell:?}");
-    assert_eq!(got("python").expect("python").get("n"), Some(&PlainValue::Float(1.5)), "{shell:?}");
-    assert_eq!(got("facter").expect("facter").get("b"), Some(&PlainValue::from("it's")), "{shell:?}");
-    assert_eq!(got("broken").expect_err("broken"), "ended with status 3: sorry", "{shell:?}");
-    assert!(got("missing").expect_err("missing").contains("/no/such/interpreter"), "{shell:?}");
-    assert!(got("noisy").expect_err("noisy").contains("warning"), "{shell:?}");
-    session.close().await;
-});
+        let collectors = [
+            collector("sh", "collector", "#!/bin/sh\ncat\n"),
+            collector("python", "collector.py", "#!/usr/bin/env python3\nprint('{\"n\": 1.5}')\n"),
+            collector("facter", "collector.py", facter),
+            collector("broken", "collector.sh", "#!/bin/sh\necho '{}'; echo sorry >&2; exit 3\n"),
+            collector("missing", "collector", "#!/no/such/interpreter\n"),
+            collector("noisy", "collector", "echo warning; echo '{}'\n"),
+        ];
+        let requests = [FactRequest::new("path", ["/etc/passwd", "-"])];
+        let survey = session.read_facts(&requests, &collectors).await.expect("a survey");
+        assert!(survey.facts.known_fields(&requests[0]).is_ok(), "{shell:?}: {:?}", survey.facts);
+        let got = |module: &str| survey.collected.get(module).expect("an answer").clone();
+        assert_eq!(got("sh").expect("sh").get_path(&["a", "0", "b"]), Some(&PlainValue::from("it's")), "{shell:?}");
+        assert_eq!(got("python").expect("python").get("n"), Some(&PlainValue::Float(1.5)), "{shell:?}");
+        assert_eq!(got("facter").expect("facter").get("b"), Some(&PlainValue::from("it's")), "{shell:?}");
+        assert_eq!(got("broken").expect_err("broken"), "ended with status 3: sorry", "{shell:?}");
+        assert!(got("missing").expect_err("missing").contains("/no/such/interpreter"), "{shell:?}");
+        assert!(got("noisy").expect_err("noisy").contains("warning"), "{shell:?}");
+        session.close().await;
+    }
+);
 
 #[tokio::test]
 async fn a_collector_that_hangs_spoils_only_its_own_facts() {
@@ -280,6 +287,7 @@ async fn a_large_file_is_streamed_and_arrives_verified() {
 
 /// A shell that reads its commands from stdin in blocks must not consume the session's first bytes.
 #[tokio::test]
+#[ignore = "needs busybox"]
 async fn any_command_that_gives_a_shell_carries_a_session() {
     for shell in [&["dash"][..], &["bash"], &["busybox", "sh"], &["sh", "-c", "echo motd; exec sh"]] {
         let mut target = target(shell);

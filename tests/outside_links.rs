@@ -113,6 +113,7 @@ fn links_of_data_and_facts_read_nothing_outside_and_those_inside_are_followed() 
 const LAYER: &str = "stacks/kiln/layers/harbor";
 
 #[test]
+#[ignore = "needs Terraform"]
 fn a_layer_copies_nothing_from_outside_of_the_repository() {
     let sandbox = LayerSandbox::new(&[("stacks/kiln/base/main.tf", ""), ("stacks/kiln/base/files/plain", "")]);
     let outside = tempfile::tempdir().expect("a folder");

@@ -9,6 +9,7 @@ use crate::common::files::write_program;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::LazyLock;
 use std::sync::{Mutex, PoisonError};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
@@ -192,7 +193,7 @@ pub fn commands(page: &str, fence: &Fence) -> Vec<(String, Vec<String>)> {
 /// channels in one.
 fn run(command: &str, here: &Path, tools: &Path) -> String {
     let path = format!("{}:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", tools.display());
-    let output = Command::new("/bin/sh")
+    let output = shell_with_own_lock()
         .args(["-c", &format!("{{ {command}\n}} 2>&1")])
         .current_dir(here)
         .env_clear()
@@ -200,7 +201,8 @@ fn run(command: &str, here: &Path, tools: &Path) -> String {
         .env("HOME", here)
         // As root, suil would use this machine's own list of managed resources, which other tries of the examples may
         // have filled.
-        .env("XDG_STATE_HOME", tools)
+        .env("XDG_STATE_HOME", tools.with_file_name("state"))
+        .env("XDG_RUNTIME_DIR", tools)
         .envs([("GIT_AUTHOR_NAME", "anna"), ("GIT_COMMITTER_NAME", "anna"), ("EMAIL", "anna@example.com")])
         .env("COLUMNS", "120")
         .env("LC_ALL", "C.UTF-8")
@@ -256,4 +258,17 @@ fn copy(from: &Path, to: &Path) {
             false => drop(fs::copy(entry.path(), to.join(name)).expect("a copy")),
         }
     }
+}
+
+/// The lock of root is in /run, and a plan warns while another test has it. So root gets an empty /run.
+fn shell_with_own_lock() -> Command {
+    static CAN_MOUNT: LazyLock<bool> = LazyLock::new(|| {
+        Command::new("unshare").args(["-m", "true"]).output().is_ok_and(|ended| ended.status.success())
+    });
+    if !*CAN_MOUNT {
+        return Command::new("/bin/sh");
+    }
+    let mut command = Command::new("unshare");
+    command.args(["-m", "sh", "-c", "mount -n -t tmpfs -o mode=755 run /run && exec /bin/sh \"$@\"", "sh"]);
+    command
 }

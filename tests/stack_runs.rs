@@ -354,6 +354,7 @@ fn a_lock_that_goes_while_a_hook_runs_keeps_its_stack_from_being_applied() {
 }
 
 #[test]
+#[ignore = "needs procps"]
 fn ctrl_c_interrupts_once_says_where_each_stands_and_resume_finishes() {
     let sandbox = tree(&[("a", &[]), ("b", &["a"]), ("c", &[])]);
     sandbox.write("does/a/delay", "30");
@@ -382,6 +383,7 @@ fn ctrl_c_interrupts_once_says_where_each_stands_and_resume_finishes() {
 }
 
 #[test]
+#[ignore = "needs procps"]
 fn a_second_ctrl_c_leaves_terraform_to_itself_and_resume_waits_for_it() {
     let sandbox = tree(&[("a", &[]), ("b", &["a"])]);
     sandbox.write("does/a/delay", "2");
@@ -454,6 +456,7 @@ fn creates(address: &str) -> String {
 
 /// Another run may plan the same stack after suil showed its plan and before the user confirms it.
 #[test]
+#[ignore = "needs procps"]
 fn a_plan_of_another_run_is_never_applied_in_the_place_of_the_one_that_was_shown() {
     let sandbox = tree(&[("a", &[]), ("b", &[]), ("c", &["b"])]);
     let hook_text = format!(

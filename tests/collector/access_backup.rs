@@ -149,6 +149,7 @@ suil_net_same || echo changed"#;
 }
 
 #[test]
+#[ignore = "needs attr"]
 fn a_removed_file_comes_back_with_its_extended_attributes() {
     let text = r#"
 echo one >"$R/a" && setfattr -n user.note -v kept "$R/a" && suil_keep_path "$R/a" "$R/a" && rm "$R/a"

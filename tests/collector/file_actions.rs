@@ -223,6 +223,7 @@ fn a_file_is_replaced_in_one_step_and_keeps_its_attributes() {
 
 /// The kernel removes capabilities whenever the owner of a file is set, and then `ping` no longer works for users.
 #[test]
+#[ignore = "needs root"]
 fn a_replaced_file_keeps_its_capabilities_and_attributes_with_the_tools_of_the_node() {
     let root = tempfile::tempdir().expect("a folder");
     let file = root.path().join("f");

@@ -65,6 +65,7 @@ fn a_collector_is_run_by_its_shebang() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_collector_of_the_python_suil_is_run_through_facter() {
     collects("collector.py", FACTER);
 }

@@ -58,6 +58,7 @@ fn a_new_report_is_for_its_owner_and_an_old_one_keeps_its_mode() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_dry_run_is_reported_as_a_plan() {
     let sandbox = sandbox("");
     sandbox.apply(&[&BOTH[..], &["--dry-run"]].concat()).expect(0);
@@ -75,6 +76,7 @@ fn a_dry_run_is_reported_as_a_plan() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_failed_run_is_reported_with_what_the_node_said() {
     let sandbox = sandbox(&format!(
         "command(\"nasty\", run = \"\"\"{NASTY}; exit 1\"\"\", unless = \"false\"), command(\"later\", run = \"true\", creates = \"@/later\")"
@@ -100,6 +102,7 @@ fn a_failed_run_is_reported_with_what_the_node_said() {
 }
 
 #[test]
+#[ignore = "needs python3 and procps"]
 fn a_run_that_is_stopped_and_one_that_never_began_are_reported() {
     let sandbox = sandbox(
         "command(\"slow\", run = \"touch @/begun; sleep 1\", creates = \"@/done\"), command(\"later\", run = \"true\", creates = \"@/later\")",
@@ -119,6 +122,7 @@ fn a_run_that_is_stopped_and_one_that_never_began_are_reported() {
 }
 
 #[test]
+#[ignore = "needs python3"]
 fn a_hook_that_fails_is_reported_though_it_is_on_no_node() {
     let sandbox = sandbox("");
     let common = sandbox.read("data/common.yaml");

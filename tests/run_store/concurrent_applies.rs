@@ -198,6 +198,7 @@ fn of_two_applies_in_one_tree_one_wins_whole_and_the_other_is_told_who_holds_its
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn of_two_applies_on_two_hosts_one_wins_whole_and_the_other_is_told_who_holds_its_stacks() {
     rounds(&Site::of_two_hosts(), 20);
 }

@@ -27,6 +27,7 @@ fn name(sandbox: &TestStore) -> String {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_password_is_never_shown() {
     let port = shared_server().port;
     let place = format!("postgres://127.0.0.1:{port}/postgres");
@@ -52,6 +53,7 @@ fn a_password_is_never_shown() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_password_may_stand_in_the_environment_or_in_a_file_and_is_never_shown() {
     let server = shared_server();
     let database = server.database();
@@ -134,6 +136,7 @@ fn no_password_is_sent_in_clear_text() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_server_that_the_tree_names_gets_no_password_of_the_environment() {
     let server = shared_server();
     let (database, port) = (server.database(), server.port);
@@ -168,6 +171,7 @@ fn a_server_that_the_tree_names_gets_no_password_of_the_environment() {
 
 /// The address is a host name here, so the server counts as another machine.
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_server_without_a_trusted_certificate_is_refused_with_what_to_write() {
     let server = shared_server();
     let url = |more: &str| {
@@ -183,6 +187,7 @@ fn a_server_without_a_trusted_certificate_is_refused_with_what_to_write() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn of_several_hosts_each_has_its_own_password() {
     let server = shared_server();
     let (port, database) = (server.port, server.database());
@@ -199,6 +204,7 @@ fn of_several_hosts_each_has_its_own_password() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn certificates_are_looked_at_as_far_as_the_address_says() {
     let server = shared_server();
     let database = server.database();
@@ -239,6 +245,7 @@ fn certificates_are_looked_at_as_far_as_the_address_says() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_socket_is_a_host_as_well() {
     let server = shared_server();
     let folder = server.folder.display();
@@ -251,6 +258,7 @@ fn a_socket_is_a_host_as_well() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn tables_of_a_newer_suil_are_refused() {
     let sandbox = TestStore::postgres();
     drop(sandbox.open());
@@ -261,6 +269,7 @@ fn tables_of_a_newer_suil_are_refused() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_user_without_rights_is_told_what_is_needed() {
     let server = shared_server();
     let database = server.database();
@@ -282,6 +291,7 @@ const END_ALL: &str = "SELECT COUNT(pg_terminate_backend(pid)) FROM pg_stat_acti
                        WHERE datname = current_database() AND application_name = 'suil'";
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_connection_that_breaks_is_made_anew() {
     let sandbox = TestStore::postgres();
     let store = sandbox.open();
@@ -343,6 +353,7 @@ fn forward(mut client: TcpStream, mut server: TcpStream, armed: &AtomicBool, bro
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn what_nobody_knows_to_have_happened_is_done_again_only_where_that_is_the_same() {
     let breaker = Breaker::start();
     let database = shared_server().database();

@@ -92,6 +92,7 @@ fn runs_of(store: &dyn Store, repo: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn trees_of_one_repository_have_runs_locks_and_drift_of_their_own() {
     let trees = Trees::new(None);
     let stacks = keys(&["stacks/oven"]);
@@ -155,6 +156,7 @@ fn new_run() -> StackRunRow {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn old_rows_belong_to_the_tree_whose_stack_has_the_place_of_their_state() {
     let trees = Trees::new(Some(OLD));
     let dev = keys(&["stacks/network:dev"]);
@@ -182,6 +184,7 @@ fn old_rows_belong_to_the_tree_whose_stack_has_the_place_of_their_state() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_only_tree_of_an_old_store_keeps_all_rows() {
     let trees = Trees::new(Some(OLD));
     let top = trees.open("");
@@ -197,6 +200,7 @@ fn the_only_tree_of_an_old_store_keeps_all_rows() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn a_process_of_the_old_layout_that_still_runs_keeps_its_locks() {
     let trees = Trees::new(Some(OLD));
     let bakery = trees.open("bakery");

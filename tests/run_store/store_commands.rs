@@ -341,6 +341,7 @@ fn an_unlock_says_why() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn the_store_of_the_environment_goes_before_the_one_of_the_tree() {
     let (sandbox, _) = filled();
     let sandbox = sandbox.set("SUIL_STORE", "postgres://anna:sesame@127.0.0.1:1/infra");
@@ -374,6 +375,7 @@ fn runs_and_locked_stacks_are_completed() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL"]
 fn commands_are_about_the_repository_of_the_tree_where_others_share_the_store() {
     let server = postgres_server::shared_server();
     let url = server.url(&server.database());

@@ -316,6 +316,7 @@ fn start(sandbox: &Sandbox, script: &str, anna: &Key) -> Child {
 }
 
 #[test]
+#[ignore = "needs procps"]
 fn a_signal_ends_the_edit_and_the_view_is_gone() {
     let anna = Key::new();
     for signal in ["TERM", "HUP", "QUIT"] {
@@ -335,6 +336,7 @@ fn a_signal_ends_the_edit_and_the_view_is_gone() {
 }
 
 #[test]
+#[ignore = "needs procps"]
 fn ctrl_c_is_for_the_editor() {
     let anna = Key::new();
     let sandbox = sandbox(&anna, &text(&anna));

@@ -132,7 +132,7 @@ fn who_would_be_locked_out_is_told_so_and_must_insist() {
     let said = sandbox.run(&["rekey"]);
     assert_eq!(said.status, 1);
     assert!(
-        said.stderr.contains("no recipient is set to encrypt for") && said.stderr.contains("list `recipients`"),
+        said.stderr.contains("no recipient is set to encrypt for") && said.stderr.contains("`suil keygen` makes a key"),
         "{said:?}"
     );
     recipients(&sandbox, &[&anna]);

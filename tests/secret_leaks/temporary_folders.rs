@@ -8,6 +8,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
 #[test]
+#[ignore = "needs root"]
 fn the_headers_of_a_download_are_private() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let mut sandbox = NodeSandbox::new(&["app"]);

@@ -177,6 +177,7 @@ fn answer(stream: &mut (impl Read + Write), heard: &Mutex<Vec<String>>) -> std::
 }
 
 #[test]
+#[ignore = "needs openssl"]
 fn a_registry_is_asked_over_tls_with_its_token() {
     let sandbox = tree("");
     let (port, asked) = registry(&sandbox.path());

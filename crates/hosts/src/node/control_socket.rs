@@ -94,6 +94,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
+    #[ignore = "needs ssh"]
     async fn a_long_name_gives_a_short_path_and_another_user_another_one() {
         let build = async |user: &str| {
             let mut target = NodeTarget::new(&"x".repeat(200));

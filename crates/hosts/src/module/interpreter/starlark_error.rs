@@ -139,9 +139,6 @@ fn translate_error(module: &str, error: &starlark::Error) -> Problem {
             ["clear", "get", "items", "keys", "pop", "popitem", "setdefault", "update", "values"];
         help = help.filter(|text| !METHODS.iter().any(|method| text.contains(&format!("`{method}`"))));
     }
-    if what.contains("peration `|` not supported for types `dict` and `mapping`") {
-        help.get_or_insert("`dict(config.x.items())` makes a dict of the mapping `config.x`".to_owned());
-    }
     // Names of the interpreter's internal types do not help an author.
     if let Some((_, expected)) = what.split_once("rror unpacking value for parameter ") {
         let expected = expected.rsplit_once(" of type `").map_or("", |(_, name)| name.trim_end_matches('`'));

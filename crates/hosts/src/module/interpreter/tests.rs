@@ -87,10 +87,6 @@ fn errors_stand_at_what_the_author_wrote() {
             "return [file(\"/x\", content = config.wrokers)]",
             "module `app`: this mapping has no key `wrokers`\n  at modules/app/code/main.star:2:34\n  note: in `resources()` of `app` for node `n1.example.net`\n  help: did you mean `workers`?\n",
         ),
-        (
-            "return file(\"/x\", content = str({} | config.users))",
-            "module `app`: operation `|` not supported for types `dict` and `mapping`\n  at modules/app/code/main.star:2:37\n  note: in `resources()` of `app` for node `n1.example.net`\n  help: `dict(config.x.items())` makes a dict of the mapping `config.x`\n",
-        ),
         // The nearest name is that of the method `pop`.
         (
             "return file(\"/x\", content = config.users.pots)",
