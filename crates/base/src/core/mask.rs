@@ -1,6 +1,7 @@
 //! The mask: replaces known secrets in everything that suil writes.
 
-use super::{PlainValue, SubstringSet, secret_digest, secret_digest::DigestForm, secret_forms::list_secret_forms};
+use super::secret_digest::{self, DigestForm};
+use super::{PlainValue, SubstringSet, digest, secret_forms::list_secret_forms};
 use std::borrow::Cow;
 use std::sync::{Arc, RwLock};
 use zeroize::Zeroize;
@@ -47,6 +48,10 @@ impl Mask {
     /// masking them would spoil every output.
     pub fn add(&self, plaintext: &str) {
         self.add_covered_by(plaintext, format_placeholder(plaintext));
+        // A secret from a pipe ends with a line break, which resources drop before they make its digest.
+        if plaintext.trim() != plaintext {
+            secret_digest::cover_sha256(&digest::sha256(plaintext.trim().as_bytes()));
+        }
         self.inner.write().unwrap_or_else(|e| e.into_inner()).has_secrets |= !plaintext.is_empty();
     }
 
@@ -198,6 +203,15 @@ mod tests {
         assert_eq!(mask.apply("nothing here"), "nothing here");
         let value = PlainValue::from_json(r#"{"s3cr'et pass": ["1 s3cr'et pass", 2]}"#).expect("json");
         assert!(!mask.apply_to_plain_value(&value).to_json().contains("s3cr"));
+    }
+
+    #[test]
+    fn the_digest_of_a_secret_without_its_line_break_is_keyed() {
+        let mask = Mask::new();
+        mask.add("$6$salt$CANARY\n");
+        let plain = digest::sha256(b"$6$salt$CANARY");
+        let shown = mask.apply(&format!("sha256 {}", &plain[..12]));
+        assert!(shown.starts_with("hmac-sha256 ") && !shown.contains(&plain[..12]), "{shown}");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! Input: nothing. Output: values. Never prints, reads the environment or starts a process.
 
 pub mod atomic_update;
+mod backslash_escapes;
 mod cancellation;
 pub mod clock;
 pub mod digest;

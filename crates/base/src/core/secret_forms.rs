@@ -1,6 +1,6 @@
 //! Forms of a secret: how templates, programs and file formats write the same text.
 
-use super::python_json;
+use super::{backslash_escapes, python_json};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use std::collections::BTreeSet;
@@ -68,7 +68,7 @@ fn write_json(text: &str) -> BTreeSet<String> {
     [text.to_owned(), in_ascii(""), in_ascii("<>&'"), json, go, hcl, python, rust].into()
 }
 
-/// The text with the escapes of JSON, JSON inside JSON, XML, HTML, URLs, shells, YAML, cron, systemd and fstab.
+/// The text with the escapes of JSON, JSON inside JSON, XML, HTML, URLs, shells, C, Python, YAML, cron, systemd and fstab.
 fn write_escaped(text: &str) -> BTreeSet<String> {
     if text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte)) {
         return [text.to_owned()].into();
@@ -88,8 +88,10 @@ fn write_escaped(text: &str) -> BTreeSet<String> {
     let backslash = |special: &dyn Fn(char) -> bool| -> String {
         text.chars().flat_map(|c| special(c).then_some('\\').into_iter().chain([c])).collect()
     };
+    forms.extend(backslash_escapes::list_escaped_forms(text));
     // A script may be a word of another script, such as a guard that runs as another user. The second text is for sed.
-    for mut word in [text.to_owned(), backslash(&|c| "\\&\n".contains(c))] {
+    for mut word in [text.to_owned(), backslash(&|c| "\\&\n".contains(c)), backslash_escapes::write_starlark(text)] {
+        forms.insert(word.clone());
         for _ in 0..DEEPEST_QUOTING {
             word = word.replace('\'', r"'\''");
             forms.insert(word.clone());
@@ -196,6 +198,18 @@ mod tests {
         ("shell by Python", "it's", r#"'it'"'"'s'"#),
         ("shell in double quotes", "a$b\"c", r#""a\$b\"c""#),
         ("shell without quotes", "a b&c", r"a\ b\&c"),
+        ("bash -x", "aä☃ b\t\u{1}\u{1b}'\"", r#"$'a\303\244\342\230\203 b\t\001\E\'"'"#),
+        ("bash -x with UTF-8", "aä\tb", r"$'aä\tb'"),
+        ("mkdir", "aä\t\u{1b}'\"\\", r#"'/a\303\244\t\033\'"\\'"#),
+        ("git", "aä'\"", r#""a\303\244'\"""#),
+        ("ls", "aäb☃ c", r"'a'$'\303\244''b'$'\342\230\203'' c'"),
+        ("ls with a quote", "a\tb\u{1}'q", r"'a'$'\t''b'$'\001'\''q'"),
+        ("ls with escapes at the ends", "äbcä", r"''$'\303\244''bc'$'\303\244'"),
+        ("repr of Python", "ä\u{1}'\"", r#"'ä\x01\'"'"#),
+        ("ascii of Python", "aä☃😀", r"'a\xe4\u2603\U0001f600'"),
+        ("bytes of Python", "aä☃", r"b'a\xc3\xa4\xe2\x98\x83'"),
+        ("repr of Starlark", "aä日☃'\"", r#""a\xe4日\u2603'\"""#),
+        ("repr of Starlark in shell", "a'b\"c", r#"a'\''b\"c"#),
         ("YAML", "it's", "'it''s'"),
         ("URL", "a b/ü&", "a%20b%2F%C3%BC%26"),
         ("path of a URL", "a b/ü&", "a%20b/%C3%BC%26"),
