@@ -49,7 +49,7 @@ suil_leave() {
 	trap - EXIT
 	# This comes first: the next session may begin at once, and must see that this one has ended.
 	! suil_lives "$suil_folder/work" || true >"$suil_folder/left"
-	! suil_runs || suil_stop "$suil_job" "$suil_job"
+	! suil_runs || suil_stop
 	[ -z "$suil_watch" ] || kill "$suil_watch" 2>/dev/null
 	suil_finish_work
 	# The connection was lost before operations that may have cut it were proven.
@@ -167,30 +167,44 @@ suil_below() {
 	done
 }
 
-# suil_stop PID [SELF]: terminates the child processes of PID, and SELF: first with SIGTERM, then with SIGKILL.
+# suil_stop: terminates the job and its child processes.
 suil_stop() {
-	suil_below "$1"
-	suil_list="$suil_found ${2:-}"
-	if [ -z "${2:-}" ]; then
-		# The job's inner shell is left running, so that the job continues with its next step.
-		for suil_pid in $suil_near; do
-			suil_list="${suil_list%%" $suil_pid "*} ${suil_list#*" $suil_pid "}"
-		done
-	fi
-	# shellcheck disable=SC2086 # a list of numbers
-	kill -TERM $suil_list 2>/dev/null
-	for suil_wait in 0.1 0.3 0.6 1 1; do
+	suil_below "$suil_job"
+	suil_terminate "$suil_found $suil_job"
+}
+
+# suil_skip: terminates the current step of the job. The job's inner shell continues with the next step. It is paused
+# until then, because the last output of the old step would arrive in the answer of the next one.
+# shellcheck disable=SC2086 # lists of numbers
+suil_skip() {
+	suil_below "$suil_job"
+	suil_list=$suil_found
+	for suil_pid in $suil_near; do
+		suil_list="${suil_list%%" $suil_pid "*} ${suil_list#*" $suil_pid "}"
+	done
+	kill -STOP $suil_near 2>/dev/null
+	suil_terminate "$suil_list"
+	kill -CONT $suil_near 2>/dev/null
+}
+
+# suil_terminate PIDS: sends SIGTERM to processes that suil_below has found, then SIGKILL, and waits for their end.
+# shellcheck disable=SC2086 # lists of numbers
+suil_terminate() {
+	kill -TERM $1 2>/dev/null
+	for suil_wait in 0.1 0.3 0.6 1 1 kill 0.1 0.9; do
 		suil_alive=
-		for suil_pid in $suil_list; do
+		for suil_pid in $1; do
 			suil_process "$suil_pid" || continue
 			case $suil_line in Z*) continue ;; esac
 			case $suil_ages in *" $suil_pid:$suil_since "*) suil_alive="$suil_alive $suil_pid" ;; esac
 		done
 		[ -n "$suil_alive" ] || return 0
-		sleep "$suil_wait" 2>/dev/null || sleep 1
+		if [ "$suil_wait" = kill ]; then
+			kill -KILL $suil_alive 2>/dev/null
+		else
+			sleep "$suil_wait" 2>/dev/null || sleep 1
+		fi
 	done
-	# shellcheck disable=SC2086
-	kill -KILL $suil_alive 2>/dev/null
 	return 0
 }
 
@@ -615,10 +629,10 @@ while read -r suil_verb suil_size suil_token; do
 	case $suil_verb in
 	job | ask) suil_start "$suil_verb" "$suil_token" "$suil_text" ;;
 	do) eval "$suil_text" ;;
-	skip) ! suil_runs || suil_stop "$suil_job" ;;
+	skip) ! suil_runs || suil_skip ;;
 	kill)
 		if [ -n "$suil_job" ]; then
-			! suil_runs || suil_stop "$suil_job" "$suil_job"
+			! suil_runs || suil_stop
 			wait "$suil_job"
 			suil_job=
 			suil_unstage

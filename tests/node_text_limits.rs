@@ -96,11 +96,14 @@ async fn a_collector_that_prints_for_ever_spoils_only_its_own_facts() {
         text: text.to_owned(),
         config: suil_base::core::PlainValue::map(),
     };
-    let jobs = [job("endless", "yes '[[],[],[]],'"), job("good", "echo '{\"a\": 1}'")];
-    let (session, facts) =
-        NodeSession::open_with_facts(&target(), &SessionContext::default(), &[], &jobs).await.expect("a session");
-    session.close().await;
-    let facts = facts.expect("facts");
-    assert_eq!(facts.collected["endless"], Err("printed more than 16 MiB and was terminated".to_owned()));
-    assert!(facts.collected["good"].is_ok());
+    // The second one's shell ends at once, and its child prints until it is killed.
+    for endless in ["yes '[[],[],[]],'", "(trap '' TERM; yes '[[],[],[]],'); :"] {
+        let jobs = [job("endless", endless), job("good", "echo '{\"a\": 1}'")];
+        let (session, facts) =
+            NodeSession::open_with_facts(&target(), &SessionContext::default(), &[], &jobs).await.expect("a session");
+        session.close().await;
+        let facts = facts.expect("facts");
+        assert_eq!(facts.collected["endless"], Err("printed more than 16 MiB and was terminated".to_owned()));
+        assert_eq!(facts.collected["good"].as_ref().map(|value| value.to_json_line()), Ok(r#"{"a":1}"#.to_owned()));
+    }
 }
