@@ -8,6 +8,7 @@ import json
 import os
 import re
 import shlex
+import shutil
 import sys
 import tempfile
 import threading
@@ -143,6 +144,8 @@ class Play:
             return self.judge(step["expect"])
         if "jobs" in step:
             self.outcomes = step["jobs"]
+        elif "clones" in step:
+            self.replace_clones(step["clones"])
         elif "call" in step:
             method, path = step["call"].split(" ")
             status, answer = ask(method, self.server + path, step.get("body"), self.saved.get(step.get("as"), KEY))
@@ -161,6 +164,16 @@ class Play:
                 self.do(step.pop("do"), **step)
                 self.settle()
         return []
+
+    def replace_clones(self, verb):
+        """Saves, restores or deletes the server's clones. Restored ones are like those of a second process."""
+        clones, saved = self.folder + "/clones", self.folder + "/saved-clones"
+        if verb == "save":
+            shutil.copytree(clones, saved)
+        else:
+            shutil.rmtree(clones)
+        if verb == "restore":
+            os.rename(saved, clones)
 
     def state(self):
         with self.world.lock:

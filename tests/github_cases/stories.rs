@@ -86,6 +86,8 @@ story_tests! {
     annotations
     applied_then_changed
     approved_too_late
+    clones_deleted
+    clones_out_of_date
     command_runs_once
     foreign_workflow
     hosts

@@ -1,6 +1,7 @@
 //! Bare clones of the repositories, and the graphs of recent commits. No code of a repository runs.
 
 use super::api_client::GithubClient;
+use super::github_server::GithubServer;
 use super::repositories::Repository;
 use super::work_error::WorkError;
 use base64::Engine;
@@ -58,7 +59,7 @@ impl CloneCache {
         CloneCache { folder, web_url, graphs: Mutex::default(), locks: Mutex::default() }
     }
 
-    /// Opens the clone of a repository, with a valid login.
+    /// Opens the clone of a repository, with a valid login. It may be empty or out of date.
     ///
     /// # Errors
     /// GitHub provides no token, or the folder cannot be written.
@@ -84,7 +85,7 @@ impl CloneCache {
     ///
     /// # Errors
     /// A ref does not exist, GitHub cannot be reached, or another worker fetches for a long time.
-    pub fn fetch(
+    fn fetch(
         &self,
         clone: &BareClone,
         repo: &Repository,
@@ -145,6 +146,44 @@ impl CloneCache {
         }
         Ok(graph)
     }
+}
+
+impl GithubServer {
+    /// The clone of a repository, after a fetch of its default branch, of `branch`, and of the head of `pull`.
+    ///
+    /// # Errors
+    /// A ref does not exist, GitHub cannot be reached, or another worker fetches for a long time.
+    pub fn fetch_clone(
+        &self,
+        repo: &Repository,
+        branch: Option<&str>,
+        pull: Option<i64>,
+    ) -> Result<BareClone, WorkError> {
+        let clone = self.clones.open(&self.github, repo)?;
+        let branches = [Some(repo.branch.as_str()), branch.filter(|branch| *branch != repo.branch)];
+        self.clones.fetch(&clone, repo, &branches.into_iter().flatten().collect::<Vec<_>>(), pull)?;
+        self.database.set_value(&format_head_name(repo), &clone.commit(&branch_ref(&repo.branch))?)?;
+        Ok(clone)
+    }
+
+    /// The clone of a repository, with the default branch as any process has fetched it last. Each process has its own
+    /// clones, and they may be deleted at any time.
+    ///
+    /// # Errors
+    /// As [`GithubServer::fetch_clone`].
+    pub fn open_clone(&self, repo: &Repository) -> Result<BareClone, WorkError> {
+        let clone = self.clones.open(&self.github, repo)?;
+        let head = self.database.value(&format_head_name(repo))?;
+        match head.is_some() && head == clone.commit(&branch_ref(&repo.branch)).ok() {
+            true => Ok(clone),
+            false => self.fetch_clone(repo, None, None),
+        }
+    }
+}
+
+/// The name under which the store has the commit of the default branch.
+fn format_head_name(repo: &Repository) -> String {
+    format!("head {}", repo.id)
 }
 
 /// The content of `stackorder.yaml`; `None` if there is no such file.

@@ -39,7 +39,7 @@ fn find_dependents(other: &Graph, repo: &str, applied: &BTreeSet<String>) -> Vec
 /// GitHub, git or the store failed.
 pub fn plan_dependents(work: &PullWork<'_>, run: &str) -> Result<(), WorkError> {
     let (server, repo) = (work.server, work.repo);
-    let clone = server.clones.open(&server.github, repo)?;
+    let clone = server.open_clone(repo)?;
     if !(ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?.policy.plans_other_repos) {
         return Ok(());
     }
@@ -60,8 +60,7 @@ pub fn plan_dependents(work: &PullWork<'_>, run: &str) -> Result<(), WorkError> 
 
 fn begin_plans(work: &PullWork<'_>, other: &Repository, applied: &BTreeSet<String>) -> Result<(), WorkError> {
     let server = work.server;
-    let clone = server.clones.open(&server.github, other)?;
-    server.clones.fetch(&clone, other, &[&other.branch], None)?;
+    let clone = server.fetch_clone(other, None, None)?;
     let commit = clone.commit(&branch_ref(&other.branch))?;
     let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo: other }.default_graph()?;
     let keys = find_dependents(&graph, &work.repo.name, applied);
@@ -101,7 +100,7 @@ pub fn progress_plans(work: &PullWork<'_>) -> Result<(), WorkError> {
             server.database.remove_value(&name)?;
             continue;
         };
-        let clone = server.clones.open(&server.github, repo)?;
+        let clone = server.open_clone(repo)?;
         let change = describe_all(&*ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?);
         let run = advance_branch_run(work, &change, run)?;
         if !run.is_active() {

@@ -48,7 +48,7 @@ fn start_check(server: &GithubServer, repo: &Repository) -> Result<(), WorkError
     if last.is_none() {
         server.database.set_value(&name, &now.timestamp_millis().to_string())?;
     }
-    let clone = server.clones.open(&server.github, repo)?;
+    let clone = server.open_clone(repo)?;
     let Ok(graph) = (ChangeResolver { clones: &server.clones, clone: &clone, repo }).default_graph() else {
         return Ok(());
     };

@@ -72,8 +72,7 @@ pub fn advance_branch_run(
 pub fn begin_drift(work: &PullWork<'_>, list: &str) -> Result<(), WorkError> {
     let (server, repo) = (work.server, work.repo);
     let wanted: Vec<String> = serde_json::from_str(list).map_err(|e| Problem::new(e.to_string()))?;
-    let clone = server.clones.open(&server.github, repo)?;
-    server.clones.fetch(&clone, repo, &[&repo.branch], None)?;
+    let clone = server.fetch_clone(repo, None, None)?;
     let commit = clone.commit(&branch_ref(&repo.branch))?;
     let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;
     let change = describe_all(&graph);
@@ -117,7 +116,7 @@ pub fn progress_drift(work: &PullWork<'_>) -> Result<(), WorkError> {
     if open.is_empty() {
         return Ok(());
     }
-    let clone = server.clones.open(&server.github, repo)?;
+    let clone = server.open_clone(repo)?;
     let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;
     let change = describe_all(&graph);
     for (name, _) in open {

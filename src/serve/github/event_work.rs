@@ -261,8 +261,7 @@ fn handle_push(server: &GithubServer, repo: &Repository, payload: &EventPayload)
     if name != format!("refs/heads/{}", repo.branch) {
         return Ok(());
     }
-    let clone = server.clones.open(&server.github, repo)?;
-    server.clones.fetch(&clone, repo, &[&repo.branch], None)?;
+    let clone = server.fetch_clone(repo, None, None)?;
     let commit = clone.commit(&branch_ref(&repo.branch))?;
     let config = RootConfigFile(clone.read_file(&commit, ROOT_FILE)?);
     match server.clones.graph(&clone, repo, &commit, None) {

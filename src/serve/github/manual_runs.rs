@@ -1,7 +1,6 @@
 //! Applies from a desk: a program with a key locks stacks, applies them itself, and reports the results.
 
 use super::authentication::ApiCaller;
-use super::clone_cache::branch_ref;
 use super::dispatches::JobResult;
 use super::github_server::{GithubServer, RunRequest};
 use super::pull_work::build_stack_rows;
@@ -80,10 +79,7 @@ pub fn begin_manual_run(
 
 /// The keys of the default branch.
 fn list_stacks(server: &GithubServer, repo: &Repository) -> Result<BTreeSet<String>, WorkError> {
-    let clone = server.clones.open(&server.github, repo)?;
-    if clone.commit(&branch_ref(&repo.branch)).is_err() {
-        server.clones.fetch(&clone, repo, &[&repo.branch], None)?;
-    }
+    let clone = server.open_clone(repo)?;
     let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;
     Ok(graph.stacks.iter().filter(|stack| !stack.external).map(|stack| stack.key.clone()).collect())
 }

@@ -59,8 +59,7 @@ pub fn resume_merge(
     if pull.base.branch != repo.branch {
         return Ok(None);
     }
-    let clone = server.clones.open(&server.github, repo)?;
-    server.clones.fetch(&clone, repo, &[&repo.branch], None)?;
+    let clone = server.fetch_clone(repo, None, None)?;
     let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;
     if graph.policy.mode != "on_merge" {
         return Ok(None);

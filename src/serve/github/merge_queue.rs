@@ -38,9 +38,7 @@ pub fn check_merge_group(server: &GithubServer, repo: &Repository, payload: &Eve
         None => None,
     };
     let (Some(pull), Some(ChangeRow { change, .. })) = (pull, change) else { return fail("unknown merge group") };
-    let clone = server.clones.open(&server.github, repo)?;
-    let queue = group.head_ref.trim_start_matches("refs/heads/");
-    server.clones.fetch(&clone, repo, &[&repo.branch, queue], None)?;
+    let clone = server.fetch_clone(repo, Some(group.head_ref.trim_start_matches("refs/heads/")), None)?;
     if let Some(base) = &group.base_sha
         && is_changed_before(server, repo, &clone, base, &change)?
     {

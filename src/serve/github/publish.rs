@@ -445,8 +445,7 @@ pub fn close_checks(server: &GithubServer, repo: &Repository, revision: &str, ti
 /// # Errors
 /// GitHub, git or the store failed.
 pub fn write_fork_checks(server: &GithubServer, repo: &Repository, pull: &PullRequest) -> Result<(), WorkError> {
-    let clone = server.clones.open(&server.github, repo)?;
-    server.clones.fetch(&clone, repo, &[&repo.branch], None)?;
+    let clone = server.fetch_clone(repo, None, None)?;
     let graph =
         super::resolve_change::ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;
     let changed = server.api(repo).changed_files(pull.number)?;

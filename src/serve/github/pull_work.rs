@@ -100,11 +100,7 @@ impl PullWork<'_> {
 
     /// Fetches the commits of a pull request of this repository.
     fn fetch(&self, pull: &PullRequest) -> Result<BareClone, WorkError> {
-        let clone = self.server.clones.open(&self.server.github, self.repo)?;
-        let branches: BTreeSet<&str> = [self.repo.branch.as_str(), pull.base.branch.as_str()].into();
-        let branches: Vec<&str> = branches.into_iter().collect();
-        self.server.clones.fetch(&clone, self.repo, &branches, Some(self.number))?;
-        Ok(clone)
+        self.server.fetch_clone(self.repo, Some(&pull.base.branch), Some(self.number))
     }
 
     /// Resolves the head and plans it, unless that was done before.
@@ -254,8 +250,7 @@ impl PullWork<'_> {
         if !was_open {
             return Ok(());
         }
-        let clone = self.server.clones.open(&self.server.github, self.repo)?;
-        self.server.clones.fetch(&clone, self.repo, &[&self.repo.branch], None)?;
+        let clone = self.server.fetch_clone(self.repo, None, None)?;
         let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
         let policy = resolver.default_graph()?.policy.clone();
         let change = self.find_merged_change(pull)?;
@@ -337,7 +332,7 @@ impl PullWork<'_> {
             }
         }
         let is_applying = |run: &LoadedRun| run.run.mode == StackRunMode::Apply && run.is_active();
-        let (max_parallel, barrier) = if runs.iter().any(is_applying) { self.read_pace() } else { (1, true) };
+        let (max_parallel, barrier) = if runs.iter().any(is_applying) { self.read_pace()? } else { (1, true) };
         // An apply uses the plans that its rules have checked, and no later ones.
         let view_before = |at: usize| match runs.get(at) {
             Some(run) if is_applying(run) => CommitView::new(&change, runs.iter().take(at)),
@@ -370,11 +365,10 @@ impl PullWork<'_> {
     }
 
     /// `apply.max_parallel` and `apply.barrier` of the default branch.
-    fn read_pace(&self) -> (usize, bool) {
-        let policy = self.server.clones.open(&self.server.github, self.repo).and_then(|clone| {
-            ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo }.default_graph()
-        });
-        policy.map_or((1, true), |graph| (graph.policy.max_parallel, graph.policy.barrier))
+    fn read_pace(&self) -> Result<(usize, bool), WorkError> {
+        let clone = self.server.open_clone(self.repo)?;
+        let graph = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo }.default_graph();
+        Ok(graph.map_or((1, true), |graph| (graph.policy.max_parallel, graph.policy.barrier)))
     }
 
     /// Decides whether new jobs of this run may begin.
@@ -419,7 +413,7 @@ impl PullWork<'_> {
 
     /// True if the default branch has a workflow that plans pull requests, and its job may still call.
     fn is_planned_by_github(&self, row: &PullRow, resolved: DateTime<chrono::Utc>) -> Result<bool, WorkError> {
-        let clone = self.server.clones.open(&self.server.github, self.repo)?;
+        let clone = self.server.open_clone(self.repo)?;
         let branch = clone.commit(&branch_ref(&self.repo.branch))?;
         if clone.read_file(&branch, &format!(".github/workflows/{PLAN_WORKFLOW}"))?.is_none() {
             return Ok(false);

@@ -45,10 +45,7 @@ pub fn read_graph(
     revision: Option<&str>,
 ) -> Result<Arc<IndexedGraph>, Problems> {
     let read = || {
-        let clone = server.clones.open(&server.github, repo)?;
-        if clone.commit(&branch_ref(&repo.branch)).is_err() {
-            server.clones.fetch(&clone, repo, &[&repo.branch], None)?;
-        }
+        let clone = server.open_clone(repo)?;
         match revision {
             None => ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph(),
             Some(name) => {
