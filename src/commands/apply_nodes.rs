@@ -175,7 +175,7 @@ impl ApplyRound<'_> {
     fn apply(mut self) -> Result<RoundResult, Problems> {
         let mut planned = self.plan()?;
         let mut record = self.record_and_show(&planned)?;
-        let planned_run = &mut planned.planned_run;
+        let planned_run = &planned.planned_run;
         let failed = planned_run.nodes.iter().filter(|(_, planned_node)| planned_node.is_err()).count();
         let operations = planned_run.plan.operations();
         // Too many nodes failed already, so no batch will begin and there is nothing to confirm.
@@ -184,7 +184,9 @@ impl ApplyRound<'_> {
             () if self.options.dry_run || self.host_run.cancellation.is_requested() => Ok(false),
             () if operations == 0 || spent || self.options.confirm => Ok(true),
             () => {
-                planned_run.was_confirmed = true;
+                let render = || self.render_plan(&planned, &record.nodes.addresses);
+                ui::prompt::show_before_question(self.context.output, render);
+                planned.planned_run.was_confirmed = true;
                 self.host_run.confirm(QUESTION)
             }
         };
@@ -293,21 +295,24 @@ impl ApplyRound<'_> {
         ui::problem_view::print_combined_problems(&combined, &warnings, &self.host_run.mask());
     }
 
-    /// Prints the plan, in the pager if it is long and the user reads it before a question or instead of a run.
-    fn print_plan(&self, planned: &RoundPlan, addresses: &NodeAddresses) -> Result<(), Problem> {
-        let plan = &planned.planned_run.plan;
+    fn render_plan(&self, planned: &RoundPlan, addresses: &NodeAddresses) -> String {
         let form = match self.options.full {
             true => PlanForm::Full,
             false => PlanForm::Brief(addresses),
         };
         let waiting = planned.waiting.iter().map(|one| (one.node.as_str(), one.why()));
-        let text = ui::plan::render(plan, &form, &self.host_run.mask(), Paint::ON)
-            + &ui::plan::render_waiting(waiting, Paint::ON);
+        ui::plan::render(&planned.planned_run.plan, &form, &self.host_run.mask(), Paint::ON)
+            + &ui::plan::render_waiting(waiting, Paint::ON)
+    }
+
+    /// Prints the plan, in the pager if it is long and the user reads it before a question or instead of a run.
+    fn print_plan(&self, planned: &RoundPlan, addresses: &NodeAddresses) -> Result<(), Problem> {
+        let text = self.render_plan(planned, addresses);
         if self.options.confirm {
             return ui::print_stdout(&text);
         }
         match print_paged(&text, &self.host_run.cancellation)? {
-            true => ui::print_stdout(&ui::plan::render_summary(plan, Paint::ON)),
+            true => ui::print_stdout(&ui::plan::render_summary(&planned.planned_run.plan, Paint::ON)),
             false => Ok(()),
         }
     }

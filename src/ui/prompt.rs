@@ -1,5 +1,6 @@
 //! Prompts the user. Without a terminal, the problem names the option that replaces the answer.
 
+use super::OutputFormat;
 use super::answer_echo::AnswerEcho;
 use super::terminal_text::measure_width;
 use dialoguer::{Input, Password, theme::Theme};
@@ -24,6 +25,13 @@ pub(super) fn open_terminal(question: &str, instead: &str) -> Result<console::Te
 /// There is no terminal; `instead` is the remedy.
 pub fn require_terminal(question: &str, instead: &str) -> Result<(), Problem> {
     open_terminal(question, instead).map(|_| ())
+}
+
+/// Prints the subject of a question on stderr, unless stdout has shown it as text at the terminal.
+pub fn show_before_question(format: OutputFormat, render: impl FnOnce() -> String) {
+    if format != OutputFormat::Text || !std::io::stdout().is_terminal() {
+        super::print_stderr(&render());
+    }
 }
 
 pub(super) fn explain_terminal_error(error: &std::io::Error) -> Problem {

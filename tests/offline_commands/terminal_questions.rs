@@ -21,3 +21,26 @@ fn enter_takes_the_role_under_the_cursor_and_only_yes_applies_it() {
         assert_eq!(made.exists(), keys == "Yes\n", "{keys:?}");
     }
 }
+
+#[test]
+#[ignore = "needs script of util-linux"]
+fn the_plan_is_at_the_terminal_before_the_question_wherever_stdout_goes() {
+    let sandbox = Sandbox::with(&[("stacks/vpc/main.tf", "terraform {\n  backend \"local\" {}\n}\n")]);
+    sandbox.run(&["init", "."]).expect(0);
+    let made = sandbox.path().join("made");
+    sandbox.write("data/roles/example.yaml", &format!("modules: [greeting]\ngreeting: {{folder: {made:?}}}\n"));
+    for (command, plan) in [("apply --role example", "make directory"), ("infra apply --all", "stacks/vpc  planned")] {
+        for output in ["", "--output json", ">log"] {
+            let mut shell = Command::new("sh");
+            shell.args(["-c", &format!("exec \"$0\" {command} {output}"), env!("CARGO_BIN_EXE_suil")]);
+            shell.current_dir(sandbox.path()).env("HOME", sandbox.path()).env("XDG_STATE_HOME", sandbox.path());
+            shell.env("NO_COLOR", "1");
+            shell.env("SUIL_TERRAFORM_BIN", concat!(env!("CARGO_MANIFEST_DIR"), "/tests/common/stand-in.sh"));
+            let mut terminal = TerminalSession::start(&shell);
+            terminal.answer("[y/N]", "no");
+            let shown = terminal.finish(0);
+            let before = shown.split("[y/N]").next().expect("a text");
+            assert_eq!(before.matches(plan).count(), 1, "{command} {output}");
+        }
+    }
+}

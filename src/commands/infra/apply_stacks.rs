@@ -7,7 +7,7 @@ use crate::commands::{CliContext, CliResult, confirm_apply::confirm_apply};
 use crate::ui::{self, ExitKind, OutputFormat, stack_run_view};
 use std::collections::BTreeSet;
 use suil_base::core::Problem;
-use suil_terraform::stacks::{ApprovedPlans, PlanSummary, StackRun, StackStatus};
+use suil_terraform::stacks::{ApprovedPlans, PlanSummary, StackStatus};
 use suil_terraform::store::{StackRunMode, StackRunState, StackState};
 
 /// The settings of [`apply_stacks`].
@@ -61,10 +61,7 @@ pub fn apply_stacks(options: &ApplyStacksOptions, context: &CliContext) -> CliRe
         }
         Err(missing) => return Err(missing.into()),
     };
-    if context.output == OutputFormat::Text {
-        command.print_statuses(&command.work.statuses(), options.text)?;
-    }
-    if !prompt.is_confirmed(&command.work)? {
+    if !command.confirm_plans(&prompt)? {
         return Ok(ExitKind::Done);
     }
     command.work.register()?;
@@ -81,18 +78,24 @@ pub struct ConfirmationPrompt<'a> {
     pub text: bool,
 }
 
-impl ConfirmationPrompt<'_> {
-    /// Returns true if the plans may be applied. If no plan changes anything, suil does not ask.
-    fn is_confirmed(&self, work: &StackRun<'_>) -> Result<bool, Problem> {
+impl StackCommand<'_> {
+    /// Prints the plans, and returns true if they may be applied. If no plan changes anything, suil does not ask.
+    fn confirm_plans(&self, prompt: &ConfirmationPrompt<'_>) -> Result<bool, Problem> {
+        let statuses = self.work.statuses();
+        let render = || self.render_statuses(&statuses, prompt.text);
+        if self.context.output == OutputFormat::Text {
+            ui::print_stdout(&render())?;
+        }
         let empty = |status: &StackStatus| {
             status.state() == StackState::Skipped || status.summary.as_ref().is_some_and(PlanSummary::is_empty)
         };
-        let nothing = work.statuses().iter().all(empty);
-        if self.confirm || nothing { Ok(true) } else { confirm_apply(self.question, &work.environment.cancellation) }
+        if prompt.confirm || statuses.iter().all(empty) {
+            return Ok(true);
+        }
+        ui::prompt::show_before_question(self.context.output, render);
+        confirm_apply(prompt.question, &self.work.environment.cancellation)
     }
-}
 
-impl StackCommand<'_> {
     /// Plans, prints the plans, asks and applies, all in one run.
     pub fn plan_and_apply(&mut self, prompt: &ConfirmationPrompt<'_>) -> CliResult {
         let work = &mut self.work;
@@ -109,11 +112,9 @@ impl StackCommand<'_> {
             self.print_statuses(&statuses, prompt.text)?;
             return Ok(self.report_problems("nothing was applied"));
         }
-        if self.context.output == OutputFormat::Text {
-            self.print_statuses(&statuses, prompt.text)?;
-        }
+        let answer = self.confirm_plans(prompt);
         let work = &mut self.work;
-        match prompt.is_confirmed(work) {
+        match answer {
             Ok(true) => {}
             answer => {
                 // `suil infra resume` would continue a run that is marked as failed.

@@ -42,19 +42,18 @@ impl StackCommand<'_> {
         ended
     }
 
+    /// The table of the stacks; with `text`, also the text of each plan.
+    pub fn render_statuses(&self, statuses: &[StackStatus], text: bool) -> String {
+        let mask = &self.stack_context.mask;
+        let plans = if text { stack_run_view::render_plans(statuses, mask, Paint::ON) } else { String::new() };
+        plans + &stack_run_view::render_table(statuses, ui::terminal_width(), mask, Paint::ON)
+    }
+
     /// Prints the status of each stack of the run; with `text`, also the text of its plan.
     pub fn print_statuses(&self, statuses: &[StackStatus], text: bool) -> Result<(), Problems> {
         let StackCommand { work, stack_context, context, .. } = self;
         if context.output == OutputFormat::Text {
-            if text {
-                ui::print_stdout(&stack_run_view::render_plans(statuses, &stack_context.mask, Paint::ON))?;
-            }
-            ui::print_stdout(&stack_run_view::render_table(
-                statuses,
-                ui::terminal_width(),
-                &stack_context.mask,
-                Paint::ON,
-            ))?;
+            ui::print_stdout(&self.render_statuses(statuses, text))?;
             let saved = statuses
                 .iter()
                 .filter(|status| status.state() == StackState::Planned && !status.is_provisional())
