@@ -173,3 +173,20 @@ fn the_root_is_a_stack_if_it_is_named_and_owns_what_no_other_stack_has() {
     let applied = sandbox.run(&["infra", "apply", "--stacks", ".", "--fresh", "--confirm"]);
     assert_eq!(applied.status, 0, "{applied:?}");
 }
+
+#[test]
+fn a_negated_pattern_is_refused_in_every_list() {
+    for (file, text) in [
+        ("stackorder.yaml", "version: 1\nstacks: {discover: ['stacks/**', '!stacks/old/**']}\n"),
+        ("stackorder.yaml", "version: 1\nstacks: {exclude: ['!stacks/old/**']}\n"),
+        ("stackorder.yaml", "version: 1\nstacks: {ignore: ['!stacks/old/**']}\n"),
+        ("stackorder.yaml", "version: 1\nwatch: ['!stacks/old/**']\n"),
+        ("stacks/old/.stackorder.yaml", "\nwatch: ['!stacks/old/**']\n"),
+    ] {
+        let sandbox = tree(&["stacks/old"]);
+        sandbox.write(file, text);
+        let refused = sandbox.run(&["infra", "validate"]).expect(1).stderr;
+        assert!(refused.contains("has `!stacks/old/**`, but `!` does not negate a pattern"), "{refused}");
+        assert!(refused.contains(&format!("{file}:2:")), "{refused}");
+    }
+}

@@ -151,6 +151,7 @@ impl RootConfig {
         root.environments = read_environments(&mut reader);
         root.backend_config = reader.templates("backend_config");
         root.var_files = reader.templates("var_files");
+        reader.reject_negations("watch");
         root.watch = reader.templates("watch");
         root.env = read_env_vars(&mut reader);
         reader.within("apply", &APPLY, |reader| root.read_apply(reader));
@@ -189,6 +190,7 @@ impl RootConfig {
                 None => reader.reject_value("include", value, "expected a folder below the root"),
             }
         }
+        reader.reject_negations("ignore");
         // An invalid glob ignores nothing; the scan warns about it.
         if let Some(ignore) = reader.texts("ignore") {
             self.policy.ignore = ignore.into_iter().map(|text| text.text).collect();
@@ -256,6 +258,7 @@ fn is_below_folder(path: &str) -> bool {
 }
 
 fn read_globs(reader: &mut SettingsReader, key: &str) -> Option<Vec<PathGlob>> {
+    reader.reject_negations(key);
     let texts = reader.texts(key)?;
     let list = reader.value(key).and_then(|value| value.list()).unwrap_or_default();
     let mut globs = Vec::new();

@@ -88,6 +88,7 @@ impl StackConfig {
     }
 
     fn read_common(reader: &mut SettingsReader) -> StackConfig {
+        reader.reject_negations("watch");
         StackConfig {
             depends_on: read_stack_keys(reader, "depends_on"),
             ignore_inferred: read_stack_keys(reader, "ignore_inferred"),

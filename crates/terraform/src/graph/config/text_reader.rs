@@ -70,6 +70,21 @@ impl SettingsReader<'_> {
         Some(list.iter().filter_map(|item| self.text_of(key, item, "expected a string in this list")).collect())
     }
 
+    /// Refuses patterns that begin with `!`. It negates in other tools, and here the pattern would match nothing.
+    pub fn reject_negations(&mut self, key: &str) {
+        for item in self.value(key).and_then(YamlValue::list).unwrap_or_default() {
+            if let Some(pattern) = item.scalar().filter(|scalar| scalar.text.starts_with('!')) {
+                let what = format!("has `{}`, but `!` does not negate a pattern", pattern.text);
+                self.add_problem(
+                    key,
+                    what,
+                    item.place,
+                    "expected only what to match; `stacks.exclude` leaves stacks out",
+                );
+            }
+        }
+    }
+
     /// A list of texts that may be templates.
     pub fn templates(&mut self, key: &str) -> Vec<ConfigText> {
         let texts = self.texts(key).unwrap_or_default();
