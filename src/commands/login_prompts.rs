@@ -44,9 +44,10 @@ pub fn build_session_context(
 fn build_sudo_password(known: Option<Zeroizing<String>>, terminal: Option<PromptTerminal>, mask: Mask) -> SudoPassword {
     match (known, terminal) {
         (None, Some(terminal)) => SudoPassword::with_prompt(move |node| {
-            let question = format!("sudo password (first for {node})");
+            let question = format!("sudo password for {node}");
             let word = terminal.ask(move || ui::prompt::read_secret(&question, "set SUIL_SUDO_PASSWORD"));
-            word.inspect(|word| mask.add(word))
+            // An empty answer declines. sudo would count it as a failed attempt.
+            word.filter(|word| !word.is_empty()).inspect(|word| mask.add(word))
         }),
         (known, _) => SudoPassword::new(known.inspect(|word| mask.add(word))),
     }

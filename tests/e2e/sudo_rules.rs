@@ -138,6 +138,10 @@ fn without_a_password_and_a_terminal_the_nodes_that_need_one_are_named_at_once()
 fn a_terminal_is_asked_once_for_all_nodes() {
     add_five_users();
     let workspace = workspace(&["one", "lectured", "free"]);
+    let mut terminal = TerminalSession::start(&workspace.command(&["plan", "--node", "n-one", "-v"]));
+    terminal.answer_secret("sudo password", "");
+    let shown = terminal.finish(1);
+    assert!(shown.contains("sudo needs a password") && !shown.contains("sending the password"), "{shown}");
     let mut terminal = TerminalSession::start(&workspace.command(&["apply", "--role", "web", "--confirm"]));
     terminal.answer_secret("sudo password", PASSWORD);
     let shown = terminal.finish(0);

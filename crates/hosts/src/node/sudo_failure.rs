@@ -23,7 +23,7 @@ pub(super) fn explain_refused_password(target: &NodeTarget, noise: &str) -> Node
     }
     let problem = Problem::new(format!("node `{}`: sudo refused the password", target.node))
         .note("suil tried it only once, so that the account is not locked")
-        .help("set the correct one in SUIL_SUDO_PASSWORD, or enter it in the terminal");
+        .help("run suil again; if SUIL_SUDO_PASSWORD is set, correct it first");
     NodeFailure::new(target, NodeFailureReason::Sudo, problem)
 }
 
