@@ -8,7 +8,7 @@ use super::{CliContext, CliResult, digest_key};
 use crate::ui::{self, ExitKind};
 use std::fs;
 use std::path::Path;
-use suil_base::core::{PlainValue, Problem, Problems, shell};
+use suil_base::core::{PlainValue, Problem, Problems, file, shell};
 
 /// The path and text of the file that every new workspace has.
 const COMMON: (&str, &str) = ("data/common.yaml", include_str!("create_workspace/common.yaml"));
@@ -28,7 +28,7 @@ const EXAMPLE_FILES: [(&str, &str); 7] = [
     ("modules/greeting/tests/greeting.yaml", include_str!("create_workspace/test.yaml")),
 ];
 
-/// The only file that may already exist. It is kept.
+/// The only file that may already exist. It gets the patterns that it lacks.
 const IGNORED: (&str, &str) = (".gitignore", include_str!("create_workspace/gitignore"));
 
 /// A file of a new workspace.
@@ -59,8 +59,11 @@ pub fn create_workspace(root: &Path, host: Option<&HostAddress>, context: &CliCo
     for path in &paths {
         text.push_str(&format!("  {path}\n"));
     }
-    let folder = shell::quote(&root.to_string_lossy());
-    text.push_str(&format!("next: cd {folder} && suil apply {options}\n"));
+    let enter = match root == Path::new(".") {
+        true => String::new(),
+        false => format!("cd {} && ", shell::quote(&root.to_string_lossy())),
+    };
+    text.push_str(&format!("next: {enter}suil apply {options}\n"));
     let value = || {
         let files = paths.iter().map(PlainValue::from).collect();
         PlainValue::from_iter([("folder", PlainValue::from(root.display().to_string())), ("files", files)])
@@ -86,9 +89,11 @@ pub fn create_files(root: &Path, files: Vec<CreatedFile>, context: &CliContext) 
     if !taken.is_empty() {
         return Err(taken);
     }
-    let ignored = Some(CreatedFile::from(IGNORED)).filter(|file| !exists(&file.path));
     let mut paths = Vec::new();
-    for file in ignored.into_iter().chain(files) {
+    if add_ignored_patterns(root)? {
+        paths.push(IGNORED.0.to_owned());
+    }
+    for file in files {
         write_file(&root.join(&file.path), &file.text)?;
         paths.push(file.path);
     }
@@ -96,9 +101,24 @@ pub fn create_files(root: &Path, files: Vec<CreatedFile>, context: &CliContext) 
     Ok(paths)
 }
 
+/// Returns false if `.gitignore` has all patterns already.
+fn add_ignored_patterns(root: &Path) -> Result<bool, Problem> {
+    let (path, wanted) = (root.join(IGNORED.0), IGNORED.1);
+    if path.symlink_metadata().is_err() {
+        return write_file(&path, wanted).map(|()| true);
+    }
+    let old = file::read(&path).map_err(|e| Problem::io("read", &path, &e))?;
+    let old = String::from_utf8_lossy(&old);
+    let missing: Vec<&str> = wanted.lines().filter(|line| !old.lines().any(|own| own.trim() == *line)).collect();
+    if missing.iter().all(|line| line.starts_with('#')) {
+        return Ok(false);
+    }
+    file::append_lines(&path, &missing, 0o644).map(|()| true)
+}
+
 fn write_file(path: &Path, text: &str) -> Result<(), Problem> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder).map_err(|e| Problem::io("make folder", folder, &e))?;
     }
-    suil_base::core::file::write(path, text.as_bytes(), 0o644)
+    file::write(path, text.as_bytes(), 0o644)
 }

@@ -18,9 +18,7 @@ pub fn decrypt_value(value: Option<String>, context: &CliContext) -> CliResult {
     let cipher = Ciphertext::parse(&marker).map_err(|found| {
         Problem::usage("this is not an encrypted value").expected(format!("expected `!ENC[<base64>]`, found {found}"))
     })?;
-    let keys = settings.keys()?.ok_or_else(|| {
-        Problem::new("cannot decrypt the value: no key is set").help("set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE")
-    })?;
+    let keys = settings.keys()?.ok_or_else(|| secret::explain_missing_key("the value"))?;
     let plaintext = secret::decrypt(&cipher, &keys).map_err(|failure| match failure {
         DecryptFailure::NoMatchingKey => Problem::new("the value is encrypted for another key")
             .expected(format!("expected one of the identities from `{}` to decrypt it", keys.origin()))

@@ -86,9 +86,7 @@ pub fn open_plan_key(marker: &str, keys: Option<&SecretKeys>, plan: &str) -> Res
     let refused = |problem: Problem| {
         problem.kind(ProblemKind::Refused).note(format!("`{plan}` needs the digest key, because it contains secrets"))
     };
-    let keys = keys.ok_or_else(|| {
-        refused(Problem::new("cannot decrypt the secrets: no key is set").help("set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE"))
-    })?;
+    let keys = keys.ok_or_else(|| refused(secret::explain_missing_key("the secrets")))?;
     let cipher = Ciphertext::parse(marker)
         .map_err(|found| refused(Problem::new(format!("`{plan}` is not a complete plan: `digest_key` is {found}"))))?;
     open_key(&cipher, keys).map_err(refused)

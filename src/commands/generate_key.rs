@@ -7,10 +7,9 @@ use super::secret_update::begin_secret_update;
 use super::settings::{expand_home, read_variable};
 use super::{CliContext, CliResult, Settings};
 use crate::ui::{self, ExitKind};
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
+use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
-use suil_base::core::{PlainValue, Problem, Problems, atomic_update::FileUpdate, file, shell};
+use suil_base::core::{Mask, PlainValue, Problem, Problems, atomic_update::FileUpdate, file, shell};
 use suil_base::data::secret::SecretKeys;
 use suil_hosts::catalogue::Workspace;
 
@@ -31,6 +30,7 @@ pub fn generate_key(name: Option<&str>, context: &CliContext) -> CliResult {
     let own = settings.keys()?.map(|keys| keys.recipients().names()).unwrap_or_default();
     let recipient = own.iter().find(|key| listed.contains(key)).or(own.first());
     let recipient = recipient.ok_or_else(|| Problem::new("no key is set"))?;
+    ui::print_warnings(key_file.and_then(check_key_mode).as_slice(), &Mask::new());
 
     let origin = key_file.map_or("SUIL_AGE_KEY".to_owned(), shorten_home);
     let mut lines = vec![match is_created {
@@ -125,11 +125,14 @@ fn add_recipients(root: &Path, items: &[(&str, Option<&str>)]) -> Result<(), Pro
 }
 
 fn add_to_dotenv(root: &Path, key_file: &str) -> Result<(), Problem> {
-    let path = root.join(DOTENV);
-    let is_line_open = file::read(&path).is_ok_and(|bytes| bytes.last().is_some_and(|last| *last != b'\n'));
     let below_home = key_file.trim_start_matches("~/");
     let quote = if shell::quote(below_home) == below_home { "" } else { "\"" };
-    let line = format!("{}SUIL_AGE_KEY_FILE={quote}{key_file}{quote}\n", if is_line_open { "\n" } else { "" });
-    let dotenv = std::fs::OpenOptions::new().create(true).append(true).mode(0o600).open(&path);
-    dotenv.and_then(|mut dotenv| dotenv.write_all(line.as_bytes())).map_err(|error| Problem::io("write", &path, &error))
+    file::append_lines(&root.join(DOTENV), &[&format!("SUIL_AGE_KEY_FILE={quote}{key_file}{quote}")], 0o600)
+}
+
+/// A warning if other users may read the key file.
+fn check_key_mode(path: &Path) -> Option<Problem> {
+    let is_open = path.metadata().is_ok_and(|file| file.is_file() && file.mode() & 0o077 != 0);
+    let what = format!("other users may read your key in {}", shorten_home(path));
+    is_open.then(|| Problem::warning(what).help(format!("chmod 600 {}", shell::quote(&path.to_string_lossy()))))
 }

@@ -10,7 +10,7 @@ use suil_base::core::{
     problem::{self, ProblemKind},
 };
 use suil_base::data::{
-    secret::{Recipients, SecretKeys},
+    secret::{self, Recipients, SecretKeys},
     secret_files::DecryptedFile,
 };
 use suil_hosts::catalogue::{DataFile, Workspace};
@@ -49,9 +49,7 @@ pub fn rekey_secrets(dry_run: bool, force: bool, context: &CliContext) -> CliRes
 }
 
 fn require_keys(settings: &Settings) -> Result<SecretKeys, Problem> {
-    settings.keys()?.ok_or_else(|| {
-        Problem::new("cannot decrypt the secrets: no key is set").help("set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE")
-    })
+    settings.keys()?.ok_or_else(|| secret::explain_missing_key("the secrets"))
 }
 
 /// Checks that one of the user's keys is a recipient, because otherwise they could not open the secrets any more.

@@ -51,7 +51,8 @@ help: `suil keygen` makes a key and lists it in data/common.yaml; or set SUIL_AG
 ";
     Sandbox::new().run(&["encrypt", "x"]).is(1, "", want);
     let sealed = sandbox().run(&["encrypt", "x"]).stdout;
-    let want = "suil: cannot decrypt the value: no key is set\nhelp: set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE\n";
+    let want = "suil: cannot decrypt the value: no key is set\n\
+                help: set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE; `suil keygen` sets your default key\n";
     Sandbox::new().run(&["decrypt", sealed.trim()]).is(1, "", want);
 }
 

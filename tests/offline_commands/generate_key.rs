@@ -88,3 +88,17 @@ fn a_key_of_the_settings_is_used_instead_of_the_default_file() {
     assert_eq!(run("SUIL_AGE_KEY", &read(&sandbox, "mine"))["recipient"], made["recipient"]);
     assert!(!sandbox.path().join(KEY_FILE).exists() && !sandbox.path().join(".env").exists());
 }
+
+#[test]
+fn a_key_that_others_may_read_and_an_invalid_recipient_are_named() {
+    let sandbox = Sandbox::new();
+    sandbox.run(&["init", "."]).expect(0);
+    let own = sandbox.path().join("own.key");
+    let sandbox = sandbox.set("SUIL_AGE_KEY_FILE", own.to_str().expect("UTF-8"));
+    assert!(!sandbox.run(&["keygen"]).expect(0).stderr.contains("other users"));
+    std::fs::set_permissions(&own, std::os::unix::fs::PermissionsExt::from_mode(0o644)).expect("a mode");
+    assert!(sandbox.run(&["keygen"]).expect(0).stderr.contains("other users may read your key"));
+    sandbox.run(&["validate"]).expect(0);
+    sandbox.write("data/common.yaml", &read(&sandbox, "data/common.yaml").replace("age1", "ssh1"));
+    assert!(sandbox.run(&["validate"]).expect(1).stderr.contains("--> data/common.yaml:"));
+}

@@ -23,13 +23,15 @@ next: cd ws && suil apply --role example --dry-run
 }
 
 #[test]
-fn a_file_that_is_in_the_way_stops_everything_and_a_gitignore_is_kept() {
-    let sandbox = Sandbox::with(&[("data/nodes/here.yaml", "mine\n"), (".gitignore", "mine\n")]);
+fn a_file_that_is_in_the_way_stops_everything_and_a_gitignore_gets_what_it_lacks() {
+    let sandbox = Sandbox::with(&[("data/nodes/here.yaml", "mine\n"), (".gitignore", "/.env\r\nmine")]);
     sandbox.run(&["init", "."]).is(1, "", "suil: `./data/nodes/here.yaml` already exists\n");
     assert!(!sandbox.path().join("data/common.yaml").exists());
     std::fs::remove_file(sandbox.path().join("data/nodes/here.yaml")).expect("gone");
     assert_eq!(sandbox.run(&["init", "."]).status, 0);
-    assert_eq!(std::fs::read_to_string(sandbox.path().join(".gitignore")).expect("kept"), "mine\n");
+    let want =
+        "/.env\r\nmine\n# Files that runs create, and files that must not be shared.\n/.runs/\n/.suil/\n/facts/\n";
+    assert_eq!(std::fs::read_to_string(sandbox.path().join(".gitignore")).expect("kept"), want);
 }
 
 /// The comments in the new workspace must be correct.

@@ -77,6 +77,23 @@ pub fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Problem> {
     persist_temporary(aside, path)
 }
 
+/// Adds lines to the end of a file, which keeps its mode and may be a symlink. `mode` is that of a new file.
+///
+/// # Errors
+/// The file cannot be read or written.
+pub fn append_lines(path: &Path, lines: &[&str], mode: u32) -> Result<(), Problem> {
+    let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let (mut bytes, mode) = match path.metadata() {
+        Ok(old) => (read(&path).map_err(|e| Problem::io("read", &path, &e))?, old.permissions().mode() & 0o777),
+        Err(_) => (Vec::new(), mode),
+    };
+    if bytes.last().is_some_and(|last| *last != b'\n') {
+        bytes.push(b'\n');
+    }
+    bytes.extend(lines.iter().flat_map(|line| line.bytes().chain([b'\n'])));
+    write(&path, &bytes, mode)
+}
+
 /// Creates a new file and flushes it. An existing file is not changed.
 ///
 /// # Errors

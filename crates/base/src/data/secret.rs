@@ -7,7 +7,7 @@ mod secret_keys;
 mod vault;
 
 pub use secret_keys::{Recipients, SecretKeys};
-pub use vault::{NO_KEY, Vault};
+pub use vault::{NO_KEY, Vault, explain_missing_key};
 
 use super::Ciphertext;
 use crate::core::{Problem, secret_digest};

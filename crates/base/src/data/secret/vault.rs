@@ -9,6 +9,12 @@ use std::sync::{Arc, RwLock};
 /// Shown in the public config for a secret if there is no key.
 pub const NO_KEY: &str = "secret (no key)";
 
+/// The problem that no key is set to decrypt `subject`, such as "the secrets".
+pub fn explain_missing_key(subject: &str) -> Problem {
+    Problem::new(format!("cannot decrypt {subject}: no key is set"))
+        .help("set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE; `suil keygen` sets your default key")
+}
+
 /// The keys of a run and the secrets that they opened so far. Shared between threads.
 #[derive(Default)]
 pub struct Vault {
@@ -40,9 +46,7 @@ impl Vault {
             return Ok(plaintext);
         }
         let Some(keys) = &self.keys else {
-            return Err(Problem::new(format!("cannot decrypt the secret `{key}`: no key is set"))
-                .at(place)
-                .help("set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE"));
+            return Err(explain_missing_key(&format!("the secret `{key}`")).at(place));
         };
         let plaintext = Arc::new(decrypt(cipher, keys).map_err(|failure| decrypt_problem(failure, keys, key, place))?);
         self.mask.add(&String::from_utf8_lossy(plaintext.as_bytes()));
@@ -78,7 +82,7 @@ fn decrypt_problem(failure: DecryptFailure, keys: &SecretKeys, key: &str, place:
             .at(place)
             .expected(format!("expected one of the identities from `{}` to decrypt it", keys.origin()))
             .note(format!("tried the identities of {}", keys.recipients().names().join(", ")))
-            .help("get the key that it was encrypted for, or encrypt the secret again for this key"),
+            .help("add your key with `suil keygen`, and ask a recipient to run `suil rekey`"),
         DecryptFailure::Damaged => Problem::new(format!("the secret `{key}` is a damaged ciphertext"))
             .at(place)
             .expected("expected a complete age file in base64: it is truncated or was changed")

@@ -103,8 +103,7 @@ fn decrypt_secret(source: &str, span: &SecretSpan, keys: Option<&SecretKeys>) ->
     let SecretContent::Sealed(cipher) = &span.secret else { return Err(Problem::new("no secret")) };
     let key = &span.key;
     let Some(keys) = keys else {
-        return Err(Problem::new(format!("cannot decrypt the secret `{key}`: no key is set"))
-            .help("set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE"));
+        return Err(secret::explain_missing_key(&format!("the secret `{key}`")));
     };
     let plaintext = secret::decrypt(cipher, keys).map_err(|failure| match failure {
         DecryptFailure::NoMatchingKey => Problem::new(format!("the secret `{key}` is encrypted for another key"))
