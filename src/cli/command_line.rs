@@ -1,7 +1,7 @@
 //! Parses the command line, and formats errors as suil's own messages.
 
-use super::Cli;
 use super::lazy_args::with_lazy_args;
+use super::{Cli, foreign_options};
 use crate::ui::{self, ExitKind, OutputFormat};
 use clap::error::{ContextKind, ContextValue, Error, ErrorKind};
 use clap::{CommandFactory, Parser, ValueEnum};
@@ -57,6 +57,9 @@ pub fn guess_output_form(args: &[OsString]) -> OutputFormat {
 fn to_problem(error: &Error, args: &[OsString]) -> Problem {
     let text = |kind| error.get(kind).and_then(join_context_values);
     let arg = text(ContextKind::InvalidArg).map(|arg| shorten_argument(&arg)).unwrap_or_default();
+    let words: Vec<&str> = args.iter().skip(1).filter_map(|word| word.to_str()).collect();
+    let whole = foreign_options::find_single_dash_option(&arg, &words);
+    let arg = whole.filter(|_| error.kind() == ErrorKind::UnknownArgument).map_or(arg, str::to_owned);
     let value = text(ContextKind::InvalidValue).unwrap_or_default();
     let choice = || text(ContextKind::ValidValue).map(|all| format!("expected one of {all}"));
     let (what, expected) = match error.kind() {
@@ -95,8 +98,14 @@ fn to_problem(error: &Error, args: &[OsString]) -> Problem {
         .find_map(|kind| {
             error.get(kind).and_then(|all| choose_guess(all, &wrong)).map(|guess| shorten_argument(&guess))
         });
-    let typed = find_likely_command(error.kind(), &arg, args);
-    let manual = format!("`{} --help` lists the commands and options", find_command_path(args));
+    // The words after an unknown command are no commands.
+    let unknown = text(ContextKind::InvalidSubcommand).and_then(|word| args.iter().position(|arg| *arg == *word));
+    let path = find_command_path(unknown.and_then(|at| args.get(..at)).unwrap_or(args));
+    let typed = match error.kind() {
+        ErrorKind::InvalidSubcommand if path == "suil" => foreign_options::find_command_hint(&wrong, &Cli::command()),
+        kind => find_likely_command(kind, &arg, args),
+    };
+    let manual = format!("`{path} --help` lists the commands and options");
     let help = guess.map_or(manual.clone(), |guess| format!("did you mean `{guess}`? {manual}"));
     let problem = Problem::usage(what).help(typed.unwrap_or(help));
     match expected {
@@ -178,8 +187,8 @@ fn find_likely_command(kind: ErrorKind, arg: &str, args: &[OsString]) -> Option<
     let takes_command = command.get_arguments().any(clap::Arg::is_last_set);
     // Without `--`, the option may belong to the command for the node.
     let is_own = kind == ErrorKind::UnknownArgument && (!takes_command || words.contains(&"--"));
-    if let Some(hint) = super::foreign_options::find_hint(arg, command).filter(|_| is_own) {
-        return Some(hint.to_owned());
+    if let Some(hint) = foreign_options::find_hint(arg, command).filter(|_| is_own && arg.starts_with('-')) {
+        return Some(hint);
     }
     let at = match kind {
         ErrorKind::UnknownArgument if takes_command => words.iter().position(|word| *word == arg)?,

@@ -35,8 +35,8 @@ pub struct Args {
     /// Run as the login user instead of root
     #[arg(long)]
     no_sudo: bool,
-    /// Stop the command on a node if it takes longer than this many seconds [default: 300, or 1800 with --updates]
-    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(1..))]
+    /// Stop the command on a node if it takes longer than this: seconds, or 10m [default: 5m, or 30m with --updates]
+    #[arg(long, value_name = "TIME", value_parser = parse_timeout)]
     timeout: Option<u32>,
     /// Work on this many nodes at once
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..))]
@@ -52,6 +52,11 @@ pub struct Args {
     /// Record this reason in the lock and in the record of the run
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
+}
+
+fn parse_timeout(text: &str) -> Result<u32, &'static str> {
+    let seconds = suil_base::core::duration::parse_seconds(text).and_then(|time| u32::try_from(time.as_secs()).ok());
+    seconds.filter(|seconds| *seconds > 0).ok_or("seconds, or a duration such as `10m`")
 }
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {

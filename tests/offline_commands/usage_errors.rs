@@ -118,6 +118,13 @@ fn options_of_other_tools_get_a_hint_that_fits_the_command() {
         ("plan -e a=b", "all values come from data/"),
         ("apply -y", "`--confirm`"),
         ("infra apply -y", "`--confirm`"),
+        ("infra apply -auto-approve", "unknown option `-auto-approve`\nhelp: `--confirm`"),
+        ("infra plan -var a=b", "unknown option `-var`\nhelp: list files of variables"),
+        ("infra plan -target=x", "`--stacks STACK`"),
+        ("plan -out=x", "did you mean `--out`?"),
+        ("destroy", "did you mean `suil infra destroy`?"),
+        ("vault edit", "`suil encrypt`"),
+        ("run -n a --timeout 1x -- true", "expected seconds, or a duration such as `10m`"),
         ("roles -y", "`suil roles --help`"),
     ];
     for (line, hint) in hints {
