@@ -82,7 +82,9 @@ terraform {
   }
   encryption {
     key_provider "pbkdf2" "it" {
-      passphrase = var.phrase
+      passphrase    = var.phrase
+      iterations    = 200000
+      hash_function = "sha256"
     }
     method "aes_gcm" "it" {
       keys = key_provider.pbkdf2.it
