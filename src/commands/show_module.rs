@@ -1,6 +1,7 @@
 //! One module: its purpose, its source, and the fields of its data.
 
 use super::{CliContext, CliResult, loaded_workspace::unknown_module_problem};
+use crate::ui::terminal_text::{clean_line, wrap_line};
 use crate::ui::{self, ExitKind, Paint, TextTable};
 use suil_base::core::{PlainValue, Problem, Problems};
 use suil_hosts::library::ModuleDir;
@@ -24,7 +25,7 @@ pub fn show_module(name: &str, context: &CliContext) -> CliResult {
     let text = || {
         let mut out = format!("{name}\n");
         if let Some(purpose) = &purpose {
-            out.push_str(&format!("{purpose}\n"));
+            out.push_str(&wrap_line(&clean_line(purpose), "", ui::terminal_width().unwrap_or(usize::MAX)));
         }
         out.push_str(&format!("\nfrom: {}\n", dir.origin));
         if !requires.is_empty() {
@@ -35,7 +36,7 @@ pub fn show_module(name: &str, context: &CliContext) -> CliResult {
             Some(fields) if fields.is_empty() => out.push_str("\nIt takes no data.\n"),
             Some(fields) => {
                 out.push('\n');
-                out.push_str(&build_field_table(fields).render(ui::terminal_width(), Paint::ON));
+                out.push_str(&build_field_table(fields).render_whole(ui::terminal_width(), Paint::ON));
             }
         }
         out

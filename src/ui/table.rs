@@ -51,6 +51,21 @@ impl TextTable {
         out
     }
 
+    /// Renders the table without cutting it. If it is wider than `columns`, the last cell of each row goes below it.
+    pub fn render_whole(&self, columns: Option<usize>, paint: Paint) -> String {
+        let is_wider = |columns: &usize| {
+            self.render(None, Paint::OFF).lines().any(|line| terminal_text::measure_width(line) > *columns)
+        };
+        let Some(columns) = columns.filter(is_wider) else { return self.render(None, paint) };
+        let mut narrow = self.clone();
+        narrow.headings.pop();
+        let last: Vec<String> = narrow.rows.iter_mut().map(|row| row.pop().unwrap_or_default()).collect();
+        let below = std::iter::once("").chain(last.iter().map(String::as_str));
+        let text = narrow.render(None, paint);
+        let rows = text.lines().zip(below);
+        rows.map(|(row, cell)| format!("{row}\n{}", terminal_text::wrap_line(cell, "    ", columns))).collect()
+    }
+
     fn all(&self) -> impl Iterator<Item = &Vec<String>> {
         std::iter::once(&self.headings).chain(&self.rows)
     }
@@ -68,5 +83,8 @@ mod tests {
         let want = "node   role  modules\n日本   web   nginx, motd, a…\ndb-01        postgres\n";
         assert_eq!(table.render(Some(28), Paint::OFF), want);
         assert!(table.render(None, Paint::OFF).contains("accounts, time"));
+        let want = "node   role\n日本   web\n    nginx, motd, accounts,\n    time\ndb-01\n    postgres\n";
+        assert_eq!(table.render_whole(Some(28), Paint::OFF), want);
+        assert_eq!(table.render_whole(Some(80), Paint::OFF), table.render(None, Paint::OFF));
     }
 }

@@ -31,6 +31,18 @@ pub fn clean_lines(text: &str) -> String {
     text.split('\n').map(|line| clean_line(line.strip_suffix('\r').unwrap_or(line))).collect::<Vec<_>>().join("\n")
 }
 
+/// Breaks a cleaned line at spaces into lines of up to `columns`, each with `indent` and a line break.
+pub fn wrap_line(line: &str, indent: &str, columns: usize) -> String {
+    let mut lines: Vec<String> = Vec::new();
+    for word in line.split_whitespace() {
+        match lines.last_mut().filter(|last| measure_width(last) + 1 + measure_width(word) <= columns) {
+            Some(last) => last.push_str(&format!(" {word}")),
+            None => lines.push(format!("{indent}{word}")),
+        }
+    }
+    lines.into_iter().map(|line| line + "\n").collect()
+}
+
 /// Cuts a cleaned line to `columns`. A cut line ends in `…`.
 pub fn cut_line(line: &str, columns: usize) -> String {
     if measure_width(line) <= columns {

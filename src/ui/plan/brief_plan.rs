@@ -29,8 +29,7 @@ pub fn render(limit: usize, plan: &Plan, addresses: &NodeAddresses, mask: &Mask,
         out.push('\n');
     }
     if plan.nodes.iter().flat_map(|node| &node.operations).any(|operation| operation.guards_access) {
-        let words = "could lock you out: suil tests a new login after it, and undoes it if that fails";
-        out.push_str(&format!("{} {words}\n\n", paint.quiet("access:")));
+        out.push_str(&format!("{} {}\n\n", paint.quiet("access:"), super::ACCESS_NOTE));
     }
     out
 }

@@ -204,10 +204,13 @@ fn render_operation_details(lines: usize, op: &Operation, mask: &Mask, paint: Pa
     };
     list_notes(op, mask).iter().for_each(|(label, words)| remark(label, words));
     if op.guards_access {
-        remark("access", "could lock you out: suil tests a new login and undoes this if it fails");
+        remark("access", ACCESS_NOTE);
     }
     out
 }
+
+/// The meaning of the label `access`.
+const ACCESS_NOTE: &str = "could lock you out; suil undoes it if a new login fails";
 
 /// The labelled lines below an operation.
 fn list_notes(op: &Operation, mask: &Mask) -> Vec<(&'static str, String)> {

@@ -131,7 +131,7 @@ web-[1-4].example.com (4 nodes)
       +It has 192.0.2.1.
       \\ each node with its own address in the line above
 
-access: could lock you out: suil tests a new login after it, and undoes it if that fails
+access: could lock you out; suil undoes it if a new login fails
 
 plan: 9 operations on 4 nodes (9 change)
 ";
