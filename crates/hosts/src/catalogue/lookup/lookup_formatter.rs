@@ -50,12 +50,12 @@ impl LookupFormatter<'_> {
                 ResolvedScalar::Bool(b) => Some(b.to_string().into()),
                 ResolvedScalar::Int(_) | ResolvedScalar::Float(_) | ResolvedScalar::Str => Some(scalar.text.clone()),
             }),
-            YamlKind::Secret(cipher) if let Some(open) = self.open => {
-                open(cipher, &self.lookup.field, item.place).map(|text| Some(text.into()))
-            }
-            YamlKind::Secret(_) => Err(self
-                .refused_value_problem("a secret", item.place)
-                .help("put a secret that several nodes need into a layer that they share, such as their role")),
+            YamlKind::Secret(cipher) => match self.open {
+                Some(open) => open(cipher, &self.lookup.field, item.place).map(|text| Some(text.into())),
+                None => Err(self
+                    .refused_value_problem("a secret", item.place)
+                    .help("put a secret that several nodes need into a layer that they share, such as their role")),
+            },
             YamlKind::Lookup(other) => {
                 Err(nested_lookup_problem(self.lookup, self.node, other, self.marker, item.place))
             }
