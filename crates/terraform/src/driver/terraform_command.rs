@@ -169,7 +169,8 @@ pub fn remove_old_logs(all: &Path) {
         let age = changed.and_then(|at| (clock::now() - chrono::DateTime::<chrono::Utc>::from(at)).to_std().ok());
         age.is_some_and(|age| age > Duration::from_secs(24 * 3600))
     };
-    for folder in std::fs::read_dir(all).into_iter().flatten().flatten() {
+    // The folder of a running apply is empty between two of its programs, and is not old.
+    for folder in std::fs::read_dir(all).into_iter().flatten().flatten().filter(|folder| old(&folder.path())) {
         for entry in std::fs::read_dir(folder.path()).into_iter().flatten().flatten() {
             let name = entry.file_name().to_string_lossy().into_owned();
             let name = name.strip_suffix(".out").or(name.strip_suffix(".err")).unwrap_or(&name).to_owned();
@@ -346,5 +347,20 @@ mod tests {
             std::thread::sleep(Duration::from_millis(20));
         }
         assert_eq!(std::fs::read_to_string(stdout_path(logs.path(), "it")).expect("a log"), "over\n");
+    }
+
+    #[test]
+    fn old_logs_go_and_the_empty_folder_of_a_running_apply_stays() {
+        let all = tempfile::tempdir().expect("a folder");
+        let [running, killed] = ["running", "killed"].map(|name| all.path().join(name));
+        for folder in [&running, &killed] {
+            std::fs::create_dir(folder).expect("a folder");
+        }
+        std::fs::write(killed.join("a.out"), "").expect("a log");
+        for path in [killed.join("a.out"), killed.clone()] {
+            File::open(path).and_then(|file| file.set_modified(std::time::UNIX_EPOCH)).expect("a time");
+        }
+        remove_old_logs(all.path());
+        assert_eq!((running.exists(), killed.exists()), (true, false));
     }
 }
