@@ -121,6 +121,7 @@ fn each_begins_as_soon_as_its_own_are_done_and_with_a_barrier_when_the_wave_is()
     let order = |barrier: bool| {
         let sandbox = tree(&[("a", &[]), ("b", &["a"]), ("slow", &[])]);
         sandbox.write("does/slow/delay", "0.6");
+        sandbox.write("does/slow/until", if barrier { "../../state/a" } else { "../../state/b" });
         well(&sandbox.run(&["infra", "plan", "--all"]));
         let mut apply = vec!["infra", "apply", "--all", "--confirm"];
         apply.extend(barrier.then_some("--barrier"));
