@@ -13,6 +13,7 @@ pub mod postgres_server;
 pub mod processes;
 pub mod sandbox;
 pub mod served_workspace;
+pub mod signals;
 pub mod store_history;
 pub mod terminal;
 pub mod web_server;

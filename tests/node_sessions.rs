@@ -9,7 +9,7 @@ use suil_hosts::node::{
 };
 use suil_hosts::resource::{FactRequest, FileContent, FileUpload, OperationAction};
 
-const STEP: Duration = Duration::from_secs(20);
+const STEP: Duration = Duration::from_secs(60);
 
 fn shells() -> Vec<&'static [&'static str]> {
     crate::collector::posix_shells::shells().iter().map(|shell| shell.program).collect()
@@ -55,14 +55,24 @@ async fn folder(session: &mut NodeSession) -> PathBuf {
     PathBuf::from(said(session, "printf %s \"$suil_folder\"").await)
 }
 
-async fn gone(path: &Path) -> bool {
-    for _ in 0..100 {
-        if !path.exists() {
-            return true;
+/// Waits until `condition` is true. False if that has not happened after a minute.
+async fn comes_true(mut condition: impl AsyncFnMut() -> bool) -> bool {
+    let end = tokio::time::Instant::now() + STEP;
+    while !condition().await {
+        if tokio::time::Instant::now() > end {
+            return false;
         }
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    false
+    true
+}
+
+async fn gone(path: &Path) -> bool {
+    comes_true(async || !path.exists()).await
+}
+
+async fn appears(path: &Path) {
+    assert!(comes_true(async || path.exists()).await, "{} does not appear", path.display());
 }
 
 under_every_shell!(an_outcome_has_both_streams_and_the_status, session, shell, {
@@ -192,8 +202,10 @@ under_every_shell!(nothing_is_left_when_the_session_ends, session, shell, {
     let pid = place.path().join("pid");
     let script = format!("echo $$ >{0}.new; mv {0}.new {0}; sleep 1000", pid.display());
     let action = OperationAction { script, uploads, layer: None };
-    let cut = tokio::time::timeout(Duration::from_millis(700), session.perform("hang", &action, STEP)).await;
-    assert!(cut.is_err() && pid.exists(), "{shell:?}: it was running");
+    tokio::select! {
+        outcome = session.perform("hang", &action, STEP) => panic!("{shell:?}: {outcome:?}"),
+        () = appears(&pid) => {}
+    }
     drop(session);
     assert!(gone(&second).await, "{shell:?}: after a cut");
     std::fs::remove_file(&pid).expect("pid");
@@ -334,7 +346,7 @@ async fn a_node_that_stops_answering_is_given_up_and_the_time_is_named() {
     assert_eq!(failure.reason, NodeFailureReason::Lost);
     let what = "node `here`: timed out after 2 s: it stopped answering in the middle of the facts";
     assert_eq!(failure.problem.what, what);
-    assert!(begun.elapsed() < Duration::from_secs(5));
+    assert!(begun.elapsed() < STEP);
     rustix::process::kill_process(shell, rustix::process::Signal::KILL).expect("ended");
 }
 
@@ -522,17 +534,14 @@ under_every_shell!(what_could_cut_the_access_is_taken_back, session, shell, {
     guard(&mut session).await;
     let folder = folder(&mut session).await;
     drop(session);
-    for _ in 0..500 {
-        if read(&new).is_none() && read(&old) == Some("before".into()) {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    assert_eq!((read(&old), read(&new)), (Some("before".into()), None), "{shell:?}: a lost channel takes it back");
-    tokio::time::sleep(Duration::from_millis(200)).await;
-    // As root, the session leaves its folder with a note about this, and the next session removes it.
-    open(shell).await.close().await;
-    assert!(gone(&folder).await, "{shell:?}");
+    let is_undone = comes_true(async || read(&new).is_none() && read(&old) == Some("before".into())).await;
+    assert!(is_undone, "{shell:?}: a lost channel takes it back");
+    // As root, the session leaves its folder with a note about this, and the first session after its end removes it.
+    let is_removed = async || {
+        open(shell).await.close().await;
+        !folder.exists()
+    };
+    assert!(comes_true(is_removed).await, "{shell:?}");
 });
 
 under_every_shell!(what_outlives_its_session_ends_as_it_would_in_it, session, shell, {
@@ -569,13 +578,3 @@ under_every_shell!(a_session_that_is_cut_off_leaves_it_at_work, session, shell, 
         assert!(gone(&private).await, "{shell:?}");
     }
 });
-
-async fn appears(path: &Path) {
-    for _ in 0..400 {
-        if path.exists() {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    panic!("{} does not appear", path.display());
-}

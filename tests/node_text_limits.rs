@@ -1,8 +1,8 @@
 //! If a node prints without end, only that node fails, soon, and the message says what was too long.
 
-use crate::common::node_sandbox::NodeSandbox;
 use crate::common::processes::wait_until;
-use rustix::process::{Pid, Signal, kill_process};
+use crate::common::{node_sandbox::NodeSandbox, signals::send_signal};
+use rustix::process::Signal;
 use std::time::{Duration, Instant};
 use suil_hosts::node::{
     CollectorJob, NodeFailureReason, NodeSession, NodeTarget, PrivilegeEscalation, ResponseMemory, SessionContext,
@@ -50,8 +50,7 @@ fn a_signal_is_heeded_while_a_node_prints() {
     let sandbox = two_nodes(": >\"$0.begun\"; while :; do echo still starting; sleep 0.01; done");
     let mut child = sandbox.start(&["run", "--node", OTHER, "--", "true"]);
     wait_until("the node prints", || sandbox.path().join("node.sh.begun").exists());
-    let pid = Pid::from_raw(child.id().try_into().expect("a number")).expect("a process");
-    kill_process(pid, Signal::TERM).expect("a signal");
+    send_signal(&child, Signal::TERM);
     wait_until("suil ends", || child.try_wait().expect("a status").is_some());
     assert_eq!(child.wait().expect("a status").code(), Some(130));
 }

@@ -702,7 +702,10 @@ fn a_killed_run_leaves_the_old_file() {
     let begun = sandbox.node().join("begun");
     sandbox.write(
         "modules/app/facts/collector",
-        &format!("#!/bin/sh\ncat >/dev/null\ntouch {}\nsleep 3\necho '{{}}'\n", begun.display()),
+        &format!(
+            "#!/bin/sh\ncat >/dev/null\ntouch {0}\nwhile [ -e {0} ]; do sleep 0.1; done\necho '{{}}'\n",
+            begun.display()
+        ),
     );
     let mut child = sandbox.start(&["plan", "--role", "demo", "--out", "plan.json"]);
     wait_until("the node is asked", || begun.exists());

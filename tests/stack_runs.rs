@@ -2,11 +2,16 @@
 
 mod unrecorded_ends;
 
-use crate::common::{files::write_program, processes::CommandOutput, sandbox::Sandbox};
+use crate::common::{
+    files::write_program,
+    processes::{CommandOutput, wait_until},
+    sandbox::Sandbox,
+    signals::{deliver_signal, send_signal},
+};
+use rustix::process::Signal;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
 const STAND_IN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/common/stand-in.sh");
 
@@ -191,7 +196,7 @@ help: plan the stack again
 #[test]
 fn a_run_takes_all_locks_or_none_and_the_other_is_told_who_holds_them() {
     let sandbox = tree(&[("a", &[]), ("b", &[]), ("c", &[])]);
-    sandbox.write("does/b/delay", "1.5");
+    sandbox.write("does/b/until", "../../go");
     well(&sandbox.run(&["infra", "plan", "--all"]));
     let first = start(&sandbox, &["infra", "apply", "--stacks", "stacks/b", "--confirm", "--reason", "wider"]);
     wait_for(&sandbox, "b: apply");
@@ -200,6 +205,7 @@ fn a_run_takes_all_locks_or_none_and_the_other_is_told_who_holds_them() {
     assert!(left.stderr.starts_with("suil: stack `stacks/b` is locked by run `"), "{}", left.stderr);
     assert!(left.stderr.contains(": wider\n"), "{}", left.stderr);
     well(&sandbox.run(&["infra", "apply", "--stacks", "stacks/c", "--confirm"]));
+    sandbox.write("go", "");
     assert!(first.wait_with_output().expect("it ends").status.success());
     assert_eq!(applied(&sandbox), ["c", "b"]);
     let left = sandbox.run(&["infra", "locks", "--output", "json"]);
@@ -223,11 +229,7 @@ fn start(sandbox: &Sandbox, arguments: &[&str]) -> std::process::Child {
 }
 
 fn wait_for(sandbox: &Sandbox, call: &str) {
-    let begun = Instant::now();
-    while !calls(sandbox).iter().any(|line| line.starts_with(call)) {
-        assert!(begun.elapsed() < Duration::from_secs(30), "{call}: {:?}", calls(sandbox));
-        std::thread::sleep(Duration::from_millis(10));
-    }
+    wait_until(call, || calls(sandbox).iter().any(|line| line.starts_with(call)));
 }
 
 /// Applies `a`, `b` after `a`, `c` and `d`, one at a time in this order. `a` waits for the file `go`.
@@ -355,15 +357,13 @@ fn a_lock_that_goes_while_a_hook_runs_keeps_its_stack_from_being_applied() {
 }
 
 #[test]
-#[ignore = "needs procps"]
 fn ctrl_c_interrupts_once_says_where_each_stands_and_resume_finishes() {
     let sandbox = tree(&[("a", &[]), ("b", &["a"]), ("c", &[])]);
-    sandbox.write("does/a/delay", "30");
+    sandbox.write("does/a/until", "../../go");
     well(&sandbox.run(&["infra", "plan", "--all"]));
     let child = start(&sandbox, &["infra", "apply", "--all", "--confirm", "--parallel", "1"]);
     wait_for(&sandbox, "a: apply");
-    let kill = Command::new("kill").args(["-INT", &child.id().to_string()]).status().expect("kill");
-    assert!(kill.success());
+    send_signal(&child, Signal::INT);
     let output = child.wait_with_output().expect("it ends");
     let (stdout, stderr) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert_eq!(output.status.code(), Some(130), "{stdout}{stderr}");
@@ -376,7 +376,7 @@ fn ctrl_c_interrupts_once_says_where_each_stands_and_resume_finishes() {
     );
     assert!(stdout.contains("0     stacks/c  planned "), "{stdout}");
     assert!(stdout.contains("1     stacks/b  blocked  by stacks/a\n"), "{stdout}");
-    sandbox.write("does/a/delay", "0");
+    sandbox.write("go", "");
     well(&sandbox.run(&["infra", "resume", "--parallel", "1"]));
     assert_eq!(applied(&sandbox), ["a", "b", "c"]);
     assert_eq!(calls(&sandbox).iter().filter(|call| call.starts_with("a: plan")).count(), 2, "planned anew");
@@ -384,19 +384,15 @@ fn ctrl_c_interrupts_once_says_where_each_stands_and_resume_finishes() {
 }
 
 #[test]
-#[ignore = "needs procps"]
 fn a_second_ctrl_c_leaves_terraform_to_itself_and_resume_waits_for_it() {
     let sandbox = tree(&[("a", &[]), ("b", &["a"])]);
-    sandbox.write("does/a/delay", "2");
+    sandbox.write("does/a/until", "../../go");
     sandbox.write("does/a/stubborn", "");
     well(&sandbox.run(&["infra", "plan", "--all"]));
     let child = start(&sandbox, &["infra", "apply", "--all", "--confirm"]);
     wait_for(&sandbox, "a: apply");
-    for _ in 0..2 {
-        let kill = Command::new("kill").args(["-INT", &child.id().to_string()]).status().expect("kill");
-        assert!(kill.success());
-        std::thread::sleep(Duration::from_millis(200));
-    }
+    deliver_signal(&child, Signal::INT);
+    deliver_signal(&child, Signal::INT);
     let output = child.wait_with_output().expect("it ends");
     let stdout = String::from_utf8_lossy(&output.stdout);
     assert_eq!(output.status.code(), Some(130), "{stdout}");
@@ -404,7 +400,11 @@ fn a_second_ctrl_c_leaves_terraform_to_itself_and_resume_waits_for_it() {
     let locks = sandbox.run(&["infra", "locks", "--output", "json"]);
     assert!(locks.stdout.contains("\"stack\": \"stacks/a\""), "its lock stays: {}", locks.stdout);
     assert!(applied(&sandbox).is_empty());
-    well(&sandbox.run(&["infra", "resume"]));
+    let resumed = start(&sandbox, &["infra", "resume"]);
+    // Time for a run that does not wait to apply `a` again.
+    std::thread::sleep(std::time::Duration::from_secs(1));
+    sandbox.write("go", "");
+    well(&CommandOutput::from(resumed.wait_with_output().expect("it ends")));
     assert_eq!(applied(&sandbox), ["a", "b"], "a was applied by the Terraform that was left, and not again");
 }
 
@@ -457,7 +457,6 @@ fn creates(address: &str) -> String {
 
 /// Another run may plan the same stack after suil showed its plan and before the user confirms it.
 #[test]
-#[ignore = "needs procps"]
 fn a_plan_of_another_run_is_never_applied_in_the_place_of_the_one_that_was_shown() {
     let sandbox = tree(&[("a", &[]), ("b", &[]), ("c", &["b"])]);
     let hook_text = format!(
@@ -487,14 +486,14 @@ fn a_plan_of_another_run_is_never_applied_in_the_place_of_the_one_that_was_shown
     assert!(left.status == 3 && applied(&sandbox).is_empty());
     fs::remove_file(sandbox.path().join("infra/hooks/pre-apply.sh")).expect("removed");
     // The same happens when a run is resumed.
-    sandbox.write("does/b/delay", "30");
+    sandbox.write("does/b/until", "../../go");
     well(&sandbox.run(&["infra", "plan", "--all"]));
     let child = start(&sandbox, &["infra", "apply", "--all", "--confirm", "--parallel", "1"]);
     wait_for(&sandbox, "b: apply");
-    let kill = Command::new("kill").args(["-INT", &child.id().to_string()]).status().expect("kill");
-    assert!(kill.success() && child.wait_with_output().expect("it ends").status.code() == Some(130));
+    send_signal(&child, Signal::INT);
+    assert_eq!(child.wait_with_output().expect("it ends").status.code(), Some(130));
     assert!(applied(&sandbox).is_empty());
-    sandbox.write("does/b/delay", "0");
+    sandbox.write("go", "");
     sandbox.write("does/a/plan.json", &creates("it.more"));
     well(&sandbox.run(&["infra", "plan", "--stacks", "stacks/a"]));
     let left = sandbox.run(&["infra", "resume", "-70"]);

@@ -1,7 +1,6 @@
 //! A tree of Terraform layers in its own folder.
 
 use crate::common::{files::write_program, processes::CommandOutput};
-use rustix::process::{Pid, Signal, kill_process};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
@@ -99,14 +98,6 @@ impl LayerSandbox {
         found.sort();
         found
     }
-}
-
-pub fn send_signal(child: &Child, signal: Signal) {
-    kill_process(child_pid(child), signal).expect("a process");
-}
-
-pub fn child_pid(child: &Child) -> Pid {
-    Pid::from_raw(i32::try_from(child.id()).expect("an id")).expect("an id")
 }
 
 pub fn file_has_line(path: &Path, line: &str) -> bool {

@@ -11,6 +11,11 @@ state=../../state/$name
 does=../../does/$name
 mkdir -p ../../state
 log=../../calls
+# A test may send its signal as soon as it reads the call.
+if [ "$1" = apply ]; then
+    trap 'echo interrupted >&2; exit 1' INT
+    if [ -e "$does/stubborn" ]; then trap '' INT; fi
+fi
 echo "$name: $*" >> "$log"
 word=$1
 shift
@@ -54,12 +59,10 @@ case $word in
         ;;
     show) cat "$last" ;;
     apply)
-        trap 'echo interrupted >&2; exit 1' INT
-        if [ -e "$does/stubborn" ]; then trap '' INT; fi
-        if [ -e $does/delay ]; then sleep "$(cat $does/delay)" & wait $!; fi
+        if [ -e $does/delay ]; then sleep "$(cat $does/delay)"; fi
         if [ -e $does/until ]; then
             turns=0
-            until [ -e "$(cat $does/until)" ] || [ $turns -ge 1500 ]; do sleep 0.02; turns=$((turns + 1)); done
+            until [ -e "$(cat $does/until)" ] || [ $turns -ge 3000 ]; do sleep 0.02; turns=$((turns + 1)); done
         fi
         if [ -e $does/fail ]; then cat $does/fail >&2; exit 1; fi
         if grep -q '"delete"' "$last"; then rm -f "$state"; else : > "$state"; fi

@@ -14,7 +14,7 @@ def resources(config):
     return [
         directory("/etc/roll"),
         command("hurdle", run = "echo broken here; exit 1", only_if = "test -e /run/roll-break"),
-        command("wait", run = "sleep 3; rm /run/roll-slow", only_if = "test -e /run/roll-slow"),
+        command("wait", run = "while test -e /run/roll-slow; do sleep 0.1; done", only_if = "test -e /run/roll-slow"),
         file("/etc/roll/conf", content = "for %s: %s\n" % (config.suil.node, config.text)),
     ]
 "#;
@@ -126,6 +126,7 @@ fn a_run_that_is_killed_in_its_second_batch_is_ended_by_the_next() {
     child.wait().expect("an end");
     let events = workspace.read(".runs/latest/events.jsonl");
     assert!(begun() && !workspace.path().join(".runs/latest/summary.yaml").exists(), "{events}");
+    run_on_node("debian5", "rm /run/roll-slow");
 
     let dry = workspace.suil(&["plan", "--failed", "--output", "json"]).expect(0);
     let plan: Value = serde_json::from_str(&dry.stdout).expect("JSON");
@@ -151,6 +152,7 @@ fn a_connection_that_breaks_while_its_node_waits_is_made_again() {
     run_on_node("debian2", "pkill -9 -u deploy");
     // Another user changes a node that waits for its batch.
     run_on_node("debian3", "mkdir -p /etc/roll; echo mine >/etc/roll/conf");
+    run_on_node("debian1", "rm /run/roll-slow");
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(3);
     assert_eq!((ended(&workspace, "done"), ended(&workspace, "not reached")), (names([1, 2]), names([3])));
     assert!(ran.stderr.contains("node `n03` changed since its plan was made"), "{}", ran.stderr);

@@ -3,7 +3,9 @@
 use crate::common::{
     fleet::{FleetWorkspace, node_address, run_on_node},
     processes::wait_until,
+    signals::send_signal,
 };
+use rustix::process::Signal;
 use std::time::{Duration, Instant};
 
 const NODES: [&str; 3] = ["debian1", "debian2", "debian3"];
@@ -47,8 +49,7 @@ fn an_interrupt_ends_the_command_on_every_node() {
         command.stdout(std::process::Stdio::piped()).stderr(std::process::Stdio::piped()).spawn().expect("suil");
     let sleeps = || NODES.map(|node| run_on_node(node, "pgrep -cx -f 'sleep 432[1]' || true").trim().to_owned());
     wait_until("it runs everywhere", || sleeps() == ["1", "1", "1"]);
-    let pid = rustix::process::Pid::from_raw(child.id().try_into().expect("a number")).expect("a process");
-    rustix::process::kill_process(pid, rustix::process::Signal::INT).expect("a signal");
+    send_signal(&child, Signal::INT);
     let output = child.wait_with_output().expect("an end");
     assert_eq!(output.status.code(), Some(130));
     wait_until("it is ended everywhere", || sleeps() == ["0", "0", "0"]);

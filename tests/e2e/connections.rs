@@ -4,7 +4,9 @@ use crate::common::{
     files::write_program,
     fleet::{FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, fleet_dir, node_address, run_on_node},
     processes::{CommandOutput, wait_until},
+    signals::deliver_signal,
 };
+use rustix::process::Signal;
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
@@ -79,14 +81,10 @@ fn ctrl_c_twice_stops_at_once_with_a_report_and_leaves_nothing_running() {
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("suil starts");
     let hangs = || run_on_node("debian1", "pgrep -x sleep -a || true").contains("987");
     wait_until("the operation begins", hangs);
-    let interrupt = |child: &std::process::Child| {
-        let pid = child.id().to_string();
-        assert!(Command::new("kill").args(["-INT", &pid]).status().expect("kill").success());
-    };
-    interrupt(&child);
+    deliver_signal(&child, Signal::INT);
     std::thread::sleep(Duration::from_millis(500));
     assert!(child.try_wait().expect("a child").is_none(), "the operation in flight is waited for");
-    interrupt(&child);
+    deliver_signal(&child, Signal::INT);
     let begun = Instant::now();
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());

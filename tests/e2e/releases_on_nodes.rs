@@ -10,7 +10,8 @@ mkdir -p /opt/suil-test-app/conf /opt/suil-test-app/data /srv/files/app-1 /srv/f
 printf '%s\\n' 'mkdir -p $STATE_DIRECTORY/www; echo $GREETING $TOKEN >$STATE_DIRECTORY/www/index.html' \
   'exec python3 -m http.server 8078 --bind 127.0.0.1 -d $STATE_DIRECTORY/www' >app-1/start && \
 echo 'exit 3' >app-2/start && tar czf 1.tgz app-1 && tar czf 2.tgz app-2 && \
-systemd-run -q --unit suil-files python3 -m http.server 8077 --bind 127.0.0.1 -d /srv/files && sleep 1";
+systemd-run -q --unit suil-files python3 -m http.server 8077 --bind 127.0.0.1 -d /srv/files && \
+until ss -Hltn sport 8077 | grep -q .; do sleep 0.1; done";
 
 /// A value that could end its line in the unit.
 const LINES: &str = "one\nUser=root\n\t\"two\" 'é' \\n %h ${A} \\\n";

@@ -33,7 +33,8 @@ def resources(config):
 #[test]
 #[ignore = "needs the fleet"]
 fn packages_and_keys_come_from_where_the_data_says() {
-    let serve = "systemd-run -q --unit suil-keys python3 -m http.server 8079 -d /etc/apt/trusted.gpg.d && sleep 1";
+    let serve = "systemd-run -q --unit suil-keys python3 -m http.server 8079 -d /etc/apt/trusted.gpg.d && \
+                 until ss -Hltn sport 8079 | grep -q .; do sleep 0.1; done";
     run_on_node(NODE, serve);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.module("app", CONFIG, MAIN);

@@ -4,8 +4,9 @@
 use crate::common::{
     fleet::{FleetWorkspace, file_exists, run_on_node},
     processes::{CommandOutput, wait_until},
+    signals::deliver_signal,
 };
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use std::process::{Child, Stdio};
 
 const NODE: &str = "debian1";
@@ -33,11 +34,6 @@ fn begin_apply() -> (FleetWorkspace, Child) {
     let child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("suil starts");
     wait_until("the package's script runs", || file_exists(NODE, "/run/slow-begun"));
     (workspace, child)
-}
-
-fn send(child: &Child, signal: Signal) {
-    let pid = Pid::from_raw(i32::try_from(child.id()).expect("a number")).expect("a process");
-    kill_process(pid, signal).expect("a signal");
 }
 
 fn package_status() -> String {
@@ -75,9 +71,8 @@ fn a_killed_suil_leaves_the_package_tool_at_work_and_the_next_run_waits_for_it()
 fn a_second_ctrl_c_ends_suil_at_once_and_not_the_package_tool() {
     serve_slow_package();
     let (workspace, child) = begin_apply();
-    send(&child, Signal::INT);
-    std::thread::sleep(std::time::Duration::from_millis(300));
-    send(&child, Signal::INT);
+    deliver_signal(&child, Signal::INT);
+    deliver_signal(&child, Signal::INT);
     let output = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(output.stderr.contains("Stopping when the current step is done"), "{output:?}");
     assert!(output.stderr.contains("the node finishes it; the next run waits for it"), "{output:?}");
@@ -89,9 +84,8 @@ fn a_second_ctrl_c_ends_suil_at_once_and_not_the_package_tool() {
 fn a_closed_terminal_is_one_ctrl_c_however_often_it_says_so() {
     serve_slow_package();
     let (workspace, child) = begin_apply();
-    send(&child, Signal::HUP);
-    std::thread::sleep(std::time::Duration::from_millis(300));
-    send(&child, Signal::HUP);
+    deliver_signal(&child, Signal::HUP);
+    deliver_signal(&child, Signal::HUP);
     run_on_node(NODE, "echo >/run/slow-go");
     CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert_eq!(package_status(), "installed", "the step in flight is finished");

@@ -84,7 +84,8 @@ fn what_another_run_changed_while_this_one_waited_for_the_lock_is_not_overwritte
     let warning = format!("node `{NODE}` is locked by someone@");
     assert!(dry.stderr.contains(&warning) && dry.stderr.contains("suil apply --role demo --confirm"), "{}", dry.stderr);
     let mine = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
-    std::thread::sleep(std::time::Duration::from_millis(1500));
+    let events = || fs::read_to_string(sandbox.path().join(".runs/latest/events.jsonl")).unwrap_or_default();
+    wait_until("this run waits for the lock", || events().contains("waiting for another run"));
     sandbox.remove_node_file("hold");
     CommandOutput::from(theirs.wait_with_output().expect("an end")).expect(0);
     let mine = CommandOutput::from(mine.wait_with_output().expect("an end")).expect(3);

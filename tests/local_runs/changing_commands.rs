@@ -3,8 +3,9 @@
 use crate::common::{
     node_sandbox::NodeSandbox,
     processes::{CommandOutput, wait_until},
+    signals::deliver_signal,
 };
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::fs;
 
@@ -82,8 +83,7 @@ fn an_interrupt_finishes_the_command_and_starts_no_further_batch() {
     let script = "touch @/begun; while [ ! -e @/go ]; do sleep 0.1; done; touch @/ended".replace('@', &node);
     let child = sandbox.start(&["run", "--node", "web-*", "--batch", "1", "--hooks", "--", &script]);
     wait_until("the command begins", || sandbox.node().join("begun").exists());
-    let pid = Pid::from_raw(child.id().try_into().expect("a number")).expect("a process");
-    kill_process(pid, Signal::INT).expect("a signal");
+    deliver_signal(&child, Signal::INT);
     sandbox.write_node_file("go", "");
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(ran.stdout.ends_with("3 nodes: 1 done, 2 not reached\n"), "{}", ran.stdout);

@@ -3,9 +3,9 @@
 use crate::common::{
     node_sandbox::NodeSandbox,
     processes::{CommandOutput, wait_until},
+    signals::deliver_signal,
 };
-use rustix::process::{Pid, Signal, kill_process};
-use std::process::Child;
+use rustix::process::Signal;
 
 /// Creates a sandbox whose slow operation ends when the test removes `hold`.
 fn sandbox() -> NodeSandbox {
@@ -26,27 +26,12 @@ def resources(config):
     sandbox
 }
 
-fn interrupt(child: &Child) {
-    signal(child, Signal::INT);
-}
-
-fn signal(child: &Child, signal: Signal) {
-    let pid = Pid::from_raw(child.id().try_into().expect("a number")).expect("a process");
-    kill_process(pid, signal).expect("a signal");
-}
-
-/// Waits as long as suil may need to notice a signal.
-fn pause() {
-    std::thread::sleep(std::time::Duration::from_millis(500));
-}
-
 #[test]
 fn the_first_one_finishes_the_operation_in_flight_and_exits_130() {
     let sandbox = sandbox();
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
-    interrupt(&child);
-    pause();
+    deliver_signal(&child, Signal::INT);
     sandbox.remove_node_file("hold");
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(sandbox.node().join("ended").exists(), "what was in flight is finished");
@@ -61,14 +46,10 @@ fn the_first_one_finishes_the_operation_in_flight_and_exits_130() {
 #[test]
 fn the_second_one_stops_at_once() {
     let sandbox = sandbox();
-    let mut child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
+    let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
-    interrupt(&child);
-    // Two signals that arrive before suil reads the first count as one.
-    while child.try_wait().expect("a child").is_none() {
-        pause();
-        interrupt(&child);
-    }
+    deliver_signal(&child, Signal::INT);
+    deliver_signal(&child, Signal::INT);
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(!sandbox.node().join("ended").exists());
     assert_eq!(sandbox.outcome(), "in doubt");
@@ -76,7 +57,8 @@ fn the_second_one_stops_at_once() {
     let run = sandbox.path().parent().expect("the sandbox").join("run");
     wait_until("the session ends", || std::fs::read_dir(&run).expect("a folder").count() == 0);
     sandbox.remove_node_file("hold");
-    pause();
+    // A command that still ran would look for the file several times meanwhile.
+    std::thread::sleep(std::time::Duration::from_millis(500));
     assert!(!sandbox.node().join("ended").exists(), "what ran on the node was ended with its session");
 }
 
@@ -86,26 +68,27 @@ fn a_sigterm_finishes_the_operation_in_flight_too() {
     let sandbox = sandbox();
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
-    signal(&child, Signal::TERM);
-    pause();
+    deliver_signal(&child, Signal::TERM);
     sandbox.remove_node_file("hold");
     CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(sandbox.node().join("ended").exists() && sandbox.read_node_file("after") == "none");
     assert_eq!(sandbox.outcome(), "failed");
 }
 
-/// The signal arrives while suil makes the plan, because the `unless` command takes two seconds.
+/// The signal arrives while suil makes the plan, because the `unless` command waits for the test.
 #[test]
 fn a_run_that_is_stopped_before_it_changes_anything_says_so() {
     let sandbox = NodeSandbox::new(&["demo"]);
     let main = r#"
 def resources(config):
-    return [file("@/one", content = "1"), command("x", run = "true", unless = "touch @/asked; sleep 2; false")]
+    return [file("@/one", content = "1"), command("x", run = "true", unless = "touch @/asked; while [ -e @/hold ]; do sleep 0.1; done; false")]
 "#;
     sandbox.module("demo", "", main);
+    sandbox.write_node_file("hold", "");
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the guard is asked", || sandbox.node().join("asked").exists());
-    interrupt(&child);
+    deliver_signal(&child, Signal::INT);
+    sandbox.remove_node_file("hold");
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(ran.stderr.starts_with("suil: "), "{}", ran.stderr);
     assert_eq!(sandbox.read_node_file("one"), "none");
@@ -118,8 +101,7 @@ fn a_closed_terminal_stops_a_run_unless_it_was_started_by_nohup() {
         let words = ["--default-signal=HUP", starter, &sandbox.suil_path(), "apply", "--role", "demo", "--confirm"];
         let child = sandbox.command_of("env", &words).spawn().expect("suil starts");
         wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
-        signal(&child, Signal::HUP);
-        pause();
+        deliver_signal(&child, Signal::HUP);
         sandbox.remove_node_file("hold");
         CommandOutput::from(child.wait_with_output().expect("an end")).expect(status);
         assert_eq!(sandbox.read_node_file("after"), after);

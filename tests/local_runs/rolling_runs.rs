@@ -4,6 +4,7 @@ use crate::common::{
     files::write_program,
     node_sandbox::NodeSandbox,
     processes::{CommandOutput, wait_until},
+    signals::deliver_signal,
 };
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
@@ -18,7 +19,7 @@ def resources(config):
         command("hurdle", run = "echo broken here; false", only_if = "test -e @/break-%s" % node),
         command(
             "wait",
-            run = "touch @/begun-%s; sleep 2; while test -e @/busy; do sleep 0.1; done; rm @/slow-%s" % (node, node),
+            run = "touch @/begun-%s; while test -e @/busy; do sleep 0.1; done; rm @/slow-%s" % (node, node),
             only_if = "test -e @/slow-%s" % node,
         ),
         file("@/%s" % node, content = config.text),
@@ -366,11 +367,12 @@ fn a_hook_that_hangs_is_ended() {
 fn ctrl_c_ends_the_batch_with_its_hook_and_begins_no_other() {
     let sandbox = web(&["a", "b", "c"]);
     hooked(&sandbox, "");
+    sandbox.write_node_file("busy", "");
     sandbox.write_node_file("slow-a", "");
     let child = sandbox.start(&["apply", "--node", "*", "--confirm", "--batch", "1"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun-a").exists());
-    let pid = Pid::from_raw(child.id().try_into().expect("a number")).expect("a process");
-    kill_process(pid, Signal::INT).expect("a signal");
+    deliver_signal(&child, Signal::INT);
+    sandbox.remove_node_file("busy");
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert_eq!(outcomes(&sandbox), "a: failed, b: not reached, c: not reached");
     assert!(ran.stderr.contains("stopped before batches 2 to 3 of 3 were started"), "{}", ran.stderr);
@@ -389,16 +391,15 @@ fn ctrl_c_in_a_hook_finishes_the_hook_and_begins_no_batch() {
     hooked(&sandbox, "");
     let begun = sandbox.node().join("draining");
     let common = sandbox.read("data/common.yaml");
-    let slow = format!("before_batch: |\n  touch {}; sleep 1\n", begun.display());
+    let slow = format!("before_batch: |\n  touch {0}; while test -e {0}; do sleep 0.1; done\n", begun.display());
     sandbox.write("data/common.yaml", &common.replace("before_batch: |\n", &slow));
     for (times, status) in [(1, "{\"a\":\"not reached\"}"), (2, "")] {
-        let _ = fs::remove_file(&begun);
         let child = sandbox.start(&["apply", "--node", "*", "--confirm", "--batch", "1"]);
         wait_until("the hook begins", || begun.exists());
-        for _ in 0..times {
-            let pid = Pid::from_raw(child.id().try_into().expect("a number")).expect("a process");
-            kill_process(pid, Signal::INT).expect("a signal");
-            std::thread::sleep(std::time::Duration::from_millis(100));
+        deliver_signal(&child, Signal::INT);
+        match times {
+            1 => fs::remove_file(&begun).expect("a file"),
+            _ => deliver_signal(&child, Signal::INT),
         }
         CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
         assert_eq!((outcomes(&sandbox).as_str(), batches(&sandbox).len()), ("a: not reached, b: not reached", 0));
@@ -425,6 +426,7 @@ fn a_saved_plan_goes_in_batches_as_well() {
 #[test]
 fn what_a_killed_run_did_not_end_is_left_behind() {
     let sandbox = web(&["a", "b", "c"]);
+    sandbox.write_node_file("busy", "");
     sandbox.write_node_file("slow-b", "");
     let mut child = sandbox.start(&["apply", "--node", "*", "--confirm", "--batch", "1"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun-b").exists());
@@ -434,6 +436,7 @@ fn what_a_killed_run_did_not_end_is_left_behind() {
     let plan: Value = serde_json::from_str(&dry.stdout).expect("JSON");
     assert_eq!((&plan["nodes"][0]["node"], &plan["nodes"][1]["node"]), (&"b".into(), &"c".into()));
     assert!(plan["nodes"][2].is_null(), "the node that ended well is no part of it");
+    sandbox.remove_node_file("busy");
     sandbox.suil(&["apply", "--failed", "--confirm"]).expect(0);
     assert_eq!(have(&sandbox, &FIVE, "1"), "a b c");
 }

@@ -3,8 +3,9 @@
 use crate::common::{
     node_sandbox::{NODE, NodeSandbox},
     processes::{CommandOutput, wait_until},
+    signals::send_signal,
 };
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::Signal;
 use serde_json::{Value, json};
 
 /// Creates a sandbox with three nodes that are this machine. Their modules are broken, which must not matter.
@@ -119,18 +120,17 @@ fn a_command_that_takes_too_long_is_ended() {
     let sandbox = sandbox();
     let begun = std::time::Instant::now();
     let ran = sandbox.suil(&["run", "--node", NODE, "--timeout", "1s", "--", "sleep", "77"]).expect(1);
-    assert!(begun.elapsed().as_secs() < 15 && ran.stderr.contains("took longer than 1 s"), "{}", ran.stderr);
+    assert!(begun.elapsed().as_secs() < 60 && ran.stderr.contains("took longer than 1 s"), "{}", ran.stderr);
 }
 
 #[test]
 fn an_interrupt_ends_what_runs_on_the_node() {
     let sandbox = sandbox();
-    let script = "touch @/begun; trap 'touch @/told' TERM; while :; do sleep 0.1; done"
+    let script = "trap 'touch @/told' TERM; touch @/begun; while :; do sleep 0.1; done"
         .replace('@', &sandbox.node().display().to_string());
     let child = sandbox.start(&["run", "--node", NODE, "--", &script]);
     wait_until("the command begins", || sandbox.node().join("begun").exists());
-    let pid = Pid::from_raw(child.id().try_into().expect("a number")).expect("a process");
-    kill_process(pid, Signal::INT).expect("a signal");
+    send_signal(&child, Signal::INT);
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(ran.stderr.contains("in the middle of the command, which was terminated"), "{}", ran.stderr);
     wait_until("the command was told", || sandbox.node().join("told").exists());

@@ -22,7 +22,7 @@ def resources(config):
     one = file("@/one", content = "1")
     return [
         one,
-        command("slow", run = "touch @/begun; sleep 3", unless = "test -e @/begun"),
+        command("slow", run = "touch @/begun; sleep 60", unless = "test -e @/begun"),
         command("react", run = "echo reacted >>@/log", triggered_by = [one]),
     ]
 "#;

@@ -3,7 +3,9 @@
 use crate::common::{
     node_sandbox::{NODE, NodeSandbox},
     processes::wait_until,
+    signals::deliver_signal,
 };
+use rustix::process::Signal;
 use serde_json::Value;
 use std::process::Command;
 
@@ -102,14 +104,16 @@ fn a_failed_run_is_reported_with_what_the_node_said() {
 }
 
 #[test]
-#[ignore = "needs python3 and procps"]
+#[ignore = "needs python3"]
 fn a_run_that_is_stopped_and_one_that_never_began_are_reported() {
     let sandbox = sandbox(
-        "command(\"slow\", run = \"touch @/begun; sleep 1\", creates = \"@/done\"), command(\"later\", run = \"true\", creates = \"@/later\")",
+        "command(\"slow\", run = \"touch @/begun; while [ -e @/hold ]; do sleep 0.1; done\", creates = \"@/done\"), command(\"later\", run = \"true\", creates = \"@/later\")",
     );
+    sandbox.write_node_file("hold", "");
     let child = sandbox.start(&[&["apply", "--role", "demo", "--confirm"], &BOTH[..]].concat());
     wait_until("the operation runs", || sandbox.node().join("begun").exists());
-    Command::new("kill").args(["-INT", &child.id().to_string()]).status().expect("kill");
+    deliver_signal(&child, Signal::INT);
+    sandbox.remove_node_file("hold");
     assert_eq!(child.wait_with_output().expect("an end").status.code(), Some(130));
     let cases = junit(&sandbox)[0]["cases"].clone();
     assert_eq!(cases[2][1][0][1], "not performed", "{cases}");

@@ -1,12 +1,17 @@
 //! `suil edit`.
 
 use super::secret_workspace::{COMMON, Key, blank, nest, read, recipients, seal, sealed, snapshot};
-use crate::common::{files::write_program, processes::wait_until, sandbox::Sandbox};
+use crate::common::{
+    files::write_program,
+    processes::wait_until,
+    sandbox::Sandbox,
+    signals::{deliver_signal, send_signal},
+};
+use rustix::process::Signal;
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::time::Duration;
 
 const FILE: &str = "data/nodes/n.yaml";
 
@@ -316,17 +321,15 @@ fn start(sandbox: &Sandbox, script: &str, anna: &Key) -> Child {
 }
 
 #[test]
-#[ignore = "needs procps"]
 fn a_signal_ends_the_edit_and_the_view_is_gone() {
     let anna = Key::new();
-    for signal in ["TERM", "HUP", "QUIT"] {
+    for signal in [Signal::TERM, Signal::HUP, Signal::QUIT] {
         let sandbox = sandbox(&anna, &text(&anna));
         let before = snapshot(&sandbox);
         let began = sandbox.path().join("../began");
         let child = start(&sandbox, &format!("touch {}; exec sleep 60", began.display()), &anna);
         wait_until("the editor begins", || began.exists());
-        let pid = child.id().to_string();
-        assert!(Command::new("kill").args([&format!("-{signal}"), &pid]).status().expect("kill").success());
+        send_signal(&child, signal);
         let output = child.wait_with_output().expect("an end");
         let said = String::from_utf8_lossy(&output.stderr);
         assert_eq!((output.status.code(), said.as_ref()), (Some(130), "suil: interrupted, nothing was written\n"));
@@ -336,7 +339,6 @@ fn a_signal_ends_the_edit_and_the_view_is_gone() {
 }
 
 #[test]
-#[ignore = "needs procps"]
 fn ctrl_c_is_for_the_editor() {
     let anna = Key::new();
     let sandbox = sandbox(&anna, &text(&anna));
@@ -349,8 +351,7 @@ fn ctrl_c_is_for_the_editor() {
     );
     let child = start(&sandbox, &script, &anna);
     wait_until("the editor begins", || began.exists());
-    assert!(Command::new("kill").args(["-INT", &child.id().to_string()]).status().expect("kill").success());
-    std::thread::sleep(Duration::from_millis(200));
+    deliver_signal(&child, Signal::INT);
     fs::write(&go, "").expect("a file");
     let output = child.wait_with_output().expect("an end");
     assert_eq!(String::from_utf8_lossy(&output.stdout), format!("1 secret changed in {FILE}\n"));

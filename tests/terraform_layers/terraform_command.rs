@@ -1,10 +1,11 @@
 //! Tests that `suil infra terraform` passes arguments, streams, exit codes and signals through.
 
 use crate::common::{
-    layer_sandbox::{LayerSandbox, child_pid, file_has_line, send_signal},
+    layer_sandbox::{LayerSandbox, file_has_line},
     processes::wait_until,
+    signals::send_signal,
 };
-use rustix::process::{Signal, kill_process_group};
+use rustix::process::{Pid, Signal, kill_process_group};
 use std::os::unix::process::ExitStatusExt;
 
 const LAYER: &str = "stacks/kiln/layers/harbor";
@@ -180,7 +181,7 @@ resource "terraform_data" "slow" {
         let out = sandbox.path(LAYER).join("stacks.out");
         let mut child = sandbox.start(LAYER, &["terraform", "apply", "-auto-approve", "-no-color"]);
         wait_until("the apply runs", || out.join("ready").exists());
-        kill_process_group(child_pid(&child), Signal::INT).expect("a group");
+        kill_process_group(Pid::from_child(&child), Signal::INT).expect("a group");
         assert_eq!(child.wait().expect("an end").code(), Some(1));
         let told = sandbox.read("stdout") + &sandbox.read("stderr");
         assert!(told.contains("Interrupt received") && !told.contains("Two interrupts"), "{told}");

@@ -5,7 +5,9 @@ mod deferred_layers;
 use crate::common::{
     node_sandbox::{NODE, NodeSandbox, give_to_nobody},
     processes::{CommandOutput, wait_until},
+    signals::deliver_signal,
 };
+use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -427,11 +429,6 @@ fn slow() -> NodeSandbox {
     sandbox
 }
 
-fn interrupt(child: &std::process::Child) {
-    let pid = rustix::process::Pid::from_raw(child.id().try_into().expect("a number")).expect("a process");
-    rustix::process::kill_process(pid, rustix::process::Signal::INT).expect("it runs");
-}
-
 #[test]
 #[ignore = "needs Terraform"]
 fn a_layer_that_is_being_applied_is_applied_to_its_end_when_the_run_is_interrupted() {
@@ -439,8 +436,7 @@ fn a_layer_that_is_being_applied_is_applied_to_its_end_when_the_run_is_interrupt
     let layer = sandbox.path().join("infra/stacks/kiln/layers/harbor");
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("Terraform applies", || layer.join("begun").exists());
-    interrupt(&child);
-    std::thread::sleep(std::time::Duration::from_millis(300));
+    deliver_signal(&child, Signal::INT);
     fs::remove_file(layer.join("trap")).expect("removed");
     let ran = sealed(&sandbox, CommandOutput::from(child.wait_with_output().expect("an end"))).expect(130);
     assert_eq!(sandbox.outcome(), "done", "{}{}", ran.stdout, ran.stderr);
@@ -455,9 +451,8 @@ fn a_layer_that_is_left_alone_is_in_doubt_and_the_next_run_takes_its_lock_over()
     let layer = sandbox.path().join("infra/stacks/kiln/layers/harbor");
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("Terraform applies", || layer.join("begun").exists());
-    interrupt(&child);
-    std::thread::sleep(std::time::Duration::from_millis(300));
-    interrupt(&child);
+    deliver_signal(&child, Signal::INT);
+    deliver_signal(&child, Signal::INT);
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert_eq!(sandbox.outcome(), "in doubt", "{}{}", ran.stdout, ran.stderr);
     // Terraform is still running, and its state is locked.

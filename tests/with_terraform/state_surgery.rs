@@ -467,7 +467,7 @@ fn an_interrupt_waits_for_the_pushes_and_a_second_one_does_not() {
     assert!(left.stderr.starts_with("suil: interrupted, no plan was made\n"), "{left:?}");
     assert_eq!((tree.held("harbor").0.len(), tree.held("harbor_blue").0.len()), (3, 2));
     tree.well(&["undo"]);
-    let tool = tree.stand_in(&strike("sleep 0.1; kill -TERM $PPID; sleep 60"));
+    let tool = tree.stand_in(&strike("while sleep 0.1; do kill -TERM $PPID || exit; done"));
     let left = tree.surgery_with(&[("STACKS_TERRAFORM_PATH", &tool)], &shift);
     assert_eq!(left.status, 130, "{left:?}");
     assert!(left.stderr.contains("suil was interrupted twice: no state was restored"), "{left:?}");

@@ -1,10 +1,9 @@
 //! Tests stacks and layers that were removed from the tree.
 
 use super::{PATH, code, count, git, states};
-use crate::common::{files::write_program, sandbox::Sandbox};
+use crate::common::{files::write_program, processes::wait_until, sandbox::Sandbox};
 use std::fs;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 use suil_base::core::PlainValue;
 
 /// Returns a resource that runs this command when it is destroyed.
@@ -18,7 +17,7 @@ fn destroyed(command: &str) -> String {
 fn mixed() -> Sandbox {
     let sandbox = Sandbox::new().set("PATH", PATH);
     let (ferry, kiln, top) = (
-        destroyed("while [ -e ../../../../../hold ]; do sleep 0.1; done; echo ferry >> ../../../../../log"),
+        destroyed("cd ../../../../..; while [ -e hold ]; do echo ferry >> waits; sleep 0.1; done; echo ferry >> log"),
         destroyed("echo kiln >> ../../../../../log"),
         destroyed("echo top >> ../../log"),
     );
@@ -255,14 +254,8 @@ fn what_a_killed_destroy_left_is_removed_by_a_later_run_and_never_while_terrafor
         .stderr(Stdio::null())
         .spawn()
         .expect("suil starts");
-    let begun = Instant::now();
-    let applies = || sandbox.run(&["infra", "runs", "--output", "json"]).stdout.contains("\"applying\": 1");
-    while !(log(&sandbox) == "top " && applies()) {
-        assert!(begun.elapsed() < Duration::from_secs(60), "it never came so far");
-        std::thread::sleep(Duration::from_millis(50));
-    }
-    // Terraform has started the command of `ferry` by now.
-    std::thread::sleep(Duration::from_millis(500));
+    wait_until("Terraform destroys `ferry`", || sandbox.path().join("waits").exists());
+    assert_eq!(log(&sandbox), "top ");
     child.kill().expect("killed");
     child.wait().expect("ended");
     let runs = PlainValue::from_json(&sandbox.run(&["infra", "runs", "--output", "json"]).stdout).expect("JSON");
