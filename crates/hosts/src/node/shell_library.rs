@@ -1,20 +1,21 @@
 //! Selects the shell functions that a text needs, since a node's shell spends milliseconds on all of them.
 
 use super::session_program::{read_function_name, strip_comments};
-use std::collections::HashMap;
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 /// Shell code as a list of functions, with the code between them.
 pub(super) struct ShellLibrary {
     parts: Vec<LibraryPart>,
     /// The functions by name.
-    functions: HashMap<&'static str, usize>,
+    functions: BTreeMap<&'static [u8], usize>,
 }
 
 struct LibraryPart {
     is_function: bool,
     text: String,
-    /// The functions that it may call.
-    calls: Vec<usize>,
+    /// The functions that it may call. They are searched when the part is first selected, since most parts never are.
+    calls: OnceLock<Vec<usize>>,
 }
 
 /// The parts of a library that a node has.
@@ -25,7 +26,7 @@ impl ShellLibrary {
     /// Splits texts in which a function begins with a line `name() {` and ends with a line `}`, both without a margin, and
     /// has an empty line after it.
     pub fn new(texts: &[&'static str]) -> ShellLibrary {
-        let mut library = ShellLibrary { parts: Vec::new(), functions: HashMap::new() };
+        let mut library = ShellLibrary { parts: Vec::new(), functions: BTreeMap::new() };
         for text in texts {
             let mut between = String::new();
             let mut lines = text.lines();
@@ -47,30 +48,29 @@ impl ShellLibrary {
                     function.push('\n');
                     ended = line == "}" || line == ")";
                 }
-                library.functions.insert(name, library.parts.len());
+                library.functions.insert(name.as_bytes(), library.parts.len());
                 library.add_part(true, &function);
             }
             library.add_part(false, &between);
         }
-        let calls: Vec<Vec<usize>> = library.parts.iter().map(|part| library.find_calls(&part.text)).collect();
-        library.parts.iter_mut().zip(calls).for_each(|(part, calls)| part.calls = calls);
         library
     }
 
     fn add_part(&mut self, is_function: bool, text: &str) {
-        self.parts.push(LibraryPart { is_function, text: strip_comments(text), calls: Vec::new() });
+        self.parts.push(LibraryPart { is_function, text: strip_comments(text), calls: OnceLock::new() });
     }
 
     /// The functions whose names are in `text`. A word such as `facts_package_` before a variable names all functions
     /// that begin with it.
     fn find_calls(&self, text: &str) -> Vec<usize> {
-        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+        let words = text.as_bytes().split(|byte| !matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'_'));
         let mut found = Vec::new();
-        for word in words {
+        for word in words.filter(|word| !word.is_empty()) {
             if let Some(at) = self.functions.get(word) {
                 found.push(*at);
-            } else if word.len() > 1 && word.ends_with('_') {
-                found.extend(self.functions.iter().filter(|(name, _)| name.starts_with(word)).map(|(_, at)| *at));
+            } else if let [_, .., b'_'] = word {
+                let named = self.functions.range(word..).take_while(|(name, _)| name.starts_with(word));
+                found.extend(named.map(|(_, at)| *at));
             }
         }
         found
@@ -85,7 +85,7 @@ impl ShellLibrary {
             if let (Some(known), Some(part)) = (selected.get_mut(at), self.parts.get(at))
                 && !std::mem::replace(known, true)
             {
-                waiting.extend(&part.calls);
+                waiting.extend(part.calls.get_or_init(|| self.find_calls(&part.text)));
             }
         }
         LibrarySelection(selected)
