@@ -7,11 +7,14 @@ mod module_fetcher;
 use super::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, Paint, TextTable};
 use module_fetcher::ModuleFetcher;
-use rustix::fs::{FlockOperation, flock};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use suil_base::core::{
-    Place, PlainValue, Problem, Problems, Result, file_tree::DiskTree, nearest::find_nearest, problem,
+    Place, PlainValue, Problem, Problems, Result,
+    file_lock::{FileLock, LockMode},
+    file_tree::DiskTree,
+    nearest::find_nearest,
+    problem,
     problem::ProblemKind,
 };
 use suil_hosts::library::{
@@ -42,7 +45,8 @@ pub fn install_modules(policy: &LockPolicy, context: &CliContext) -> CliResult {
     let store = ModuleStore::new(&root);
     let folder = store.create_folder()?;
     let lock = File::open(&folder).map_err(|e| Problem::io("open", &folder, &e))?;
-    flock(&lock, FlockOperation::NonBlockingLockExclusive).map_err(|_| {
+    let lock = FileLock::try_take(&lock, LockMode::Exclusive).map_err(|e| Problem::io("lock", &folder, &e))?;
+    let _lock = lock.ok_or_else(|| {
         Problem::new("another suil is installing modules in this workspace")
             .kind(ProblemKind::Refused)
             .help("wait until it ends, then try again")

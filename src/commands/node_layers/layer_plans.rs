@@ -1,13 +1,11 @@
 //! The saved plans of one process. They contain secrets in plain text, so they are in a private folder that is removed
 //! with the process.
 
-use rustix::fs::{FlockOperation, flock};
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
-use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
-use suil_base::core::{Cancellation, Mask, Problem, Result, file};
+use suil_base::core::{Cancellation, Mask, Problem, Result, file_lock::FileLock, folder_lock};
 use suil_terraform::driver::{
     TerraformTool, WorkingFolder,
     terraform_command::{self, TerraformCommand, TerraformCommandResult, TerraformObserver},
@@ -28,7 +26,7 @@ pub struct LayerPlans {
 /// The folder of this process. It is locked while the process is running.
 struct PlanFolder {
     folder: TempDir,
-    _lock: File,
+    _lock: FileLock,
 }
 
 /// A saved plan. Its file is removed when this value is dropped.
@@ -120,30 +118,21 @@ impl LayerPlans {
 
     /// Creates the folder of this process, and removes those of processes that have ended.
     fn create_folder(&self) -> Result<PlanFolder, Problem> {
-        if let Some(above) = self.folder.parent() {
-            file::ensure_private_folder(above)?;
-        }
-        file::ensure_private_folder(&self.folder)?;
         let failed = |e: std::io::Error| Problem::io("make a folder in", &self.folder, &e);
-        // Held until this process has locked its own folder, so that no other process removes it as abandoned.
-        let _all = lock_folder(&self.folder, FlockOperation::LockExclusive).map_err(failed)?;
-        for entry in std::fs::read_dir(&self.folder).map_err(failed)?.flatten() {
-            let gone = lock_folder(&entry.path(), FlockOperation::NonBlockingLockExclusive).is_ok();
-            if gone && !is_running(&entry.path()) {
+        for (abandoned, _lock) in folder_lock::lock_abandoned_folders(&self.folder).map_err(failed)? {
+            if !is_running(&abandoned) {
                 // If this fails, the next process tries again.
-                let _ = std::fs::remove_dir_all(entry.path());
+                let _ = std::fs::remove_dir_all(abandoned);
             }
         }
-        let folder = file::create_temporary_folder(&self.folder, "run-").map_err(failed)?;
-        let lock = lock_folder(folder.path(), FlockOperation::NonBlockingLockExclusive).map_err(failed)?;
+        let (folder, lock) = folder_lock::create_locked_folder(&self.folder).map_err(failed)?;
         Ok(PlanFolder { folder, _lock: lock })
     }
 
     /// True while a program is running that an ended process has left there.
     pub fn is_left_running(&self) -> bool {
-        let entries = std::fs::read_dir(&self.folder).into_iter().flatten().flatten().map(|entry| entry.path());
-        let gone = |path: &PathBuf| lock_folder(path, FlockOperation::NonBlockingLockExclusive).is_ok();
-        entries.filter(gone).any(|path| is_running(&path))
+        let abandoned = || folder_lock::lock_abandoned_folders(&self.folder).unwrap_or_default();
+        self.folder.is_dir() && abandoned().iter().any(|(folder, _lock)| is_running(folder))
     }
 
     /// Stores a plan, and replaces an older one of the same layer. `digest` is that of its actions.
@@ -182,12 +171,6 @@ fn is_running(folder: &Path) -> bool {
     outputs
         .filter_map(|path| path.file_stem()?.to_str().map(str::to_owned))
         .any(|name| terraform_command::is_running(folder, &name))
-}
-
-fn lock_folder(folder: &Path, how: FlockOperation) -> std::io::Result<File> {
-    let folder = File::open(folder)?;
-    flock(&folder, how)?;
-    Ok(folder)
 }
 
 #[cfg(test)]

@@ -7,10 +7,10 @@
 mod extended_attributes;
 mod journal;
 
+use super::file_lock::{FileLock, LockMode};
 use super::problem::ProblemKind;
 use super::{Problem, Problems, Result, digest, file};
 use journal::{JournalEntry, JournalState, UpdateJournal};
-use rustix::fs::{FlockOperation, flock};
 use std::fs;
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
@@ -42,8 +42,7 @@ pub enum RecoveryResult {
 #[derive(Debug)]
 pub struct AtomicUpdate {
     journal: UpdateJournal,
-    /// Holds the lock while it is open.
-    _lock: fs::File,
+    _lock: FileLock,
 }
 
 impl AtomicUpdate {
@@ -57,11 +56,11 @@ impl AtomicUpdate {
         let path = folder.join("swap.lock");
         let lock = fs::OpenOptions::new().create(true).append(true).mode(0o600).open(&path);
         let lock = lock.map_err(|e| Problem::io("open", &path, &e))?;
-        flock(&lock, FlockOperation::NonBlockingLockExclusive).map_err(|e| match e {
-            rustix::io::Errno::WOULDBLOCK => Problem::new("another suil is writing secrets in this workspace")
+        let lock = FileLock::try_take(&lock, LockMode::Exclusive).map_err(|e| Problem::io("lock", &path, &e))?;
+        let lock = lock.ok_or_else(|| {
+            Problem::new("another suil is writing secrets in this workspace")
                 .kind(ProblemKind::Refused)
-                .help("wait until it ends, then try again"),
-            e => Problem::io("lock", &path, &e.into()),
+                .help("wait until it ends, then try again")
         })?;
         let journal = UpdateJournal::new(folder);
         let left = recover_update(&journal)?;

@@ -100,13 +100,14 @@ mod tests {
         let room = tempfile::tempdir().expect("a folder");
         let path = room.path().join("x");
         assert_eq!(FileStamp::read(&path), None);
+        let before = ScanTime::now();
         fs::write(&path, "a").expect("written");
         let first = FileStamp::read(&path).expect("there");
         let top = DirHandle::open(room.path()).expect("a folder");
         assert_eq!(top.stamp("x", false).expect("there"), (first, false));
         assert_eq!(top.stamp("", true).expect("there"), (FileStamp::read(room.path()).expect("there"), true));
         assert!(top.stamp("y", true).is_err());
-        assert!(!first.is_reliable(ScanTime::now()));
+        assert!(!first.is_reliable(before) && !first.is_reliable(ScanTime(first.changed + TICK / 2)));
         std::thread::sleep(std::time::Duration::from_millis(80));
         assert!(first.is_reliable(ScanTime::now()));
         fs::write(&path, "b").expect("written");

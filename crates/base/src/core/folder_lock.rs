@@ -1,52 +1,44 @@
 //! Folders that belong to one process each: the next process removes what a killed one left.
 
 use super::file;
-use rustix::fs::{FlockOperation, flock};
+use super::file_lock::{FileLock, LockMode};
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
-/// The lock on a folder. It is released when this value is dropped.
-#[derive(Debug)]
-pub struct FolderLock(#[allow(dead_code, reason = "it is open, and that is all")] File);
-
 /// Creates a new folder in `all` for its owner alone, and locks it.
 ///
 /// # Errors
 /// It cannot be made.
-pub fn create_locked_folder(all: &Path) -> io::Result<(TempDir, FolderLock)> {
+pub fn create_locked_folder(all: &Path) -> io::Result<(TempDir, FileLock)> {
     let _whole = lock_parent_folder(all)?;
     let folder = super::file::create_temporary_folder(all, "")?;
-    let lock = File::open(folder.path())?;
-    flock(&lock, FlockOperation::LockExclusive)?;
-    Ok((folder, FolderLock(lock)))
+    let lock = FileLock::wait_for(&File::open(folder.path())?)?;
+    Ok((folder, lock))
 }
 
 /// Locks the folders in `all` that no process has locked.
 ///
 /// # Errors
 /// They cannot be listed.
-pub fn lock_abandoned_folders(all: &Path) -> io::Result<Vec<(PathBuf, FolderLock)>> {
+pub fn lock_abandoned_folders(all: &Path) -> io::Result<Vec<(PathBuf, FileLock)>> {
     let _whole = lock_parent_folder(all)?;
     let folders = fs::read_dir(all)?.flatten().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
     Ok(folders.filter_map(|entry| Some((entry.path(), try_lock_folder(&entry.path())?))).collect())
 }
 
 /// Locks a folder, if no other process has locked it.
-fn try_lock_folder(folder: &Path) -> Option<FolderLock> {
-    let lock = File::open(folder).ok()?;
-    flock(&lock, FlockOperation::NonBlockingLockExclusive).is_ok().then_some(FolderLock(lock))
+fn try_lock_folder(folder: &Path) -> Option<FileLock> {
+    FileLock::try_take(&File::open(folder).ok()?, LockMode::Exclusive).ok()?
 }
 
 /// Creates `all` and its parent, and keeps other processes from creating or finding folders in it.
-fn lock_parent_folder(all: &Path) -> io::Result<File> {
+fn lock_parent_folder(all: &Path) -> io::Result<FileLock> {
     for folder in [all.parent().unwrap_or(all), all] {
         file::ensure_private_folder(folder).map_err(|problem| io::Error::other(problem.what))?;
     }
-    let whole = File::open(all)?;
-    flock(&whole, FlockOperation::LockExclusive)?;
-    Ok(whole)
+    FileLock::wait_for(&File::open(all)?)
 }
 
 #[cfg(test)]

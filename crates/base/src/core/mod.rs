@@ -10,6 +10,7 @@ pub mod digest;
 pub mod digraph;
 pub mod duration;
 pub mod file;
+pub mod file_lock;
 pub mod file_stamp;
 pub mod file_tree;
 pub mod folder_lock;

@@ -137,7 +137,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_takes_too_long_is_ended_with_all_that_it_started() {
-        let returned = run("echo begun; sleep 30 & wait", Duration::from_millis(300)).await;
+        let returned = run("echo begun; sleep 30 & wait", Duration::from_secs(1)).await;
         assert!(returned.late && returned.status.is_none() && returned.seconds < 4.0, "{returned:?}");
         assert_eq!(returned.output, b"begun\n");
     }

@@ -132,13 +132,13 @@ mod tests {
         std::os::unix::fs::symlink("2026-10-02T12-00-00Z", at("latest")).expect("a link");
         fs::write(at("2026-10-03T12-00-00Z/lookups.yaml"), "{}").expect("a file");
         let log = fs::File::create(at("2026-10-04T12-00-00Z/events.jsonl")).expect("a file");
-        rustix::fs::flock(&log, rustix::fs::FlockOperation::LockExclusive).expect("a lock");
+        let lock = suil_base::core::file_lock::FileLock::wait_for(&log).expect("a lock");
         fs::create_dir(at("2026-10-notes")).expect("a folder");
         fs::create_dir(at(".new-x")).expect("a folder");
         fs::create_dir(at(".gone-2026-09-01T12-00-00Z")).expect("a folder");
         assert_eq!(after(&room, Some(0), None), ["05", "04", "03", "02"]);
         assert!(at("2026-10-notes").exists() && at(".new-x").exists() && !at(".gone-2026-09-01T12-00-00Z").exists());
-        drop(log);
+        drop(lock);
         assert_eq!(after(&room, Some(0), None), ["05", "03", "02"]);
     }
 

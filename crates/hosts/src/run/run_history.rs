@@ -13,11 +13,10 @@ pub use run_summary::{HostRunState, RunSummary};
 
 use super::run_recorder::{INCOMPLETE, VERSION};
 use chrono::{DateTime, NaiveDateTime, Utc};
-use rustix::fs::{FlockOperation, flock};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use suil_base::core::{PlainValue, Problem, file, run_list::RunList};
+use suil_base::core::{PlainValue, Problem, file, file_lock, run_list::RunList};
 
 /// The runs of a workspace.
 #[derive(Clone, Debug, Default)]
@@ -127,8 +126,7 @@ impl RunRecord {
 
     /// True while the suil that writes it is running.
     pub fn is_running(&self) -> bool {
-        let Ok(log) = fs::File::open(self.path.join("events.jsonl")) else { return false };
-        flock(&log, FlockOperation::NonBlockingLockShared) == Err(rustix::io::Errno::WOULDBLOCK)
+        file_lock::is_locked(&self.path.join("events.jsonl"))
     }
 
     /// `run.yaml`: the user, the command, the machine and the commit. `None` in an older record.

@@ -7,14 +7,13 @@ use super::observer::{HostRunEvent, HostRunObserver};
 use super::run_event_log::{RunEventLog, describe_event, round_to_milliseconds};
 use super::run_history::{RunRecord, parse_run_id};
 use chrono::{DateTime, Utc};
-use rustix::fs::{FlockOperation, flock};
 use std::fs;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
-use suil_base::core::{Mask, PlainValue, Problem, clock, file};
+use suil_base::core::{Mask, PlainValue, Problem, clock, file, file_lock::FileLock};
 
 /// The version of all formats in a record. It changes only if readers must change.
 pub const VERSION: i64 = 1;
@@ -35,6 +34,8 @@ pub struct RunRecorder {
     before: Duration,
     /// Problems that do not belong to a node.
     beside: Mutex<Vec<String>>,
+    /// Tells other processes that the run goes on.
+    _lock: Option<FileLock>,
 }
 
 /// The content of `run.yaml`, written before anything changes.
@@ -108,7 +109,7 @@ impl NewRunRecord<'_> {
         write_new_file(&aside.path().join(RESERVE), &" ".repeat(SUMMARY + SUMMARY_NODE * nodes.len()))?;
         let log = fs::OpenOptions::new().append(true).open(&events).map_err(|e| Problem::io("open", &events, &e))?;
         // Not every file system has locks. Without one, a running run looks like a killed one.
-        let _ = flock(&log, FlockOperation::NonBlockingLockExclusive);
+        let lock = FileLock::wait_for(&log).ok();
         let folder =
             move_into_place(runs, aside, find_next_id(runs, at), |id| write_first_event(&log, id, at, about, mask))?;
         link_latest(runs, &folder)?;
@@ -121,6 +122,7 @@ impl NewRunRecord<'_> {
             begun: clock::instant(),
             before: about.before,
             beside: Mutex::default(),
+            _lock: lock,
         })
     }
 }

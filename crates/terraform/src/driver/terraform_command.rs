@@ -9,7 +9,6 @@ use super::logged_start::log_start;
 use super::terraform_errors::needs_init;
 use super::terraform_tool::set_unattended;
 use super::{TerraformTool, WorkingFolder, to_exit_code};
-use rustix::fs::{FlockOperation, flock};
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use std::ffi::{OsStr, OsString};
 use std::fs::{File, OpenOptions};
@@ -18,7 +17,7 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
-use suil_base::core::{Cancellation, Problem, clock, file};
+use suil_base::core::{Cancellation, Problem, clock, file, file_lock};
 
 /// The time for an interrupted program to end.
 pub const PATIENCE: Duration = Duration::from_secs(120);
@@ -139,10 +138,7 @@ impl TerraformTool {
 
 /// True while a program is running that a [`TerraformCommand`] with this name started in `logs`.
 pub fn is_running(logs: &Path, name: &str) -> bool {
-    match File::open(stdout_path(logs, name)) {
-        Ok(found) => flock(&found, FlockOperation::NonBlockingLockExclusive).is_err(),
-        Err(_) => false,
-    }
+    file_lock::is_locked(&stdout_path(logs, name))
 }
 
 /// True while a program is running that a [`TerraformCommand`] with a name that ends in `.<step>` started in `logs`.
@@ -201,8 +197,8 @@ fn run_command(
     file::ensure_private_folder(job.logs)?;
     let (out, err) = (stdout_path(job.logs, job.name), stderr_path(job.logs, job.name));
     let (stdout, stderr) = (create_log(&out)?, create_log(&err)?);
-    flock(&stdout, FlockOperation::NonBlockingLockExclusive)
-        .map_err(|e| Problem::io("lock", &out, &std::io::Error::from(e)))?;
+    // No `FileLock`: this lock must stay when suil closes its copies of the file.
+    stdout.lock().map_err(|e| Problem::io("lock", &out, &e))?;
     command.args(&job.arguments).stdin(Stdio::null()).process_group(0);
     let same = |file: &File, path: &Path| file.try_clone().map_err(|e| Problem::io("open", path, &e));
     command.stdout(Stdio::from(same(&stdout, &out)?)).stderr(Stdio::from(same(&stderr, &err)?));
@@ -337,10 +333,11 @@ mod tests {
         let cancellation = Cancellation::default();
         cancellation.request();
         cancellation.request();
-        let mut job = job(logs.path(), "trap '' INT; sleep 0.4; echo over");
+        let mut job = job(logs.path(), "trap '' INT; until [ -e go ]; do sleep 0.05; done; echo over");
         job.precious = true;
         let ended = TerraformTool::new("sh").script(logs.path(), &job, &cancellation, &()).expect("it runs");
         assert!(ended.left && is_running(logs.path(), "it") && !is_running(logs.path(), "other"));
+        std::fs::write(logs.path().join("go"), "").expect("a file");
         let begun = clock::instant();
         while is_running(logs.path(), "it") {
             assert!(begun.elapsed() < Duration::from_secs(20));

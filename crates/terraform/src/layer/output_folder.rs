@@ -8,14 +8,14 @@ pub use preserved_files::is_state_file;
 pub use private_output::{fill_private_folder, is_terraform_input};
 
 use super::output_entries::{OutputEntries, OutputEntry};
-use rustix::fs::{CWD, FlockOperation, RenameFlags, flock, renameat_with};
+use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::ffi::OsString;
 use std::fs;
 use std::io::ErrorKind::{AlreadyExists, NotFound};
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
-use suil_base::core::{Problem, Problems, Result};
+use suil_base::core::{Problem, Problems, Result, file_lock::FileLock};
 
 /// An output folder that is being replaced. Only one process can do that at a time; others wait.
 struct OutputFolder {
@@ -25,7 +25,7 @@ struct OutputFolder {
     aside: PathBuf,
     /// The old folder, if the file system cannot swap two folders in one step.
     old: PathBuf,
-    _lock: Option<fs::File>,
+    _lock: Option<FileLock>,
 }
 
 /// Replaces the output folder at `path` by one with `entries` and the files that are kept of the old one. `label` names
@@ -66,13 +66,7 @@ impl OutputFolder {
         fs::create_dir_all(parent)?;
         let lock = fs::File::open(parent)?;
         // Some network file systems cannot lock folders. There, the user must not run two renders at once.
-        let lock = loop {
-            match flock(&lock, FlockOperation::LockExclusive) {
-                Ok(()) => break Some(lock),
-                Err(rustix::io::Errno::INTR) => {}
-                Err(_) => break None,
-            }
-        };
+        let lock = FileLock::wait_for(&lock).ok();
         let beside = |end: &str| {
             let mut hidden = OsString::from(".");
             hidden.push(name);

@@ -3,13 +3,16 @@
 
 use super::{StackEnvironment, TerraformStack};
 use crate::hcl::{self, RemoteStateCode};
-use rustix::fs::{FlockOperation, flock};
 use std::collections::BTreeSet;
-use std::fs::{self, File, OpenOptions};
+use std::fs::{self, OpenOptions};
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use suil_base::core::{Cancellation, FileId, Problem, digest, file, problem::ProblemKind};
+use suil_base::core::{
+    Cancellation, FileId, Problem, digest, file,
+    file_lock::{FileLock, LockMode},
+    problem::ProblemKind,
+};
 
 /// The parts of a stack's code that affect `init`.
 pub struct InitRequirements {
@@ -113,8 +116,7 @@ impl InitRequirements {
         file::ensure_private_folder(&work)?;
         let folder = digest::sha256(stack.tree_folder(environment).as_os_str().as_encoded_bytes());
         let name = format!("init-{}.lock", folder.get(..16).unwrap_or(&folder));
-        let folder =
-            wait_for_lock(&work.join(name), FlockOperation::NonBlockingLockExclusive, &environment.cancellation)?;
+        let folder = wait_for_lock(&work.join(name), LockMode::Exclusive, &environment.cancellation)?;
         if let Some(plugins) = &environment.plugins {
             file::ensure_private_folder(plugins)?;
         }
@@ -123,11 +125,11 @@ impl InitRequirements {
             false => {
                 let filled =
                     !self.far && environment.plugins.as_deref().is_some_and(|plugins| self.are_cached(stack, plugins));
-                let how = match filled {
-                    true => FlockOperation::NonBlockingLockShared,
-                    false => FlockOperation::NonBlockingLockExclusive,
+                let mode = match filled {
+                    true => LockMode::Shared,
+                    false => LockMode::Exclusive,
                 };
-                Some(wait_for_lock(&work.join("plugins.lock"), how, &environment.cancellation)?)
+                Some(wait_for_lock(&work.join("plugins.lock"), mode, &environment.cancellation)?)
             }
         };
         Ok(InitLock { _folder: folder, _cache: cache })
@@ -156,8 +158,8 @@ impl InitRequirements {
 
 /// The locks for running `init`. They are released when this value is dropped.
 pub struct InitLock {
-    _folder: File,
-    _cache: Option<File>,
+    _folder: FileLock,
+    _cache: Option<FileLock>,
 }
 
 fn stamp_path(stack: &TerraformStack) -> PathBuf {
@@ -168,20 +170,17 @@ fn stamp_path(stack: &TerraformStack) -> PathBuf {
 const PAUSE: Duration = Duration::from_millis(20);
 
 /// Waits for a lock, which another process may hold for minutes, until a stop is requested.
-fn wait_for_lock(path: &Path, how: FlockOperation, cancellation: &Cancellation) -> Result<File, Problem> {
+fn wait_for_lock(path: &Path, mode: LockMode, cancellation: &Cancellation) -> Result<FileLock, Problem> {
     let file = OpenOptions::new().create(true).append(true).mode(0o600).open(path);
     let file = file.map_err(|e| Problem::io("open", path, &e))?;
     loop {
-        match flock(&file, how) {
-            Ok(()) => return Ok(file),
-            Err(rustix::io::Errno::INTR) => {}
-            Err(rustix::io::Errno::WOULDBLOCK) if cancellation.is_requested() => {
-                let problem = Problem::new("interrupted while waiting for another `init`");
-                return Err(problem.kind(ProblemKind::Interrupted));
-            }
-            Err(rustix::io::Errno::WOULDBLOCK) => std::thread::sleep(PAUSE),
-            Err(e) => return Err(Problem::io("lock", path, &std::io::Error::from(e))),
+        if let Some(lock) = FileLock::try_take(&file, mode).map_err(|e| Problem::io("lock", path, &e))? {
+            return Ok(lock);
         }
+        if cancellation.is_requested() {
+            return Err(Problem::new("interrupted while waiting for another `init`").kind(ProblemKind::Interrupted));
+        }
+        std::thread::sleep(PAUSE);
     }
 }
 
@@ -208,7 +207,7 @@ mod tests {
     fn a_lock_that_another_holds_is_waited_for_until_a_stop_is_asked_for() {
         let room = tempfile::tempdir().expect("a folder");
         let (path, cancellation) = (room.path().join("lock"), Cancellation::default());
-        let take = || wait_for_lock(&path, FlockOperation::NonBlockingLockExclusive, &cancellation);
+        let take = || wait_for_lock(&path, LockMode::Exclusive, &cancellation);
         let held = take().expect("free");
         std::thread::scope(|scope| {
             let waits = scope.spawn(take);

@@ -18,6 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use suil_base::core::{
     Problem, Problems, Result,
+    file_lock::FileLock,
     file_tree::{FileTree, note_revision},
     folder_lock,
     problem::ProblemKind,
@@ -42,7 +43,7 @@ pub struct RestoredStacks {
     pub dependents: Vec<String>,
     units: BTreeMap<String, TerraformStack>,
     root: PathBuf,
-    pictures: Vec<(PathBuf, folder_lock::FolderLock)>,
+    pictures: Vec<(PathBuf, FileLock)>,
 }
 
 impl RestoredStacks {

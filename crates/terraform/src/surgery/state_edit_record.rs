@@ -4,12 +4,15 @@
 use super::terraform_state::TerraformState;
 use crate::layer::StackLayer;
 use chrono::{DateTime, Duration, Utc};
-use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use suil_base::core::{Problem, Result, clock, file, problem::ProblemKind};
+use suil_base::core::{
+    Problem, Result, clock, file,
+    file_lock::{self, FileLock, LockMode},
+    problem::ProblemKind,
+};
 
 /// The number of records that are kept, whatever their age.
 const KEPT: usize = 20;
@@ -111,7 +114,7 @@ pub struct StateEditRecord {
     pub manifest: StateEditManifest,
     folder: PathBuf,
     /// Locked while the edit is running.
-    lock: Option<fs::File>,
+    lock: Option<FileLock>,
 }
 
 /// The folder with the records of the tree at `root`.
@@ -151,7 +154,7 @@ impl StateEditRecord {
         }
         let (id, folder) = create_record_folder(&home, &manifest)?;
         let mut record = StateEditRecord { id, manifest, folder, lock: None };
-        record.lock = Some(record.take_lock()?);
+        record.lock = record.take_lock()?;
         for (at, bytes) in states.iter().enumerate() {
             if let Some(bytes) = bytes {
                 file::write(&record.folder.join(file_name(at)), bytes, 0o600)?;
@@ -161,16 +164,14 @@ impl StateEditRecord {
         Ok(record)
     }
 
-    fn take_lock(&self) -> Result<fs::File, Problem> {
+    fn take_lock(&self) -> Result<Option<FileLock>, Problem> {
         let path = self.folder.join("lock");
         let lock = fs::OpenOptions::new().create(true).append(true).mode(0o600).open(&path);
         let lock = lock.map_err(|e| Problem::io("open", &path, &e))?;
-        match flock(&lock, FlockOperation::NonBlockingLockExclusive) {
-            Err(rustix::io::Errno::WOULDBLOCK) => {
-                Err(Problem::new(format!("surgery `{}` is still running", self.id)).kind(ProblemKind::Refused))
-            }
+        match FileLock::try_take(&lock, LockMode::Exclusive) {
+            Ok(None) => Err(Problem::new(format!("surgery `{}` is still running", self.id)).kind(ProblemKind::Refused)),
             // Some network file systems have no locks. There, a running edit looks interrupted.
-            _ => Ok(lock),
+            lock => Ok(lock.unwrap_or_default()),
         }
     }
 
@@ -180,7 +181,7 @@ impl StateEditRecord {
     /// The edit is still running.
     pub fn acquire(&mut self) -> Result<(), Problem> {
         if self.lock.is_none() {
-            self.lock = Some(self.take_lock()?);
+            self.lock = self.take_lock()?;
         }
         Ok(())
     }
@@ -263,7 +264,9 @@ impl StateEditRecord {
 
     /// True if it has no result and is not running.
     pub fn is_cut_off(&self) -> bool {
-        self.manifest.outcome == StateEditOutcome::Open && self.lock.is_none() && self.take_lock().is_ok()
+        self.manifest.outcome == StateEditOutcome::Open
+            && self.lock.is_none()
+            && !file_lock::is_locked(&self.folder.join("lock"))
     }
 }
 

@@ -5,7 +5,7 @@ use crate::layer::StackLayer;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use suil_base::core::{file, folder_lock};
+use suil_base::core::{file, file_lock::FileLock, folder_lock};
 use tempfile::TempDir;
 
 /// The parent of these folders, relative to the root of the tree. If it is not writable, a temporary folder is used.
@@ -18,7 +18,7 @@ pub struct StateFolder {
     /// valid.
     inside: bool,
     count: AtomicUsize,
-    _hold: Option<folder_lock::FolderLock>,
+    _hold: Option<FileLock>,
 }
 
 impl StateFolder {
@@ -60,7 +60,7 @@ impl StateFolder {
 }
 
 /// Creates a folder for this run in `states`, and removes the abandoned ones.
-fn create_in_tree(states: &Path) -> std::io::Result<(TempDir, Option<folder_lock::FolderLock>)> {
+fn create_in_tree(states: &Path) -> std::io::Result<(TempDir, Option<FileLock>)> {
     for (dead, _hold) in folder_lock::lock_abandoned_folders(states)? {
         // A failure to remove it is harmless.
         let _ = fs::remove_dir_all(dead);
