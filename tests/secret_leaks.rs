@@ -17,7 +17,7 @@ use std::fs;
 use std::io::Write;
 use std::path::Path;
 use std::process::Stdio;
-use std::sync::{LazyLock, Mutex, MutexGuard};
+use std::sync::{LazyLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 const IDENTITY: &str = "AGE-SECRET-KEY-12GYFDP8EJUL8X9LYVLFEDFMTRPFRA8EF9U5LW70KL0UJL3R60FPSCTX67M";
 const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
@@ -107,11 +107,11 @@ fn sealed_folder(folder: &Path) {
     }
 }
 
-/// Returns the places where a session may have its private folder.
-fn private_folders() -> Vec<std::path::PathBuf> {
-    let mut parents: Vec<std::path::PathBuf> =
-        ["/run", "/var/lib", "/dev/shm", "/tmp", "/var/tmp"].map(Into::into).into();
+/// Returns the private folders of sessions, in every place where those of the sandbox may be.
+fn private_folders(sandbox: &NodeSandbox) -> Vec<std::path::PathBuf> {
+    let mut parents = vec![sandbox.runtime_folder()];
     parents.extend(fs::read_dir("/run/user").into_iter().flatten().flatten().map(|entry| entry.path()));
+    parents.extend(["/run", "/var/lib", "/dev/shm", "/tmp", "/var/tmp"].map(Into::into));
     let entries = parents.iter().filter_map(|parent| fs::read_dir(parent).ok()).flatten().flatten();
     let of_a_session = |name: &str| {
         name.strip_prefix("suil-")
@@ -152,7 +152,7 @@ fn look(sandbox: &NodeSandbox, ran: CommandOutput) -> CommandOutput {
     sealed("stderr", ran.stderr.as_bytes());
     sealed_folder(&sandbox.path());
     // A session whose connection was cut removes its folder itself.
-    wait_until("the node's private folders are gone", || private_folders().is_empty() || !holds(&private_folders()));
+    wait_until("the node's private folders are gone", || !holds(&private_folders(sandbox)));
     ran
 }
 
@@ -161,10 +161,17 @@ fn holds(folders: &[std::path::PathBuf]) -> bool {
     texts.any(|text| find_canary(&String::from_utf8_lossy(&text)).is_some())
 }
 
-/// Lets one test run at a time, because a test could take the private folder of another for its own.
-fn alone() -> MutexGuard<'static, ()> {
-    static ALONE: Mutex<()> = Mutex::new(());
-    ALONE.lock().unwrap_or_else(|e| e.into_inner())
+/// Some tests put canaries into the arguments of programs on purpose, and others search all processes for canaries.
+static PROCESSES: RwLock<()> = RwLock::new(());
+
+/// Lets a test search all processes.
+fn alone() -> RwLockWriteGuard<'static, ()> {
+    PROCESSES.write().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Lets a test use the canaries while no other searches all processes.
+fn beside_others() -> RwLockReadGuard<'static, ()> {
+    PROCESSES.read().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Runs a command with its log, and searches for the canaries.
@@ -239,7 +246,7 @@ fn through_all(sandbox: &NodeSandbox, applied: i32) {
 
 #[test]
 fn no_plaintext_leaves_on_the_whole_path() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = nest(
         r#"
 def resources(config):
@@ -282,7 +289,7 @@ def deploy(config, facts, force):
 
 #[test]
 fn no_plaintext_leaves_by_what_fails() {
-    let _alone = alone();
+    let _turn = beside_others();
     let faults = [
         "command(\"f\", run = \"cat @/all; cat @/all >&2; exit 1\", unless = \"false\")",
         "command(\"f\", run = \"exec '%s'\" % config.quoted.replace(\"'\", \"\"), unless = \"false\")",
@@ -321,7 +328,7 @@ fn no_plaintext_leaves_by_what_fails() {
 
 #[test]
 fn no_plaintext_leaves_by_facts_and_checks() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = nest(
         r#"
 def resources(config):
@@ -347,7 +354,7 @@ def check(config, facts):
 
 #[test]
 fn a_secret_in_a_field_that_is_none_is_an_error_without_it() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = nest("def resources(config):\n    return []\n");
     sandbox.module(
         "canary",
@@ -363,7 +370,7 @@ fn a_secret_in_a_field_that_is_none_is_an_error_without_it() {
 /// If a filter or the code changed a secret beyond recognition, suil cannot mask it, so it does not show the line.
 #[test]
 fn no_plaintext_leaves_by_a_line_that_is_made_from_a_secret() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = nest(
         r#"
 def resources(config):
@@ -398,7 +405,7 @@ def resources(config):
 
 #[test]
 fn without_a_key_every_offline_command_shows_that_there_is_none() {
-    let _alone = alone();
+    let _turn = beside_others();
     let mut sandbox = nest("def resources(config):\n    return []\n");
     sandbox.set("SUIL_AGE_KEY", "");
     let shown = run(&sandbox, &["config", "--node", NODE]).expect(0);
@@ -457,7 +464,7 @@ fn no_plaintext_leaves_by_the_upkeep_of_secrets() {
 
 #[test]
 fn decrypt_prints_the_plaintext_and_nothing_else_does() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = nest("def resources(config):\n    return []\n");
     let data = sandbox.read(&format!("data/nodes/{NODE}.yaml"));
     for (name, secret) in ALL {
@@ -489,7 +496,9 @@ def resources(config):
             sandbox.node().join(mark).exists()
         });
         processes();
-        for folder in private_folders() {
+        let folders = private_folders(&sandbox);
+        assert!(!folders.is_empty(), "the session has a private folder");
+        for folder in folders {
             sealed_folder(&folder);
         }
         sandbox.remove_node_file(mark);

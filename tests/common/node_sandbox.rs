@@ -1,7 +1,10 @@
 //! A workspace with one node that is this machine. suil runs in it without environment variables, without a terminal
 //! and without root, even if root runs the tests.
 
-use crate::common::{files::copy_program, processes::CommandOutput};
+use crate::common::{
+    files::copy_program,
+    processes::{CommandOutput, QUICK_TERRAFORM},
+};
 use serde_json::Value;
 use std::fs;
 use std::os::unix::process::CommandExt;
@@ -67,6 +70,11 @@ impl NodeSandbox {
         self.folder.path().join("node")
     }
 
+    /// Returns the folder with the node's lock and the private folders of its sessions.
+    pub fn runtime_folder(&self) -> PathBuf {
+        self.folder.path().join("run")
+    }
+
     pub fn read(&self, path: &str) -> String {
         let path = self.path().join(path);
         fs::read_to_string(&path).unwrap_or_else(|e| panic!("{}: {e}", path.display()))
@@ -120,9 +128,10 @@ impl NodeSandbox {
             .args(args)
             .current_dir(self.path())
             .env_clear()
+            .envs(QUICK_TERRAFORM)
             .env("HOME", self.folder.path().join("home"))
             // The lock of the node is in this folder, so each sandbox is a separate node.
-            .env("XDG_RUNTIME_DIR", self.folder.path().join("run"))
+            .env("XDG_RUNTIME_DIR", self.runtime_folder())
             .env("PATH", "/usr/bin:/bin")
             .env("COLUMNS", "120")
             .envs(self.variables.iter().cloned())

@@ -4,6 +4,9 @@ use serde_json::Value;
 use std::process::{Command, Output, Stdio};
 use std::time::{Duration, Instant};
 
+/// Terraform and OpenTofu run for a moment only, and spend a fifth of it on collecting garbage.
+pub const QUICK_TERRAFORM: [(&str, &str); 1] = [("GOGC", "off")];
+
 /// The exit code and the output of a program.
 #[derive(Debug, PartialEq, Eq)]
 pub struct CommandOutput {

@@ -54,7 +54,7 @@ fn the_second_one_stops_at_once() {
     assert!(!sandbox.node().join("ended").exists());
     assert_eq!(sandbox.outcome(), "in doubt");
     assert!(ran.stderr.contains("stopped in the middle of operation 2 of 3"), "{}", ran.stderr);
-    let run = sandbox.path().parent().expect("the sandbox").join("run");
+    let run = sandbox.runtime_folder();
     wait_until("the session ends", || std::fs::read_dir(&run).expect("a folder").count() == 0);
     sandbox.remove_node_file("hold");
     // A command that still ran would look for the file several times meanwhile.

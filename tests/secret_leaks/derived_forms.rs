@@ -1,7 +1,7 @@
 //! Tests the forms that templates and programs give a secret. `secret_forms.rs` of `suil-base` has the table of all
 //! forms.
 
-use super::{REPORTS, alone, files};
+use super::{REPORTS, beside_others, files};
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use std::fs;
 
@@ -31,7 +31,7 @@ exit 1
 
 #[test]
 fn nothing_that_is_made_of_a_secret_leaves() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = super::old_secrets::nest(&format!(
         "SCRIPT = r\"\"\"{SCRIPT}\"\"\"\n\ndef resources(config):\n    return [\n        file(\"@/made\", template = \"made.j2\", mode = \"0600\"),\n        command(\"log in\", run = SCRIPT % config.pw, unless = \"false\"),\n    ]\n"
     ));

@@ -1,6 +1,6 @@
 //! Tests that the log of `-vv` shows what suil sent, without the secrets in it.
 
-use super::{alone, files, old_secrets};
+use super::{beside_others, files, old_secrets};
 use crate::common::{
     files::write_program, layer_sandbox::LayerSandbox, node_sandbox::NODE, postgres_server, sandbox::Sandbox,
 };
@@ -17,7 +17,7 @@ fn check_log(log: &str, wanted: &[&str]) {
 
 #[test]
 fn no_secret_leaves_by_a_script_that_quotes_it_several_times() {
-    let _alone = alone();
+    let _turn = beside_others();
     for secret in [r#"Zebra's "5%" \ $x & Zebra"#, "Zebra's first\n\tZebra's \\ second\n"] {
         let sandbox = old_secrets::nest(
             r#"

@@ -1,7 +1,7 @@
 //! Tests secrets that are on the node but unknown to the run: those of earlier data, and those that a person wrote
 //! there.
 
-use super::{IDENTITY, RECIPIENT, REPORTS, alone, files};
+use super::{IDENTITY, RECIPIENT, REPORTS, beside_others, files};
 use crate::common::{
     node_sandbox::{NODE, NodeSandbox},
     processes::CommandOutput,
@@ -59,7 +59,7 @@ fn write_node_file(sandbox: &NodeSandbox, name: &str, mode: u32, text: &str) {
 
 #[test]
 fn a_secret_that_was_taken_out_of_the_data_or_changed_is_not_shown() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = nest(
         r#"
 def resources(config):
@@ -82,7 +82,7 @@ def resources(config):
 
 #[test]
 fn without_a_key_the_lines_beside_a_change_are_not_shown() {
-    let _alone = alone();
+    let _turn = beside_others();
     let mut sandbox = nest(
         r##"
 def resources(config):
@@ -105,7 +105,7 @@ def resources(config):
 
 #[test]
 fn the_diff_of_a_file_that_everybody_may_read_is_whole() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = nest(
         "def resources(config):\n    return [file(\"@/a.conf\", content = \"a=1\\nb=3\\n\"), line(\"@/l\", line = \"x=2\", match = \"^x=\")]\n",
     );
@@ -120,7 +120,7 @@ fn the_diff_of_a_file_that_everybody_may_read_is_whole() {
 /// suil cannot mask a secret of two characters, or one that a filter reversed.
 #[test]
 fn a_line_that_shows_a_secret_in_no_known_form_is_not_shown() {
-    let _alone = alone();
+    let _turn = beside_others();
     let sandbox = nest(
         r#"
 def resources(config):
