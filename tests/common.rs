@@ -9,6 +9,7 @@ pub mod git_sandbox;
 pub mod key_tables;
 pub mod layer_sandbox;
 pub mod node_sandbox;
+pub mod ports;
 pub mod postgres_server;
 pub mod processes;
 pub mod sandbox;

@@ -1,6 +1,9 @@
 //! A tree of Terraform layers in its own folder.
 
-use crate::common::{files::write_program, processes::CommandOutput};
+use crate::common::{
+    files::write_program,
+    processes::{CommandOutput, QUICK_TERRAFORM},
+};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
@@ -63,7 +66,7 @@ impl LayerSandbox {
         let here = self.path(layer);
         fs::create_dir_all(&here).expect("a layer");
         let mut command = Command::new(env!("CARGO_BIN_EXE_suil"));
-        command.arg("infra").args(words).current_dir(here).env_clear();
+        command.arg("infra").args(words).current_dir(here).env_clear().envs(QUICK_TERRAFORM);
         command.env("PATH", std::env::var_os("PATH").unwrap_or_default()).env("HOME", self.folder.path());
         command.env("CHECKPOINT_DISABLE", "1").envs(self.environment.iter().map(|(name, value)| (name, value)));
         command

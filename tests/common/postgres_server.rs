@@ -1,9 +1,9 @@
 //! A PostgreSQL server for the tests. It is created in a temporary folder, and removed with the process that started
 //! it.
 
+use crate::common::ports::reserve_port;
 use std::fs;
 use std::io::Read;
-use std::net::TcpListener;
 use std::os::unix::fs::{PermissionsExt, chown};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -67,7 +67,7 @@ impl PostgresServer {
         let made = ["-D", "data", "-U", USER, "--pwfile=password", auth, "--no-sync", "-E", "UTF8", "--locale=C.UTF-8"];
         run(&initdb, &made);
         certificates(&run);
-        let port = TcpListener::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).expect("a port").port();
+        let port = reserve_port();
         let mut leash = Command::new("sh");
         leash.args(["-c", LEASH, "leash"]).arg(binaries.join("postgres")).arg(&folder).arg(port.to_string());
         leash.current_dir(&folder).stdin(Stdio::piped()).process_group(0);

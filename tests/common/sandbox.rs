@@ -1,6 +1,9 @@
 //! A folder to run suil in, without the settings of this machine.
 
-use crate::common::{files::copy_folder, processes::CommandOutput};
+use crate::common::{
+    files::copy_folder,
+    processes::{CommandOutput, QUICK_TERRAFORM},
+};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -69,6 +72,7 @@ impl Sandbox {
             .args(args)
             .current_dir(self.path().join(folder))
             .env_clear()
+            .envs(QUICK_TERRAFORM)
             .env("HOME", self.folder.path().join("home"))
             // As root, suil would use this machine's own list of managed resources.
             .env("XDG_STATE_HOME", self.folder.path().join("home"))

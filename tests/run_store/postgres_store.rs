@@ -2,6 +2,7 @@
 
 use super::{TestStore, keys, run, stack};
 use crate::common::{
+    ports::reserve_port,
     postgres_server::{PASSWORD, USER, shared_server},
     sandbox::Sandbox,
 };
@@ -41,7 +42,7 @@ fn a_password_is_never_shown() {
     );
     let problem = fails(&format!("postgres://{USER}@127.0.0.1:{port}/postgres"));
     assert!(problem.what.contains("password missing"), "{problem:?}");
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).expect("a port").port();
+    let free = reserve_port();
     let problem = fails(&format!("postgres://{USER}:sesame@127.0.0.1:{free}/infra"));
     assert_eq!(
         problem.what,
@@ -191,7 +192,7 @@ fn a_server_without_a_trusted_certificate_is_refused_with_what_to_write() {
 fn of_several_hosts_each_has_its_own_password() {
     let server = shared_server();
     let (port, database) = (server.port, server.database());
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|socket| socket.local_addr()).expect("a port").port();
+    let free = reserve_port();
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("passwords");
     let lines = format!("127.0.0.1:{free}:*:*:sesame\nlocalhost:{port}:{database}:*:{PASSWORD}\n");

@@ -5,6 +5,7 @@ use crate::common::{
     web_server::{WebServer, serve_command},
 };
 use std::fs;
+use std::io::{Read, Write};
 use std::process::Stdio;
 
 const TOKEN: &str = "correct horse battery staple";
@@ -189,7 +190,11 @@ fn odd_requests_break_nothing() {
         "\u{0}\u{1}\u{2}",
         &format!("GET / HTTP/1.1\r\nHost: x\r\nA: {}\r\n\r\n", "b".repeat(900_000)),
     ] {
-        server.raw(text);
+        let mut line = std::net::TcpStream::connect(&server.address).expect("a connection");
+        // A server that refuses a request need not read all of it.
+        let _ = line.write_all(text.as_bytes());
+        let _ = line.shutdown(std::net::Shutdown::Write);
+        let _ = line.read_to_end(&mut Vec::new());
     }
     assert_eq!(server.get("/healthz").status, 200);
 }

@@ -1,8 +1,9 @@
 //! Controls a real browser with the WebDriver protocol: HTTP with JSON.
 
+use crate::common::ports::reserve_port;
 use serde_json::{Value, json};
 use std::io::{Read, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 use tempfile::TempDir;
@@ -37,7 +38,7 @@ const FLAGS: [&str; 10] = [
 
 impl Browser {
     pub fn start(look: Look) -> Browser {
-        let port = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a port").port();
+        let port = reserve_port();
         let driver = Command::new("chromedriver")
             .arg(format!("--port={port}"))
             .stdin(Stdio::null())

@@ -1,7 +1,7 @@
 //! Compares the affected stacks of each commit in a history with Terraform's own plans. Before each commit all stacks
 //! are applied, so after it only the affected ones have changes to apply.
 
-use crate::common::sandbox::Sandbox;
+use crate::common::{processes::QUICK_TERRAFORM, sandbox::Sandbox};
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
@@ -82,7 +82,12 @@ fn terraform(sandbox: &Sandbox, stack: &str, args: &[&str]) -> (i32, String) {
         if stack == "stacks/shed" && args[0] != "init" { vec!["-var-file=../../env/common.tfvars"] } else { vec![] };
     let mut command = Command::new("terraform");
     command.args(args).args(["-input=false", "-no-color"]).args(files).current_dir(folder);
-    command.env_clear().env("PATH", PATH).env("HOME", sandbox.path().join("../home")).env("CHECKPOINT_DISABLE", "1");
+    command
+        .env_clear()
+        .envs(QUICK_TERRAFORM)
+        .env("PATH", PATH)
+        .env("HOME", sandbox.path().join("../home"))
+        .env("CHECKPOINT_DISABLE", "1");
     let done = command.output().expect("terraform");
     let words = String::from_utf8_lossy(&done.stdout).into_owned() + &String::from_utf8_lossy(&done.stderr);
     (done.status.code().unwrap_or(-1), words)

@@ -2,7 +2,7 @@
 
 mod removed_stacks;
 
-use crate::common::sandbox::Sandbox;
+use crate::common::{processes::QUICK_TERRAFORM, sandbox::Sandbox};
 use std::collections::BTreeMap;
 use std::fs;
 use std::process::{Command, Stdio};
@@ -135,6 +135,7 @@ fn kills_at_any_moment_lose_nothing_and_apply_nothing_twice() {
             .args(&arguments)
             .current_dir(sandbox.path())
             .env_clear()
+            .envs(QUICK_TERRAFORM)
             .env("PATH", PATH)
             .env("HOME", sandbox.path())
             .stdin(Stdio::null())

@@ -2,7 +2,7 @@
 
 use crate::common::{
     files::{copy_folder, write_program},
-    processes::CommandOutput,
+    processes::{CommandOutput, QUICK_TERRAFORM},
 };
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -87,7 +87,7 @@ impl Tree {
 
     fn command(&self, folder: &str, args: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_suil"));
-        command.args(args).current_dir(self.path(folder)).env_clear().stdin(Stdio::null());
+        command.args(args).current_dir(self.path(folder)).env_clear().envs(QUICK_TERRAFORM).stdin(Stdio::null());
         command.env("PATH", std::env::var_os("PATH").unwrap_or_default()).env("HOME", self.root());
         command
     }

@@ -13,7 +13,7 @@ fn destroyed(command: &str) -> String {
 
 /// Creates layers of `kiln`, a layer of `ferry` whose template asks for an output of `kiln`, and a stack without layers
 /// that reads the state of `ferry`. Each writes into `log` when it is destroyed; `ferry` waits until the file `hold` is
-/// removed.
+/// removed, and says so in `waits`.
 fn mixed() -> Sandbox {
     let sandbox = Sandbox::new().set("PATH", PATH);
     let (ferry, kiln, top) = (
@@ -23,8 +23,9 @@ fn mixed() -> Sandbox {
     );
     for (path, text) in [
         ("log", ""),
+        ("waits", ""),
         ("stackorder.yaml", "version: 1\nstacks: {backends: all}\n"),
-        (".gitignore", ".suil/\nstacks.out/\nstate/\n.terraform/\n*.tfstate*\n/log\n/hold\n"),
+        (".gitignore", ".suil/\nstacks.out/\nstate/\n.terraform/\n*.tfstate*\n/log\n/hold\n/waits\n"),
         ("environments/harbor/env.tfvars", "zone = \"east\"\n"),
         ("environments/quay/env.tfvars", "zone = \"west\"\n"),
         (
@@ -254,7 +255,9 @@ fn what_a_killed_destroy_left_is_removed_by_a_later_run_and_never_while_terrafor
         .stderr(Stdio::null())
         .spawn()
         .expect("suil starts");
-    wait_until("Terraform destroys `ferry`", || sandbox.path().join("waits").exists());
+    wait_until("Terraform destroys `ferry`", || {
+        fs::metadata(sandbox.path().join("waits")).is_ok_and(|file| file.len() > 0)
+    });
     assert_eq!(log(&sandbox), "top ");
     child.kill().expect("killed");
     child.wait().expect("ended");
