@@ -43,10 +43,10 @@ case $word in
         fi
         ;;
     plan)
-        if [ -e $does/fail-plan ]; then cat $does/fail-plan >&2; exit 1; fi
+        if [ -e "$does/fail-plan" ]; then cat "$does/fail-plan" >&2; exit 1; fi
         echo "password = \"hunter2\" and top-secret-pin; CITY=${CITY:-unset}"
-        if [ -e $does/plan.json ]; then
-            cp $does/plan.json "$plan"
+        if [ -e "$does/plan.json" ]; then
+            cp "$does/plan.json" "$plan"
         elif [ -n "$destroy" ] && [ -e "$state" ]; then
             change delete > "$plan"
         elif [ -z "$destroy" ] && [ ! -e "$state" ]; then
@@ -59,12 +59,12 @@ case $word in
         ;;
     show) cat "$last" ;;
     apply)
-        if [ -e $does/delay ]; then sleep "$(cat $does/delay)"; fi
-        if [ -e $does/until ]; then
+        if [ -e "$does/delay" ]; then sleep "$(cat "$does/delay")"; fi
+        if [ -e "$does/until" ]; then
             turns=0
-            until [ -e "$(cat $does/until)" ] || [ $turns -ge 3000 ]; do sleep 0.02; turns=$((turns + 1)); done
+            until [ -e "$(cat "$does/until")" ] || [ $turns -ge 3000 ]; do sleep 0.02; turns=$((turns + 1)); done
         fi
-        if [ -e $does/fail ]; then cat $does/fail >&2; exit 1; fi
+        if [ -e "$does/fail" ]; then cat "$does/fail" >&2; exit 1; fi
         if grep -q '"delete"' "$last"; then rm -f "$state"; else : > "$state"; fi
         echo "$name: applied" >> "$log"
         ;;
