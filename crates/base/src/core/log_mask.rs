@@ -5,7 +5,8 @@
 
 use super::secret_digest::{DigestForm, restate};
 use super::{SubstringSet, mask::mask_url_passwords};
-use std::sync::{OnceLock, PoisonError, RwLock};
+use regex::Regex;
+use std::sync::{LazyLock, OnceLock, PoisonError, RwLock};
 
 const QUOTING: [char; 5] = ['\\', '\'', '"', '%', '$'];
 const PLACEHOLDER: &str = "‹secret›";
@@ -26,10 +27,16 @@ pub(super) fn add_secret_form(form: &str) {
     }
 }
 
-/// Returns `text` without secrets, their digests, and passwords in addresses.
+/// Returns `text` without secrets, their digests, and passwords and tokens in addresses.
 pub fn mask_log_text(text: &str) -> String {
     let text = SECRETS.get_or_init(RwLock::default).read().unwrap_or_else(PoisonError::into_inner).apply(text);
-    mask_url_passwords(&restate(&text, &DigestForm::Hidden).unwrap_or(text)).into_owned()
+    mask_url_tokens(&mask_url_passwords(&restate(&text, &DigestForm::Hidden).unwrap_or(text)))
+}
+
+/// Masks a user without a password in a web address, because git takes a token there.
+fn mask_url_tokens(text: &str) -> String {
+    static LOGIN: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r#"(https?://)[^\s/?#"'<>\\:@]+@"#).ok());
+    LOGIN.as_ref().map_or(text.into(), |login| login.replace_all(text, "$1***@")).into_owned()
 }
 
 #[derive(Default)]
@@ -84,5 +91,12 @@ mod tests {
             assert_eq!(mask.apply(&format!("é 'a' {word} x $%x$ {word}")), "é 'a' ‹secret› x ‹secret› ‹secret›");
             word = quote(&word);
         }
+    }
+
+    #[test]
+    fn a_token_in_place_of_a_user_is_masked() {
+        let text = "git 'https://ghp_abc@example.com/a@b' https://anna:***@example.com ssh://git@example.com";
+        let want = "git 'https://***@example.com/a@b' https://anna:***@example.com ssh://git@example.com";
+        assert_eq!(mask_url_tokens(text), want);
     }
 }
