@@ -5,13 +5,12 @@ mod recipient_list;
 use super::encrypt_value::read_settings_and_workspace;
 use super::secret_update::begin_secret_update;
 use super::settings::{expand_home, read_variable};
-use super::{CliContext, CliResult, Settings};
+use super::{CliContext, CliResult};
 use crate::ui::{self, ExitKind};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use suil_base::core::{Mask, PlainValue, Problem, Problems, atomic_update::FileUpdate, file, shell};
 use suil_base::data::secret::SecretKeys;
-use suil_hosts::catalogue::Workspace;
 
 const COMMON: &str = "data/common.yaml";
 const DOTENV: &str = ".env";
@@ -19,7 +18,7 @@ const DOTENV: &str = ".env";
 /// Creates the user's key unless it exists. In a workspace, makes it a recipient and names its file in `.env`.
 pub fn generate_key(name: Option<&str>, context: &CliContext) -> CliResult {
     let (mut settings, workspace) = read_settings_and_workspace(context)?;
-    let listed = workspace.as_ref().map(|workspace| list_recipients(workspace, &settings)).transpose()?;
+    let listed = workspace.as_ref().map(|workspace| settings.list_recipients(workspace)).transpose()?;
     let listed = listed.unwrap_or_default();
     let is_set = settings.age_key.is_some() || settings.age_key_file.is_some();
     if !is_set {
@@ -71,15 +70,6 @@ pub fn generate_key(name: Option<&str>, context: &CliContext) -> CliResult {
     };
     ui::print_result(context.output, || format!("{}\nnext: {next}\n", lines.join("\n")), value)?;
     Ok(ExitKind::Done)
-}
-
-/// The public keys for which the workspace encrypts so far.
-fn list_recipients(workspace: &Workspace, settings: &Settings) -> Result<Vec<String>, Problem> {
-    let has_none = match workspace.recipients() {
-        Some(value) => value.list().is_some_and(|items| items.is_empty()),
-        None => settings.age_recipient.is_none(),
-    };
-    if has_none { Ok(Vec::new()) } else { Ok(settings.recipients(Some(workspace))?.names()) }
 }
 
 /// A file outside of the workspace, so that it is not committed with it.

@@ -56,6 +56,18 @@ impl Settings {
                 .help("`suil keygen` makes a key and lists it in data/common.yaml; or set SUIL_AGE_RECIPIENT")),
         }
     }
+
+    /// The public keys for which the workspace encrypts so far. Before `suil keygen` there are none.
+    ///
+    /// # Errors
+    /// A value is not a recipient.
+    pub fn list_recipients(&self, workspace: &Workspace) -> Result<Vec<String>, Problem> {
+        let has_none = match workspace.recipients() {
+            Some(value) => value.list().is_some_and(|items| items.is_empty()),
+            None => self.age_recipient.is_none(),
+        };
+        if has_none { Ok(Vec::new()) } else { Ok(self.recipients(Some(workspace))?.names()) }
+    }
 }
 
 /// The recipients in `data/common.yaml`: one or a list, each a key, or a key with the name of its owner.

@@ -61,9 +61,8 @@ fn describe_size(loaded: &LoadedWorkspace) -> String {
 fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems, usize) {
     let mut problems = Problems::new();
     let workspace = &loaded.workspace;
-    // An empty list waits for `suil keygen`.
-    if workspace.recipients().is_some_and(|value| !value.list().is_some_and(|items| items.is_empty())) {
-        problems.extend(loaded.settings.recipients(Some(workspace)).err());
+    if workspace.recipients().is_some() {
+        problems.extend(loaded.settings.list_recipients(workspace).err());
     }
     // Stock modules are only compiled if a node has them, because users cannot fix them here.
     let own = workspace.library().iter().filter(|dir| dir.origin != ModuleOrigin::Stock);
