@@ -169,7 +169,7 @@ pub(super) fn build_download_library() -> String {
 /// Removes lines that contain only a comment.
 pub(super) fn strip_comments(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
-    for line in text.lines().filter(|line| !line.trim_start().starts_with("# ") && !line.trim().is_empty()) {
+    for line in text.lines().filter(|line| !matches!(line.as_bytes().trim_ascii_start(), [] | [b'#', b' ', ..])) {
         out.push_str(line);
         out.push('\n');
     }
