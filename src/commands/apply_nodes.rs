@@ -1,6 +1,7 @@
 //! Applies nodes: makes the plan, asks, performs the operations, and records the run. One apply may take several
 //! rounds.
 
+use super::open_workspace::note_stacks;
 use super::{
     CliContext, CliResult, SelectionArgs,
     deferred::{self, BlockedLayer, DeferredNode, NextRound},
@@ -60,9 +61,9 @@ pub fn apply_nodes(options: ApplyOptions, context: &CliContext) -> CliResult {
 
 fn check_and_apply(options: ApplyOptions, context: &CliContext) -> CliResult {
     if options.selection.is_empty() && options.plan.is_none() {
-        return Err(Problem::usage("no node is selected")
-            .help("select nodes with `--role ROLE` or `--node NODE`, or all with `--node '*'`")
-            .into());
+        let problem = Problem::usage("no node is selected")
+            .help("select nodes with `--role ROLE` or `--node NODE`, or all with `--node '*'`");
+        return Err(if context.find_workspace_root().is_ok() { problem } else { note_stacks(problem) }.into());
     }
     if options.prune && !options.selection.modules.is_empty() {
         return Err(Problem::usage("`--prune` needs all modules of a node, but `--module` selects only some")
@@ -329,15 +330,27 @@ impl ApplyRound<'_> {
         }
         let out = self.options.out.as_deref().filter(|_| !self.host_run.cancellation.is_requested());
         let written = out.map_or(Ok(()), |out| plan_file::write_plan(out, &self, &planned));
+        let mut problems: Problems = self.check_exit_code(&planned.planned_run.plan).err().into_iter().collect();
         let outcomes = self.host_run.close_sessions(planned.planned_run);
-        let reported = self.finish_record(&record, &outcomes, &Problems::new());
+        let reported = self.finish_record(&record, &outcomes, &problems);
+        problems.extend(reported.err());
         if !go? && self.is_text() && !self.options.dry_run && !self.host_run.cancellation.is_requested() {
             ui::print_stdout("Nothing was changed.\n")?;
         }
-        let exit = print_outcomes(&self, &record.nodes, &outcomes, reported.err().into_iter().collect())?;
+        let exit = print_outcomes(&self, &record.nodes, &outcomes, problems)?;
         let exit = plan_file::report_plan_file(out, written, exit, &self)?;
         self.before.add_outcomes(outcomes);
         Ok(RoundResult { exit, next: Vec::new() })
+    }
+
+    /// Fails if `--detailed-exitcode` would report no difference although some facts are unknown.
+    fn check_exit_code(&self, plan: &suil_hosts::plan::Plan) -> Result<(), Problem> {
+        let unknown = plan.nodes.iter().find(|node| node.has_unknown_facts);
+        match unknown.filter(|_| self.options.detailed_exitcode && plan.operations() == 0) {
+            Some(unknown) => Err(Problem::new(format!("cannot tell whether node `{}` would change", unknown.node))
+                .note("a collector failed")),
+            None => Ok(()),
+        }
     }
 
     /// Applies the plan, and finds the nodes of the next round.

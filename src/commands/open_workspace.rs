@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use suil_base::core::{Problem, Problems};
 use suil_hosts::catalogue::{self, Workspace};
 use suil_hosts::plan::find_schema_defaults;
+use suil_terraform::graph::ROOT_FILE;
 
 impl CliContext {
     /// The folder of the workspace: the given one, or else the nearest one at or above the current folder.
@@ -21,7 +22,8 @@ impl CliContext {
         }
         let here = std::env::current_dir().map_err(|e| Problem::io("find", "the current folder".as_ref(), &e))?;
         catalogue::find_workspace(&here).ok_or_else(|| {
-            Problem::new("neither the current folder nor a folder above it is a workspace: none has data/common.yaml")
+            let what = "neither the current folder nor a folder above it is a workspace: none has data/common.yaml";
+            note_stacks(Problem::new(what))
                 .help("change to a workspace, name one with `--workspace DIR`, or create one with `suil init DIR`")
                 .into()
         })
@@ -47,5 +49,14 @@ impl CliContext {
         // The workspace's settings decide whether the following output is coloured.
         self.settings(&root)?;
         Ok(Workspace::open(&root)?.with_schemas(find_schema_defaults))
+    }
+}
+
+/// Points to `suil infra` if a command for hosts was started in a tree of stacks.
+pub fn note_stacks(problem: Problem) -> Problem {
+    let here = std::env::current_dir().unwrap_or_default();
+    match here.ancestors().any(|folder| folder.join(ROOT_FILE).is_file()) {
+        true => problem.note("this command is for hosts; those for stacks begin with `suil infra`"),
+        false => problem,
     }
 }

@@ -110,3 +110,16 @@ fn a_collector_that_fails_is_reported_and_nothing_is_decided_on_it() {
     assert_eq!(sandbox.performed(), Vec::<String>::new());
     assert_eq!(sandbox.read_node_file("height"), "none");
 }
+
+#[test]
+fn a_plan_with_unknown_facts_does_not_report_that_nothing_differs() {
+    let sandbox = sandbox("collector.sh", "#!/bin/sh\nexit 4\n");
+    let plan = ["plan", "--node", NODE, "--detailed-exitcode"];
+    sandbox.suil(&plan[..3]).expect(0);
+    let failed = sandbox.suil(&plan).expect(1);
+    assert!(failed.stderr.contains(&format!("cannot tell whether node `{NODE}` would change")), "{}", failed.stderr);
+    assert_eq!(sandbox.yaml(".runs/latest/summary.yaml")["exit"], 1);
+    // An operation may bring what the collector lacks.
+    sandbox.module("demo", "", "def resources(config):\n    return [directory(\"@/tool\")]\n");
+    sandbox.suil(&plan).expect(2);
+}

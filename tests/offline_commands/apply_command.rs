@@ -62,3 +62,12 @@ fn a_node_whose_module_fails_is_no_node_with_nothing_to_do() {
     assert!(left.stdout.contains("could not be planned: here\n"), "{left:?}");
     assert!(left.stderr.contains("modules/greeting/templates/greeting.txt.j2:1"), "{left:?}");
 }
+
+#[test]
+fn a_plan_for_hosts_in_a_tree_of_stacks_points_to_the_commands_for_stacks() {
+    let sandbox = Sandbox::with(&[("stackorder.yaml", "version: 1\n"), ("stacks/app/main.tf", "")]);
+    for (args, status) in [(&["plan"][..], 64), (&["plan", "--node", "*"], 1)] {
+        let failed = sandbox.run_in("stacks/app", &[], args).expect(status);
+        assert!(failed.stderr.contains("those for stacks begin with `suil infra`"), "{}", failed.stderr);
+    }
+}

@@ -229,6 +229,7 @@ impl DesiredState {
         let mut plan = operation_order::plan_node(&self.node, &inputs, facts);
         plan.leftovers = self.leftovers.report(facts);
         self.parts.iter().for_each(|module_state| module_state.cover_secret_lines(&mut plan, facts));
+        plan.has_unknown_facts = !warnings.is_empty();
         plan.warnings = warnings;
         if !problems.is_empty() {
             plan.problems.extend(problems);

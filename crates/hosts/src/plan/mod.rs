@@ -54,6 +54,8 @@ pub struct NodePlan {
     /// The problems of a node that could not be planned; then it has no operations.
     pub problems: Vec<Problem>,
     pub warnings: Vec<Problem>,
+    /// True if a collector failed, so that operations of its module may be missing.
+    pub has_unknown_facts: bool,
     /// The resources that are not in the data, and that this plan does not remove.
     pub leftovers: Vec<LeftoverReport>,
 }
