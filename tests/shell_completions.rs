@@ -177,25 +177,15 @@ fn nothing_is_asked_opened_or_waited_for() {
     assert!(begun.elapsed() < Duration::from_secs(5), "{:?}", begun.elapsed());
 }
 
+/// `benches/completions.rs` measures how long this takes.
 #[test]
-fn a_thousand_nodes_are_no_wait() {
+fn a_thousand_nodes_are_all_offered() {
     let sandbox = example();
     for n in 0..1000 {
         sandbox.write(&format!("data/nodes/n-{n:04}.example.com.yaml"), "role: web\n");
     }
     for (shell, option) in [("bash", "--node"), ("zsh", "--node"), ("zsh", "--role")] {
         assert!(!ask(&sandbox, shell, "", &["suil", "config", option, ""]).is_empty());
-        // Measures processor time, because other tests run at the same time.
-        let line = format!("TIMEFORMAT='%U %S'; time \"$0\" -- suil config {option} ''");
-        let output = std::process::Command::new("bash")
-            .args(["-c", &line, env!("CARGO_BIN_EXE_suil")])
-            .envs([("SUIL_COMPLETE", shell), ("_CLAP_COMPLETE_INDEX", "3"), ("_CLAP_IFS", "\n")])
-            .current_dir(sandbox.path())
-            .output()
-            .expect("bash");
-        let told = String::from_utf8_lossy(&output.stderr);
-        let seconds: f64 = told.split_whitespace().map(|part| part.parse::<f64>().expect("seconds")).sum();
-        assert!(seconds < 0.1, "{shell} {option}: {seconds} s");
     }
     assert_eq!(names(&sandbox, &["config", "--node", "n-"]).len(), 1000);
 }
