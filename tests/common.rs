@@ -12,6 +12,7 @@ pub mod node_sandbox;
 pub mod ports;
 pub mod postgres_server;
 pub mod processes;
+pub mod s3_server;
 pub mod sandbox;
 pub mod served_workspace;
 pub mod signals;

@@ -8,6 +8,7 @@ mod manual_commands; // the pages of the manual whose examples plan and apply
 mod node_layers; // layers that a node holds by its role
 mod planned_actions; // every action of a plan is shown, counted and applied
 mod real_jobs; // jobs of GitHub Actions for a suil server
+mod remote_states; // states in S3 that are missing, or could not be saved
 mod removed_states; // what `destroy --removed` leaves alone
 mod shared_resources; // resources in two states, and stacks with one state
 mod shared_store; // two trees of one repository on PostgreSQL

@@ -265,6 +265,8 @@ impl NodeLayers {
 
     fn apply_plan(&self, plan: &LayerPlan, tell: &dyn Fn(&str)) -> Result<String, Problem> {
         let LayerPlan { node, name, .. } = plan;
+        let check_state_is_saved = || plan.tool.check_state_is_saved(&plan.at, &format!("layer `{name}`"));
+        check_state_is_saved()?;
         let words = ["apply".as_ref(), "-input=false".as_ref(), "-no-color".as_ref(), plan.path().as_os_str()];
         let told = LayerApplyProgress { tell, mask: &self.mask };
         let ended = plan.run(&words, &Cancellation::default(), &told)?;
@@ -278,7 +280,11 @@ impl NodeLayers {
             return Err(problem.help(format!("`suil apply --node {node}` plans it again")));
         }
         let problem = Problem::new(format!("layer `{name}`: `{} apply` failed", plan.tool.program.display()));
-        let problem = layer_facts::add_terraform_errors(problem, &complaint, &said, ended.code);
+        let mut problem = layer_facts::add_terraform_errors(problem, &complaint, &said, ended.code);
+        if let Err(unsaved) = check_state_is_saved() {
+            problem.notes.extend(unsaved.notes);
+            return Err(Problem { help: unsaved.help, ..problem });
+        }
         Err(problem.help(format!("fix this, then run `suil apply --node {node}` to continue")))
     }
 

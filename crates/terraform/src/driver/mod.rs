@@ -9,6 +9,7 @@ mod resource_action;
 pub mod secret_names;
 mod signal_forwarding;
 mod signal_guard;
+mod state_checks;
 mod state_commands;
 pub mod terraform_command;
 pub mod terraform_errors;
@@ -20,6 +21,7 @@ pub use cli_arguments::check_cli_arguments;
 pub use command_inputs::CommandInputs;
 pub use resource_action::ResourceAction;
 pub use signal_guard::SignalGuard;
+pub use state_checks::{UNSAVED_STATE, empty_if_missing};
 pub use terraform_tool::{CapturedOutput, TerraformTool};
 pub use working_folder::{DEFAULT_WORKSPACE, WorkingFolder, WorkspaceChoice};
 

@@ -2,7 +2,7 @@
 
 use super::logged_start::log_start;
 use super::terraform_errors::extract_error_lines;
-use super::{CapturedOutput, TerraformTool, WorkingFolder};
+use super::{CapturedOutput, TerraformTool, WorkingFolder, empty_if_missing};
 use rustix::fs::Mode;
 use rustix::process::{Pid, Signal, kill_process_group, umask};
 use std::io::{Read, Write};
@@ -39,7 +39,7 @@ impl TerraformTool {
     /// # Errors
     /// As [`TerraformTool::initialise`].
     pub fn pull(&self, at: &WorkingFolder, whose: &str) -> Result<Vec<u8>, Problem> {
-        self.read(at, &["state", "pull"], whose).map(|finished| finished.stdout)
+        self.read(at, &["state", "pull"], whose).map(|finished| empty_if_missing(finished.stdout))
     }
 
     /// Replaces a state. It is passed through a pipe, so that no copy of it is written to a file. Terraform refuses it

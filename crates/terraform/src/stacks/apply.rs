@@ -134,6 +134,7 @@ impl StackRun<'_> {
         approved: &ApprovedPlan,
         taken: ApplyAttempt,
     ) -> Result<PreparedStack, TerraformFailure> {
+        session.check_state_is_saved()?;
         let key = session.stack.key();
         let before_changed = self.run.mode != StackRunMode::Destroy
             && self.set.order.before(at).iter().any(|before| self.status(*before).changed);

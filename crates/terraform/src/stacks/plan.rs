@@ -181,6 +181,12 @@ impl StackRun<'_> {
 
     fn try_make_plan(&self, at: usize, plan_files: &PlanFiles) -> Result<StackPlan, TerraformFailure> {
         self.with_session(at, |session| {
+            if let Err(problem) = session.check_state_is_saved() {
+                if self.run.mode != StackRunMode::Plan {
+                    return Err(problem.into());
+                }
+                self.update_status(at, |status| status.problems.push(problem.kind(ProblemKind::Warning)));
+            }
             stack_hook::run_hook(session, &self.run.id, StackHook::PrePlan, None)?;
             let closed = self.render_layer(at, session)?;
             if !closed.is_empty() {

@@ -5,7 +5,7 @@ use super::restore_removed::LOGS;
 use super::terraform_stack::TerraformPurpose;
 use super::{PlanSummary, StackEnvironment, StateLockTimeout, TerraformStack, digest_inputs};
 use crate::driver::{
-    WorkingFolder, WorkspaceChoice, hide_secret_settings, secret_names,
+    UNSAVED_STATE, WorkingFolder, WorkspaceChoice, empty_if_missing, hide_secret_settings, secret_names,
     terraform_command::{TerraformCommand, TerraformCommandResult, TerraformObserver},
     terraform_errors,
 };
@@ -20,8 +20,6 @@ use suil_base::core::{Problem, file_tree, problem::ProblemKind};
 const TEXT: usize = 256 * 1024;
 /// The longest error output of a step that is kept, in bytes.
 const ERROR: usize = 64 * 1024;
-/// The file to which Terraform writes a state that it cannot store in the backend.
-const ERRORED: &str = "errored.tfstate";
 /// The step that changes resources.
 pub const APPLY: &str = "apply";
 /// The largest plan as JSON, in bytes.
@@ -239,10 +237,7 @@ impl TerraformSession<'_> {
     /// # Errors
     /// Terraform failed.
     pub fn has_state(&self, purpose: TerraformPurpose) -> Result<bool, TerraformFailure> {
-        let words = self.pull_arguments();
-        let pulled = self.run_step(&self.stack.working_folder(purpose), TerraformStep::new("state", words, purpose))?;
-        let pulled = self.check_success("state", pulled)?;
-        Ok(!pulled.stdout.trim_ascii().is_empty())
+        Ok(!self.pull_state(purpose)?.is_empty())
     }
 
     /// Reads the state without creating a workspace; an empty text if there is no state.
@@ -261,10 +256,22 @@ impl TerraformSession<'_> {
                 return Ok(Vec::new());
             }
         }
-        let (words, at) = (self.pull_arguments(), self.stack.working_folder(purpose));
-        let pulled =
-            self.run_step(&at, TerraformStep { output_limit: JSON, ..TerraformStep::new("state", words, purpose) })?;
-        self.check_success("state", pulled).map(|pulled| pulled.stdout)
+        self.pull_state(purpose)
+    }
+
+    /// Checks that the backend has the results of the last apply.
+    ///
+    /// # Errors
+    /// Terraform could not save them.
+    pub fn check_state_is_saved(&self) -> Result<(), Problem> {
+        // The folder of a removed stack is a temporary one; its files return to the tree.
+        let at =
+            self.stack.working_folder(TerraformPurpose::Apply).with_path(&self.stack.tree_folder(self.environment));
+        let checked = self.stack.tool.check_state_is_saved(&at, &format!("stack `{}`", self.stack.key()));
+        checked.map_err(|problem| match &self.stack.removed_source {
+            Some(removed) => problem.note(format!("first restore its code from commit {}", removed.revision.name())),
+            None => problem,
+        })
     }
 
     /// The arguments for variable files, if the backend depends on variables. Only OpenTofu allows that, and Terraform
@@ -273,7 +280,8 @@ impl TerraformSession<'_> {
         self.stack.variable_arguments().filter(|_| needs.needs_variables)
     }
 
-    fn pull_arguments(&self) -> Vec<OsString> {
+    /// Reads the state from the backend; an empty text if there is none.
+    fn pull_state(&self, purpose: TerraformPurpose) -> Result<Vec<u8>, TerraformFailure> {
         let mut words = ["state", "pull"].map(OsString::from).to_vec();
         // Without variable files, the code need not be read.
         if !self.stack.variables.is_empty()
@@ -281,7 +289,9 @@ impl TerraformSession<'_> {
         {
             words.extend(self.early_variables(&needs));
         }
-        words
+        let step = TerraformStep { output_limit: JSON, ..TerraformStep::new("state", words, purpose) };
+        let pulled = self.run_step(&self.stack.working_folder(purpose), step)?;
+        self.check_success("state", pulled).map(|pulled| empty_if_missing(pulled.stdout))
     }
 
     /// Reads the state from a local file without `init`, which would fail if a module is missing. `None` if Terraform
@@ -382,10 +392,17 @@ impl TerraformSession<'_> {
             problem =
                 problem.help(format!("plan it again: `suil infra plan --stacks {key}`")).kind(ProblemKind::Refused);
         }
+        if step == APPLY
+            && let Err(unsaved) = self.check_state_is_saved()
+        {
+            problem.notes.extend(unsaved.notes);
+            problem.help = unsaved.help;
+        }
         // Terraform's message names a path in the temporary copy of the tree, which will be removed.
-        if self.stack.removed_source.is_some() && self.stack.folder.join(ERRORED).is_file() {
-            let place = self.stack.tree_folder(self.environment).join(ERRORED);
-            problem = problem.note(format!("`{ERRORED}` was moved to `{}`", self.environment.relative_path(&place)));
+        if self.stack.removed_source.is_some() && self.stack.folder.join(UNSAVED_STATE).is_file() {
+            let place = self.stack.tree_folder(self.environment).join(UNSAVED_STATE);
+            problem =
+                problem.note(format!("`{UNSAVED_STATE}` was moved to `{}`", self.environment.relative_path(&place)));
         }
         if ended.left {
             problem = problem.help("when it has ended, continue with `suil infra resume`");

@@ -35,6 +35,15 @@ impl<'a> StateReplacement<'a> {
         after.set_serial_after(before.serial());
         StateReplacement { client, before, after }
     }
+
+    /// True if `now` is the state that this replacement pushes.
+    fn is_result(&self, now: &PulledState) -> bool {
+        let digest = |state: &TerraformState| match self.before.state {
+            Some(_) => state.digest(),
+            None => state.digest_with_lineage(self.after.lineage()),
+        };
+        now.state.as_ref().map(digest) == Some(self.after.digest())
+    }
 }
 
 /// The result of an edit.
@@ -149,7 +158,7 @@ fn push_state(
     change.client.push(&change.after, cancellation)?;
     record.step(at, StatePushStatus::Pushed)?;
     let now = change.client.pull()?;
-    if now.digest() != Some(change.after.digest()) {
+    if !change.is_result(&now) {
         let what = format!("the state of `{}` is not what was pushed", change.client.label());
         return Err(
             Problem::new(what).note("another process changed it at the same time, or Terraform dropped a part of it")
@@ -184,11 +193,10 @@ fn restore_states(
                 continue;
             }
         };
-        let digest = now.digest();
-        if digest == change.before.digest() {
+        if now.digest() == change.before.digest() {
             continue;
         }
-        if digest != Some(change.after.digest()) {
+        if !change.is_result(&now) {
             let what = format!("another process has changed the state of `{label}` in the meantime");
             if parts.get(at) == Some(&StatePushStatus::Pushing) {
                 // Terraform refused the push for this reason, so nothing of this edit is in the state.
@@ -201,7 +209,9 @@ fn restore_states(
         }
         let mut old = match &change.before.state {
             Some(state) => state.clone(),
-            None => TerraformState::empty(change.after.lineage(), change.after.terraform()),
+            None => {
+                TerraformState::empty(now.state.as_ref().unwrap_or(&change.after).lineage(), change.after.terraform())
+            }
         };
         old.set_serial_after(now.serial());
         let back = change.client.push(&old, cancellation).and_then(|()| record.step(at, StatePushStatus::TakenBack));

@@ -193,6 +193,12 @@ impl TerraformState {
     /// The digest of its content without serial and Terraform version. It does not depend on the order of resources,
     /// instances, dependencies or keys.
     pub fn digest(&self) -> String {
+        self.digest_with_lineage(self.lineage())
+    }
+
+    /// The digest that it would have with another lineage. A remote backend gives its first state a lineage of its own,
+    /// whichever was pushed.
+    pub fn digest_with_lineage(&self, lineage: &str) -> String {
         let mut lines: Vec<String> = Vec::new();
         for group in &self.groups {
             let mut head = group.head.clone();
@@ -206,7 +212,7 @@ impl TerraformState {
         lines.sort();
         let outputs = self.head.get("outputs").map(sort_json).unwrap_or_default();
         lines.push(outputs.line());
-        lines.push(self.lineage().to_owned());
+        lines.push(lineage.to_owned());
         sha256(lines.join("\n").as_bytes())
     }
 

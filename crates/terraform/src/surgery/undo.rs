@@ -29,7 +29,8 @@ pub fn compare_state(
     let digest = state.digest();
     let old = before.map_or(state.is_empty(), |before| before.digest == digest);
     let new = match (before, after) {
-        (_, Some(after)) => after.digest == digest,
+        (Some(_), Some(after)) => after.digest == digest,
+        (None, Some(after)) => after.digest == state.digest_with_lineage(&after.lineage),
         // The edit was interrupted before it could read the new state. If the serial is one higher, the state is its
         // result.
         (Some(before), None) => before.lineage == state.lineage() && state.serial() == before.serial + 1,
