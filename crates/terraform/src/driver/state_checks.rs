@@ -34,7 +34,8 @@ impl TerraformTool {
         }
         let mut problem = Problem::new(format!("{whose}: Terraform could not save the state of an apply"))
             .kind(ProblemKind::Refused)
-            .note(format!("it is in `{UNSAVED_STATE}`; another apply would create its resources again"));
+            .note(format!("it is in `{UNSAVED_STATE}`; another apply would create its resources again"))
+            .note("if it was pushed already, only remove the file");
         let mut variables = String::new();
         if at.data != Path::new(DATA_FOLDER) {
             problem = problem.note("all instances of the folder share this file: push it only for the one that failed");
