@@ -9,7 +9,7 @@ use suil_hosts::node::{
 };
 use suil_hosts::resource::{FactRequest, FileContent, FileUpload, OperationAction};
 
-const STEP: Duration = Duration::from_secs(60);
+const STEP: Duration = Duration::from_secs(20);
 
 fn shells() -> Vec<&'static [&'static str]> {
     crate::collector::posix_shells::shells().iter().map(|shell| shell.program).collect()
@@ -55,7 +55,7 @@ async fn folder(session: &mut NodeSession) -> PathBuf {
     PathBuf::from(said(session, "printf %s \"$suil_folder\"").await)
 }
 
-/// Waits until `condition` is true. False if that has not happened after a minute.
+/// Waits until `condition` is true. False if that has not happened within [`STEP`].
 async fn comes_true(mut condition: impl AsyncFnMut() -> bool) -> bool {
     let end = tokio::time::Instant::now() + STEP;
     while !condition().await {
@@ -346,7 +346,7 @@ async fn a_node_that_stops_answering_is_given_up_and_the_time_is_named() {
     assert_eq!(failure.reason, NodeFailureReason::Lost);
     let what = "node `here`: timed out after 2 s: it stopped answering in the middle of the facts";
     assert_eq!(failure.problem.what, what);
-    assert!(begun.elapsed() < STEP);
+    assert!(begun.elapsed() < Duration::from_secs(5));
     rustix::process::kill_process(shell, rustix::process::Signal::KILL).expect("ended");
 }
 

@@ -120,7 +120,7 @@ fn a_command_that_takes_too_long_is_ended() {
     let sandbox = sandbox();
     let begun = std::time::Instant::now();
     let ran = sandbox.suil(&["run", "--node", NODE, "--timeout", "1s", "--", "sleep", "77"]).expect(1);
-    assert!(begun.elapsed().as_secs() < 60 && ran.stderr.contains("took longer than 1 s"), "{}", ran.stderr);
+    assert!(begun.elapsed().as_secs() < 15 && ran.stderr.contains("took longer than 1 s"), "{}", ran.stderr);
 }
 
 #[test]
