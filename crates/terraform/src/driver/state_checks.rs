@@ -9,8 +9,8 @@ use suil_base::core::{Problem, problem::ProblemKind, shell};
 /// The file to which Terraform writes a state that it cannot store in the backend.
 pub const UNSAVED_STATE: &str = "errored.tfstate";
 
-/// Turns the output of `state pull` into an empty text if there is no state. With a local backend it is empty already;
-/// with `s3`, Terraform prints a new state that has no lineage.
+/// Empties the output of `state pull` if there is no state. With a local backend it is empty already. With `s3`,
+/// Terraform prints a new state that has no lineage.
 pub fn empty_if_missing(pulled: Vec<u8>) -> Vec<u8> {
     #[derive(Deserialize)]
     struct StateHead {

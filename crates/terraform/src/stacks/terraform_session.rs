@@ -240,7 +240,7 @@ impl TerraformSession<'_> {
         Ok(!self.pull_state(purpose)?.is_empty())
     }
 
-    /// Reads the state without creating a workspace; an empty text if there is no state.
+    /// Reads the state without creating a workspace. The result is empty if there is no state.
     ///
     /// # Errors
     /// The layer cannot be rendered, or Terraform failed.
@@ -280,7 +280,7 @@ impl TerraformSession<'_> {
         self.stack.variable_arguments().filter(|_| needs.needs_variables)
     }
 
-    /// Reads the state from the backend; an empty text if there is none.
+    /// Reads the state from the backend. The result is empty if the backend has no state.
     fn pull_state(&self, purpose: TerraformPurpose) -> Result<Vec<u8>, TerraformFailure> {
         let mut words = ["state", "pull"].map(OsString::from).to_vec();
         // Without variable files, the code need not be read.
