@@ -5,7 +5,7 @@
 //! `...` for any number of lines. `BLESS=1 cargo test readme_commands` writes the real output into the pages: read the
 //! difference before you commit it. `e2e/first_server.rs` runs the fences `console with server`.
 
-use crate::common::files::write_program;
+use crate::common::files::{copy_from_repository, write_program};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -127,7 +127,7 @@ fn run_page(page: &str, folder: &str) -> (usize, Vec<String>) {
 fn copy_examples(stage: &Path, demo: &str) -> (PathBuf, PathBuf) {
     let sandbox = stage.join("suil");
     for example in ["data-example", "stacks-example"] {
-        copy(&Path::new(ROOT).join(example), &sandbox.join(example));
+        copy_from_repository(example, &sandbox.join(example));
     }
     let tools = stage.join("bin");
     fs::create_dir(&tools).expect("a folder");
@@ -241,22 +241,6 @@ fn fits(pattern: &str, line: &str) -> bool {
         Some((head, tail)) => line.strip_prefix(head).is_some_and(|rest| {
             rest.char_indices().map(|(i, _)| i).chain([rest.len()]).any(|i| fits(tail, &rest[i..]))
         }),
-    }
-}
-
-/// Copies the files that a clone would have, without the records, caches and facts of earlier runs.
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).expect("a folder");
-    for entry in fs::read_dir(from).expect("a folder") {
-        let entry = entry.expect("an entry");
-        let name = entry.file_name();
-        if [".runs", ".suil", "here.example.com"].iter().any(|own| name == **own) {
-            continue;
-        }
-        match entry.file_type().expect("its type").is_dir() {
-            true => copy(&entry.path(), &to.join(name)),
-            false => drop(fs::copy(entry.path(), to.join(name)).expect("a copy")),
-        }
     }
 }
 

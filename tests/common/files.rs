@@ -44,6 +44,21 @@ pub fn copy_folder(from: &Path, to: &Path) {
     }
 }
 
+/// Copies a folder of this repository without the files that its `.gitignore` lists, such as the records that the
+/// README's first command leaves in `data-example`.
+pub fn copy_from_repository(folder: &str, to: &Path) {
+    let from = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
+    let mut walk = ignore::WalkBuilder::new(&from);
+    for entry in walk.standard_filters(false).git_ignore(true).require_git(false).follow_links(true).build() {
+        let path = entry.expect("an entry").into_path();
+        let target = to.join(path.strip_prefix(&from).expect("a path inside"));
+        match path.is_dir() {
+            true => fs::create_dir_all(target).expect("a folder"),
+            false => drop(fs::copy(path, target).expect("a copy")),
+        }
+    }
+}
+
 /// Returns the functions that scripts on a node can call: `lib*.sh` and `facts*.sh` of the collector.
 pub fn read_node_library() -> String {
     let collector = Path::new(env!("CARGO_MANIFEST_DIR")).join("collector");

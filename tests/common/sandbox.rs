@@ -1,12 +1,12 @@
 //! A folder to run suil in, without the settings of this machine.
 
 use crate::common::{
-    files::copy_folder,
+    files::copy_from_repository,
     processes::{CommandOutput, QUICK_TERRAFORM},
 };
 use std::fs;
 use std::io::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
@@ -38,7 +38,7 @@ impl Sandbox {
     /// Creates a sandbox whose work folder is a copy of a folder of this repository.
     pub fn copy(from: &str) -> Sandbox {
         let sandbox = Sandbox::new();
-        copy_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join(from), &sandbox.path());
+        copy_from_repository(from, &sandbox.path());
         sandbox
     }
 

@@ -1,6 +1,6 @@
 //! A workspace with everything that the server shows: nodes, stacks, runs, locks, drift.
 
-use crate::common::files::{copy_folder, write_file};
+use crate::common::files::{copy_from_repository, write_file};
 use chrono::{DateTime, TimeDelta, Utc};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -34,7 +34,7 @@ impl ServedWorkspace {
 /// Creates a workspace with nodes and stacks, and a store with three runs.
 pub fn nodes_and_stacks() -> ServedWorkspace {
     let stage = empty();
-    copy_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("data-example"), &stage.path());
+    copy_from_repository("data-example", &stage.path());
     stacks(&stage);
     filled(stage)
 }
@@ -49,7 +49,7 @@ pub fn only_stacks() -> ServedWorkspace {
 /// Creates a workspace with nodes only.
 pub fn only_nodes() -> ServedWorkspace {
     let stage = empty();
-    copy_folder(&Path::new(env!("CARGO_MANIFEST_DIR")).join("data-example"), &stage.path());
+    copy_from_repository("data-example", &stage.path());
     stage
 }
 

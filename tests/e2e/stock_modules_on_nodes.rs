@@ -1,6 +1,7 @@
 //! Tests the stock modules with the data of `data-example` on a real node.
 
 use crate::common::{
+    files::copy_from_repository,
     fleet::{fleet_dir, node_address, run_on_node},
     processes::CommandOutput,
 };
@@ -14,7 +15,7 @@ const NODE: &str = "debian4";
 /// have.
 fn workspace() -> tempfile::TempDir {
     let folder = tempfile::tempdir().expect("a folder");
-    copy(&Path::new(env!("CARGO_MANIFEST_DIR")).join("data-example"), folder.path());
+    copy_from_repository("data-example", folder.path());
     let node = folder.path().join("data/nodes/web-01.example.com.yaml");
     let fleet = fleet_dir();
     let more = format!(
@@ -26,21 +27,6 @@ fn workspace() -> tempfile::TempDir {
     );
     fs::write(&node, fs::read_to_string(&node).expect("the node") + &more).expect("the node");
     folder
-}
-
-fn copy(from: &Path, to: &Path) {
-    fs::create_dir_all(to).expect("a folder");
-    for entry in fs::read_dir(from).expect("a folder") {
-        let entry = entry.expect("an entry");
-        let name = entry.file_name();
-        if [".runs", ".suil"].iter().any(|own| name == **own) {
-            continue;
-        }
-        match entry.file_type().expect("its type").is_dir() {
-            true => copy(&entry.path(), &to.join(name)),
-            false => drop(fs::copy(entry.path(), to.join(name)).expect("a copy")),
-        }
-    }
 }
 
 fn apply(workspace: &Path) -> CommandOutput {
