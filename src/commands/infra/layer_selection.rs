@@ -4,7 +4,10 @@ use super::orphaned_output;
 use std::path::{Component, Path, PathBuf};
 use suil_base::core::{Problem, Problems, nearest::find_nearest};
 use suil_hosts::catalogue::NameGlob;
+use suil_terraform::graph::is_code;
 use suil_terraform::layer::{RenderContext, SourceEntryKind, StackLayer, TreeOptions};
+
+const LAYERS_ONLY: &str = "this command only works on layers";
 
 /// The layers that the arguments name, and their root. Without arguments, the layer at `here`.
 ///
@@ -43,6 +46,7 @@ pub fn select_layers(
                 problems.push(Problem::usage(what).expected(format!("expected one below `{}`", root.display())));
             }
             Ok(layer) => layers.push(layer),
+            Err(_) if is_plain_stack(&path, options) => problems.push(plain_stack_problem(&path)),
             Err(problem) => problems.push(problem),
         }
     }
@@ -77,7 +81,7 @@ pub fn find_tree_root(words: &[String], here: &Path, options: &TreeOptions) -> R
              {stacks}/"
         );
         Problem::new(what)
-            .note("this command only works on layers")
+            .note(LAYERS_ONLY)
             .help("change to such a tree; for stacks without layers, use `suil infra validate` and `suil infra plan`")
     })
 }
@@ -107,6 +111,7 @@ pub fn select_from_versions(
     for word in words {
         let gone = [normalize_path(&here.join(word)), normalize_path(&root.join(word))];
         match gone.into_iter().find(|path| before.sources.is_folder(path)) {
+            Some(path) if is_plain_stack(&path, &after.options) => problems.push(plain_stack_problem(&path)),
             Some(path) => paths.push(path),
             None => match match_layers(word, here, root, &known) {
                 Ok(found) => paths.extend(found),
@@ -237,13 +242,27 @@ fn normalize_path(path: &Path) -> PathBuf {
     plain
 }
 
+/// True for a folder with Terraform code that is not part of a stack with layers.
+fn is_plain_stack(folder: &Path, options: &TreeOptions) -> bool {
+    let mut entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let has_layers = |stack: &Path| stack.join(&options.base).is_dir() && stack.join(&options.layers).is_dir();
+    entries.any(|entry| entry.file_name().to_str().is_some_and(is_code)) && !folder.ancestors().any(has_layers)
+}
+
+fn plain_stack_problem(folder: &Path) -> Problem {
+    Problem::new(format!("`{}` contains Terraform code without layers", folder.display()))
+        .note(LAYERS_ONLY)
+        .help("use `suil infra plan` and `suil infra apply`, or run Terraform itself in that folder")
+}
+
 /// Returns a clearer problem if the current folder is not a layer, or else `problem`.
 fn no_layer_problem(problem: Problem, here: &Path, options: &TreeOptions) -> Problem {
-    let inside = options.find_root(here).is_some_and(|root| {
-        here.strip_prefix(root.join(&options.stacks)).map_or(0, |below| below.components().count()) != 3
-    });
-    let outside = options.find_root(here).is_none() && !problem.what.starts_with("layer ");
-    if !inside && !outside {
+    if is_plain_stack(here, options) {
+        return plain_stack_problem(here);
+    }
+    // A layer is `<stacks>/<stack>/<layers>/<layer>`. Only there is the name of the folder that of an environment.
+    let up = if here.ends_with(&options.output) { options.output.components().count() } else { 0 };
+    if here.ancestors().nth(up + 3).is_some_and(|stacks| stacks.ends_with(&options.stacks)) {
         return problem;
     }
     Problem::new("this folder is not a layer")
