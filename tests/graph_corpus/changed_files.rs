@@ -295,3 +295,24 @@ fn where_the_main_branch_was_not_fetched_somebody_must_name_a_base() {
     assert!(left.status == 1 && left.stderr.contains("--base origin/BRANCH"), "{left:?}");
     assert_eq!(ask(&sandbox, "", &["--base", "HEAD"]).0, "");
 }
+
+#[test]
+fn files_that_terraform_writes_count_only_if_git_tracks_them() {
+    let sandbox = tree("");
+    let lock = "stacks/b/.terraform.lock.hcl";
+    // The first answer is git's own. The later ones update the cached answer.
+    for file in
+        ["stacks/a/.terraform.lock.hcl", lock, "stacks/a/terraform.tfstate", "stacks/a/terraform.tfstate.backup"]
+    {
+        sandbox.write(file, "1\n");
+        std::thread::sleep(std::time::Duration::from_millis(70));
+        assert_eq!(ask(&sandbox, "", &[]).0, "", "{file}");
+    }
+    git(&sandbox, &["add", lock]);
+    assert_eq!(ask(&sandbox, "", &[]).0, "stacks/b stacks/c");
+    git(&sandbox, &["commit", "-q", "-m", "x"]);
+    assert_eq!(ask(&sandbox, "", &["--base", "HEAD~1"]).0, "stacks/b stacks/c");
+    assert_eq!(ask(&sandbox, "", &[]).0, "");
+    sandbox.write(lock, "22\n");
+    assert_eq!(ask(&sandbox, "", &[]).0, "stacks/b stacks/c");
+}

@@ -106,7 +106,8 @@ impl TreeScan<'_> {
         let mut told = None;
         if let Some(ChangedPaths { changes, base: Some(base), .. }) = changes.as_mut() {
             let (tracked, paths) = (tracked??, listing.paths().collect::<Vec<_>>());
-            changes.extend(git.unignored(paths.iter().map(String::as_str).filter(|path| tracked.is_untracked(path)))?);
+            let untracked = paths.iter().map(String::as_str).filter(|path| tracked.is_untracked(path));
+            changes.extend(graph::list_new_files(&git, untracked)?);
             changes.sort();
             changes.dedup();
             if let Some((fingerprint, refs)) = fingerprint.zip(refs.clone()) {

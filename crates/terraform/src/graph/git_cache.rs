@@ -83,6 +83,20 @@ impl GitAnswer {
     }
 }
 
+/// The files among `untracked` that count as changes: git does not ignore them, and Terraform did not write them.
+///
+/// # Errors
+/// Git failed.
+pub fn list_new_files<'a>(git: &GitRepository, untracked: impl Iterator<Item = &'a str>) -> Result<Vec<GitChange>> {
+    Ok(git.unignored(untracked.filter(|path| !is_written_by_terraform(stack_key::file_name(path))))?)
+}
+
+/// True for files that a run leaves beside the code: the lock file of `init`, local states and their locks, crash logs.
+fn is_written_by_terraform(name: &str) -> bool {
+    matches!(name, ".terraform.lock.hcl" | "crash.log")
+        || [".tfstate", ".tfstate.backup", ".tfstate.lock.info"].iter().any(|end| name.ends_with(end))
+}
+
 fn is_left_out(name: &str, options: &TreeOptions) -> bool {
     is_skipped(name) || options.output.to_str() == Some(name)
 }
@@ -150,7 +164,7 @@ impl GitCache {
             None => tracked.iter().map(|path| GitChange { path: (*path).to_owned(), gone: false }).collect(),
         };
         let unknown = paths.iter().copied().filter(|path| there(path) && !tracked.contains(path));
-        let new = git.unignored(unknown)?;
+        let new = list_new_files(git, unknown)?;
         word.changes.retain(|change| !moved.files.contains_key(&change.path));
         word.changes.extend(compared.into_iter().chain(new));
         word.changes.sort();

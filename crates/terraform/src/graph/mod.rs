@@ -58,7 +58,7 @@ pub use affected_set::{
 pub use cached_graph::CachedGraph;
 pub use config::{ROOT_FILE, find_configured_environment};
 pub use find_affected::{AffectedQuery, OtherChanges, find_affected, find_affected_with};
-pub use git_cache::{GitAnswer, GitCache, write_git_cache};
+pub use git_cache::{GitAnswer, GitCache, list_new_files, write_git_cache};
 pub use graph_check::{GraphCheck, check};
 pub use graph_scan::is_graph_file;
 pub use model::{
