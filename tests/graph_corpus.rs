@@ -8,6 +8,7 @@ mod git_cache;
 mod help_texts;
 mod layer_edges;
 mod lost_backends;
+mod state_cycles;
 mod state_places;
 mod state_readers;
 mod state_values;

@@ -156,3 +156,100 @@ fn a_backend_may_have_variables_that_a_file_or_a_default_sets() {
         assert_eq!(place("${var.set.name}-${var.set.at.zone}/it", more), (state.to_owned(), vec![]));
     }
 }
+
+const MAPS: &str = r#"
+variable "env" {}
+variable "unset" {}
+variable "blank" {
+  default = ""
+}
+variable "nothing" {
+  default = null
+}
+locals {
+  states = { net = { bucket = "b", key = "net/it.tfstate" } }
+  keys   = { net = "net/it.tfstate" }
+  open   = { a = "dns/it.tfstate", (var.env) = "net/it.tfstate" }
+  copy   = local.keys
+  name   = var.env
+  found  = coalesce(local.empty, lookup(local.copy, local.name, "dns/it.tfstate"))
+  empty  = var.blank
+  loop   = coalesce(local.loop, local.loop, lookup(local.keys, local.loop, local.loop))
+}
+"#;
+
+#[test]
+fn lookup_and_coalesce_are_computed() {
+    let net = (vec!["stacks/app stacks/net".to_owned()], vec![]);
+    for key in [
+        r#"lookup(local.keys, "net")"#,
+        r#"lookup(local.keys, var.env, "dns/it.tfstate")"#,
+        r#"lookup(local.keys, "other", "${var.env}/it.tfstate")"#,
+        r#"lookup(lookup(local.states, "net"), "key", null)"#,
+        r#"coalesce(var.nothing, var.blank, null, local.keys.net, var.unset)"#,
+        r#""${coalesce(lookup(local.keys, "other", null), var.env)}/it.tfstate""#,
+        "local.found",
+    ] {
+        let block = data(&format!("config = {{ bucket = \"b\", key = {key} }}"));
+        assert_eq!(read_by(&(MAPS.to_owned() + &block)), net, "{key}");
+    }
+    let each = r#"config = { bucket = lookup(each.value, "bucket"), key = lookup(each.value, "key", "") }"#;
+    for settings in [
+        format!("for_each = local.states\n  {each}"),
+        format!("for_each = {{ a = local.states.net }}\n  {each}"),
+        r#"config = lookup(local.states, "net")"#.to_owned(),
+    ] {
+        assert_eq!(read_by(&(MAPS.to_owned() + &data(&settings))), net, "{settings}");
+    }
+    let json = r#"{"data": {"terraform_remote_state": {"it": {"backend": "s3",
+        "config": {"bucket": "${coalesce(var.blank, \"b\")}", "key": "${lookup(local.keys, \"net\")}"}}}}}"#;
+    let graph = scan(&[
+        ("stacks/app/main.tf", &(backend("s3", "bucket = \"b\"\nkey = \"app\"") + MAPS)),
+        ("stacks/app/read.tf.json", json),
+        ("stacks/net/main.tf", &backend("s3", "bucket = \"b\"\nkey = \"net/it.tfstate\"")),
+    ]);
+    assert_eq!((reads(&graph), codes(&graph)), net);
+}
+
+#[test]
+fn a_default_never_replaces_an_unknown_value() {
+    for key in [
+        r#"lookup(var.unset, "net", "dns/it.tfstate")"#,
+        r#"lookup(local.keys, var.unset, "dns/it.tfstate")"#,
+        r#"lookup(local.open, "net", "dns/it.tfstate")"#,
+        r#"lookup(local.states, "net", "dns/it.tfstate")"#,
+        r#"coalesce(var.unset, "dns/it.tfstate")"#,
+        r#"coalesce(local.open.net, "dns/it.tfstate")"#,
+        r#"coalesce(data.x.y.z, "dns/it.tfstate")"#,
+        "local.loop",
+    ] {
+        let block = data(&format!("config = {{ bucket = \"b\", key = {key} }}"));
+        assert_eq!(read_by(&(MAPS.to_owned() + &block)), (vec![], vec![WarningCode::RemoteStateDynamic]), "{key}");
+    }
+}
+
+#[test]
+fn a_variable_without_a_value_is_named() {
+    let own = backend("s3", "bucket = \"b\"\nkey = \"app\"");
+    let module = "variable \"name\" {}\n".to_owned() + &data("config = { bucket = var.name, key = \"k\" }");
+    for code in [
+        own.clone() + &data("config = { bucket = var.site, key = \"k\" }"),
+        own.clone() + &data("config = { bucket = \"b\", key = \"${var.site.name}/k\" }"),
+        own.clone() + &data("config = { bucket = coalesce(local.bucket, \"b\"), key = \"k\" }"),
+        own.clone() + &data("config = { bucket = lookup(var.site, \"bucket\", \"b\"), key = \"k\" }"),
+        own.clone() + &data("config = merge(var.site, { key = \"k\" })"),
+        own.clone() + &data("workspace = var.site\n  config = { bucket = \"b\", key = \"k\" }"),
+        own.clone() + &data("for_each = var.site\n  config = { bucket = \"b\", key = each.value.key }"),
+        own.clone() + "module \"m\" {\n  source = \"../../modules/reader\"\n  name = local.bucket\n}\n",
+        backend("s3", "bucket = local.bucket\nkey = \"app\""),
+    ] {
+        let graph = scan(&[
+            ("stacks/app/main.tf", &code),
+            ("stacks/app/variables.tf", "variable \"site\" {}\nlocals {\n  bucket = \"${var.site}-states\"\n}\n"),
+            ("modules/reader/main.tf", &module),
+        ]);
+        let messages: Vec<&str> = graph.warnings.iter().map(|warning| warning.message.as_str()).collect();
+        let is_named = matches!(messages[..], [only] if only.contains("the variable `site`, which has no value"));
+        assert!(is_named, "{code}: {messages:?}");
+    }
+}

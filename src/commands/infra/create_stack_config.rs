@@ -1,25 +1,25 @@
 //! Writes a first `stackorder.yaml` for the tree.
 
 use super::stack_discovery::print_notes;
-use super::stack_tree::{self, StackTreeArgs};
+use super::stack_tree::{self, StackTree, StackTreeArgs};
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, terminal_text::format_count};
 use std::collections::BTreeSet;
 use std::path::Path;
-use suil_base::core::{PlainValue, Problem, file};
-use suil_terraform::graph::{self, StackPatterns};
+use suil_base::core::{Mask, PlainValue, Problem, file, problem::ProblemKind};
+use suil_terraform::graph::{self, StackPatterns, WarningCode};
 
 const FILE: &str = "stackorder.yaml";
 
 /// Writes `stackorder.yaml` to the root of a tree. Its patterns match each folder with a backend.
-pub fn create_stack_config(tree: &StackTreeArgs, context: &CliContext) -> CliResult {
-    let root = super::tree_root::find_root(tree.repo_root.as_deref(), context)?;
+pub fn create_stack_config(args: &StackTreeArgs, context: &CliContext) -> CliResult {
+    let root = super::tree_root::find_root(args.repo_root.as_deref(), context)?;
     let path = root.join(FILE);
     if path.symlink_metadata().is_ok() {
         let problem = Problem::new(format!("`{}` already exists", path.display()));
         return Err(problem.help("`suil infra validate` checks it").into());
     }
-    let (tree, _) = stack_tree::open(tree, None, context)?;
+    let (tree, _) = stack_tree::open(args, None, context)?;
     let stacks: BTreeSet<String> = tree
         .graph
         .stacks
@@ -46,7 +46,31 @@ pub fn create_stack_config(tree: &StackTreeArgs, context: &CliContext) -> CliRes
         PlainValue::from_iter([("file", PlainValue::from(path.display().to_string())), ("stacks", stacks)])
     };
     ui::print_result(context.output, text, value)?;
+    // The new file may have added stacks.
+    match stack_tree::open(args, None, context) {
+        Ok((tree, _)) => warn_of_missing_order(&tree),
+        Err(problems) => {
+            let warnings: Vec<Problem> =
+                problems.into_iter().map(|problem| problem.kind(ProblemKind::Warning)).collect();
+            ui::print_warnings(&warnings, &Mask::new());
+        }
+    }
     Ok(ExitKind::Done)
+}
+
+/// Prints the cycles of a tree, and the number of states that suil cannot locate.
+fn warn_of_missing_order(tree: &StackTree) {
+    let mut cycles = graph::check(&tree.graph).errors;
+    cycles.extend(tree.graph.list_unordered_warnings(|_| true));
+    ui::print_warnings(&ui::graph::to_problems(&cycles, &tree.root), &Mask::new());
+    let codes = tree.graph.warnings.iter().map(|warning| warning.code);
+    let unknown = codes.filter(|code| matches!(code, WarningCode::RemoteStateDynamic | WarningCode::BackendDynamic));
+    if let count @ 1.. = unknown.count() {
+        ui::print_stderr(&format!(
+            "note: suil cannot locate the state of {}, so dependencies may be missing; `suil infra validate` shows why\n",
+            format_count(count, "block")
+        ));
+    }
 }
 
 /// The folders directly in `parent` that are for modules, examples or tests and contain code. A pattern may match them

@@ -12,7 +12,7 @@ pub use explanation_view::render_explanation;
 pub use graph_text::render_graph;
 pub use mermaid::render_mermaid;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use suil_base::core::{FileId, Place, PlainValue, Problem, Problems};
 use suil_terraform::graph::{GraphWarning, TreePlace, WarningCode};
@@ -20,10 +20,11 @@ use suil_terraform::graph::{GraphWarning, TreePlace, WarningCode};
 /// The largest number of warnings of one kind that are shown separately.
 const MANY: usize = 8;
 
-/// Converts warnings to problems. Many similar ones are counted. `root` is the folder of their files.
+/// Converts warnings to problems. Many similar ones are counted, and each help is shown once. `root` is the folder of their files.
 pub fn to_problems(warnings: &[GraphWarning], root: &Path) -> Problems {
     let mut files: HashMap<&str, FileId> = HashMap::new();
     let mut told: HashMap<WarningCode, usize> = HashMap::new();
+    let mut helps = HashSet::new();
     let mut problems = Problems::new();
     for warning in warnings {
         let count = told.entry(warning.code).or_default();
@@ -36,8 +37,8 @@ pub fn to_problems(warnings: &[GraphWarning], root: &Path) -> Problems {
             let file = *files.entry(&at.file).or_insert_with(|| register_file(root, &at.file));
             problem = problem.at(Place { file, line: at.line, column: at.column, width: 0 });
         }
-        if *count == 1 && warning.code == WarningCode::RemoteStateDynamic {
-            problem = problem.help("`depends_on` in the `.stackorder.yaml` of a stack adds a dependency");
+        if let Some(help) = warning.help.as_ref().filter(|help| helps.insert(*help)) {
+            problem = problem.help(help);
         }
         problems.push(problem);
     }

@@ -6,7 +6,7 @@ use super::scanned_tree::{ScanFindings, ScannedTree};
 use super::stack_index::{StackIndex, StacksOfState};
 use super::state_location::StateLocation;
 use super::state_read_results::StateReadResults;
-use super::state_reads::StateRead;
+use super::state_reads::{StateRead, UnknownState};
 use super::{Edge, EdgeKind, Stack, TreePlace, Vertex, VertexKind, WarningCode, stack_key};
 use std::collections::{BTreeMap, HashMap};
 
@@ -152,21 +152,21 @@ pub fn find_edges(
             StacksOfState::Known(location, keys) => (location, keys),
             StacksOfState::InWorkspace(keys) => (&query.location, keys),
             StacksOfState::Several(keys) => {
-                results.add_unresolved(read, stack, format!("it may be the state of {}", format_keys(&keys)));
+                let why = format!("it may be the state of {}", format_keys(&keys));
+                results.add_unresolved(read, stack, UnknownState::Other(why));
                 continue;
             }
             StacksOfState::Absent => {
                 if stack.workspace.is_empty() && read.block.uses_workspace() {
                     let why = "it depends on `terraform.workspace`, and the stack has no `workspace`".to_owned();
-                    results.add_unresolved(read, stack, why);
+                    results.add_unresolved(read, stack, UnknownState::Other(why));
                 }
                 continue;
             }
         };
         for to in keys.into_iter().filter(|to| **to != stack.key && own != Some(location)) {
-            let is_new = !all.edges.contains_key(to);
             all.add_inferred(to, Some(location), Some(&read.at), found);
-            results.add_block(read, stack, to, is_new && all.edges.contains_key(to));
+            results.add_block(read, stack, to);
         }
     }
     for (to, at) in asked.into_iter().flatten().filter(|(to, _)| **to != stack.key) {

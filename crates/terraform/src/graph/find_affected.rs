@@ -113,7 +113,7 @@ impl<'a> AffectedSearch<'a> {
     }
 
     fn warn(&mut self, code: WarningCode, subject: &str, message: String) {
-        self.warnings.push(GraphWarning { code, subject: subject.to_owned(), message, at: None });
+        self.warnings.push(GraphWarning::new(code, subject, message, None));
     }
 
     /// Step 1: direct effects of the paths.
@@ -227,17 +227,23 @@ impl<'a> AffectedSearch<'a> {
         uses
     }
 
-    /// Step 3: stacks that depend on a marked one.
+    /// Step 3: stacks that depend on a marked one, or read its state without waiting for it.
     fn mark_dependents(&mut self, order: &StackOrder) {
         let graph = self.graph;
         let external = |number: usize| graph.stacks.get(number).is_none_or(|stack| stack.external);
-        let needed = order.digraph.reversed();
+        let mut needs = order.needs.clone();
+        for edge in &graph.unordered_reads {
+            if let Some(ends) = order.number(&edge.from.key).zip(order.number(&edge.to.key)) {
+                needs.entry(ends).or_default().insert(edge.kind);
+            }
+        }
+        let needed = Digraph::new(graph.stacks.len(), needs.keys().map(|(from, to)| (*to, *from)));
         let mut open: Vec<usize> =
             (0..graph.stacks.len()).filter(|number| self.is_marked(*number) && !external(*number)).collect();
         let mut seen: HashSet<usize> = open.iter().copied().collect();
         while let Some(to) = open.pop() {
             for &from in needed.needs(to).iter().filter(|from| !external(**from)) {
-                for need in order.needs.get(&(from, to)).into_iter().flatten() {
+                for need in needs.get(&(from, to)).into_iter().flatten() {
                     match need {
                         EdgeKind::ReadsState => self.mark(from, AffectedReason::ReadsState),
                         _ => self.mark(from, AffectedReason::Dependent),
@@ -290,6 +296,8 @@ impl<'a> AffectedSearch<'a> {
                 self.warn(WarningCode::UnmappedEnvironment, &stack.key, message);
             }
         }
+        let is_chosen = |key: &str| order.number(key).is_some_and(|number| chosen.contains(&number));
+        self.warnings.extend(graph.list_unordered_warnings(is_chosen));
         self.warnings.sort();
         let (waves, include) = match cycles.is_empty() {
             true => (group_by_wave(&touched), touched.iter().map(|touched| to_matrix_entry(graph, touched)).collect()),

@@ -1,6 +1,6 @@
 //! Checks a graph as a whole.
 
-use super::stack_order::{StackOrder, format_cycle};
+use super::stack_order::{StackOrder, explain_cycle_removal, format_cycle};
 use super::{EdgeKind, Graph, GraphWarning, VertexKind, WarningCode};
 use std::collections::{BTreeSet, HashMap};
 use suil_base::core::digraph::Digraph;
@@ -19,7 +19,8 @@ pub fn check(graph: &Graph) -> GraphCheck {
     let mut checked = GraphCheck::default();
     for cycle in StackOrder::new(graph).cycles() {
         let subject = format_cycle(&cycle);
-        checked.errors.push(to_cycle_warning(graph, WarningCode::DependencyCycle, &cycle, format!("cycle: {subject}")));
+        let error = to_cycle_warning(graph, WarningCode::DependencyCycle, &cycle, format!("cycle: {subject}"));
+        checked.errors.push(error.help(explain_cycle_removal(graph, &[cycle])));
     }
     for cycle in find_module_cycles(graph) {
         let subject = format_cycle(&cycle);
@@ -34,12 +35,7 @@ pub fn check(graph: &Graph) -> GraphCheck {
     for key in graph.stacks.iter().map(|s| &s.key).chain(graph.modules.iter().map(|m| &m.key)) {
         if !seen.insert(key) {
             let message = format!("two nodes have the key `{key}`");
-            checked.errors.push(GraphWarning {
-                code: WarningCode::DuplicateKey,
-                subject: key.clone(),
-                message,
-                at: None,
-            });
+            checked.errors.push(GraphWarning::new(WarningCode::DuplicateKey, key, message, None));
         }
     }
     checked
@@ -51,7 +47,7 @@ fn to_cycle_warning(graph: &Graph, code: WarningCode, cycle: &[String], message:
         [from, to, ..] => graph.edges.iter().find(|edge| edge.from.key == *from && edge.to.key == *to),
         _ => None,
     };
-    GraphWarning { code, subject: format_cycle(cycle), message, at: first.and_then(|edge| edge.at.clone()) }
+    GraphWarning::new(code, format_cycle(cycle), message, first.and_then(|edge| edge.at.clone()))
 }
 
 fn find_module_cycles(graph: &Graph) -> Vec<Vec<String>> {

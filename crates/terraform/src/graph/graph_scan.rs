@@ -6,6 +6,7 @@ use super::edges;
 use super::file_reads::{self, FolderOwners, WatchedFiles};
 use super::instances::ResolvedStack;
 use super::layer_scan::LayerTree;
+use super::read_cycles;
 use super::scan_cache::ScanCache;
 use super::scanned_stacks::ScannedStacks;
 use super::scanned_tree::{ScanFindings, ScannedTree};
@@ -69,7 +70,7 @@ pub fn scan_opened_tree(tree: ScannedTree, layers: &LayerTree) -> Result<Graph> 
     let variables = computed_sources::read_stack_variables(&tree, stacks.all.iter().zip(runs.iter().copied()));
     let modules = terraform_modules::find_modules(&tree, &codes, &variables, &mut found);
     let finder = StateReadFinder::new(&codes, &modules, tree.options);
-    let TreeEdges { mut edges, mut module_paths, state_blocks } =
+    let TreeEdges { mut edges, mut module_paths, state_blocks, unordered_reads } =
         find_tree_edges(&tree, &stacks, &runs, &finder, &mut found);
     check_ignore_globs(&tree, &mut found);
     record_unread_files(&tree);
@@ -86,7 +87,8 @@ pub fn scan_opened_tree(tree: ScannedTree, layers: &LayerTree) -> Result<Graph> 
     nodes.extend(external);
     let graph = build_graph(&tree, nodes, modules.modules.into_values().collect(), edges, found.warnings);
     module_paths.sort();
-    Ok(Graph { closed: modules.closed, module_paths, state_blocks, discovery: found.discovery, ..graph })
+    let (closed, discovery) = (modules.closed, found.discovery);
+    Ok(Graph { closed, module_paths, state_blocks, unordered_reads, discovery, ..graph })
 }
 
 /// How the stacks and modules of a tree depend on each other.
@@ -95,6 +97,7 @@ struct TreeEdges {
     edges: Vec<Edge>,
     module_paths: Vec<ModulePath>,
     state_blocks: Vec<StateBlock>,
+    unordered_reads: Vec<Edge>,
 }
 
 /// Finds all edges. `runs` is the code of the stacks, each with its folder.
@@ -130,7 +133,7 @@ fn find_tree_edges(
     for module in modules.modules.values().filter(|module| module.kind == TerraformModuleOrigin::Local) {
         all.add_modules(modules, VertexKind::Module, &module.key, &module.path);
     }
-    results.drop_cycles(&mut all.edges, found);
+    all.unordered_reads = read_cycles::break_cycles(&mut all.edges, &results.ranks, found);
     all.state_blocks = results.finish(found);
     all
 }
@@ -214,6 +217,7 @@ fn build_graph(
         module_paths: Vec::new(),
         closed: BTreeMap::new(),
         state_blocks: Vec::new(),
+        unordered_reads: Vec::new(),
         discovery: super::StackDiscovery::default(),
     }
 }

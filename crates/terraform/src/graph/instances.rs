@@ -8,7 +8,7 @@ use super::stack_folders::StackFolder;
 use super::state_location::{StateLocationError, locate_state};
 use super::state_read_values::add_locals;
 use super::terraform_folder::TerraformFolder;
-use super::{EnvVarValues, TerraformInputs, TreePlace, WarningCode, stack_key, stack_variables};
+use super::{EnvVarValues, GraphWarning, TerraformInputs, TreePlace, WarningCode, stack_key, stack_variables};
 use crate::hcl::{self, BackendSettings, HclLiteral, MODULE_FOLDER, VariableValues};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -83,17 +83,19 @@ fn fill_backend_settings(
     add_locals(&code.locals, &mut values);
     let workspace = if stack.workspace.is_empty() { "default" } else { &stack.workspace };
     let Some((kind, settings)) = &mut stack.backend else { return };
-    let filled = settings.iter().filter_map(|(name, value)| {
-        let value = value.fill_variables(&values)?;
-        Some((name.clone(), value.fill_workspace(workspace)))
-    });
-    *settings = filled.collect();
+    let filled = settings.iter().filter_map(|(name, value)| Some((name.clone(), value.fill_variables(&values)?)));
+    let filled: BackendSettings = filled.collect();
+    *settings = filled.iter().map(|(name, value)| (name.clone(), value.fill_workspace(workspace))).collect();
     if let Err(StateLocationError::Computed(name)) = locate_state(kind, settings, &stack.workspace, &stack.path) {
         let key = &stack.key;
-        let message =
-            format!("the state of `{key}` is not known: `{name}` of its backend depends on a value that no file sets");
+        let why = match filled.get(name).and_then(HclLiteral::find_unset_variable) {
+            Some(variable) => stack_variables::describe_unset_variable(variable),
+            None => "depends on a value that no file sets".to_owned(),
+        };
+        let message = format!("the state of `{key}` is not known: `{name}` of its backend {why}");
         let at = code.backend.as_ref().map(|backend| backend.place(backend.what.at));
-        found.warn(WarningCode::BackendDynamic, key, message, at);
+        let warning = GraphWarning::new(WarningCode::BackendDynamic, key, message, at);
+        found.warnings.push(warning.help(stack_variables::UNSET_VARIABLE_HELP));
     }
 }
 

@@ -25,6 +25,7 @@ mod model;
 mod module_source;
 pub mod orphaned_output;
 mod path_glob;
+mod read_cycles;
 mod read_layer_settings;
 mod removed_stacks;
 mod repository_paths;

@@ -33,6 +33,9 @@ pub struct Graph {
     /// The blocks `terraform_remote_state` that read the state of a stack of the tree, sorted.
     #[serde(skip)]
     pub state_blocks: Vec<StateBlock>,
+    /// The reads of states that would close a cycle in `edges`, sorted. They select their readers, but order nothing.
+    #[serde(skip)]
+    pub unordered_reads: Vec<Edge>,
     /// The symlinks of the tree, sorted.
     #[serde(skip)]
     pub links: Vec<super::TreeSymlink>,
@@ -302,6 +305,25 @@ pub struct GraphWarning {
     /// The text for users.
     pub message: String,
     pub at: Option<TreePlace>,
+    /// The remedy, for text output.
+    #[serde(skip)]
+    pub help: Option<String>,
+}
+
+impl GraphWarning {
+    pub fn new(
+        code: WarningCode,
+        subject: impl Into<String>,
+        message: impl Into<String>,
+        at: Option<TreePlace>,
+    ) -> GraphWarning {
+        GraphWarning { code, subject: subject.into(), message: message.into(), at, help: None }
+    }
+
+    #[must_use]
+    pub fn help(self, text: impl Into<String>) -> GraphWarning {
+        GraphWarning { help: Some(text.into()), ..self }
+    }
 }
 
 /// The kind of a warning.

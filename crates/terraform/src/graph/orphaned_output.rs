@@ -31,15 +31,16 @@ pub fn remove_stacks(graph: &mut Graph, keys: &BTreeSet<String>) {
         _ => !keys.contains(&warning.subject) && !folders.iter().any(|folder| warning.subject.starts_with(folder)),
     });
     let of = |kind, key: &str| kind == VertexKind::Stack && keys.contains(key);
-    graph.edges.retain(|edge| !of(edge.from.kind, &edge.from.key));
-    for edge in graph.edges.extract_if(.., |edge| of(edge.to.kind, &edge.to.key)) {
+    let mut dangling = Vec::new();
+    for edges in [&mut graph.edges, &mut graph.unordered_reads] {
+        edges.retain(|edge| !of(edge.from.kind, &edge.from.key));
+        dangling.extend(edges.extract_if(.., |edge| of(edge.to.kind, &edge.to.key)));
+    }
+    for edge in dangling {
         let (from, to) = (&edge.from.key, &edge.to.key);
-        graph.warnings.push(GraphWarning {
-            code: WarningCode::UnknownDependency,
-            subject: edges::format_arrow(from, to),
-            message: format!("{from}: {} {to}: this layer does not exist in this tree", edge.kind.name()),
-            at: edge.at.clone(),
-        });
+        let message = format!("{from}: {} {to}: this layer does not exist in this tree", edge.kind.name());
+        let subject = edges::format_arrow(from, to);
+        graph.warnings.push(GraphWarning::new(WarningCode::UnknownDependency, subject, message, edge.at.clone()));
     }
     graph.warnings.sort();
 }

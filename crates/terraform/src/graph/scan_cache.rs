@@ -97,7 +97,7 @@ impl ScanCache {
         listing: &TreeListing,
         path: &str,
     ) -> Result<Arc<TerraformFile>, GraphWarning> {
-        let warning = |code, message: String| GraphWarning { code, subject: path.to_owned(), message, at: None };
+        let warning = |code, message: String| GraphWarning::new(code, path, message, None);
         if listing.file(path).is_some_and(|entry| entry.link) && files.resolve_link(path).is_none() {
             return Err(warning(
                 WarningCode::LinkOutside,

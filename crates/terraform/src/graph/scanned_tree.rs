@@ -158,7 +158,7 @@ impl ScanFindings {
         message: impl Into<String>,
         at: Option<TreePlace>,
     ) {
-        self.warnings.push(GraphWarning { code, subject: subject.into(), message: message.into(), at });
+        self.warnings.push(GraphWarning::new(code, subject, message, at));
     }
 
     /// Adds a problem at a place of the configuration, once.

@@ -107,7 +107,7 @@ fn find_change_path(
     touched: &HashMap<String, String>,
 ) -> Vec<ChangePathStep> {
     let mut edges: HashMap<&Vertex, Vec<&Edge>> = HashMap::new();
-    for edge in &graph.edges {
+    for edge in graph.edges.iter().chain(&graph.unordered_reads) {
         edges.entry(&edge.from).or_default().push(edge);
     }
     let start = Vertex { kind: VertexKind::Stack, key: stack.key.clone() };

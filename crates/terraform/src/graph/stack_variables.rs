@@ -4,16 +4,29 @@ use super::instances::ResolvedStack;
 use super::scanned_tree::ScannedTree;
 use super::terraform_folder::TerraformFolder;
 use super::{EnvVarValues, layer_scan};
-use crate::hcl::{self, HclLiteral, VariableValues, escape_key, first_name, merge_defaults};
+use crate::hcl::{self, HclLiteral, HclTextPart, VariableValues, escape_key, first_name, merge_defaults};
 use crate::layer::LayerVariables;
 use crate::layer::envelope::{is_age_marker, is_envelope};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use suil_base::core::{FileId, JsonNumber, JsonValue};
 
-/// The values from the configuration and the variable files of a stack, or else the defaults in its code.
+/// The help for a state that is unknown because of a variable. Trees with such variables often have partial backends,
+/// too.
+pub const UNSET_VARIABLE_HELP: &str = "in stackorder.yaml, name the files that set variables in `var_files`, and the \
+                                       missing settings of backends in `backend_config`";
+
+/// The reason why a setting is unknown, to follow its name in a message.
+pub fn describe_unset_variable(variable: &str) -> String {
+    format!("needs the variable `{variable}`, which has no value")
+}
+
+/// The values from the configuration and the variable files of a stack, or else the defaults in its code. Variables
+/// with neither are marked as unset.
 pub fn set_variables(tree: &ScannedTree, stack: &ResolvedStack, code: &TerraformFolder) -> VariableValues {
-    merge_defaults(read_variables(tree, stack), &code.defaults)
+    let unset = |name: &String| (name.clone(), Some(HclLiteral::Template(vec![HclTextPart::Unset(name.clone())])));
+    let values = merge_defaults(read_variables(tree, stack), &code.defaults);
+    merge_defaults(values, &code.required.iter().map(unset).collect())
 }
 
 /// The values from the configuration and the variable files of a stack. The last one wins, as in Terraform.

@@ -1,20 +1,20 @@
 //! Collects the results of blocks that read states: edges, and warnings about blocks without an edge.
 
-use super::edges::{format_arrow, format_keys};
+use super::edges::format_keys;
 use super::instances::ResolvedStack;
+use super::read_cycles::{ReadRank, ReadRanks};
 use super::scanned_tree::ScanFindings;
-use super::state_reads::StateRead;
+use super::stack_variables::UNSET_VARIABLE_HELP;
+use super::state_reads::{StateRead, UnknownState};
 use super::terraform_folder::display_folder;
-use super::{Edge, EdgeKind, StateBlock, TreePlace, WarningCode};
-use std::collections::{BTreeMap, BTreeSet, HashMap};
-use suil_base::core::digraph::Digraph;
+use super::{GraphWarning, StateBlock, TreePlace, WarningCode};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The results of blocks that read states.
 #[derive(Debug, Default)]
 pub struct StateReadResults {
     blocks: BTreeSet<StateBlock>,
-    /// The ends of edges that were found only through a module or a value, and which of them it was.
-    weak_edges: BTreeMap<(String, String), &'static str>,
+    pub ranks: ReadRanks,
     /// Blocks without an edge: for each block and reason, the stacks concerned.
     unresolved: BTreeMap<UnresolvedRead, BTreeSet<String>>,
 }
@@ -23,18 +23,17 @@ pub struct StateReadResults {
 struct UnresolvedRead {
     folder: String,
     name: String,
-    why: String,
+    why: UnknownState,
     at: TreePlace,
     is_in_module: bool,
 }
 
 impl StateReadResults {
-    /// Records a block that reads the state of `to`. `is_new` is true if the edge was added for this block.
-    pub fn add_block(&mut self, read: &StateRead, stack: &ResolvedStack, to: &str, is_new: bool) {
-        if is_new && (read.is_in_module || read.is_by_value) {
-            let by = if read.is_in_module { "a module" } else { "a block with computed settings" };
-            self.weak_edges.insert((stack.key.clone(), to.to_owned()), by);
-        }
+    /// Records a block that reads the state of `to`.
+    pub fn add_block(&mut self, read: &StateRead, stack: &ResolvedStack, to: &str) {
+        let rank = ReadRank::new(read);
+        let best = self.ranks.entry((stack.key.clone(), to.to_owned())).or_insert(rank);
+        *best = rank.min(*best);
         if read.block.provider.is_none() {
             let module = Some(read.folder.clone()).filter(|_| read.is_in_module);
             let (from, to, name) = (stack.key.clone(), to.to_owned(), read.block.name.clone());
@@ -43,7 +42,7 @@ impl StateReadResults {
     }
 
     /// Records a block that reads an unknown state.
-    pub fn add_unresolved(&mut self, read: &StateRead, stack: &ResolvedStack, why: String) {
+    pub fn add_unresolved(&mut self, read: &StateRead, stack: &ResolvedStack, why: UnknownState) {
         let unresolved = UnresolvedRead {
             folder: read.folder.clone(),
             name: read.block.name.clone(),
@@ -52,44 +51,6 @@ impl StateReadResults {
             is_in_module: read.is_in_module,
         };
         self.unresolved.entry(unresolved).or_default().insert(stack.key.clone());
-    }
-
-    /// Drops edges that were found only through modules or values, if they close a cycle. A module that many stacks
-    /// share reads more than each of them needs. That is no problem for Terraform, but there would be no order.
-    pub fn drop_cycles(&self, edges: &mut Vec<Edge>, found: &mut ScanFindings) {
-        if self.weak_edges.is_empty() {
-            return;
-        }
-        let mut numbers: HashMap<String, usize> = HashMap::new();
-        let mut number = |key: &str| {
-            let next = numbers.len();
-            *numbers.entry(key.to_owned()).or_insert(next)
-        };
-        let between: Vec<(usize, usize)> = (edges.iter().filter(|edge| edge.kind.orders()))
-            .map(|edge| (number(&edge.from.key), number(&edge.to.key)))
-            .collect();
-        let mut groups = vec![0; numbers.len()];
-        for (group, nodes) in Digraph::new(numbers.len(), between).strong_components().iter().enumerate() {
-            for node in nodes {
-                if let Some(slot) = groups.get_mut(*node) {
-                    *slot = group;
-                }
-            }
-        }
-        let group = |key: &str| numbers.get(key).and_then(|number| groups.get(*number));
-        edges.retain(|edge| {
-            let (from, to) = (&edge.from.key, &edge.to.key);
-            let by = self
-                .weak_edges
-                .get(&(from.clone(), to.clone()))
-                .filter(|_| edge.kind == EdgeKind::ReadsState && !edge.is_of_template() && group(from) == group(to));
-            if let Some(by) = by {
-                let message =
-                    format!("{from}: {by} reads the state of {to}, which needs {from}; suil adds no dependency for it");
-                found.warn(WarningCode::InferredSuppressed, format_arrow(from, to), message, edge.at.clone());
-            }
-            by.is_none()
-        });
     }
 
     /// Warns once about each block without an edge, and returns those that have one.
@@ -101,7 +62,13 @@ impl StateReadResults {
             let UnresolvedRead { name, why, .. } = &read;
             let message =
                 format!("`{folder}` reads the state `{name}`, but {why}; suil adds no dependency for it{whose}");
-            found.warn(WarningCode::RemoteStateDynamic, format!("{folder}: {name}"), message, Some(read.at));
+            let help = match why {
+                UnknownState::UnsetVariable { .. } => UNSET_VARIABLE_HELP,
+                UnknownState::Other(_) => "`depends_on` in the `.stackorder.yaml` of a stack adds a dependency",
+            };
+            let subject = format!("{folder}: {name}");
+            let warning = GraphWarning::new(WarningCode::RemoteStateDynamic, subject, message, Some(read.at));
+            found.warnings.push(warning.help(help));
         }
         self.blocks.into_iter().collect()
     }

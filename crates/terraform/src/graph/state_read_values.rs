@@ -1,6 +1,6 @@
 //! Inserts local values, maps and `for_each` into the settings of a block that reads a state.
 
-use crate::hcl::{HclLiteral, HclTextPart, RemoteStateRef, VariableValues, first_name, unescape_key};
+use crate::hcl::{HclLiteral, RemoteStateRef, VariableValues, find_value, first_name, unescape_key};
 use std::collections::BTreeSet;
 
 /// How many levels of local values that refer to others are resolved.
@@ -44,9 +44,7 @@ pub fn fill_arguments(arguments: &VariableValues, values: &VariableValues) -> Va
 
 /// The value `name` with variables inserted. If it is a whole object or set, the values in it are added.
 fn fill_value(name: &str, value: Option<&HclLiteral>, values: &VariableValues) -> Vec<(String, Option<HclLiteral>)> {
-    if let Some(HclLiteral::Template(parts)) = value
-        && let [HclTextPart::Variable(source)] = parts.as_slice()
-    {
+    if let Some(source) = value.and_then(HclLiteral::as_variable) {
         let inner = list_inner(source, values);
         if !inner.is_empty() {
             let whole = values.get(source).map(|value| (name.to_owned(), value.clone()));
@@ -59,19 +57,18 @@ fn fill_value(name: &str, value: Option<&HclLiteral>, values: &VariableValues) -
 
 /// The block with all values inserted; one for each item of `for_each`, if they are known.
 pub fn fill_block(block: &RemoteStateRef, values: &VariableValues) -> Vec<RemoteStateRef> {
-    let items = match block.for_each.get("") {
-        Some(Some(HclLiteral::Template(parts))) => match parts.as_slice() {
-            [HclTextPart::Variable(map)] => list_inner(map, values),
-            _ => VariableValues::new(),
-        },
-        _ => block.for_each.clone(),
-    };
+    let map = block.for_each.get("").and_then(|map| map.as_ref()?.as_variable());
+    let items = map.map_or_else(|| block.for_each.clone(), |map| list_inner(map, values));
     let mut keys: BTreeSet<&str> = items.keys().map(|name| first_name(name)).collect();
     if keys.remove("") && keys.is_empty() {
         return Vec::new();
     }
     if keys.is_empty() {
-        return vec![fill_one(block, values)];
+        let Some(map) = map.and_then(|map| find_value(values, map)) else { return vec![fill_one(block, values)] };
+        // The items are unknown for the same reason as the map.
+        let mut values = values.clone();
+        values.extend(["each/key", "each/value"].map(|name| (name.to_owned(), Some(map.to_unknown()))));
+        return vec![fill_one(block, &values)];
     }
     let fill = |key: &str| {
         let mut values = values.clone();
@@ -79,12 +76,17 @@ pub fn fill_block(block: &RemoteStateRef, values: &VariableValues) -> Vec<Remote
         let value = items.get(key).map(|value| (String::new(), value.clone()));
         let inner = list_inner(key, &items).into_iter().map(|(name, value)| (format!(".{name}"), value));
         for (name, value) in value.into_iter().chain(inner) {
-            let value = value.and_then(|value| value.fill_variables(&values));
-            values.insert(format!("each/value{name}"), value);
+            let filled = fill_value(&format!("each/value{name}"), value.as_ref(), &values);
+            values.extend(filled);
         }
         fill_one(block, &values)
     };
     keys.into_iter().map(fill).collect()
+}
+
+/// The first variable without a value among the maps in the `config` of a block.
+pub fn find_unset_config(block: &RemoteStateRef, values: &VariableValues) -> Option<String> {
+    block.config_maps.iter().find_map(|map| find_value(values, map)?.find_unset_variable().map(str::to_owned))
 }
 
 fn fill_one(block: &RemoteStateRef, values: &VariableValues) -> RemoteStateRef {

@@ -1,8 +1,9 @@
 //! Finds the states that the code of a stack reads, in its own folder and in its local modules.
 
 use super::scanned_tree::ScannedTree;
+use super::stack_variables::describe_unset_variable;
 use super::state_location::{self, StateLocation, StateLocationError};
-use super::state_read_values::{add_locals, fill_arguments, fill_block};
+use super::state_read_values::{add_locals, fill_arguments, fill_block, find_unset_config};
 use super::state_store::describe_store;
 use super::terraform_folder::{FileBlock, TerraformFolder};
 use super::terraform_modules::TerraformModules;
@@ -22,6 +23,40 @@ pub struct StateRead {
     pub is_in_module: bool,
     /// True if a variable or local value determines the state.
     pub is_by_value: bool,
+    /// True if the code of its folder refers to it.
+    pub is_used: bool,
+    /// A variable without a value that should be the map in `config`.
+    unset_config: Option<String>,
+}
+
+/// The reason why the state that a block reads is unknown.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum UnknownState {
+    /// A setting needs a variable that has no value.
+    UnsetVariable { setting: String, variable: String },
+    /// Any other reason, as a part of a message.
+    Other(String),
+}
+
+impl UnknownState {
+    /// The variable without a value that `setting` needs, or else `other`.
+    fn new(setting: &str, variable: Option<&str>, other: &str) -> UnknownState {
+        match variable {
+            Some(name) => UnknownState::UnsetVariable { setting: setting.to_owned(), variable: name.to_owned() },
+            None => UnknownState::Other(other.to_owned()),
+        }
+    }
+}
+
+impl std::fmt::Display for UnknownState {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            UnknownState::UnsetVariable { setting, variable } => {
+                write!(f, "`{setting}` {}", describe_unset_variable(variable))
+            }
+            UnknownState::Other(why) => f.write_str(why),
+        }
+    }
 }
 
 /// The state that a block reads.
@@ -106,6 +141,8 @@ impl<'a> StateReadFinder<'a> {
                     at: read.place(read.what.at),
                     is_in_module,
                     is_by_value: read.what.uses_values(),
+                    is_used: code.used_states.contains(&read.what.address()),
+                    unset_config: find_unset_config(&read.what, &values),
                 }));
             }
             for called in &code.modules {
@@ -179,23 +216,33 @@ impl StateRead {
     /// the tree can have it.
     ///
     /// # Errors
-    /// A message why the state is unknown.
-    pub fn resolve(&self, tree: &ScannedTree, folder: &str, workspace: &str) -> Result<Option<StateQuery>, String> {
+    /// The state is unknown.
+    pub fn resolve(
+        &self,
+        tree: &ScannedTree,
+        folder: &str,
+        workspace: &str,
+    ) -> Result<Option<StateQuery>, UnknownState> {
+        let unknown = |setting: &str, value: Option<&HclLiteral>, other: &str| {
+            UnknownState::new(setting, value.and_then(HclLiteral::find_unset_variable), other)
+        };
         let own = if workspace.is_empty() { "default" } else { workspace };
         let block = self.block.map_settings(|value| Some(value.fill_workspace(own)));
         let backend = match &block.backend {
             Some(HclLiteral::Text(kind)) if kind == "_local" => "local",
             Some(HclLiteral::Text(kind)) => kind.as_str(),
-            Some(_) => return Err("`backend` is computed".to_owned()),
-            None => return Err("it has no `backend`".to_owned()),
+            Some(_) => return Err(unknown("backend", self.block.backend.as_ref(), "`backend` is computed")),
+            None => return Err(UnknownState::Other("it has no `backend`".to_owned())),
         };
         if backend != "s3" && !tree.root.every_backend || backend == "inmem" {
             return Ok(None);
         }
-        let Some(config) = &block.config else { return Err("its `config` is not a literal map".to_owned()) };
+        let Some(config) = &block.config else {
+            return Err(UnknownState::new("config", self.unset_config.as_deref(), "its `config` is not a literal map"));
+        };
         let workspace = match &block.workspace {
             Some(HclLiteral::Text(name)) => name.clone(),
-            Some(_) => return Err("`workspace` is computed".to_owned()),
+            Some(_) => return Err(unknown("workspace", self.block.workspace.as_ref(), "`workspace` is computed")),
             None => "default".to_owned(),
         };
         match state_location::locate_state(backend, config, &workspace, folder) {
@@ -204,11 +251,14 @@ impl StateRead {
                 Ok(Some(StateQuery { location, workspace, is_store_open }))
             }
             Err(StateLocationError::Computed(name) | StateLocationError::Missing(name)) => {
+                let value = self.block.config.as_ref().and_then(|config| config.get(name));
                 // `tfe_outputs` has no map of workspaces.
                 let name = if self.block.provider.is_some() { name.trim_end_matches("s.name") } else { name };
-                Err(format!("`{name}` is not a literal value"))
+                Err(unknown(name, value, &format!("`{name}` is not a literal value")))
             }
-            Err(StateLocationError::Unknown) => Err(format!("suil does not know the backend `{backend}`")),
+            Err(StateLocationError::Unknown) => {
+                Err(UnknownState::Other(format!("suil does not know the backend `{backend}`")))
+            }
         }
     }
 }

@@ -18,6 +18,10 @@ pub struct TerraformFile {
     pub backends: Vec<BackendBlock>,
     pub modules: Vec<ModuleCall>,
     pub states: Vec<RemoteStateRef>,
+    /// The addresses of the blocks that read states and that the code refers to.
+    pub used_states: BTreeSet<String>,
+    /// The variables that are declared without a default.
+    pub required: BTreeSet<String>,
     /// The literal defaults of variables.
     pub defaults: VariableValues,
     /// The local values with literal values.
@@ -42,6 +46,8 @@ impl TerraformFile {
             backends: links.backends,
             modules: links.modules,
             states: links.states,
+            used_states: links.used_states,
+            required: links.required,
             defaults: links.defaults,
             locals: links.locals,
             tfe_providers: links.tfe_providers,
@@ -79,6 +85,8 @@ pub struct TerraformFolder {
     /// In the order of the files.
     pub modules: Vec<FileBlock<ModuleCall>>,
     pub states: Vec<FileBlock<RemoteStateRef>>,
+    pub used_states: BTreeSet<String>,
+    pub required: BTreeSet<String>,
     pub defaults: VariableValues,
     pub locals: VariableValues,
     pub tfe_providers: BTreeMap<String, BackendSettings>,
@@ -146,12 +154,9 @@ impl TerraformFolder {
     /// Adds the content of a file in the folder.
     pub fn add_file(&mut self, folder: &str, file: &str, over: bool, facts: &TerraformFile) {
         for (spot, what) in &facts.faults {
-            self.warnings.push(GraphWarning {
-                code: WarningCode::HclSyntax,
-                subject: file.to_owned(),
-                message: format!("`{file}` is only read in part: {what}"),
-                at: Some(TreePlace { file: file.to_owned(), line: spot.line, column: spot.column }),
-            });
+            let message = format!("`{file}` is only read in part: {what}");
+            let at = TreePlace { file: file.to_owned(), line: spot.line, column: spot.column };
+            self.warnings.push(GraphWarning::new(WarningCode::HclSyntax, file, message, Some(at)));
         }
         for kept in &facts.backends {
             match &self.backend {
@@ -162,12 +167,8 @@ impl TerraformFolder {
                         display_folder(folder),
                         first.place(first.what.at)
                     );
-                    self.warnings.push(GraphWarning {
-                        code: WarningCode::BackendTwice,
-                        subject: display_folder(folder).to_owned(),
-                        message,
-                        at: Some(said.place(kept.at)),
-                    });
+                    let (subject, at) = (display_folder(folder), Some(said.place(kept.at)));
+                    self.warnings.push(GraphWarning::new(WarningCode::BackendTwice, subject, message, at));
                 }
                 _ => self.backend = Some(FileBlock::new(kept.clone(), file)),
             }
@@ -202,6 +203,8 @@ impl TerraformFolder {
                 None => self.states.push(FileBlock::new(read.clone(), file)),
             }
         }
+        self.used_states.extend(facts.used_states.iter().cloned());
+        self.required.extend(facts.required.iter().cloned());
         // Override files come last.
         self.defaults.extend(facts.defaults.clone());
         self.locals.extend(facts.locals.clone());

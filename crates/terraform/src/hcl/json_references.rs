@@ -4,13 +4,16 @@ use super::big_float::BigFloat;
 use super::hcl_source::HclSource;
 use super::json_file_references;
 use super::json_syntax::{self, bodies};
+use super::parser;
 use super::references::{
     BackendBlock, BackendSettings, CodePosition, HclLiteral, HclReferences, ModuleCall, join_list, to_position,
 };
 use super::state_references::{
-    HclTextPart, META_ARGUMENTS, RemoteStateRef, VariableValues, build_tfe_reference, escape_key, join_literals,
-    name_provider, to_reference,
+    META_ARGUMENTS, RemoteStateRef, VariableValues, build_tfe_reference, escape_key, join_literals, name_provider,
+    to_reference, to_template,
 };
+use super::state_uses::find_json_state_uses;
+use std::sync::Arc;
 use suil_base::core::TextSpan;
 use suil_base::core::json_reader::{JsonNode, JsonNodeKind, JsonObject};
 
@@ -20,7 +23,7 @@ pub(super) fn read_json_references(source: &HclSource) -> HclReferences {
         Err(problem) => return HclReferences { problems: vec![*problem], ..HclReferences::default() },
     };
     let files = json_file_references::find_json_file_references(source, &root);
-    let mut links = HclReferences { files, ..HclReferences::default() };
+    let mut links = HclReferences { files, used_states: find_json_state_uses(source), ..HclReferences::default() };
     for (keyword, (_, block)) in bodies(&root).into_iter().flatten() {
         match keyword.as_str() {
             "terraform" => {
@@ -62,7 +65,8 @@ pub(super) fn read_json_references(source: &HclSource) -> HclReferences {
             }
             "variable" => {
                 for (name, (_, own)) in bodies(block).into_iter().flatten() {
-                    let defaults = bodies(own).into_iter().filter_map(|body| body.get("default"));
+                    let mut defaults = bodies(own).into_iter().filter_map(|body| body.get("default")).peekable();
+                    links.required.extend(defaults.peek().is_none().then(|| name.clone()));
                     links.defaults.extend(defaults.flat_map(|(_, json)| read_json_default(name, json)));
                 }
             }
@@ -149,11 +153,9 @@ fn json_to_template(json: &JsonNode) -> Option<HclLiteral> {
         let plain = |name: &&str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || c == '_' || c == '-');
         let base = names.next().unwrap_or_default();
         let names: Vec<&str> = names.collect();
-        if !names.iter().all(plain) {
-            return Some(HclLiteral::Computed);
-        }
         parts.push(Some(HclLiteral::Text(before.to_owned())).filter(|_| !before.is_empty()));
-        parts.push(Some(to_reference(base, &names)));
+        let is_reference = plain(&base) && names.iter().all(plain);
+        parts.push(Some(if is_reference { to_reference(base, &names) } else { parse_interpolation(inside) }));
         rest = after;
     }
     parts.push(Some(HclLiteral::Text(rest.to_owned())).filter(|_| !rest.is_empty() || parts.is_empty()));
@@ -164,18 +166,20 @@ fn json_to_template(json: &JsonNode) -> Option<HclLiteral> {
     }
 }
 
+/// The value of the expression between `${` and `}`.
+fn parse_interpolation(text: &str) -> HclLiteral {
+    let source = HclSource::unnamed(Arc::from(format!("value = ({text})\n")));
+    let (body, problems) = parser::parse(&source);
+    let attribute = body.attributes.first().filter(|_| problems.is_empty());
+    attribute.and_then(|own| to_template(&source, &own.expression)).unwrap_or(HclLiteral::Computed)
+}
+
 /// A `data` block that reads a state.
 fn read_json_state(kind: &str, name: &str, body: &JsonObject, at: CodePosition) -> Option<RemoteStateRef> {
     let get = |name: &str| body.get(name).map(|(_, json)| json);
     let value = |name: &str| get(name).and_then(json_to_template);
     // If `config` is text, it can only be the name of a map.
-    let map = match value("config") {
-        Some(HclLiteral::Template(parts)) => match parts.as_slice() {
-            [HclTextPart::Variable(name)] => Some(name.clone()),
-            _ => None,
-        },
-        _ => None,
-    };
+    let map = value("config").and_then(|config| config.as_variable().map(str::to_owned));
     match kind {
         "terraform_remote_state" => Some(RemoteStateRef {
             name: name.to_owned(),

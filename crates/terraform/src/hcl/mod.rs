@@ -25,7 +25,9 @@ mod python_hcl2;
 mod references;
 mod state_references;
 mod state_settings;
+mod state_uses;
 mod syntax_tree;
+mod value_calls;
 
 pub use declarations::{find_backends, find_backends_json, find_declared_variables, find_declared_variables_json};
 pub use early_blocks::{EarlyBlocks, read_early_blocks, read_early_json};
@@ -39,7 +41,8 @@ pub use references::{
     read_references,
 };
 pub use state_references::{
-    HclTextPart, MODULE_FOLDER, RemoteStateRef, VariableValues, escape_key, first_name, merge_defaults, unescape_key,
+    HclTextPart, MODULE_FOLDER, RemoteStateRef, VariableValues, escape_key, find_value, first_name, merge_defaults,
+    unescape_key,
 };
 
 use eval::HclEvaluator;

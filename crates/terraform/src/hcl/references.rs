@@ -7,9 +7,10 @@ use super::json_references::{json_to_literal, read_json_references, read_json_se
 use super::json_syntax;
 use super::parser;
 use super::state_references::{self, HclTextPart, RemoteStateRef, VariableValues, read_state_block};
+use super::state_uses::find_state_uses;
 use super::syntax_tree::{HclBlock, HclBody, HclExpression, HclExpressionKind, HclTemplatePart};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use suil_base::core::{FileId, Problems, TextSpan};
@@ -59,6 +60,10 @@ pub struct HclReferences {
     pub backends: Vec<BackendBlock>,
     pub modules: Vec<ModuleCall>,
     pub states: Vec<RemoteStateRef>,
+    /// The addresses of the blocks that read states and that the code refers to.
+    pub used_states: BTreeSet<String>,
+    /// The variables that are declared without a default.
+    pub required: BTreeSet<String>,
     /// The literal defaults of variables.
     pub defaults: VariableValues,
     /// The local values with literal values, by `local/<name>`.
@@ -122,7 +127,7 @@ pub(super) fn to_position(source: &HclSource, span: TextSpan) -> CodePosition {
 }
 
 fn read_body_references(source: &HclSource, body: &HclBody) -> HclReferences {
-    let mut links = HclReferences::default();
+    let mut links = HclReferences { used_states: find_state_uses(source), ..HclReferences::default() };
     for block in &body.blocks {
         let at = to_position(source, block.keyword);
         let labels: Vec<&str> = block.labels.iter().map(|(label, _)| label.as_str()).collect();
@@ -140,6 +145,7 @@ fn read_body_references(source: &HclSource, body: &HclBody) -> HclReferences {
             ("data" | "ephemeral", [kind, name]) => links.states.extend(read_state_block(source, kind, name, block)),
             ("variable", [name]) => {
                 let default = find_attribute(source, &block.body, "default");
+                links.required.extend(default.is_none().then(|| (*name).to_owned()));
                 links
                     .defaults
                     .extend(default.into_iter().flat_map(|e| state_references::read_default(source, name, e)));

@@ -4,6 +4,7 @@ use super::hcl_source::HclSource;
 use super::references::{BackendSettings, CodePosition, HclLiteral, find_attribute, to_literal, to_position};
 use super::state_settings::{read_config, read_items};
 use super::syntax_tree::{HclBlock, HclBody, HclExpression, HclExpressionKind, HclTemplatePart, TraversalStep};
+use super::value_calls::{HclCall, read_call};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -35,10 +36,24 @@ pub enum HclTextPart {
     /// `var.<name>`; an attribute of it is `<name>.<attribute>`. `local.<name>` is `local/<name>`, `each.key` is
     /// `each/key`.
     Variable(String),
+    Call(Box<HclCall>),
+    /// A variable of the root module that has no value. Messages name it.
+    Unset(String),
+}
+
+impl HclTextPart {
+    /// The length of the part, for the limit of texts.
+    fn measure(&self) -> usize {
+        match self {
+            HclTextPart::Text(text) | HclTextPart::Variable(text) | HclTextPart::Unset(text) => text.len(),
+            HclTextPart::Workspace => 1,
+            HclTextPart::Call(call) => call.measure(),
+        }
+    }
 }
 
 /// The values of variables by name, with the attributes of objects as `<name>.<attribute>`; `None` is `null`. An empty
-/// object has only the entry `<name>.`.
+/// object has only the entry `<name>.`. That entry is computed if the object has further keys that are unknown.
 pub type VariableValues = BTreeMap<String, Option<HclLiteral>>;
 
 /// The name of `path.module` among the values of variables. No variable can have this name.
@@ -50,18 +65,63 @@ const LONGEST_TEXT: usize = 4096;
 impl HclLiteral {
     /// The value with the variables of its module inserted; `None` if it is `null`.
     pub fn fill_variables(&self, values: &VariableValues) -> Option<HclLiteral> {
+        let fill = |part: &HclTextPart| match part {
+            HclTextPart::Variable(name) => find_value(values, name),
+            HclTextPart::Call(call) => call.compute(values),
+            part => Some(join_parts(vec![part.clone()])),
+        };
         match self {
             HclLiteral::Template(parts) => match parts.as_slice() {
-                [HclTextPart::Variable(name)] => find_value(values, name),
-                parts => {
-                    let filled = parts.iter().map(|part| match part {
-                        HclTextPart::Variable(name) => find_value(values, name),
-                        part => Some(join_parts(vec![part.clone()])),
-                    });
-                    Some(join_literals(filled))
-                }
+                [only] => fill(only),
+                parts => Some(join_literals(parts.iter().map(fill))),
             },
             other => Some(other.clone()),
+        }
+    }
+
+    fn parts(&self) -> &[HclTextPart] {
+        match self {
+            HclLiteral::Template(parts) => parts,
+            _ => &[],
+        }
+    }
+
+    /// The name of the value, if this is only a reference to it.
+    pub fn as_variable(&self) -> Option<&str> {
+        match self.parts() {
+            [HclTextPart::Variable(name)] => Some(name),
+            _ => None,
+        }
+    }
+
+    /// The first variable in the value that has no value itself.
+    pub fn find_unset_variable(&self) -> Option<&str> {
+        self.parts().iter().find_map(|part| match part {
+            HclTextPart::Unset(name) => Some(name.as_str()),
+            _ => None,
+        })
+    }
+
+    /// An unknown value that is derived from this one. It keeps the name of a variable without a value.
+    #[must_use]
+    pub fn to_unknown(&self) -> HclLiteral {
+        let unset = |name: &str| HclLiteral::Template(vec![HclTextPart::Unset(name.to_owned())]);
+        self.find_unset_variable().map_or(HclLiteral::Computed, unset)
+    }
+
+    /// True if variables, local values or items of `for_each` are still to be inserted.
+    pub(super) fn uses_values(&self) -> bool {
+        self.parts().iter().any(|part| match part {
+            HclTextPart::Variable(name) => name != MODULE_FOLDER,
+            part => matches!(part, HclTextPart::Call(_)),
+        })
+    }
+
+    /// The length of the value, for the limit of texts.
+    pub(super) fn measure(&self) -> usize {
+        match self {
+            HclLiteral::Text(text) => 1 + text.len(),
+            other => 1 + other.parts().iter().map(HclTextPart::measure).sum::<usize>(),
         }
     }
 
@@ -72,7 +132,7 @@ impl HclLiteral {
                 let filled = parts.iter().map(|part| match part {
                     HclTextPart::Text(text) => Some(text.as_str()),
                     HclTextPart::Workspace => Some(workspace),
-                    HclTextPart::Variable(_) => None,
+                    HclTextPart::Variable(_) | HclTextPart::Call(_) | HclTextPart::Unset(_) => None,
                 });
                 filled.collect::<Option<String>>().map_or(HclLiteral::Computed, HclLiteral::Text)
             }
@@ -107,12 +167,9 @@ impl RemoteStateRef {
 
     /// True if a variable, a local value or an item of `for_each` determines the state.
     pub fn uses_values(&self) -> bool {
-        let is_named = |value: &HclLiteral| {
-            let HclLiteral::Template(parts) = value else { return false };
-            parts.iter().any(|part| matches!(part, HclTextPart::Variable(name) if name != MODULE_FOLDER))
-        };
         let config = self.config.iter().flat_map(BackendSettings::values);
-        !self.config_maps.is_empty() || self.backend.iter().chain(&self.workspace).chain(config).any(is_named)
+        !self.config_maps.is_empty()
+            || self.backend.iter().chain(&self.workspace).chain(config).any(HclLiteral::uses_values)
     }
 
     /// True if `terraform.workspace` determines the state.
@@ -122,16 +179,29 @@ impl RemoteStateRef {
     }
 }
 
-/// The value of `var.<name>`. A variable without a known value is computed.
-fn find_value(values: &VariableValues, name: &str) -> Option<HclLiteral> {
+/// The value of `var.<name>`. An object and a variable without a known value are computed.
+pub fn find_value(values: &VariableValues, name: &str) -> Option<HclLiteral> {
     if let Some(value) = values.get(name) {
         return value.clone();
     }
-    let Some((object, _)) = name.rsplit_once('.') else { return Some(HclLiteral::Computed) };
-    // The object is literal and does not have the attribute.
-    let start = format!("{object}.");
-    let is_object = values.range(start.clone()..).next().is_some_and(|(other, _)| other.starts_with(&start));
-    if is_object { None } else { Some(HclLiteral::Computed) }
+    if is_absent(values, name) {
+        return None;
+    }
+    let outer = name.rmatch_indices('.').find_map(|(at, _)| values.get(name.get(..at)?)?.as_ref());
+    Some(outer.map_or(HclLiteral::Computed, HclLiteral::to_unknown))
+}
+
+/// True if the value `name` is an object with known attributes, or an empty one.
+pub(super) fn has_attributes(values: &VariableValues, name: &str) -> bool {
+    let start = format!("{name}.");
+    values.range(start.clone()..).next().is_some_and(|(other, _)| other.starts_with(&start))
+}
+
+/// True for an attribute that its object certainly does not have.
+pub(super) fn is_absent(values: &VariableValues, name: &str) -> bool {
+    let Some((object, _)) = name.rsplit_once('.') else { return false };
+    let has_unknown_keys = values.get(&format!("{object}.")).is_some_and(Option::is_some);
+    has_attributes(values, object) && !has_unknown_keys && !values.contains_key(name) && !has_attributes(values, name)
 }
 
 /// Joins several values to one text; `null` is not allowed in a text.
@@ -147,14 +217,11 @@ pub(super) fn join_literals(values: impl Iterator<Item = Option<HclLiteral>>) ->
     join_parts(parts)
 }
 
-fn join_parts(parts: Vec<HclTextPart>) -> HclLiteral {
+pub(super) fn join_parts(parts: Vec<HclTextPart>) -> HclLiteral {
     let mut joined: Vec<HclTextPart> = Vec::new();
     let mut length = 0;
     for part in parts {
-        length += match &part {
-            HclTextPart::Text(text) | HclTextPart::Variable(text) => text.len(),
-            HclTextPart::Workspace => 1,
-        };
+        length += part.measure();
         match (joined.last_mut(), part) {
             (Some(HclTextPart::Text(before)), HclTextPart::Text(text)) => before.push_str(&text),
             (_, part) => joined.push(part),
@@ -175,6 +242,7 @@ pub(super) fn to_template(source: &HclSource, expression: &HclExpression) -> Opt
             to_template(source, inner)
         }
         HclExpressionKind::Traversal(base, steps) => Some(read_traversal(source, base, steps)),
+        HclExpressionKind::Call(name, arguments) => Some(read_call(source, source.slice(*name), arguments)),
         HclExpressionKind::Template(parts) => Some(join_literals(parts.iter().map(|part| match part {
             HclTemplatePart::Text(text) => Some(HclLiteral::Text(text.clone())),
             HclTemplatePart::Value(inner) => to_template(source, inner),
@@ -331,10 +399,7 @@ fn fill_optional_attributes(values: &mut VariableValues, defaults: &VariableValu
         else {
             continue;
         };
-        let holds = |name: &str| {
-            let start = format!("{name}.");
-            values.range(start.clone()..).next().is_some_and(|(own, _)| own.starts_with(&start))
-        };
+        let holds = |name: &str| has_attributes(values, name);
         // The default also replaces `null`.
         let is_set = values.get(attribute).is_some_and(Option::is_some) || holds(attribute);
         if holds(object) && !is_set {
@@ -373,6 +438,9 @@ pub(super) fn add_value(source: &HclSource, name: &str, expression: &HclExpressi
             HclExpressionKind::Text(text) => escape_key(text),
             _ => {
                 values.insert(name.to_owned(), Some(HclLiteral::Computed));
+                if has_attributes(values, name) {
+                    values.insert(format!("{name}."), Some(HclLiteral::Computed));
+                }
                 return;
             }
         };

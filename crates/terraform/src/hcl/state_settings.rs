@@ -61,11 +61,5 @@ fn expression_is_map(expression: &HclExpression) -> bool {
 
 /// The name of a value, as in `local.name`.
 fn read_map_name(source: &HclSource, expression: &HclExpression) -> Option<String> {
-    match to_template(source, expression) {
-        Some(HclLiteral::Template(parts)) => match parts.as_slice() {
-            [HclTextPart::Variable(name)] => Some(name.clone()),
-            _ => None,
-        },
-        _ => None,
-    }
+    to_template(source, expression)?.as_variable().map(str::to_owned)
 }

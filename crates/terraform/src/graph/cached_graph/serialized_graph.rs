@@ -17,11 +17,13 @@ pub struct SerializedGraphRef<'a> {
     modules: &'a [TerraformModule],
     nodes: &'a Option<Vec<GraphHost>>,
     edges: &'a [Edge],
-    warnings: &'a [GraphWarning],
+    /// Each warning with its help.
+    warnings: Vec<(&'a GraphWarning, &'a Option<String>)>,
     policy: &'a StackRunPolicy,
     discovery: &'a StackDiscovery,
     closed: &'a BTreeMap<String, String>,
     state_blocks: &'a [StateBlock],
+    unordered_reads: &'a [Edge],
     module_paths: &'a [ModulePath],
 }
 
@@ -35,11 +37,12 @@ pub struct SerializedGraph {
     modules: Vec<TerraformModule>,
     nodes: Option<Vec<GraphHost>>,
     edges: Vec<Edge>,
-    warnings: Vec<GraphWarning>,
+    warnings: Vec<(GraphWarning, Option<String>)>,
     policy: StackRunPolicy,
     discovery: StackDiscovery,
     closed: BTreeMap<String, String>,
     state_blocks: Vec<StateBlock>,
+    unordered_reads: Vec<Edge>,
     module_paths: Vec<ModulePath>,
 }
 
@@ -83,6 +86,7 @@ impl<'a> SerializedGraphRef<'a> {
             discovery,
             closed,
             state_blocks,
+            unordered_reads,
             module_paths,
             links: _,
         } = graph;
@@ -94,11 +98,12 @@ impl<'a> SerializedGraphRef<'a> {
             modules,
             nodes,
             edges,
-            warnings,
+            warnings: warnings.iter().map(|warning| (warning, &warning.help)).collect(),
             policy,
             discovery,
             closed,
             state_blocks,
+            unordered_reads,
             module_paths,
         }
     }
@@ -119,6 +124,7 @@ impl From<SerializedGraph> for Graph {
             discovery,
             closed,
             state_blocks,
+            unordered_reads,
             module_paths,
         } = whole;
         Graph {
@@ -129,11 +135,12 @@ impl From<SerializedGraph> for Graph {
             modules,
             nodes,
             edges,
-            warnings,
+            warnings: warnings.into_iter().map(|(warning, help)| GraphWarning { help, ..warning }).collect(),
             policy,
             discovery,
             closed,
             state_blocks,
+            unordered_reads,
             module_paths,
             // They are searched for in each run.
             links: Vec::new(),
