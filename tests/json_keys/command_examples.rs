@@ -365,6 +365,8 @@ impl ExampleRecorder {
         self.record(&sandbox, "`suil infra affected`", &two, &[2], false);
         sandbox.write("stackorder.yaml", "version: 1\n");
         sandbox.write("stacks/a/.stackorder.yaml", "depends_on: [stacks/c]\n");
+        // An unused block would give way, and the cycle would be no error.
+        sandbox.write("stacks/b/uses.tf", "locals {\n  a = data.terraform_remote_state.a.outputs\n}\n");
         self.record(&sandbox, "`suil infra affected`", &words(&["infra", "affected"]), ILL, false);
         self.same(&sandbox, "`suil infra validate`", &words(&["infra", "validate"]), ILL);
     }
