@@ -67,7 +67,8 @@ fn warn_of_missing_order(tree: &StackTree) {
     let unknown = codes.filter(|code| matches!(code, WarningCode::RemoteStateDynamic | WarningCode::BackendDynamic));
     if let count @ 1.. = unknown.count() {
         ui::print_stderr(&format!(
-            "note: suil cannot locate the state of {}, so dependencies may be missing; `suil infra validate` shows why\n",
+            "note: suil cannot locate the state of {}, so dependencies may be missing; `suil infra validate` shows \
+             why\n",
             format_count(count, "block")
         ));
     }

@@ -20,7 +20,8 @@ use suil_terraform::graph::{GraphWarning, TreePlace, WarningCode};
 /// The largest number of warnings of one kind that are shown separately.
 const MANY: usize = 8;
 
-/// Converts warnings to problems. Many similar ones are counted, and each help is shown once. `root` is the folder of their files.
+/// Converts warnings to problems. Many similar ones are counted, and each help is shown once. `root` is the folder
+/// of their files.
 pub fn to_problems(warnings: &[GraphWarning], root: &Path) -> Problems {
     let mut files: HashMap<&str, FileId> = HashMap::new();
     let mut told: HashMap<WarningCode, usize> = HashMap::new();

@@ -99,8 +99,8 @@ fn number_components(digraph: &Digraph) -> BTreeMap<usize, usize> {
 fn choose_losers(size: usize, edges: &[CycleEdge]) -> BTreeMap<usize, ReadRank> {
     let mut readers: BTreeMap<usize, usize> = BTreeMap::new();
     edges.iter().for_each(|edge| *readers.entry(edge.to).or_default() += 1);
-    // Reads of the same state cannot close a cycle with each other, so they are added together. States with many readers
-    // come first. All reads of modules are added at once, since no direction is more likely than the other.
+    // Reads of the same state cannot close a cycle with each other, so they are added together. States with many
+    // readers come first. All reads of modules are added at once, since neither direction is more likely.
     let mut batches: BTreeMap<_, Vec<&CycleEdge>> = BTreeMap::new();
     let mut kept = Vec::new();
     for edge in edges {
@@ -136,7 +136,8 @@ fn to_unordered_warning(edge: &Edge, rank: ReadRank) -> GraphWarning {
         ReadRank { .. } => ("a block", choose),
     };
     let message = format!(
-        "{from}: {by} reads the state of {to}, which closes a cycle; {from} does not wait for it, and may read old outputs"
+        "{from}: {by} reads the state of {to}, which closes a cycle; {from} does not wait for it, and may read \
+         old outputs"
     );
     GraphWarning::new(WarningCode::InferredSuppressed, format_arrow(from, to), message, edge.at.clone()).help(help)
 }
