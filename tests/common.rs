@@ -18,4 +18,5 @@ pub mod served_workspace;
 pub mod signals;
 pub mod store_history;
 pub mod terminal;
+pub mod terraform_tree;
 pub mod web_server;

@@ -67,12 +67,14 @@ fn terraform_is_started_as_the_tree_says() {
     let calls = calls(&sandbox);
     assert_eq!(
         calls[0],
-        "a: init -input=false -no-color -reconfigure -backend-config=/common.tfbackend -backend-config=path=x -backend-config=last=1"
+        "a: init -reconfigure -backend-config=/common.tfbackend -backend-config=path=x -backend-config=last=1 -input=false -no-color"
     );
     assert_eq!(calls[1], "a: workspace select -or-create prod");
-    let start = format!("a: plan -input=false -no-color -detailed-exitcode -lock-timeout=60s -out={plan}");
+    let start = format!(
+        "a: plan -var-file=/stacks/a/prod.tfvars -input=false -no-color -detailed-exitcode -lock-timeout=60s -out={plan}"
+    );
     assert!(calls[2].starts_with(&start), "{}", calls[2]);
-    assert!(calls[2].ends_with(".tfplan.aside -var-file=/stacks/a/prod.tfvars"), "{}", calls[2]);
+    assert!(calls[2].ends_with(".tfplan.aside"), "{}", calls[2]);
     assert!(calls[3].starts_with(&format!("a: show -json -no-color {plan}")), "{}", calls[3]);
     assert_eq!(calls.len(), 4);
     forget(&sandbox);
@@ -180,6 +182,7 @@ suil: stack `stacks/d` has no plan for this tree
 help: run `suil infra plan --stacks stacks/d` first, or plan and apply in one step with `--fresh`
 
 suil: the files of stack `stacks/a` changed after it was planned
+note: `stacks/a/more.tf` has changed
 help: plan it again
 
 suil: the plan file of stack `stacks/b` was changed after the plan

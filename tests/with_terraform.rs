@@ -2,17 +2,24 @@
 //! installed.
 
 mod affected_history; // the affected stacks of a history against the plans of Terraform
+mod drift_checks; // what counts as drift
+mod four_ways; // the same cases by the command line, a role, a server and Actions
 mod layer_cases; // values of tfvars files: a render against Terraform
 mod layer_outputs; // a layer from its first plan to drift, and what others read of it
+mod layer_settings; // every start of Terraform gets the settings of its stack
 mod manual_commands; // the pages of the manual whose examples plan and apply
 mod node_layers; // layers that a node holds by its role
 mod planned_actions; // every action of a plan is shown, counted and applied
+mod provider_installs; // the plugin cache, and when `init` runs again
+mod provisional_plans; // plans with outputs that other stacks are about to change
 mod real_jobs; // jobs of GitHub Actions for a suil server
 mod remote_states; // states in S3 that are missing, or could not be saved
 mod removed_states; // what `destroy --removed` leaves alone
 mod shared_resources; // resources in two states, and stacks with one state
 mod shared_store; // two trees of one repository on PostgreSQL
+mod shown_texts; // secrets of other states, warnings and errors
 mod stack_run_failures; // failures, resumes, kills and inputs that are not known yet
 mod state_readers; // states that are read in modules and in workspaces
 mod state_surgery; // `suil infra surgery`
 mod working_folders; // workspaces and data folders, whatever is exported or selected
+mod written_files; // files that a plan or an apply writes

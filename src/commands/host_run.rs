@@ -2,9 +2,9 @@
 
 use super::confirm_apply::confirm_apply;
 use super::deferred::{BlockedLayer, DeferralCheck, DeferredWork};
-use super::lazy_node_layers::LazyNodeLayers;
 use super::loaded_workspace::LoadedWorkspace;
 use super::login_prompts::build_session_context;
+use super::node_layers::NodeLayers;
 use super::settings::read_variable;
 use super::stop_signals::listen_for_stop_signals;
 use super::{CliContext, SelectionArgs, digest_key};
@@ -552,7 +552,7 @@ fn build_context(
 ) -> HostRunContext {
     let LoadedWorkspace { context, workspace, settings, vault, mask, modules } = loaded;
     let run_context = build_session_context(settings.sudo_password, &mask, screen, &cancellation);
-    let layers = Arc::new(LazyNodeLayers::new(&context, workspace.root(), vault.mask(), cancellation, back));
+    let layers = Arc::new(NodeLayers::new(&context, workspace.root(), vault.mask(), cancellation, back));
     HostRunContext { workspace, modules, vault, context: run_context, layers, revisions: RevisionCache::default() }
 }
 

@@ -26,7 +26,6 @@ pub mod infra;
 pub mod install_modules;
 pub mod key_settings;
 mod layer_text;
-pub mod lazy_node_layers;
 pub mod list_host_runs;
 pub mod list_modules;
 pub mod list_nodes;

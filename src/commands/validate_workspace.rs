@@ -3,8 +3,8 @@
 use super::{
     CliContext, CliResult, SelectionArgs,
     deferred::{DeferralCheck, DeferredWork},
-    lazy_node_layers::LazyNodeLayers,
     loaded_workspace::{LoadedWorkspace, MissingKeyPolicy},
+    node_layers::NodeLayers,
     workspace_comparison::find_layer_modules,
 };
 use crate::ui::{self, ExitKind, impact_view::format_missing_os_layers, terminal_text::format_count};
@@ -72,7 +72,7 @@ fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems,
     let (catalogue, found) = catalogue::validate_workspace(workspace);
     problems.extend(found);
     let layers =
-        LazyNodeLayers::new(context, workspace.root(), &loaded.mask, Cancellation::default(), DeferralCheck::default());
+        NodeLayers::new(context, workspace.root(), &loaded.mask, Cancellation::default(), DeferralCheck::default());
     problems.extend(check_nodes(loaded, &catalogue.entries));
     let unprobed = workspace.count_without_os_layers(&catalogue.entries);
     // Not in parallel, because the order of nodes decides which of two gets the problem of a shared layer.
@@ -158,7 +158,7 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
 }
 
 /// Returns the problems of the layers that a node holds. Broken configs are skipped, because they are reported already.
-fn check_node_layers(loaded: &LoadedWorkspace, layers: &LazyNodeLayers, entry: &NodeEntry) -> Problems {
+fn check_node_layers(loaded: &LoadedWorkspace, layers: &NodeLayers, entry: &NodeEntry) -> Problems {
     let modules = entry.modules.iter().filter_map(|name| loaded.modules.get(name));
     let with_layers = modules.filter(
         |module| matches!(module.collector(), Ok(Some(collector)) if collector.language == CollectorKind::Layers),

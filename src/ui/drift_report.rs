@@ -1,6 +1,6 @@
 //! Formats the results of a drift check.
 
-use super::stack_run_view::StackProgressView;
+use super::stack_run_view::{StackProgressView, colour_line};
 use super::terminal_text::{self, format_count};
 use super::{Paint, ProgressOutcome, TextTable, output};
 use chrono::{DateTime, SecondsFormat, Utc};
@@ -39,20 +39,8 @@ pub fn render(looks: &[DriftCheck], now: DateTime<Utc>, columns: Option<usize>, 
     let mut out = if looks.is_empty() { String::new() } else { table.render(columns, paint) + "\n" };
     for look in looks.iter().filter(|look| look.drift.state == DriftState::Drifted) {
         out.push_str(&format!("{}\n", paint.heading(&terminal_text::clean_line(&look.drift.stack))));
-        let lists = &look.drift.addresses;
-        let show = |address: &String| terminal_text::clean_line(&mask.apply(address));
-        for address in &lists.adds {
-            out.push_str(&format!("  {}\n", paint.added(&format!("+ {}", show(address)))));
-        }
-        for address in lists.changes.iter().chain(&lists.replaces) {
-            out.push_str(&format!("  {}\n", paint.changed(&format!("~ {}", show(address)))));
-        }
-        for address in &lists.destroys {
-            out.push_str(&format!("  {}\n", paint.removed(&format!("- {}", show(address)))));
-        }
-        let others = [&lists.moves, &lists.imports, &lists.forgets, &lists.invokes, &lists.defers, &lists.others];
-        for address in others.into_iter().flatten() {
-            out.push_str(&format!("  {}\n", show(address)));
+        for line in look.drift.addresses.list_signed() {
+            out.push_str(&format!("  {}\n", colour_line(&terminal_text::clean_line(&mask.apply(&line)), paint)));
         }
         match look.drift.summary.output_changes {
             0 => {}
@@ -95,7 +83,7 @@ fn format_summary(looks: &[DriftCheck]) -> String {
     line + "\n"
 }
 
-/// `{stack, state, new, looked, at, since, commit, error, summary, addresses, problems}`.
+/// `{stack, state, new, looked, at, since, commit, error, summary, addresses, attributes, problems}`.
 pub fn to_plain_value(look: &DriftCheck, mask: &Mask) -> PlainValue {
     let drift = &look.drift;
     let time = |at: DateTime<Utc>| PlainValue::from(at.to_rfc3339_opts(SecondsFormat::Secs, true));
@@ -110,6 +98,7 @@ pub fn to_plain_value(look: &DriftCheck, mask: &Mask) -> PlainValue {
         ("error", PlainValue::from(drift.error.clone())),
         ("summary", PlainValue::from_serialize(&drift.summary)),
         ("addresses", drift.addresses.to_plain_value()),
+        ("attributes", PlainValue::from_serialize(&drift.addresses.attributes)),
         ("problems", look.problems.iter().map(|problem| output::problem_to_plain_value(problem, mask)).collect()),
     ]))
 }

@@ -77,6 +77,7 @@ impl RunObserver for StackProgressView {
 fn format_state(status: &StackStatus) -> &'static str {
     match status.state() {
         _ if status.left => "still running",
+        _ if status.new_plan.is_some() => "needs approval",
         StackState::Planned if status.is_provisional() => "provisional",
         StackState::Noop => "nothing to do",
         StackState::Pending => "not started",
@@ -133,7 +134,26 @@ pub fn render_plans(statuses: &[StackStatus], mask: &Mask, paint: Paint) -> Stri
     out
 }
 
-fn colour_line(line: &str, paint: Paint) -> String {
+/// The addresses that the plans change, each list below the key of its stack.
+pub fn render_addresses<'a>(statuses: impl Iterator<Item = &'a StackStatus>, mask: &Mask, paint: Paint) -> String {
+    let mut sorted: Vec<&StackStatus> = statuses.collect();
+    sorted.sort_by(|a, b| (a.row.wave, &a.row.stack).cmp(&(b.row.wave, &b.row.stack)));
+    let mut out = String::new();
+    for (status, summary) in sorted.iter().filter_map(|status| Some((status, status.summary.as_ref()?))) {
+        let outputs = summary.outputs.iter().map(|name| format!("~ output.{name}"));
+        let lines = summary.addresses.list_signed().into_iter().chain(outputs);
+        let lines: String = lines
+            .map(|line| format!("  {}\n", colour_line(&terminal_text::clean_line(&mask.apply(&line)), paint)))
+            .collect();
+        if !lines.is_empty() {
+            out += &format!("{}\n{lines}\n", paint.heading(&terminal_text::clean_line(&status.row.stack)));
+        }
+    }
+    out
+}
+
+/// Colours a line of a plan by its sign.
+pub fn colour_line(line: &str, paint: Paint) -> String {
     match line.trim_start().split(' ').next() {
         Some("+") => paint.added(line),
         Some("-") => paint.removed(line),
@@ -166,6 +186,7 @@ fn stack_to_plain_value(run: &StackRunRow, status: &StackStatus, with_text: bool
         ("via", list(&row.via)),
         ("blocked_by", text(&row.blocked_by)),
         ("provisional", PlainValue::from(status.is_provisional())),
+        ("needs_approval", PlainValue::from(status.new_plan.is_some())),
         ("unknown", list(&status.unknown)),
         ("artifact", artifact_to_plain_value(run, status)),
         ("summary", status.summary.as_ref().map_or(PlainValue::Null, summary_to_plain_value)),

@@ -34,12 +34,23 @@ impl S3Bucket {
         bucket
     }
 
-    /// Returns Terraform code that keeps its state under `key`. With it, Terraform asks no other host.
+    /// Returns Terraform code that keeps its state under `key`.
     pub fn backend(&self, key: &str) -> String {
+        format!("terraform {{\n  backend \"s3\" {{\n{}  }}\n}}\n", self.settings(key))
+    }
+
+    /// Returns Terraform code that reads the state under `key`, in a block with the same name.
+    pub fn remote_state(&self, key: &str) -> String {
         format!(
-            r#"terraform {{
-  backend "s3" {{
-    bucket                      = "{}"
+            "data \"terraform_remote_state\" \"{key}\" {{\n  backend = \"s3\"\n  config = {{\n{}  }}\n}}\n",
+            self.settings(key)
+        )
+    }
+
+    /// Returns the settings for the state under `key`. With them, Terraform asks no other host.
+    pub fn settings(&self, key: &str) -> String {
+        format!(
+            r#"    bucket                      = "{}"
     key                         = "{key}"
     region                      = "us-east-1"
     access_key                  = "no-real-access-key"
@@ -51,8 +62,6 @@ impl S3Bucket {
     skip_region_validation      = true
     skip_requesting_account_id  = true
     skip_s3_checksum            = true
-  }}
-}}
 "#,
             self.name, SERVER.0
         )

@@ -11,6 +11,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
+use suil_terraform::store::{ProcessIdentity, StackRunMode, StackRunRow, StackRunState, StackRunTrigger};
 
 /// The plaintext of a sensitive output.
 const CANARY: &str = "canary-of-the-kiln-4711";
@@ -175,6 +176,25 @@ fn a_layer_that_fails_to_apply_stops_its_node_and_the_next_run_continues() {
 
 #[test]
 #[ignore = "needs Terraform"]
+fn a_check_that_a_hook_records_stops_the_apply_of_a_layer() {
+    let sandbox = nest(&["harbor"]);
+    let hook = "infra/.stackorder/hooks/post-plan.sh";
+    sandbox.write(
+        hook,
+        &format!(
+            "{} infra check --repo-root . --stack \"$SUIL_STACK\" --name policy --status fail\n",
+            sandbox.suil_path()
+        ),
+    );
+    fs::set_permissions(sandbox.path().join(hook), std::os::unix::fs::PermissionsExt::from_mode(0o755))
+        .expect("a mode");
+    let ran = sealed(&sandbox, sandbox.apply(&["--confirm"])).expect(3);
+    assert!(ran.stderr.contains("check `policy` of stack `stacks/kiln:harbor` failed"), "{}", ran.stderr);
+    assert_eq!(state(&sandbox, "harbor"), "none");
+}
+
+#[test]
+#[ignore = "needs Terraform"]
 fn a_layer_that_differs_after_its_apply_fails_the_check() {
     let sandbox = nest(&["harbor"]);
     sandbox.write("infra/stacks/kiln/base/ever.tf", "resource \"terraform_data\" \"ever\" { input = timestamp() }\n");
@@ -250,44 +270,26 @@ fn a_layer_is_held_by_one_node() {
 #[test]
 #[ignore = "needs Terraform"]
 fn a_stale_plan_is_refused() {
-    use suil::commands::node_layers::{LayerEnvironment, NodeLayers, StackLocks};
-    use suil_hosts::run::LayerRequest;
+    use suil::commands::{CliContext, node_layers::NodeLayers};
+    use suil_hosts::plan::SavedLayerPlan;
+    use suil_hosts::run::{LayerRequest, TerraformLayerRunner};
     use suil_terraform::driver::{TerraformTool, WorkingFolder};
-    use suil_terraform::layer::{RenderContext, TreeOptions, envelope::EnvelopeKeys};
-
-    struct Here;
-
-    impl LayerEnvironment for Here {
-        fn start_run(&self, root: &Path) -> suil_base::core::Result<RenderContext> {
-            Ok(RenderContext::new(root, TreeOptions::default(), EnvelopeKeys::none(), suil_base::core::Mask::new()))
-        }
-
-        fn open_locks(&self, root: &Path) -> suil_base::core::Result<StackLocks> {
-            let text = |text: &str| text.to_owned();
-            let store = suil_terraform::store::open(None, root)?;
-            Ok(StackLocks {
-                store,
-                repo: self.repo(root),
-                user: text("anna"),
-                who: text("anna@desk"),
-                reason: text(""),
-            })
-        }
-
-        fn repo(&self, _root: &Path) -> String {
-            "infra".to_owned()
-        }
-    }
 
     let sandbox = nest(&["harbor"]);
-    let mask = suil_base::core::Mask::new();
-    let desk =
-        NodeLayers::new(&sandbox.path(), TreeOptions::default(), Here, mask, suil_base::core::Cancellation::default());
+    let context = CliContext { workspace: None, output: suil::ui::OutputFormat::Text, login_user: None };
+    let desk = NodeLayers::new(
+        &context,
+        &sandbox.path(),
+        &suil_base::core::Mask::new(),
+        Default::default(),
+        Default::default(),
+    );
+    let saved = |digest: &str| SavedLayerPlan { name: "kiln/harbor".to_owned(), plan: digest.to_owned() };
     let config = suil_base::core::PlainValue::from_yaml("layers: [kiln/harbor]").expect("yaml");
     let request = LayerRequest { node: NODE, config: &config, place: &|_| None, tell: &|_| (), only_deferred: false };
     let facts = desk.read(&request).expect("a plan");
     let digest = facts.get_path(&["layers", "kiln/harbor", "plan"]).and_then(|plan| plan.as_str()).expect("a digest");
-    let problem = desk.apply(NODE, "kiln/harbor", "another", &|_| ()).expect_err("another plan");
+    let problem = desk.apply(NODE, &saved("another"), &|_| ()).expect_err("another plan");
     assert!(problem.what.contains("no longer exists"), "{problem:?}");
     let again = desk.read(&request).expect("a plan");
     assert_eq!(again, facts, "two plans of one state are one");
@@ -295,9 +297,9 @@ fn a_stale_plan_is_refused() {
     let words = ["apply", "-auto-approve", "-input=false"];
     let applied = TerraformTool::new("terraform").capture(&WorkingFolder::new(folder), &words);
     assert!(applied.expect("terraform runs").status.success());
-    let problem = desk.apply(NODE, "kiln/harbor", digest, &|_| ()).expect_err("a stale plan");
+    let problem = desk.apply(NODE, &saved(digest), &|_| ()).expect_err("a stale plan");
     assert_eq!(problem.kind, suil_base::core::problem::ProblemKind::Refused, "{problem:?}");
-    assert!(problem.what.contains("changed since its plan was made"), "{problem:?}");
+    assert!(problem.notes.iter().any(|note| note.text.contains("Saved plan is stale")), "{problem:?}");
 }
 
 /// Creates a workspace in which `here` holds the layer, and `site` writes the layer's address into a file on other
@@ -393,21 +395,31 @@ fn what_is_wrong_with_a_node_that_waits_is_told_before_anything_is_applied() {
 #[ignore = "needs Terraform"]
 fn a_layer_whose_lock_somebody_holds_is_refused() {
     let sandbox = nest(&["harbor"]);
-    let root = sandbox.path().join("infra");
-    let ledger = suil::commands::node_layers::StackLocks {
-        store: suil_terraform::store::open(None, &root).expect("a store"),
+    let store = suil_terraform::store::open(None, &sandbox.path().join("infra")).expect("a store");
+    let run = StackRunRow {
+        id: suil_terraform::store::new_id(),
         // The repository has no remote, so it is named after its folder.
         repo: "infra".to_owned(),
-        user: "berta".to_owned(),
+        trigger: StackRunTrigger::Manual,
+        mode: StackRunMode::Apply,
+        state: StackRunState::Applying,
+        commit: None,
+        tree: None,
         who: "berta@quay".to_owned(),
         reason: "by hand".to_owned(),
+        change: None,
+        process: ProcessIdentity::current("berta"),
+        successor: None,
+        started: suil_base::core::clock::now(),
+        ended: None,
     };
-    let held = ledger.take("stacks/kiln:harbor").expect("a lock");
+    store.begin(&run, &[]).expect("a run");
+    store.take_locks(&run, &["stacks/kiln:harbor".to_owned()], "").and_then(|taken| taken.or_refuse()).expect("a lock");
     give_to_nobody(&sandbox.path());
     let ran = sealed(&sandbox, sandbox.apply(&["--confirm"])).expect(3);
     assert!(ran.stderr.contains("berta@quay") && ran.stderr.contains("stacks/kiln:harbor"), "{}", ran.stderr);
     assert_eq!(state(&sandbox, "harbor"), "none");
-    held.end(true).expect("an end");
+    store.advance(&run.id, StackRunState::Applied).and_then(|()| store.release(&run.id, None, "", "")).expect("an end");
     give_to_nobody(&sandbox.path());
     sealed(&sandbox, sandbox.apply(&["--confirm"])).expect(0);
     let runs = sandbox.suil(&["infra", "runs", "--repo-root", "infra", "--output", "json"]).expect(0);
@@ -447,7 +459,9 @@ fn a_layer_that_is_being_applied_is_applied_to_its_end_when_the_run_is_interrupt
 #[test]
 #[ignore = "needs Terraform"]
 fn a_layer_that_is_left_alone_is_in_doubt_and_the_next_run_takes_its_lock_over() {
-    let sandbox = slow();
+    let mut sandbox = slow();
+    // Otherwise the plan waits a minute for the lock of the state.
+    sandbox.set("TF_CLI_ARGS_plan", "-lock-timeout=0s");
     let layer = sandbox.path().join("infra/stacks/kiln/layers/harbor");
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("Terraform applies", || layer.join("begun").exists());

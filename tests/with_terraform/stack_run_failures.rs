@@ -276,7 +276,7 @@ WAVE  STACK                STATE
 
 known only after other stacks are applied:
   stacks/ferry:harbor
-    stacks/kiln:harbor: *
+    stacks/kiln:harbor: word
 ";
     left.is(0, want, "");
     let left = sandbox.run(&[&["infra", "apply", "--confirm"], &ferry[..]].concat());

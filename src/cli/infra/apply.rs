@@ -35,15 +35,7 @@ pub struct Args {
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {
     let Args { selection, concurrency, confirm, fresh, text, reason } = args;
-    let options = ApplyStacksOptions {
-        selection,
-        concurrency,
-        confirm,
-        fresh,
-        retried: Vec::new(),
-        replan_changed: false,
-        text,
-        reason,
-    };
-    apply_stacks::apply_stacks(&options, context)
+    let options =
+        ApplyStacksOptions { selection, concurrency, confirm, fresh, histories: Default::default(), text, reason };
+    apply_stacks::apply_stacks(&options, context).map(|result| result.exit)
 }

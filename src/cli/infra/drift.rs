@@ -38,6 +38,7 @@ pub struct Args {
 pub fn run(args: Args, context: &CliContext) -> CliResult {
     let Args { stacks, all, max_age, parallel, tree } = args;
     check_stack_drift::check_stack_drift(CheckDriftOptions { stacks, all, max_age, parallel, tree }, context)
+        .map(|(exit, _)| exit)
 }
 
 /// Parses a length of time such as `24h`.

@@ -22,13 +22,17 @@ pub struct Args {
     /// Exit 2 if something would change
     #[arg(long)]
     detailed_exitcode: bool,
+    /// Run `init -upgrade` first, for newer modules and providers
+    #[arg(long)]
+    upgrade: bool,
     /// Record this reason in the run
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
 }
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {
-    let Args { selection, concurrency, text, detailed_exitcode, reason } = args;
-    let options = PlanStacksOptions { selection, concurrency, text, detailed_exitcode, reason };
-    plan_stacks::plan_stacks(&options, context)
+    let Args { selection, concurrency, text, detailed_exitcode, upgrade, reason } = args;
+    let options =
+        PlanStacksOptions { selection, concurrency, text, detailed_exitcode, upgrade, needs_json: false, reason };
+    plan_stacks::plan_stacks(&options, context).map(|result| result.exit)
 }

@@ -2,15 +2,16 @@
 
 use super::stack_context::{ConcurrencyArgs, StackContext, StackSelection};
 use super::stack_discovery::require_named_stacks;
-use super::stack_run_output::{StackCommand, print_no_stacks};
+use super::stack_run_output::{StackCommand, StackRunResult, print_no_stacks};
 use crate::commands::{CliContext, CliResult, confirm_apply::confirm_apply};
-use crate::ui::{self, ExitKind, OutputFormat, stack_run_view};
-use std::collections::BTreeSet;
-use suil_base::core::Problem;
-use suil_terraform::stacks::{ApprovedPlans, PlanSummary, StackStatus};
+use crate::ui::{self, ExitKind, OutputFormat, Paint, stack_run_view};
+use std::collections::BTreeMap;
+use suil_base::core::{Problem, Problems};
+use suil_terraform::stacks::{ApprovedPlans, PlanHistory, PlanSummary, StackStatus};
 use suil_terraform::store::{StackRunMode, StackRunState, StackState};
 
 /// The settings of [`apply_stacks`].
+#[derive(Default)]
 pub struct ApplyStacksOptions {
     pub selection: StackSelection,
     pub concurrency: ConcurrencyArgs,
@@ -18,10 +19,8 @@ pub struct ApplyStacksOptions {
     pub confirm: bool,
     /// Plan again, even if there are approved plans.
     pub fresh: bool,
-    /// The stacks whose apply was started before and did not succeed. They are planned again, and may do less than planned.
-    pub retried: Vec<String>,
-    /// Plan stacks again whose files changed after their plan. The new plan must affect the same addresses.
-    pub replan_changed: bool,
+    /// What the store of a pull request knows about the plans, by stack.
+    pub histories: BTreeMap<String, PlanHistory>,
     /// Print the text of each plan.
     pub text: bool,
     /// The reason that is recorded with the run, its locks and the audit.
@@ -32,41 +31,25 @@ const QUESTION: &str = "Apply?";
 
 /// Shows the plans of stacks, asks, and applies each plan as soon as the stacks it depends on are done. If stacks are
 /// not planned and a user can answer, suil plans first.
-pub fn apply_stacks(options: &ApplyStacksOptions, context: &CliContext) -> CliResult {
+pub fn apply_stacks(options: &ApplyStacksOptions, context: &CliContext) -> Result<StackRunResult, Problems> {
     if !options.confirm {
         ui::prompt::require_terminal(QUESTION, "apply without asking with `--confirm`")?;
     }
     let stack_context = StackContext::for_selection(&options.selection, context)?;
     let set = stack_context.select_stacks(&options.selection, false)?;
     if set.is_empty() {
-        return print_no_stacks(context);
+        return print_no_stacks(context).map(Into::into);
     }
     require_named_stacks(&stack_context.graph, &options.selection)?;
+    stack_context.warn_of_unordered(&set);
     let progress = stack_run_view::StackProgressView::new(&stack_context.environment.cancellation);
     let begin = stack_context.run_info(StackRunMode::Apply, options.reason.as_deref());
     let inputs = stack_context.run_inputs(&stack_context.graph, &set, &options.concurrency, &progress);
     let work = inputs.new_run(begin);
     let mut command = StackCommand { work, progress: &progress, stack_context: &stack_context, context };
-    command.work.replans_changed = options.replan_changed;
-    let prompt = ConfirmationPrompt { question: QUESTION, confirm: options.confirm, text: options.text };
-    if options.fresh {
-        return command.plan_and_apply(&prompt);
-    }
-    let bases = match command.work.load_approved_plans(stack_context.graph.policy.from_plan) {
-        Ok(bases) => bases,
-        // The user can read the new plans and answer.
-        Err(missing) if missing.needs_plan_only && !options.confirm => {
-            command.work.reset_plans();
-            return command.plan_and_apply(&prompt);
-        }
-        Err(missing) => return Err(missing.into()),
-    };
-    if !command.confirm_plans(&prompt)? {
-        return Ok(ExitKind::Done);
-    }
-    command.work.register()?;
-    let again: BTreeSet<String> = bases.keys().filter(|key| options.retried.contains(key)).cloned().collect();
-    command.apply_approved_plans(&bases, &again, true)
+    command.work.histories.clone_from(&options.histories);
+    let exit = command.apply_saved_plans(options)?;
+    Ok(StackRunResult { exit, stacks: command.work.statuses() })
 }
 
 /// The question that a run asks before it changes anything.
@@ -79,10 +62,36 @@ pub struct ConfirmationPrompt<'a> {
 }
 
 impl StackCommand<'_> {
+    fn apply_saved_plans(&mut self, options: &ApplyStacksOptions) -> CliResult {
+        let prompt = ConfirmationPrompt { question: QUESTION, confirm: options.confirm, text: options.text };
+        if options.fresh {
+            return self.plan_and_apply(&prompt);
+        }
+        let bases = match self.work.load_approved_plans(self.stack_context.graph.policy.from_plan) {
+            Ok(bases) => bases,
+            // The user can read the new plans and answer.
+            Err(missing) if missing.needs_plan_only && !options.confirm => {
+                self.work.reset_plans();
+                return self.plan_and_apply(&prompt);
+            }
+            Err(missing) => return Err(missing.into()),
+        };
+        if !self.confirm_plans(&prompt)? {
+            return Ok(ExitKind::Done);
+        }
+        self.work.register()?;
+        self.apply_approved_plans(&bases, true)
+    }
+
     /// Prints the plans, and returns true if they may be applied. If no plan changes anything, suil does not ask.
     fn confirm_plans(&self, prompt: &ConfirmationPrompt<'_>) -> Result<bool, Problem> {
         let statuses = self.work.statuses();
-        let render = || self.render_statuses(&statuses, prompt.text);
+        let render = || {
+            // The user is asked about addresses, not only about numbers.
+            let unlisted = statuses.iter().filter(|status| !prompt.confirm && (!prompt.text || status.text.is_none()));
+            let addresses = stack_run_view::render_addresses(unlisted, &self.stack_context.mask, Paint::ON);
+            addresses + &self.render_statuses(&statuses, prompt.text)
+        };
         if self.context.output == OutputFormat::Text {
             ui::print_stdout(&render())?;
         }
@@ -112,6 +121,10 @@ impl StackCommand<'_> {
             self.print_statuses(&statuses, prompt.text)?;
             return Ok(self.report_problems("nothing was applied"));
         }
+        // The user reads Terraform's warnings before the question.
+        if !prompt.confirm {
+            ui::print_warnings(&self.work.problems(), &self.stack_context.mask);
+        }
         let answer = self.confirm_plans(prompt);
         let work = &mut self.work;
         match answer {
@@ -129,15 +142,15 @@ impl StackCommand<'_> {
                 return Err(missing.into());
             }
         };
-        self.apply_approved_plans(&bases, &BTreeSet::new(), true)
+        self.apply_approved_plans(&bases, true)
     }
 
     /// Applies the plans and prints the result. `below` is true if the plans were printed before.
-    pub fn apply_approved_plans(&mut self, bases: &ApprovedPlans, again: &BTreeSet<String>, below: bool) -> CliResult {
+    pub fn apply_approved_plans(&mut self, bases: &ApprovedPlans, below: bool) -> CliResult {
         let work = &mut self.work;
         let title = if work.run.mode == StackRunMode::Destroy { "destroying" } else { "applying" };
         self.progress.begin(title, work.set.len());
-        let ended = work.apply(bases, again);
+        let ended = work.apply(bases);
         self.progress.end();
         ended?;
         if below && self.context.output == OutputFormat::Text {

@@ -3,10 +3,10 @@
 use super::stack_context::{StackContext, StackSelection, interrupted_problem};
 use super::stack_discovery::require_stacks;
 use super::stack_tree::StackTreeArgs;
-use crate::commands::{CliContext, CliResult};
+use crate::commands::CliContext;
 use crate::ui::{self, ExitKind, Paint, stack_run_view};
 use chrono::TimeDelta;
-use suil_base::core::{PlainValue, Problems, clock};
+use suil_base::core::{PlainValue, Problems, clock, problem::ProblemKind};
 use suil_terraform::stacks::drift::{DriftCheck, DriftOptions, check_drift};
 use suil_terraform::store::DriftState;
 
@@ -22,8 +22,12 @@ pub struct CheckDriftOptions {
     pub tree: StackTreeArgs,
 }
 
-/// Compares the resources of stacks with their states, prints the differences and records them.
-pub fn check_stack_drift(options: CheckDriftOptions, context: &CliContext) -> CliResult {
+/// Compares the resources of stacks with their states, prints the differences and records them. Returns the exit code,
+/// and the result of each stack.
+pub fn check_stack_drift(
+    options: CheckDriftOptions,
+    context: &CliContext,
+) -> Result<(ExitKind, Vec<DriftCheck>), Problems> {
     let stack_context = StackContext::new(&options.tree, context)?;
     require_stacks(&stack_context.graph)?;
     let choice = StackSelection { stacks: options.stacks, all: options.all, ..StackSelection::default() };
@@ -31,7 +35,7 @@ pub fn check_stack_drift(options: CheckDriftOptions, context: &CliContext) -> Cl
     let parallel = options.parallel.map_or(stack_context.graph.policy.max_parallel, usize::from);
     let progress = stack_run_view::StackProgressView::new(&stack_context.environment.cancellation);
     progress.begin("checking for drift", set.len());
-    let ask = DriftOptions { parallel, max_age: options.max_age };
+    let ask = DriftOptions { graph: &stack_context.graph, parallel, max_age: options.max_age };
     let looks = check_drift(&stack_context.environment, &set.units, &*stack_context.store, ask, &progress);
     progress.end();
     let looks = looks?;
@@ -49,13 +53,13 @@ pub fn check_stack_drift(options: CheckDriftOptions, context: &CliContext) -> Cl
         let left = set.len() - looks.len();
         problems.push(interrupted_problem(&format!("{left} of {} stacks were not checked", set.len())));
     }
-    if !problems.is_empty() {
-        return Ok(ui::print_problems(&problems, mask));
-    }
     let has = |state| looks.iter().any(|look: &DriftCheck| look.drift.state == state);
-    Ok(match (has(DriftState::Failed), has(DriftState::Drifted)) {
+    let printed = if problems.is_empty() { ExitKind::Done } else { ui::print_problems(&problems, mask) };
+    let exit = match (has(DriftState::Failed), has(DriftState::Drifted)) {
+        _ if problems.iter().any(|problem| problem.kind != ProblemKind::Warning) => printed,
         (true, _) => ExitKind::Failed,
         (false, true) => ExitKind::Differences,
         (false, false) => ExitKind::Done,
-    })
+    };
+    Ok((exit, looks))
 }

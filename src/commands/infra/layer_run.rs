@@ -1,6 +1,6 @@
 //! Begins a run for a layered tree, with everything that its templates may read.
 
-use super::{envelope_keys, layer_options, stack_context, workspace_lookup};
+use super::{envelope_keys, layer_options, stack_settings, workspace_lookup};
 use crate::commands::{CliContext, settings};
 use std::path::Path;
 use suil_base::core::{Mask, Problems};
@@ -17,13 +17,14 @@ pub fn begin(context: &CliContext, root: &Path, options: TreeOptions, mask: &Mas
     let options = layer_options::choose_tool(options, root)?;
     let mut render_context =
         RenderContext::new(root, options, envelope_keys::read_private_keys(context, None)?, mask.clone());
-    let outer = stack_context::read_backend_config();
+    let outer = stack_settings::read_backend_config();
     let secrets = mask.clone();
     render_context.settings = LayerSettingsReader::new(move |layer| {
         let settings = graph::read_layer_settings(layer, &outer)?;
         mask_secret_inputs(&settings.inputs, &secrets);
         Ok(settings)
     });
+    render_context.is_for_terraform = true;
     render_context.hosts = workspace_lookup::find_workspace_lookup(root, context, mask);
     Ok(render_context)
 }

@@ -39,6 +39,7 @@ pub mod stack_context;
 pub mod stack_discovery;
 pub mod stack_run_lookup;
 pub mod stack_run_output;
+pub mod stack_settings;
 pub mod stack_tree;
 pub mod surgery;
 pub mod tree_root;

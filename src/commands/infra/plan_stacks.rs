@@ -1,13 +1,14 @@
 //! Plans stacks.
 
 use super::stack_context::{ConcurrencyArgs, StackContext, StackSelection};
-use super::stack_run_output::{StackCommand, print_no_stacks};
-use crate::commands::{CliContext, CliResult};
+use super::stack_run_output::{StackCommand, StackRunResult, print_no_stacks};
+use crate::commands::CliContext;
 use crate::ui::{self, ExitKind, stack_run_view};
 use suil_base::core::{Problems, problem::ProblemKind};
 use suil_terraform::store::StackRunMode;
 
 /// The settings of [`plan_stacks`].
+#[derive(Default)]
 pub struct PlanStacksOptions {
     pub selection: StackSelection,
     pub concurrency: ConcurrencyArgs,
@@ -15,17 +16,24 @@ pub struct PlanStacksOptions {
     pub text: bool,
     /// Exit 2 if a plan changes something.
     pub detailed_exitcode: bool,
+    /// Run `init -upgrade` first.
+    pub upgrade: bool,
+    /// Save Terraform's own JSON of plans without changes, too.
+    pub needs_json: bool,
     /// The reason that is recorded with the run.
     pub reason: Option<String>,
 }
 
 /// Plans stacks, each after the stacks it depends on, and keeps the plan files.
-pub fn plan_stacks(options: &PlanStacksOptions, context: &CliContext) -> CliResult {
-    let stack_context = StackContext::for_selection(&options.selection, context)?;
+pub fn plan_stacks(options: &PlanStacksOptions, context: &CliContext) -> Result<StackRunResult, Problems> {
+    let mut stack_context = StackContext::for_selection(&options.selection, context)?;
+    stack_context.environment.upgrades |= options.upgrade;
+    stack_context.environment.needs_plan_json |= options.needs_json;
     let set = stack_context.select_stacks(&options.selection, false)?;
     if set.is_empty() {
-        return print_no_stacks(context);
+        return print_no_stacks(context).map(Into::into);
     }
+    stack_context.warn_of_unordered(&set);
     let progress = stack_run_view::StackProgressView::new(&stack_context.environment.cancellation);
     let begin = stack_context.run_info(StackRunMode::Plan, options.reason.as_deref());
     let inputs = stack_context.run_inputs(&stack_context.graph, &set, &options.concurrency, &progress);
@@ -41,5 +49,7 @@ pub fn plan_stacks(options: &PlanStacksOptions, context: &CliContext) -> CliResu
     command.print_statuses(&statuses, options.text)?;
     let exit = command.report_problems("running stacks were stopped; nothing was applied");
     let differs = statuses.iter().any(|status| status.summary.as_ref().is_none_or(|summary| !summary.is_empty()));
-    Ok(if exit == ExitKind::Done && differs && options.detailed_exitcode { ExitKind::Differences } else { exit })
+    let exit =
+        if exit == ExitKind::Done && differs && options.detailed_exitcode { ExitKind::Differences } else { exit };
+    Ok(StackRunResult { exit, stacks: statuses })
 }

@@ -1,6 +1,7 @@
 //! Records the result of a check of a planned stack.
 
-use super::stack_context::{read_variable_or_alias, to_graph_key};
+use super::stack_context::to_graph_key;
+use super::stack_settings::read_variable_or_alias;
 use super::stack_tree::{self, StackTreeArgs};
 use super::tree_root;
 use crate::commands::{CliContext, CliResult, host_run, settings};

@@ -11,7 +11,7 @@ use std::process::ExitStatus;
 use std::sync::Arc;
 use suil_base::core::{Cancellation, Mask, PlainValue, Problem, Problems, problem::ProblemKind};
 use suil_terraform::driver::{self, TerraformTool, WorkingFolder, WorkspaceChoice};
-use suil_terraform::layer::{self, RenderStage, RenderedLayer, StackLayer};
+use suil_terraform::layer::{self, LayerSettingsReader, RenderStage, RenderedLayer, StackLayer};
 
 /// When `terraform init` runs after a render.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
@@ -46,7 +46,9 @@ pub fn render_layers(
     let layers = layer_selection::select_layers(words, all, &here, &options)?;
     let Some(root) = layers.first().map(|layer| layer.root.clone()) else { return Ok(ExitKind::Done) };
     let mask = Mask::new();
-    let render_context = Arc::new(layer_run::begin_for_user(context, &root, options, &mask)?);
+    let mut render_context = layer_run::begin_for_user(context, &root, options, &mask)?;
+    render_context.is_for_terraform = init != TerraformInitPolicy::Never;
+    let render_context = Arc::new(render_context);
     let tool = TerraformTool::new(&render_context.options.terraform);
     let progress = (layers.len() > 1)
         .then(|| ProgressView::with_noun("rendering", layers.len(), "layer", &Cancellation::default()));
@@ -62,7 +64,7 @@ pub fn render_layers(
     drop(progress);
     let mut told: Vec<LayerRenderReport> =
         rendered.into_iter().zip(&layers).map(|(result, layer)| LayerRenderReport::new(layer, result)).collect();
-    let exit = init_layers(init, &tool, context, &mut told);
+    let exit = init_layers(init, &tool, &render_context.settings, context, &mut told);
     let warnings: Problems = told.iter().flat_map(|told| told.warnings.clone()).collect();
     let problems: Problems = told.iter().flat_map(|told| told.problems.clone()).collect();
     let text = || told.iter().filter_map(LayerRenderReport::line).collect::<String>();
@@ -84,6 +86,7 @@ pub fn render_layers(
 fn init_layers(
     init: TerraformInitPolicy,
     tool: &TerraformTool,
+    settings: &LayerSettingsReader,
     context: &CliContext,
     told: &mut [LayerRenderReport],
 ) -> ExitKind {
@@ -95,8 +98,10 @@ fn init_layers(
             continue;
         }
         let quiet = context.output != OutputFormat::Text;
-        let (ended, problems) =
-            init_layer(tool, &told.layer, refused, |tool, at| tool.run_visibly(at, &["init"], quiet));
+        let (ended, problems) = match user_folder(settings, &told.layer, "init") {
+            Ok(at) => init_layer(tool, &told.layer, refused, || tool.run_visibly(&at, &["init"], quiet)),
+            Err(problems) => (ExitKind::Failed, problems),
+        };
         told.problems.extend(problems);
         exit = if exit == ExitKind::Done { ended } else { exit };
         if ended == ExitKind::Interrupted {
@@ -106,9 +111,20 @@ fn init_layers(
     exit
 }
 
-/// The output folder of a layer for the user's own commands, in the workspace that the user exported or selected.
-pub fn user_folder(layer: &StackLayer) -> WorkingFolder {
-    WorkingFolder::new(&layer.output).with_workspace(WorkspaceChoice::User)
+/// The output folder of a layer for a command of the user, with the layer's settings. Unless those name a workspace, it is
+/// the one that the user exported or selected.
+///
+/// # Errors
+/// The configuration of the layer cannot be read.
+pub fn user_folder(
+    settings: &LayerSettingsReader,
+    layer: &StackLayer,
+    command: &str,
+) -> Result<WorkingFolder, Problems> {
+    let at = settings.working_folder(layer)?;
+    // Terraform refuses both commands in a workspace that does not exist yet.
+    let has_own = !settings.read(layer)?.workspace.is_empty() && !matches!(command, "init" | "workspace");
+    Ok(if has_own { at } else { at.with_workspace(WorkspaceChoice::User) })
 }
 
 /// Initialises a layer with `start`, unless Terraform would refuse the layer anyway. Returns the exit code and the
@@ -117,12 +133,12 @@ pub fn init_layer(
     tool: &TerraformTool,
     layer: &StackLayer,
     refused: Problems,
-    start: impl FnOnce(&TerraformTool, &WorkingFolder) -> Result<ExitStatus, Problem>,
+    start: impl FnOnce() -> Result<ExitStatus, Problem>,
 ) -> (ExitKind, Problems) {
     if !refused.is_empty() {
         return (ExitKind::Failed, refused);
     }
-    match start(tool, &user_folder(layer)) {
+    match start() {
         Ok(status) if status.success() => (ExitKind::Done, Problems::new()),
         Ok(status) => {
             let what = format!("`{} init` failed in `{}`", tool.program.display(), layer.display_path(&layer.output));

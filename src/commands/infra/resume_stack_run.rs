@@ -8,10 +8,10 @@ use crate::commands::{CliContext, CliResult, host_run};
 use crate::ui::stack_run_view;
 use std::collections::HashMap;
 use suil_base::core::{Problem, problem::ProblemKind};
-use suil_terraform::stacks::{OrderedStacks, SelectedStack, adopt_run, check_returned};
+use suil_terraform::stacks::{OrderedStacks, SelectedStack, adopt_run, check_returned, rules::is_done};
 use suil_terraform::store::{
-    ProcessIdentity, ProcessLiveness, StackRunFilter, StackRunMode, StackRunRow, StackRunState, StackState,
-    StackStatusRow, Store, StoreLock,
+    ProcessIdentity, ProcessLiveness, StackRunFilter, StackRunMode, StackRunRow, StackRunState, StackStatusRow, Store,
+    StoreLock,
 };
 
 /// Continues a run that failed or was interrupted, with the stacks that are not done. `named` is the run, as
@@ -32,7 +32,6 @@ pub fn resume_stack_run(
         chosen.iter().map(|one| &one.key).filter(|key| !stack_context.graph.stacks.iter().any(|s| s.key == **key));
     let gone: Vec<String> = gone.cloned().collect();
     let backwards = run.mode == StackRunMode::Destroy;
-    let is_done = |state| matches!(state, StackState::Applied | StackState::Noop | StackState::Skipped);
     let left = rows.iter().filter(|row| !is_done(row.state)).map(|row| row.stack.clone());
     let (left, present): (Vec<String>, Vec<String>) = left.partition(|key| gone.contains(key));
     if backwards {
@@ -73,14 +72,14 @@ pub fn resume_stack_run(
     progress.begin("checking what is left to do", set.len());
     let taken = work.resume();
     progress.end();
-    let (bases, again) = match taken {
+    let bases = match taken {
         Ok(taken) => taken,
         Err(problems) => {
             work.mark_failed();
             return Err(problems);
         }
     };
-    command.apply_approved_plans(&bases, &again, false)
+    command.apply_approved_plans(&bases, false)
 }
 
 /// Returns the run to continue.

@@ -1,12 +1,13 @@
 //! Runs Terraform in the output folder of a layer.
 
-use super::render_current_layer::render_current_layer;
+use super::render_current_layer::{CurrentLayer, render_current_layer};
 use super::render_layers::{TerraformInitPolicy, init_layer, user_folder};
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind};
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use suil_base::core::{Problems, problem::ProblemKind};
-use suil_terraform::layer::RenderedLayer;
+use suil_terraform::driver::{find_command, to_exit_code};
+use suil_terraform::layer::{LayerSettingsReader, RenderedLayer};
 
 /// Renders the layer of the current folder and replaces this process with Terraform.
 pub fn run_terraform(
@@ -15,12 +16,14 @@ pub fn run_terraform(
     allow_outside: bool,
     context: &CliContext,
 ) -> CliResult {
-    let (RenderedLayer { layer, refused, .. }, tool, mask) = match render_current_layer(allow_outside, context)? {
+    let CurrentLayer { rendered, tool, settings, mask } = match render_current_layer(allow_outside, true, context)? {
         Ok(here) => here,
         Err(exit) => return Ok(exit),
     };
+    let RenderedLayer { layer, refused, .. } = rendered;
     if init.requires_init(&layer) && (init == TerraformInitPolicy::Always || needs_init(arguments)) {
-        let (exit, problems) = init_layer(&tool, &layer, refused, |tool, at| tool.run_to_stderr(at, &["init"]));
+        let at = user_folder(&settings, &layer, "init")?;
+        let (exit, problems) = init_layer(&tool, &layer, refused, || tool.run_to_stderr(&at, &["init"]));
         if exit != ExitKind::Done {
             // Terraform has printed its own error. Its exit code is kept.
             let failed = ui::print_problems(&problems, &mask);
@@ -30,15 +33,18 @@ pub fn run_terraform(
         let refused: Problems = refused.into_iter().map(|problem| problem.kind(ProblemKind::Warning)).collect();
         ui::print_warnings(&refused, &mask);
     }
-    Err(tool.exec(&user_folder(&layer), arguments).into())
+    let at = match find_command(arguments).0 {
+        "" | "version" | "fmt" => user_folder(&LayerSettingsReader::default(), &layer, "")?,
+        command => user_folder(&settings, &layer, command)?,
+    };
+    let status = tool.exec(&at, arguments)?;
+    Ok(if status.success() { ExitKind::Done } else { ExitKind::Other(to_exit_code(status)) })
 }
 
 /// Returns false for `init` itself and for commands that work in a folder without `terraform init`.
 fn needs_init(arguments: &[OsString]) -> bool {
     let is_help = |word: &OsString| ["-help", "--help", "-h", "-version", "--version", "-v"].iter().any(|w| word == w);
-    let command = arguments.iter().find(|word| !word.to_string_lossy().starts_with('-'));
-    let needs_none = |word: &OsString| ["init", "version", "fmt"].map(OsStr::new).contains(&word.as_os_str());
-    command.is_some_and(|command| !needs_none(command)) && !arguments.iter().any(is_help)
+    !["", "init", "version", "fmt"].contains(&find_command(arguments).0) && !arguments.iter().any(is_help)
 }
 
 #[cfg(test)]

@@ -60,7 +60,7 @@ pub fn show_stack_run(name: &str, only: Option<&str>, tree: &StackTreeArgs, cont
         }
         plain
     };
-    let told = || ui::stack_runs::render_run(&run, &rows, text.as_deref(), clock::now(), Paint::ON);
+    let told = || ui::stack_runs::render_run(&run, &rows, text.as_deref(), only.is_some(), clock::now(), Paint::ON);
     ui::print_result(context.output, told, value)?;
     Ok(ExitKind::Done)
 }

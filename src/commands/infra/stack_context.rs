@@ -3,28 +3,18 @@
 use super::host_workspace::HostWorkspace;
 use super::stack_discovery::{print_notes, require_stacks};
 use super::stack_tree::{self, ChangedPaths, ChangedPathsArgs, StackTree, StackTreeArgs};
-use super::{layer_options, layer_run};
+use super::{layer_run, stack_settings::read_stack_environment};
 use crate::commands::stop_signals::listen_for_stop_signals;
-use crate::commands::{
-    CliContext, host_run,
-    settings::{self, read_variable},
-};
+use crate::commands::{CliContext, host_run, settings::read_variable};
 use crate::ui;
-use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 use suil_base::core::{Cancellation, Mask, Problem, Problems, clock, problem::ProblemKind};
-use suil_terraform::driver::{TerraformTool, terraform_command};
 use suil_terraform::graph::{self, AffectedQuery, AffectedReason, AffectedSet, Graph, OtherChanges};
 use suil_terraform::stacks::{
-    self, LayerRenderer, OrderedStacks, RestoredStacks, RunInfo, RunInputs, RunObserver, SecretRedactor, SelectedStack,
-    StackEnvironment, StateLockTimeout, TerraformStack, dependency_cycle_problem, schedule::Concurrency,
-    unknown_stack_problem,
+    self, OrderedStacks, RestoredStacks, RunInfo, RunInputs, RunObserver, SelectedStack, StackEnvironment,
+    TerraformStack, dependency_cycle_problem, schedule::Concurrency, unknown_stack_problem,
 };
 use suil_terraform::store::{KnownStack, StackPhase, StackRunMode, Store};
-
-/// How long to wait for Terraform's lock of a state, which a plan of another run may hold.
-const STATE_PATIENCE: Duration = Duration::from_secs(60);
 
 /// Which stacks are meant, and where the tree is.
 #[derive(clap::Args, Debug, Default)]
@@ -114,20 +104,28 @@ impl StackContext {
         affected: Option<AffectedSet>,
         context: &CliContext,
     ) -> Result<StackContext, Problems> {
+        let cancellation = Cancellation::default();
+        listen_for_stop_signals(&cancellation, ui::progress::print_stop_note);
+        Ok(StackContext { affected, ..StackContext::within_run(tree, Mask::new(), cancellation, context)? })
+    }
+
+    /// The context for a command that has a mask and listens for Ctrl-C already.
+    ///
+    /// # Errors
+    /// The store cannot be opened, or a setting is invalid.
+    pub fn within_run(
+        tree: StackTree,
+        mask: Mask,
+        cancellation: Cancellation,
+        context: &CliContext,
+    ) -> Result<StackContext, Problems> {
         layer_run::check_terraform_variables()?;
         let StackTree { root, graph, .. } = tree;
         let root = root.canonicalize().map_err(|e| Problem::io("find", &root, &e))?;
         let store = super::tree_root::open_store(&root, context)?;
-        let mask = Mask::new();
-        let redactor = SecretRedactor::new(mask.clone());
-        let environment = settings::read_environment();
-        redactor.add_environment(environment.iter().map(|(name, value)| (name.as_str(), value.as_str())));
-        let cancellation = Cancellation::default();
-        listen_for_stop_signals(&cancellation, ui::progress::print_stop_note);
-        let environment =
-            build_stack_environment(&root, &graph, redactor, cancellation, read_layer_settings(&root, context, &mask)?);
+        let environment = read_stack_environment(&root, &graph, &mask, cancellation, context)?;
         record_stacks(&*store, &graph)?;
-        Ok(StackContext { environment, graph, store, mask, affected })
+        Ok(StackContext { environment, graph, store, mask, affected: None })
     }
 
     /// The selected stacks. Without a selection, those that changes of the working tree affect.
@@ -154,7 +152,10 @@ impl StackContext {
         } else if let Some(affected) = &self.affected {
             let touched = affected.affected.iter();
             chosen = touched
-                .map(|one| SelectedStack { key: one.key.clone(), reasons: one.reasons.clone(), via: one.via.clone() })
+                .map(|one| {
+                    let reasons = one.reasons.iter().map(|reason| reason.name().to_owned()).collect();
+                    SelectedStack { key: one.key.clone(), reasons, via: one.via.clone() }
+                })
                 .collect();
             if !affected.cycles.is_empty() {
                 return Err(affected.cycles.iter().map(|cycle| dependency_cycle_problem(cycle)).collect());
@@ -177,6 +178,12 @@ impl StackContext {
                 .note("it was removed from the tree, and its state may still exist")
                 .help(format!("`suil infra destroy --removed --stacks {key}` destroys its remaining resources")),
         })
+    }
+
+    /// Warns of stacks of a run that read each other: one of them gets the outputs from before the run.
+    pub fn warn_of_unordered(&self, set: &OrderedStacks) {
+        let warnings = self.graph.list_unordered_warnings(|key| set.chosen.iter().any(|chosen| chosen.key == key));
+        ui::print_warnings(&ui::graph::to_problems(&warnings, &self.environment.root), &self.mask);
     }
 
     /// The set with these stacks.
@@ -302,7 +309,7 @@ fn list_places(known: &[KnownStack]) -> Vec<(String, Option<String>)> {
 
 /// A stack that the command line names.
 pub fn request_stack(key: &str) -> SelectedStack {
-    SelectedStack { key: key.to_owned(), reasons: vec![AffectedReason::Requested], via: Vec::new() }
+    SelectedStack { key: key.to_owned(), reasons: vec![AffectedReason::Requested.name().to_owned()], via: Vec::new() }
 }
 
 /// A key in the format of the graph, with a normalised path.
@@ -326,73 +333,6 @@ pub fn record_stacks(store: &dyn Store, graph: &Graph) -> Result<(), Problem> {
         removed: None,
     });
     store.put_known_stacks(&graph.repo, &seen.collect::<Vec<KnownStack>>(), true)
-}
-
-/// The value of a variable with suil's name, or else with the name in other tools.
-pub fn read_variable_or_alias(name: &str) -> Option<String> {
-    read_variable(&format!("SUIL_{name}")).or_else(|| read_variable(&format!("STACKORDER_{name}")))
-}
-
-fn build_stack_environment(
-    root: &Path,
-    graph: &Graph,
-    redactor: SecretRedactor,
-    cancellation: Cancellation,
-    layers: LayerRenderer,
-) -> StackEnvironment {
-    let here = |path: String| root.join(path);
-    let terraform = read_variable_or_alias("TERRAFORM_BIN").or_else(|| read_variable("STACKS_TERRAFORM_PATH"));
-    StackEnvironment {
-        root: root.to_owned(),
-        repo: graph.repo.clone(),
-        sha: graph.sha.clone(),
-        plans: read_variable_or_alias("PLAN_DIR").map_or_else(|| root.join(".suil/plans"), here),
-        plugins: choose_plugin_cache(root),
-        terraform: TerraformTool::new(terraform.unwrap_or_else(|| "terraform".to_owned())),
-        tofu: TerraformTool::new(read_variable_or_alias("TOFU_BIN").unwrap_or_else(|| "tofu".to_owned())),
-        tool: read_variable_or_alias("TOOL"),
-        backend_config: read_backend_config(),
-        layers,
-        redactor,
-        cancellation,
-        patience: terraform_command::PATIENCE,
-        state_patience: choose_state_lock_timeouts(),
-        user: host_run::read_login_name(),
-    }
-}
-
-/// The settings of backends from outside the tree.
-pub fn read_backend_config() -> Vec<String> {
-    read_variable_or_alias("BACKEND_CONFIG").map(|text| split_entries(&text)).unwrap_or_default()
-}
-
-/// The entries of a variable, one per line or separated by commas.
-fn split_entries(text: &str) -> Vec<String> {
-    text.split(['\n', ',']).map(str::trim).filter(|entry| !entry.is_empty()).map(str::to_owned).collect()
-}
-
-/// How long Terraform waits for the lock of a state, unless the user has set that.
-fn choose_state_lock_timeouts() -> StateLockTimeout {
-    let told = |name| read_variable(name).is_some_and(|words| words.contains("-lock"));
-    let of = |name| (!told("TF_CLI_ARGS") && !told(name)).then_some(STATE_PATIENCE);
-    StateLockTimeout { plan: of("TF_CLI_ARGS_plan"), apply: of("TF_CLI_ARGS_apply") }
-}
-
-/// The plugin cache for Terraform, unless the user has configured one.
-fn choose_plugin_cache(root: &Path) -> Option<PathBuf> {
-    let config =
-        read_variable("TF_CLI_CONFIG_FILE").map_or_else(|| settings::expand_home("~/.terraformrc"), PathBuf::from);
-    let has = std::fs::read_to_string(config).is_ok_and(|text| text.contains("plugin_cache_dir"));
-    (read_variable("TF_PLUGIN_CACHE_DIR").is_none() && !has).then(|| root.join(".suil/plugins"))
-}
-
-/// How the layers of the tree are rendered, including removed ones.
-fn read_layer_settings(root: &Path, context: &CliContext, mask: &Mask) -> Result<LayerRenderer, Problems> {
-    let options = layer_options::choose_tool(layer_options::read(false)?, root)?;
-    let (root, mask, of) = (root.to_owned(), mask.clone(), options.clone());
-    let context = context.clone();
-    let begin = move || layer_run::begin(&context, &root, of.clone(), &mask);
-    Ok(LayerRenderer { options, begin: Arc::new(begin) })
 }
 
 /// The problem of an interrupted command.

@@ -22,6 +22,19 @@ pub fn print_no_stacks(context: &CliContext) -> CliResult {
     Ok(ExitKind::Done)
 }
 
+/// The result of a command over stacks, after it was printed.
+pub struct StackRunResult {
+    pub exit: ExitKind,
+    pub stacks: Vec<StackStatus>,
+}
+
+impl From<ExitKind> for StackRunResult {
+    /// The result of a command that started no run.
+    fn from(exit: ExitKind) -> StackRunResult {
+        StackRunResult { exit, stacks: Vec::new() }
+    }
+}
+
 /// A command that runs Terraform over stacks.
 pub struct StackCommand<'a> {
     pub work: StackRun<'a>,

@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 use suil_base::core::{PlainValue, Problem, Problems, nearest::find_nearest, problem::ProblemKind};
 use suil_terraform::store::{ProcessLiveness, StoreLock};
 
+const OWN_LOCK: &str = "if Terraform has left a lock of its own, `suil infra plan` prints the command that releases it";
+
 /// The settings of [`unlock_stacks`].
 pub struct UnlockStacksOptions {
     /// The keys of the stacks; `owner/name//KEY` is a stack of another repository.
@@ -25,10 +27,14 @@ pub fn unlock_stacks(options: &UnlockStacksOptions, context: &CliContext) -> Cli
     if options.reason.trim().is_empty() {
         return Err(Problem::usage("the reason is empty").help("give a reason with `--reason TEXT`").into());
     }
-    let Some(view) = tree_root::open_existing_store(&options.tree, context)? else {
-        return Err(no_locks_problems(&options.keys));
+    let explain = |problems: Problems| match options.force_state {
+        true => problems.into_iter().map(|problem| problem.note(OWN_LOCK)).collect(),
+        false => problems,
     };
-    let wanted = find_locks(&options.keys, &view.store.locks()?, |lock| view.has_repo(&lock.repo))?;
+    let Some(view) = tree_root::open_existing_store(&options.tree, context)? else {
+        return Err(explain(no_locks_problems(&options.keys)));
+    };
+    let wanted = find_locks(&options.keys, &view.store.locks()?, |lock| view.has_repo(&lock.repo)).map_err(explain)?;
     let alive: Vec<StoreLock> =
         wanted.iter().filter(|lock| lock.liveness() == ProcessLiveness::Alive).cloned().collect();
     if !alive.is_empty() && !options.force {

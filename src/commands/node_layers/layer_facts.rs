@@ -1,9 +1,9 @@
 //! Converts the JSON of a saved plan to facts: outputs, and planned changes.
 
 use serde_json::Value;
-use suil_base::core::{Mask, PlainValue, Problem, Problems, digest, secret_digest};
+use suil_base::core::{Mask, PlainValue, Problems, digest, secret_digest};
 use suil_base::data::secret::NO_KEY;
-use suil_terraform::driver::{ResourceAction, terraform_errors};
+use suil_terraform::driver::ResourceAction;
 
 /// The facts of a planned layer.
 #[derive(Clone, Debug)]
@@ -19,14 +19,7 @@ pub struct LayerFacts {
 
 /// Reads the JSON form of a saved plan. `folder` is the output folder of the layer, relative to the workspace.
 /// Sensitive outputs are added to `mask`.
-///
-/// # Errors
-/// It is not the JSON of a plan; the text explains it.
-pub fn read_plan(json: &[u8], folder: &str, mask: &Mask) -> Result<LayerFacts, String> {
-    let shown: Value = serde_json::from_slice(json).map_err(|e| e.to_string())?;
-    if !shown.get("format_version").is_some_and(Value::is_string) {
-        return Err("it has no `format_version`".to_owned());
-    }
+pub fn read_plan(shown: &Value, folder: &str, mask: &Mask) -> LayerFacts {
     let (mut outputs, mut sensitive, mut moved) = (PlainValue::map(), Vec::new(), Vec::new());
     for (name, change) in shown.get("output_changes").and_then(Value::as_object).into_iter().flatten() {
         let secret = ["before_sensitive", "after_sensitive"].iter().any(|key| is_sensitive(change.get(*key)));
@@ -56,7 +49,7 @@ pub fn read_plan(json: &[u8], folder: &str, mask: &Mask) -> Result<LayerFacts, S
     changes.extend(deferred.chain(invocations).filter_map(|item| build_row(item, "defer")));
     let clean = changes.is_empty() && moved.is_empty() && shown.get("applyable") != Some(&Value::Bool(true));
     let mut state = PlainValue::from_iter([("clean", PlainValue::Bool(clean)), ("folder", PlainValue::from(folder))]);
-    let plan = (!clean).then(|| digest_plan(&shown));
+    let plan = (!clean).then(|| digest_plan(shown));
     if let Some(plan) = &plan {
         state.set("plan", plan);
         state.set("changes", PlainValue::List(changes));
@@ -65,7 +58,7 @@ pub fn read_plan(json: &[u8], folder: &str, mask: &Mask) -> Result<LayerFacts, S
     if !sensitive.is_empty() {
         state.set("sensitive", PlainValue::List(sensitive));
     }
-    Ok(LayerFacts { clean, outputs, state, plan })
+    LayerFacts { clean, outputs, state, plan }
 }
 
 /// The current outputs by name, with digests of sensitive ones, and the names of the latter.
@@ -116,19 +109,6 @@ pub fn summarize_problems(problems: &Problems) -> String {
     let Some(problem) = problems.first() else { return String::new() };
     let note = problem.notes.first().map(|note| format!(": {}", note.text)).unwrap_or_default();
     format!("{}{note}", problem.what)
-}
-
-/// The largest number of lines of Terraform's output in a message.
-const WORDS: usize = 16;
-
-/// Adds Terraform's output to `problem`: only the errors, without frames, if there are any.
-pub fn add_terraform_errors(problem: Problem, stderr: &str, stdout: &str, code: u8) -> Problem {
-    let said = if stderr.trim().is_empty() { stdout } else { stderr };
-    let shown = terraform_errors::extract_error_lines(said, WORDS);
-    match shown.is_empty() {
-        true => problem.note(format!("it exited with code {code} and without a message")),
-        false => shown.into_iter().fold(problem, |problem, line| problem.note(line)),
-    }
 }
 
 /// A row for one address and its action.

@@ -5,48 +5,25 @@
 
 mod layer_facts;
 mod layer_order;
-mod layer_plans;
-mod stack_locks;
+mod layer_tree;
 
-pub use stack_locks::{StackLock, StackLocks};
-
+use super::CliContext;
+use super::deferred::DeferralCheck;
+use super::infra::layer_options;
+use crate::ui;
 use layer_facts::LayerFacts;
-use layer_plans::{LayerApplyProgress, LayerPlan, LayerPlans};
+use layer_tree::{LayerTree, LayerWork};
 use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::{OsStr, OsString};
 use std::path::{Component, Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use suil_base::core::{
     Cancellation, Mask, Place, PlainValue, Problem, Problems, Result, nearest::find_nearest, problem::ProblemKind,
 };
-use suil_hosts::run::LayerRequest;
-use suil_terraform::driver::{TerraformTool, terraform_command::TerraformCommandResult, terraform_errors};
-use suil_terraform::graph::{self, Graph};
-use suil_terraform::layer::{self, EnvelopeOpener, RenderContext, StackLayer, TreeOptions};
-
-/// The parts of a tree's settings that depend on the environment.
-pub trait LayerEnvironment: Send + Sync {
-    /// Begins a run for the tree at `root`.
-    ///
-    /// # Errors
-    /// A setting is invalid.
-    fn start_run(&self, root: &Path) -> Result<RenderContext>;
-
-    /// Opens the store with the locks of the tree.
-    ///
-    /// # Errors
-    /// The store cannot be opened.
-    fn open_locks(&self, root: &Path) -> Result<StackLocks>;
-
-    /// The name of its repository.
-    fn repo(&self, root: &Path) -> String;
-
-    /// Why the layer `name` of `node` is deferred: facts that its templates read may still change.
-    fn find_deferral(&self, _node: &str, _name: &str) -> Option<LayerDeferral> {
-        None
-    }
-}
+use suil_hosts::plan::SavedLayerPlan;
+use suil_hosts::run::{LayerRequest, TerraformLayerRunner};
+use suil_terraform::layer::{StackLayer, TreeOptions};
+use suil_terraform::stacks::{RunObserver, StackEnvironment, TerraformStack};
 
 /// A deferred layer.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -58,27 +35,37 @@ pub struct LayerDeferral {
     pub open: bool,
 }
 
-/// The layered trees of a workspace whose layers are assigned to nodes.
+/// The layered trees of a workspace whose layers are assigned to nodes. A tree is opened when the first node needs it.
 pub struct NodeLayers {
     workspace: PathBuf,
-    options: TreeOptions,
-    ground: Box<dyn LayerEnvironment>,
+    context: CliContext,
     mask: Mask,
-    plans: LayerPlans,
+    /// The layers that wait for facts of nodes.
+    deferrals: DeferralCheck,
     /// Interrupts Terraform while it only reads. A layer that is being applied is completed.
     cancellation: Cancellation,
     /// True if a layer was applied: states that are read from now on contain the result.
     applied: AtomicBool,
-    /// The keys of each tree, by its root. The user is asked for each only once.
-    secrets: Mutex<BTreeMap<PathBuf, EnvelopeOpener>>,
+    /// By their roots.
+    trees: Mutex<BTreeMap<PathBuf, Arc<LayerTree>>>,
+    /// The saved plans, by node and layer.
+    plans: Mutex<BTreeMap<(String, String), HeldPlan>>,
     /// The node of each layer.
     holders: Mutex<BTreeMap<PathBuf, String>>,
     /// The output folders of layers that waited for another one.
     waited: Mutex<BTreeSet<PathBuf>>,
-    /// The graph of each tree, by its root.
-    graphs: Mutex<BTreeMap<PathBuf, Arc<Graph>>>,
     /// The last facts of each planned layer, by its output folder.
     found: Mutex<BTreeMap<PathBuf, LayerFacts>>,
+    /// The warnings that were printed. A layer is planned several times.
+    warnings: Mutex<Problems>,
+}
+
+/// A saved plan.
+struct HeldPlan {
+    tree: Arc<LayerTree>,
+    stack: TerraformStack,
+    /// The digest of its actions.
+    digest: String,
 }
 
 /// The config of the module.
@@ -91,30 +78,9 @@ struct NodeLayersConfig {
 /// The place of a value of the config.
 pub type PlaceLookup<'a> = &'a dyn Fn(&[&str]) -> Option<Place>;
 
-impl NodeLayers {
-    /// `ground` begins a new run each time layers are read, so that applied changes are seen. Secrets are added to
-    /// `mask`.
-    pub fn new(
-        workspace: &Path,
-        options: TreeOptions,
-        ground: impl LayerEnvironment + 'static,
-        mask: Mask,
-        cancellation: Cancellation,
-    ) -> NodeLayers {
-        NodeLayers {
-            plans: LayerPlans::new(workspace),
-            workspace: workspace.to_owned(),
-            options,
-            ground: Box::new(ground),
-            mask,
-            cancellation,
-            applied: AtomicBool::new(false),
-            secrets: Mutex::default(),
-            holders: Mutex::default(),
-            waited: Mutex::default(),
-            graphs: Mutex::default(),
-            found: Mutex::default(),
-        }
+impl TerraformLayerRunner for NodeLayers {
+    fn check(&self, node: &str, config: &PlainValue, places: PlaceLookup<'_>) -> Result<()> {
+        self.layers(node, &self.parse_config(config), places).map(drop)
     }
 
     /// Renders and plans the layers of a node, dependencies first.
@@ -122,47 +88,52 @@ impl NodeLayers {
     /// A layer that depends on one that is not applied yet is deferred, and its facts say so, since its inputs are
     /// about to change. If another layer fails in that situation, it is deferred, too, because it may have a dependency
     /// that is not in the graph.
-    ///
-    /// # Errors
-    /// A layer does not exist, belongs to another node, cannot be rendered, or cannot be planned.
-    pub fn read(&self, request: &LayerRequest<'_>) -> Result<PlainValue> {
+    fn read(&self, request: &LayerRequest<'_>) -> Result<PlainValue> {
         let node = request.node;
         let wanted = self.parse_config(request.config);
         let layers = self.layers(node, &wanted, request.place)?;
         let Some((_, first)) = layers.first() else {
             return Ok(PlainValue::from_iter([("layers", PlainValue::map())]));
         };
-        let render_context = Arc::new(self.run(&first.root)?);
-        let tool = TerraformTool::new(wanted.tool.unwrap_or_else(|| render_context.options.terraform.clone()));
-        let reader = LayerReader { node_layers: self, request, render_context, tool };
+        let tree = self.open_tree(&first.root)?;
+        let mut environment =
+            StackEnvironment { cancellation: self.cancellation(), ..tree.context.environment.clone() };
+        // Nothing is applied while the layers are read, so each state is read once.
+        let render_context = (environment.layers.begin)()?;
+        environment.layers.begin = Arc::new(move || Ok(render_context.clone()));
+        let keys: Vec<String> = layers.iter().map(|(_, layer)| layer.key()).collect();
+        let order = layer_order::order_layers(&tree.context.graph, &keys);
+        let reader = LayerReader { node_layers: self, request, tree, environment, tool: wanted.tool };
         let (mut facts, mut states, mut problems) = (PlainValue::map(), PlainValue::map(), Problems::new());
         // The layers that are not applied yet, and for each whether that is still open.
         let mut pending: BTreeMap<usize, (&str, bool)> = BTreeMap::new();
-        for (at, needs) in self.order(&first.root, &layers)? {
+        for (at, needs) in order {
             let Some((name, layer)) = layers.get(at) else { continue };
             let waiting = |wait: LayerDeferral| Ok(reader.defer_layer(name, layer, wait));
             let needed = needs.iter().find_map(|need| pending.get(need)).map(|(before, open)| LayerDeferral {
                 why: format!("it reads `{before}`, which must be applied first"),
                 open: *open,
             });
-            let held = needed.or_else(|| self.ground.find_deferral(node, name));
+            let held = needed.or_else(|| self.deferrals.get(node, name));
             let open = held.as_ref().is_some_and(|wait| wait.open);
-            let known = if request.only_deferred { self.get_last_facts(layer) } else { None };
+            let known = if request.only_deferred { lock(&self.found).get(&layer.output).cloned() } else { None };
             let found = match (held, known) {
                 (Some(wait), _) => waiting(wait),
                 (None, Some(known)) => Ok(known),
                 (None, None) => {
                     let one = reader.plan_layer(name, layer);
-                    one.inspect(|found| self.save_facts(layer, found)).or_else(|found| match pending.values().next() {
-                        Some((before, open)) if problems.is_empty() => {
-                            let why = format!(
-                                "`{before}` must be applied first, and {}",
-                                layer_facts::summarize_problems(&found)
-                            );
-                            waiting(LayerDeferral { why, open: *open })
-                        }
-                        _ => Err(found),
-                    })
+                    one.inspect(|found| drop(lock(&self.found).insert(layer.output.clone(), found.clone()))).or_else(
+                        |found| match pending.values().next() {
+                            Some((before, open)) if problems.is_empty() => {
+                                let why = format!(
+                                    "`{before}` must be applied first, and {}",
+                                    layer_facts::summarize_problems(&found)
+                                );
+                                waiting(LayerDeferral { why, open: *open })
+                            }
+                            _ => Err(found),
+                        },
+                    )
                 }
             };
             match found {
@@ -183,64 +154,80 @@ impl NodeLayers {
         if problems.is_empty() { Ok(facts) } else { Err(problems) }
     }
 
-    /// The indexes of the layers in the order of applying, each with its dependencies.
-    fn order(&self, root: &Path, layers: &[(String, StackLayer)]) -> Result<Vec<(usize, BTreeSet<usize>)>> {
-        let keys: Vec<String> = layers.iter().map(|(_, layer)| layer.key()).collect();
-        if keys.len() < 2 {
-            return Ok(layer_order::order_layers(&Graph::default(), &keys));
+    fn apply(&self, node: &str, layer: &SavedLayerPlan, tell: &dyn Fn(&str)) -> Result<String, Problem> {
+        let again = format!("`suil apply --node {node}`");
+        let held = lock(&self.plans).remove(&(node.to_owned(), layer.name.clone()));
+        let Some(HeldPlan { tree, stack, .. }) = held.filter(|held| held.digest == layer.plan) else {
+            let problem = Problem::new(format!("layer `{}`: the plan that was shown no longer exists", layer.name));
+            return Err(problem.help(format!("{again} plans it again")).kind(ProblemKind::Refused));
+        };
+        self.applied.store(true, Ordering::SeqCst);
+        let (sender, lines) = std::sync::mpsc::channel();
+        let applied = std::thread::scope(|scope| {
+            let worker = scope.spawn(|| {
+                let environment = tree.context.environment.clone();
+                LayerWork { tree: &tree, environment, stack, observer: &ApplyProgress(sender) }.apply()
+            });
+            lines.iter().for_each(|line| tell(&line));
+            worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        });
+        let (output, warnings) = applied.map_err(|problem| match problem.help {
+            Some(_) => problem,
+            None => problem.help(format!("fix this, then run {again} to continue")),
+        })?;
+        self.warn(warnings);
+        Ok(output)
+    }
+}
+
+impl NodeLayers {
+    /// The layers of the workspace at `root`. Secrets are added to `mask`, `cancellation` interrupts Terraform, and the
+    /// layers in `deferrals` are not planned.
+    pub fn new(
+        context: &CliContext,
+        root: &Path,
+        mask: &Mask,
+        cancellation: Cancellation,
+        deferrals: DeferralCheck,
+    ) -> NodeLayers {
+        NodeLayers {
+            workspace: root.to_owned(),
+            // The workspace is this one, even if a tree is outside it.
+            context: CliContext { workspace: Some(root.to_owned()), ..context.clone() },
+            mask: mask.clone(),
+            deferrals,
+            cancellation,
+            applied: AtomicBool::new(false),
+            trees: Mutex::default(),
+            plans: Mutex::default(),
+            holders: Mutex::default(),
+            waited: Mutex::default(),
+            found: Mutex::default(),
+            warnings: Mutex::default(),
         }
-        let mut graphs = self.graphs.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(graph) = graphs.get(root) {
-            return Ok(layer_order::order_layers(graph, &keys));
+    }
+
+    fn open_tree(&self, root: &Path) -> Result<Arc<LayerTree>> {
+        let mut trees = lock(&self.trees);
+        if let Some(tree) = trees.get(root) {
+            return Ok(tree.clone());
         }
-        let begun = graph::ScanStart::now(root);
-        let listing = graph::list_files(root, &self.options, false)?;
-        let graph = graph::scan_listing(root, &self.ground.repo(root), &self.options, &listing, begun)?.graph;
-        let graph = Arc::new(graph);
-        graphs.insert(root.to_owned(), Arc::clone(&graph));
-        Ok(layer_order::order_layers(&graph, &keys))
+        let tree = Arc::new(LayerTree::open(root, &self.workspace.join(".suil/held"), &self.mask, &self.context)?);
+        trees.insert(root.to_owned(), tree.clone());
+        Ok(tree)
     }
 
-    fn get_last_facts(&self, layer: &StackLayer) -> Option<LayerFacts> {
-        self.found.lock().unwrap_or_else(PoisonError::into_inner).get(&layer.output).cloned()
-    }
-
-    fn save_facts(&self, layer: &StackLayer, found: &LayerFacts) {
-        self.found.lock().unwrap_or_else(PoisonError::into_inner).insert(layer.output.clone(), found.clone());
-    }
-
-    /// Finds the problems of a node's config before anything is rendered.
-    ///
-    /// # Errors
-    /// A layer does not exist, or another node has it as well.
-    pub fn check(&self, node: &str, config: &PlainValue, places: PlaceLookup<'_>) -> Result<()> {
-        self.layers(node, &self.parse_config(config), places).map(drop)
+    fn warn(&self, mut warnings: Problems) {
+        let mut printed = lock(&self.warnings);
+        warnings.retain(|warning| !printed.contains(warning));
+        ui::print_warnings(&warnings, &self.mask);
+        printed.extend(warnings);
     }
 
     /// True if the layer has waited for another one since suil started. `now` is true if it waits now.
     fn was_deferred(&self, layer: &StackLayer, now: bool) -> bool {
-        let mut waited = self.waited.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut waited = lock(&self.waited);
         if now { !waited.insert(layer.output.clone()) } else { waited.contains(&layer.output) }
-    }
-
-    /// Applies the saved plan of the layer `name` of `node`. `digest` is that of the actions that the user saw; `tell`
-    /// receives Terraform's messages.
-    ///
-    /// # Errors
-    /// The plan no longer exists, the layer has changed since, another run has its lock, or Terraform failed.
-    pub fn apply(&self, node: &str, name: &str, digest: &str, tell: &dyn Fn(&str)) -> Result<String, Problem> {
-        let Some(plan) = self.plans.take(node, name, digest) else {
-            let what = format!("layer `{name}`: the plan that was shown no longer exists");
-            let problem = Problem::new(what).kind(ProblemKind::Refused);
-            return Err(problem.help(format!("`suil apply --node {node}` plans it again")));
-        };
-        let stack_locks =
-            self.ground.open_locks(&plan.root).map_err(|problems| problems.into_iter().next().unwrap_or_default())?;
-        let lock = self.lock(&stack_locks, &plan.stack)?;
-        self.applied.store(true, Ordering::SeqCst);
-        let applied = self.apply_plan(&plan, tell);
-        let ended = lock.end(applied.is_ok());
-        applied.and_then(|said| ended.map(|()| said))
     }
 
     fn cancellation(&self) -> Cancellation {
@@ -248,48 +235,6 @@ impl NodeLayers {
             true => self.cancellation.without_first_request(),
             false => self.cancellation.clone(),
         }
-    }
-
-    /// Locks a stack. The lock of an interrupted run over nodes is taken over after its Terraform has ended.
-    fn lock<'a>(&self, stack_locks: &'a StackLocks, stack: &str) -> Result<StackLock<'a>, Problem> {
-        match stack_locks.take(stack) {
-            Err(problem) if problem.kind == ProblemKind::Refused => {
-                if self.plans.is_left_running() {
-                    return Err(problem.note("a Terraform process that an earlier suil started is still running"));
-                }
-                if stack_locks.release_abandoned(stack)? { stack_locks.take(stack) } else { Err(problem) }
-            }
-            taken => taken,
-        }
-    }
-
-    fn apply_plan(&self, plan: &LayerPlan, tell: &dyn Fn(&str)) -> Result<String, Problem> {
-        let LayerPlan { node, name, .. } = plan;
-        let check_state_is_saved = || plan.tool.check_state_is_saved(&plan.at, &format!("layer `{name}`"));
-        check_state_is_saved()?;
-        let words = ["apply".as_ref(), "-input=false".as_ref(), "-no-color".as_ref(), plan.path().as_os_str()];
-        let told = LayerApplyProgress { tell, mask: &self.mask };
-        let ended = plan.run(&words, &Cancellation::default(), &told)?;
-        let (said, complaint) = (self.text(&ended.stdout), self.text(&ended.stderr));
-        if ended.is_success() {
-            return Ok(said);
-        }
-        if terraform_errors::is_stale_plan(&complaint) {
-            let what = format!("layer `{name}` has changed since its plan was made, and was not applied");
-            let problem = Problem::new(what).kind(ProblemKind::Refused);
-            return Err(problem.help(format!("`suil apply --node {node}` plans it again")));
-        }
-        let problem = Problem::new(format!("layer `{name}`: `{} apply` failed", plan.tool.program.display()));
-        let mut problem = layer_facts::add_terraform_errors(problem, &complaint, &said, ended.code);
-        if let Err(unsaved) = check_state_is_saved() {
-            problem.notes.extend(unsaved.notes);
-            return Err(Problem { help: unsaved.help, ..problem });
-        }
-        Err(problem.help(format!("fix this, then run `suil apply --node {node}` to continue")))
-    }
-
-    fn text(&self, bytes: &[u8]) -> String {
-        self.mask.apply(&terraform_errors::remove_colours(&String::from_utf8_lossy(bytes)))
     }
 
     fn parse_config(&self, config: &PlainValue) -> NodeLayersConfig {
@@ -309,10 +254,10 @@ impl NodeLayers {
         wanted: &NodeLayersConfig,
         places: PlaceLookup<'_>,
     ) -> Result<Vec<(String, StackLayer)>> {
-        let mut problems = Problems::new();
-        let mut layers = Vec::new();
+        let options = layer_options::read(false)?;
+        let (mut layers, mut problems) = (Vec::new(), Problems::new());
         for (at, name) in wanted.layers.iter().enumerate() {
-            match self.layer(node, name, &wanted.root) {
+            match self.layer(node, name, &wanted.root, &options) {
                 Ok(layer) => layers.push((name.clone(), layer)),
                 Err(mut problem) => {
                     problem.place = problem.place.or_else(|| places(&["layers", &at.to_string()]));
@@ -323,7 +268,7 @@ impl NodeLayers {
         if problems.is_empty() { Ok(layers) } else { Err(problems) }
     }
 
-    fn layer(&self, node: &str, name: &str, root: &Path) -> Result<StackLayer, Problem> {
+    fn layer(&self, node: &str, name: &str, root: &Path, options: &TreeOptions) -> Result<StackLayer, Problem> {
         let odd = Path::new(name).components().any(|part| !matches!(part, Component::Normal(_)));
         let parts = name.split_once('/').filter(|(_, layer)| !odd && !layer.contains('/'));
         let Some((stack, layer)) = parts else {
@@ -331,19 +276,19 @@ impl NodeLayers {
                 Problem::new(format!("`{name}` is not the name of a layer")).expected("expected `<stack>/<layer>`")
             );
         };
-        let folder = root.join(&self.options.stacks).join(stack).join(&self.options.layers).join(layer);
+        let folder = root.join(&options.stacks).join(stack).join(&options.layers).join(layer);
         if !folder.is_dir() {
             let shown = root.strip_prefix(&self.workspace).unwrap_or(root);
             let problem = Problem::new(format!("layer `{name}` does not exist in `{}`", shown.display()));
-            let known = self.list_layers(root);
+            let known = list_layers(root, options);
             return Err(match find_nearest(name, known.iter().map(String::as_str)) {
                 Some(near) => problem.help(format!("did you mean `{near}`?")),
                 None if known.is_empty() => problem.help("set `root` of the module `infra` to the tree of layers"),
                 None => problem.help("`suil infra render --all` renders all layers"),
             });
         }
-        let found = StackLayer::find(&folder, &self.options)?;
-        let mut holders = self.holders.lock().unwrap_or_else(PoisonError::into_inner);
+        let found = StackLayer::find(&folder, options)?;
+        let mut holders = lock(&self.holders);
         match holders.entry(found.path.clone()).or_insert_with(|| node.to_owned()) {
             holder if holder == node => Ok(found),
             holder => Err(Problem::new(format!("two nodes have the layer `{name}`, `{holder}` and `{node}`"))
@@ -351,80 +296,40 @@ impl NodeLayers {
         }
     }
 
-    /// The names of all layers in a tree, for "did you mean".
-    fn list_layers(&self, root: &Path) -> Vec<String> {
-        let folders = |path: PathBuf| {
-            let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
-            entries.filter_map(|entry| entry.file_name().into_string().ok()).collect::<Vec<_>>()
-        };
-        let stacks = root.join(&self.options.stacks);
-        let of = |stack: String| {
-            let layers = folders(stacks.join(&stack).join(&self.options.layers));
-            layers.into_iter().map(move |layer| format!("{stack}/{layer}"))
-        };
-        folders(stacks.clone()).into_iter().flat_map(of).collect()
-    }
-
-    /// A new run for the tree at `root`, with the keys of the first one.
-    fn run(&self, root: &Path) -> Result<RenderContext> {
-        let mut render_context = self.ground.start_run(root)?;
-        let mut secrets = self.secrets.lock().unwrap_or_else(PoisonError::into_inner);
-        match secrets.get(root) {
-            Some(known) => render_context.secrets = known.strict(),
-            None => drop(secrets.insert(root.to_owned(), render_context.secrets.strict())),
-        }
-        Ok(render_context)
-    }
-
     /// The path of the output folder, relative to the workspace.
     fn display_folder(&self, layer: &StackLayer) -> String {
         layer.output.strip_prefix(&self.workspace).unwrap_or(&layer.output).display().to_string()
     }
+}
 
-    /// Plans the layer. If Terraform requires it, `init` runs first.
-    fn plan(&self, plan: &LayerPlan) -> Result<(), Problem> {
-        let mut out = OsString::from("-out=");
-        out.push(plan.path());
-        let words = ["plan".as_ref(), "-input=false".as_ref(), "-no-color".as_ref(), out.as_os_str()];
-        let first = plan.run(&words, &self.cancellation(), &())?;
-        if first.is_success() {
-            return Ok(());
+fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
+    value.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// The names of all layers in a tree, for "did you mean".
+fn list_layers(root: &Path, options: &TreeOptions) -> Vec<String> {
+    let folders = |path: PathBuf| {
+        let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
+        entries.filter_map(|entry| entry.file_name().into_string().ok()).collect::<Vec<_>>()
+    };
+    let stacks = root.join(&options.stacks);
+    let of = |stack: String| {
+        let layers = folders(stacks.join(&stack).join(&options.layers));
+        layers.into_iter().map(move |layer| format!("{stack}/{layer}"))
+    };
+    folders(stacks.clone()).into_iter().flat_map(of).collect()
+}
+
+/// Passes on Terraform's progress during an apply.
+struct ApplyProgress(std::sync::mpsc::Sender<String>);
+
+impl RunObserver for ApplyProgress {
+    fn phase(&self, _stack: &str, line: &str) {
+        // Matches `aws_instance.web: Still creating... [10s elapsed]`, but no values of outputs.
+        if line.contains(": ") && line.contains("...") {
+            // The receiver lives as long as the apply.
+            let _ = self.0.send(line.to_owned());
         }
-        if !first.needs_init() {
-            return Err(self.to_command_problem(plan, "plan", &first));
-        }
-        self.init(plan)?;
-        self.run_checked(plan, &words).map(drop)
-    }
-
-    /// Runs a command that must succeed.
-    fn run_checked(&self, plan: &LayerPlan, words: &[&OsStr]) -> Result<TerraformCommandResult, Problem> {
-        let command = words.first().map(|word| word.to_string_lossy()).unwrap_or_default();
-        self.check_success(plan, &command, plan.run(words, &self.cancellation(), &())?)
-    }
-
-    fn init(&self, plan: &LayerPlan) -> Result<(), Problem> {
-        self.check_success(plan, "init", plan.init(&self.cancellation())?).map(drop)
-    }
-
-    fn check_success(
-        &self,
-        plan: &LayerPlan,
-        command: &str,
-        ended: TerraformCommandResult,
-    ) -> Result<TerraformCommandResult, Problem> {
-        if ended.is_success() { Ok(ended) } else { Err(self.to_command_problem(plan, command, &ended)) }
-    }
-
-    /// The problem of a failed Terraform command, with its own message.
-    fn to_command_problem(&self, plan: &LayerPlan, command: &str, ended: &TerraformCommandResult) -> Problem {
-        let (name, program) = (&plan.name, plan.tool.program.display());
-        if ended.interrupted {
-            return Problem::new(format!("layer `{name}`: `{program} {command}` was interrupted"))
-                .kind(ProblemKind::Interrupted);
-        }
-        let problem = Problem::new(format!("layer `{name}`: `{program} {command}` failed"));
-        layer_facts::add_terraform_errors(problem, &self.text(&ended.stderr), &self.text(&ended.stdout), ended.code)
     }
 }
 
@@ -432,85 +337,46 @@ impl NodeLayers {
 struct LayerReader<'a> {
     node_layers: &'a NodeLayers,
     request: &'a LayerRequest<'a>,
-    render_context: Arc<RenderContext>,
-    tool: TerraformTool,
+    tree: Arc<LayerTree>,
+    environment: StackEnvironment,
+    tool: Option<String>,
 }
 
 impl LayerReader<'_> {
     /// The facts of a layer without a plan: its current outputs, if they can be read, and the reason.
     fn defer_layer(&self, name: &str, layer: &StackLayer, wait: LayerDeferral) -> LayerFacts {
-        let node_layers = self.node_layers;
-        let LayerDeferral { why, open } = wait;
-        if open {
-            // It will be read again.
-            let mut found = layer_facts::build_deferred_facts(
-                &node_layers.display_folder(layer),
-                &node_layers.mask.apply(&why),
-                layer_facts::LayerOutputs::default(),
-            );
-            found.state.set("open", true);
-            return found;
-        }
-        node_layers.was_deferred(layer, true);
-        // If it was never rendered, or cannot be rendered now, there is nothing to read.
-        let _ = layer::render_layer(&self.render_context, layer);
-        let words = ["output".as_ref(), "-json".as_ref(), "-no-color".as_ref()];
+        let NodeLayers { mask, .. } = self.node_layers;
         let read = || {
-            let plan = self.create_plan(name, layer).ok()?;
-            let mut ended = plan.run(&words, &node_layers.cancellation(), &()).ok()?;
-            if ended.needs_init() {
-                node_layers.init(&plan).ok()?;
-                ended = plan.run(&words, &node_layers.cancellation(), &()).ok()?;
-            }
-            layer_facts::read_outputs(
-                Some(ended).filter(TerraformCommandResult::is_success)?.stdout.as_slice(),
-                &node_layers.mask,
-            )
+            self.node_layers.was_deferred(layer, true);
+            layer_facts::read_outputs(&self.begin_work(name, layer).ok()?.read_outputs()?, mask)
         };
-        let outputs = if layer.output.is_dir() { read() } else { None };
-        layer_facts::build_deferred_facts(
-            &node_layers.display_folder(layer),
-            &node_layers.mask.apply(&why),
-            outputs.unwrap_or_default(),
-        )
+        // An open one will be read again.
+        let outputs = if wait.open { None } else { read() };
+        let folder = self.node_layers.display_folder(layer);
+        let mut found = layer_facts::build_deferred_facts(&folder, &mask.apply(&wait.why), outputs.unwrap_or_default());
+        if wait.open {
+            found.state.set("open", true);
+        }
+        found
     }
 
     fn plan_layer(&self, name: &str, layer: &StackLayer) -> Result<LayerFacts> {
-        let (node_layers, tell) = (self.node_layers, self.request.tell);
-        tell(&format!("rendering {name}"));
-        let rendered = layer::render_layer(&self.render_context, layer)?;
-        if !rendered.refused.is_empty() {
-            return Err(rendered.refused);
-        }
-        tell(&format!("planning {name}"));
-        let plan = self.create_plan(name, layer)?;
-        node_layers.plan(&plan)?;
-        let shown = node_layers.run_checked(&plan, &["show".as_ref(), "-json".as_ref(), plan.path().as_os_str()])?;
-        let found = layer_facts::read_plan(&shown.stdout, &node_layers.display_folder(layer), &node_layers.mask)
-            .map_err(|words| {
-                Problem::new(format!(
-                    "layer `{name}`: suil cannot read the output of `{} show -json`",
-                    self.tool.program.display()
-                ))
-                .note(words)
-            })?;
-        if let Some(digest) = &found.plan {
-            node_layers.plans.keep(plan, digest);
+        let node_layers = self.node_layers;
+        (self.request.tell)(&format!("planning {name}"));
+        let work = self.begin_work(name, layer)?;
+        let made = work.plan()?;
+        let found = layer_facts::read_plan(&made.planned.shown, &node_layers.display_folder(layer), &node_layers.mask);
+        node_layers.warn(made.warnings);
+        if let Some(digest) = found.plan.clone() {
+            let held = HeldPlan { tree: self.tree.clone(), stack: work.stack, digest };
+            lock(&node_layers.plans).insert((self.request.node.to_owned(), name.to_owned()), held);
         }
         Ok(found)
     }
 
-    /// Creates an empty file for the plan of a layer.
-    fn create_plan(&self, name: &str, layer: &StackLayer) -> Result<LayerPlan> {
-        Ok(LayerPlan {
-            at: self.render_context.settings.working_folder(layer)?,
-            tool: self.tool.clone(),
-            root: layer.root.clone(),
-            stack: layer.key(),
-            node: self.request.node.to_owned(),
-            name: name.to_owned(),
-            digest: String::new(),
-            file: self.node_layers.plans.create_file()?,
-        })
+    fn begin_work(&self, name: &str, layer: &StackLayer) -> Result<LayerWork<'_>> {
+        let mut stack = self.tree.find_stack(name, layer, self.tool.as_deref())?;
+        stack.plan_command = format!("suil apply --node {}", self.request.node);
+        Ok(LayerWork { tree: &self.tree, environment: self.environment.clone(), stack, observer: &() })
     }
 }

@@ -6,36 +6,29 @@
 
 use super::api_client::GithubError;
 use super::comment_command::parse_command;
-use super::dispatches::{self, Dispatch, DispatchedStack};
+use super::dispatches::{self, Dispatch};
 use super::event_payload::EventPayload;
 use super::event_work::{EventInterest, choose_interest, choose_subject, handle_item};
 use super::github_server::{GithubServer, pull_subject};
 use super::lock_refs::load_locks;
+use super::plan_history::describe_approved;
 use super::repositories::{self, Repository};
-use super::runner_api::was_attempted;
 use super::server_settings::{Environment, ServerSettings};
 use super::stored_pull;
 use super::work_error::WorkError;
-use crate::commands::infra::apply_stacks::{ApplyStacksOptions, apply_stacks};
-use crate::commands::infra::check_stack_drift::{CheckDriftOptions, check_stack_drift};
-use crate::commands::infra::plan_stacks::{PlanStacksOptions, plan_stacks};
-use crate::commands::infra::stack_context::{ConcurrencyArgs, StackSelection};
+use crate::commands::infra::job::job_result::JobResult;
+use crate::commands::infra::job::stack_work::{StackResult, StackWork};
 use crate::commands::infra::stack_tree::{self, StackTreeArgs};
-use crate::commands::infra::tree_root;
 use crate::commands::settings::{self, read_variable};
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind};
-use chrono::{DateTime, Utc};
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 use suil_base::core::{Mask, Problem, Problems, clock, file};
 use suil_base::git::GitRepository;
-use suil_terraform::store::{
-    DriftRow, DriftState, StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow, StackRunState,
-    StackState, StackStatusRow, Store, new_id, new_run_id,
-};
+use suil_terraform::store::{StackPhase, StackRunFilter, StackRunMode, StackRunRow, StackRunState, new_id};
 use zeroize::Zeroizing;
 
 /// The longest sleep while the next step is not due.
@@ -266,21 +259,23 @@ impl JobWork<'_> {
         }
         let run = self.server.store.run(&dispatch.run)?;
         let run = run.ok_or_else(|| Problem::new(format!("run `{}` does not exist", dispatch.run)))?;
-        let results = match self.run_stacks(&run, dispatch) {
-            Ok(results) => results,
-            Err(problems) => {
-                ui::print_problems(&problems, &Mask::new());
-                let text: Vec<String> = problems.iter().map(describe_problem).collect();
-                let text = self.server.redactor.redact_text(&text.join("\n"));
-                dispatch.stacks.iter().map(|stack| StackResult::failed(&run, stack, &text)).collect()
-            }
-        };
+        let started = clock::now();
+        let results = self.run_stacks(&run, dispatch).unwrap_or_else(|problems| {
+            ui::print_problems(&problems, &Mask::new());
+            let mut result = JobResult::from_problems(&problems);
+            result.error_text = result.error_text.map(|text| self.server.redactor.redact_text(&text));
+            dispatch.stacks.iter().map(|stack| StackResult::new(&stack.key, result.clone())).collect()
+        });
+        let phase = if run.mode == StackRunMode::Apply { StackPhase::Apply } else { StackPhase::Plan };
         for mut row in self.server.store.stacks(&run.id)? {
-            let Some(result) = results.iter().find(|result| result.stack == row.stack) else { continue };
-            (row.state, row.blocked_by) = (result.state, result.blocked_by.clone());
-            row.ended = Some(clock::now());
-            match &result.outcome {
-                Some(outcome) => self.server.store.put_outcome(&row, outcome)?,
+            let Some(own) = results.iter().find(|result| result.key == row.stack) else { continue };
+            let ended = clock::now();
+            (row.state, row.blocked_by, row.ended) = (own.state, own.blocked_by.clone(), Some(ended));
+            match &own.result {
+                Some(result) => self
+                    .server
+                    .store
+                    .put_outcome(&row, &result.to_outcome(&run.id, &row.stack, phase, [started, ended]))?,
                 None => self.server.store.put_stacks(&[row])?,
             }
         }
@@ -301,175 +296,22 @@ impl JobWork<'_> {
                 .help("set `ref` of `actions/checkout` as in the workflow of suil's manual; after a push, try again")
                 .into());
         }
-        let place = || StackTreeArgs { repo_root: Some(root.clone()), repo: Some(self.repo.name.clone()) };
-        let stacks: Vec<String> = dispatch.stacks.iter().map(|stack| stack.key.clone()).collect();
-        let selection = || StackSelection { stacks: stacks.clone(), place: place(), ..StackSelection::default() };
-        let store = tree_root::open_store(&root, self.context)?;
-        let (reason, concurrency) = (Some(run.reason.clone()), ConcurrencyArgs::default());
-        let before = find_newest_run(&*store, run.mode)?;
-        let ended = match run.mode {
-            StackRunMode::Plan => {
-                let options = PlanStacksOptions {
-                    selection: selection(),
-                    concurrency,
-                    text: true,
-                    detailed_exitcode: false,
-                    reason,
-                };
-                plan_stacks(&options, self.context)
-            }
-            StackRunMode::Apply => {
-                self.copy_plans(run, dispatch, &*store, &place())?;
-                let mut retried = Vec::new();
-                for stack in &dispatch.stacks {
-                    let plan = stack.plan_run_id.as_deref().unwrap_or_default();
-                    if was_attempted(self.server, run, &stack.key, plan)? {
-                        retried.push(stack.key.clone());
-                    }
-                }
-                let options = ApplyStacksOptions {
-                    selection: selection(),
-                    concurrency,
-                    confirm: true,
-                    fresh: false,
-                    retried,
-                    replan_changed: false,
-                    text: false,
-                    reason,
-                };
-                apply_stacks(&options, self.context)
-            }
-            StackRunMode::Drift | StackRunMode::Destroy => {
-                let options = CheckDriftOptions { stacks, all: false, max_age: None, parallel: None, tree: place() };
-                check_stack_drift(options, self.context)?;
-                let rows = store.drift(&self.repo.name)?;
-                let own = rows.into_iter().filter(|row| dispatch.stacks.iter().any(|stack| stack.key == row.stack));
-                return Ok(own.map(|row| StackResult::from_drift(run, row)).collect());
-            }
-        };
-        let own = find_newest_run(&*store, run.mode)?.filter(|own| Some(own) != before.as_ref());
-        match (own, ended) {
-            (Some(own), _) => read_results(&*store, &own, run),
-            (None, ended) => ended.map(|_| Vec::new()),
+        // No plan file outlives a job. The apply plans again, and refuses a plan that does more than the one in the comment.
+        let mut histories = BTreeMap::new();
+        for stack in dispatch.stacks.iter().filter(|_| run.mode == StackRunMode::Apply) {
+            let plan = stack.plan_run_id.as_deref().unwrap_or_default();
+            let outcomes = self.server.store.outcomes(plan)?;
+            let approved =
+                describe_approved(self.server, run, &stack.key, outcomes.iter().find(|one| one.stack == stack.key))?;
+            histories.extend(approved.into_histories(&stack.key, false));
         }
-    }
-
-    /// Copies the plans of the pull request into the store of the checkout. The apply plans again, and refuses a plan that
-    /// does more than the one in the comment.
-    fn copy_plans(
-        &self,
-        run: &StackRunRow,
-        dispatch: &Dispatch,
-        store: &dyn Store,
-        place: &StackTreeArgs,
-    ) -> Result<(), Problems> {
-        let graph = stack_tree::open(place, None, self.context)?.0.graph;
-        let copy = StackRunRow {
-            id: new_run_id(store),
-            repo: graph.repo.clone(),
-            mode: StackRunMode::Plan,
-            state: StackRunState::Planned,
-            tree: Some(graph.tree_hash.clone()),
-            change: None,
-            ..run.clone()
+        let work = StackWork {
+            mode: run.mode,
+            tree: StackTreeArgs { repo_root: Some(root), repo: Some(self.repo.name.clone()) },
+            stacks: dispatch.stacks.iter().map(|stack| stack.key.clone()).collect(),
+            reason: run.reason.clone(),
+            histories,
         };
-        let rows = self.server.store.stacks(&run.id)?;
-        let rows = rows.into_iter().filter(|row| dispatch.stacks.iter().any(|stack| stack.key == row.stack));
-        let rows: Vec<StackStatusRow> =
-            rows.map(|row| StackStatusRow { run: copy.id.clone(), state: StackState::Planned, ..row }).collect();
-        store.begin(&copy, &rows)?;
-        for stack in &dispatch.stacks {
-            let (Some(plan), Some(row)) = (&stack.plan_run_id, rows.iter().find(|row| row.stack == stack.key)) else {
-                continue;
-            };
-            let outcomes = self.server.store.outcomes(plan)?.into_iter();
-            let shown = outcomes.filter(|one| one.stack == stack.key && one.phase == StackPhase::Plan);
-            for shown in shown {
-                let text = self.server.store.plan_text(plan, &stack.key, StackPhase::Plan)?;
-                store.put_outcome(row, &StackOutcome { run: copy.id.clone(), file: None, text, ..shown })?;
-            }
-        }
-        Ok(())
+        work.run(self.context).map(|(_, results)| results)
     }
-}
-
-fn describe_problem(problem: &Problem) -> String {
-    let notes = problem.notes.iter().map(|note| format!("\n  {}", note.text));
-    format!("{}{}", problem.what, notes.collect::<String>())
-}
-
-/// The id of the newest run in the store of the checkout.
-fn find_newest_run(store: &dyn Store, mode: StackRunMode) -> Result<Option<String>, Problem> {
-    let filter = StackRunFilter { mode: Some(mode), limit: Some(1), ..StackRunFilter::default() };
-    Ok(store.runs(&filter)?.pop().map(|run| run.id))
-}
-
-/// The result of one stack, for the run of the pull request.
-struct StackResult {
-    stack: String,
-    state: StackState,
-    blocked_by: Option<String>,
-    outcome: Option<StackOutcome>,
-}
-
-/// The phase whose result a run of the pull request has.
-fn choose_phase(run: &StackRunRow) -> StackPhase {
-    if run.mode == StackRunMode::Apply { StackPhase::Apply } else { StackPhase::Plan }
-}
-
-impl StackResult {
-    fn failed(run: &StackRunRow, stack: &DispatchedStack, error: &str) -> StackResult {
-        let outcome = new_outcome(run, &stack.key, Some(error.to_owned()), clock::now());
-        StackResult { stack: stack.key.clone(), state: StackState::Failed, blocked_by: None, outcome: Some(outcome) }
-    }
-
-    fn from_drift(run: &StackRunRow, row: DriftRow) -> StackResult {
-        let state = if row.state == DriftState::Failed { StackState::Failed } else { StackState::Planned };
-        let outcome = new_outcome(run, &row.stack, row.error, row.at);
-        let outcome = StackOutcome { summary: row.summary, addresses: row.addresses, ..outcome };
-        StackResult { stack: row.stack, state, blocked_by: None, outcome: Some(outcome) }
-    }
-}
-
-/// The outcome of a stack without a plan.
-fn new_outcome(run: &StackRunRow, stack: &str, error: Option<String>, at: DateTime<Utc>) -> StackOutcome {
-    StackOutcome {
-        run: run.id.clone(),
-        stack: stack.to_owned(),
-        phase: choose_phase(run),
-        summary: Default::default(),
-        addresses: Default::default(),
-        digest: None,
-        file: None,
-        text: None,
-        error,
-        unknown: Vec::new(),
-        started: at,
-        ended: at,
-    }
-}
-
-/// Reads the results of the checkout's run `own` for the run of the pull request.
-fn read_results(store: &dyn Store, own: &str, run: &StackRunRow) -> Result<Vec<StackResult>, Problems> {
-    let (outcomes, phase) = (store.outcomes(own)?, choose_phase(run));
-    let mut results = Vec::new();
-    for row in store.stacks(own)? {
-        let of = |phase| outcomes.iter().find(|outcome| outcome.stack == row.stack && outcome.phase == phase);
-        // An apply that was refused has only the new plan.
-        let found = of(phase).or_else(|| of(StackPhase::Plan).filter(|plan| plan.error.is_some()));
-        let outcome = match found {
-            Some(found) => Some(StackOutcome {
-                run: run.id.clone(),
-                phase,
-                file: None,
-                text: store.plan_text(own, &row.stack, found.phase)?,
-                ..found.clone()
-            }),
-            None => None,
-        };
-        // Terraform may still be working, or the job was stopped.
-        let state = if row.state.is_settled() { row.state } else { StackState::Unknown };
-        results.push(StackResult { stack: row.stack, state, blocked_by: row.blocked_by, outcome });
-    }
-    Ok(results)
 }

@@ -188,6 +188,7 @@ impl CheckWriter<'_> {
         let all = stacks.len();
         let done = count(|stack| stack.apply.is_done());
         let failed = count(|stack| stack.apply.has_failed());
+        let new_plans = count(|stack| stack.apply == ApplyStatus::NewPlan);
         let blocked = count(|stack| matches!(stack.apply, ApplyStatus::Blocked { .. }));
         let name = self.name("apply");
         let new = |status, title: String| CheckContent::new(name.clone(), status, title);
@@ -201,6 +202,8 @@ impl CheckWriter<'_> {
         } else if failed > 0 {
             let blocked = if blocked > 0 { format!(", {blocked} blocked") } else { String::new() };
             new(CheckStatus::Failure, format!("{failed} failed{blocked}"))
+        } else if new_plans > 0 {
+            new(CheckStatus::ActionRequired, format!("{} to approve", format_count(new_plans, "new plan")))
         } else if all == 0
             || stacks.iter().all(|stack| stack.is_unchanged() && !matches!(stack.apply, ApplyStatus::Applied))
         {
@@ -212,7 +215,7 @@ impl CheckWriter<'_> {
         } else {
             new(CheckStatus::Queued, "not applied yet".to_owned())
         };
-        if check.status == CheckStatus::Failure {
+        if matches!(check.status, CheckStatus::Failure | CheckStatus::ActionRequired) {
             check.buttons = vec![["resume", "Resume", "Apply what is left"]];
         }
         if all > 0 {
@@ -244,6 +247,7 @@ impl CheckWriter<'_> {
                 ApplyStatus::Nothing => (CheckStatus::Success, "nothing to apply".to_owned()),
                 ApplyStatus::Failed => (CheckStatus::Failure, "apply failed".to_owned()),
                 ApplyStatus::NoResult => (CheckStatus::Failure, "no result".to_owned()),
+                ApplyStatus::NewPlan => (CheckStatus::ActionRequired, "new plan waits for approval".to_owned()),
                 ApplyStatus::Rejected => (CheckStatus::Failure, "not approved".to_owned()),
                 ApplyStatus::Blocked { by } => (CheckStatus::Cancelled, format!("blocked by {by}")),
                 _ => continue,

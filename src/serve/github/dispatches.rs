@@ -1,12 +1,12 @@
 //! The workflow runs that the server starts, and the jobs in them, as rows of the store.
 
 use super::server_database::ServerDatabase;
+use crate::commands::infra::job::job_result::JobResult;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use suil_base::core::{Problem, clock};
 use suil_terraform::store::sql::{SqlRow, SqlValue, to_json_value};
-use suil_terraform::store::{ChangeCounts, ChangedAddresses};
 
 /// A workflow run for some stacks of a run.
 #[derive(Clone, PartialEq, Debug)]
@@ -250,71 +250,6 @@ suil_terraform::words! {
         Gone = "gone",
         /// A reviewer rejected it.
         Rejected = "rejected",
-    }
-}
-
-/// The result of a job, as the runner reports it.
-#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct JobResult {
-    pub mode: String,
-    /// `success`, `failure` or `error`.
-    pub status: String,
-    pub exit_code: i64,
-    pub has_changes: bool,
-    pub summary: ResultSummary,
-    pub plan_text: Option<String>,
-    pub plan_artifact: Option<String>,
-    pub error_text: Option<String>,
-    pub job_url: Option<String>,
-    pub tool: Option<String>,
-    pub tool_version: Option<String>,
-    pub duration_ms: Option<i64>,
-    pub truncated: bool,
-    pub unconfirmed: bool,
-    /// The merge commit has other files than the plan, so the job has planned the stack again.
-    pub replanned: bool,
-}
-
-/// The number of changes, and their addresses.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[serde(default)]
-pub struct ResultSummary {
-    pub adds: u32,
-    pub changes: u32,
-    pub destroys: u32,
-    pub replaces: u32,
-    pub imports: u32,
-    pub moves: u32,
-    pub output_changes: u32,
-    pub added: Vec<String>,
-    pub changed: Vec<String>,
-    pub destroyed: Vec<String>,
-    pub replaced: Vec<String>,
-}
-
-impl ResultSummary {
-    pub fn counts(&self) -> ChangeCounts {
-        ChangeCounts {
-            adds: self.adds,
-            changes: self.changes,
-            destroys: self.destroys,
-            replaces: self.replaces,
-            imports: self.imports,
-            moves: self.moves,
-            output_changes: self.output_changes,
-            ..ChangeCounts::default()
-        }
-    }
-
-    pub fn addresses(&self) -> ChangedAddresses {
-        ChangedAddresses {
-            adds: self.added.clone(),
-            changes: self.changed.clone(),
-            destroys: self.destroyed.clone(),
-            replaces: self.replaced.clone(),
-            ..ChangedAddresses::default()
-        }
     }
 }
 

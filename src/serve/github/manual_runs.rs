@@ -1,19 +1,18 @@
 //! Applies from a desk: a program with a key locks stacks, applies them itself, and reports the results.
 
 use super::authentication::ApiCaller;
-use super::dispatches::JobResult;
 use super::github_server::{GithubServer, RunRequest};
 use super::pull_work::build_stack_rows;
 use super::repositories::Repository;
 use super::resolve_change::{ChangeResolver, ResolvedChange};
 use super::work_error::WorkError;
+use crate::commands::infra::job::job_result::JobResult;
 use crate::serve::api_response::ApiError;
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use suil_base::core::clock;
 use suil_terraform::store::{
-    StackOutcome, StackPhase, StackRunMode, StackRunRow, StackRunState, StackRunTrigger, StackState, StackStatusRow,
-    StoreLockAttempt,
+    StackPhase, StackRunMode, StackRunRow, StackRunState, StackRunTrigger, StackState, StackStatusRow, StoreLockAttempt,
 };
 
 #[derive(Deserialize)]
@@ -104,23 +103,13 @@ pub fn put_manual_result(
     if own.state.is_settled() {
         return Err(ApiError::conflict("conflict", format!("`{key}` has a result in this run")));
     }
-    let is_good = result.status == "success";
+    let is_good = result.is_success();
     let now = clock::now();
     (own.state, own.ended) = (if is_good { StackState::Applied } else { StackState::Failed }, Some(now));
-    let outcome = StackOutcome {
-        run: run.id.clone(),
-        stack: key.to_owned(),
-        phase: StackPhase::Apply,
-        summary: result.summary.counts(),
-        addresses: result.summary.addresses(),
-        digest: None,
-        file: None,
-        text: result.plan_text.as_ref().map(|text| server.redactor.redact_text(text)),
-        error: result.error_text.as_ref().filter(|_| !is_good).map(|text| server.redactor.redact_text(text)),
-        unknown: Vec::new(),
-        started: own.started.unwrap_or(now),
-        ended: now,
-    };
+    let redact = |text: &Option<String>| text.as_ref().map(|text| server.redactor.redact_text(text));
+    let (plan_text, error_text) = (redact(&result.plan_text), redact(&result.error_text));
+    let result = JobResult { plan_text, error_text, plan_artifact: None, ..result.clone() };
+    let outcome = result.to_outcome(&run.id, key, StackPhase::Apply, [own.started.unwrap_or(now), now]);
     server.store.put_outcome(own, &outcome)?;
     let own = own.clone();
     if stacks.iter().all(|stack| stack.state.is_settled()) {

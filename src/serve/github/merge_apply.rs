@@ -127,7 +127,7 @@ impl MergedPull<'_> {
             Ok(stacks) => stacks,
             Err(failures) => return Ok(Err(failures)),
         };
-        stacks.retain(|stack| !stack.is_unchanged() && !stack.apply.is_done());
+        stacks.retain(|stack| stack.is_left());
         if stacks.is_empty() {
             return Ok(Ok(None));
         }

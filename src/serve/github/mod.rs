@@ -33,6 +33,7 @@ mod merge_apply;
 mod merge_queue;
 pub mod module_tags;
 mod open_environments;
+mod plan_history;
 mod plan_keys;
 mod protection_rule;
 mod publish;

@@ -92,7 +92,7 @@ impl CommentWriter<'_> {
             " · to plan again, comment `suil plan`"
         } else if has(|stack| stack.apply.has_failed()) {
             " · to continue, comment `suil resume`"
-        } else if has(|stack| !stack.apply.is_done() && !stack.is_unchanged()) {
+        } else if has(StackView::is_left) {
             " · to apply, comment `suil apply`"
         } else {
             ""
@@ -163,16 +163,7 @@ impl CommentWriter<'_> {
     }
 
     fn write_addresses(&self, stack: &StackView) -> String {
-        let lists = [
-            ("+", &stack.addresses.adds),
-            ("~", &stack.addresses.changes),
-            ("-/+", &stack.addresses.replaces),
-            ("-", &stack.addresses.destroys),
-        ];
-        let all: Vec<String> = lists
-            .iter()
-            .flat_map(|(sign, list)| list.iter().map(move |address| format!("{sign} {address}\n")))
-            .collect();
+        let all: Vec<String> = stack.addresses.list_signed().into_iter().map(|line| line + "\n").collect();
         if all.is_empty() {
             return String::new();
         }
@@ -198,6 +189,9 @@ pub fn describe_plan(stack: &StackView) -> String {
     match stack.plan {
         PlanStatus::Waiting => "waits".to_owned(),
         PlanStatus::Planning => "planning".to_owned(),
+        PlanStatus::Planned if stack.follows_change && stack.counts == ChangeCounts::default() => {
+            "no changes so far; planned again before its apply".to_owned()
+        }
         PlanStatus::Planned => describe_counts(&stack.counts),
         PlanStatus::Failed => "failed".to_owned(),
         PlanStatus::NoResult => "no result".to_owned(),
@@ -214,6 +208,7 @@ fn describe_apply(stack: &StackView) -> String {
         ApplyStatus::Nothing => "nothing to apply".to_owned(),
         ApplyStatus::Failed => "failed".to_owned(),
         ApplyStatus::NoResult => "unknown".to_owned(),
+        ApplyStatus::NewPlan => "new plan waits for approval".to_owned(),
         ApplyStatus::Rejected => "not approved".to_owned(),
         ApplyStatus::Blocked { by } => format!("blocked by {}", code_span(by)),
     }

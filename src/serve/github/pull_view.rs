@@ -3,7 +3,8 @@
 use super::dispatches::{self, Dispatch, JobPhase, StackJob};
 use super::resolve_change::ResolvedChange;
 use super::server_database::ServerDatabase;
-use std::collections::BTreeMap;
+use chrono::{DateTime, Utc};
+use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::Problem;
 use suil_terraform::store::{
     ChangeCounts, ChangedAddresses, StackOutcome, StackPhase, StackRunMode, StackRunRow, StackRunState,
@@ -83,6 +84,8 @@ pub enum ApplyStatus {
     Nothing,
     Failed,
     NoResult,
+    /// A stack before it has changed, and its new plan goes beyond the approved one.
+    NewPlan,
     /// A reviewer of the environment rejected it.
     Rejected,
     Blocked {
@@ -117,6 +120,12 @@ pub struct StackView {
     pub plan: PlanStatus,
     pub counts: ChangeCounts,
     pub addresses: ChangedAddresses,
+    /// True if the plan was made before other stacks had the outputs that it reads.
+    pub is_provisional: bool,
+    /// True if a stack before it has changes, and it is not applied yet: an apply plans it again.
+    pub follows_change: bool,
+    /// When the plan began.
+    pub planned: DateTime<Utc>,
     pub error: Option<String>,
     pub plan_run: Option<String>,
     pub plan_artifact: Option<String>,
@@ -129,7 +138,12 @@ pub struct StackView {
 impl StackView {
     /// True if an apply of the plan changes nothing.
     pub fn is_unchanged(&self) -> bool {
-        self.plan == PlanStatus::Planned && self.counts == ChangeCounts::default()
+        self.plan == PlanStatus::Planned && self.counts == ChangeCounts::default() && !self.is_provisional
+    }
+
+    /// True if it is not applied, and an apply may change it.
+    pub fn is_left(&self) -> bool {
+        !self.apply.is_done() && (!self.is_unchanged() || self.follows_change)
     }
 }
 
@@ -152,6 +166,14 @@ impl CommitView {
         let mut view = CommitView { stacks: stacks.collect() };
         for run in runs {
             view.add_run(run);
+        }
+        // The stacks are in the order of their waves.
+        let mut changing = BTreeSet::new();
+        for (stack, known) in view.stacks.iter_mut().zip(&change.stacks) {
+            let follows = known.needs.iter().any(|need| changing.contains(need));
+            stack.follows_change = follows && !stack.apply.is_done();
+            changing
+                .extend((follows || stack.plan == PlanStatus::Planned && !stack.is_unchanged()).then_some(&known.key));
         }
         view
     }
@@ -196,16 +218,24 @@ impl StackView {
             _ => PlanStatus::Waiting,
         };
         let outcome = run.outcome(&stack.stack).filter(|outcome| outcome.phase == StackPhase::Plan);
-        self.counts = outcome.map(|outcome| outcome.summary).unwrap_or_default();
-        self.addresses = outcome.map(|outcome| outcome.addresses.clone()).unwrap_or_default();
+        self.show_plan(&run.run.id, outcome);
         self.error = outcome.and_then(|outcome| outcome.error.clone());
-        self.plan_artifact = outcome.and_then(|outcome| outcome.file.clone());
-        self.plan_run = Some(run.run.id.clone());
         self.job_url = job.and_then(|job| job.url.clone());
         // Something else has changed the stack since it was applied, such as another commit.
-        if self.apply.is_done() && self.plan == PlanStatus::Planned && !self.is_unchanged() {
+        if self.apply.is_done() && self.plan == PlanStatus::Planned && !self.is_unchanged()
+            || self.apply == ApplyStatus::NewPlan
+        {
             (self.apply, self.apply_run) = (ApplyStatus::None, None);
         }
+    }
+
+    fn show_plan(&mut self, run: &str, outcome: Option<&StackOutcome>) {
+        self.counts = outcome.map(|outcome| outcome.summary).unwrap_or_default();
+        self.addresses = outcome.map(|outcome| outcome.addresses.clone()).unwrap_or_default();
+        self.is_provisional = outcome.is_some_and(|outcome| !outcome.unknown.is_empty());
+        self.planned = outcome.map(|outcome| outcome.started).unwrap_or_default();
+        self.plan_artifact = outcome.and_then(|outcome| outcome.file.clone());
+        self.plan_run = Some(run.to_owned());
     }
 
     fn set_apply(&mut self, run: &LoadedRun, stack: &StackStatusRow) {
@@ -225,6 +255,11 @@ impl StackView {
             StackState::Applying => ApplyStatus::Applying,
             _ => ApplyStatus::None,
         };
+        // The next apply of the user approves this plan.
+        if let Some(new) = run.outcome(&stack.stack).filter(|outcome| outcome.phase == StackPhase::Plan) {
+            self.apply = ApplyStatus::NewPlan;
+            self.show_plan(&run.run.id, Some(new));
+        }
         let outcome = run.outcome(&stack.stack).filter(|outcome| outcome.phase == StackPhase::Apply);
         self.apply_error = outcome.and_then(|outcome| outcome.error.clone());
         self.apply_run = Some(run.run.id.clone());
@@ -242,6 +277,9 @@ pub fn describe_counts(counts: &ChangeCounts) -> String {
         (counts.imports, "to import"),
         (counts.moves, "to move"),
         (counts.forgets, "to forget"),
+        (counts.invokes, "to invoke"),
+        (counts.defers, "deferred"),
+        (counts.others, if counts.others == 1 { "other change" } else { "other changes" }),
         (counts.output_changes, if counts.output_changes == 1 { "output to change" } else { "outputs to change" }),
     ];
     let parts: Vec<String> =

@@ -263,9 +263,7 @@ impl PullWork<'_> {
         }
         let runs = self.load_runs(Some(&pull.head.sha))?;
         let view = CommitView::new(&change, &runs);
-        let left = view
-            .affected()
-            .filter(|stack| !stack.apply.is_done() && !stack.apply.is_running() && !stack.is_unchanged());
+        let left = view.affected().filter(|stack| stack.is_left() && !stack.apply.is_running());
         let left: Vec<String> = left.map(|stack| format!("- {}\n", code_span(&stack.key))).collect();
         if !left.is_empty() {
             let text = format!("**Merged, but not applied**\n\n{}", left.concat());

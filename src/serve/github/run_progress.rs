@@ -1,15 +1,18 @@
 //! Moves a run on: takes the results of its jobs, starts the next ones, and determines its state.
 
-use super::dispatches::{self, Dispatch, DispatchState, DispatchedStack, JobPhase, JobResult, StackJob};
+use super::dispatches::{self, Dispatch, DispatchState, DispatchedStack, JobPhase, StackJob};
 use super::github_server::{GithubServer, pull_subject};
+use super::plan_history::is_outdated;
 use super::pull_view::{CommitView, LoadedRun};
 use super::repositories::Repository;
 use super::resolve_change::ResolvedChange;
 use super::work_error::WorkError;
+use crate::commands::infra::job::job_result::JobResult;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use suil_base::core::clock;
 use suil_terraform::graph::stack_key;
+use suil_terraform::stacks::rules::{self, ApplyChoice, ApplyFacts, RunProgress, TaskOrder, TaskResult, TaskStatus};
 use suil_terraform::store::{self, StackOutcome, StackPhase, StackRunMode, StackRunState, StackState, StackStatusRow};
 
 /// GitHub's limits for the jobs of one workflow run, and for the text of its inputs.
@@ -130,11 +133,10 @@ impl RunContext<'_> {
         result: &JobResult,
     ) -> Result<StackOutcome, WorkError> {
         let now = clock::now();
-        let is_good = result.status == "success";
         if let Some(time) = result.duration_ms.and_then(|time| u64::try_from(time).ok()) {
             self.server.add_stack_time(mode, Duration::from_millis(time));
         }
-        stack.state = match (is_good, mode) {
+        stack.state = match (result.is_success(), mode) {
             (false, _) => StackState::Failed,
             (true, StackRunMode::Apply) => StackState::Applied,
             (true, _) => StackState::Planned,
@@ -142,20 +144,8 @@ impl RunContext<'_> {
         let started =
             result.duration_ms.map_or(now, |ms| now - chrono::TimeDelta::milliseconds(ms.clamp(0, 86_400_000)));
         (stack.started, stack.ended) = (stack.started.or(Some(started)), Some(now));
-        let outcome = StackOutcome {
-            run: run.to_owned(),
-            stack: stack.stack.clone(),
-            phase: if mode == StackRunMode::Apply { StackPhase::Apply } else { StackPhase::Plan },
-            summary: result.summary.counts(),
-            addresses: result.summary.addresses(),
-            digest: None,
-            file: result.plan_artifact.clone(),
-            text: result.plan_text.clone(),
-            error: result.error_text.clone().filter(|_| !is_good),
-            unknown: Vec::new(),
-            started,
-            ended: now,
-        };
+        let phase = if mode == StackRunMode::Apply { StackPhase::Apply } else { StackPhase::Plan };
+        let outcome = result.to_outcome(run, &stack.stack, phase, [started, now]);
         self.server.store.put_outcome(stack, &outcome)?;
         Ok(outcome)
     }
@@ -179,83 +169,113 @@ impl RunContext<'_> {
         Ok(())
     }
 
-    /// The next dispatches: all stacks of a plan, or the next wave of an apply.
+    /// The next dispatches: all stacks of a plan, or those of an apply that the rules allow now.
     fn choose_next(&self, run: &mut LoadedRun) -> Result<Vec<Dispatch>, WorkError> {
-        let is_waiting =
-            |stack: &&StackStatusRow| stack.state == StackState::Pending && !run.jobs.contains_key(&stack.stack);
         if run.run.mode != StackRunMode::Apply {
-            let keys: Vec<String> = run.stacks.iter().filter(is_waiting).map(|stack| stack.stack.clone()).collect();
+            let keys = list_waiting(run);
             if keys.is_empty() || (self.choose_step)(run)? != NextStep::Begin {
                 return Ok(Vec::new());
             }
             return Ok(self.build_dispatches(run, &keys, 0, "default"));
         }
-        let running = run.stacks.iter().any(|stack| stack.state == StackState::Applying);
-        if !self.barrier && self.server.job.is_none() {
-            return self.choose_free(run, running);
-        }
-        let has_failed = run
-            .stacks
-            .iter()
-            .any(|stack| matches!(stack.state, StackState::Failed | StackState::Unknown | StackState::Blocked));
-        let Some(wave) = run.stacks.iter().filter(is_waiting).map(|stack| stack.wave).min() else {
-            return Ok(Vec::new());
-        };
-        let is_before = |stack: &&StackStatusRow| stack.wave < wave && !stack.state.is_settled();
-        if has_failed || run.stacks.iter().filter(is_before).count() > 0 {
-            if has_failed && !running {
-                self.block_rest(run)?;
+        loop {
+            let ready = self.apply_rules(run)?;
+            let is_running =
+                run.stacks.iter().filter(|stack| !stack.state.is_settled()).count() > list_waiting(run).len();
+            match if ready.is_empty() { NextStep::Stop } else { (self.choose_step)(run)? } {
+                NextStep::Begin => {}
+                NextStep::Stop if !is_running => {
+                    let rest = list_waiting(run);
+                    return self.end_stacks(run, &rest, StackState::Skipped).map(|()| Vec::new());
+                }
+                NextStep::Stop | NextStep::Wait => return Ok(Vec::new()),
             }
-            return Ok(Vec::new());
+            if self.server.job.is_some() {
+                // The job applies all stacks in one run, by the same rules.
+                return Ok(self.build_dispatches(run, &list_waiting(run), 0, ""));
+            }
+            let mut unchanged = Vec::new();
+            for stack in run.stacks.iter().filter(|stack| ready.contains(&stack.stack)) {
+                unchanged.extend(self.is_skipped(run, stack)?.then(|| stack.stack.clone()));
+            }
+            if unchanged.is_empty() {
+                return Ok(self.choose_environments(run, &ready));
+            }
+            self.end_stacks(run, &unchanged, StackState::Noop)?;
         }
-        if !self.may_begin(run, running)? {
-            return Ok(Vec::new());
-        }
-        if self.server.job.is_some() {
-            // The job applies all stacks in one run, each as soon as those it depends on are done.
-            let waiting = run.stacks.iter().filter(|stack| stack.state == StackState::Pending);
-            let keys: Vec<String> = waiting.map(|stack| stack.stack.clone()).collect();
-            return Ok(self.build_dispatches(run, &keys, 0, ""));
-        }
-        let keys: Vec<String> =
-            run.stacks.iter().filter(|stack| stack.wave == wave).map(|stack| stack.stack.clone()).collect();
-        self.choose_among(run, &keys)
     }
 
-    /// The next dispatches without waves: the stacks whose dependencies are done. A failure blocks only those that depend
-    /// on it.
-    fn choose_free(&self, run: &mut LoadedRun, running: bool) -> Result<Vec<Dispatch>, WorkError> {
-        self.block_stacks(run, false)?;
-        let states: BTreeMap<&str, StackState> =
-            run.stacks.iter().map(|stack| (stack.stack.as_str(), stack.state)).collect();
-        let is_done = |key: &String| {
-            states.get(key.as_str()).is_none_or(|state| matches!(state, StackState::Applied | StackState::Noop))
+    /// Blocks the stacks that depend on a failed one. Returns those that may begin.
+    fn apply_rules(&self, run: &mut LoadedRun) -> Result<Vec<String>, WorkError> {
+        let order = self.build_order(&run.stacks);
+        let mut progress = RunProgress::new(&order, self.barrier);
+        for (at, stack) in run.stacks.iter().enumerate() {
+            match stack.state {
+                StackState::Applied | StackState::Noop => drop(progress.end(at, TaskResult::Done)),
+                StackState::Failed | StackState::Unknown => drop(progress.end(at, TaskResult::Failed)),
+                StackState::Pending if !run.jobs.contains_key(&stack.stack) => {}
+                // It is running, is blocked, or was cancelled.
+                _ => progress.start(at),
+            }
+        }
+        let keys: Vec<String> = run.stacks.iter().map(|stack| stack.stack.clone()).collect();
+        let mut blocked = Vec::new();
+        for (stack, status) in run.stacks.iter_mut().zip(progress.statuses()) {
+            if let (StackState::Pending, TaskStatus::Blocked(by)) = (stack.state, status) {
+                stack.blocked_by = keys.get(*by).cloned();
+                blocked.push(stack.stack.clone());
+            }
+        }
+        self.end_stacks(run, &blocked, StackState::Blocked)?;
+        Ok(progress.list_ready().filter_map(|at| keys.get(at).cloned()).collect())
+    }
+
+    /// The order of a run's stacks, also through affected stacks that it leaves out.
+    fn build_order(&self, stacks: &[StackStatusRow]) -> TaskOrder {
+        let numbers: BTreeMap<&str, usize> =
+            stacks.iter().enumerate().map(|(at, stack)| (stack.stack.as_str(), at)).collect();
+        let needs: BTreeMap<&str, &Vec<String>> =
+            self.change.stacks.iter().map(|stack| (stack.key.as_str(), &stack.needs)).collect();
+        let list_before = |stack: &StackStatusRow| {
+            let (mut open, mut seen, mut before) = (vec![stack.stack.as_str()], BTreeSet::new(), Vec::new());
+            while let Some(key) = open.pop() {
+                for need in needs.get(key).copied().into_iter().flatten().filter(|need| seen.insert(need.as_str())) {
+                    match numbers.get(need.as_str()) {
+                        Some(at) => before.push(*at),
+                        None => open.push(need),
+                    }
+                }
+            }
+            before
         };
-        let is_free = |stack: &&StackStatusRow| {
-            let needs = self.change.stack(&stack.stack).map(|known| known.needs.as_slice()).unwrap_or_default();
-            stack.state == StackState::Pending && !run.jobs.contains_key(&stack.stack) && needs.iter().all(is_done)
+        TaskOrder::new(stacks.iter().map(list_before).collect())
+            .with_waves(stacks.iter().map(|stack| stack.wave as usize).collect())
+    }
+
+    /// True if the rules start no job for a stack whose dependencies are done.
+    fn is_skipped(&self, run: &LoadedRun, stack: &StackStatusRow) -> Result<bool, WorkError> {
+        let Some(view) = self.view.find(&stack.stack).filter(|view| view.is_unchanged()) else { return Ok(false) };
+        let needs = self.change.stack(&stack.stack).map(|known| known.needs.as_slice()).unwrap_or_default();
+        let facts = ApplyFacts {
+            is_empty: true,
+            is_indirect: rules::is_indirect(stack),
+            is_outdated: is_outdated(self.server, &run.run, needs, view.planned)?,
+            ..ApplyFacts::default()
         };
-        let keys: Vec<String> = run.stacks.iter().filter(is_free).map(|stack| stack.stack.clone()).collect();
-        if keys.is_empty() || !self.may_begin(run, running)? {
-            return Ok(Vec::new());
-        }
-        self.choose_among(run, &keys)
+        Ok(rules::choose_apply(facts) == ApplyChoice::Skip)
     }
 
-    /// The next dispatches of these stacks. If none of them has anything to apply, those of the stacks after them.
-    fn choose_among(&self, run: &mut LoadedRun, keys: &[String]) -> Result<Vec<Dispatch>, WorkError> {
-        let has_skipped = self.skip_unchanged(run, keys)?;
-        let next = self.choose_environments(run, keys);
-        if has_skipped && next.is_empty() { self.choose_next(run) } else { Ok(next) }
-    }
-
-    /// Decides whether new jobs of an apply may begin. If none may begin any more, the stacks that wait are ended.
-    fn may_begin(&self, run: &mut LoadedRun, running: bool) -> Result<bool, WorkError> {
-        match (self.choose_step)(run)? {
-            NextStep::Begin => Ok(true),
-            NextStep::Stop if !running => self.block_rest(run).map(|()| false),
-            NextStep::Stop | NextStep::Wait => Ok(false),
+    /// Ends stacks for which no job begins.
+    fn end_stacks(&self, run: &mut LoadedRun, keys: &[String], state: StackState) -> Result<(), WorkError> {
+        let mut changed = Vec::new();
+        for stack in run.stacks.iter_mut().filter(|stack| keys.contains(&stack.stack)) {
+            (stack.state, stack.ended) = (state, Some(clock::now()));
+            changed.push(stack.clone());
         }
+        if !changed.is_empty() {
+            self.server.store.put_stacks(&changed)?;
+        }
+        Ok(())
     }
 
     /// One dispatch of these stacks for each environment. With waves, an environment has one at a time.
@@ -277,60 +297,6 @@ impl RunContext<'_> {
             self.build_dispatches(run, &some, wave, &environment)
         });
         next.collect()
-    }
-
-    /// Marks stacks without changes as done, if they are only affected through others. Returns true if there were any.
-    fn skip_unchanged(&self, run: &mut LoadedRun, keys: &[String]) -> Result<bool, WorkError> {
-        let indirect = ["dependent", "reads_state", "host_data"];
-        let mut done = Vec::new();
-        for stack in
-            run.stacks.iter_mut().filter(|stack| stack.state == StackState::Pending && keys.contains(&stack.stack))
-        {
-            let is_indirect = stack.reasons.iter().all(|reason| indirect.contains(&reason.as_str()));
-            if is_indirect && self.view.find(&stack.stack).is_some_and(|view| view.is_unchanged()) {
-                (stack.state, stack.ended) = (StackState::Noop, Some(clock::now()));
-                done.push(stack.clone());
-            }
-        }
-        if !done.is_empty() {
-            self.server.store.put_stacks(&done)?;
-        }
-        Ok(!done.is_empty())
-    }
-
-    /// Ends the stacks that no longer begin: those that depend on a failed one are blocked, the others are skipped.
-    fn block_rest(&self, run: &mut LoadedRun) -> Result<(), WorkError> {
-        self.block_stacks(run, true)
-    }
-
-    /// Blocks the stacks that depend on a failed one. If `is_over`, the others that wait are skipped.
-    fn block_stacks(&self, run: &mut LoadedRun, is_over: bool) -> Result<(), WorkError> {
-        let mut blocked: BTreeMap<String, String> = run
-            .stacks
-            .iter()
-            .filter(|stack| matches!(stack.state, StackState::Failed | StackState::Unknown))
-            .map(|stack| (stack.stack.clone(), stack.stack.clone()))
-            .collect();
-        let mut changed = Vec::new();
-        // Stacks are in the order of waves, so each comes after those that it needs.
-        for stack in run.stacks.iter_mut().filter(|stack| stack.state == StackState::Pending) {
-            let needs = self.change.stack(&stack.stack).map(|known| known.needs.as_slice()).unwrap_or_default();
-            stack.blocked_by = needs.iter().find_map(|need| blocked.get(need)).cloned();
-            match &stack.blocked_by {
-                Some(by) => {
-                    stack.state = StackState::Blocked;
-                    blocked.insert(stack.stack.clone(), by.clone());
-                }
-                None if is_over => stack.state = StackState::Skipped,
-                None => continue,
-            }
-            stack.ended = Some(clock::now());
-            changed.push(stack.clone());
-        }
-        if !changed.is_empty() {
-            self.server.store.put_stacks(&changed)?;
-        }
-        Ok(())
     }
 
     /// Dispatches for these stacks, as many as GitHub's limits require.
@@ -436,4 +402,11 @@ impl RunContext<'_> {
         }
         Ok(())
     }
+}
+
+/// The stacks that have no job yet.
+fn list_waiting(run: &LoadedRun) -> Vec<String> {
+    let waiting =
+        run.stacks.iter().filter(|stack| stack.state == StackState::Pending && !run.jobs.contains_key(&stack.stack));
+    waiting.map(|stack| stack.stack.clone()).collect()
 }

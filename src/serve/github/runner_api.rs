@@ -1,13 +1,15 @@
 //! The API for the jobs of GitHub Actions.
 
-use super::dispatches::{self, Dispatch, DispatchState, JobPhase, JobResult, ResultStored};
+use super::dispatches::{self, Dispatch, DispatchState, JobPhase, ResultStored};
 use super::github_server::{GithubServer, pull_subject};
+use super::plan_history::describe_approved;
 use super::plan_keys;
 use super::pull_rows::{self, PullState};
 use super::pull_view::{LoadedRun, applies_merge};
 use super::repositories::Repository;
 use super::resolve_change::ResolvedChange;
 use super::runner_token::{RunnerClaims, verify_runner_token};
+use crate::commands::infra::job::job_result::{ApprovedSource, JobResult};
 use crate::serve::api_response::{ApiError, ApiResponse, ApiResult};
 use crate::serve::server_state::ServerState;
 use serde::Deserialize;
@@ -15,11 +17,9 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::{PlainValue, Problem, clock};
+use suil_base::core::{PlainValue, clock};
 use suil_terraform::graph::stack_key;
-use suil_terraform::store::{
-    StackCheck, StackCheckState, StackRunFilter, StackRunMode, StackRunRow, StackRunState, StackState,
-};
+use suil_terraform::store::{StackCheck, StackCheckState, StackOutcome, StackRunMode, StackRunRow, StackRunState};
 use zeroize::Zeroizing;
 
 /// How long a job waits until the server has found the stacks of its commit.
@@ -180,7 +180,7 @@ fn find_plan_run(
 
 /// The artifact with the plan of a stack.
 struct PlanSource {
-    artifact: Option<String>,
+    outcome: Option<StackOutcome>,
     workflow_run: Option<i64>,
     /// The run that made the plan.
     run: String,
@@ -191,8 +191,7 @@ struct PlanSource {
 /// All that the job needs to apply a plan.
 struct PlanAccess {
     key: Option<Zeroizing<String>>,
-    /// True if an earlier apply of the plan was started.
-    was_attempted: bool,
+    approved: ApprovedSource,
 }
 
 /// The artifacts with the plans of an apply, by stack.
@@ -207,33 +206,11 @@ fn find_plan_sources(server: &GithubServer, run: &LoadedRun) -> Result<BTreeMap<
             plans.insert(id, LoadedRun::load(&*server.store, &server.database, plan)?);
         }
         let Some(plan) = plans.get(id) else { continue };
-        let artifact = plan.outcome(&stack.key).and_then(|outcome| outcome.file.clone());
+        let outcome = plan.outcome(&stack.key).cloned();
         let workflow_run = plan.workflow_run(&stack.key);
-        sources.insert(stack.key.clone(), PlanSource { artifact, workflow_run, run: id.to_owned(), access: None });
+        sources.insert(stack.key.clone(), PlanSource { outcome, workflow_run, run: id.to_owned(), access: None });
     }
     Ok(sources)
-}
-
-/// True if an apply of this plan was started before, and did not succeed: then the stack has changed since the plan.
-///
-/// # Errors
-/// The store cannot be read.
-pub fn was_attempted(server: &GithubServer, run: &StackRunRow, stack: &str, plan: &str) -> Result<bool, Problem> {
-    let filter = StackRunFilter {
-        repo: Some(run.repo.clone()),
-        change: run.change.clone(),
-        mode: Some(StackRunMode::Apply),
-        stack: Some(stack.to_owned()),
-        ..StackRunFilter::default()
-    };
-    // The ids of runs are in the order of time.
-    for earlier in server.store.runs(&filter)?.iter().filter(|one| one.id < run.id && one.id.as_str() > plan) {
-        let state = server.store.stacks(&earlier.id)?.into_iter().find(|one| one.stack == stack).map(|one| one.state);
-        if matches!(state, Some(StackState::Failed | StackState::Unknown)) {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 /// A run in the form for runners.
@@ -242,7 +219,7 @@ fn run_to_json(run: &LoadedRun, plans: &BTreeMap<String, PlanSource>) -> Value {
     let stacks = run.stacks.iter().map(|stack| {
         let outcome = run.outcome(&stack.stack);
         let plan = plans.get(&stack.stack);
-        let artifact = plan.and_then(|plan| plan.artifact.clone());
+        let artifact = plan.and_then(|plan| plan.outcome.as_ref()?.file.clone());
         let access = plan.and_then(|plan| plan.access.as_ref());
         json!({
             "key": stack.stack,
@@ -253,7 +230,8 @@ fn run_to_json(run: &LoadedRun, plans: &BTreeMap<String, PlanSource>) -> Value {
             "plan_artifact": artifact.or_else(|| outcome.and_then(|outcome| outcome.file.clone())),
             "plan_workflow_run": plan.and_then(|plan| plan.workflow_run),
             "plan_key": access.and_then(|access| access.key.as_ref()).map(|key| key.as_str()),
-            "attempted": access.map(|access| access.was_attempted),
+            "attempted": access.map(|access| access.approved.attempted),
+            "approved": access.map(|access| &access.approved),
             "summary": outcome.map(|outcome| json!(outcome.summary)),
         })
     });
@@ -347,8 +325,8 @@ pub async fn get_run(state: Arc<ServerState>, call: RunnerCall, id: String) -> A
             for stack in dispatch.iter().filter(|_| may_apply).flat_map(|dispatch| &dispatch.stacks) {
                 let Some(source) = sources.get_mut(&stack.key) else { continue };
                 let key = plan_keys::find_identity(runner.server, &source.run)?;
-                let was_attempted = was_attempted(runner.server, &run.run, &stack.key, &source.run)?;
-                source.access = Some(PlanAccess { key, was_attempted });
+                let approved = describe_approved(runner.server, &run.run, &stack.key, source.outcome.as_ref())?;
+                source.access = Some(PlanAccess { key, approved });
             }
             respond(&run_to_json(&run, &sources))
         })

@@ -11,7 +11,7 @@ use suil_terraform::store::{
     ChangeCounts, StackCheck, StackCheckState, StackOutcome, StackPhase, StackRunRow, StackStatusRow,
 };
 
-/// The number of lines at the end of an error that are shown.
+/// The number of lines at the end of an error that are shown, unless one stack was asked for.
 const SAID: usize = 12;
 
 /// A stack of a run, with its results.
@@ -21,11 +21,13 @@ pub struct StackWithOutcomes {
     pub checks: Vec<StackCheck>,
 }
 
-/// The run, its stacks by wave, then the failures. `text` is the text of a plan to show below.
+/// The run, its stacks by wave, then the failures. `text` is the text of a plan to show below. With `is_whole`,
+/// errors are not cut.
 pub fn render_run(
     run: &StackRunRow,
     rows: &[StackWithOutcomes],
     text: Option<&str>,
+    is_whole: bool,
     now: DateTime<Utc>,
     paint: Paint,
 ) -> String {
@@ -77,7 +79,7 @@ pub fn render_run(
     for (by, n) in blocked {
         out.push_str(&format!("{}\n", clean_line(&format!("`{by}` blocks {}", format_count(n, "stack")))));
     }
-    rows.iter().for_each(|row| push_failures(row, paint, &mut out));
+    rows.iter().for_each(|row| push_failures(row, is_whole, paint, &mut out));
     if let Some(text) = text {
         out.push('\n');
         out.push_str(&clean_lines(text.trim_end()));
@@ -110,7 +112,7 @@ pub fn format_plan_counts(summary: &ChangeCounts) -> String {
 }
 
 /// Adds the checks of a stack that did not pass, and the errors of its phases.
-fn push_failures(row: &StackWithOutcomes, paint: Paint, out: &mut String) {
+fn push_failures(row: &StackWithOutcomes, is_whole: bool, paint: Paint, out: &mut String) {
     let key = &row.stack.stack;
     for check in row.checks.iter().filter(|check| check.state != StackCheckState::Pass) {
         out.push_str(&format!(
@@ -122,13 +124,16 @@ fn push_failures(row: &StackWithOutcomes, paint: Paint, out: &mut String) {
         let Some(error) = &outcome.error else { continue };
         out.push_str(&format!("\n{}\n", paint.heading(&clean_line(&format!("`{key}` failed in {}", outcome.phase)))));
         let lines: Vec<&str> = error.trim().lines().collect();
-        let skipped = lines.len().saturating_sub(SAID);
+        let skipped = if is_whole { 0 } else { lines.len().saturating_sub(SAID) };
         if skipped > 0 {
             out.push_str(&format!("    … {skipped} lines before\n"));
         }
         for line in lines.iter().skip(skipped) {
             let line = format!("    {}", clean_line(line)).trim_end().to_owned();
-            out.push_str(&format!("{}\n", terminal_width().map_or(line.clone(), |columns| cut_line(&line, columns))));
+            out.push_str(&format!(
+                "{}\n",
+                terminal_width().filter(|_| !is_whole).map_or(line.clone(), |columns| cut_line(&line, columns))
+            ));
         }
     }
 }

@@ -1,8 +1,8 @@
 //! The settings of a stack for each start of Terraform: environment variables, backend settings and variable files.
 
-use super::{WorkingFolder, hide_secret_settings};
+use super::{WorkingFolder, backend_secrets::hide_secret_settings};
 use std::ffi::{OsStr, OsString};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use suil_base::core::Problem;
 
@@ -16,22 +16,31 @@ pub struct CommandInputs {
     pub backend: Vec<String>,
     /// The values of `-var-file`.
     pub variables: Vec<PathBuf>,
-    /// True if the backend or the source of a module has variables. Then OpenTofu needs the files for each command.
+    /// True if the backend, the encryption or the source of a module has variables. Then OpenTofu needs the files for each
+    /// command.
     pub needs_variables: bool,
+    /// True if the code has an ephemeral variable. A saved plan does not contain its value.
+    pub has_ephemeral: bool,
 }
 
 impl CommandInputs {
-    /// The arguments of a command together with those for the settings.
-    fn complete_arguments(&self, words: &[OsString]) -> Vec<OsString> {
-        let name = words.first().and_then(|word| word.to_str()).unwrap_or_default();
+    /// The arguments of a command that runs in `folder`, together with those for the settings.
+    fn complete_arguments(&self, folder: &Path, words: &[OsString]) -> Vec<OsString> {
+        let (name, _) = find_command(words);
         let mut more: Vec<OsString> = Vec::new();
         if name == "init" && !self.backend.is_empty() {
-            more.push("-reconfigure".into());
+            if !words.iter().any(|word| ["-reconfigure", "-migrate-state", "-force-copy"].iter().any(|own| word == own))
+            {
+                more.push("-reconfigure".into());
+            }
             more.extend(self.backend.iter().map(|entry| format!("-backend-config={entry}").into()));
         }
         let takes_variables = match name {
-            "plan" | "import" => true,
-            "init" | "state" | "output" | "show" => self.needs_variables,
+            "apply" if names_saved_plan(folder, words) => self.needs_variables || self.has_ephemeral,
+            "plan" | "apply" | "destroy" | "import" | "refresh" | "console" => true,
+            "init" | "state" | "output" | "show" | "workspace" | "force-unlock" | "taint" | "untaint" => {
+                self.needs_variables
+            }
             _ => false,
         };
         if takes_variables {
@@ -41,14 +50,19 @@ impl CommandInputs {
                 word
             }));
         }
-        // Options come before all other arguments.
-        let (command, rest) = words.split_at(words.len().min(if name == "state" { 2 } else { 1 }));
+        // Options come before all other arguments, so that those of a user override them.
+        let start = words.iter().take_while(|word| is_option(word)).count();
+        let length = if matches!(name, "state" | "workspace") { 2 } else { 1 };
+        let (command, rest) = words.split_at(words.len().min(start + length));
         [command, &more, rest].concat()
     }
 
     fn set_environment(&self, words: &[OsString], command: &mut Command) {
-        let word = |at: usize| words.get(at).and_then(|word| word.to_str()).unwrap_or_default();
-        let changes = matches!((word(0), word(1)), ("apply" | "import", _) | ("state", "push"));
+        let changes = matches!(
+            find_command(words),
+            ("apply" | "destroy" | "import" | "refresh" | "taint" | "untaint" | "force-unlock", _)
+                | ("state", "push" | "mv" | "rm" | "replace-provider")
+        );
         for (name, values) in &self.environment {
             match values.get(usize::from(changes)) {
                 Some(Some(value)) => command.env(name, value),
@@ -56,6 +70,23 @@ impl CommandInputs {
             };
         }
     }
+}
+
+/// Returns the command among the arguments of Terraform, and the word after it.
+pub fn find_command(words: &[OsString]) -> (&str, &str) {
+    let mut words = words.iter().skip_while(|word| is_option(word)).map(|word| word.to_str().unwrap_or_default());
+    (words.next().unwrap_or_default(), words.next().unwrap_or_default())
+}
+
+fn is_option(word: &OsStr) -> bool {
+    word.as_encoded_bytes().starts_with(b"-")
+}
+
+/// True if the last argument of `apply` is a file that is not the value of an option.
+fn names_saved_plan(folder: &Path, words: &[OsString]) -> bool {
+    let [.., before, last] = words else { return false };
+    let takes_file = ["-var-file", "-state", "-state-out", "-backup"].iter().any(|option| before == option);
+    !takes_file && !is_option(last) && folder.join(last).is_file()
 }
 
 impl WorkingFolder {
@@ -73,7 +104,7 @@ impl WorkingFolder {
         self.inputs.set_environment(&words, command);
         // Set last, so that no variable of a stack changes where it works.
         self.apply_to(command);
-        let mut words = self.inputs.complete_arguments(&words);
+        let mut words = self.inputs.complete_arguments(&self.path, &words);
         let files = hide_secret_settings(&self.path.join(&self.data).join("suil"), &mut words)?;
         Ok((words, files))
     }
@@ -91,16 +122,22 @@ mod tests {
             needs_variables,
             ..CommandInputs::default()
         };
+        let folder = tempfile::tempdir().expect("a folder");
+        std::fs::write(folder.path().join("x"), "").expect("a plan");
         for (command, plain, early) in [
             ("init -no-color", "init -reconfigure -backend-config=bucket=b -no-color", "-var-file=/x.tfvars -no-color"),
             ("plan -json", "plan -var-file=/x.tfvars -json", "plan -var-file=/x.tfvars -json"),
             ("import a.b id", "import -var-file=/x.tfvars a.b id", "import -var-file=/x.tfvars a.b id"),
             ("state push -", "state push -", "state push -var-file=/x.tfvars -"),
             ("output -json", "output -json", "output -var-file=/x.tfvars -json"),
-            ("apply x.tfplan", "apply x.tfplan", "apply x.tfplan"),
+            ("workspace select a", "workspace select a", "workspace select -var-file=/x.tfvars a"),
+            ("init -migrate-state", "init -backend-config=bucket=b -migrate-state", "-migrate-state"),
+            ("apply x", "apply x", "apply -var-file=/x.tfvars x"),
+            ("apply -var-file x", "apply -var-file=/x.tfvars -var-file x", "-var-file x"),
+            ("-no-color destroy", "-no-color destroy -var-file=/x.tfvars", "destroy -var-file=/x.tfvars"),
         ] {
             let words: Vec<OsString> = command.split(' ').map(OsString::from).collect();
-            let complete = |needs| inputs(needs).complete_arguments(&words).join(OsStr::new(" "));
+            let complete = |needs| inputs(needs).complete_arguments(folder.path(), &words).join(OsStr::new(" "));
             assert_eq!(complete(false), plain);
             assert!(complete(true).to_string_lossy().ends_with(early), "{:?}", complete(true));
         }

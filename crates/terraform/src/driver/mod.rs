@@ -16,9 +16,8 @@ pub mod terraform_errors;
 mod terraform_tool;
 mod working_folder;
 
-pub use backend_secrets::hide_secret_settings;
 pub use cli_arguments::check_cli_arguments;
-pub use command_inputs::CommandInputs;
+pub use command_inputs::{CommandInputs, find_command};
 pub use resource_action::ResourceAction;
 pub use signal_guard::SignalGuard;
 pub use state_checks::{UNSAVED_STATE, empty_if_missing};

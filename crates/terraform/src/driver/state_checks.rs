@@ -36,9 +36,17 @@ impl TerraformTool {
             .kind(ProblemKind::Refused)
             .note(format!("it is in `{UNSAVED_STATE}`; another apply would create its resources again"))
             .note("if it was pushed already, only remove the file");
-        let mut variables = String::new();
         if at.data != Path::new(DATA_FOLDER) {
             problem = problem.note("all instances of the folder share this file: push it only for the one that failed");
+        }
+        let push = self.format_command(at, &format!("state push {UNSAVED_STATE} && rm {UNSAVED_STATE}"));
+        Err(problem.help(format!("when the backend works again, save it: `{push}`")))
+    }
+
+    /// Returns a command for a user's shell that runs the program with the folder, data and workspace of `at`.
+    pub fn format_command(&self, at: &WorkingFolder, arguments: &str) -> String {
+        let mut variables = String::new();
+        if at.data != Path::new(DATA_FOLDER) {
             variables += &format!("TF_DATA_DIR={} ", shell::quote(&at.data.to_string_lossy()));
         }
         if let WorkspaceChoice::Named(name) = &at.workspace
@@ -47,8 +55,7 @@ impl TerraformTool {
             variables += &format!("TF_WORKSPACE={} ", shell::quote(name));
         }
         let [folder, program] = [&at.path, &self.program].map(|path| shell::quote(&path.to_string_lossy()));
-        let push = format!("(cd {folder} && {variables}{program} state push {UNSAVED_STATE} && rm {UNSAVED_STATE})");
-        Err(problem.help(format!("when the backend works again, save it: `{push}`")))
+        format!("(cd {folder} && {variables}{program} {arguments})")
     }
 }
 

@@ -18,6 +18,48 @@ pub fn is_stale_plan(stderr: &str) -> bool {
     stderr.contains("Saved plan is stale")
 }
 
+/// Returns true if `init` failed because the settings of the backend are not those of the last `init`.
+pub fn needs_reconfigure(stderr: &str) -> bool {
+    stderr.contains("Backend configuration changed")
+}
+
+/// Returns true if a plan failed because an object, such as the outputs of a state, lacks an attribute.
+pub fn is_missing_attribute(stderr: &str) -> bool {
+    stderr.contains("Error: Unsupported attribute") || stderr.contains("Error: Invalid index")
+}
+
+/// Returns the names of the `terraform_remote_state` blocks whose states do not exist.
+pub fn list_missing_states(stderr: &str) -> Vec<&str> {
+    let errors = stderr.split("Error: ").filter(|error| error.starts_with("Unable to find remote state"));
+    let names = errors.filter_map(|error| error.split_once("data.terraform_remote_state.")?.1.split([',', '[']).next());
+    names.collect()
+}
+
+/// Returns the id of the lock that prevented a command from locking the state.
+pub fn find_lock_id(stderr: &str) -> Option<&str> {
+    let (_, rest) = stderr.split_once("Error acquiring the state lock")?;
+    rest.lines().find_map(|line| Some(trim_frame(line).strip_prefix("ID:")?.trim())).filter(|id| !id.is_empty())
+}
+
+/// Returns the text of a plan without the progress before it, if the plan has no changes.
+pub fn find_no_changes(stdout: &str) -> Option<&str> {
+    let start = if stdout.starts_with("No changes. ") { 0 } else { stdout.find("\nNo changes. ")? + 1 };
+    stdout.get(start..)
+}
+
+/// Returns the warnings in Terraform's output: the lines of each, up to `most`.
+pub fn extract_warnings(stdout: &str, most: usize) -> Vec<Vec<&str>> {
+    let is_next_part = |line: &&str| {
+        let heads = ["Error: ", "─", "Saved the plan", "Apply complete!", "Destroy complete!", "Outputs:"];
+        heads.iter().any(|head| line.starts_with(head))
+    };
+    let warnings = stdout.split("\nWarning: ").skip(1).map(|warning| {
+        let lines = warning.lines().map(trim_frame).take_while(|line| !is_next_part(line));
+        lines.filter(|line| !line.is_empty() && !line.starts_with('├')).take(most).collect()
+    });
+    warnings.collect()
+}
+
 /// Returns true if `init` failed because the workspace of `TF_WORKSPACE` does not exist yet.
 pub fn is_missing_workspace(stderr: &str) -> bool {
     let plain = remove_colours(stderr);
@@ -29,8 +71,8 @@ pub fn is_missing_workspace(stderr: &str) -> bool {
     })
 }
 
-/// Returns the errors in Terraform's output, without frames, colours, warnings and blank lines, up to `most` lines. If
-/// it contains no error, returns all of it.
+/// Returns the errors in Terraform's output, without frames, colours, warnings and blank lines, up to `most` lines and
+/// the number of the others. If it contains no error, returns all of it.
 pub fn extract_error_lines(text: &str, most: usize) -> Vec<String> {
     let text = remove_colours(text);
     let lines: Vec<&str> = text.lines().map(trim_frame).filter(|line| !line.is_empty()).collect();
@@ -45,7 +87,8 @@ pub fn extract_error_lines(text: &str, most: usize) -> Vec<String> {
         }
     }
     let told = if errors.is_empty() { lines } else { errors };
-    told.into_iter().take(most).map(str::to_owned).collect()
+    let rest = (told.len() > most).then(|| format!("… and {} more lines", told.len() - most));
+    told.into_iter().take(most).map(str::to_owned).chain(rest).collect()
 }
 
 fn trim_frame(line: &str) -> &str {
@@ -73,9 +116,23 @@ mod tests {
     fn errors_are_told_without_frames_colours_and_warnings() {
         let text = "╷\n│ Warning: old\n│ \n│ aside\n╵\n\u{1b}[31m╷\u{1b}[0m\n\u{1b}[31m│\u{1b}[0m \u{1b}[1;31mError: no\u{1b}[0m\n│ \n│ because\n╵\n";
         assert_eq!(extract_error_lines(text, 9), ["Error: no", "because"]);
-        assert_eq!(extract_error_lines(text, 1), ["Error: no"]);
+        assert_eq!(extract_error_lines(text, 0), ["… and 2 more lines"]);
         assert_eq!(extract_error_lines("\u{1b}[0m\u{1b}[0m\n\nodd\n", 9), ["odd"]);
         assert_eq!(remove_colours("a\u{1b}[mb\u{1b}[0;1mc\u{1b}["), "abc");
+    }
+
+    #[test]
+    fn warnings_locks_and_missing_states_are_found_in_the_text() {
+        let plan = "a: Refreshing\n\nNo changes. All matches.\n\nWarning: Check failed\n\n  on a.tf line 1\n    ├──\n\nbad\n\n\
+                    Warning: Old\n\n───\n\nSaved the plan to: p\n";
+        assert_eq!(extract_warnings(plan, 9), [vec!["Check failed", "on a.tf line 1", "bad"], vec!["Old"]]);
+        assert!(find_no_changes(plan).is_some_and(|text| text.starts_with("No changes")));
+        assert_eq!(find_no_changes("  + text = \"No changes. \""), None);
+        let locked = "Error: Error acquiring the state lock\n\nLock Info:\n  ID:        4f-1\n  Path: a\n";
+        assert_eq!((find_lock_id(locked), find_lock_id("  ID: 1")), (Some("4f-1"), None));
+        let missing = "Error: Unable to find remote state\n\n  with module.m.data.terraform_remote_state.net[\"a\"],\n\
+                       Error: Other\n\n  with data.terraform_remote_state.dns,\n";
+        assert_eq!(list_missing_states(missing), ["net"]);
     }
 
     #[test]

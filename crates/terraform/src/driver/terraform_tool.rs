@@ -8,6 +8,7 @@ use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, ExitStatus, Output, Stdio};
 use suil_base::core::{Problem, Result, own_variables::remove_private_variables, problem::ProblemKind};
+use tempfile::TempPath;
 
 /// A program with Terraform's command line.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -29,12 +30,18 @@ impl TerraformTool {
         TerraformTool { program: program.into() }
     }
 
-    /// Replaces suil by the program, so that terminal, signals and exit status are the program's own. Returns only if
-    /// that fails.
-    pub fn exec(&self, at: &WorkingFolder, arguments: &[impl AsRef<OsStr>]) -> Problem {
-        let mut command = self.command(at);
-        log_exec(command.args(arguments));
-        self.start_problem(&command.exec())
+    /// Replaces suil by the program, so that terminal, signals and exit status are the program's own. If the program gets
+    /// secrets in private files, suil waits for it instead, and removes them.
+    ///
+    /// # Errors
+    /// It cannot be started.
+    pub fn exec(&self, at: &WorkingFolder, arguments: &[impl AsRef<OsStr>]) -> Result<ExitStatus, Problem> {
+        let (mut command, files) = self.command(at, arguments)?;
+        if !files.is_empty() {
+            return self.wait(command).map(|exit| exit.status);
+        }
+        log_exec(&command);
+        Err(self.start_problem(&command.exec()))
     }
 
     /// Runs it in suil's terminal, and sends its stdout to stderr, since suil's own stdout is for suil's result.
@@ -42,8 +49,8 @@ impl TerraformTool {
     /// # Errors
     /// It cannot be started, or it was interrupted.
     pub fn run_to_stderr(&self, at: &WorkingFolder, arguments: &[impl AsRef<OsStr>]) -> Result<ExitStatus, Problem> {
-        let mut command = self.command(at);
-        command.args(arguments).stdout(Stdio::from(std::io::stderr()));
+        let (mut command, _files) = self.command(at, arguments)?;
+        command.stdout(Stdio::from(std::io::stderr()));
         self.wait_uninterrupted(command)
     }
 
@@ -83,8 +90,7 @@ impl TerraformTool {
         arguments: &[impl AsRef<OsStr>],
         quiet: bool,
     ) -> Result<ExitStatus, Problem> {
-        let mut command = self.command(at);
-        command.args(arguments);
+        let (mut command, _files) = self.command(at, arguments)?;
         if quiet {
             command.stdin(Stdio::null()).stdout(Stdio::from(std::io::stderr()));
         }
@@ -109,11 +115,16 @@ impl TerraformTool {
         }
     }
 
-    /// A command that runs in `at`.
-    fn command(&self, at: &WorkingFolder) -> Command {
+    /// A command that runs in `at`, and the private files that it needs until it ends.
+    fn command(
+        &self,
+        at: &WorkingFolder,
+        arguments: &[impl AsRef<OsStr>],
+    ) -> Result<(Command, Vec<TempPath>), Problem> {
         let mut command = self.base_command();
-        at.apply_to(&mut command);
-        command
+        let (arguments, files) = at.prepare(&mut command, arguments)?;
+        command.args(arguments);
+        Ok((command, files))
     }
 
     /// A command that no user watches: Terraform does not prompt and does not check for a newer version.

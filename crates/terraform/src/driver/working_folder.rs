@@ -17,7 +17,7 @@ pub struct WorkingFolder {
     /// The value of `TF_DATA_DIR`. A relative path starts at `path`.
     pub data: PathBuf,
     pub workspace: WorkspaceChoice,
-    /// The settings of the stack, unless the caller adds them.
+    /// The settings of the stack.
     pub inputs: CommandInputs,
 }
 

@@ -1,6 +1,6 @@
 //! Finds the instances of a folder, and the inputs of each.
 
-use super::config::{ConfigText, EnvVarConfig, StackConfig, check_workspace_name};
+use super::config::{ConfigText, StackConfig, check_workspace_name};
 use super::go_template::{self, GoTemplateFields};
 use super::path_glob::PathGlob;
 use super::scanned_tree::{ScanFindings, ScannedTree, join_path};
@@ -8,7 +8,8 @@ use super::stack_folders::StackFolder;
 use super::state_location::{StateLocationError, locate_state};
 use super::state_read_values::add_locals;
 use super::terraform_folder::TerraformFolder;
-use super::{EnvVarValues, GraphWarning, TerraformInputs, TreePlace, WarningCode, stack_key, stack_variables};
+use super::terraform_settings::ConfigLevels;
+use super::{GraphWarning, TerraformInputs, WarningCode, stack_key, stack_variables};
 use crate::hcl::{self, BackendSettings, HclLiteral, MODULE_FOLDER, VariableValues};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -255,25 +256,6 @@ impl<'a> SettingRenderer<'a> {
         }
         Some(if name == "default" { String::new() } else { name })
     }
-
-    /// The environment variables. For each name, the value in the most specific file replaces the others.
-    fn render_env_vars(
-        &self,
-        levels: [&Vec<EnvVarConfig>; 3],
-        found: &mut ScanFindings,
-    ) -> BTreeMap<String, EnvVarValues> {
-        let mut env = BTreeMap::new();
-        for variable in levels.into_iter().flatten() {
-            env.insert(variable.name.as_str(), variable);
-        }
-        let mut out = BTreeMap::new();
-        for (name, variable) in env {
-            let mut of = |text: &Option<ConfigText>| text.as_ref().and_then(|text| self.render("env", text, found));
-            let env = EnvVarValues { plan: of(&variable.plan), apply: of(&variable.apply), drift: of(&variable.drift) };
-            out.insert(name.to_owned(), env);
-        }
-        out
-    }
 }
 
 fn resolve_instance(
@@ -287,17 +269,13 @@ fn resolve_instance(
     let renderer = SettingRenderer::new(tree, path, &instance.name, &key);
     let problems = found.problems.len();
     let (own, over, root) = (&place.own, &instance.own, &tree.root);
-    let workspace = match over.workspace.as_ref().or(own.workspace.as_ref()) {
+    let instance_file = instance.file.as_ref().map(|file| stack_key::relative_path(path, file));
+    let levels = ConfigLevels { root, stack: own, instance: over, instance_file };
+    let workspace = match levels.workspace() {
         Some(text) => renderer.render_workspace(text, found)?,
         None => String::new(),
     };
-    let levels = [&root.backend_config, &own.backend_config, &over.backend_config];
-    let backend_config = renderer.render_list("backend_config", levels, found);
-    let mut var_files = renderer.render_list("var_files", [&root.var_files, &own.var_files], found);
-    if let Some(file) = &instance.file {
-        var_files.push(ConfigText { text: stack_key::relative_path(path, file), at: TreePlace::default() });
-    }
-    var_files.extend(renderer.render_list("var_files", [&over.var_files], found));
+    let settings = levels.merge(|setting, text| renderer.render(setting, text, found));
     let watch = renderer.render_list("watch", [&root.watch, &own.watch, &over.watch], found);
     let environments =
         [over.environment.as_ref(), own.environment.as_ref(), root.find_environment(path, &instance.name)];
@@ -318,10 +296,8 @@ fn resolve_instance(
         tool_version: own.tool_version.as_ref().unwrap_or(&root.tool_version).clone(),
         plan_output: over.plan_output.as_ref().or(own.plan_output.as_ref()).unwrap_or(&root.plan_output).clone(),
         config: TerraformInputs {
-            backend_config: backend_config.iter().map(|text| text.text.clone()).collect(),
-            var_files: var_files.iter().map(|text| text.text.clone()).collect(),
-            env: renderer.render_env_vars([&root.env, &own.env, &over.env], found),
             allowed_teams: teams.into_iter().find(|teams| !teams.is_empty()).cloned().unwrap_or_default(),
+            ..settings.to_inputs()
         },
         backend: place.code.backend.as_ref().map(|kept| (kept.what.kind.clone(), kept.what.settings.clone())),
         key: key.clone(),
@@ -332,9 +308,9 @@ fn resolve_instance(
         watch: watch.iter().flat_map(|text| read_watch(tree, &key, text, found)).collect(),
         layer: instance.layer.clone(),
     };
-    apply_backend_config(tree, &mut resolved, &backend_config, found);
+    apply_backend_config(tree, &mut resolved, &settings.backend_config, found);
     apply_backend_config(tree, &mut resolved, &root.outer_backend_config, found);
-    record_var_files(tree, &mut resolved, &var_files, found);
+    record_var_files(tree, &mut resolved, &settings.var_files, found);
     (found.problems.len() == problems).then_some(resolved)
 }
 

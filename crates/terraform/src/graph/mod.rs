@@ -48,6 +48,7 @@ mod state_users;
 mod symlinks;
 mod terraform_folder;
 mod terraform_modules;
+pub mod terraform_settings;
 mod tree_listing;
 mod visible_settings;
 
@@ -68,7 +69,7 @@ pub use model::{
     WarningCode,
 };
 pub use path_glob::PathGlob;
-pub use read_layer_settings::read_layer_settings;
+pub use read_layer_settings::{read_layer_settings, read_layer_stack};
 pub use removed_stacks::{find_removed_stacks, list_removed_state_readers, may_remove_stacks, record_state_users};
 pub use repository_paths::{RepositoryPaths, is_outside_tree};
 pub use stack_explanation::{ChangePathStep, StackExplanation, explain_stack, find_stack};

@@ -1,10 +1,10 @@
-//! Finds the parts of Terraform code that `init` depends on, and the states that the code reads.
+//! Finds the parts of Terraform code that `init` depends on, the states that the code reads, and its outputs.
 
 use super::hcl_source::HclSource;
 use super::parser;
 use super::syntax_tree::{HclBlock, HclExpressionKind};
 use regex::Regex;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 use suil_base::core::FileId;
 
@@ -16,15 +16,19 @@ pub struct InitInputs {
     pub texts: Vec<String>,
     /// True if a module is not in the tree.
     pub far: bool,
-    /// True if a backend or the source of a module has a variable or a local value, which OpenTofu allows. Then `init`
-    /// needs the values of variables, as do all commands that use the state.
+    /// True if a backend, the encryption or the source of a module has a variable or a local value, which OpenTofu allows.
+    /// Then `init` needs the values of variables, as do all commands that use the state.
     pub needs_variables: bool,
+    /// True if a variable is ephemeral.
+    pub has_ephemeral: bool,
+    /// The names of the outputs, each with whether it may be sensitive.
+    pub outputs: BTreeMap<String, bool>,
     /// The first part of the types of resources and data sources.
     pub providers: BTreeSet<String>,
     /// The blocks `data "terraform_remote_state"`.
     pub states: Vec<RemoteStateCode>,
     /// `(state, output)` for each `data.terraform_remote_state.<state>.outputs.<output>`. The output is `*` if the code
-    /// uses all of them, or a computed one.
+    /// uses all of them, a computed one, or the block as a whole.
     pub reads: BTreeSet<(String, String)>,
 }
 
@@ -36,10 +40,14 @@ pub struct RemoteStateCode {
     pub text: String,
     /// Its first and last line, from 1; both are 0 in JSON, where they are not known.
     pub lines: (u32, u32),
+    /// `count` or `for_each`, if the block has one of them.
+    pub repeated_by: Option<&'static str>,
 }
 
+const REPEATERS: [&str; 2] = ["count", "for_each"];
+
 static READ: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let text = r#"\bdata\s*\.\s*terraform_remote_state\s*\.\s*([A-Za-z0-9_-]+)\s*(?:\[[^\]\n]*\])?\s*\.\s*outputs(?:\s*\.\s*([A-Za-z_][A-Za-z0-9_-]*)|\[\s*"([^"\n]+)"\s*\])?"#;
+    let text = r#"\bdata\s*\.\s*terraform_remote_state\s*\.\s*([A-Za-z0-9_-]+)(?:\s*(?:\[[^\]\n]*\])?\s*\.\s*outputs(?:\s*\.\s*([A-Za-z_][A-Za-z0-9_-]*)|\[\s*"([^"\n]+)"\s*\])?)?"#;
     Regex::new(text).ok()
 });
 
@@ -68,13 +76,34 @@ pub fn read_init_inputs(file: FileId) -> InitInputs {
                     let text = source.slice(block.span).to_owned();
                     let first = source.place(block.keyword).line;
                     let last = first.saturating_add(u32::try_from(text.matches('\n').count()).unwrap_or(0));
-                    setup.states.push(RemoteStateCode { name: name.to_owned(), text, lines: (first, last) });
+                    let repeated_by = REPEATERS.into_iter().find(|name| find_setting(&source, block, name).is_some());
+                    setup.states.push(RemoteStateCode {
+                        name: name.to_owned(),
+                        text,
+                        lines: (first, last),
+                        repeated_by,
+                    });
                 }
+            }
+            "variable" => setup.has_ephemeral |= is_switched_on(&source, block, "ephemeral"),
+            "output" => {
+                let sensitive = is_switched_on(&source, block, "sensitive");
+                setup.outputs.extend(block.labels.first().map(|(name, _)| (name.clone(), sensitive)));
             }
             _ => {}
         }
     }
     setup
+}
+
+/// The text of a block's setting.
+fn find_setting<'a>(source: &'a HclSource, block: &HclBlock, name: &str) -> Option<&'a str> {
+    let setting = block.body.attributes.iter().find(|setting| source.slice(setting.name) == name)?;
+    Some(source.slice(setting.expression.span))
+}
+
+fn is_switched_on(source: &HclSource, block: &HclBlock, name: &str) -> bool {
+    find_setting(source, block, name).is_some_and(|text| text != "false")
 }
 
 /// True for a module in a folder of the tree.
@@ -83,13 +112,13 @@ fn is_local_module(source: &HclSource, block: &HclBlock) -> bool {
     of.is_some_and(|setting| matches!(&setting.expression.node, HclExpressionKind::Text(text) if text.starts_with('.')))
 }
 
-/// True if a backend in `terraform`, or the source of a `module`, has a variable or a local value.
+/// True if a backend or the encryption in `terraform`, or the source of a `module`, has a variable or a local value.
 fn has_early_variable(source: &HclSource, keyword: &str, block: &HclBlock) -> bool {
     let is_named = |span| VALUE.as_ref().is_some_and(|value| value.is_match(source.slice(span)));
     match keyword {
-        "terraform" => block.body.blocks.iter().any(|own| {
-            matches!(source.slice(own.keyword), "backend" | "cloud")
-                && own.body.attributes.iter().any(|setting| is_named(setting.expression.span))
+        "terraform" => block.body.blocks.iter().any(|own| match source.slice(own.keyword) {
+            "backend" | "cloud" => own.body.attributes.iter().any(|setting| is_named(setting.expression.span)),
+            keyword => keyword == "encryption" && is_named(own.span),
         }),
         "module" => {
             let early = |name| matches!(source.slice(name), "source" | "version");
@@ -107,20 +136,28 @@ pub fn read_init_inputs_json(file: FileId) -> InitInputs {
     setup.far = text.contains("\"module\"");
     let root: serde_json::Value = serde_json::from_str(&text).unwrap_or_default();
     let setups = to_objects(&root).filter_map(|body| body.get("terraform")).flat_map(to_objects);
-    let backends = setups.flat_map(|body| [body.get("backend"), body.get("cloud")]).flatten();
+    let backends = setups.flat_map(|body| ["backend", "cloud", "encryption"].map(|key| body.get(key))).flatten();
     let modules =
         to_objects(&root).filter_map(|body| body.get("module")).flat_map(to_objects).flat_map(|all| all.values());
     let sources = modules.flat_map(to_objects).filter_map(|body| body.get("source"));
     setup.needs_variables =
         backends.chain(sources).any(|json| VALUE.as_ref().is_some_and(|value| value.is_match(&json.to_string())));
+    let list_blocks =
+        |keyword| to_objects(&root).filter_map(move |body| body.get(keyword)).flat_map(to_objects).flatten();
+    let is_on = |body, name| to_objects(body).filter_map(|body| body.get(name)).any(|value| *value != false);
+    setup.has_ephemeral = list_blocks("variable").any(|(_, body)| is_on(body, "ephemeral"));
+    setup.outputs = list_blocks("output").map(|(name, body)| (name.clone(), is_on(body, "sensitive"))).collect();
     for keyword in ["resource", "data", "ephemeral"] {
-        for (kind, names) in to_objects(&root).filter_map(|body| body.get(keyword)).flat_map(to_objects).flatten() {
+        for (kind, names) in list_blocks(keyword) {
             setup.providers.insert(kind.split('_').next().unwrap_or(kind).to_owned());
             if kind == "terraform_remote_state" {
                 let state = |(name, body): (&String, &serde_json::Value)| RemoteStateCode {
                     name: name.clone(),
                     text: body.to_string(),
                     lines: (0, 0),
+                    repeated_by: REPEATERS
+                        .into_iter()
+                        .find(|name| to_objects(body).any(|body| body.contains_key(*name))),
                 };
                 setup.states.extend(to_objects(names).flatten().map(state));
             }
@@ -181,6 +218,7 @@ locals { a = 1 }
     fn an_init_needs_variables_only_for_backends_and_sources() {
         for (needs, code) in [
             (true, "terraform {\n  backend \"local\" { path = \"${var.a}.tfstate\" }\n}"),
+            (true, "terraform {\n  encryption {\n    key_provider \"pbkdf2\" \"k\" { passphrase = var.p }\n  }\n}"),
             (true, "module \"m\" {\n  source = local.m\n}"),
             (false, "module \"m\" {\n  source = \"./var\"\n  a = var.a\n}\nterraform {\n  backend \"local\" {}\n}"),
             (false, r#"provider "x" { a = var.a }"#),

@@ -1,8 +1,9 @@
 //! Answers the lookups of templates.
 
-use super::remote_state::{LayerChain, RemoteStateReader, StateReadError, StateValue, error_lines};
+use super::remote_state::{LayerChain, StateReadError, StateValue, error_lines};
 use super::stack_layer::{LayerName, has_layer};
 use super::{NodeLookupResult, RenderContext, StackLayer};
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use suil_base::core::{JsonValue, Problem};
 use suil_base::template::layer_template::{JinjaAnswer, JinjaResolver, LayerReference, NodeLookup};
@@ -21,7 +22,23 @@ pub struct LayerResolver {
 
 /// Notes about the lookups of a layer's templates, besides the answers.
 #[derive(Default)]
-pub struct ResolverNotes(Mutex<TemplateNotes>);
+pub struct ResolverNotes {
+    template: Mutex<TemplateNotes>,
+    reads: Mutex<Vec<StateRead>>,
+    /// Outputs that count as absent, by stack and name.
+    removed: BTreeSet<(String, String)>,
+}
+
+/// A value that a template looked for in the state of another layer.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct StateRead {
+    /// The key of that layer's stack.
+    pub stack: String,
+    /// The name of an output, or the address of a resource.
+    pub name: String,
+    pub is_output: bool,
+    pub is_absent: bool,
+}
 
 /// The same for one template.
 #[derive(Default)]
@@ -35,6 +52,11 @@ pub struct TemplateNotes {
 }
 
 impl ResolverNotes {
+    /// The notes for a render as if states lacked these outputs, given by stack and name.
+    pub fn without_outputs(removed: BTreeSet<(String, String)>) -> ResolverNotes {
+        ResolverNotes { removed, ..ResolverNotes::default() }
+    }
+
     /// The notes since the last call.
     pub fn take(&self) -> TemplateNotes {
         let mut told = self.lock();
@@ -47,8 +69,13 @@ impl ResolverNotes {
         self.lock().cycle.clone()
     }
 
+    /// The values that all templates looked for in states.
+    pub fn list_state_reads(&self) -> Vec<StateRead> {
+        self.reads.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
     fn lock(&self) -> MutexGuard<'_, TemplateNotes> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.template.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -65,12 +92,8 @@ impl LayerResolver {
         layer.map_err(|problem| problem.what)
     }
 
-    /// The result of `find` in the state of the layer that a template refers to.
-    fn find_in_state(
-        &self,
-        target: &LayerReference,
-        find: impl FnOnce(&RemoteStateReader) -> Result<StateValue, StateReadError>,
-    ) -> Result<JinjaAnswer, String> {
+    /// An output or a resource in the state of the layer that a template refers to.
+    fn find_in_state(&self, target: &LayerReference, name: &str, is_output: bool) -> Result<JinjaAnswer, String> {
         let other = self.resolve_layer(target)?;
         if !self.context.reads {
             return Err(NOT_READ.to_owned());
@@ -80,7 +103,17 @@ impl LayerResolver {
             has_layer(context, &other.path) || !self.context.sources.is_folder(&other.path)
         };
         let context = self.context.present.as_ref().filter(here).unwrap_or(&self.context);
-        let found = self.context.states.get(context, &other, &self.chain).and_then(|state| find(&state));
+        let found = self.context.states.get(context, &other, &self.chain);
+        let found = found.and_then(|state| match is_output {
+            true if self.notes.removed.contains(&(other.key(), name.to_owned())) => {
+                Ok(StateValue::Absent(format!("the plan of layer `{}` removes the output `{name}`", other.label())))
+            }
+            true => state.output(name),
+            false => state.resource(name),
+        });
+        let is_absent = matches!(found, Ok(StateValue::Absent(_)));
+        let read = StateRead { stack: other.key(), name: name.to_owned(), is_output, is_absent };
+        self.notes.reads.lock().unwrap_or_else(PoisonError::into_inner).push(read);
         match found {
             Ok(StateValue::Value { value, secrets }) => Ok(self.answer(value, &secrets)),
             Ok(StateValue::Absent(words)) => Ok(JinjaAnswer::Absent(words)),
@@ -129,11 +162,11 @@ impl JinjaResolver for LayerResolver {
     }
 
     fn output(&self, name: &str, target: &LayerReference) -> Result<JinjaAnswer, String> {
-        self.find_in_state(target, |state| state.output(name))
+        self.find_in_state(target, name, true)
     }
 
     fn resource(&self, address: &str, target: &LayerReference) -> Result<JinjaAnswer, String> {
-        self.find_in_state(target, |state| state.resource(address))
+        self.find_in_state(target, address, false)
     }
 
     fn lookup(&self, asked: &NodeLookup) -> Result<JinjaAnswer, String> {

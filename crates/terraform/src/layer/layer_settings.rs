@@ -62,7 +62,12 @@ impl LayerSettingsReader {
         code: &[(String, String)],
     ) -> Result<WorkingFolder> {
         let LayerSettings { workspace, mut inputs } = self.read(layer)?;
-        inputs.needs_variables = code.iter().any(|(name, text)| needs_variables(name, text));
+        for (name, text) in code.iter().filter(|_| !inputs.variables.is_empty()) {
+            let read = if name.ends_with(".json") { hcl::read_init_inputs_json } else { hcl::read_init_inputs };
+            let found = read(FileId::new(name, text.as_str()));
+            inputs.needs_variables |= found.needs_variables;
+            inputs.has_ephemeral |= found.has_ephemeral;
+        }
         // Other backends do not restrict the names of workspaces.
         let code = code.iter().filter(|(_, text)| text.contains("cloud") || text.contains("remote"));
         let backend =
@@ -75,16 +80,6 @@ impl LayerSettingsReader {
         let workspace = WorkspaceChoice::for_backend(&workspace, kind, setting);
         Ok(WorkingFolder { inputs, ..WorkingFolder::new(folder).with_workspace(workspace) })
     }
-}
-
-/// True if a backend or the source of a module in this file has variables.
-fn needs_variables(name: &str, text: &str) -> bool {
-    if !text.contains("var.") && !text.contains("local.") || !text.contains("backend") && !text.contains("module") {
-        return false;
-    }
-    let file = FileId::new(name, text);
-    let inputs = if name.ends_with(".json") { hcl::read_init_inputs_json(file) } else { hcl::read_init_inputs(file) };
-    inputs.needs_variables
 }
 
 /// The code files of a folder, with their texts.

@@ -13,6 +13,7 @@ mod layer_settings;
 mod layer_variables;
 mod linked_sources;
 pub mod lint;
+pub mod lock_file;
 mod node_lookup;
 pub mod output_entries;
 pub mod output_files;
@@ -30,7 +31,7 @@ pub mod variable_levels;
 
 pub use envelope_opener::EnvelopeOpener;
 pub use layer_inspection::{LayerInspection, TemplateDependencies, inspect_layer, to_tree_path};
-pub use layer_resolver::NOT_READ;
+pub use layer_resolver::{NOT_READ, ResolverNotes, StateRead};
 pub use layer_settings::{LayerSettings, LayerSettingsReader};
 pub use layer_variables::{LayerVariable, LayerVariables};
 pub use node_lookup::{NodeLookupResult, NodeLookupSource};
@@ -39,7 +40,8 @@ pub use output_folder::{is_state_file, is_terraform_input};
 pub use remote_state::error_lines;
 pub use render_context::RenderContext;
 pub use render_layer::{
-    BuiltLayer, RenderStage, RenderedLayer, build_layer, render_layer, render_layer_into, render_layers,
+    BuiltLayer, RenderStage, RenderedLayer, build_layer, render_layer, render_layer_into, render_layer_with_notes,
+    render_layers,
 };
 pub use render_settings::RenderSettings;
 pub use source_tree::{SourceEntry, SourceEntryKind, SourceTree};

@@ -3,11 +3,14 @@
 mod copy;
 mod preserved_files;
 mod private_output;
+mod rendered_files;
 
 pub use preserved_files::is_state_file;
 pub use private_output::{fill_private_folder, is_terraform_input};
 
+use super::lock_file::{LOCK_FILE, keep_completions};
 use super::output_entries::{OutputEntries, OutputEntry};
+use rendered_files::RenderedFiles;
 use rustix::fs::{CWD, RenameFlags, renameat_with};
 use std::ffi::OsString;
 use std::fs;
@@ -30,20 +33,14 @@ struct OutputFolder {
 
 /// Replaces the output folder at `path` by one with `entries` and the files that are kept of the old one. `label` names
 /// the layer. A folder with the same content is not replaced, since a shell or Terraform may be using it.
+/// `is_for_terraform` is true if Terraform is started in it next.
 ///
 /// # Errors
 /// A file cannot be read or written. The old folder is unchanged.
-pub fn replace_output_folder(path: &Path, label: &str, entries: OutputEntries) -> Result<()> {
+pub fn replace_output_folder(path: &Path, label: &str, entries: OutputEntries, is_for_terraform: bool) -> Result<()> {
     let place = OutputFolder::acquire(path).map_err(|e| Problem::io("write to", path, &e))?;
-    let written = write_entries(&place.aside, &entries).and_then(|()| {
-        if preserved_files::is_up_to_date(&place.folder, &place.aside) {
-            // If this fails, the next render removes it.
-            let _ = remove_path(&place.aside);
-            return Ok(());
-        }
-        preserved_files::link_preserved(&place.folder, &place.aside, &entries)?;
-        place.swap(&entries).map_err(|e| Problem::io("replace", path, &e).into())
-    });
+    let written = write_entries(&place.aside, &entries)
+        .and_then(|()| place.replace(is_for_terraform).map_err(|e| Problem::io("replace", path, &e).into()));
     if let Err(problems) = written {
         // If this fails, the next render removes it.
         let _ = fs::remove_dir_all(&place.aside);
@@ -84,8 +81,37 @@ impl OutputFolder {
         Ok(place)
     }
 
+    /// Puts the new folder in place of the old one, with the files of the old one that no render wrote.
+    fn replace(&self, is_for_terraform: bool) -> std::io::Result<()> {
+        self.complete_lock_file()?;
+        let files = RenderedFiles::read(&self.folder, &self.aside)?;
+        // If the process dies before the last step, the list has the files of both renders.
+        files.record_both(&self.folder)?;
+        if preserved_files::is_up_to_date(&self.folder, &self.aside, &files) {
+            // If this fails, the next render removes it.
+            let _ = remove_path(&self.aside);
+        } else {
+            preserved_files::link_preserved(&self.folder, &self.aside, &files)?;
+            self.swap(&files)?;
+        }
+        files.record(&self.folder, is_for_terraform)
+    }
+
+    /// Adds to a rendered lock file what `init` has added to the last one.
+    fn complete_lock_file(&self) -> std::io::Result<()> {
+        let [new, old] = [&self.aside, &self.folder].map(|folder| folder.join(LOCK_FILE));
+        let (Ok(rendered), Ok(completed)) = (fs::read_to_string(&new), fs::read_to_string(&old)) else { return Ok(()) };
+        let text = keep_completions(&rendered, &completed);
+        if text == rendered {
+            return Ok(());
+        }
+        fs::set_permissions(&new, fs::Permissions::from_mode(0o600))?;
+        fs::write(&new, text)?;
+        fs::set_permissions(&new, fs::metadata(&old)?.permissions())
+    }
+
     /// Moves the new folder into place, with the mode of the old one.
-    fn swap(&self, entries: &OutputEntries) -> std::io::Result<()> {
+    fn swap(&self, files: &RenderedFiles) -> std::io::Result<()> {
         let mode = match fs::metadata(&self.folder) {
             Ok(old) => old.mode() & 0o7777,
             Err(e) if e.kind() == NotFound => 0o777 & !read_umask(&self.aside)?,
@@ -104,7 +130,7 @@ impl OutputFolder {
         // The new folder is in place. Files that Terraform has written to the old one in the meantime are moved as
         // well.
         for old in [&self.aside, &self.old] {
-            if preserved_files::link_preserved(old, &self.folder, entries).is_ok() {
+            if preserved_files::link_preserved(old, &self.folder, files).is_ok() {
                 // If this fails, the next render removes it.
                 let _ = remove_path(old);
             }

@@ -28,6 +28,8 @@ pub struct RenderContext {
     pub hosts: Option<Arc<dyn NodeLookupSource>>,
     /// Reads the settings for Terraform in the configuration of layers.
     pub settings: LayerSettingsReader,
+    /// True if suil starts Terraform in the folders that it renders.
+    pub is_for_terraform: bool,
     root: PathBuf,
     environments: OnceLock<Result<(Arc<JsonValue>, bool)>>,
     plain: Mutex<HashMap<PathBuf, Result<OpenedVariables>>>,
@@ -90,6 +92,7 @@ impl RenderContext {
             states: Arc::default(),
             present: None,
             reads: true,
+            is_for_terraform: false,
             hosts: None,
             settings: LayerSettingsReader::default(),
             environments: OnceLock::new(),

@@ -41,11 +41,24 @@ pub struct BuiltLayer {
 /// # Errors
 /// All problems of the failed step, at the files of the tree.
 pub fn render_layer(context: &Arc<RenderContext>, layer: &StackLayer) -> Result<RenderedLayer> {
-    let BuiltLayer { entries: pieces, mut warnings, refused, .. } = build_layer(context, layer)?;
+    render_layer_with_notes(context, layer, &Arc::default())
+}
+
+/// The same. `notes` records the lookups of its templates, also if the render fails.
+///
+/// # Errors
+/// As [`render_layer`].
+pub fn render_layer_with_notes(
+    context: &Arc<RenderContext>,
+    layer: &StackLayer,
+    notes: &Arc<ResolverNotes>,
+) -> Result<RenderedLayer> {
+    let built = build_in_chain(context, layer, &LayerChain::new(layer), notes)?;
+    let BuiltLayer { entries: pieces, mut warnings, refused, .. } = built;
     warnings.extend(unread_files::warn_unread_files(context, layer)?);
     linked_sources::check_links(&context.sources, &pieces)?;
     let files = pieces.len();
-    output_folder::replace_output_folder(&layer.output, &layer.label(), pieces)?;
+    output_folder::replace_output_folder(&layer.output, &layer.label(), pieces, context.is_for_terraform)?;
     Ok(RenderedLayer { layer: layer.clone(), files, warnings, refused })
 }
 

@@ -1,40 +1,22 @@
 //! Applies the stacks of a run in order, and does only what was planned.
 
-use super::approved_plan::{ApprovedPlan, ApprovedPlans, PlanTolerance, changed_files_problem, check_approved};
-use super::plan::StackPlan;
-use super::plan_files::PlanMetadata;
-use super::schedule::TaskResult;
+use super::PlanSummary;
+use super::approved_plan::{ApprovedPlan, ApprovedPlans};
+use super::rules::{ApplyFacts, TaskResult, is_done, is_indirect};
 use super::shared_states::refuse_shared_states;
-use super::stack_hook::{self, StackHook};
-use super::stack_run::{PhaseResult, StackRun, is_only_dependent};
-use super::terraform_session::{TerraformFailure, TerraformSession};
+use super::stack_run::{PhaseResult, StackRun};
+use super::stack_status::NewPlan;
+use super::stack_step::{ApplyRecorder, ApplyResult, StackPlan};
 use crate::store::{StackPhase, StackRunMode, StackRunState, StackState};
-use std::collections::BTreeSet;
-use suil_base::core::{Problem, clock, problem::ProblemKind};
-
-/// The first or a later attempt to apply a stack.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum ApplyAttempt {
-    /// It has not been started in this run.
-    First,
-    /// An apply of it was started in this run and did not succeed.
-    Retry,
-}
-
-/// The input for applying one stack.
-struct PreparedStack {
-    /// The metadata of its plan.
-    metadata: PlanMetadata,
-    /// True if there is nothing left to do, because it was applied in the meantime.
-    done: bool,
-}
+use chrono::{DateTime, Utc};
+use suil_base::core::{Problem, clock};
 
 impl StackRun<'_> {
     /// Applies all stacks that are not done yet. It locks them first, and releases the locks at the end.
     ///
     /// # Errors
     /// A lock is held by another run, or the store cannot be written. Then nothing was applied.
-    pub fn apply(&mut self, bases: &ApprovedPlans, again: &BTreeSet<String>) -> Result<(), Problem> {
+    pub fn apply(&mut self, bases: &ApprovedPlans) -> Result<(), Problem> {
         let taken = refuse_shared_states(self.graph, self.set.units.iter().map(|unit| &unit.stack))
             .and_then(|()| self.lock())
             .and_then(|()| self.record_approved_plans(bases))
@@ -45,15 +27,8 @@ impl StackRun<'_> {
             let _ = self.advance(StackRunState::Failed);
             return Err(problem);
         }
-        let done: BTreeSet<usize> = (0..self.set.len())
-            .filter(|at| {
-                matches!(self.status(*at).state(), StackState::Applied | StackState::Noop | StackState::Skipped)
-            })
-            .collect();
-        self.run_stacks(&done, |at| {
-            let taken = if again.contains(self.set.key(at)) { ApplyAttempt::Retry } else { ApplyAttempt::First };
-            self.apply_stack(at, bases.get(self.set.key(at)), taken)
-        });
+        let done = (0..self.set.len()).filter(|at| is_done(self.status(*at).state())).collect();
+        self.run_stacks(&done, |at| self.apply_stack(at, bases.get(self.set.key(at))));
         self.conclude()
     }
 
@@ -65,12 +40,11 @@ impl StackRun<'_> {
             self.unlock();
             return Ok(());
         }
-        let well = |state| matches!(state, StackState::Applied | StackState::Noop | StackState::Skipped);
         // For `resume`, a stack is done only if the store says so.
         let recorded = stands
             .iter()
             .all(|status| !status.unrecorded || self.store.put_stacks(std::slice::from_ref(&status.row)).is_ok());
-        let state = if recorded && stands.iter().all(|status| well(status.state())) {
+        let state = if recorded && stands.iter().all(|status| is_done(status.state())) {
             StackRunState::Applied
         } else {
             StackRunState::Failed
@@ -85,112 +59,58 @@ impl StackRun<'_> {
         if self.run.mode == StackRunMode::Destroy { StackPhase::Destroy } else { StackPhase::Apply }
     }
 
-    fn apply_stack(&self, at: usize, approved: Option<&ApprovedPlan>, taken: ApplyAttempt) -> TaskResult {
-        let started = clock::now();
-        match self.holds_locks() {
-            Ok(true) => {}
-            Ok(false) => return TaskResult::NotStarted,
-            Err(problem) => {
-                self.fail(at, StackPhase::Plan, started, problem.into());
-                return TaskResult::Failed;
+    fn apply_stack(&self, at: usize, approved: Option<&ApprovedPlan>) -> TaskResult {
+        let never = ApprovedPlan::default();
+        let approved = approved.unwrap_or(&never);
+        let recorder = StackRecorder { run: self, at, started: clock::now(), is_retry: approved.was_attempted };
+        let apply = || {
+            if !self.holds_locks()? {
+                return Ok(ApplyResult::NotStarted);
             }
-        }
-        let never = || ApprovedPlan { summary: None, metadata: None, unknown: Vec::new(), run: self.run.id.clone() };
-        let approved = approved.cloned().unwrap_or_else(never);
-        let ready =
-            self.with_session(at, |session| self.prepare_stack(at, session, &approved, taken)).and_then(|ready| ready);
-        let ready = match ready {
-            Ok(ready) => ready,
-            Err(failure) => {
-                // The next `resume` must know that an apply was started.
-                let phase = if taken == ApplyAttempt::Retry { self.phase() } else { StackPhase::Plan };
-                self.fail(at, phase, started, failure);
-                return TaskResult::Failed;
-            }
+            let facts = self.list_facts(at, approved)?;
+            self.observer.phase(self.set.key(at), "preparing");
+            self.with_step(at, |step| step.apply(approved, facts, &recorder))
         };
-        let empty = ready.metadata.summary.is_empty();
-        let quiet = empty && (is_only_dependent(&self.status(at).row) || self.run.mode == StackRunMode::Destroy);
-        if quiet && taken == ApplyAttempt::First {
-            let told = PhaseResult { summary: Some(&ready.metadata.summary), ..PhaseResult::since(started) };
-            self.record_phase(at, self.phase(), StackState::Noop, told);
-            let _ = self.discard(at, clock::now());
-            return TaskResult::Done;
-        }
-        if ready.done {
-            let told = PhaseResult { summary: Some(&ready.metadata.summary), ..PhaseResult::since(started) };
-            self.update_status(at, |status| status.changed = true);
-            self.record_phase(at, self.phase(), StackState::Applied, told);
-            let _ = self.discard(at, clock::now());
-            return TaskResult::Done;
-        }
-        self.run_apply(at, started, &ready.metadata)
+        let (phase, failure) = match apply().unwrap_or_else(ApplyResult::Refused) {
+            ApplyResult::NotStarted => return TaskResult::NotStarted,
+            ApplyResult::Nothing => {
+                let empty = PlanSummary::default();
+                let result = PhaseResult { summary: Some(&empty), ..PhaseResult::since(recorder.started) };
+                self.record_phase(at, self.phase(), StackState::Noop, result);
+                return TaskResult::Done;
+            }
+            ApplyResult::Applied { output, problems } => {
+                self.update_status(at, |status| {
+                    status.output = output;
+                    status.add_problems(problems);
+                });
+                return TaskResult::Done;
+            }
+            ApplyResult::NeedsApproval(made, problem) => {
+                let new = NewPlan { text: self.choose_text(at, &made).to_owned(), summary: made.metadata.summary };
+                self.update_status(at, |status| status.new_plan = Some(new));
+                (StackPhase::Plan, (*problem).into())
+            }
+            // The next `resume` must know that an apply was started.
+            ApplyResult::Refused(failure) if !approved.was_attempted => (StackPhase::Plan, failure),
+            ApplyResult::Refused(failure) | ApplyResult::Failed(failure) => (self.phase(), failure),
+        };
+        self.fail(at, phase, recorder.started, failure);
+        TaskResult::Failed
     }
 
-    /// Returns a plan that may be applied now: the saved one, or a new one with no additional changes.
-    fn prepare_stack(
-        &self,
-        at: usize,
-        session: &TerraformSession<'_>,
-        approved: &ApprovedPlan,
-        taken: ApplyAttempt,
-    ) -> Result<PreparedStack, TerraformFailure> {
-        session.check_state_is_saved()?;
-        let key = session.stack.key();
-        let before_changed = self.run.mode != StackRunMode::Destroy
-            && self.set.order.before(at).iter().any(|before| self.status(*before).changed);
-        if let (Some(metadata), false, ApplyAttempt::First) = (&approved.metadata, before_changed, taken) {
-            self.observer.phase(key, "preparing");
-            session.render()?;
-            session.prepare(super::TerraformPurpose::Plan, false)?;
-            // The files may have changed since the preconditions were checked.
-            if session.digest_inputs()? == metadata.tree {
-                self.check_plan_file(at, metadata)?;
-                return Ok(PreparedStack { metadata: metadata.clone(), done: false });
-            }
-            if !self.replans_changed {
-                return Err(changed_files_problem(key).into());
-            }
-        }
-        if let Some((_, metadata)) = self.find_plan_files(at)?.filter(|_| !self.replans_changed) {
-            // The new plan must be made from the same files as the one that the user saw.
-            session.render()?;
-            if session.stack.layer.is_none() && session.digest_inputs()? != metadata.tree {
-                return Err(changed_files_problem(key).into());
-            }
-        }
-        self.observer.phase(key, "planning");
-        let started = clock::now();
-        // It must stay recorded that an apply was started, even if suil is killed.
-        let again = taken == ApplyAttempt::Retry;
-        self.set_state(at, if again { StackState::Applying } else { StackState::Planning })?;
-        let made = self.make_plan(at)?;
-        if let Some(problem) = made.absent {
-            return Err(problem.kind(ProblemKind::Refused).into());
-        }
-        let measure = match (taken, before_changed) {
-            (ApplyAttempt::Retry, _) => PlanTolerance::Resumed,
-            (ApplyAttempt::First, true) => PlanTolerance::Less,
-            // With unknown inputs, the plan may have shown more changes than necessary.
-            (ApplyAttempt::First, false) if !approved.unknown.is_empty() => PlanTolerance::Less,
-            (ApplyAttempt::First, false) => PlanTolerance::Same,
-        };
-        let held = check_new_plan(key, &made, approved, measure);
-        if let Err(problem) = held {
-            self.discard(at, clock::now())?;
-            return Err(problem.into());
-        }
-        self.record_plan(at, started, &made, again.then_some(StackState::Applying));
-        let done = again && made.metadata.summary.is_empty() && !made.planned.differs;
-        Ok(PreparedStack { metadata: made.metadata, done })
-    }
-
-    /// Checks that the plan file matches its metadata.
-    fn check_plan_file(&self, at: usize, metadata: &PlanMetadata) -> Result<(), Problem> {
-        if self.own_plan_files(at).is_whole(metadata)? {
-            return Ok(());
-        }
-        let what = format!("the plan file of stack `{}` was changed after the plan", self.set.key(at));
-        Err(Problem::new(what).help("plan the stack again").kind(ProblemKind::Refused))
+    /// What the rules need to know about a stack whose dependencies are done.
+    fn list_facts(&self, at: usize, approved: &ApprovedPlan) -> Result<ApplyFacts, Problem> {
+        let destroys = self.run.mode == StackRunMode::Destroy;
+        let follows_change = !destroys && self.set.order.before(at).iter().any(|before| self.status(*before).changed);
+        Ok(ApplyFacts {
+            is_empty: !approved.changes_outputs && approved.summary.as_ref().is_some_and(PlanSummary::is_empty),
+            is_provisional: !approved.unknown.is_empty(),
+            is_indirect: destroys || is_indirect(&self.status(at).row),
+            is_outdated: approved.is_outdated || follows_change || self.is_outdated(at, approved)?,
+            was_attempted: approved.was_attempted,
+            has_plan_file: approved.metadata.is_some(),
+        })
     }
 
     /// Copies the approved plans to this run, so that it is always known what each stack may do, even without its plan
@@ -203,76 +123,51 @@ impl StackRun<'_> {
                 continue;
             };
             let text = self.store.plan_text(&approved.run, &status.row.stack, StackPhase::Plan)?;
+            let text = text.or_else(|| approved.summary.as_ref().map(|_| String::new()));
             let file =
-                approved.metadata.as_ref().map(|_| self.environment.relative_path(&self.shared_plan_files(at).plan()));
+                approved.metadata.as_ref().map(|_| self.environment.relative_path(&self.plan_files(at).shared.plan()));
             let told = PhaseResult {
                 summary: approved.summary.as_ref(),
                 unknown: &approved.unknown,
                 digest: approved.metadata.as_ref().map(|card| card.plan.as_str()),
                 file: file.as_deref(),
                 text: text.as_deref(),
-                ..PhaseResult::since(clock::now())
+                ..PhaseResult::since(approved.made.unwrap_or_else(clock::now))
             };
             self.store.put_outcome(&status.row, &told.outcome(&self.run.id, &status.row.stack, StackPhase::Plan))?;
         }
         Ok(())
     }
-
-    fn run_apply(&self, at: usize, started: chrono::DateTime<chrono::Utc>, metadata: &PlanMetadata) -> TaskResult {
-        let plan_files = self.own_plan_files(at);
-        let ready = self.with_session(at, |session| {
-            stack_hook::run_hook(session, &self.run.id, StackHook::PreApply, Some(&plan_files))?;
-            if self.environment.cancellation.is_requested() {
-                let key = session.stack.key();
-                let problem = Problem::new(format!("stack `{key}` was not applied")).kind(ProblemKind::Interrupted);
-                return Err(TerraformFailure { interrupted: true, ..TerraformFailure::from(problem) });
-            }
-            // The hook, or another process while it ran, may have changed the file.
-            self.check_plan_file(at, metadata)?;
-            // From here on, a resumed run must ask Terraform about the progress.
-            Ok(self.begin_apply(at)?)
-        });
-        let applied = match ready.and_then(|ready| ready) {
-            Ok(false) => return TaskResult::NotStarted,
-            Ok(true) => self.with_session(at, |session| {
-                self.observer.phase(session.stack.key(), "applying");
-                session.apply(&plan_files.plan())
-            }),
-            Err(failure) => Err(failure),
-        };
-        let ended = clock::now();
-        match applied.and_then(|applied| applied) {
-            Ok(_) => {
-                let told = PhaseResult { summary: Some(&metadata.summary), ..PhaseResult::since(started) };
-                self.update_status(at, |status| status.changed = !metadata.summary.is_empty());
-                self.record_phase(at, self.phase(), StackState::Applied, told);
-            }
-            Err(failure) => {
-                self.fail(at, self.phase(), started, failure);
-                return TaskResult::Failed;
-            }
-        }
-        let after = self.with_session(at, |session| {
-            stack_hook::run_hook(session, &self.run.id, StackHook::PostApply, Some(&plan_files))
-        });
-        if let Err(failure) = after.and_then(|after| after) {
-            let problem = (*failure.problem).note("the stack was applied");
-            self.update_status(at, |status| status.problems.push(problem));
-        }
-        if let Err(problem) = self.discard(at, ended) {
-            self.add_problem(problem.kind(ProblemKind::Warning));
-        }
-        TaskResult::Done
-    }
 }
 
-/// Checks a new plan against the approved one.
-fn check_new_plan(key: &str, made: &StackPlan, approved: &ApprovedPlan, measure: PlanTolerance) -> Result<(), Problem> {
-    if made.metadata.is_provisional() {
-        let problem = Problem::new(format!("stack `{key}` cannot be applied: some of its inputs are not known"));
-        let problem =
-            made.metadata.unknown.iter().fold(problem, |problem, value| problem.note(format!("unknown: {value}")));
-        return Err(problem.help("apply the stacks that they come from first").kind(ProblemKind::Refused));
+/// Writes the steps of one stack's apply to the store.
+struct StackRecorder<'a> {
+    run: &'a StackRun<'a>,
+    at: usize,
+    started: DateTime<Utc>,
+    /// True if an apply was started before. That must stay recorded, even if suil is killed.
+    is_retry: bool,
+}
+
+impl ApplyRecorder for StackRecorder<'_> {
+    fn begin_plan(&self) -> Result<(), Problem> {
+        self.run.observer.phase(self.run.set.key(self.at), "planning");
+        self.run.set_state(self.at, if self.is_retry { StackState::Applying } else { StackState::Planning })
     }
-    check_approved(key, &made.metadata.summary, approved, measure)
+
+    fn record_plan(&self, plan: &StackPlan) {
+        self.run.update_status(self.at, |status| status.is_planned_again = true);
+        self.run.record_plan(self.at, self.started, plan, self.is_retry.then_some(StackState::Applying));
+    }
+
+    fn begin_apply(&self) -> Result<bool, Problem> {
+        self.run.observer.phase(self.run.set.key(self.at), "applying");
+        self.run.begin_apply(self.at)
+    }
+
+    fn record_apply(&self, summary: &PlanSummary) {
+        self.run.update_status(self.at, |status| status.changed = self.is_retry || !summary.is_empty());
+        let result = PhaseResult { summary: Some(summary), ..PhaseResult::since(self.started) };
+        self.run.record_phase(self.at, self.run.phase(), StackState::Applied, result);
+    }
 }

@@ -1,9 +1,15 @@
 //! Checks all preconditions of an apply and reports every violation together.
 
 use super::plan_files::{PlanFiles, PlanMetadata};
+use super::rules::PlanTolerance;
 use super::stack_run::StackRun;
-use super::{PlanSummary, StackEnvironment};
-use crate::store::{StackCheck, StackCheckState, StackOutcome, StackPhase, StackRunFilter, StackRunRow, StackState};
+use super::{PlanSummary, StackEnvironment, TerraformStack};
+use crate::graph::Edge;
+use crate::store::{
+    StackCheck, StackCheckState, StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow, StackRunState,
+    StackState,
+};
+use chrono::{DateTime, Utc};
 use std::collections::BTreeMap;
 use suil_base::core::{
     Problem, Problems,
@@ -14,16 +20,48 @@ use suil_base::core::{
 const LATER: u32 = 50;
 
 /// The plan that the user saw for a stack. An apply may do this and nothing else.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Debug, Default)]
 pub struct ApprovedPlan {
     /// The plan; `None` if it could not be made before other stacks are applied.
     pub summary: Option<PlanSummary>,
+    /// True if it changes outputs that `summary` does not name. The store has only their number.
+    pub changes_outputs: bool,
     /// The metadata of its plan file, if that can be applied unchanged.
     pub metadata: Option<PlanMetadata>,
     /// Inputs that were unknown when the plan was made.
     pub unknown: Vec<String>,
     /// The run that made the plan.
     pub run: String,
+    /// When that run began the plan.
+    pub made: Option<DateTime<Utc>>,
+    /// True if the caller knows that a dependency has changed since.
+    pub is_outdated: bool,
+    /// True if an apply of it was started, and did not succeed.
+    pub was_attempted: bool,
+    /// True if the stack is planned again, not refused, if its files have changed.
+    pub accepts_edits: bool,
+}
+
+impl ApprovedPlan {
+    /// A plan of which only a result is left. Its `text` must be set if the plan was made.
+    pub fn from_outcome(outcome: &StackOutcome) -> ApprovedPlan {
+        let StackOutcome { addresses, unknown, run, started, .. } = outcome.clone();
+        let is_planned = unknown.is_empty() || outcome.text.is_some() || addresses != Default::default();
+        let summary = is_planned.then(|| PlanSummary { addresses, ..PlanSummary::default() });
+        let changes_outputs = outcome.summary.output_changes > 0;
+        ApprovedPlan { summary, changes_outputs, unknown, run, made: Some(started), ..ApprovedPlan::default() }
+    }
+}
+
+/// What a caller knows about a stack's plan from a store of its own.
+#[derive(Clone, Debug, Default)]
+pub struct PlanHistory {
+    /// The plan that was shown. Without it, the plan files of the tree count.
+    pub shown: Option<ApprovedPlan>,
+    /// As in [`ApprovedPlan`].
+    pub is_outdated: bool,
+    pub was_attempted: bool,
+    pub accepts_edits: bool,
 }
 
 /// The approved plans, by stack.
@@ -35,6 +73,12 @@ pub struct MissingApproval {
     pub problems: Problems,
     /// True if only a new plan is missing: no plan is damaged, and no check and no lock prevents the apply.
     pub needs_plan_only: bool,
+}
+
+impl From<Problem> for MissingApproval {
+    fn from(problem: Problem) -> MissingApproval {
+        MissingApproval { problems: vec![problem], needs_plan_only: false }
+    }
 }
 
 impl From<MissingApproval> for Problems {
@@ -67,11 +111,9 @@ impl StackRun<'_> {
                     problems.extend(self.failed_checks(at, &approved.run));
                     bases.insert(status.row.stack, approved);
                 }
-                Err(problem) => {
-                    let key = &status.row.stack;
-                    let solvable = [not_planned_problem(self.environment, key), changed_files_problem(key)];
-                    unplanned += usize::from(solvable.contains(&problem));
-                    problems.push(problem);
+                Err(missing) => {
+                    unplanned += usize::from(missing.needs_plan_only);
+                    problems.extend(missing.problems);
                 }
             }
         }
@@ -96,52 +138,81 @@ impl StackRun<'_> {
     }
 
     /// The plan of a stack for the commit of the run.
-    pub(super) fn find_approved_plan(&self, at: usize, from_plan: bool) -> Result<ApprovedPlan, Problem> {
-        let key = self.set.key(at);
-        let Some((plan_files, metadata)) = self.find_plan_files(at)? else {
-            return match self.last_valid_plan(key)? {
-                Some(outcome) => {
-                    self.check_unknown_inputs(at, &outcome.unknown)?;
-                    let summary = to_plan_summary(&outcome);
-                    Ok(ApprovedPlan { summary, metadata: None, unknown: outcome.unknown, run: outcome.run })
-                }
-                None => Err(not_planned_problem(self.environment, key)),
-            };
+    pub(super) fn find_approved_plan(&self, at: usize, from_plan: bool) -> Result<ApprovedPlan, MissingApproval> {
+        let history = self.histories.get(self.set.key(at)).cloned().unwrap_or_default();
+        let PlanHistory { shown, is_outdated, was_attempted, accepts_edits } = history;
+        let found = shown.map_or_else(|| self.find_saved_plan(at, from_plan, accepts_edits), Ok)?;
+        let approved = ApprovedPlan { is_outdated, was_attempted, accepts_edits, ..found };
+        // The stacks that a provisional plan waited for may have been applied by another run.
+        if !approved.unknown.is_empty() && !is_outdated && !self.is_outdated(at, &approved)? {
+            self.check_unknown_inputs(at, &approved.unknown)?;
+        }
+        Ok(approved)
+    }
+
+    fn find_saved_plan(
+        &self,
+        at: usize,
+        from_plan: bool,
+        accepts_edits: bool,
+    ) -> Result<ApprovedPlan, MissingApproval> {
+        let (key, files) = (self.set.key(at), self.plan_files(at));
+        let needs_plan = |problem| MissingApproval { problems: vec![problem], needs_plan_only: true };
+        let Some((plan_files, metadata)) = files.find()? else {
+            let outcome =
+                self.last_valid_plan(key)?.ok_or_else(|| needs_plan(not_planned_problem(self.environment, key)))?;
+            return Ok(self.restore_outcome(&outcome)?);
         };
-        if metadata.is_provisional() {
-            self.check_unknown_inputs(at, &metadata.unknown)?;
-            let summary = metadata.planned_summary().cloned();
-            return Ok(ApprovedPlan { summary, metadata: None, unknown: metadata.unknown, run: metadata.run });
-        }
-        let tree = self.with_session(at, |session| session.digest_inputs()).map_err(|failure| *failure.problem)??;
-        let layer = self.set.units.get(at).is_some_and(|stack| stack.layer.is_some());
+        let made = || DateTime::parse_from_rfc3339(&metadata.made).ok().map(|made| made.to_utc());
+        let approved = ApprovedPlan {
+            summary: metadata.planned_summary().cloned(),
+            unknown: metadata.unknown.clone(),
+            run: metadata.run.clone(),
+            made: metadata.begun.map_or_else(made, DateTime::from_timestamp_millis),
+            ..ApprovedPlan::default()
+        };
         // The output folder of a layer is rendered again before the apply, and compared with the metadata then.
-        if tree != metadata.tree && !layer {
-            if !self.replans_changed {
-                return Err(changed_files_problem(key));
-            }
-            let summary = Some(metadata.summary);
-            return Ok(ApprovedPlan { summary, metadata: None, unknown: Vec::new(), run: metadata.run });
+        let edit = self.with_session(at, |session| match session.stack.layer {
+            Some(_) => Ok(None),
+            None => session.find_edit(&metadata),
+        });
+        match edit.map_err(|failure| *failure.problem)?? {
+            Some(problem) if !accepts_edits => return Err(needs_plan(problem)),
+            None if !metadata.is_provisional() && plan_files.has_plan() => {}
+            _ => return Ok(approved),
         }
-        if plan_files.has_plan() && !plan_files.is_whole(&metadata)? {
+        if !plan_files.is_whole(&metadata)? {
             let problem = Problem::new(format!("the plan file of stack `{key}` was changed after the plan"));
-            return Err(problem
-                .note(format!("it is `{}`", self.environment.relative_path(&plan_files.plan())))
-                .help("plan the stack again")
-                .kind(ProblemKind::Refused));
+            let problem = problem.note(format!("it is `{}`", self.environment.relative_path(&plan_files.plan())));
+            return Err(problem.help("plan the stack again").kind(ProblemKind::Refused).into());
         }
-        let usable = from_plan && plan_files.has_plan();
-        if usable {
-            self.copy_to_run(at, &plan_files, &metadata)?;
+        if from_plan {
+            self.copy_to_run(at, plan_files, &metadata)?;
         }
-        let summary = Some(metadata.summary.clone());
-        let run = metadata.run.clone();
-        Ok(ApprovedPlan { summary, metadata: usable.then_some(metadata), unknown: Vec::new(), run })
+        Ok(ApprovedPlan { metadata: from_plan.then_some(metadata), ..approved })
+    }
+
+    /// The approved plan for a result in the store.
+    pub(super) fn restore_outcome(&self, outcome: &StackOutcome) -> Result<ApprovedPlan, Problem> {
+        let text = self.store.plan_text(&outcome.run, &outcome.stack, StackPhase::Plan)?;
+        Ok(ApprovedPlan::from_outcome(&StackOutcome { text, ..outcome.clone() }))
+    }
+
+    /// True if the store knows of a change of one of a stack's dependencies since its plan, in this run or another one.
+    pub(super) fn is_outdated(&self, at: usize, approved: &ApprovedPlan) -> Result<bool, Problem> {
+        let Some(made) = approved.made.filter(|_| self.run.mode != StackRunMode::Destroy) else { return Ok(false) };
+        let is_dependency = |edge: &&Edge| edge.kind.orders() && edge.from.key == self.set.key(at);
+        for edge in self.graph.edges.iter().chain(&self.graph.unordered_reads).filter(is_dependency) {
+            if self.store.has_changed_since(&self.run.repo, &edge.to.key, made)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Copies a plan that will be applied to this run's own files.
     fn copy_to_run(&self, at: usize, found: &PlanFiles, metadata: &PlanMetadata) -> Result<(), Problem> {
-        let own = self.own_plan_files(at);
+        let own = self.plan_files(at).own;
         if *found == own {
             return Ok(());
         }
@@ -165,8 +236,11 @@ impl StackRun<'_> {
         let Some(outcome) = last(StackPhase::Plan)? else { return Ok(None) };
         let used = [last(StackPhase::Apply)?, last(StackPhase::Destroy)?];
         let used = used.iter().flatten().any(|after| after.ended >= outcome.ended);
-        let same =
-            |run: StackRunRow| run.commit.is_some() && run.commit == self.run.commit && run.tree == self.run.tree;
+        let same = |run: StackRunRow| {
+            run.state != StackRunState::Superseded
+                && run.commit.is_some()
+                && (&run.commit, &run.tree) == (&self.run.commit, &self.run.tree)
+        };
         let same = !used && outcome.error.is_none() && self.store.run(&outcome.run)?.is_some_and(same);
         Ok(Some(outcome).filter(|_| same))
     }
@@ -237,12 +311,6 @@ impl StackRun<'_> {
     }
 }
 
-/// The summary of an approved plan in the store; `None` if unknown inputs prevented it.
-pub(super) fn to_plan_summary(outcome: &StackOutcome) -> Option<PlanSummary> {
-    let never = !outcome.unknown.is_empty() && outcome.addresses == Default::default();
-    (!never).then(|| PlanSummary { addresses: outcome.addresses.clone(), ..PlanSummary::default() })
-}
-
 fn not_planned_problem(environment: &StackEnvironment, key: &str) -> Problem {
     let at = match &environment.sha {
         Some(sha) => format!("for commit {}", sha.get(..12).unwrap_or(sha)),
@@ -254,21 +322,10 @@ fn not_planned_problem(environment: &StackEnvironment, key: &str) -> Problem {
 }
 
 /// The problem of a stack whose files changed after it was planned.
-pub(super) fn changed_files_problem(key: &str) -> Problem {
-    Problem::new(format!("the files of stack `{key}` changed after it was planned"))
+pub(super) fn changed_files_problem(stack: &TerraformStack) -> Problem {
+    Problem::new(format!("the files of {} changed after it was planned", stack.title))
         .help("plan it again")
         .kind(ProblemKind::Refused)
-}
-
-/// How a new plan may differ from the approved one.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum PlanTolerance {
-    /// It must affect the same addresses.
-    Same,
-    /// Its dependencies were applied in the meantime, so it may do less.
-    Less,
-    /// An apply was started, so it may do less, and incomplete new resources may be replaced.
-    Resumed,
 }
 
 /// Checks a new plan against the approved one.
@@ -343,7 +400,7 @@ mod tests {
             let addresses = ChangedAddresses { forgets, ..ChangedAddresses::default() };
             PlanSummary { addresses, ..PlanSummary::default() }
         };
-        let approve = |summary| ApprovedPlan { summary, metadata: None, unknown: Vec::new(), run: String::new() };
+        let approve = |summary| ApprovedPlan { summary, ..ApprovedPlan::default() };
         let changed = approve(Some(summary(&[], &["a"], &[])));
         for (fresh, approved, well) in [
             (forget(&["a"]), approve(Some(forget(&["a"]))), true),
@@ -357,12 +414,7 @@ mod tests {
 
     #[test]
     fn a_new_plan_does_what_was_shown_or_less() {
-        let approved = ApprovedPlan {
-            summary: Some(summary(&["a"], &["b"], &["c"])),
-            metadata: None,
-            unknown: Vec::new(),
-            run: String::new(),
-        };
+        let approved = ApprovedPlan { summary: Some(summary(&["a"], &["b"], &["c"])), ..ApprovedPlan::default() };
         for (fresh, measure, well) in [
             (summary(&["a"], &["b"], &["c"]), PlanTolerance::Same, true),
             (summary(&[], &["b"], &[]), PlanTolerance::Same, false),
@@ -375,7 +427,7 @@ mod tests {
         ] {
             assert_eq!(check_approved("s", &fresh, &approved, measure).is_ok(), well, "{fresh:?} {measure:?}");
         }
-        let never = ApprovedPlan { summary: None, metadata: None, unknown: Vec::new(), run: String::new() };
+        let never = ApprovedPlan::default();
         assert!(check_approved("s", &summary(&["a"], &["b"], &[]), &never, PlanTolerance::Same).is_ok());
         let refused =
             check_approved("s", &summary(&[], &[], &["c"]), &never, PlanTolerance::Same).expect_err("refused");

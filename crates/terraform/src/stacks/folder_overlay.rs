@@ -1,61 +1,54 @@
-//! A temporary copy of the tree in which one folder can be changed. Everything else consists of symlinks, so that all
+//! A temporary copy of the repository in which some folders can be changed. Everything else consists of symlinks, so that all
 //! paths in the code are valid.
 
 use std::fs;
 use std::os::unix::fs::symlink;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use suil_base::core::{Problem, file};
 
 /// The copy. It is removed when this value is dropped; the files behind the symlinks are not.
 #[derive(Debug)]
 pub struct FolderOverlay {
+    /// The folder that is copied.
+    root: PathBuf,
     top: PathBuf,
     /// The folder that can be changed.
     pub folder: PathBuf,
 }
 
 impl FolderOverlay {
-    /// Creates a copy of the tree at `root` in `top`. In it, `folder` is a real folder with symlinks to its files.
+    /// Creates a copy of `root` in `top`. In it, `folder` is a real folder with symlinks to its files.
     ///
     /// # Errors
     /// `folder` is not below `root`, or a symlink cannot be created.
     pub fn new(root: &Path, folder: &Path, top: &Path) -> Result<FolderOverlay, Problem> {
-        let below = folder
-            .strip_prefix(root)
-            .map_err(|_| Problem::new(format!("`{}` is not below `{}`", folder.display(), root.display())))?;
         let _ = fs::remove_dir_all(top);
         file::ensure_private_folder(top)?;
-        let mirror = FolderOverlay { top: top.to_owned(), folder: top.join(below) };
-        let (mut from, mut to) = (root.to_owned(), top.to_owned());
-        for part in below.components() {
-            let Component::Normal(name) = part else { continue };
-            link_entries(&from, &to, Some(Path::new(name)))?;
-            from.push(name);
-            to.push(name);
-            fs::create_dir(&to).map_err(|e| Problem::io("make folder", &to, &e))?;
-        }
-        link_entries(&from, &to, None)?;
-        Ok(mirror)
+        let mut overlay = FolderOverlay { root: root.to_owned(), top: top.to_owned(), folder: PathBuf::new() };
+        link_entries(root, top)?;
+        overlay.folder = overlay.open_folder(folder)?;
+        Ok(overlay)
     }
 
-    /// Makes another folder of the tree at `root` changeable, and returns its path in the copy.
+    /// Makes another folder changeable, and returns its path in the copy.
     ///
     /// # Errors
-    /// It is not below `root`, it is behind a symlink, or a symlink cannot be created.
-    pub fn open_folder(&self, root: &Path, folder: &Path) -> Result<PathBuf, Problem> {
+    /// It is not below the folder that is copied, or a symlink cannot be created.
+    pub fn open_folder(&self, folder: &Path) -> Result<PathBuf, Problem> {
+        let root = &self.root;
         let refuse = || Problem::new(format!("`{}` is not a folder below `{}`", folder.display(), root.display()));
         let below = folder.strip_prefix(root).map_err(|_| refuse())?;
         let (mut from, mut to) = (root.to_owned(), self.top.clone());
         for name in below.components() {
             from.push(name);
             to.push(name);
-            if from.is_symlink() || !from.is_dir() {
+            if !from.is_dir() {
                 return Err(refuse());
             }
-            if to.is_symlink() {
-                fs::remove_file(&to).map_err(|e| Problem::io("remove", &to, &e))?;
+            if to.is_symlink() || !to.exists() {
+                let _ = fs::remove_file(&to);
                 fs::create_dir(&to).map_err(|e| Problem::io("make folder", &to, &e))?;
-                link_entries(&from, &to, None)?;
+                link_entries(&from, &to)?;
             }
         }
         Ok(to)
@@ -79,13 +72,13 @@ impl Drop for FolderOverlay {
     }
 }
 
-/// Creates symlinks in `to` for all entries of `from`, except `left` and `.suil`.
-fn link_entries(from: &Path, to: &Path, left: Option<&Path>) -> Result<(), Problem> {
+/// Creates symlinks in `to` for all entries of `from`, except `.suil`.
+fn link_entries(from: &Path, to: &Path) -> Result<(), Problem> {
     let failed = |e: std::io::Error| Problem::io("list", from, &e);
     for entry in fs::read_dir(from).map_err(failed)? {
         let entry = entry.map_err(failed)?;
         let name = entry.file_name();
-        if left == Some(Path::new(&name)) || name == ".suil" {
+        if name == ".suil" {
             continue;
         }
         let link = to.join(&name);
@@ -114,7 +107,7 @@ mod tests {
         assert!(!top.join(".suil").exists());
         FolderOverlay::put(&mirror.folder, "main.tf", "other").expect("written");
         assert_eq!(read("main.tf"), "other");
-        let module = mirror.open_folder(root, &root.join("m")).expect("a folder");
+        let module = mirror.open_folder(&root.join("m")).expect("a folder");
         FolderOverlay::put(&module, "main.tf", "new").expect("written");
         assert_eq!([read("../../m/main.tf"), read("../b/main.tf")], ["new", "b"]);
         assert_eq!(fs::read_to_string(root.join("m/main.tf")).expect("a file"), "m");

@@ -1,8 +1,9 @@
-//! Decides when `terraform init` may run: once for each stack as long as its inputs are the same, and never two at once
-//! that fill the same plugin cache.
+//! Decides when `terraform init` runs: once for each stack as long as its inputs are the same, and never two at once that
+//! would download the same provider.
 
-use super::{StackEnvironment, TerraformStack};
-use crate::hcl::{self, RemoteStateCode};
+use super::{StackEnvironment, TerraformStack, plugin_cache};
+use crate::hcl::{self, InitInputs, RemoteStateCode};
+use crate::layer::lock_file::{LOCK_FILE, read_locked_providers};
 use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
 use std::os::unix::fs::OpenOptionsExt;
@@ -14,7 +15,8 @@ use suil_base::core::{
     problem::ProblemKind,
 };
 
-/// The parts of a stack's code that affect `init`.
+/// The parts of a stack's code that affect `init` and the other starts of Terraform.
+#[derive(Default)]
 pub struct InitRequirements {
     /// The digest of all inputs of `init`.
     digest: String,
@@ -22,6 +24,9 @@ pub struct InitRequirements {
     pub far: bool,
     /// True if `init` and the commands that use the state need the values of variables.
     pub needs_variables: bool,
+    pub has_ephemeral: bool,
+    /// The folders whose code uses the provider `archive`, which writes files during a plan.
+    archive_folders: BTreeSet<PathBuf>,
     /// The providers to download, by the first part of resource types, without those built into Terraform.
     providers: BTreeSet<String>,
     /// The remote states that the code reads, each with its file. This includes local modules.
@@ -36,25 +41,14 @@ impl InitRequirements {
     /// # Errors
     /// A file cannot be read.
     pub fn read(stack: &TerraformStack) -> Result<InitRequirements, Problem> {
-        let mut needs = InitRequirements {
-            digest: String::new(),
-            far: false,
-            needs_variables: false,
-            providers: BTreeSet::new(),
-            states: Vec::new(),
-            reads: BTreeSet::new(),
-        };
-        let mut lines: Vec<String> = stack.backend().to_vec();
+        let mut needs = InitRequirements::default();
+        let mut lines: Vec<String> = stack.inputs.backend.clone();
         lines.push(stack.tool.program.display().to_string());
-        for entry in stack.backend().iter().filter(|entry| !entry.contains('=')) {
-            lines.push(fs::read(entry).map_or_else(|_| String::new(), |bytes| digest::sha256(&bytes)));
-        }
+        lines.extend(stack.inputs.backend.iter().filter(|entry| !entry.contains('=')).map(digest_file));
         for folder in stack.parts.iter().filter(|part| part.is_dir()) {
-            for path in list_code_files(folder)? {
-                let text = file::read_text(&path).map_err(|e| Problem::io("read", &path, &e))?;
-                let json = path.extension().is_some_and(|extension| extension == "json");
-                let id = FileId::new(&path, text.as_str());
-                let setup = if json { hcl::read_init_inputs_json(id) } else { hcl::read_init_inputs(id) };
+            for (path, setup) in read_code(folder)? {
+                needs.archive_folders.extend(setup.providers.contains("archive").then(|| folder.clone()));
+                needs.has_ephemeral |= setup.has_ephemeral;
                 lines.extend(setup.texts);
                 lines.extend(setup.providers.iter().cloned());
                 needs.providers.extend(setup.providers);
@@ -65,8 +59,7 @@ impl InitRequirements {
             }
         }
         if needs.needs_variables {
-            let digest = |path| fs::read(path).map_or_else(|_| String::new(), |bytes| digest::sha256(&bytes));
-            lines.extend(stack.variables.iter().map(digest));
+            lines.extend(stack.inputs.variables.iter().map(digest_file));
         }
         // It is built into Terraform.
         needs.providers.remove("terraform");
@@ -77,6 +70,14 @@ impl InitRequirements {
     /// True if an earlier `init` is still valid.
     pub fn are_met(&self, stack: &TerraformStack) -> bool {
         fs::read_to_string(stamp_path(stack)).is_ok_and(|found| found == self.stamp_text(stack))
+            && plugin_cache::has_all_providers(&stack.data_folder())
+    }
+
+    /// True if the last `init` was suil's own, and the state is still in the same place. Then new settings of the backend
+    /// need no migration.
+    pub fn has_same_state(stack: &TerraformStack) -> bool {
+        let stamp = fs::read_to_string(stamp_path(stack)).unwrap_or_default();
+        stack.stack.state.is_some() && stamp.ends_with(&format_state_line(stack))
     }
 
     /// Records that `init` succeeded.
@@ -94,16 +95,10 @@ impl InitRequirements {
     fn stamp_text(&self, stack: &TerraformStack) -> String {
         let mut text = format!("{}\n{}\n", self.digest, stack.stack.workspace);
         let data = stack.data_folder();
-        for path in [
-            data.join("terraform.tfstate"),
-            data.join("environment"),
-            data.join("modules/modules.json"),
-            stack.folder.join(".terraform.lock.hcl"),
-        ] {
-            let hash = fs::read(path).map_or_else(|_| "-".to_owned(), |bytes| digest::sha256(&bytes));
-            text.push_str(&format!("{hash}\n"));
+        for path in [data.join("environment"), data.join("modules/modules.json"), stack.folder.join(LOCK_FILE)] {
+            text.push_str(&format!("{}\n", digest_file(path)));
         }
-        text
+        text + &format_state_line(stack)
     }
 
     /// Waits until `init` may run: alone in its folder, and alone with the plugin cache unless that already has all
@@ -112,48 +107,73 @@ impl InitRequirements {
     /// # Errors
     /// A lock cannot be taken.
     pub fn lock(&self, environment: &StackEnvironment, stack: &TerraformStack) -> Result<InitLock, Problem> {
-        let work = environment.work_folder();
-        file::ensure_private_folder(&work)?;
-        let folder = digest::sha256(stack.tree_folder(environment).as_os_str().as_encoded_bytes());
-        let name = format!("init-{}.lock", folder.get(..16).unwrap_or(&folder));
-        let folder = wait_for_lock(&work.join(name), LockMode::Exclusive, &environment.cancellation)?;
-        if let Some(plugins) = &environment.plugins {
-            file::ensure_private_folder(plugins)?;
-        }
+        let folder = lock_folder(environment, "init", &stack.tree_folder(environment))?;
         let cache = match self.providers.is_empty() && !self.far {
             true => None,
             false => {
-                let filled =
-                    !self.far && environment.plugins.as_deref().is_some_and(|plugins| self.are_cached(stack, plugins));
-                let mode = match filled {
-                    true => LockMode::Shared,
-                    false => LockMode::Exclusive,
-                };
-                Some(wait_for_lock(&work.join("plugins.lock"), mode, &environment.cancellation)?)
+                let is_filled = !self.far && self.are_cached(stack, &environment.plugins.folder);
+                let mode = if is_filled { LockMode::Shared } else { LockMode::Exclusive };
+                Some(wait_for_lock(&environment.work_folder().join("plugins.lock"), mode, &environment.cancellation)?)
             }
         };
         Ok(InitLock { _folder: folder, _cache: cache })
     }
 
+    /// Waits until no other stack uses the archives of this one. Instances of a folder, and stacks with the same module, may
+    /// write different content to one path.
+    ///
+    /// # Errors
+    /// A lock cannot be taken.
+    pub fn lock_archives(
+        &self,
+        environment: &StackEnvironment,
+        stack: &TerraformStack,
+    ) -> Result<Vec<FileLock>, Problem> {
+        let folders = self.archive_folders.iter().map(|folder| stack.find_run_folder(environment, folder));
+        folders.collect::<BTreeSet<_>>().iter().map(|folder| lock_folder(environment, "archive", folder)).collect()
+    }
+
     /// True if the lock file of the folder names all needed providers, and the cache has all of them.
     fn are_cached(&self, stack: &TerraformStack, plugins: &Path) -> bool {
-        let text = fs::read_to_string(stack.folder.join(".terraform.lock.hcl")).unwrap_or_default();
-        let mut names = BTreeSet::new();
-        let mut source: Option<String> = None;
-        for line in text.lines().map(str::trim) {
-            if let Some(rest) = line.strip_prefix("provider \"") {
-                source = rest.split('"').next().map(str::to_owned);
-            } else if let (Some(version), Some(at)) = (line.strip_prefix("version"), &source) {
-                let version = version.trim_matches(|c: char| c == '=' || c == '"' || c.is_whitespace());
-                if !plugins.join(at).join(version).is_dir() {
-                    return false;
-                }
-                names.insert(at.rsplit('/').next().unwrap_or(at).to_owned());
-                source = None;
-            }
-        }
-        !names.is_empty() && self.providers.is_subset(&names)
+        let text = fs::read_to_string(stack.folder.join(LOCK_FILE)).unwrap_or_default();
+        let locked = read_locked_providers(&text);
+        let is_locked = |name: &String| locked.iter().any(|one| one.source.rsplit('/').next() == Some(name));
+        self.providers.iter().all(is_locked)
+            && locked.iter().all(|one| plugins.join(one.source).join(one.version).is_dir())
     }
+}
+
+/// The place of the state, and the settings of the backend that `init` has stored.
+fn format_state_line(stack: &TerraformStack) -> String {
+    let place = digest::sha256(stack.stack.state.as_deref().unwrap_or_default().as_bytes());
+    format!("{place} {}\n", digest_file(stack.data_folder().join("terraform.tfstate")))
+}
+
+fn digest_file(path: impl AsRef<Path>) -> String {
+    fs::read(path).map_or_else(|_| "-".to_owned(), |bytes| digest::sha256(&bytes))
+}
+
+/// Waits until no other thread or process uses a folder for this purpose.
+fn lock_folder(environment: &StackEnvironment, purpose: &str, folder: &Path) -> Result<FileLock, Problem> {
+    let work = environment.work_folder();
+    file::ensure_private_folder(&work)?;
+    let name = digest::sha256(folder.as_os_str().as_encoded_bytes());
+    let name = format!("{purpose}-{}.lock", name.get(..16).unwrap_or(&name));
+    wait_for_lock(&work.join(name), LockMode::Exclusive, &environment.cancellation)
+}
+
+/// Reads the files of Terraform code directly in a folder.
+///
+/// # Errors
+/// The folder or a file cannot be read.
+pub fn read_code(folder: &Path) -> Result<Vec<(PathBuf, InitInputs)>, Problem> {
+    let read = |path: PathBuf| {
+        let text = file::read_text(&path).map_err(|e| Problem::io("read", &path, &e))?;
+        let id = FileId::new(&path, text.as_str());
+        let is_json = path.extension().is_some_and(|extension| extension == "json");
+        Ok((path, if is_json { hcl::read_init_inputs_json(id) } else { hcl::read_init_inputs(id) }))
+    };
+    list_code_files(folder)?.into_iter().map(read).collect()
 }
 
 /// The locks for running `init`. They are released when this value is dropped.
@@ -178,7 +198,7 @@ fn wait_for_lock(path: &Path, mode: LockMode, cancellation: &Cancellation) -> Re
             return Ok(lock);
         }
         if cancellation.is_requested() {
-            return Err(Problem::new("interrupted while waiting for another `init`").kind(ProblemKind::Interrupted));
+            return Err(Problem::new("interrupted while waiting for another stack").kind(ProblemKind::Interrupted));
         }
         std::thread::sleep(PAUSE);
     }

@@ -4,7 +4,8 @@
 //! contain the same resource. Destroying the resources in the old state would destroy those of the other stack.
 
 use super::init::{InitRequirements, list_code_files};
-use super::schedule::{TaskOrder, TaskResult, run_tasks};
+use super::rules::{TaskOrder, TaskResult};
+use super::schedule::run_tasks;
 use super::stack_run::{PhaseResult, StackRun};
 use super::{TerraformSession, TerraformStack};
 use crate::graph::Stack;
@@ -69,7 +70,7 @@ impl StackRun<'_> {
                 (!same.is_empty()).then_some((key, same))
             });
             if let Some((user, same)) = found {
-                self.discard(at, clock::now())?;
+                self.plan_files(at).discard(clock::now())?;
                 let problem = managed_elsewhere_problem(self.set.key(at), user, &same, state.resources.len());
                 self.update_status(at, |status| {
                     status.problems.push(problem);
@@ -83,7 +84,7 @@ impl StackRun<'_> {
                 unread.iter().partition(|unread| is_other_environment(&unread.stack, &removed.stack));
             if !own.is_empty() {
                 let problem = unread_states_problem(removed.key(), &own).kind(ProblemKind::Refused);
-                self.discard(at, clock::now())?;
+                self.plan_files(at).discard(clock::now())?;
                 self.fail(at, StackPhase::Plan, clock::now(), problem.into());
             } else if !other.is_empty() {
                 let problem = unread_states_problem(removed.key(), &other).kind(ProblemKind::Warning);
@@ -105,8 +106,8 @@ impl StackRun<'_> {
             let state = match stack {
                 Ok(stack) if !may_manage(stack, kinds) => return TaskResult::Done,
                 Ok(stack) => {
-                    let watch = &();
-                    let session = TerraformSession { environment: self.environment, stack, logs: &self.logs, watch };
+                    let (environment, graph) = (self.environment, self.graph);
+                    let session = TerraformSession { environment, graph, stack, logs: &self.logs, watch: &() };
                     session.read_state().map_err(|failure| *failure.problem)
                 }
                 Err(problem) => Err(problem.clone()),

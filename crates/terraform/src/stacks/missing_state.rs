@@ -1,6 +1,7 @@
 //! Detects that the state of an applied stack is missing, for example after a change of its backend. A missing state is
 //! not the same as an empty one.
 
+use super::plan_json::{get_text, list_prior_resources};
 use super::terraform_session::{TerraformFailure, TerraformSession};
 use super::terraform_stack::TerraformPurpose;
 use crate::store::{StackPhase, Store};
@@ -19,7 +20,7 @@ pub fn find_missing_state(
     shown: &Value,
 ) -> Result<Option<Problem>, TerraformFailure> {
     let (environment, key) = (session.environment, session.stack.key());
-    if shown.pointer("/prior_state/values/root_module").is_some_and(has_managed_resource) {
+    if list_prior_resources(shown).iter().any(|resource| get_text(resource, "mode") == "managed") {
         return Ok(None);
     }
     let last = |phase| store.last_outcome(&environment.repo, key, phase);
@@ -27,18 +28,12 @@ pub fn find_missing_state(
     if last(StackPhase::Destroy)?.is_some_and(|gone| gone.ended > applied.ended) || session.has_state(purpose)? {
         return Ok(None);
     }
+    let title = &session.stack.title;
     let mut problem =
-        Problem::new(format!("stack `{key}`: it was applied, but its state does not exist in the configured backend"));
+        Problem::new(format!("{title}: it was applied, but its state does not exist in the configured backend"));
     if let Some(state) = &session.stack.stack.state {
         problem = problem.note(format!("suil looked for it in {}", environment.redactor.redact_text(state)));
     }
     let help = "if the backend was changed, move the state there first: `terraform init -migrate-state`";
     Ok(Some(problem.help(help)))
-}
-
-/// True if a module in a plan, or one of its submodules, has a managed resource.
-fn has_managed_resource(module: &Value) -> bool {
-    let list = |name: &str| module.get(name).and_then(Value::as_array).into_iter().flatten();
-    list("resources").any(|resource| resource.get("mode").is_some_and(|mode| mode == "managed"))
-        || list("child_modules").any(has_managed_resource)
 }

@@ -2,24 +2,32 @@
 //!
 //! Input: stacks, their order, a store. Output: plan files, states of runs and stacks, problems. Never prints, and
 //! applies a new plan only after comparing it with the approved one.
+//!
+//! Begin at `stack_step`, which plans or applies one stack, and at `rules`, which decides about a run. `stack_run` joins the
+//! two, and records the results.
 
 mod apply;
 mod approved_plan;
-mod digest_inputs;
 pub mod drift;
+mod file_watch;
 mod folder_overlay;
 mod init;
+mod input_files;
 mod managed_resources;
 mod missing_state;
 mod ordered_stacks;
 mod plan;
 mod plan_bundle;
 pub mod plan_files;
+mod plan_json;
 mod plan_summary;
+mod plugin_cache;
+mod prepare_folder;
 mod provisional_plan;
 mod removal_check;
 mod restore_removed;
 mod resume;
+pub mod rules;
 mod run_locks;
 pub mod schedule;
 mod secret_redactor;
@@ -28,22 +36,26 @@ mod stack_environment;
 mod stack_hook;
 mod stack_run;
 mod stack_status;
+mod stack_step;
+mod state_secrets;
 mod terraform_session;
 mod terraform_stack;
 mod tree_overlay;
+mod written_files;
 
-pub use approved_plan::{ApprovedPlan, ApprovedPlans};
-pub use digest_inputs::digest_inputs;
+pub use approved_plan::{ApprovedPlan, ApprovedPlans, PlanHistory};
 pub use ordered_stacks::{OrderedStacks, SelectedStack, dependency_cycle_problem, unknown_stack_problem};
 pub use plan_bundle::{read_plan_bundle, write_plan_bundle};
 pub use plan_files::{PlanFiles, PlanMetadata};
 pub use plan_summary::PlanSummary;
+pub use plugin_cache::PluginCache;
 pub use removal_check::{RemovalCheck, check_removal, check_returned};
 pub use restore_removed::{RestoredStacks, find_last_commit, list_removed, restore_removed};
 pub use resume::adopt_run;
 pub use secret_redactor::{SecretRedactor, is_secret_name};
 pub use stack_environment::{LayerRenderer, StackEnvironment, StateLockTimeout};
 pub use stack_run::{RunInfo, RunInputs, StackRun};
-pub use stack_status::{RunObserver, StackStatus};
+pub use stack_status::{NewPlan, RunObserver, StackStatus};
+pub use stack_step::StackPlan;
 pub use terraform_session::{TerraformFailure, TerraformPlan, TerraformSession};
 pub use terraform_stack::{TerraformPurpose, TerraformStack};

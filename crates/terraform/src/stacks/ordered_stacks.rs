@@ -1,8 +1,8 @@
 //! The stacks of a run, in their order.
 
-use super::schedule::TaskOrder;
+use super::rules::TaskOrder;
 use super::{StackEnvironment, TerraformStack};
-use crate::graph::{self, AffectedReason, Graph};
+use crate::graph::{self, Graph};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use suil_base::core::{Problem, Problems, Result};
 
@@ -10,7 +10,8 @@ use suil_base::core::{Problem, Problems, Result};
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SelectedStack {
     pub key: String,
-    pub reasons: Vec<AffectedReason>,
+    /// As in [`crate::store::StackStatusRow`].
+    pub reasons: Vec<String>,
     pub via: Vec<String>,
 }
 
@@ -91,7 +92,11 @@ impl OrderedStacks {
         let mut found: BTreeSet<&str> = self.units.iter().map(|stack| stack.key()).collect();
         let mut open: Vec<&str> = found.iter().copied().collect();
         while let Some(key) = open.pop() {
-            let edges = graph.edges.iter().filter(|edge| edge.kind.orders() && edge.to.key == key);
+            let edges = graph
+                .edges
+                .iter()
+                .chain(&graph.unordered_reads)
+                .filter(|edge| edge.kind.orders() && edge.to.key == key);
             open.extend(edges.map(|edge| edge.from.key.as_str()).filter(|key| found.insert(key)));
         }
         let own = |key: &&str| !self.units.iter().any(|stack| stack.key() == *key);

@@ -1,4 +1,4 @@
-//! One file with a plan, its JSON and its metadata, so that another machine can apply it: a tar archive.
+//! One file with a plan, its JSON, its metadata and the files that it wrote, so that another machine can apply it: a tar archive.
 
 use super::plan_files::{PlanFiles, PlanMetadata};
 use std::io::{Read, Write};
@@ -8,6 +8,7 @@ use suil_base::core::{Problem, digest, file};
 /// The names in the archive.
 const PLAN: &str = "plan.tfplan";
 const JSON: &str = "plan.json";
+const WRITTEN: &str = "files.tar";
 const METADATA: &str = "metadata.json";
 /// The largest archive that is read.
 const MAX_BUNDLE: u64 = 1 << 30;
@@ -24,6 +25,9 @@ pub fn write_plan_bundle(plan: &PlanFiles, to: &Path) -> Result<(), Problem> {
     let mut members = vec![(METADATA, text), (JSON, read(&plan.json())?)];
     if !metadata.is_provisional() {
         members.push((PLAN, read(&plan.plan())?));
+    }
+    if plan.written().exists() {
+        members.push((WRITTEN, read(&plan.written())?));
     }
     let mut archive = tar::Builder::new(Vec::new());
     for (name, content) in members {
@@ -44,7 +48,7 @@ pub fn write_plan_bundle(plan: &PlanFiles, to: &Path) -> Result<(), Problem> {
 pub fn read_plan_bundle(from: impl Read, plan: &PlanFiles, stack: &str, sha: &str) -> Result<(), Problem> {
     let damaged =
         |what: &str| Problem::new(format!("the plan of stack `{stack}` is damaged: {what}")).help("plan it again");
-    let (mut metadata, mut json, mut content) = (None, Vec::new(), None);
+    let (mut metadata, mut json, mut written, mut content) = (None, Vec::new(), Vec::new(), None);
     let mut archive = tar::Archive::new(from.take(MAX_BUNDLE));
     for member in archive.entries().map_err(|e| damaged(&e.to_string()))? {
         let mut member = member.map_err(|e| damaged(&e.to_string()))?;
@@ -54,6 +58,7 @@ pub fn read_plan_bundle(from: impl Read, plan: &PlanFiles, stack: &str, sha: &st
         match name.as_str() {
             METADATA => metadata = serde_json::from_slice::<PlanMetadata>(&bytes).ok(),
             JSON => json = bytes,
+            WRITTEN => written = bytes,
             PLAN => content = Some(bytes),
             _ => {}
         }
@@ -72,13 +77,12 @@ pub fn read_plan_bundle(from: impl Read, plan: &PlanFiles, stack: &str, sha: &st
         let written = std::fs::File::create(&path).and_then(|mut file| file.write_all(&bytes));
         written.map_err(|e| Problem::io("write", &path, &e))?;
     }
-    plan.commit(&mut PlanMetadata { sha: sha.to_owned(), ..metadata }, &json)
+    plan.commit(&mut PlanMetadata { sha: sha.to_owned(), ..metadata }, &json, &written)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::stacks::PlanSummary;
 
     #[test]
     fn a_plan_arrives_as_it_was_sent_or_not_at_all() {
@@ -97,15 +101,16 @@ mod tests {
             destroys: false,
             unknown: Vec::new(),
             planned: true,
-            summary: PlanSummary::default(),
+            ..PlanMetadata::default()
         };
-        here.commit(&mut metadata, b"{}").expect("a plan");
+        here.commit(&mut metadata, b"{}", b"FILES").expect("a plan");
         let bundle = room.path().join("bundle");
         write_plan_bundle(&here, &bundle).expect("a bundle");
         let bytes = std::fs::read(&bundle).expect("a bundle");
         read_plan_bundle(bytes.as_slice(), &there, "stacks/a", "1a2b").expect("read");
         assert_eq!(there.read().expect("metadata"), Some(metadata.clone()));
         assert!(there.is_whole(&metadata).expect("read"));
+        assert_eq!(std::fs::read(there.written()).expect("the files"), b"FILES");
         there.remove().expect("removed");
         let changed = String::from_utf8_lossy(&bytes).replace("PLAN", "PLAM");
         for (bytes, stack) in

@@ -1,9 +1,13 @@
 //! Plan files: one for each stack and commit, with the conditions under which they may be applied.
 
 use super::PlanSummary;
+use super::input_files::FileDigests;
+use super::written_files::WrittenFile;
 use crate::graph::stack_key;
+use chrono::{DateTime, Utc};
 use rustix::process::{Pid, test_kill_process};
 use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -24,7 +28,7 @@ pub struct PlanFiles {
 }
 
 /// The metadata of a plan file, stored beside it.
-#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
 pub struct PlanMetadata {
     pub version: u32,
     pub stack: String,
@@ -37,6 +41,9 @@ pub struct PlanMetadata {
     pub run: String,
     /// When it was made, as a timestamp.
     pub made: String,
+    /// The same in milliseconds since 1970; `None` in plans of older versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub begun: Option<i64>,
     /// True for a plan of `destroy`.
     pub destroys: bool,
     /// Values that are unknown until other stacks are applied: `<stack>: <output>`. Such a plan is never applied.
@@ -45,6 +52,48 @@ pub struct PlanMetadata {
     #[serde(default = "default_planned")]
     pub planned: bool,
     pub summary: PlanSummary,
+    /// The files from which the plan was made; `None` in plans of older versions.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files: Option<FileDigests>,
+    /// Those of them that Terraform wrote at some time. Another checkout need not have them.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub generated: BTreeSet<String>,
+    /// The files that this plan wrote, by their paths from the root.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub written: BTreeMap<String, WrittenFile>,
+}
+
+/// The files of a stack's plan for one run.
+pub(super) struct RunPlanFiles {
+    /// Those that all runs use. Another run may replace them after the user has seen this plan.
+    pub shared: PlanFiles,
+    /// Those of this run. A run that only plans uses the shared ones.
+    pub own: PlanFiles,
+}
+
+impl RunPlanFiles {
+    /// The metadata of the plan, and its files: those of this run, or else the shared ones.
+    ///
+    /// # Errors
+    /// The metadata exists and cannot be read.
+    pub fn find(&self) -> Result<Option<(&PlanFiles, PlanMetadata)>, Problem> {
+        match self.own.read()? {
+            Some(metadata) => Ok(Some((&self.own, metadata))),
+            None => Ok(self.shared.read()?.map(|metadata| (&self.shared, metadata))),
+        }
+    }
+
+    /// Removes the plan. The shared files are kept if they were made after `until`.
+    ///
+    /// # Errors
+    /// A file cannot be removed.
+    pub fn discard(&self, until: DateTime<Utc>) -> Result<(), Problem> {
+        // A plan from the same second may be the earlier one.
+        if self.shared.read().ok().flatten().is_none_or(|metadata| metadata.made <= clock::format_timestamp(until)) {
+            self.shared.remove()?;
+        }
+        self.own.remove()
+    }
 }
 
 fn default_planned() -> bool {
@@ -90,6 +139,11 @@ impl PlanFiles {
         self.file("json")
     }
 
+    /// The archive of the files that the plan wrote, if there are any.
+    pub(super) fn written(&self) -> PathBuf {
+        self.file("files.tar")
+    }
+
     fn metadata(&self) -> PathBuf {
         self.file("card.json")
     }
@@ -103,14 +157,22 @@ impl PlanFiles {
         self.file(&format!("{}{ASIDE}", std::process::id()))
     }
 
+    /// Creates that file for its owner alone, since Terraform would let everyone read it.
+    ///
+    /// # Errors
+    /// It cannot be created.
+    pub(super) fn create_temporary_plan(&self) -> Result<PathBuf, Problem> {
+        let path = self.temporary_plan();
+        file::write_unsynced(&path, b"", 0o600).map(|()| path)
+    }
+
     /// Removes temporary files of processes that have ended.
     fn remove_abandoned(&self) {
         for entry in std::fs::read_dir(&self.folder).into_iter().flatten().flatten() {
             let name = entry.file_name();
             let of =
                 name.to_str().and_then(|name| name.strip_prefix(&self.name)?.strip_suffix(ASIDE)?.strip_prefix('.'));
-            let pid = of.and_then(|pid| pid.parse().ok()).and_then(Pid::from_raw);
-            if pid.is_some_and(|pid| test_kill_process(pid) == Err(rustix::io::Errno::SRCH)) {
+            if of.and_then(|pid| pid.parse().ok()).is_some_and(has_ended) {
                 let _ = std::fs::remove_file(entry.path());
             }
         }
@@ -128,10 +190,11 @@ impl PlanFiles {
     }
 
     /// Replaces the plan file and its metadata. The metadata is written last: without it, there is no plan.
+    /// `written` is the archive of the files that the plan wrote, or empty.
     ///
     /// # Errors
     /// A file cannot be read or written.
-    pub fn commit(&self, metadata: &mut PlanMetadata, json: &[u8]) -> Result<(), Problem> {
+    pub fn commit(&self, metadata: &mut PlanMetadata, json: &[u8], written: &[u8]) -> Result<(), Problem> {
         let (aside, plan) = (self.temporary_plan(), self.plan());
         // From here to the end there is no plan, so a killed process leaves neither the old one nor a part of the new
         // one.
@@ -149,6 +212,10 @@ impl PlanFiles {
             std::fs::rename(&aside, &plan).map_err(failed)?;
         }
         file::write(&self.json(), json, 0o600)?;
+        match written {
+            [] => remove_if_exists(&self.written())?,
+            written => file::write(&self.written(), written, 0o600)?,
+        }
         self.write(metadata)
     }
 
@@ -170,6 +237,10 @@ impl PlanFiles {
             false => link_or_copy(&self.plan(), &to.temporary_plan(), &to.plan())?,
         }
         link_or_copy(&self.json(), &to.temporary_plan(), &to.json())?;
+        match self.written().exists() {
+            true => link_or_copy(&self.written(), &to.temporary_plan(), &to.written())?,
+            false => remove_if_exists(&to.written())?,
+        }
         to.write(metadata)
     }
 
@@ -214,10 +285,16 @@ impl PlanFiles {
     /// # Errors
     /// One of them cannot be removed.
     pub fn remove(&self) -> Result<(), Problem> {
-        [self.metadata(), self.json(), self.plan(), self.temporary_plan()]
+        [self.metadata(), self.json(), self.written(), self.plan(), self.temporary_plan()]
             .iter()
             .try_for_each(|path| remove_if_exists(path))
     }
+}
+
+/// True if no process has this id.
+pub(super) fn has_ended(process: u32) -> bool {
+    let pid = i32::try_from(process).ok().and_then(Pid::from_raw);
+    pid.is_some_and(|pid| test_kill_process(pid) == Err(rustix::io::Errno::SRCH))
 }
 
 /// Removes plan files in `folder` that are too old to be applied. Files that cannot be removed are skipped.
@@ -226,7 +303,7 @@ pub fn prune_plan_files(folder: &Path) {
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
         let ours = entry.file_name().to_str().is_some_and(|name| name.starts_with("stackorder-plan-"));
         let changed = entry.metadata().and_then(|found| found.modified()).ok();
-        let age = changed.and_then(|at| (now - chrono::DateTime::<chrono::Utc>::from(at)).to_std().ok());
+        let age = changed.and_then(|at| (now - DateTime::<Utc>::from(at)).to_std().ok());
         if ours && age.is_some_and(|age| age > KEPT) {
             let _ = std::fs::remove_file(entry.path());
         }
@@ -266,7 +343,7 @@ mod tests {
             destroys: false,
             unknown: Vec::new(),
             planned: true,
-            summary: PlanSummary::default(),
+            ..PlanMetadata::default()
         }
     }
 
@@ -287,7 +364,7 @@ mod tests {
         assert_eq!(plan_files.read().expect("no card"), None);
         std::fs::write(plan_files.temporary_plan(), "PLAN").expect("a plan");
         let mut metadata = card();
-        plan_files.commit(&mut metadata, b"{}").expect("settled");
+        plan_files.commit(&mut metadata, b"{}", &[]).expect("settled");
         let read = plan_files.read().expect("a card").expect("a card");
         assert_eq!(read, metadata);
         assert!(plan_files.is_whole(&read).expect("read"));
@@ -313,13 +390,13 @@ mod tests {
             (PlanFiles::new(room.path(), "stacks/a", LOCAL), PlanFiles::of_run(room.path(), "stacks/a", "r"));
         let mut metadata = card();
         std::fs::write(shared.temporary_plan(), "PLAN").expect("a plan");
-        shared.commit(&mut metadata, b"{}").expect("settled");
+        shared.commit(&mut metadata, b"{}", &[]).expect("settled");
         for _ in 0..2 {
             shared.copy_to(&own, &metadata).expect("put");
         }
         let mut other = PlanMetadata { run: "s".to_owned(), ..self::card() };
         std::fs::write(shared.temporary_plan(), "ANOTHER").expect("a plan");
-        shared.commit(&mut other, b"[]").expect("settled");
+        shared.commit(&mut other, b"[]", &[]).expect("settled");
         assert_eq!(own.read().expect("a card"), Some(metadata.clone()));
         assert!(own.is_whole(&metadata).expect("read") && shared.is_whole(&other).expect("read"));
         assert_eq!(std::fs::read(own.json()).expect("JSON"), b"{}");

@@ -1,5 +1,6 @@
 //! Summarises a plan from Terraform's JSON.
 
+use super::plan_json::get_list;
 use crate::driver::ResourceAction;
 use crate::store::{self, ChangedAddresses};
 use serde::{Deserialize, Serialize};
@@ -17,14 +18,6 @@ pub struct PlanSummary {
     pub outputs: Vec<String>,
     /// Those outputs whose value is known only after the apply.
     pub unknown_outputs: Vec<String>,
-}
-
-/// The address of suil's own resource in a plan with unknown inputs. Each module that reads an unknown state has one.
-pub const OWN: &str = "terraform_data.suil_provisional";
-
-/// True for a resource that suil added to a plan with unknown inputs, in the stack's own code or in a module.
-pub fn is_own_address(address: &str) -> bool {
-    address.strip_suffix(OWN).is_some_and(|module| module.is_empty() || module.ends_with('.'))
 }
 
 impl PlanSummary {
@@ -190,18 +183,12 @@ impl PlanSummary {
     }
 }
 
-/// The address of a resource or an action; `None` for resources that suil added to the plan.
 fn read_address(item: &Value) -> Option<String> {
-    let address = item.get("address").and_then(Value::as_str)?;
-    (!is_own_address(address)).then(|| address.to_owned())
+    item.get("address").and_then(Value::as_str).map(str::to_owned)
 }
 
 fn is_data(resource: &Value) -> bool {
     resource.get("mode").and_then(Value::as_str) == Some("data")
-}
-
-fn get_list<'a>(value: &'a Value, key: &str) -> &'a [Value] {
-    value.get(key).and_then(Value::as_array).map_or(&[], Vec::as_slice)
 }
 
 #[cfg(test)]
@@ -228,7 +215,7 @@ mod tests {
                 change("a.four", &["create", "delete"]), change("a.five", &["forget"]), change("a.six", &["no-op"]),
                 change("a.seven", &["forget", "create"]), change("a.eight", &["create", "forget"]),
                 change("a.nine", &["shelve"]), change("a.ten", &["freeze", "thaw"]), change("a.eleven", &["shelve"]),
-                change("terraform_data.suil_provisional", &["create"]), moved, imported, data, {"odd": 1},
+                moved, imported, data, {"odd": 1},
             ],
             "deferred_changes": [{"reason": "unknown", "resource_change": change("a.late", &["create"])}],
             "action_invocations": [{"address": "action.a.restart"}],

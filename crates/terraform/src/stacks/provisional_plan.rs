@@ -1,315 +1,220 @@
-//! Plans stacks that read outputs which do not exist yet. These values are unknown, as Terraform shows values that are
-//! known only after an apply. No values are invented, and such a plan is never applied.
+//! Plans stacks that read outputs which other stacks are about to change. The plan uses the new values; those that only an
+//! apply can know are unknown in it. No values are invented, and such a plan is never applied.
 
-use super::folder_overlay::FolderOverlay;
+mod future_outputs;
+mod replaced_code;
+mod state_blocks;
+
+pub use future_outputs::{ChangedOutputs, PlannedDependencies, PlannedDependency};
+
 use super::init::InitRequirements;
-use super::plan_summary::{OWN, is_own_address};
+use super::plan_json::{REMOTE_STATE, list_data_sources};
 use super::terraform_session::{TerraformFailure, TerraformPlan, TerraformSession};
 use super::terraform_stack::TerraformPurpose;
-use super::{StackEnvironment, TerraformStack};
-use crate::graph::{EdgeKind, Graph, Stack, VertexKind};
-use regex::Regex;
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
-
-/// The outputs that are unknown until their stacks are applied, by the key of the stack; `*` means all.
-pub type PendingOutputs = BTreeMap<String, BTreeSet<String>>;
+use crate::driver::terraform_errors;
+use crate::graph::Stack;
+use crate::layer::StateRead;
+use future_outputs::{UNKNOWN, list_declared_outputs};
+use replaced_code::{OutputReplacement, replace_outputs, restore_text};
+use state_blocks::{StateReader, list_state_readers};
+use std::collections::BTreeSet;
+use std::path::Path;
 
 /// Every output.
-pub const ALL: &str = "*";
+const ALL: &str = "*";
 
-/// A block that reads a remote state: the folder of its code, and its name.
-type RemoteStateBlock = (PathBuf, String);
-
-/// The unknown inputs of a stack: the remote states, and descriptions of the values.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct UnknownInputs {
-    pub states: BTreeSet<RemoteStateBlock>,
-    pub values: BTreeSet<String>,
+/// The inputs that a stack gets from others.
+pub(super) struct FutureInputs<'a> {
+    pub session: &'a TerraformSession<'a>,
+    pub dependencies: &'a PlannedDependencies,
 }
 
-impl UnknownInputs {
-    /// The pending outputs that `terraform_stack` reads.
-    pub fn from_pending(
-        environment: &StackEnvironment,
-        graph: &Graph,
-        terraform_stack: &TerraformStack,
+/// A block, and what a plan uses in place of its outputs.
+struct ReplacedBlock<'a> {
+    reader: StateReader<'a>,
+    replacement: OutputReplacement,
+    /// The outputs that it waits for: `<stack>: <output>`.
+    awaited: BTreeSet<String>,
+}
+
+impl FutureInputs<'_> {
+    /// Makes a plan. Returns it with the outputs that it waits for; without any, the plan can be applied.
+    ///
+    /// # Errors
+    /// Terraform failed: the code reads an output that will not exist, or needs an unknown value for `count` or `for_each`.
+    pub fn plan(
+        &self,
         needs: &InitRequirements,
-        pending: &PendingOutputs,
-    ) -> UnknownInputs {
-        let mut open = UnknownInputs::default();
-        for (key, outputs) in pending {
-            let Some(stack) = graph.stacks.iter().find(|stack| stack.key == *key) else { continue };
-            for state in find_remote_states(environment, graph, terraform_stack, needs, stack) {
-                open.add(&state, key, needs, |output| {
-                    output == ALL || outputs.contains(ALL) || outputs.contains(output)
-                });
+        file: &Path,
+    ) -> Result<(TerraformPlan, BTreeSet<String>), TerraformFailure> {
+        let readers = list_state_readers(self.session, needs).into_iter();
+        let mut blocks: Vec<ReplacedBlock<'_>> = readers.map(|reader| self.replace_changed(reader)).collect();
+        loop {
+            let failure = match self.plan_with(&blocks, file) {
+                Ok(planned) => {
+                    let awaited = blocks.iter().flat_map(|block| block.list_awaited(&planned)).collect();
+                    return Ok((planned, awaited));
+                }
+                Err(failure) if failure.interrupted => return Err(failure),
+                Err(failure) => failure,
+            };
+            // Only Terraform can see which states and outputs do not exist yet.
+            let mut has_changed = false;
+            for block in &mut blocks {
+                let before = block.replacement.clone();
+                if terraform_errors::list_missing_states(&failure.text).contains(&block.reader.code.name.as_str()) {
+                    self.replace_missing_state(block);
+                } else if terraform_errors::is_missing_attribute(&failure.text) {
+                    self.expect_declared_outputs(block);
+                }
+                has_changed |= block.replacement != before;
+            }
+            if !has_changed {
+                return Err(failure);
             }
         }
-        open
     }
 
-    /// The remote states of `terraform_stack` that Terraform's error message names.
-    pub fn from_error_text(
-        environment: &StackEnvironment,
-        graph: &Graph,
-        terraform_stack: &TerraformStack,
-        needs: &InitRequirements,
-        words: &str,
-    ) -> UnknownInputs {
-        let mut open = UnknownInputs::default();
-        let named = |name: &str| words.contains(&format!("terraform_remote_state.{name}"));
-        for (path, state) in needs.states.iter().filter(|(_, state)| named(&state.name)) {
-            let block = to_block(path, &state.name);
-            let stacks = graph.stacks.iter().filter(|stack| {
-                stack.key != terraform_stack.key()
-                    && find_remote_states(environment, graph, terraform_stack, needs, stack).contains(&block)
-            });
-            let of = stacks.map(|stack| stack.key.clone()).next();
-            let of = of.unwrap_or_else(|| format!("data.terraform_remote_state.{}", state.name));
-            open.add(&block, &of, needs, |_| true);
+    fn plan_with(&self, blocks: &[ReplacedBlock<'_>], file: &Path) -> Result<TerraformPlan, TerraformFailure> {
+        let replaced = blocks.iter().filter(|block| block.replacement != OutputReplacement::default());
+        let replaced: Vec<_> = replaced.map(|block| (&block.reader, &block.replacement)).collect();
+        if replaced.is_empty() {
+            return self.session.plan(&self.session.stack.folder, TerraformPurpose::Plan, file);
         }
-        open
-    }
-
-    fn add(&mut self, state: &RemoteStateBlock, of: &str, needs: &InitRequirements, takes: impl Fn(&str) -> bool) {
-        let reads =
-            needs.reads.iter().filter(|(folder, name, output)| (folder, name) == (&state.0, &state.1) && takes(output));
-        for (_, _, output) in reads {
-            self.states.insert(state.clone());
-            self.values.insert(format!("{of}: {output}"));
-        }
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.states.is_empty()
-    }
-}
-
-static ABSENT: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new("the state of layer `([^`]+)` has no (?:(?:output|resource) `([^`]+)`|outputs|resources)").ok()
-});
-
-/// The missing outputs of other layers that prevented the rendering of a layer, from the message of the problem.
-pub fn find_missing_outputs(graph: &Graph, failure: &TerraformFailure) -> BTreeSet<String> {
-    let notes = failure.problem.notes.iter().map(|note| note.text.as_str());
-    let words: Vec<&str> = notes.chain([failure.problem.what.as_str(), failure.text.as_str()]).collect();
-    let words = words.join("\n");
-    let found = ABSENT.as_ref().into_iter().flat_map(|absent| absent.captures_iter(&words));
-    let value = found.filter_map(|found| {
-        let (label, output) = (found.get(1)?.as_str(), found.get(2).map_or(ALL, |output| output.as_str()));
-        let stack = graph.stacks.iter().find(|stack| stack.layer.as_deref() == Some(label))?;
-        Some(format!("{}: {output}", stack.key))
-    });
-    value.collect()
-}
-
-/// The block with this name in a file.
-fn to_block(file: &Path, name: &str) -> RemoteStateBlock {
-    (file.parent().unwrap_or(file).to_owned(), name.to_owned())
-}
-
-/// The blocks of `terraform_stack` that read the state of `of`: those in the graph, or else those in its own code whose
-/// settings contain the state's name.
-fn find_remote_states(
-    environment: &StackEnvironment,
-    graph: &Graph,
-    terraform_stack: &TerraformStack,
-    needs: &InitRequirements,
-    of: &Stack,
-) -> BTreeSet<RemoteStateBlock> {
-    let from = terraform_stack.key();
-    let known = graph.state_blocks.iter().filter(|block| block.from == from && block.to == of.key);
-    let known: BTreeSet<RemoteStateBlock> = known
-        .map(|block| {
-            let root = terraform_stack.root(environment);
-            let folder = block.module.as_ref().map_or_else(|| terraform_stack.folder.clone(), |path| root.join(path));
-            (folder, block.name.clone())
-        })
-        .collect();
-    let mut edges = graph.edges.iter().filter(|edge| {
-        edge.kind.orders() && edge.from.kind == VertexKind::Stack && edge.from.key == from && edge.to.key == of.key
-    });
-    let edge = edges.next().filter(|_| known.is_empty());
-    let Some(edge) = edge else { return known };
-    let own = || needs.states.iter().filter(|(path, _)| path.parent() == Some(&terraform_stack.folder));
-    let words = list_state_names(of);
-    let named = own().filter(|(_, state)| words.iter().any(|word| has_quoted_suffix(&state.text, word)));
-    let found: BTreeSet<RemoteStateBlock> = named.map(|(path, state)| to_block(path, &state.name)).collect();
-    match found.is_empty() && edge.kind == EdgeKind::ReadsState {
-        true => own().map(|(path, state)| to_block(path, &state.name)).collect(),
-        false => found,
-    }
-}
-
-/// The last parts of the names of a stack's state.
-fn list_state_names(stack: &Stack) -> Vec<&str> {
-    let settings = stack.backend.iter().flat_map(|backend| &backend.settings);
-    let names = settings.filter(|(name, _)| ["key", "path", "prefix", "address"].contains(&name.as_str()));
-    names.map(|(_, value)| value.trim_start_matches(['.', '/'])).filter(|value| !value.is_empty()).collect()
-}
-
-/// True if a quoted text is `word`, or ends with a slash and `word`.
-fn has_quoted_suffix(text: &str, word: &str) -> bool {
-    text.match_indices(word).any(|(at, _)| {
-        let before = text.get(..at).and_then(|text| text.chars().next_back());
-        let after = text.get(at + word.len()..).and_then(|text| text.chars().next());
-        matches!(before, Some('"' | '/')) && after == Some('"')
-    })
-}
-
-/// Plans a stack with the remote states of `open` unknown.
-///
-/// # Errors
-/// Terraform failed anyway: it needs the values for the plan, for example for `count` or `for_each`.
-pub fn plan_provisionally(
-    session: &TerraformSession<'_>,
-    open: &UnknownInputs,
-    purpose: TerraformPurpose,
-    file: &Path,
-) -> Result<TerraformPlan, TerraformFailure> {
-    let top = session.environment.work_folder().join("mirror").join(format!(
-        "{}-{}",
-        session.stack.slug(),
-        std::process::id()
-    ));
-    let mirror = FolderOverlay::new(&session.environment.root, &session.stack.folder, &top)?;
-    let own = OWN.replacen('.', "\" \"", 1);
-    let mut folders: BTreeMap<&Path, String> = BTreeMap::new();
-    for (folder, name) in &open.states {
-        folders.entry(folder).or_default().push_str(&format!(
-            "data \"terraform_remote_state\" \"{name}\" {{\n  backend = \"local\"\n  config = {{ path = {OWN}.id }}\n}}\n"
-        ));
-    }
-    for (folder, blocks) in folders {
-        let folder = match folder == session.stack.folder {
-            true => mirror.folder.clone(),
-            false => mirror.open_folder(&session.environment.root, &find_run_folder(session, folder))?,
+        let overlay = replace_outputs(self.session, &replaced)?;
+        let unread = replaced.iter().filter(|(_, replacement)| replacement.is_missing);
+        let unread: BTreeSet<&str> = unread.map(|(reader, _)| reader.code.name.as_str()).collect();
+        let restore = |text: &mut String| *text = restore_text(text, &unread);
+        let mut result = self.session.plan(&overlay.folder, TerraformPurpose::Plan, file);
+        let (text, problems) = match &mut result {
+            Ok(planned) => (&mut planned.text, planned.warnings.as_mut_slice()),
+            Err(failure) => (&mut failure.text, std::slice::from_mut(&mut *failure.problem)),
         };
-        FolderOverlay::put(&folder, "suil_provisional.tf", &format!("resource \"{own}\" {{}}\n"))?;
-        // Override files are read in the order of their names; this one is the last.
-        FolderOverlay::put(&folder, "zzz_suil_provisional_override.tf", &blocks)?;
+        restore(text);
+        problems.iter_mut().flat_map(|problem| &mut problem.notes).for_each(|note| restore(&mut note.text));
+        result
     }
-    let ended = session.start_plan(&mirror.folder, purpose, file)?;
-    let mut planned = session.read_plan(&mirror.folder, ended, purpose, file)?;
-    planned.text = remove_own_changes(&planned.text, open);
-    Ok(planned)
-}
 
-/// The folder in which Terraform finds the code of a module. Modules in a layer's base are copied to the output folder.
-fn find_run_folder(session: &TerraformSession<'_>, module: &Path) -> PathBuf {
-    let TerraformSession { environment, stack, .. } = session;
-    let base = environment.root.join(&stack.stack.path).join(&environment.layers.options.base);
-    match module.strip_prefix(base) {
-        Ok(below) if stack.layer.is_some() => stack.folder.join(below),
-        _ => module.to_owned(),
-    }
-}
-
-/// The text of a plan without suil's own resources.
-fn remove_own_changes(text: &str, open: &UnknownInputs) -> String {
-    let mut out = String::new();
-    let mut skipping = false;
-    let mut own = 0;
-    for line in text.lines() {
-        // A second line in parentheses belongs to the same address.
-        let head = line.strip_prefix("  # ").filter(|rest| !rest.starts_with('('));
-        if let Some(address) = head.and_then(|rest| rest.split_whitespace().next()) {
-            let state = address.rsplit_once("data.terraform_remote_state.").map_or("", |(_, state)| state);
-            let state = state.split('[').next().unwrap_or(state);
-            own += usize::from(is_own_address(address));
-            skipping = is_own_address(address) || open.states.iter().any(|(_, name)| name == state);
-        } else if !line.starts_with(' ') && !line.trim().is_empty() {
-            skipping = false;
+    /// Replaces the outputs that the plans of this run change.
+    fn replace_changed<'b>(&self, reader: StateReader<'b>) -> ReplacedBlock<'b> {
+        let (mut replacement, mut awaited) = (OutputReplacement::default(), BTreeSet::new());
+        for source in &reader.sources {
+            let Some(planned) = self.dependencies.get(&source.key) else { continue };
+            let names = match &planned.summary {
+                Some(summary) => Some(summary.outputs.iter().cloned().collect()),
+                None => self.list_possible_outputs(source, &reader),
+            };
+            let Some(names) = names else {
+                replacement.is_all_unknown = true;
+                awaited.insert(format!("{}: {ALL}", source.key));
+                continue;
+            };
+            for name in names.into_iter().filter(|name| reader.may_read(name)) {
+                awaited.insert(format!(
+                    "{}: {}",
+                    source.key,
+                    if reader.reads.contains(name.as_str()) { &name } else { ALL }
+                ));
+                // If the instances of the block read several states, suil cannot say which of them gets a value.
+                let known = planned.outputs.as_ref().filter(|_| reader.is_exact).and_then(|all| all.0.get(&name));
+                replacement.changed.insert(name, known.cloned().unwrap_or_else(|| Some(UNKNOWN.to_owned())));
+            }
         }
-        if skipping {
-            continue;
+        ReplacedBlock { reader, replacement, awaited }
+    }
+
+    /// Plans a block without its state, with the outputs that its sources will have.
+    fn replace_missing_state(&self, block: &mut ReplacedBlock<'_>) {
+        let ReplacedBlock { reader, replacement, awaited } = block;
+        replacement.is_missing = true;
+        replacement.is_all_unknown |= !reader.is_exact;
+        let mut owners: Vec<String> = Vec::new();
+        for source in &reader.sources {
+            match self.dependencies.get(&source.key) {
+                Some(_) if !awaited.is_empty() => continue,
+                Some(_) => {}
+                None => match self.list_possible_outputs(source, reader) {
+                    Some(names) => {
+                        replacement.changed.extend(names.into_iter().map(|name| (name, Some(UNKNOWN.to_owned()))))
+                    }
+                    None => replacement.is_all_unknown = true,
+                },
+            }
+            owners.push(source.key.clone());
         }
-        out.push_str(&remove_own_count(line, own));
-        out.push('\n');
-    }
-    out.trim_end().to_owned()
-}
-
-/// The line `Plan: …` without suil's `own` resources. The number of imports comes before the additions.
-fn remove_own_count(line: &str, own: usize) -> String {
-    let counted = line.strip_prefix("Plan: ").and_then(|rest| rest.split_once(" to add"));
-    let Some((before, rest)) = counted else { return line.to_owned() };
-    let (start, digits) = before.rsplit_once(' ').map_or(("", before), |(start, digits)| (start, digits));
-    let gap = if start.is_empty() { "" } else { " " };
-    match digits.parse::<usize>() {
-        Ok(count) => format!("Plan: {start}{gap}{} to add{rest}", count.saturating_sub(own)),
-        Err(_) => line.to_owned(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_suil_adds_to_a_plan_is_not_shown() {
-        let text = "\
-Terraform will perform the following actions:
-
-  # data.terraform_remote_state.a will be read during apply
-  # (config refers to values not yet known)
- <= data \"terraform_remote_state\" \"a\" {
-      + outputs = (known after apply)
+        owners.extend(reader.sources.is_empty().then(|| format!("data.{REMOTE_STATE}.{}", reader.code.name)));
+        let names = if reader.reads.is_empty() { [ALL].into() } else { reader.reads.clone() };
+        awaited.extend(owners.iter().flat_map(|owner| names.iter().map(move |name| format!("{owner}: {name}"))));
     }
 
-  # terraform_data.suil_provisional will be created
-  + resource \"terraform_data\" \"suil_provisional\" {
-      + id = (known after apply)
+    /// Makes the outputs unknown that a stack outside this run declares and its state does not have yet.
+    fn expect_declared_outputs(&self, block: &mut ReplacedBlock<'_>) {
+        let unplanned = block.reader.sources.iter().filter(|source| !self.dependencies.contains_key(&source.key));
+        let names = unplanned.filter_map(|source| self.list_possible_outputs(source, &block.reader)).flatten();
+        block.replacement.expected.extend(names.filter(|name| block.reader.may_read(name)));
     }
 
-  # terraform_data.y will be created
-  + resource \"terraform_data\" \"y\" {
-      + input  = (known after apply)
+    /// The outputs that the code of a stack declares. If those are not known, all that the reader names.
+    fn list_possible_outputs(&self, source: &Stack, reader: &StateReader<'_>) -> Option<BTreeSet<String>> {
+        let named =
+            || (!reader.reads.contains(ALL)).then(|| reader.reads.iter().map(|name| (*name).to_owned()).collect());
+        list_declared_outputs(self.session.environment, source).or_else(named)
     }
 
-Plan: 2 to add, 0 to change, 0 to destroy.
-";
-        let open = UnknownInputs { states: [(PathBuf::new(), "a".to_owned())].into(), values: BTreeSet::new() };
-        let want = "\
-Terraform will perform the following actions:
-
-  # terraform_data.y will be created
-  + resource \"terraform_data\" \"y\" {
-      + input  = (known after apply)
+    /// Renders a layer. Returns the values of other layers that its templates wait for. With any, it cannot be planned.
+    ///
+    /// # Errors
+    /// It cannot be rendered, and no apply of another layer changes that.
+    pub fn render(&self) -> Result<BTreeSet<String>, TerraformFailure> {
+        let removed =
+            self.dependencies.iter().flat_map(|(key, planned)| planned.list_removed().map(|name| (key.clone(), name)));
+        let removed: BTreeSet<(String, String)> = removed.collect();
+        let (rendered, reads) = self.session.render_with_reads(removed.clone());
+        let is_removed =
+            |read: &&StateRead| read.is_output && removed.contains(&(read.stack.clone(), read.name.clone()));
+        let awaited: Vec<&StateRead> = reads.iter().filter(|read| self.is_awaited(read, rendered.is_err())).collect();
+        if awaited.iter().all(is_removed) {
+            rendered?;
+        }
+        Ok(awaited.iter().map(|read| format!("{}: {}", read.stack, read.name)).collect())
     }
 
-Plan: 1 to add, 0 to change, 0 to destroy.";
-        assert_eq!(remove_own_changes(text, &open), want);
-    }
-
-    #[test]
-    fn additions_are_counted_without_suils_own_and_imports_stay() {
-        for (line, want) in [
-            (
-                "Plan: 1 to import, 2 to add, 1 to change, 0 to destroy.",
-                "Plan: 1 to import, 1 to add, 1 to change, 0 to destroy.",
-            ),
-            (
-                "Plan: 12 to import, 10 to add, 0 to change, 3 to destroy.",
-                "Plan: 12 to import, 9 to add, 0 to change, 3 to destroy.",
-            ),
-            ("Plan: 1 to add, 0 to change, 0 to destroy.", "Plan: 0 to add, 0 to change, 0 to destroy."),
-            ("Plan: 1 to forget, 1 to add.", "Plan: 1 to forget, 0 to add."),
-            ("+ text = \"2 to add\"", "+ text = \"2 to add\""),
-        ] {
-            assert_eq!(remove_own_count(line, 1), want);
+    /// True if an apply of another layer changes the value. `has_failed` is true if the render failed.
+    fn is_awaited(&self, read: &StateRead, has_failed: bool) -> bool {
+        let is_declared = || {
+            let source = self.session.graph.stacks.iter().find(|stack| stack.key == read.stack);
+            let names = source.map(|source| list_declared_outputs(self.session.environment, source));
+            names.is_some_and(|names| !read.is_output || names.is_none_or(|names| names.contains(&read.name)))
+        };
+        match self.dependencies.get(&read.stack) {
+            Some(PlannedDependency { summary: None, .. }) => is_declared(),
+            Some(planned) if read.is_output => planned.changes_output(&read.name),
+            Some(PlannedDependency { summary: Some(summary), .. }) => summary.touched().contains(read.name.as_str()),
+            None => has_failed && read.is_absent && is_declared(),
         }
     }
+}
 
-    #[test]
-    fn a_state_is_known_by_the_end_of_its_name() {
-        assert!(has_quoted_suffix(r#"path = "../../state/a.tfstate""#, "state/a.tfstate"));
-        assert!(has_quoted_suffix(r#"key = "prod/vpc""#, "prod/vpc"));
-        assert!(
-            !has_quoted_suffix(r#"key = "preprod/vpc""#, "prod/vpc")
-                && !has_quoted_suffix(r#"key = "prod/vpc2""#, "prod/vpc")
-        );
+impl StateReader<'_> {
+    fn may_read(&self, output: &str) -> bool {
+        self.reads.contains(output) || self.reads.contains(ALL)
+    }
+}
+
+impl ReplacedBlock<'_> {
+    /// The outputs that the block waits for, with the expected ones that its state did not have.
+    fn list_awaited(&self, planned: &TerraformPlan) -> BTreeSet<String> {
+        let states = list_data_sources(&planned.shown, REMOTE_STATE);
+        let states: Vec<_> = states.iter().filter(|state| state.name == self.reader.code.name).collect();
+        let is_missing = |name: &&String| {
+            states.is_empty()
+                || states.iter().any(|state| state.values.get("outputs").and_then(|all| all.get(name)).is_none())
+        };
+        let mut missing: Vec<&str> = self.replacement.expected.iter().filter(is_missing).map(String::as_str).collect();
+        // A plan of changed code is never applied, so it must name something.
+        missing.extend((missing.is_empty() && !self.replacement.expected.is_empty()).then_some(ALL));
+        let missing =
+            self.reader.sources.iter().flat_map(|source| missing.iter().map(|name| format!("{}: {name}", source.key)));
+        missing.chain(self.awaited.iter().cloned()).collect()
     }
 }

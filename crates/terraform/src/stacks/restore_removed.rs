@@ -3,10 +3,11 @@
 //! planned.
 
 use super::terraform_session::APPLY;
-use super::terraform_stack::{RemovedSource, normalize_path};
+use super::terraform_stack::RemovedSource;
 use super::tree_overlay::{self, TreeOverlay};
 use super::{StackEnvironment, TerraformStack};
 use crate::driver::terraform_command::is_any_running;
+use crate::graph::terraform_settings::normalize_path;
 use crate::graph::{
     self, Edge, EdgeKind, Graph, Stack, StateUserQuery, StateUsers, Vertex, VertexKind, WarningCode, stack_key,
 };
@@ -244,7 +245,8 @@ impl StackHistory<'_> {
         let Some(Ok(known)) = self.known.get(&commit) else { return false };
         let (mut seen, mut open) = (BTreeSet::from([key]), vec![key]);
         while let Some(at) = open.pop() {
-            let edges = known.graph.edges.iter().filter(|edge| edge.kind.orders() && edge.from.key == at);
+            let edges = known.graph.edges.iter().chain(&known.graph.unordered_reads);
+            let edges = edges.filter(|edge| edge.kind.orders() && edge.from.key == at);
             for to in edges.map(|edge| edge.to.key.as_str()) {
                 if keys.iter().any(|key| key == to) {
                     return true;

@@ -1,14 +1,15 @@
 //! Continues a run after a crash, a failure or Ctrl-C, with exactly the stacks that are not done.
 
-use super::approved_plan::{ApprovedPlan, ApprovedPlans, to_plan_summary};
+use super::approved_plan::{ApprovedPlan, ApprovedPlans};
 use super::plan_files::PlanMetadata;
+use super::rules::is_done;
 use super::stack_run::StackRun;
 use super::terraform_session::log_name;
 use crate::driver::terraform_command::{is_running, remove_logs};
 use crate::store::{
     ProcessIdentity, ProcessLiveness, StackOutcome, StackPhase, StackRunRow, StackRunState, StackState, Store,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 use suil_base::core::{
     Problem, Problems, clock,
@@ -59,18 +60,18 @@ pub fn adopt_run(
 
 impl StackRun<'_> {
     /// Checks the state of each stack, and waits for every Terraform of the run that is still running. Returns the
-    /// approved plans of the stacks that are not done, and the stacks whose apply was started.
+    /// approved plans of the stacks that are not done.
     ///
     /// # Errors
     /// All data about the run that can no longer be determined (refused), or a stop was requested.
-    pub fn resume(&mut self) -> Result<(ApprovedPlans, BTreeSet<String>), Problems> {
+    pub fn resume(&mut self) -> Result<ApprovedPlans, Problems> {
         self.wait_for_terraform()?;
         let outcomes = self.outcomes()?;
-        let (mut bases, mut again, mut problems) = (ApprovedPlans::new(), BTreeSet::new(), Problems::new());
+        let (mut bases, mut problems) = (ApprovedPlans::new(), Problems::new());
         for at in 0..self.set.len() {
             let key = self.set.key(at).to_owned();
             let state = self.status(at).state();
-            if matches!(state, StackState::Applied | StackState::Noop | StackState::Skipped) {
+            if is_done(state) {
                 // It is unknown whether it changed anything, so the stacks after it are planned again.
                 self.update_status(at, |status| status.changed = state == StackState::Applied);
                 continue;
@@ -78,22 +79,21 @@ impl StackRun<'_> {
             let begun = outcomes.contains_key(&(key.clone(), StackPhase::Apply.word()))
                 || outcomes.contains_key(&(key.clone(), StackPhase::Destroy.word()))
                 || matches!(state, StackState::Applying | StackState::Unknown);
-            match self.restore_approved_plan(at, outcomes.get(&(key.clone(), StackPhase::Plan.word())), begun) {
+            match self.restore_approved_plan(at, outcomes.get(&(key.clone(), StackPhase::Plan.word()))) {
                 Ok(approved) => {
                     self.update_status(at, |status| status.summary = approved.summary.clone());
-                    bases.insert(key.clone(), approved);
+                    let metadata = approved.metadata.filter(|_| !begun);
+                    bases.insert(key, ApprovedPlan { metadata, was_attempted: begun, ..approved });
                 }
-                Err(problem) => problems.push(problem),
+                Err(found) => problems.extend(found),
             }
-            if begun {
-                again.insert(key);
-            } else {
-                let planned = self.find_plan_files(at).ok().flatten().map(|(_, metadata)| metadata.run);
+            if !begun {
+                let planned = self.plan_files(at).find().ok().flatten().map(|(_, metadata)| metadata.run);
                 problems.extend(self.failed_checks(at, planned.as_ref().unwrap_or(&self.run.id)));
             }
         }
         problem::sort(&mut problems);
-        if problems.is_empty() { Ok((bases, again)) } else { Err(problems) }
+        if problems.is_empty() { Ok(bases) } else { Err(problems) }
     }
 
     /// Restores the state of a run that only plans, so that it can continue.
@@ -103,7 +103,7 @@ impl StackRun<'_> {
     pub fn resume_plan(&mut self) -> Result<(), Problem> {
         for at in 0..self.set.len() {
             let metadata = match self.status(at).state() {
-                StackState::Planned | StackState::Noop => self.shared_plan_files(at).read()?,
+                StackState::Planned | StackState::Noop => self.plan_files(at).shared.read()?,
                 _ => None,
             };
             self.update_status(at, |status| {
@@ -125,25 +125,14 @@ impl StackRun<'_> {
     }
 
     /// The approved plan of a stack: that of this run, or the one with which the run began.
-    fn restore_approved_plan(
-        &self,
-        at: usize,
-        planned: Option<&StackOutcome>,
-        begun: bool,
-    ) -> Result<ApprovedPlan, Problem> {
+    fn restore_approved_plan(&self, at: usize, planned: Option<&StackOutcome>) -> Result<ApprovedPlan, Problems> {
+        let found = self.find_approved_plan(at, true);
         let plan = planned.filter(|outcome| outcome.error.is_none() || outcome.addresses != Default::default());
-        match (plan, self.find_approved_plan(at, true)) {
-            (Some(outcome), found) => {
-                // Another run may have replaced the plan that the user saw.
-                let same = |metadata: &PlanMetadata| outcome.digest.as_deref() == Some(metadata.plan.as_str());
-                let metadata = found.ok().and_then(|approved| approved.metadata).filter(|card| !begun && same(card));
-                let summary = to_plan_summary(outcome);
-                Ok(ApprovedPlan { summary, metadata, unknown: outcome.unknown.clone(), run: self.run.id.clone() })
-            }
-            (None, found) => {
-                found.map(|approved| ApprovedPlan { metadata: approved.metadata.filter(|_| !begun), ..approved })
-            }
-        }
+        let Some(outcome) = plan else { return Ok(found?) };
+        // Another run may have replaced the plan that the user saw.
+        let is_same = |metadata: &PlanMetadata| outcome.digest.as_deref() == Some(metadata.plan.as_str());
+        let metadata = found.ok().and_then(|approved| approved.metadata).filter(is_same);
+        Ok(ApprovedPlan { metadata, ..self.restore_outcome(outcome)? })
     }
 
     fn outcomes(&self) -> Result<BTreeMap<(String, &'static str), StackOutcome>, Problem> {
@@ -153,7 +142,7 @@ impl StackRun<'_> {
 
     /// Waits for a Terraform that outlived its suil. Nothing is decided before it ends.
     fn wait_for_terraform(&self) -> Result<(), Problem> {
-        let steps = ["init", "workspace", "plan", "show", "state", "apply"];
+        let steps = ["init", "workspace", "plan", "show", "state", "output", "apply"];
         let all = self.set.units.iter().flat_map(|stack| steps.map(|step| (stack, log_name(stack, step))));
         for (stack, name) in all {
             let since = clock::instant();

@@ -1,9 +1,8 @@
-//! Runs tasks in order, with limited parallelism. Each task begins when the tasks before it are done. A failure stops
-//! only the tasks that depend on it.
+//! Runs tasks on threads, in the order that the rules of a run allow.
 
-use std::cmp::Reverse;
+use super::rules::{RunProgress, TaskOrder, TaskResult, TaskStatus};
 use std::collections::BTreeSet;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Condvar, Mutex, PoisonError};
 
 /// How many tasks run at once.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -12,123 +11,6 @@ pub struct Concurrency {
     pub parallel: usize,
     /// If true, a wave begins only after the previous one has ended without a failure.
     pub barrier: bool,
-}
-
-/// The result of a task.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum TaskResult {
-    Done,
-    /// It failed: tasks that depend on it are not started.
-    Failed,
-    /// It was not started after all, and neither are tasks that depend on it.
-    NotStarted,
-}
-
-/// The status of a task.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum TaskStatus {
-    Done,
-    Failed,
-    /// Not started, because this task before it failed. If there are several, the first in the order.
-    Blocked(usize),
-    /// Not started, because a stop was requested or an earlier wave had a failure.
-    Waiting,
-}
-
-/// The order of the tasks, which are numbered from 0.
-#[derive(Clone, Debug, Default)]
-pub struct TaskOrder {
-    before: Vec<Vec<usize>>,
-    after: Vec<Vec<usize>>,
-    waves: Vec<usize>,
-    /// The length of the longest chain after each task. Longer ones are started first.
-    heights: Vec<usize>,
-}
-
-impl TaskOrder {
-    /// `before` has for each task those that must come first. It must not contain a cycle; the caller checks that.
-    pub fn new(before: Vec<Vec<usize>>) -> TaskOrder {
-        let count = before.len();
-        let before: Vec<Vec<usize>> =
-            before.into_iter().map(|list| list.into_iter().filter(|at| *at < count).collect()).collect();
-        let mut after = vec![Vec::new(); count];
-        for (at, list) in before.iter().enumerate() {
-            for first in list {
-                if let Some(after) = after.get_mut(*first) {
-                    after.push(at);
-                }
-            }
-        }
-        let waves = compute_levels(&before, &after);
-        let heights = compute_levels(&after, &before);
-        TaskOrder { before, after, waves, heights }
-    }
-
-    /// The reverse order.
-    pub fn reversed(self) -> TaskOrder {
-        TaskOrder::new(self.after)
-    }
-
-    /// The number of tasks.
-    pub fn len(&self) -> usize {
-        self.before.len()
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.before.is_empty()
-    }
-
-    /// The direct predecessors of a task.
-    pub fn before(&self, at: usize) -> &[usize] {
-        self.before.get(at).map_or(&[], Vec::as_slice)
-    }
-
-    /// The wave of a task, from 0.
-    pub fn wave(&self, at: usize) -> usize {
-        self.waves.get(at).copied().unwrap_or(0)
-    }
-
-    /// All direct and indirect successors of a task.
-    fn followers(&self, at: usize) -> BTreeSet<usize> {
-        let mut found = BTreeSet::new();
-        let mut open = vec![at];
-        while let Some(at) = open.pop() {
-            open.extend(self.after.get(at).into_iter().flatten().filter(|next| found.insert(**next)));
-        }
-        found
-    }
-}
-
-/// The length of the longest chain before each task.
-fn compute_levels(before: &[Vec<usize>], after: &[Vec<usize>]) -> Vec<usize> {
-    let mut missing: Vec<usize> = before.iter().map(Vec::len).collect();
-    let mut levels = vec![0; before.len()];
-    let mut open: Vec<usize> = (0..before.len()).filter(|at| missing.get(*at) == Some(&0)).collect();
-    while let Some(at) = open.pop() {
-        let level = levels.get(at).copied().unwrap_or(0);
-        for next in after.get(at).into_iter().flatten() {
-            if let Some(slot) = levels.get_mut(*next) {
-                *slot = (*slot).max(level + 1);
-            }
-            if let Some(count) = missing.get_mut(*next) {
-                *count = count.saturating_sub(1);
-                if *count == 0 {
-                    open.push(*next);
-                }
-            }
-        }
-    }
-    levels
-}
-
-struct SchedulerState {
-    fates: Vec<Option<TaskStatus>>,
-    missing: Vec<usize>,
-    /// The longest following chain first, then by number.
-    ready: BTreeSet<(Reverse<usize>, usize)>,
-    running: usize,
-    /// For each wave, the number of unfinished tasks, and whether one of them failed.
-    waves: Vec<(usize, bool)>,
 }
 
 /// Calls `work` for every task except those in `settled`, which are already done. No task is started after `stop`
@@ -142,146 +24,41 @@ pub fn run_tasks(
     work: &(dyn Fn(usize) -> TaskResult + Sync),
     blocked: &(dyn Fn(usize, usize) + Sync),
 ) -> Vec<TaskStatus> {
-    let shared = (Mutex::new(SchedulerState::new(order, settled)), Condvar::new());
-    let threads = concurrency.parallel.max(1).min(order.len().max(1));
+    let mut progress = RunProgress::new(order, concurrency.barrier);
+    settled.iter().for_each(|at| drop(progress.end(*at, TaskResult::Done)));
+    // The progress, and the number of running tasks.
+    let (shared, ended) = (Mutex::new((progress, 0_usize)), Condvar::new());
+    let lock = || shared.lock().unwrap_or_else(PoisonError::into_inner);
+    let worker = || {
+        let mut state = lock();
+        loop {
+            let next = state.0.list_ready().next().filter(|_| !stop());
+            match next {
+                Some(at) => {
+                    state.0.start(at);
+                    state.1 += 1;
+                    drop(state);
+                    let result = work(at);
+                    state = lock();
+                    state.1 -= 1;
+                    let followers = state.0.end(at, result);
+                    ended.notify_all();
+                    drop(state);
+                    followers.into_iter().for_each(|after| blocked(after, at));
+                    state = lock();
+                }
+                None if state.1 == 0 => return ended.notify_all(),
+                None => state = ended.wait(state).unwrap_or_else(PoisonError::into_inner),
+            }
+        }
+    };
     std::thread::scope(|scope| {
-        let worker = || run_worker(order, concurrency, stop, work, blocked, &shared);
-        for _ in 1..threads {
+        for _ in 1..concurrency.parallel.min(order.len()) {
             scope.spawn(worker);
         }
         worker();
     });
-    let state = shared.0.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let mut fates: Vec<TaskStatus> = state.fates.into_iter().map(|fate| fate.unwrap_or(TaskStatus::Waiting)).collect();
-    // If several failed, the first in the order is named, not the first in time.
-    let failed: Vec<usize> = (0..fates.len()).filter(|at| fates.get(*at) == Some(&TaskStatus::Failed)).collect();
-    for by in failed.into_iter().rev() {
-        for at in order.followers(by) {
-            if let Some(fate @ TaskStatus::Blocked(_)) = fates.get_mut(at) {
-                *fate = TaskStatus::Blocked(by);
-            }
-        }
-    }
-    fates
-}
-
-fn lock_state(state: &Mutex<SchedulerState>) -> MutexGuard<'_, SchedulerState> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-fn run_worker(
-    order: &TaskOrder,
-    concurrency: Concurrency,
-    stop: &(dyn Fn() -> bool + Sync),
-    work: &(dyn Fn(usize) -> TaskResult + Sync),
-    blocked: &(dyn Fn(usize, usize) + Sync),
-    shared: &(Mutex<SchedulerState>, Condvar),
-) {
-    let mut state = lock_state(&shared.0);
-    loop {
-        match state.next(order, concurrency, stop) {
-            Some(at) => {
-                state.running += 1;
-                drop(state);
-                let verdict = work(at);
-                state = lock_state(&shared.0);
-                state.running -= 1;
-                let news = state.finish_task(order, at, verdict);
-                shared.1.notify_all();
-                if !news.is_empty() {
-                    drop(state);
-                    news.into_iter().for_each(|after| blocked(after, at));
-                    state = lock_state(&shared.0);
-                }
-            }
-            None if state.running == 0 => {
-                shared.1.notify_all();
-                return;
-            }
-            None => state = shared.1.wait(state).unwrap_or_else(PoisonError::into_inner),
-        }
-    }
-}
-
-impl SchedulerState {
-    fn new(order: &TaskOrder, settled: &BTreeSet<usize>) -> SchedulerState {
-        let mut state = SchedulerState {
-            fates: vec![None; order.len()],
-            missing: order.before.iter().map(Vec::len).collect(),
-            ready: BTreeSet::new(),
-            running: 0,
-            waves: vec![(0, false); order.waves.iter().max().map_or(0, |last| last + 1)],
-        };
-        for wave in &order.waves {
-            if let Some((open, _)) = state.waves.get_mut(*wave) {
-                *open += 1;
-            }
-        }
-        let first: Vec<usize> = (0..order.len()).filter(|at| state.missing.get(*at) == Some(&0)).collect();
-        for at in first {
-            state.add_ready(order, at);
-        }
-        for at in settled {
-            state.finish_task(order, *at, TaskResult::Done);
-        }
-        state
-    }
-
-    fn add_ready(&mut self, order: &TaskOrder, at: usize) {
-        self.ready.insert((Reverse(order.heights.get(at).copied().unwrap_or(0)), at));
-    }
-
-    fn next(&mut self, order: &TaskOrder, concurrency: Concurrency, stop: &(dyn Fn() -> bool + Sync)) -> Option<usize> {
-        if stop() {
-            return None;
-        }
-        let may = |at: usize| {
-            let before = self.waves.get(..order.wave(at)).unwrap_or_default();
-            !concurrency.barrier || before.iter().all(|(open, failed)| *open == 0 && !failed)
-        };
-        let found = self.ready.iter().copied().find(|(_, at)| may(*at))?;
-        self.ready.remove(&found);
-        Some(found.1)
-    }
-
-    /// Ends a task. Returns the tasks that are blocked by it and were not blocked before.
-    fn finish_task(&mut self, order: &TaskOrder, at: usize, verdict: TaskResult) -> Vec<usize> {
-        let mut news = Vec::new();
-        match verdict {
-            TaskResult::Done => {
-                self.set(order, at, TaskStatus::Done);
-                for next in order.after.get(at).into_iter().flatten() {
-                    let Some(missing) = self.missing.get_mut(*next) else { continue };
-                    *missing = missing.saturating_sub(1);
-                    if *missing == 0 && self.fates.get(*next) == Some(&None) {
-                        self.add_ready(order, *next);
-                    }
-                }
-            }
-            TaskResult::NotStarted => {}
-            TaskResult::Failed => {
-                self.set(order, at, TaskStatus::Failed);
-                for after in order.followers(at) {
-                    if self.fates.get(after) == Some(&None) {
-                        self.set(order, after, TaskStatus::Blocked(at));
-                        news.push(after);
-                    }
-                }
-            }
-        }
-        news
-    }
-
-    fn set(&mut self, order: &TaskOrder, at: usize, fate: TaskStatus) {
-        self.ready.remove(&(Reverse(order.heights.get(at).copied().unwrap_or(0)), at));
-        if let Some(slot) = self.fates.get_mut(at) {
-            *slot = Some(fate);
-        }
-        if let Some((open, failed)) = self.waves.get_mut(order.wave(at)) {
-            *open = open.saturating_sub(1);
-            *failed |= matches!(fate, TaskStatus::Failed);
-        }
-    }
+    lock().0.statuses().to_vec()
 }
 
 #[cfg(test)]

@@ -95,6 +95,11 @@ impl SecretRedactor {
         }
     }
 
+    /// Adds every text and number in a value.
+    pub fn add_all(&self, value: &Value) {
+        self.learn_marked(value, &Value::Bool(true));
+    }
+
     /// Adds the values of variables whose names are names of secrets.
     pub fn add_environment<'a>(&self, variables: impl IntoIterator<Item = (&'a str, &'a str)>) {
         for (name, value) in variables {

@@ -1,6 +1,6 @@
 //! The settings that all stacks of a run share: the tree, the programs, and suil's own folders.
 
-use super::SecretRedactor;
+use super::{PluginCache, SecretRedactor};
 use crate::driver::TerraformTool;
 use crate::layer;
 use std::ffi::OsString;
@@ -20,8 +20,11 @@ pub struct StackEnvironment {
     pub sha: Option<String>,
     /// The folder for plan files.
     pub plans: PathBuf,
-    /// The plugin cache for Terraform; `None` if the user has configured one.
-    pub plugins: Option<PathBuf>,
+    pub plugins: PluginCache,
+    /// True if the first plan of each stack follows an `init -upgrade`.
+    pub upgrades: bool,
+    /// True if the JSON of a plan without changes must be Terraform's own, which costs another start.
+    pub needs_plan_json: bool,
     pub terraform: TerraformTool,
     pub tofu: TerraformTool,
     /// `terraform` or `tofu` for all stacks, replacing the setting of the tree.
@@ -59,7 +62,7 @@ impl StateLockTimeout {
 #[derive(Clone)]
 pub struct LayerRenderer {
     pub options: layer::TreeOptions,
-    pub begin: Arc<dyn Fn() -> Result<layer::RenderContext> + Send + Sync>,
+    pub begin: Arc<dyn Fn() -> Result<Arc<layer::RenderContext>> + Send + Sync>,
 }
 
 impl StackEnvironment {

@@ -1,7 +1,6 @@
 //! Hooks: scripts of the tree that run before and after the plan and the apply of a stack.
 
 use super::terraform_session::TerraformFailure;
-use super::terraform_stack::TerraformPurpose;
 use super::{PlanFiles, TerraformSession};
 use crate::driver::{TerraformTool, terraform_command::TerraformCommand};
 use std::ffi::OsString;
@@ -27,13 +26,6 @@ impl StackHook {
             StackHook::PostApply => "post-apply",
         }
     }
-
-    fn purpose(self) -> TerraformPurpose {
-        match self {
-            StackHook::PrePlan | StackHook::PostPlan => TerraformPurpose::Plan,
-            StackHook::PreApply | StackHook::PostApply => TerraformPurpose::Apply,
-        }
-    }
 }
 
 /// The folders of hooks below the root; the first that has a hook wins.
@@ -42,6 +34,12 @@ const FOLDERS: [&str; 2] = ["infra/hooks", ".stackorder/hooks"];
 /// The script of a hook, if the tree has one.
 pub fn find_hook(root: &Path, when: StackHook) -> Option<PathBuf> {
     FOLDERS.iter().map(|folder| root.join(folder).join(format!("{}.sh", when.name()))).find(|path| path.exists())
+}
+
+/// True if the tree has any hook.
+pub fn has_hooks(root: &Path) -> bool {
+    let all = [StackHook::PrePlan, StackHook::PostPlan, StackHook::PreApply, StackHook::PostApply];
+    all.into_iter().any(|when| find_hook(root, when).is_some())
 }
 
 /// Runs a hook of the session's stack in the root, if the tree has one.
@@ -80,8 +78,8 @@ pub fn run_hook(
     let said = [ended.stdout, ended.stderr].concat();
     let text = session.environment.redactor.redact_text(&String::from_utf8_lossy(&said));
     let mut problem = Problem::new(match ended.interrupted {
-        true => format!("stack `{}`: hook `{shown}` was interrupted", session.stack.key()),
-        false => format!("stack `{}`: hook `{shown}` failed with code {}", session.stack.key(), ended.code),
+        true => format!("{}: hook `{shown}` was interrupted", session.stack.title),
+        false => format!("{}: hook `{shown}` failed with code {}", session.stack.title, ended.code),
     });
     if ended.interrupted {
         problem = problem.kind(ProblemKind::Interrupted);
@@ -90,7 +88,7 @@ pub fn run_hook(
     for line in last.iter().rev().take(20).rev() {
         problem = problem.note(*line);
     }
-    Err(TerraformFailure { problem: problem.into(), text, interrupted: ended.interrupted, left: false })
+    Err(problem.into())
 }
 
 /// The environment variables of a hook, with the names of suil and of Stackorder.
@@ -111,7 +109,14 @@ fn hook_environment(
         told.push(("PLAN_FILE", plan_files.plan().into()));
         told.push(("PLAN_JSON", plan_files.json().into()));
     }
-    let mut all = session.stack.environment(session.environment, when.purpose());
+    let is_apply = matches!(when, StackHook::PreApply | StackHook::PostApply);
+    let own = session.stack.inputs.environment.iter().map(|(name, [reading, changing])| {
+        (OsString::from(name), if is_apply { changing } else { reading }.as_ref().map(OsString::from))
+    });
+    let mut all: Vec<_> = own.collect();
+    if session.stack.shares_folder() {
+        all.push(("TF_DATA_DIR".into(), Some(session.stack.data_folder().into())));
+    }
     for (name, value) in told {
         for prefix in ["SUIL", "STACKORDER"] {
             all.push((format!("{prefix}_{name}").into(), Some(value.clone())));

@@ -1,12 +1,15 @@
 //! One run over a set of stacks: its shared state, and the recording of results.
 
-use super::provisional_plan::PendingOutputs;
+use super::plan_files::{self, RunPlanFiles};
+use super::provisional_plan::{PlannedDependencies, PlannedDependency};
+use super::rules::{TaskResult, TaskStatus, is_done};
 use super::run_locks::RunLocks;
-use super::schedule::{self, Concurrency, TaskResult, TaskStatus};
+use super::schedule::{self, Concurrency};
 use super::shared_states::refuse_shared_states;
+use super::stack_step::StackStep;
 use super::terraform_session::{TerraformFailure, TerraformSession};
 use super::{
-    OrderedStacks, PlanMetadata, PlanSummary, RunObserver, StackEnvironment, StackStatus, plan_files, restore_removed,
+    OrderedStacks, PlanFiles, PlanHistory, PlanSummary, RunObserver, StackEnvironment, StackStatus, restore_removed,
 };
 use crate::driver::terraform_command::{self, TerraformObserver};
 use crate::graph::Graph;
@@ -15,7 +18,7 @@ use crate::store::{
     StackState, StackStatusRow, Store,
 };
 use chrono::{DateTime, Utc};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::{Problem, Problems, Result, clock};
@@ -29,9 +32,8 @@ pub struct StackRun<'a> {
     pub run: StackRunRow,
     pub observer: &'a dyn RunObserver,
     pub concurrency: Concurrency,
-    /// If the files of a stack changed after its plan, it is planned again instead of refused. The new plan must affect the
-    /// same addresses.
-    pub replans_changed: bool,
+    /// What the caller knows about the plans, by stack.
+    pub histories: BTreeMap<String, PlanHistory>,
     pub(super) logs: PathBuf,
     pub(super) locks: RunLocks,
     statuses: Mutex<Vec<StackStatus>>,
@@ -96,7 +98,7 @@ impl<'a> RunInputs<'a> {
             run,
             observer,
             concurrency,
-            replans_changed: false,
+            histories: BTreeMap::new(),
             logs,
             locks: RunLocks::default(),
             statuses,
@@ -204,7 +206,13 @@ impl StackRun<'_> {
     /// Records that a stack failed in this phase, with this message.
     pub(super) fn fail(&self, at: usize, phase: StackPhase, started: DateTime<Utc>, failure: TerraformFailure) {
         self.update_status(at, |status| {
-            status.problems.push(*failure.problem);
+            let mut problem = *failure.problem;
+            if problem.help.is_none() && problem.notes.last().is_some_and(|note| note.text.starts_with('…')) {
+                let (run, key) = (&self.run.id, &status.row.stack);
+                problem = problem.help(format!("`suil infra runs show {run} --stack {key}` prints all of it"));
+            }
+            status.problems.push(problem);
+            status.error = Some(failure.text.clone());
             status.left = failure.left;
         });
         if failure.left {
@@ -255,27 +263,46 @@ impl StackRun<'_> {
     pub(super) fn with_session<T>(
         &self,
         at: usize,
-        work: impl FnOnce(&TerraformSession<'_>) -> T,
+        work: impl FnOnce(TerraformSession<'_>) -> T,
     ) -> Result<T, TerraformFailure> {
         let Some(stack) = self.set.units.get(at) else {
             return Err(Problem::new("the result of a stack is missing; this is a bug in suil").into());
         };
         let watch = OutputForwarder { work: self, key: stack.key() };
-        Ok(work(&TerraformSession { environment: self.environment, stack, logs: &self.logs, watch: &watch }))
+        let (environment, graph) = (self.environment, self.graph);
+        Ok(work(TerraformSession { environment, graph, stack, logs: &self.logs, watch: &watch }))
     }
 
-    /// The outputs of a stack's direct dependencies that are unknown because those are not applied yet.
-    pub(super) fn pending_outputs(&self, at: usize) -> PendingOutputs {
-        let mut pending = PendingOutputs::new();
-        for before in self.set.order.before(at) {
-            let status = self.status(*before);
-            let open = matches!(status.state(), StackState::Planned);
-            let outputs = status.pending_outputs();
-            if open && !outputs.is_empty() {
-                pending.insert(status.row.stack.clone(), outputs.into_iter().collect());
+    /// Calls `work` with the step for a stack.
+    pub(super) fn with_step<T>(&self, at: usize, work: impl FnOnce(StackStep<'_>) -> T) -> Result<T, TerraformFailure> {
+        let (store, run, files, dependencies) =
+            (&*self.store, &self.run, self.plan_files(at), Some(self.list_dependencies(at)));
+        self.with_session(at, |session| work(StackStep { session, store, run, files, dependencies }))
+    }
+
+    /// The plans of a stack's direct dependencies.
+    fn list_dependencies(&self, at: usize) -> PlannedDependencies {
+        let dependencies = self.set.order.before(at).iter().map(|before| {
+            let StackStatus { row, summary, outputs, .. } = self.status(*before);
+            match row.state {
+                StackState::Planned => (row.stack, PlannedDependency { summary, outputs }),
+                _ => (row.stack, PlannedDependency { summary: Some(PlanSummary::default()), outputs: None }),
             }
-        }
-        pending
+        });
+        dependencies.collect()
+    }
+
+    /// The files of a stack's plan.
+    pub(super) fn plan_files(&self, at: usize) -> RunPlanFiles {
+        let (plans, key) = (&self.environment.plans, self.set.key(at));
+        let folder = if self.run.mode == StackRunMode::Destroy { plans.join("destroy") } else { plans.clone() };
+        let shared = PlanFiles::new(&folder, key, self.run.commit.as_deref().unwrap_or(plan_files::LOCAL));
+        let own = if self.run.mode == StackRunMode::Plan {
+            shared.clone()
+        } else {
+            PlanFiles::of_run(&folder, key, &self.run.id)
+        };
+        RunPlanFiles { shared, own }
     }
 
     /// Sets the state of the run.
@@ -314,8 +341,7 @@ impl StackRun<'_> {
 
     /// The keys of the stacks that are not done.
     pub fn unfinished_stacks(&self) -> Vec<String> {
-        let done = |state| matches!(state, StackState::Applied | StackState::Noop | StackState::Skipped);
-        self.statuses().into_iter().filter(|status| !done(status.state())).map(|stand| stand.row.stack).collect()
+        self.statuses().into_iter().filter(|status| !is_done(status.state())).map(|stand| stand.row.stack).collect()
     }
 
     /// Problems that prevent an apply: locks of others, or two stacks with the same state. A plan continues anyway.
@@ -351,7 +377,7 @@ impl Drop for StackRun<'_> {
     /// still need its plan file.
     fn drop(&mut self) {
         if self.run.mode != StackRunMode::Plan && !self.statuses().iter().any(|status| status.left) {
-            (0..self.set.len()).for_each(|at| drop(self.own_plan_files(at).remove()));
+            (0..self.set.len()).for_each(|at| drop(self.plan_files(at).own.remove()));
         }
     }
 }
@@ -401,7 +427,7 @@ fn new_status_row(set: &OrderedStacks, at: usize, run: &str) -> StackStatusRow {
         run: run.to_owned(),
         stack: set.key(at).to_owned(),
         wave: u32::try_from(set.order.wave(at)).unwrap_or(u32::MAX),
-        reasons: chosen.into_iter().flat_map(|one| &one.reasons).map(|reason| reason.name().to_owned()).collect(),
+        reasons: chosen.map(|one| one.reasons.clone()).unwrap_or_default(),
         via: chosen.map(|one| one.via.clone()).unwrap_or_default(),
         environment: environment.filter(|name| !name.is_empty()),
         state: StackState::Pending,
@@ -409,11 +435,6 @@ fn new_status_row(set: &OrderedStacks, at: usize, run: &str) -> StackStatusRow {
         started: None,
         ended: None,
     }
-}
-
-/// True if a stack is affected only through other stacks.
-pub(super) fn is_only_dependent(row: &StackStatusRow) -> bool {
-    !row.reasons.is_empty() && row.reasons.iter().all(|reason| matches!(reason.as_str(), "dependent" | "reads_state"))
 }
 
 /// Passes Terraform's output to the observer of the run.
@@ -433,29 +454,5 @@ impl TerraformObserver for OutputForwarder<'_> {
         if !line.is_empty() && !inside {
             self.work.observer.phase(self.key, &self.work.environment.redactor.redact_text(line));
         }
-    }
-}
-
-/// The metadata of a plan that was just made.
-pub(super) fn new_metadata(work: &StackRun<'_>, at: usize, tree: String, destroys: bool) -> PlanMetadata {
-    PlanMetadata {
-        version: 1,
-        stack: work.set.key(at).to_owned(),
-        sha: work.sha().to_owned(),
-        tree,
-        plan: String::new(),
-        run: work.run.id.clone(),
-        made: clock::format_timestamp(clock::now()),
-        destroys,
-        unknown: Vec::new(),
-        planned: true,
-        summary: PlanSummary::default(),
-    }
-}
-
-impl StackRun<'_> {
-    /// The commit of the run in the names of plan files.
-    pub(super) fn sha(&self) -> &str {
-        self.run.commit.as_deref().unwrap_or(plan_files::LOCAL)
     }
 }

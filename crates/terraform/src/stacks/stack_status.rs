@@ -1,9 +1,9 @@
 //! The status of a stack in a run, and the trait for observers.
 
 use super::PlanSummary;
-use super::provisional_plan::ALL;
+use super::provisional_plan::ChangedOutputs;
 use crate::store::{StackState, StackStatusRow};
-use suil_base::core::Problems;
+use suil_base::core::{Problems, problem::ProblemKind};
 
 /// The status of one stack.
 #[derive(Clone, Debug)]
@@ -15,6 +15,16 @@ pub struct StackStatus {
     pub unknown: Vec<String>,
     /// The text of the plan.
     pub text: Option<String>,
+    /// The new values of the outputs that the plan changes.
+    pub(super) outputs: Option<ChangedOutputs>,
+    /// True if the apply made a new plan in place of the approved one.
+    pub is_planned_again: bool,
+    /// A new plan that goes beyond the approved one, and waits for approval. The stack counts as failed.
+    pub new_plan: Option<NewPlan>,
+    /// Terraform's output of the apply, with secrets redacted.
+    pub output: String,
+    /// The whole text of its failure, with secrets redacted.
+    pub error: Option<String>,
     pub problems: Problems,
     /// True if Terraform is still working on it, and suil no longer waits.
     pub left: bool,
@@ -26,6 +36,13 @@ pub struct StackStatus {
     pub managed_by: Option<String>,
 }
 
+/// A plan that nobody has seen yet.
+#[derive(Clone, Debug)]
+pub struct NewPlan {
+    pub summary: PlanSummary,
+    pub text: String,
+}
+
 impl StackStatus {
     pub fn new(row: StackStatusRow) -> StackStatus {
         StackStatus {
@@ -33,12 +50,23 @@ impl StackStatus {
             summary: None,
             unknown: Vec::new(),
             text: None,
+            outputs: None,
+            is_planned_again: false,
+            new_plan: None,
+            output: String::new(),
+            error: None,
             problems: Problems::new(),
             left: false,
             changed: false,
             unrecorded: false,
             managed_by: None,
         }
+    }
+
+    /// Adds problems, except those that an earlier plan has reported.
+    pub(super) fn add_problems(&mut self, mut problems: Problems) {
+        problems.retain(|problem| !self.problems.contains(problem));
+        self.problems.extend(problems);
     }
 
     pub fn state(&self) -> StackState {
@@ -70,7 +98,11 @@ impl StackStatus {
             },
             StackState::Failed if self.left => "still running".to_owned(),
             StackState::Failed => {
-                let what = self.problems.first().map_or("", |problem| problem.what.as_str());
+                if let Some(new) = &self.new_plan {
+                    return new.summary.describe_planned();
+                }
+                let first = self.problems.iter().find(|problem| problem.kind != ProblemKind::Warning);
+                let what = first.map_or("", |problem| problem.what.as_str());
                 what.strip_prefix(&format!("stack `{}`: ", self.row.stack)).unwrap_or(what).to_owned()
             }
             _ => summary(),
@@ -85,15 +117,6 @@ impl StackStatus {
     /// True if its plan has unknown inputs, so other stacks must be applied first.
     pub fn is_provisional(&self) -> bool {
         !self.unknown.is_empty()
-    }
-
-    /// The outputs that will change, so stacks after it cannot know them yet.
-    pub fn pending_outputs(&self) -> Vec<String> {
-        match &self.summary {
-            Some(summary) => summary.outputs.clone(),
-            // It was never planned, so all outputs are unknown.
-            None => vec![ALL.to_owned()],
-        }
     }
 }
 

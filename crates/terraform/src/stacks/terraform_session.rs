@@ -2,19 +2,22 @@
 
 use super::init::InitRequirements;
 use super::restore_removed::LOGS;
+use super::stack_hook::has_hooks;
 use super::terraform_stack::TerraformPurpose;
-use super::{PlanSummary, StackEnvironment, StateLockTimeout, TerraformStack, digest_inputs};
+use super::{PlanSummary, StackEnvironment, StateLockTimeout, TerraformStack};
 use crate::driver::{
-    UNSAVED_STATE, WorkingFolder, WorkspaceChoice, empty_if_missing, hide_secret_settings, secret_names,
+    UNSAVED_STATE, WorkingFolder, empty_if_missing,
     terraform_command::{TerraformCommand, TerraformCommandResult, TerraformObserver},
     terraform_errors,
 };
-use crate::layer;
+use crate::graph::Graph;
+use crate::layer::{self, ResolverNotes, StateRead};
 use serde_json::Value;
-use std::ffi::OsString;
+use std::collections::BTreeSet;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use suil_base::core::{Problem, file_tree, problem::ProblemKind};
+use suil_base::core::{Problem, Problems, file_tree, problem::ProblemKind, shell};
 
 /// The longest output of a step that is kept, in bytes, such as the text of a plan.
 const TEXT: usize = 256 * 1024;
@@ -24,6 +27,10 @@ const ERROR: usize = 64 * 1024;
 pub const APPLY: &str = "apply";
 /// The largest plan as JSON, in bytes.
 const JSON: usize = 512 * 1024 * 1024;
+/// The JSON of a plan without changes, if nothing needs Terraform's own.
+const NO_CHANGES: &str = r#"{"format_version":"1.2","resource_changes":[],"output_changes":{},"applyable":false}"#;
+/// The largest number of lines of a warning.
+const WARNING_LINES: usize = 8;
 
 /// Why a step failed.
 #[derive(Clone, Debug)]
@@ -38,46 +45,33 @@ pub struct TerraformFailure {
 
 impl From<Problem> for TerraformFailure {
     fn from(problem: Problem) -> TerraformFailure {
-        let (text, interrupted) = (problem.what.clone(), problem.kind == ProblemKind::Interrupted);
+        let lines: Vec<&str> = problem.notes.iter().map(|note| note.text.as_str()).collect();
+        let text = [vec![problem.what.as_str()], lines].concat().join("\n");
+        let interrupted = problem.kind == ProblemKind::Interrupted;
         TerraformFailure { problem: problem.into(), text, interrupted, left: false }
     }
 }
 
 /// A new plan.
-#[derive(Clone, Debug, Default)]
+#[derive(Default)]
 pub struct TerraformPlan {
     pub summary: PlanSummary,
     /// The text for users, with secrets redacted.
     pub text: String,
-    /// The result of `terraform show -json`, with secrets redacted.
+    /// The result of `terraform show -json`. It contains secrets.
     pub shown: Value,
+    /// The same with secrets redacted.
+    pub redacted: Vec<u8>,
     /// True if an apply would change something, according to Terraform's exit code.
     pub differs: bool,
-    /// The version of the program that made it.
-    pub version: String,
-}
-
-/// One start of Terraform for a stack.
-struct TerraformStep<'a> {
-    /// The command, such as `plan`. Its log has the same name.
-    name: &'a str,
-    arguments: Vec<OsString>,
-    purpose: TerraformPurpose,
-    /// How many bytes of its output are kept.
-    output_limit: usize,
-    /// As [`TerraformCommand::precious`].
-    precious: bool,
-}
-
-impl<'a> TerraformStep<'a> {
-    fn new(name: &'a str, arguments: Vec<OsString>, purpose: TerraformPurpose) -> TerraformStep<'a> {
-        TerraformStep { name, arguments, purpose, output_limit: TEXT, precious: false }
-    }
+    /// Terraform's warnings.
+    pub warnings: Problems,
 }
 
 /// A Terraform session in the folder of one stack.
 pub struct TerraformSession<'a> {
     pub environment: &'a StackEnvironment,
+    pub graph: &'a Graph,
     pub stack: &'a TerraformStack,
     /// A private folder for the output of this run's programs.
     pub logs: &'a Path,
@@ -95,11 +89,25 @@ impl TerraformSession<'_> {
     /// # Errors
     /// It cannot be rendered.
     pub fn render(&self) -> Result<(), TerraformFailure> {
+        self.render_with_reads(BTreeSet::new()).0
+    }
+
+    /// The same as if the states lacked the `removed` outputs, given by stack and name. Returns also the values that the
+    /// templates looked for in states.
+    pub(super) fn render_with_reads(
+        &self,
+        removed: BTreeSet<(String, String)>,
+    ) -> (Result<(), TerraformFailure>, Vec<StateRead>) {
+        let notes = Arc::new(ResolverNotes::without_outputs(removed));
+        (self.render_with_notes(&notes), notes.list_state_reads())
+    }
+
+    fn render_with_notes(&self, notes: &Arc<ResolverNotes>) -> Result<(), TerraformFailure> {
         let Some(layer) = &self.stack.layer else { return Ok(()) };
         let told = |problems| merge_problems(self.stack, "cannot be rendered", problems);
-        let context = Arc::new((self.environment.layers.begin)().map_err(told)?);
+        let context = (self.environment.layers.begin)().map_err(told)?;
         let refused = match &self.stack.removed_source {
-            None => layer::render_layer(&context, layer).map_err(told)?.refused,
+            None => layer::render_layer_with_notes(&context, layer, notes).map_err(told)?.refused,
             Some(removed_source) => {
                 let old = Arc::new(context.of_revision(removed_source.revision.clone()).strict());
                 let rendered = layer::render_layer_into(&old, layer, &self.stack.folder);
@@ -112,124 +120,101 @@ impl TerraformSession<'_> {
         }
     }
 
-    /// Prepares the folder for a plan: runs `init` if needed, and creates the workspace if it does not exist.
-    ///
-    /// # Errors
-    /// A variable file is missing, or Terraform failed.
-    pub fn prepare(&self, purpose: TerraformPurpose, again: bool) -> Result<InitRequirements, TerraformFailure> {
-        let missing = self.stack.missing_variable_files(self.environment);
-        if !missing.is_empty() {
-            return Err(merge_problems(self.stack, "cannot be planned", missing));
+    /// The folder, data, workspace and settings for a start.
+    pub(super) fn working_folder(&self, purpose: TerraformPurpose) -> WorkingFolder {
+        let mut at = self.stack.working_folder(purpose);
+        // Without variable files, the code need not be read.
+        if !at.inputs.variables.is_empty()
+            && let Ok(needs) = InitRequirements::read(self.stack)
+        {
+            (at.inputs.needs_variables, at.inputs.has_ephemeral) = (needs.needs_variables, needs.has_ephemeral);
         }
-        for entry in self.stack.backend() {
-            if let Some((_, value)) =
-                entry.split_once('=').filter(|(name, value)| secret_names::is_sensitive_setting(name, value))
-            {
-                self.environment.redactor.add(value.trim());
-            }
-        }
-        let needs = InitRequirements::read(self.stack)?;
-        if !again && needs.are_met(self.stack) {
-            return Ok(needs);
-        }
-        self.initialise(purpose, &needs)?;
-        if !matches!(self.stack.stack.workspace.as_str(), "" | "default") {
-            let mut words = ["workspace", "select", "-or-create"].map(OsString::from).to_vec();
-            words.extend(self.early_variables(&needs));
-            words.push((&self.stack.stack.workspace).into());
-            // Terraform refuses to select a workspace while `TF_WORKSPACE` is set.
-            let at = self.stack.working_folder(purpose).with_workspace(WorkspaceChoice::Code);
-            let step = TerraformStep::new("workspace", words, purpose);
-            let ended = self.run_step(&at, step)?;
-            self.check_success("workspace", ended)?;
-        }
-        needs.remember(self.stack)?;
-        Ok(needs)
+        at
     }
 
-    /// Runs `init`. Returns false if the workspace of the stack does not exist.
-    fn initialise(&self, purpose: TerraformPurpose, needs: &InitRequirements) -> Result<bool, TerraformFailure> {
-        let _turn = needs.lock(self.environment, self.stack)?;
-        let mut words = self.stack.init_arguments();
-        words.extend(self.early_variables(needs));
-        let _covers = hide_secret_settings(self.logs, &mut words)?;
-        let at = self.stack.working_folder(purpose);
-        let mut ended = self.run_step(&at, TerraformStep::new("init", words.clone(), purpose))?;
-        let other = match ended.is_success() {
-            true => None,
-            false => at.without_missing_workspace(&String::from_utf8_lossy(&ended.stderr)),
-        };
-        if let Some(other) = &other {
-            ended = self.run_step(other, TerraformStep::new("init", words, purpose))?;
-        }
-        self.check_success("init", ended)?;
-        Ok(other.is_none())
-    }
-
-    /// Makes a plan and writes it to `file`.
+    /// Makes a plan in `folder`, which is that of the stack or a copy of it, and writes it to `file`.
     ///
     /// # Errors
     /// Terraform failed, or its JSON is not a plan.
-    pub fn plan(&self, purpose: TerraformPurpose, file: &Path) -> Result<TerraformPlan, TerraformFailure> {
-        let ended = self.start_plan(&self.stack.folder, purpose, file)?;
-        let ended = match ended.code {
-            1 if ended.needs_init() => {
-                self.prepare(purpose, true)?;
-                self.start_plan(&self.stack.folder, purpose, file)?
-            }
-            _ => ended,
-        };
-        self.read_plan(&self.stack.folder, ended, purpose, file)
-    }
-
-    /// Runs `plan` in `folder`, which is that of the stack or a copy of it.
-    pub(super) fn start_plan(
+    pub(super) fn plan(
         &self,
         folder: &Path,
-        purpose: TerraformPurpose,
-        file: &Path,
-    ) -> Result<TerraformCommandResult, TerraformFailure> {
-        let arguments = self.stack.plan_arguments(self.environment, purpose, file);
-        let at = self.stack.working_folder(purpose).with_path(folder);
-        self.run_step(&at, TerraformStep::new("plan", arguments, purpose))
-    }
-
-    /// Reads a plan that Terraform made in `folder`.
-    pub(super) fn read_plan(
-        &self,
-        folder: &Path,
-        ended: TerraformCommandResult,
         purpose: TerraformPurpose,
         file: &Path,
     ) -> Result<TerraformPlan, TerraformFailure> {
+        let at = self.working_folder(purpose).with_path(folder);
+        let arguments = self.stack.plan_arguments(self.environment, purpose, file);
+        let mut ended = self.run(&at, &arguments)?;
+        if ended.code == 1 && ended.needs_init() {
+            self.initialise_again(purpose)?;
+            ended = self.run(&at, &arguments)?;
+        }
         if !matches!(ended.code, 0 | 2) || ended.left || ended.interrupted {
+            if !ended.interrupted {
+                // Terraform saves the part of the plan that it has made, and its errors may quote secrets.
+                self.learn_secrets_of_plan(&at, file);
+            }
             return Err(self.to_failure("plan", &ended));
         }
-        let words = ["show", "-json", "-no-color"].map(OsString::from);
-        let words = words.into_iter().chain([file.into()]).collect();
-        let at = self.stack.working_folder(purpose).with_path(folder);
-        let shown =
-            self.run_step(&at, TerraformStep { output_limit: JSON, ..TerraformStep::new("show", words, purpose) })?;
-        if !shown.is_success() {
-            return Err(self.to_failure("show", &shown));
-        }
-        let mut value: Value = serde_json::from_slice(&shown.stdout).map_err(|e| {
-            Problem::new(format!("stack `{}`: the output of `terraform show` is not JSON: {e}", self.stack.key()))
-        })?;
-        self.environment.redactor.redact_plan(&mut value);
-        let summary = PlanSummary::read(&value).map_err(|problem| Problem {
-            what: format!("stack `{}`: {}", self.stack.key(), problem.what),
-            ..problem
-        })?;
-        let text = self.redacted_text(&ended.stdout);
-        let version = value.get("terraform_version").and_then(Value::as_str).unwrap_or_default().to_owned();
+        let stdout = String::from_utf8_lossy(&ended.stdout);
+        let unchanged = terraform_errors::find_no_changes(&stdout).filter(|_| ended.code == 0);
+        let (shown, text) = match unchanged.filter(|text| !self.needs_json(text, purpose)) {
+            Some(text) => (serde_json::from_str(NO_CHANGES).unwrap_or_default(), text),
+            None => (self.show(&at, file)?, stdout.as_ref()),
+        };
+        let mut redacted = shown.clone();
+        self.environment.redactor.redact_plan(&mut redacted);
+        let summary = PlanSummary::read(&redacted)
+            .map_err(|problem| Problem { what: format!("{}: {}", self.stack.title, problem.what), ..problem })?;
+        let text = self.redacted_text(text.as_bytes());
         Ok(TerraformPlan {
-            version,
             summary,
+            warnings: self.list_warnings(&text),
             text: trim_plan_text(&text).to_owned(),
-            shown: value,
+            redacted: redacted.to_string().into_bytes(),
+            shown,
             differs: ended.code == 2,
         })
+    }
+
+    /// True if a plan without changes is converted to JSON, which takes half as long as the plan itself. Only the JSON has
+    /// the version of the program, and says which values in a warning are secret.
+    fn needs_json(&self, text: &str, purpose: TerraformPurpose) -> bool {
+        self.environment.needs_plan_json
+            || purpose == TerraformPurpose::Drift
+            || !self.stack.stack.tool_version.is_empty()
+            || text.contains("Warning: ")
+            || has_hooks(&self.environment.root)
+    }
+
+    /// Converts a plan file to JSON, and learns the secrets of the states that it reads.
+    fn show(&self, at: &WorkingFolder, file: &Path) -> Result<Value, TerraformFailure> {
+        let shown =
+            self.run_checked(at, &["show".as_ref(), "-json".as_ref(), "-no-color".as_ref(), file.as_os_str()])?;
+        let value = serde_json::from_slice(&shown).map_err(|e| {
+            Problem::new(format!("{}: the output of `terraform show` is not JSON: {e}", self.stack.title))
+        })?;
+        self.learn_secrets_of_states(&value);
+        Ok(value)
+    }
+
+    /// Learns the secrets in a plan file, if the stack reads states. Terraform hides all other secrets by itself.
+    fn learn_secrets_of_plan(&self, at: &WorkingFolder, file: &Path) {
+        let reads_states = InitRequirements::read(self.stack).is_ok_and(|needs| needs.far || !needs.states.is_empty());
+        if reads_states && file.metadata().is_ok_and(|found| found.len() > 0) {
+            // If this fails, so does the command that uses the file.
+            let _ = self.show(at, file);
+        }
+    }
+
+    /// Returns the result of `terraform output -json`, which contains secrets.
+    ///
+    /// # Errors
+    /// Terraform failed.
+    pub fn read_outputs(&self) -> Result<Vec<u8>, TerraformFailure> {
+        let at = self.working_folder(TerraformPurpose::Plan);
+        self.initialise_if_needed(TerraformPurpose::Plan)?;
+        self.run_checked(&at, &["output", "-json", "-no-color"])
     }
 
     /// True if there is a state, even an empty one.
@@ -237,7 +222,7 @@ impl TerraformSession<'_> {
     /// # Errors
     /// Terraform failed.
     pub fn has_state(&self, purpose: TerraformPurpose) -> Result<bool, TerraformFailure> {
-        Ok(!self.pull_state(purpose)?.is_empty())
+        Ok(!self.pull_state(&self.working_folder(purpose))?.is_empty())
     }
 
     /// Reads the state without creating a workspace. The result is empty if there is no state.
@@ -251,12 +236,11 @@ impl TerraformSession<'_> {
                 return Ok(state);
             }
             self.render()?;
-            let needs = InitRequirements::read(self.stack)?;
-            if !needs.are_met(self.stack) && !self.initialise(purpose, &needs)? {
+            if !self.initialise_if_needed(purpose)? {
                 return Ok(Vec::new());
             }
         }
-        self.pull_state(purpose)
+        self.pull_state(&self.working_folder(purpose))
     }
 
     /// Checks that the backend has the results of the last apply.
@@ -267,31 +251,16 @@ impl TerraformSession<'_> {
         // The folder of a removed stack is a temporary one; its files return to the tree.
         let at =
             self.stack.working_folder(TerraformPurpose::Apply).with_path(&self.stack.tree_folder(self.environment));
-        let checked = self.stack.tool.check_state_is_saved(&at, &format!("stack `{}`", self.stack.key()));
+        let checked = self.stack.tool.check_state_is_saved(&at, &self.stack.title);
         checked.map_err(|problem| match &self.stack.removed_source {
             Some(removed) => problem.note(format!("first restore its code from commit {}", removed.revision.name())),
             None => problem,
         })
     }
 
-    /// The arguments for variable files, if the backend depends on variables. Only OpenTofu allows that, and Terraform
-    /// does not know these arguments except for plans.
-    fn early_variables(&self, needs: &InitRequirements) -> impl Iterator<Item = OsString> {
-        self.stack.variable_arguments().filter(|_| needs.needs_variables)
-    }
-
     /// Reads the state from the backend. The result is empty if the backend has no state.
-    fn pull_state(&self, purpose: TerraformPurpose) -> Result<Vec<u8>, TerraformFailure> {
-        let mut words = ["state", "pull"].map(OsString::from).to_vec();
-        // Without variable files, the code need not be read.
-        if !self.stack.variables.is_empty()
-            && let Ok(needs) = InitRequirements::read(self.stack)
-        {
-            words.extend(self.early_variables(&needs));
-        }
-        let step = TerraformStep { output_limit: JSON, ..TerraformStep::new("state", words, purpose) };
-        let pulled = self.run_step(&self.stack.working_folder(purpose), step)?;
-        self.check_success("state", pulled).map(|pulled| empty_if_missing(pulled.stdout))
+    pub(super) fn pull_state(&self, at: &WorkingFolder) -> Result<Vec<u8>, TerraformFailure> {
+        self.run_checked(at, &["state", "pull"]).map(empty_if_missing)
     }
 
     /// Reads the state from a local file without `init`, which would fail if a module is missing. `None` if Terraform
@@ -307,43 +276,56 @@ impl TerraformSession<'_> {
         }
     }
 
-    /// Applies the plan in `file`.
+    /// Applies the plan in `file`, and returns Terraform's output.
     ///
     /// # Errors
     /// Terraform failed, was interrupted, or is still running without suil.
-    pub fn apply(&self, file: &Path) -> Result<String, TerraformFailure> {
+    pub(super) fn apply(&self, file: &Path) -> Result<String, TerraformFailure> {
+        self.learn_secrets_of_plan(&self.working_folder(TerraformPurpose::Plan), file);
         let wait = StateLockTimeout::to_argument(self.environment.state_patience.apply);
         let words = [APPLY, "-input=false", "-no-color"].map(OsString::from);
-        let words = words.into_iter().chain(wait).chain([file.into()]).collect();
-        let purpose = TerraformPurpose::Apply;
-        let step = TerraformStep { precious: true, ..TerraformStep::new(APPLY, words, purpose) };
-        let ended = self.run_step(&self.stack.working_folder(purpose), step)?;
+        let words: Vec<OsString> = words.into_iter().chain(wait).chain([file.into()]).collect();
+        let ended = self.run(&self.working_folder(TerraformPurpose::Apply), &words)?;
         match ended.is_success() {
             true => Ok(self.redacted_text(&ended.stdout)),
             false => Err(self.to_failure(APPLY, &ended)),
         }
     }
 
-    /// The digest of the files from which its plan is made.
-    ///
-    /// # Errors
-    /// One cannot be read.
-    pub fn digest_inputs(&self) -> Result<String, Problem> {
-        digest_inputs(self.stack.root(self.environment), &self.stack.parts, &self.stack.foreign)
+    /// The warnings in the output of a plan or an apply.
+    pub(super) fn list_warnings(&self, text: &str) -> Problems {
+        let warnings = terraform_errors::extract_warnings(text, WARNING_LINES).into_iter().filter_map(|lines| {
+            let (first, rest) = lines.split_first()?;
+            let warning = Problem::warning(format!("{}: Terraform warns: {first}", self.stack.title));
+            Some(rest.iter().fold(warning, |warning, line| warning.note(*line)))
+        });
+        warnings.collect()
     }
 
-    fn check_success(
+    /// Starts Terraform once, and returns its output. It must succeed.
+    pub(super) fn run_checked(
         &self,
-        name: &str,
-        ended: TerraformCommandResult,
-    ) -> Result<TerraformCommandResult, TerraformFailure> {
-        if ended.is_success() && !ended.interrupted { Ok(ended) } else { Err(self.to_failure(name, &ended)) }
+        at: &WorkingFolder,
+        words: &[impl AsRef<OsStr>],
+    ) -> Result<Vec<u8>, TerraformFailure> {
+        let ended = self.run(at, words)?;
+        if ended.is_success() && !ended.interrupted {
+            Ok(ended.stdout)
+        } else {
+            Err(self.to_failure(to_command(words), &ended))
+        }
     }
 
     /// Starts Terraform once.
-    fn run_step(&self, at: &WorkingFolder, step: TerraformStep) -> Result<TerraformCommandResult, TerraformFailure> {
+    pub(super) fn run(
+        &self,
+        at: &WorkingFolder,
+        words: &[impl AsRef<OsStr>],
+    ) -> Result<TerraformCommandResult, TerraformFailure> {
+        let command = to_command(words);
         // Output for programs is not shown as progress.
-        let observer: &dyn TerraformObserver = if matches!(step.name, "show" | "state") { &() } else { self.watch };
+        let is_json = matches!(command, "show" | "state" | "output");
+        let observer: &dyn TerraformObserver = if is_json { &() } else { self.watch };
         if let Some(removed_source) = &self.stack.removed_source {
             let link = removed_source.copy.join(LOGS);
             match std::os::unix::fs::symlink(self.logs, &link) {
@@ -353,14 +335,14 @@ impl TerraformSession<'_> {
                 _ => {}
             }
         }
-        let name = log_name(self.stack, step.name);
+        let name = log_name(self.stack, command);
         let job = TerraformCommand {
-            arguments: step.arguments,
-            environment: self.stack.environment(self.environment, step.purpose),
+            arguments: words.iter().map(|word| word.as_ref().to_owned()).collect(),
+            environment: Vec::new(),
             logs: self.logs,
             name: &name,
-            limits: (step.output_limit, ERROR),
-            precious: step.precious,
+            limits: (if is_json { JSON } else { TEXT }, ERROR),
+            precious: command == APPLY,
             patience: self.environment.patience,
         };
         let started = self.stack.tool.start(at, &job, &self.environment.cancellation, observer);
@@ -381,16 +363,21 @@ impl TerraformSession<'_> {
         let program = self.stack.tool.program.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let text = self.redacted_text(&ended.stderr);
         let text = if text.trim().is_empty() { self.redacted_text(&ended.stdout) } else { text };
-        let key = self.stack.key();
+        let title = &self.stack.title;
         let mut problem = match (ended.left, ended.interrupted) {
-            (true, _) => Problem::new(format!("stack `{key}`: `{program} {step}` is still running")),
-            (_, true) => Problem::new(format!("stack `{key}`: `{program} {step}` was interrupted")),
-            _ => Problem::new(format!("stack `{key}`: `{program} {step}` failed")),
+            (true, _) => Problem::new(format!("{title}: `{program} {step}` is still running")),
+            (_, true) => Problem::new(format!("{title}: `{program} {step}` was interrupted")),
+            _ => Problem::new(format!("{title}: `{program} {step}` failed")),
         };
         problem = layer::error_lines::from_terraform(text.as_bytes()).into_iter().fold(problem, Problem::note);
         if step == APPLY && terraform_errors::is_stale_plan(&text) {
+            problem = problem.help(format!("plan it again: `{}`", self.stack.plan_command)).kind(ProblemKind::Refused);
+        }
+        if let Some(id) = terraform_errors::find_lock_id(&text) {
+            let at = self.stack.working_folder(TerraformPurpose::Apply);
+            let unlock = self.stack.tool.format_command(&at, &format!("force-unlock {}", shell::quote(id)));
             problem =
-                problem.help(format!("plan it again: `suil infra plan --stacks {key}`")).kind(ProblemKind::Refused);
+                problem.help(format!("wait for the Terraform that holds the lock; if it has ended, run `{unlock}`"));
         }
         if step == APPLY
             && let Err(unsaved) = self.check_state_is_saved()
@@ -414,6 +401,10 @@ impl TerraformSession<'_> {
     }
 }
 
+fn to_command(words: &[impl AsRef<OsStr>]) -> &str {
+    words.first().and_then(|word| word.as_ref().to_str()).unwrap_or_default()
+}
+
 /// The name of the output files for a step of a stack.
 pub fn log_name(stack: &TerraformStack, step: &str) -> String {
     format!("{}.{step}", stack.slug())
@@ -427,12 +418,11 @@ fn trim_plan_text(text: &str) -> &str {
 }
 
 /// Combines several problems of one stack.
-fn merge_problems(stack: &TerraformStack, what: &str, problems: Vec<Problem>) -> TerraformFailure {
-    let key = stack.key();
+pub(super) fn merge_problems(stack: &TerraformStack, what: &str, problems: Vec<Problem>) -> TerraformFailure {
     if let [one] = problems.as_slice() {
         return TerraformFailure::from(one.clone());
     }
-    let mut problem = Problem::new(format!("stack `{key}` {what}"));
+    let mut problem = Problem::new(format!("{} {what}", stack.title));
     for one in &problems {
         problem = match one.place {
             Some(place) => problem.note_at(one.what.clone(), place),

@@ -1,11 +1,11 @@
 //! The inputs of one stack: its folder, its program, its arguments.
 
-use super::plan_files::PlanFiles;
 use super::{StackEnvironment, StateLockTimeout};
-use crate::driver::{TerraformTool, WorkingFolder, WorkspaceChoice, check_cli_arguments};
+use crate::driver::{CommandInputs, TerraformTool, WorkingFolder, WorkspaceChoice};
 use crate::graph::{
-    EdgeKind, EnvVarValues, Graph, Stack, VertexKind,
+    EdgeKind, Graph, Stack, VertexKind,
     stack_key::{ROOT, to_slug},
+    terraform_settings::normalize_path,
 };
 use crate::layer::{RenderContext, StackLayer};
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,10 +24,12 @@ pub struct TerraformStack {
     pub tool: TerraformTool,
     /// The layer, which is rendered before each start.
     pub layer: Option<StackLayer>,
-    /// The values of `-backend-config`.
-    backend: Vec<String>,
-    /// The values of `-var-file`.
-    pub(super) variables: Vec<PathBuf>,
+    /// Its name in messages, such as ``stack `a` ``.
+    pub title: String,
+    /// The command that plans it, for the help of a message.
+    pub plan_command: String,
+    /// Its settings for each start.
+    pub(super) inputs: CommandInputs,
     /// Folders and files from which a plan is made, as absolute paths.
     pub parts: Vec<PathBuf>,
     /// Subfolders that belong to other stacks.
@@ -53,7 +55,7 @@ pub enum TerraformPurpose {
     Plan,
     /// A plan that destroys everything.
     Destroy,
-    /// A plan that only finds drift.
+    /// A plan that only finds drift. It is never applied.
     Drift,
     Apply,
 }
@@ -96,12 +98,6 @@ impl TerraformStack {
         if stack.external {
             return Err(Problem::new(format!("stack `{}` is in another repository", stack.key)));
         }
-        for (name, values) in &stack.config.env {
-            for value in [&values.plan, &values.apply, &values.drift].into_iter().flatten() {
-                check_cli_arguments(name, value)
-                    .map_err(|problem| problem.note(format!("`env` of stack `{}` sets it", stack.key)))?;
-            }
-        }
         let root = removed_source.as_ref().map_or(&environment.root, |past| &past.top);
         let folder = match &layer {
             Some(layer) => match layer.output.strip_prefix(&environment.root) {
@@ -120,28 +116,23 @@ impl TerraformStack {
                     .expected("expected `terraform` or `tofu`"));
             }
         };
-        let backend = stack.config.backend_config.iter().chain(&environment.backend_config);
-        let backend = backend.map(|entry| match entry.contains('=') {
-            true => entry.clone(),
-            false => root.join(entry).display().to_string(),
-        });
-        let variables: Vec<PathBuf> =
-            stack.config.var_files.iter().map(|file| normalize_path(&folder.join(file))).collect();
+        let inputs = stack.to_command_inputs(root, &folder, &environment.backend_config)?;
         let mut parts = vec![folder.clone()];
-        parts.extend(list_local_modules(graph, &stack.key).into_iter().map(|path| root.join(path)));
-        parts.extend(stack.watch_paths.iter().map(|path| root.join(path)));
-        parts.extend(variables.iter().cloned());
+        parts.extend(list_local_modules(graph, &stack.key).into_iter().map(|path| normalize_path(&root.join(path))));
+        parts.extend(stack.watch_paths.iter().map(|path| normalize_path(&root.join(path))));
+        parts.extend(inputs.variables.iter().cloned());
         let others = graph.stacks.iter().filter(|other| !other.external && other.path != stack.path);
         let foreign = others.map(|other| root.join(&other.path)).filter(|path| path.starts_with(&folder));
         let settings = if stack.path == ROOT { list_hidden_folders(&folder) } else { Vec::new() };
         Ok(TerraformStack {
             foreign: foreign.chain(settings).collect(),
-            backend: backend.collect(),
+            plan_command: format!("suil infra plan --stacks {}", stack.key),
+            title: format!("stack `{}`", stack.key),
             stack: stack.clone(),
             folder,
             tool,
             layer,
-            variables,
+            inputs,
             parts,
             removed_source,
         })
@@ -169,11 +160,6 @@ impl TerraformStack {
         to_slug(&self.stack.key)
     }
 
-    /// The files of its plan for the current commit.
-    pub fn plan_files(&self, environment: &StackEnvironment) -> PlanFiles {
-        PlanFiles::new(&environment.plans, &self.stack.key, environment.sha())
-    }
-
     /// The folder for the results of `init`. Instances of one folder must not share it.
     pub fn data_folder(&self) -> PathBuf {
         let plain = self.folder.join(".terraform");
@@ -183,63 +169,34 @@ impl TerraformStack {
         }
     }
 
-    /// The folder, data and workspace for this stack.
-    pub fn working_folder(&self, purpose: TerraformPurpose) -> WorkingFolder {
-        let folder = WorkingFolder::new(&self.folder).with_workspace(self.choose_workspace(purpose));
+    /// The folder, data, workspace and settings for this stack.
+    pub(super) fn working_folder(&self, purpose: TerraformPurpose) -> WorkingFolder {
+        let mut inputs = self.inputs.clone();
+        for (name, [reading, _]) in inputs.environment.iter_mut().filter(|_| purpose == TerraformPurpose::Drift) {
+            *reading = self.stack.config.env.get(name).and_then(|values| values.drift.clone());
+        }
+        let backend = self.stack.backend.as_ref();
+        let setting = |name: &str| backend?.settings.get(name).map(String::as_str);
+        let kind = backend.map(|backend| backend.kind.as_str());
+        let workspace = WorkspaceChoice::for_backend(&self.stack.choose_workspace(&inputs), kind, setting);
+        let folder = WorkingFolder { inputs, ..WorkingFolder::new(&self.folder).with_workspace(workspace) };
         match self.shares_folder() {
             true => WorkingFolder { data: self.data_folder(), ..folder },
             false => folder,
         }
     }
 
-    fn choose_workspace(&self, purpose: TerraformPurpose) -> WorkspaceChoice {
-        let of_env = || {
-            let mut variables = select_variables(&self.stack.config.env, purpose).into_iter();
-            let (_, value) = variables.find(|(name, _)| name == "TF_WORKSPACE")?;
-            value?.into_string().ok()
-        };
-        let configured = match self.stack.workspace.as_str() {
-            "" => of_env().unwrap_or_default(),
-            own => own.to_owned(),
-        };
-        let backend = self.stack.backend.as_ref();
-        let setting = |name: &str| backend?.settings.get(name).map(String::as_str);
-        WorkspaceChoice::for_backend(&configured, backend.map(|backend| backend.kind.as_str()), setting)
-    }
-
-    fn shares_folder(&self) -> bool {
+    pub(super) fn shares_folder(&self) -> bool {
         self.layer.is_none() && !self.stack.instance.is_empty()
     }
 
-    /// The environment variables for a start.
-    pub fn environment(
-        &self,
-        environment: &StackEnvironment,
-        purpose: TerraformPurpose,
-    ) -> Vec<(OsString, Option<OsString>)> {
-        let mut all = select_variables(&self.stack.config.env, purpose);
-        if self.shares_folder() {
-            all.push(("TF_DATA_DIR".into(), Some(self.data_folder().into())));
+    /// The folder in which Terraform finds the code of a module. Modules in a layer's base are copied to the output folder.
+    pub(super) fn find_run_folder(&self, environment: &StackEnvironment, module: &Path) -> PathBuf {
+        let base = self.root(environment).join(&self.stack.path).join(&environment.layers.options.base);
+        match module.strip_prefix(base) {
+            Ok(below) if self.layer.is_some() => self.folder.join(below),
+            _ => module.to_owned(),
         }
-        if let Some(plugins) = &environment.plugins {
-            all.push(("TF_PLUGIN_CACHE_DIR".into(), Some(plugins.into())));
-        }
-        all
-    }
-
-    /// The arguments of `init`.
-    pub fn init_arguments(&self) -> Vec<OsString> {
-        let mut words: Vec<OsString> = ["init", "-input=false", "-no-color"].map(OsString::from).into();
-        if !self.backend.is_empty() {
-            words.push("-reconfigure".into());
-        }
-        words.extend(self.backend.iter().map(|entry| format!("-backend-config={entry}").into()));
-        words
-    }
-
-    /// The backend settings that affect `init`.
-    pub fn backend(&self) -> &[String] {
-        &self.backend
     }
 
     /// The arguments of a plan that is written to `file`.
@@ -254,45 +211,26 @@ impl TerraformStack {
         match purpose {
             TerraformPurpose::Destroy => words.push("-destroy".into()),
             // It only reads, so an apply need not wait for it.
-            TerraformPurpose::Drift => words.extend(["-refresh-only", "-lock=false"].map(OsString::from)),
+            TerraformPurpose::Drift => words.push("-lock=false".into()),
             TerraformPurpose::Plan | TerraformPurpose::Apply => {}
         }
         if purpose != TerraformPurpose::Drift {
             words.extend(StateLockTimeout::to_argument(environment.state_patience.plan));
         }
         words.push(join_option("-out=", file));
-        words.extend(self.variable_arguments());
         words
-    }
-
-    /// The arguments for its variable files.
-    pub fn variable_arguments(&self) -> impl Iterator<Item = OsString> {
-        self.variables.iter().map(|file| join_option("-var-file=", file))
     }
 
     /// The variable files that do not exist.
     pub fn missing_variable_files(&self, environment: &StackEnvironment) -> Vec<Problem> {
-        let absent = self.variables.iter().filter(|file| !file.is_file());
+        let absent = self.inputs.variables.iter().filter(|file| !file.is_file());
         let shown = |file: &Path| file.strip_prefix(self.root(environment)).unwrap_or(file).display().to_string();
         let told = |file: &PathBuf| {
-            Problem::new(format!("stack `{}`: the variable file `{}` does not exist", self.key(), shown(file)))
+            Problem::new(format!("{}: the variable file `{}` does not exist", self.title, shown(file)))
                 .help("create it, or remove it from `var_files`")
         };
         absent.map(told).collect()
     }
-}
-
-/// The variables for one purpose. A missing mode removes the variable.
-fn select_variables(
-    env: &BTreeMap<String, EnvVarValues>,
-    purpose: TerraformPurpose,
-) -> Vec<(OsString, Option<OsString>)> {
-    let value = |env: &EnvVarValues| match purpose {
-        TerraformPurpose::Plan | TerraformPurpose::Destroy => env.plan.clone(),
-        TerraformPurpose::Drift => env.drift.clone(),
-        TerraformPurpose::Apply => env.apply.clone(),
-    };
-    env.iter().map(|(name, env)| (name.into(), value(env).map(OsString::from))).collect()
 }
 
 fn join_option(option: &str, path: &Path) -> OsString {
@@ -306,21 +244,6 @@ fn list_hidden_folders(root: &Path) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(root).into_iter().flatten().flatten().map(|entry| entry.path());
     let hidden = |path: &PathBuf| path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"."));
     entries.filter(|path| hidden(path) && path.is_dir()).collect()
-}
-
-/// A path without `.` and `..`. Symlinks are not resolved.
-pub fn normalize_path(path: &Path) -> PathBuf {
-    let mut plain = PathBuf::new();
-    for part in path.components() {
-        match part {
-            std::path::Component::CurDir => {}
-            std::path::Component::ParentDir => {
-                plain.pop();
-            }
-            part => plain.push(part),
-        }
-    }
-    plain
 }
 
 /// The folders of the local modules that a stack uses, directly or indirectly.

@@ -109,6 +109,10 @@ impl<D: SqlDatabase> Store for DatabaseStore<D> {
         self.read(|session| outcomes::find_last_outcome(session, &normalize_repo(repo), stack, phase))
     }
 
+    fn has_changed_since(&self, repo: &str, stack: &str, since: DateTime<Utc>) -> Result<bool, Problem> {
+        self.read(|session| outcomes::has_changed_since(session, &normalize_repo(repo), stack, since))
+    }
+
     fn plan_text(&self, run: &str, stack: &str, phase: StackPhase) -> Result<Option<String>, Problem> {
         self.read(|session| outcomes::find_plan_text(session, run, stack, phase))
     }

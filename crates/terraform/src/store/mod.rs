@@ -86,6 +86,9 @@ pub trait Store: Send + Sync {
     /// The last result of a phase of a stack in any run, without the text of the plan.
     fn last_outcome(&self, repo: &str, stack: &str, phase: StackPhase) -> Result<Option<StackOutcome>, Problem>;
 
+    /// True if an apply or a destroy of a stack that ended after `since` has changed something, or may have.
+    fn has_changed_since(&self, repo: &str, stack: &str, since: DateTime<Utc>) -> Result<bool, Problem>;
+
     /// The text of a plan, if it still exists.
     fn plan_text(&self, run: &str, stack: &str, phase: StackPhase) -> Result<Option<String>, Problem>;
 

@@ -6,6 +6,7 @@ use super::enums::{
 use super::process_identity::ProcessIdentity;
 use chrono::{DateTime, TimeDelta, Utc};
 use serde::{Deserialize, Serialize, Serializer};
+use std::collections::BTreeMap;
 use suil_base::core::{PlainValue, clock::serialize_timestamp};
 
 /// The longest error text in the store, in bytes.
@@ -137,6 +138,9 @@ pub struct ChangedAddresses {
     /// Terraform's names for these actions, sorted.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub other_actions: Vec<String>,
+    /// For drift, the attributes that were changed, by address.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub attributes: BTreeMap<String, Vec<String>>,
 }
 
 impl ChangedAddresses {
@@ -164,6 +168,18 @@ impl ChangedAddresses {
             ("defers", &self.defers),
             ("others", &self.others),
         ]
+    }
+
+    /// Each address after the sign or the word for its action, and before its attributes if those are known.
+    pub fn list_signed(&self) -> Vec<String> {
+        let signs = ["+", "~", "-", "-/+", "import", "move", "forget", "invoke", "defer", "other"];
+        let lists = self.lists().into_iter().zip(signs);
+        let lines = lists.flat_map(|((_, list), sign)| list.iter().map(move |address| (sign, address)));
+        let format = |(sign, address): (&str, &String)| match self.attributes.get(address) {
+            Some(names) => format!("{sign} {address}: {}", names.join(", ")),
+            None => format!("{sign} {address}"),
+        };
+        lines.map(format).collect()
     }
 
     /// The number of addresses in each list; `outputs` is the number of outputs.

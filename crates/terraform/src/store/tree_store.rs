@@ -140,6 +140,10 @@ impl Store for TreeStore {
         self.store.last_outcome(&self.stored(repo), stack, phase)
     }
 
+    fn has_changed_since(&self, repo: &str, stack: &str, since: DateTime<Utc>) -> Result<bool, Problem> {
+        self.store.has_changed_since(&self.stored(repo), stack, since)
+    }
+
     fn plan_text(&self, run: &str, stack: &str, phase: StackPhase) -> Result<Option<String>, Problem> {
         self.store.plan_text(run, stack, phase)
     }

@@ -1,13 +1,11 @@
 //! Plans, applies or checks one stack in a job of GitHub Actions, and reports the result to the server.
 
+use super::job_result::{ApprovedSource, JobResult};
 use super::plan_artifact::{decrypt_plan, download_plan, encrypt_plan};
 use super::server_client::{CallFailure, ServerClient};
-use crate::commands::infra::apply_stacks::{ApplyStacksOptions, apply_stacks};
-use crate::commands::infra::check_stack_drift::{CheckDriftOptions, check_stack_drift};
-use crate::commands::infra::plan_stacks::{PlanStacksOptions, plan_stacks};
-use crate::commands::infra::stack_context::{ConcurrencyArgs, StackSelection, read_variable_or_alias};
+use super::stack_work::StackWork;
+use crate::commands::infra::stack_settings::find_plan_folder;
 use crate::commands::infra::stack_tree::{self, StackTreeArgs};
-use crate::commands::infra::tree_root;
 use crate::commands::settings::read_variable;
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind};
@@ -20,7 +18,7 @@ use std::time::Duration;
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
 use suil_base::git::GitRepository;
 use suil_terraform::stacks::{PlanFiles, read_plan_bundle, write_plan_bundle};
-use suil_terraform::store::{ChangeCounts, ChangedAddresses, DriftState, StackPhase, Store};
+use suil_terraform::store::StackRunMode;
 use ureq::http::Method;
 
 /// The time between two signs of life.
@@ -75,30 +73,6 @@ struct StackJob<'a> {
     head: String,
     /// The public key for the plan.
     recipient: Option<String>,
-    /// The approved plan, for an apply.
-    approved: ApprovedSource,
-}
-
-/// The plan that a job applies, as the server describes it.
-#[derive(Default)]
-struct ApprovedSource {
-    /// True if an earlier apply of the plan was started.
-    was_attempted: bool,
-    /// True if a merge started the apply. The merge commit may have other files than the plan.
-    is_merge: bool,
-    /// The digest of the plan file.
-    digest: Option<String>,
-}
-
-/// The result of Terraform's work, for the server.
-#[derive(Default)]
-struct JobReport {
-    counts: ChangeCounts,
-    addresses: ChangedAddresses,
-    text: Option<String>,
-    error: Option<String>,
-    /// True if the stack was planned again, since the merge commit has other files than the plan.
-    replanned: bool,
 }
 
 /// Asks the server for the stacks that the pull request of this job affects, and writes them to the outputs of the step:
@@ -137,8 +111,7 @@ pub fn run_job(options: &JobOptions, context: &CliContext) -> CliResult {
     let head = GitRepository::containing(&root).refs()?.and_then(|refs| refs.head);
     let head =
         head.ok_or_else(|| Problem::new("the checkout has no commit").help("use `actions/checkout` before this step"))?;
-    let approved = ApprovedSource::default();
-    let mut job = StackJob { options, context, client, root, repo, head, recipient: None, approved };
+    let mut job = StackJob { options, context, client, root, repo, head, recipient: None };
     match job.register() {
         Ok(answer) => {
             let recipient = answer.get("run").and_then(|run| run.get("plan_recipient")?.as_str());
@@ -154,18 +127,17 @@ pub fn run_job(options: &JobOptions, context: &CliContext) -> CliResult {
         }
         Err(failure) => return Err(failure.to_problem().into()),
     }
-    if options.mode == JobMode::Apply {
-        job.approved = job.fetch_plan()?;
-    }
+    let (approved, is_merge) = if options.mode == JobMode::Apply { job.fetch_plan()? } else { Default::default() };
     let begun = clock::instant();
     let is_done = Arc::new(AtomicBool::new(false));
     let heartbeat = job.start_heartbeat(is_done.clone());
-    let outcome = job.work();
+    let ended = job.work(approved, is_merge);
     is_done.store(true, Ordering::Relaxed);
     heartbeat.thread().unpark();
-    let elapsed = begun.elapsed();
-    job.report(&outcome, elapsed)?;
-    outcome
+    let result =
+        ended.as_ref().map_or_else(|problems| JobResult::from_problems(problems), |(_, result)| result.clone());
+    job.report(result, begun.elapsed())?;
+    ended.map(|(exit, _)| exit)
 }
 
 impl StackJob<'_> {
@@ -191,37 +163,32 @@ impl StackJob<'_> {
         self.client.call(&Method::POST, "/v1/runs", Some(&body))
     }
 
-    fn store(&self) -> Result<Arc<dyn Store>, Problems> {
-        tree_root::open_store(&self.root, self.context)
-    }
-
     /// The files of the plan in the checkout.
     fn plan_files(&self) -> PlanFiles {
-        let folder = read_variable_or_alias("PLAN_DIR")
-            .map_or_else(|| self.root.join(".suil/plans"), |path| self.root.join(path));
-        PlanFiles::new(&folder, &self.options.stack, &self.head)
+        PlanFiles::new(&find_plan_folder(&self.root), &self.options.stack, &self.head)
     }
 
-    /// Downloads the approved plan.
-    fn fetch_plan(&self) -> Result<ApprovedSource, Problems> {
+    /// Downloads the approved plan. Returns what the server knows about it, and whether a merge has started the apply.
+    fn fetch_plan(&self) -> Result<(ApprovedSource, bool), Problems> {
         let run = self.client.call(&Method::GET, &self.run_path(""), None).map_err(|failure| failure.to_problem())?;
         let stacks = run.get("stacks").and_then(Value::as_array).into_iter().flatten();
         let own =
             stacks.into_iter().find(|stack| stack.get("key").and_then(Value::as_str) == Some(&self.options.stack));
-        let name = own.and_then(|stack| stack.get("plan_artifact")?.as_str());
-        let workflow = own.and_then(|stack| stack.get("plan_workflow_run")?.as_i64());
-        let (Some(name), Some(workflow)) = (name, workflow) else {
-            let problem = Problem::new(format!("the server knows no plan of stack `{}`", self.options.stack));
-            return Err(problem.help("comment `suil plan`, then `suil apply`").kind(ProblemKind::Refused).into());
-        };
-        let key = own.and_then(|stack| stack.get("plan_key")?.as_str());
-        let bundle = decrypt_plan(download_plan(workflow, name)?, key)?;
-        read_plan_bundle(bundle.as_slice(), &self.plan_files(), &self.options.stack, &self.head)?;
-        Ok(ApprovedSource {
-            was_attempted: own.and_then(|stack| stack.get("attempted")?.as_bool()).unwrap_or(false),
-            is_merge: run.get("merged").and_then(Value::as_bool).unwrap_or(false),
-            digest: self.plan_files().read()?.map(|metadata| metadata.plan),
-        })
+        let field = |name: &str| own.and_then(|stack| stack.get(name));
+        // An older server sends only `attempted`.
+        let attempted = field("attempted").and_then(Value::as_bool).unwrap_or(false);
+        let approved = field("approved").and_then(|approved| serde_json::from_value(approved.clone()).ok());
+        let approved = ApprovedSource { attempted, ..approved.unwrap_or_default() };
+        if approved.shown.is_none() {
+            let artifact = field("plan_artifact").and_then(Value::as_str);
+            let Some((name, workflow)) = artifact.zip(field("plan_workflow_run").and_then(Value::as_i64)) else {
+                let problem = Problem::new(format!("the server knows no plan of stack `{}`", self.options.stack));
+                return Err(problem.help("comment `suil plan`, then `suil apply`").kind(ProblemKind::Refused).into());
+            };
+            let bundle = decrypt_plan(download_plan(workflow, name)?, field("plan_key").and_then(Value::as_str))?;
+            read_plan_bundle(bundle.as_slice(), &self.plan_files(), &self.options.stack, &self.head)?;
+        }
+        Ok((approved, run.get("merged").and_then(Value::as_bool).unwrap_or(false)))
     }
 
     /// Tells the server that the job is alive, until it is done.
@@ -236,48 +203,32 @@ impl StackJob<'_> {
         })
     }
 
-    fn work(&self) -> CliResult {
-        let selection = || StackSelection {
-            stacks: vec![self.options.stack.clone()],
-            place: StackTreeArgs { repo_root: Some(self.root.clone()), repo: Some(self.repo.clone()) },
-            ..StackSelection::default()
+    fn work(&self, approved: ApprovedSource, is_merge: bool) -> Result<(ExitKind, JobResult), Problems> {
+        let JobOptions { mode, run, stack, .. } = self.options;
+        // The server tells the user only about a new plan that the files of a merge have caused.
+        let tells_replan = is_merge && !approved.attempted && !approved.outdated && approved.shown.is_none();
+        let work = StackWork {
+            mode: match mode {
+                JobMode::Plan => StackRunMode::Plan,
+                JobMode::Apply => StackRunMode::Apply,
+                JobMode::Drift | JobMode::Resolve | JobMode::Here => StackRunMode::Drift,
+            },
+            tree: StackTreeArgs { repo_root: Some(self.root.clone()), repo: Some(self.repo.clone()) },
+            stacks: vec![stack.clone()],
+            reason: format!("run {run}"),
+            histories: approved.into_histories(stack, is_merge),
         };
-        let reason = Some(format!("run {}", self.options.run));
-        let concurrency = ConcurrencyArgs::default();
-        match self.options.mode {
-            JobMode::Plan => {
-                let options = PlanStacksOptions {
-                    selection: selection(),
-                    concurrency,
-                    text: true,
-                    detailed_exitcode: false,
-                    reason,
-                };
-                let ended = plan_stacks(&options, self.context)?;
-                if ended == ExitKind::Done {
-                    self.offer_plan()?;
-                }
-                Ok(ended)
-            }
-            JobMode::Apply => {
-                let options = ApplyStacksOptions {
-                    selection: selection(),
-                    concurrency,
-                    confirm: true,
-                    fresh: false,
-                    retried: self.approved.was_attempted.then(|| self.options.stack.clone()).into_iter().collect(),
-                    replan_changed: self.approved.is_merge,
-                    text: false,
-                    reason,
-                };
-                apply_stacks(&options, self.context)
-            }
-            JobMode::Drift | JobMode::Resolve | JobMode::Here => {
-                let StackSelection { stacks, place, .. } = selection();
-                let options = CheckDriftOptions { stacks, all: false, max_age: None, parallel: None, tree: place };
-                check_stack_drift(options, self.context)
+        let (exit, mut results) = work.run(self.context)?;
+        let result = results.pop().and_then(|stack| stack.result);
+        let mut result = result.unwrap_or_else(|| JobResult::from_problems(&[Problem::new("the job was stopped")]));
+        result.replanned &= tells_replan;
+        if *mode == JobMode::Plan {
+            result.plan_artifact = Some(self.plan_files().name().to_owned());
+            if result.is_success() {
+                self.offer_plan()?;
             }
         }
+        Ok((exit, result))
     }
 
     /// Writes the plan as one encrypted file, and names it in the outputs of the step, which the next step uploads.
@@ -292,57 +243,10 @@ impl StackJob<'_> {
         Ok(write_outputs(&format!("artifact={}\nfile={}\n", files.name(), file.display()))?)
     }
 
-    /// Reads the result from the store of the checkout.
-    fn read_report(&self) -> Result<JobReport, Problems> {
-        let (store, key) = (self.store()?, self.options.stack.as_str());
-        if self.options.mode == JobMode::Drift {
-            let row = store.drift(&self.repo)?.into_iter().find(|row| row.stack == key);
-            return Ok(row.map_or_else(JobReport::default, |row| JobReport {
-                counts: row.summary,
-                addresses: row.addresses,
-                error: row.error.filter(|_| row.state == DriftState::Failed),
-                ..JobReport::default()
-            }));
-        }
-        let phase = if self.options.mode == JobMode::Apply { StackPhase::Apply } else { StackPhase::Plan };
-        let Some(outcome) = store.last_outcome(&self.repo, key, phase)? else { return Ok(JobReport::default()) };
-        let text = store.plan_text(&outcome.run, key, phase)?;
-        let replanned = self.approved.is_merge && !self.approved.was_attempted && {
-            let applied = store.outcomes(&outcome.run)?.into_iter().find(|one| one.phase == StackPhase::Plan);
-            applied.is_some_and(|plan| plan.digest != self.approved.digest)
-        };
-        Ok(JobReport { counts: outcome.summary, addresses: outcome.addresses, text, error: outcome.error, replanned })
-    }
-
     /// Tells the server the result.
-    fn report(&self, outcome: &CliResult, elapsed: Duration) -> Result<(), Problems> {
-        let report = self.read_report().unwrap_or_default();
-        let is_good = matches!(outcome, Ok(ExitKind::Done | ExitKind::Differences));
-        let problems = outcome
-            .as_ref()
-            .err()
-            .map(|problems| problems.iter().map(|problem| problem.what.clone()).collect::<Vec<_>>().join("\n"));
-        let ChangeCounts { adds, changes, destroys, replaces, imports, moves, output_changes, .. } = report.counts;
-        let has_changes = report.counts != ChangeCounts::default();
-        let error = (!is_good)
-            .then(|| problems.or(report.error).unwrap_or_else(|| "the job failed; its log says why".to_owned()));
-        let body = json!({
-            "mode": self.options.mode.word(),
-            "status": if is_good { "success" } else { "failure" },
-            "exit_code": if !is_good { 1 } else if has_changes { 2 } else { 0 },
-            "has_changes": has_changes,
-            "summary": {
-                "adds": adds, "changes": changes, "destroys": destroys, "replaces": replaces, "imports": imports,
-                "moves": moves, "output_changes": output_changes,
-                "added": report.addresses.adds, "changed": report.addresses.changes,
-                "destroyed": report.addresses.destroys, "replaced": report.addresses.replaces,
-            },
-            "plan_text": report.text,
-            "plan_artifact": (self.options.mode == JobMode::Plan).then(|| self.plan_files().name().to_owned()),
-            "error_text": error,
-            "replanned": report.replanned,
-            "duration_ms": i64::try_from(elapsed.as_millis()).unwrap_or(i64::MAX),
-        });
+    fn report(&self, result: JobResult, elapsed: Duration) -> Result<(), Problems> {
+        let duration_ms = Some(i64::try_from(elapsed.as_millis()).unwrap_or(i64::MAX));
+        let body = json!(JobResult { mode: self.options.mode.word().to_owned(), duration_ms, ..result });
         let path = self.stack_path("result");
         let sent = match self.options.mode {
             JobMode::Apply => self.client.call_patiently(&Method::POST, &path, &body, PATIENCE),

@@ -9,7 +9,7 @@ mod stack_config;
 mod text_reader;
 
 pub use root_config::RootConfig;
-pub use stack_config::{EnvVarConfig, StackConfig, check_workspace_name};
+pub use stack_config::{StackConfig, check_workspace_name};
 
 use super::TreePlace;
 use serde::{Deserialize, Serialize};

@@ -1,11 +1,10 @@
-//! Finds the files that a render keeps in an output folder: files of Terraform that cannot be created again.
+//! Finds the files that a render keeps in an output folder: those that Terraform wrote.
 
-use crate::layer::output_entries::OutputEntries;
+use super::rendered_files::RenderedFiles;
 use std::fs;
 use std::io::Read;
 use std::os::unix::fs::MetadataExt;
-use std::path::Path;
-use suil_base::core::{Problem, Result};
+use std::path::{Path, PathBuf};
 
 /// True for the name of a state file or one that belongs to it.
 pub fn is_state_file(name: &str) -> bool {
@@ -38,23 +37,47 @@ fn is_saved_plan(path: &Path) -> bool {
     read().unwrap_or(false)
 }
 
-/// Links the files to keep from the folder `old` into the folder `new`, unless `new` gets an entry with that name, or
-/// already has the file with the same age or newer. Then both folders contain the file, so that it is never lost if the
-/// process dies.
-pub fn link_preserved(old: &Path, new: &Path, pieces: &OutputEntries) -> Result<(), Problem> {
-    let failed = |path: &Path, e: &std::io::Error| Problem::io("keep", path, e);
-    let entries = match fs::read_dir(old) {
-        Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(()),
-        entries => entries.map_err(|e| failed(old, &e))?,
-    };
-    for entry in entries {
-        let entry = entry.map_err(|e| failed(old, &e))?;
-        let name = entry.file_name();
-        let path = entry.path();
-        let there = new.join(&name);
-        if !pieces.contains_key(&name) && is_preserved(&path) {
-            merge_entry(&path, &there).map_err(|e| failed(&path, &e))?;
+/// The files and folders of an output folder that the new render does not have.
+#[derive(Default)]
+struct OtherFiles {
+    kept: Vec<PathBuf>,
+    has_stale: bool,
+}
+
+fn list_other_files(old: &Path, files: &RenderedFiles) -> std::io::Result<OtherFiles> {
+    let (mut found, mut open) = (OtherFiles::default(), vec![PathBuf::new()]);
+    while let Some(folder) = open.pop() {
+        let entries = match fs::read_dir(old.join(&folder)) {
+            Err(e) if e.kind() == std::io::ErrorKind::NotFound => continue,
+            entries => entries?,
+        };
+        for entry in entries {
+            let entry = entry?;
+            let path = folder.join(entry.file_name());
+            if !files.has(&path) && files.keeps(old, &path) {
+                found.kept.push(path);
+            } else if entry.file_type()?.is_dir() && (files.has(&path) || files.had(&path)) {
+                found.has_stale |= !files.has(&path);
+                open.push(path);
+            } else {
+                found.has_stale |= !files.has(&path);
+            }
         }
+    }
+    Ok(found)
+}
+
+/// Links the files to keep from the folder `old` into the folder `new`, unless that already has the file with the same age
+/// or newer. Then both folders contain the file, so that it is never lost if the process dies.
+pub fn link_preserved(old: &Path, new: &Path, files: &RenderedFiles) -> std::io::Result<()> {
+    for path in list_other_files(old, files)?.kept {
+        let to = new.join(&path);
+        // A file of the new render may have the name of its folder.
+        if to.ancestors().skip(1).any(Path::is_file) {
+            continue;
+        }
+        fs::create_dir_all(to.parent().unwrap_or(new))?;
+        merge_entry(&old.join(&path), &to)?;
     }
     Ok(())
 }
@@ -64,11 +87,9 @@ pub fn is_preserved(path: &Path) -> bool {
 }
 
 /// True if `old` has the same files as `new`, with the same modes, and otherwise only files to keep.
-pub fn is_up_to_date(old: &Path, new: &Path) -> bool {
-    let Ok(entries) = fs::read_dir(old).and_then(Iterator::collect::<std::io::Result<Vec<_>>>) else { return false };
-    let more = |entry: &fs::DirEntry| new.join(entry.file_name()).symlink_metadata().is_err();
-    let kept = |entry: &fs::DirEntry| !more(entry) || is_preserved(&entry.path());
-    entries.iter().all(kept) && has_same_entries(old, new).unwrap_or(false)
+pub fn is_up_to_date(old: &Path, new: &Path, files: &RenderedFiles) -> bool {
+    let is_same = || Ok::<_, std::io::Error>(!list_other_files(old, files)?.has_stale && has_same_entries(old, new)?);
+    old.is_dir() && is_same().unwrap_or(false)
 }
 
 /// True if `old` contains all files of `new`.
@@ -88,7 +109,7 @@ fn is_same_entry(old: &Path, new: &Path) -> std::io::Result<bool> {
         return Ok(false);
     }
     match after.is_dir() {
-        true => Ok(fs::read_dir(old)?.count() == fs::read_dir(new)?.count() && has_same_entries(old, new)?),
+        true => has_same_entries(old, new),
         false => Ok(before.len() == after.len() && fs::read(old)? == fs::read(new)?),
     }
 }

@@ -9,6 +9,10 @@ fn pieces(pairs: &[(&str, &str)]) -> OutputEntries {
     pairs.iter().map(|(name, body)| (OsString::from(name), text(body))).collect()
 }
 
+fn replace_output_folder(path: &Path, label: &str, entries: OutputEntries) -> Result<()> {
+    super::replace_output_folder(path, label, entries, false)
+}
+
 fn names(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).expect("a folder");
     let mut names: Vec<String> =
@@ -150,6 +154,7 @@ fn a_state_that_comes_while_the_folder_is_swapped_is_not_lost() {
     let place = OutputFolder::acquire(&out).expect("a place");
     let new = pieces(&[("a.tf", "new")]);
     write_entries(&place.aside, &new).expect("filled");
+    let new = RenderedFiles::read(&place.folder, &place.aside).expect("listed");
     fs::write(out.join("errored.tfstate"), "old").expect("a state");
     fs::write(out.join("terraform.tfstate.backup"), "old").expect("a state");
     fs::create_dir_all(out.join("terraform.tfstate.d/one")).expect("a folder");
@@ -213,5 +218,29 @@ fn a_private_folder_is_filled_without_writing_through_links_and_no_state_comes_f
         assert_eq!([read(tree.join("sub/x")), read(out.join("terraform.tfstate"))], ["of the tree", "of the tree"]);
         let mode = |name: &str| fs::metadata(out.join(name)).expect("a file").mode() & 0o777;
         assert_eq!((mode("base_main.tf"), mode("sub/run.sh")), (0o600, 0o700));
+    }
+}
+
+#[test]
+fn a_render_removes_only_what_an_earlier_render_wrote() {
+    let room = tempfile::tempdir().expect("a folder");
+    let (out, base) = (room.path().join("out"), room.path().join("base"));
+    fs::create_dir_all(&base).expect("a folder");
+    fs::write(base.join("old.py"), "").expect("a file");
+    let render = |more: &[(&str, &str)], folders: &[&str]| {
+        let mut all = pieces(more);
+        all.extend(folders.iter().map(|name| (name.into(), OutputEntry::Folder(base.clone()))));
+        super::replace_output_folder(&out, "x", all, true).expect("written");
+    };
+    render(&[("a.tf", "1"), ("old.txt", "")], &["src", "gone"]);
+    fs::create_dir(out.join("builds")).expect("a folder");
+    for name in ["f.zip", "src/g.zip", "gone/h.zip", "builds/i.zip", "by_hand.tf"] {
+        fs::write(out.join(name), "of Terraform").expect("a file");
+    }
+    fs::rename(base.join("old.py"), base.join("new.py")).expect("renamed");
+    for _ in 0..2 {
+        render(&[("a.tf", "2")], &["src"]);
+        assert_eq!(names(&out), [".terraform", "a.tf", "builds", "f.zip", "gone", "src"]);
+        assert_eq!([names(&out.join("src")), names(&out.join("gone"))].concat(), ["g.zip", "new.py", "h.zip"]);
     }
 }

@@ -4,7 +4,7 @@ use crate::driver::terraform_errors;
 use suil_base::core::Problem;
 
 /// The largest number of lines from Terraform's output.
-const LINES: usize = 12;
+const LINES: usize = 40;
 
 /// The lines for a problem of another layer: its message, its place and its notes.
 pub fn from_problem(problem: &Problem) -> Vec<String> {

@@ -3,15 +3,18 @@
 //! Input: stacks, and earlier results. Output: new results, which are written to the store, and what has changed since.
 //! Nothing is applied, no state is written, and no lock is taken, neither suil's nor Terraform's.
 
+mod outside_changes;
+
 use crate::driver::terraform_command::TerraformObserver;
+use crate::graph::Graph;
 use crate::stacks::missing_state::find_missing_state;
 use crate::stacks::{
     PlanSummary, RunObserver, StackEnvironment, TerraformFailure, TerraformPurpose, TerraformSession, TerraformStack,
-    schedule::{self, Concurrency, TaskOrder, TaskResult},
+    rules::{TaskOrder, TaskResult},
+    schedule::{self, Concurrency},
 };
 use crate::store::{self, DriftRow, DriftState, Store};
 use chrono::TimeDelta;
-use serde_json::{Value, json};
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
@@ -78,7 +81,8 @@ impl DriftCheck {
 
 /// The options of a drift check.
 #[derive(Clone, Copy, Debug)]
-pub struct DriftOptions {
+pub struct DriftOptions<'a> {
+    pub graph: &'a Graph,
     /// The number of stacks that are checked at once.
     pub parallel: usize,
     /// Results that are younger than this are used again, except failures.
@@ -100,7 +104,7 @@ pub fn check_drift(
     environment: &StackEnvironment,
     units: &[TerraformStack],
     store: &dyn Store,
-    ask: DriftOptions,
+    ask: DriftOptions<'_>,
     observer: &dyn DriftObserver,
 ) -> Result<Vec<DriftCheck>, Problem> {
     let mut known: HashMap<String, DriftRow> =
@@ -114,7 +118,9 @@ pub fn check_drift(
     let work = |at: usize| {
         let Some(stack) = due.get(at) else { return TaskResult::Done };
         observer.begun(stack.key());
-        let (drift, problems) = check_stack(environment, stack, store, &logs, observer);
+        let watch = &DriftOutputForwarder { environment, observer, key: stack.key() };
+        let (drift, problems) =
+            check_stack(&TerraformSession { environment, graph: ask.graph, stack, logs: &logs, watch }, store);
         if !environment.cancellation.is_requested() {
             observer.checked(stack.key(), drift.state);
             found.lock().unwrap_or_else(PoisonError::into_inner).insert(stack.key().to_owned(), (drift, problems));
@@ -155,17 +161,10 @@ pub fn check_drift(
 }
 
 /// Checks one stack.
-fn check_stack(
-    environment: &StackEnvironment,
-    stack: &TerraformStack,
-    store: &dyn Store,
-    logs: &Path,
-    observer: &dyn DriftObserver,
-) -> (DriftRow, Problems) {
-    let lines = DriftOutputForwarder { environment, observer, key: stack.key() };
-    let session = TerraformSession { environment, stack, logs, watch: &lines };
+fn check_stack(session: &TerraformSession<'_>, store: &dyn Store) -> (DriftRow, Problems) {
+    let TerraformSession { environment, stack, logs, .. } = session;
     let plan = logs.join(format!("{}.drift", stack.slug()));
-    let looked = plan_stack(&session, store, &plan);
+    let looked = plan_stack(session, store, &plan);
     let _ = std::fs::remove_file(&plan);
     let now = clock::now();
     let row = |state, summary: &PlanSummary, error: Option<String>| {
@@ -175,38 +174,34 @@ fn check_stack(
         DriftRow { id, repo, stack, state, summary, addresses, error, commit, run: None, at: now, since: now }
     };
     match looked {
-        Ok((summary, true)) => (row(DriftState::Drifted, &summary, None), Problems::new()),
-        // A change without a difference does not count.
-        Ok((_, false)) => (row(DriftState::Clean, &PlanSummary::default(), None), Problems::new()),
+        Ok((summary, warnings)) if summary.is_empty() => (row(DriftState::Clean, &summary, None), warnings),
+        Ok((summary, warnings)) => (row(DriftState::Drifted, &summary, None), warnings),
         Err(failure) => (row(DriftState::Failed, &PlanSummary::default(), Some(failure.text)), vec![*failure.problem]),
     }
 }
 
-/// The summary of a refresh-only plan, and whether there is a difference.
-#[allow(clippy::result_large_err, reason = "it is the failure of a session")]
+/// Plans a stack, and returns its drift and Terraform's warnings.
 fn plan_stack(
     session: &TerraformSession<'_>,
     store: &dyn Store,
     plan: &Path,
-) -> Result<(PlanSummary, bool), TerraformFailure> {
+) -> Result<(PlanSummary, Problems), TerraformFailure> {
+    let purpose = TerraformPurpose::Drift;
     file::ensure_private_folder(session.logs)?;
     session.render()?;
-    session.prepare(TerraformPurpose::Drift, false)?;
-    let planned = session.plan(TerraformPurpose::Drift, plan)?;
-    if let Some(problem) = find_missing_state(store, session, TerraformPurpose::Drift, &planned.shown)? {
+    let needs = session.prepare(purpose, false)?;
+    let archives = needs.lock_archives(session.environment, session.stack)?;
+    let (planned, _) = session.watch_files(|| session.plan(&session.stack.folder, purpose, plan))?;
+    drop(archives);
+    if let Some(problem) = find_missing_state(store, session, purpose, &planned.shown)? {
         return Err(problem.into());
     }
-    Ok((summarize_drift(&planned.shown)?, planned.differs))
-}
-
-/// The drift in a refresh-only plan. It lists drifted resources separately from planned changes.
-fn summarize_drift(shown: &Value) -> Result<PlanSummary, Problem> {
-    let part = |name: &str| shown.get(name).cloned().unwrap_or(Value::Null);
-    PlanSummary::read(&json!({
-        "format_version": part("format_version"),
-        "resource_changes": part("resource_drift"),
-        "output_changes": part("output_changes"),
-    }))
+    let mut drift = outside_changes::find_undone_changes(&planned.shown);
+    if !planned.summary.is_empty() && !needs.states.is_empty() {
+        let state = serde_json::from_slice(&session.pull_state(&session.working_folder(purpose))?).unwrap_or_default();
+        outside_changes::add_changed_inputs(&mut drift, &planned, &state, &needs);
+    }
+    Ok((outside_changes::redact_names(drift, &session.environment.redactor), planned.warnings))
 }
 
 /// Passes Terraform's output to the observer.
@@ -269,22 +264,5 @@ mod tests {
             assert_eq!(look.change(), want, "{look:?}");
             assert_eq!(DriftCheck { fresh: false, ..look }.change(), DriftChange::Nothing);
         }
-    }
-
-    #[test]
-    fn what_moved_stands_apart_from_what_would_change() {
-        let change = |address: &str, action: &str| json!({"address": address, "mode": "managed", "change": {"actions": [action]}});
-        let shown = json!({
-            "format_version": "1.2",
-            "resource_changes": [change("a.planned", "update")],
-            "resource_drift": [change("a.moved", "update"), change("a.lost", "delete")],
-            "output_changes": {"o": {"actions": ["update"]}},
-        });
-        let summary = summarize_drift(&shown).expect("a summary");
-        assert_eq!(
-            (summary.addresses.changes, summary.addresses.destroys),
-            (vec!["a.moved".to_owned()], vec!["a.lost".to_owned()])
-        );
-        assert_eq!(summary.outputs, ["o"]);
     }
 }

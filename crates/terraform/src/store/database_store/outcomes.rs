@@ -1,9 +1,10 @@
 //! The results of phases.
 
 use super::super::enums::StackPhase;
-use super::super::rows::{ERROR_CAP, PLAN_CAP, StackOutcome, truncate_text};
+use super::super::rows::{ChangeCounts, ERROR_CAP, PLAN_CAP, StackOutcome, truncate_text};
 use super::super::sql::{SqlError, SqlRow, SqlTransaction, SqlValue, insert_rows, to_json_value};
 use super::legacy_rows;
+use chrono::{DateTime, Utc};
 use suil_base::core::Problem;
 
 const COLUMNS: &[&str] =
@@ -64,6 +65,22 @@ pub fn find_last_outcome(
     let mut fields = vec![SqlValue::from(stack), phase.word().into(), SqlValue::from(repo)];
     fields.extend(more);
     Ok(session.query(&sql, &fields)?.first().map(read_outcome).transpose()?)
+}
+
+pub fn has_changed_since(
+    session: &mut dyn SqlTransaction,
+    repo: &str,
+    stack: &str,
+    since: DateTime<Utc>,
+) -> Result<bool, SqlError> {
+    let sql = "SELECT o.summary, o.error FROM suil.outcomes o JOIN suil.runs r ON r.id = o.run \
+               WHERE o.stack = $1 AND o.phase <> 'plan' AND r.repo = $2 AND o.ended > $3";
+    for row in session.query(sql, &[SqlValue::from(stack), SqlValue::from(repo), since.into()])? {
+        if row.json::<ChangeCounts>(0)? != ChangeCounts::default() || row.maybe_text(1)?.is_some() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 pub fn find_plan_text(

@@ -1,18 +1,63 @@
-//! Computes the digest of the files from which a plan is made.
+//! Reads the files from which a plan is made.
 
+use crate::layer::is_terraform_input;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 use suil_base::core::{Problem, digest};
 
-/// The digest of the names and contents of all files in `parts` (folders and files), relative to `root`. Folders in
-/// `foreign` and files that Terraform writes are left out. A missing part counts as absent. Folders behind symlinks are
-/// included if they are below `root`.
-///
-/// # Errors
-/// A file or folder cannot be read.
-pub fn digest_inputs(root: &Path, parts: &[PathBuf], foreign: &BTreeSet<PathBuf>) -> Result<String, Problem> {
+/// The digests of files, by their paths from the root of the tree.
+pub type FileDigests = BTreeMap<String, String>;
+
+/// The places of a stack's inputs, as absolute paths.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct InputPlaces {
+    pub root: PathBuf,
+    /// Folders and files.
+    pub parts: Vec<PathBuf>,
+    /// Subfolders that belong to other stacks.
+    pub foreign: BTreeSet<PathBuf>,
+    pub variables: Vec<PathBuf>,
+}
+
+/// The inputs at one moment.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct InputFiles {
+    /// The digest of all names and contents.
+    pub digest: String,
+    pub files: FileDigests,
+    pub modified: BTreeMap<String, SystemTime>,
+}
+
+impl InputPlaces {
+    /// Reads all files, except states and the results of `init`. A missing part counts as absent. Folders behind symlinks
+    /// are included if they are below the root.
+    ///
+    /// # Errors
+    /// A file or folder cannot be read.
+    pub fn read(&self) -> Result<InputFiles, Problem> {
+        read_inputs(&self.root, &self.parts, &self.foreign)
+    }
+
+    /// True if Terraform reads this file as code or variables.
+    pub fn is_code(&self, path: &str) -> bool {
+        let path = self.root.join(path);
+        let is_in_module = self.parts.iter().any(|part| Some(part.as_path()) == path.parent());
+        is_in_module && path.file_name().is_some_and(|name| is_terraform_input(&name.to_string_lossy()))
+            || self.variables.contains(&path)
+    }
+}
+
+/// The paths that only one of two lists has, or that have different digests.
+pub fn list_differences<'a>(one: &'a FileDigests, other: &'a FileDigests) -> BTreeSet<&'a str> {
+    one.keys().chain(other.keys()).filter(|path| one.get(*path) != other.get(*path)).map(String::as_str).collect()
+}
+
+fn read_inputs(root: &Path, parts: &[PathBuf], foreign: &BTreeSet<PathBuf>) -> Result<InputFiles, Problem> {
     let mut lines: BTreeMap<PathBuf, String> = BTreeMap::new();
+    let mut inputs = InputFiles::default();
     let mut open: Vec<PathBuf> = parts.to_vec();
     let mut first = open.len();
     let top = root.canonicalize().unwrap_or_else(|_| root.to_owned());
@@ -28,7 +73,7 @@ pub fn digest_inputs(root: &Path, parts: &[PathBuf], foreign: &BTreeSet<PathBuf>
         let kind = match fs::symlink_metadata(&path) {
             Ok(found) => found.file_type(),
             Err(e) if e.kind() == std::io::ErrorKind::NotFound => {
-                lines.insert(shown, "absent".to_owned());
+                lines.extend(is_part.then(|| (shown, "absent".to_owned())));
                 continue;
             }
             Err(e) => return Err(failed(e)),
@@ -50,16 +95,23 @@ pub fn digest_inputs(root: &Path, parts: &[PathBuf], foreign: &BTreeSet<PathBuf>
                 }
             }
         } else if path.is_file() {
-            let (_, hash) = File::open(&path).and_then(digest::sha256_reader).map_err(failed)?;
-            lines.insert(shown, hash);
+            let file = match File::open(&path) {
+                // The Terraform of another instance has removed it.
+                Err(e) if e.kind() == std::io::ErrorKind::NotFound => continue,
+                file => file.map_err(failed)?,
+            };
+            let modified = file.metadata().and_then(|found| found.modified()).map_err(failed)?;
+            inputs.modified.insert(shown.display().to_string(), modified.max(SystemTime::UNIX_EPOCH));
+            lines.insert(shown, digest::sha256_reader(file).map_err(failed)?.1);
         }
     }
     let mut text = Vec::new();
     for (path, hash) in lines {
         text.extend_from_slice(path.as_os_str().as_encoded_bytes());
         text.extend_from_slice(format!("\0{hash}\n").as_bytes());
+        inputs.files.insert(path.display().to_string(), hash);
     }
-    Ok(digest::sha256(&text))
+    Ok(InputFiles { digest: digest::sha256(&text), ..inputs })
 }
 
 /// False for files that Terraform writes: states, locks, logs, and the results of `init`. Terraform itself compares the
@@ -90,7 +142,7 @@ mod tests {
         write("m/main.tf", "1");
         let parts = [root.join("s/a"), root.join("m"), root.join("common.tfvars")];
         let foreign = [root.join("s/a/b")].into();
-        let now = || digest_inputs(root, &parts, &foreign).expect("a digest");
+        let now = || read_inputs(root, &parts, &foreign).expect("a digest").digest;
         let before = now();
         for (path, counts) in [
             ("s/a/.terraform/x", false),

@@ -1,0 +1,173 @@
+//! Tells the files that Terraform writes among the inputs of a stack from the edits of a user.
+//!
+//! suil reads the inputs before and after each plan and apply, and records the differences. Code and variables are never
+//! recorded. While Terraform runs, a marker stands for its record, since other stacks may have the same inputs.
+
+use super::input_files::{FileDigests, InputFiles, InputPlaces, list_differences};
+use super::plan_files::{PlanMetadata, has_ended};
+use super::terraform_session::{TerraformFailure, TerraformSession};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use suil_base::core::{Problem, file};
+
+const MARKER: &str = "running";
+const RECORD: &str = "json";
+
+/// The files that the Terraform of one stack wrote, with their digests; `None` for those that it removed.
+type WriteRecord = BTreeMap<String, Option<String>>;
+
+/// A Terraform that is running.
+#[derive(Serialize, Deserialize)]
+struct WatchMarker {
+    slug: String,
+    process: u32,
+    places: InputPlaces,
+    before: InputFiles,
+}
+
+/// The inputs of a stack before and after a start of Terraform.
+pub(super) struct WatchedFiles {
+    pub places: InputPlaces,
+    pub before: InputFiles,
+    pub after: InputFiles,
+}
+
+/// What the starts of Terraform in a tree wrote, or are writing.
+pub(super) struct KnownWrites {
+    markers: Vec<WatchMarker>,
+    records: Vec<WriteRecord>,
+}
+
+impl KnownWrites {
+    /// True if Terraform has left a file with this digest, or has removed it.
+    pub fn has(&self, path: &str, digest: Option<&String>) -> bool {
+        let is_writing = |marker: &WatchMarker| {
+            let full = marker.places.root.join(path);
+            marker.places.parts.iter().any(|part| full.starts_with(part)) && marker.before.files.get(path) != digest
+        };
+        self.records.iter().any(|record| record.get(path).is_some_and(|known| known.as_ref() == digest))
+            || self.markers.iter().any(is_writing)
+    }
+}
+
+impl TerraformSession<'_> {
+    /// Calls `work`, which starts Terraform, and records the files that it writes.
+    pub(super) fn watch_files<T>(
+        &self,
+        work: impl FnOnce() -> Result<T, TerraformFailure>,
+    ) -> Result<(T, Result<WatchedFiles, Problem>), TerraformFailure> {
+        let folder = self.watch_folder();
+        for (path, marker) in read_all::<WatchMarker>(&folder, MARKER).filter(|(_, marker)| has_ended(marker.process)) {
+            // Without the record, its files count as edits.
+            let _ = end_watch(&path, marker);
+        }
+        let begin = || {
+            let places = self.input_places();
+            let marker =
+                WatchMarker { slug: self.stack.slug(), process: std::process::id(), before: places.read()?, places };
+            let path = folder.join(format!("{}.{}.{MARKER}", marker.slug, marker.process));
+            file::create_private_folder(&folder)?;
+            write_json(&path, &marker).map(|()| (path, marker))
+        };
+        let begun = begin();
+        let result = work();
+        let is_running = result.as_ref().is_err_and(|failure| failure.left);
+        match begun {
+            Ok((path, marker)) if !is_running => {
+                let watched = end_watch(&path, marker);
+                Ok((result?, watched))
+            }
+            begun => Ok((result?, Err(begun.err().unwrap_or_default()))),
+        }
+    }
+
+    /// Returns the problem if a user has changed an input since the plan.
+    ///
+    /// # Errors
+    /// A file cannot be read.
+    pub(super) fn find_edit(&self, metadata: &PlanMetadata) -> Result<Option<Problem>, Problem> {
+        let places = self.input_places();
+        let mut now = places.read()?;
+        if now.digest == metadata.tree {
+            return Ok(None);
+        }
+        let problem = super::approved_plan::changed_files_problem(self.stack);
+        // The plans of older versions list no files.
+        let Some(planned) = &metadata.files else { return Ok(Some(problem)) };
+        let find = |now: &FileDigests| {
+            let writes = self.read_known_writes();
+            let is_written = |path: &str| {
+                let digest = now.get(path);
+                digest.is_none() && metadata.generated.contains(path)
+                    || metadata.written.get(path).is_some_and(|file| digest.is_none() || digest == file.before.as_ref())
+                    || writes.has(path, digest)
+            };
+            list_differences(planned, now)
+                .into_iter()
+                .find(|path| places.is_code(path) || !is_written(path))
+                .map(str::to_owned)
+        };
+        if find(&now.files).is_some() {
+            // Another Terraform may have completed a file and its record since the first look.
+            now = places.read()?;
+        }
+        Ok(find(&now.files).map(|path| problem.note(format!("`{path}` has changed"))))
+    }
+
+    pub(super) fn read_known_writes(&self) -> KnownWrites {
+        let folder = self.watch_folder();
+        // A marker is removed after its record is written, so it is read first.
+        let markers = read_all(&folder, MARKER).map(|(_, marker)| marker).collect();
+        KnownWrites { markers, records: read_all(&folder, RECORD).map(|(_, record)| record).collect() }
+    }
+
+    pub(super) fn input_places(&self) -> InputPlaces {
+        InputPlaces {
+            root: self.stack.root(self.environment).to_owned(),
+            parts: self.stack.parts.clone(),
+            foreign: self.stack.foreign.clone(),
+            variables: self.stack.inputs.variables.clone(),
+        }
+    }
+
+    fn watch_folder(&self) -> PathBuf {
+        self.environment.work_folder().join("written")
+    }
+}
+
+/// Adds the differences since a marker to the record of its stack, and removes the marker.
+fn end_watch(path: &Path, marker: WatchMarker) -> Result<WatchedFiles, Problem> {
+    let WatchMarker { slug, places, before, .. } = marker;
+    let record = || {
+        let after = places.read()?;
+        let written = list_differences(&before.files, &after.files).into_iter().filter(|path| !places.is_code(path));
+        let written: WriteRecord = written.map(|path| (path.to_owned(), after.files.get(path).cloned())).collect();
+        if !written.is_empty() {
+            let path = path.with_file_name(format!("{slug}.{RECORD}"));
+            let mut record: WriteRecord = read_json(&path).unwrap_or_default();
+            record.extend(written);
+            write_json(&path, &record)?;
+        }
+        Ok::<_, Problem>(after)
+    };
+    let after = record();
+    let _ = std::fs::remove_file(path);
+    Ok(WatchedFiles { after: after?, places, before })
+}
+
+fn read_all<T: DeserializeOwned>(folder: &Path, extension: &str) -> impl Iterator<Item = (PathBuf, T)> {
+    let paths = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let paths = paths.filter(move |path| path.extension().is_some_and(|own| own == extension));
+    paths.filter_map(|path| read_json(&path).map(|value| (path, value)))
+}
+
+fn read_json<T: DeserializeOwned>(path: &Path) -> Option<T> {
+    serde_json::from_slice(&file::read(path).ok()?).ok()
+}
+
+fn write_json(path: &Path, value: &impl Serialize) -> Result<(), Problem> {
+    // A path that is not UTF-8 has no JSON form. Its stack has no marker.
+    file::write_unsynced(path, &serde_json::to_vec(value).unwrap_or_default(), 0o600)
+}

@@ -1,0 +1,63 @@
+//! Finds data sources in the JSON of a plan, and in a state.
+
+use serde_json::Value;
+
+/// The type of the data sources that read states.
+pub const REMOTE_STATE: &str = "terraform_remote_state";
+
+/// One instance of a data source that Terraform has read.
+pub struct DataSource<'a> {
+    /// With its module and its index.
+    pub address: String,
+    pub name: &'a str,
+    pub values: &'a Value,
+}
+
+pub fn get_list<'a>(value: &'a Value, key: &str) -> &'a [Value] {
+    value.get(key).and_then(Value::as_array).map_or(&[], Vec::as_slice)
+}
+
+pub fn get_text<'a>(value: &'a Value, key: &str) -> &'a str {
+    value.get(key).and_then(Value::as_str).unwrap_or_default()
+}
+
+/// The resources and data sources that existed when a plan was made, in all modules.
+pub fn list_prior_resources(plan: &Value) -> Vec<&Value> {
+    let mut open: Vec<&Value> = plan.pointer("/prior_state/values/root_module").into_iter().collect();
+    let mut resources = Vec::new();
+    while let Some(module) = open.pop() {
+        resources.extend(get_list(module, "resources"));
+        open.extend(get_list(module, "child_modules"));
+    }
+    resources
+}
+
+/// The data sources of a type that a plan has read.
+pub fn list_data_sources<'a>(plan: &'a Value, kind: &str) -> Vec<DataSource<'a>> {
+    let own = list_prior_resources(plan).into_iter().filter(|resource| is_data_source(resource, kind));
+    let read = |resource: &'a Value| {
+        let (address, name) = (get_text(resource, "address").to_owned(), get_text(resource, "name"));
+        Some(DataSource { address, name, values: resource.get("values")? })
+    };
+    own.filter_map(read).collect()
+}
+
+/// The outputs of other states that the last apply of a stack used, from the state of that stack.
+pub fn list_stored_outputs(state: &Value) -> Vec<DataSource<'_>> {
+    let mut found = Vec::new();
+    for resource in get_list(state, "resources").iter().filter(|resource| is_data_source(resource, REMOTE_STATE)) {
+        let (module, name) = (get_text(resource, "module"), get_text(resource, "name"));
+        for instance in get_list(resource, "instances") {
+            let index = instance.get("index_key").map(|key| format!("[{key}]")).unwrap_or_default();
+            let address =
+                format!("{module}{}data.{REMOTE_STATE}.{name}{index}", if module.is_empty() { "" } else { "." });
+            let values = instance.pointer("/attributes/outputs/value");
+            found.extend(values.map(|values| DataSource { address, name, values }));
+        }
+    }
+    found
+}
+
+fn is_data_source(resource: &Value, kind: &str) -> bool {
+    get_text(resource, "mode") == "data" && get_text(resource, "type") == kind
+}

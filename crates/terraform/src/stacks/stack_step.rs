@@ -1,0 +1,183 @@
+//! Plans or applies one stack, with every guard, hook and setting. The command line, roles and jobs all come here.
+
+mod apply_plan;
+
+pub(super) use apply_plan::{ApplyRecorder, ApplyResult};
+
+use super::PlanMetadata;
+use super::missing_state::find_missing_state;
+use super::plan_files::{LOCAL, RunPlanFiles};
+use super::provisional_plan::{FutureInputs, PlannedDependencies};
+use super::stack_hook::{StackHook, run_hook};
+use super::terraform_session::{TerraformFailure, TerraformPlan, TerraformSession};
+use super::terraform_stack::TerraformPurpose;
+use crate::store::{StackPhase, StackRunMode, StackRunRow, Store};
+use std::collections::BTreeSet;
+use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
+
+/// The work of a run on one stack.
+pub(super) struct StackStep<'a> {
+    pub session: TerraformSession<'a>,
+    pub store: &'a dyn Store,
+    pub run: &'a StackRunRow,
+    pub files: RunPlanFiles,
+    /// The plans of the stacks that it depends on. `None` allows no provisional plan: a missing input is an error.
+    pub dependencies: Option<PlannedDependencies>,
+}
+
+/// A plan whose files have been written.
+pub struct StackPlan {
+    pub planned: TerraformPlan,
+    pub metadata: PlanMetadata,
+    /// Set if the stack was removed, has no state, and was never applied according to the store.
+    pub absent: Option<Problem>,
+    pub warnings: Problems,
+}
+
+impl StackStep<'_> {
+    /// Makes the plan that the user is going to see.
+    ///
+    /// # Errors
+    /// A guard, a hook, the render or Terraform failed. The earlier plan is removed.
+    pub fn plan(&self) -> Result<StackPlan, TerraformFailure> {
+        self.make_plan(self.session.wants_upgrade())
+    }
+
+    fn make_plan(&self, upgrades: bool) -> Result<StackPlan, TerraformFailure> {
+        let RunPlanFiles { own, shared } = &self.files;
+        own.prepare()?;
+        let made = self.write_plan(upgrades);
+        match &made {
+            Ok(made) if made.absent.is_some() => self.files.discard(clock::now())?,
+            Ok(made) if own != shared => own.copy_to(shared, &made.metadata)?,
+            Err(failure) if !failure.interrupted => self.files.discard(clock::now())?,
+            _ => {}
+        }
+        made
+    }
+
+    fn write_plan(&self, upgrades: bool) -> Result<StackPlan, TerraformFailure> {
+        let (session, files) = (&self.session, &self.files.own);
+        let mut made = StackPlan {
+            planned: TerraformPlan::default(),
+            metadata: self.new_metadata(),
+            absent: None,
+            warnings: Vec::new(),
+        };
+        match session.check_state_is_saved() {
+            Err(problem) if self.run.mode == StackRunMode::Plan => {
+                made.warnings.push(problem.kind(ProblemKind::Warning))
+            }
+            checked => checked?,
+        }
+        run_hook(session, &self.run.id, StackHook::PrePlan, None)?;
+        // The stacks that a destroyed stack reads are destroyed after it.
+        let dependencies = self.dependencies.as_ref().filter(|_| !made.metadata.destroys);
+        let inputs = dependencies.map(|dependencies| FutureInputs { session, dependencies });
+        let awaited =
+            inputs.as_ref().map_or_else(|| session.render().map(|()| BTreeSet::new()), FutureInputs::render)?;
+        if !awaited.is_empty() {
+            (made.metadata.unknown, made.metadata.planned) = (awaited.into_iter().collect(), false);
+            files.commit(&mut made.metadata, b"{}", &[])?;
+            return Ok(made);
+        }
+        let purpose = if made.metadata.destroys { TerraformPurpose::Destroy } else { TerraformPurpose::Plan };
+        let needs = session.prepare(purpose, upgrades)?;
+        let archives = needs.lock_archives(session.environment, session.stack)?;
+        let file = files.create_temporary_plan()?;
+        let plan = || match &inputs {
+            Some(inputs) => inputs.plan(&needs, &file).map_err(|failure| self.advise_order(failure)),
+            None => Ok((session.plan(&session.stack.folder, purpose, &file)?, BTreeSet::new())),
+        };
+        let ((planned, awaited), watched) = session.watch_files(plan)?;
+        made.absent = self.check_has_state(&planned)?;
+        if made.absent.is_some() {
+            return Ok(made);
+        }
+        made.warnings
+            .extend(self.warn_of_missing_state(&planned)?.into_iter().chain(self.check_tool_version(&planned)));
+        made.warnings.extend(planned.warnings.iter().cloned());
+        (made.metadata.unknown, made.metadata.summary) = (awaited.into_iter().collect(), planned.summary.clone());
+        let written = session.record_files(&mut made.metadata, watched?, &planned.shown)?;
+        drop(archives);
+        files.commit(&mut made.metadata, &planned.redacted, &written)?;
+        run_hook(session, &self.run.id, StackHook::PostPlan, Some(files))?;
+        Ok(StackPlan { planned, ..made })
+    }
+
+    fn new_metadata(&self) -> PlanMetadata {
+        let now = clock::now();
+        PlanMetadata {
+            version: 1,
+            stack: self.session.stack.key().to_owned(),
+            sha: self.run.commit.as_deref().unwrap_or(LOCAL).to_owned(),
+            run: self.run.id.clone(),
+            made: clock::format_timestamp(now),
+            begun: Some(now.timestamp_millis()),
+            destroys: self.run.mode == StackRunMode::Destroy,
+            planned: true,
+            ..PlanMetadata::default()
+        }
+    }
+
+    /// Names the dependencies with changes, since a plan may need their resources, or outputs that are unknown so far.
+    fn advise_order(&self, mut failure: TerraformFailure) -> TerraformFailure {
+        let pending = self.dependencies.iter().flatten().filter(|(_, planned)| planned.has_changes());
+        let keys: Vec<&str> = pending.map(|(key, _)| key.as_str()).collect();
+        if !keys.is_empty() && !failure.interrupted && failure.problem.help.is_none() {
+            let command = format!("suil infra apply --fresh --stacks {}", keys.join(","));
+            failure.problem.help =
+                Some(format!("if it needs what its dependencies will create, apply those first: `{command}`"));
+        }
+        failure
+    }
+
+    /// Warns if the tree requires another version of the program than the one that made the plan.
+    fn check_tool_version(&self, planned: &TerraformPlan) -> Option<Problem> {
+        let stack = self.session.stack;
+        let (wanted, used) =
+            (stack.stack.tool_version.trim_start_matches('v'), planned.shown.get("terraform_version")?.as_str()?);
+        // The program itself checks version constraints.
+        let is_exact = wanted.split('.').count() == 3 && wanted.starts_with(|c: char| c.is_ascii_digit());
+        let variable = if stack.stack.tool == "tofu" { "SUIL_TOFU_BIN" } else { "SUIL_TERRAFORM_BIN" };
+        (is_exact && used != wanted).then(|| {
+            Problem::warning(format!("{} requires version {wanted}, but is planned with {used}", stack.title))
+                .note("`tool_version` sets the required version")
+                .help(format!("install the required version, or set {variable} to its program"))
+        })
+    }
+
+    /// Warns if the state of an applied stack is missing, since the plan would create all of its resources again.
+    fn warn_of_missing_state(&self, planned: &TerraformPlan) -> Result<Option<Problem>, TerraformFailure> {
+        if self.run.mode == StackRunMode::Destroy || planned.summary.addresses.adds.is_empty() {
+            return Ok(None);
+        }
+        let note = "an apply would create all resources again, and no state would list the existing ones";
+        let problem = find_missing_state(self.store, &self.session, TerraformPurpose::Plan, &planned.shown)?;
+        Ok(problem.map(|problem| problem.note(note).kind(ProblemKind::Warning)))
+    }
+
+    /// The problem of a removed stack without a state, since an empty plan would not show that.
+    fn check_has_state(&self, planned: &TerraformPlan) -> Result<Option<Problem>, TerraformFailure> {
+        let session = &self.session;
+        let Some(removed_source) = &session.stack.removed_source else { return Ok(None) };
+        if !planned.summary.is_empty() || session.has_state(TerraformPurpose::Destroy)? {
+            return Ok(None);
+        }
+        let key = session.stack.key();
+        let mut problem = Problem::new(format!("stack `{key}`: it has no state, so nothing can be destroyed"));
+        if let Some(state) = &session.stack.stack.state {
+            problem =
+                problem.note(format!("suil looked for it in {}", session.environment.redactor.redact_text(state)));
+        }
+        problem = problem.note(format!("commit {} is the last one that has its code", removed_source.revision.name()));
+        match self.store.last_outcome(&self.run.repo, key, StackPhase::Apply)? {
+            Some(_) => Err(problem
+                .note("according to the store, it was applied")
+                .help("restore the state, or select only the other stacks with `--stacks`")
+                .kind(ProblemKind::Refused)
+                .into()),
+            None => Ok(Some(problem.note("according to the store, it was never applied").kind(ProblemKind::Warning))),
+        }
+    }
+}

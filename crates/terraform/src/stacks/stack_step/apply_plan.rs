@@ -1,0 +1,188 @@
+//! Applies one stack, and does only what was approved.
+
+use super::{StackPlan, StackStep};
+use crate::stacks::approved_plan::{ApprovedPlan, check_approved};
+use crate::stacks::rules::{ApplyChoice, ApplyFacts, PlanTolerance, choose_apply};
+use crate::stacks::stack_hook::{StackHook, run_hook};
+use crate::stacks::{PlanMetadata, PlanSummary, TerraformFailure, TerraformPurpose};
+use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
+
+/// Records the steps of an apply, so that a killed run can be resumed.
+pub trait ApplyRecorder {
+    /// The stack is planned again.
+    fn begin_plan(&self) -> Result<(), Problem>;
+    /// Its new plan is within the approved one.
+    fn record_plan(&self, plan: &StackPlan);
+    /// Terraform is about to apply. Returns false if the run must not begin that.
+    fn begin_apply(&self) -> Result<bool, Problem>;
+    /// The stack is applied. The hook after the apply has not run yet.
+    fn record_apply(&self, summary: &PlanSummary);
+}
+
+/// How the apply of a stack ended.
+pub enum ApplyResult {
+    NotStarted,
+    /// Its plan is empty, and Terraform was not started for it.
+    Nothing,
+    Applied {
+        /// Terraform's output, with secrets redacted.
+        output: String,
+        /// Warnings, and the failure of the hook after the apply.
+        problems: Problems,
+    },
+    /// Its inputs have changed, and the new plan goes beyond the approved one.
+    NeedsApproval(Box<StackPlan>, Box<Problem>),
+    /// It has no plan that may be applied.
+    Refused(TerraformFailure),
+    /// The hook before the apply failed, or the apply itself.
+    Failed(TerraformFailure),
+}
+
+impl<T: Into<TerraformFailure>> From<T> for ApplyResult {
+    fn from(failure: T) -> ApplyResult {
+        ApplyResult::Refused(failure.into())
+    }
+}
+
+impl StackStep<'_> {
+    /// Applies the approved plan, or a new one that does no more.
+    pub fn apply(&self, approved: &ApprovedPlan, facts: ApplyFacts, recorder: &dyn ApplyRecorder) -> ApplyResult {
+        self.try_apply(approved, facts, recorder).unwrap_or_else(|result| result)
+    }
+
+    fn try_apply(
+        &self,
+        approved: &ApprovedPlan,
+        facts: ApplyFacts,
+        recorder: &dyn ApplyRecorder,
+    ) -> Result<ApplyResult, ApplyResult> {
+        let session = &self.session;
+        session.check_state_is_saved()?;
+        let mut choice = choose_apply(facts);
+        if let (ApplyChoice::Skip | ApplyChoice::ApplySaved, Some(metadata)) = (choice, &approved.metadata) {
+            session.render()?;
+            // The files may have changed since the preconditions were checked.
+            match session.find_edit(metadata)? {
+                Some(problem) if !approved.accepts_edits => return Err(problem.into()),
+                None if choice == ApplyChoice::Skip => {}
+                Some(_) => choice = ApplyChoice::PlanAgain(PlanTolerance::Same),
+                None => match self.apply_file(metadata, recorder)? {
+                    Some(result) => return Ok(result),
+                    None => choice = ApplyChoice::PlanAgain(PlanTolerance::Same),
+                },
+            }
+        }
+        let ApplyChoice::PlanAgain(tolerance) = choice else { return Ok(self.end_unapplied(ApplyResult::Nothing)) };
+        let made = self.plan_again(approved, tolerance, recorder)?;
+        let is_empty = made.metadata.summary.is_empty();
+        if facts.was_attempted && is_empty && !made.planned.differs {
+            recorder.record_apply(&made.metadata.summary);
+            return Ok(self.end_unapplied(ApplyResult::Applied { output: String::new(), problems: Problems::new() }));
+        }
+        let is_indirect = facts.is_indirect && !facts.was_attempted;
+        if choose_apply(ApplyFacts { is_empty, is_indirect, ..ApplyFacts::default() }) == ApplyChoice::Skip {
+            return Ok(self.end_unapplied(ApplyResult::Nothing));
+        }
+        let changed =
+            || Problem::new(format!("{}: an archive that its plan wrote has changed since", session.stack.title));
+        Ok(self.apply_file(&made.metadata, recorder)?.ok_or_else(changed)?)
+    }
+
+    fn end_unapplied(&self, result: ApplyResult) -> ApplyResult {
+        // A plan that stays is empty.
+        let _ = self.files.discard(clock::now());
+        result
+    }
+
+    /// Makes a new plan from the same files as the approved one, and compares the two.
+    fn plan_again(
+        &self,
+        approved: &ApprovedPlan,
+        tolerance: PlanTolerance,
+        recorder: &dyn ApplyRecorder,
+    ) -> Result<StackPlan, ApplyResult> {
+        let stack = self.session.stack;
+        // The output folder of a layer changes with the outputs that its templates read.
+        if let Some((_, metadata)) = self.files.find()?.filter(|_| !approved.accepts_edits && stack.layer.is_none())
+            && let Some(problem) = self.session.find_edit(&metadata)?
+        {
+            return Err(problem.into());
+        }
+        recorder.begin_plan()?;
+        let mut made = self.make_plan(false)?;
+        if let Some(problem) = made.absent.take() {
+            return Err(problem.kind(ProblemKind::Refused).into());
+        }
+        let checked = match made.metadata.is_provisional() {
+            true => Err(unknown_inputs_problem(&stack.title, &made.metadata)),
+            false => check_approved(stack.key(), &made.metadata.summary, approved, tolerance),
+        };
+        let Err(problem) = checked else {
+            recorder.record_plan(&made);
+            return Ok(made);
+        };
+        self.files.discard(clock::now())?;
+        match tolerance == PlanTolerance::Less && !made.metadata.is_provisional() {
+            true => Err(ApplyResult::NeedsApproval(Box::new(made), Box::new(problem))),
+            false => Err(problem.into()),
+        }
+    }
+
+    /// Applies the plan file of this run. `None` if a file that the plan wrote cannot be put back.
+    fn apply_file(
+        &self,
+        metadata: &PlanMetadata,
+        recorder: &dyn ApplyRecorder,
+    ) -> Result<Option<ApplyResult>, TerraformFailure> {
+        let session = &self.session;
+        let needs = session.prepare(TerraformPurpose::Plan, false)?;
+        self.check_plan_file(metadata)?;
+        let _archives = needs.lock_archives(session.environment, session.stack)?;
+        if !session.restore_files(&self.files.own, metadata)? {
+            return Ok(None);
+        }
+        Ok(Some(self.run_apply(metadata, recorder).unwrap_or_else(ApplyResult::Failed)))
+    }
+
+    fn run_apply(
+        &self,
+        metadata: &PlanMetadata,
+        recorder: &dyn ApplyRecorder,
+    ) -> Result<ApplyResult, TerraformFailure> {
+        let (session, files) = (&self.session, &self.files.own);
+        run_hook(session, &self.run.id, StackHook::PreApply, Some(files))?;
+        if session.environment.cancellation.is_requested() {
+            let problem = Problem::new(format!("{} was not applied", session.stack.title));
+            return Err(problem.kind(ProblemKind::Interrupted).into());
+        }
+        // The hook, or another process while it ran, may have changed the file.
+        self.check_plan_file(metadata)?;
+        // From here on, a resumed run must ask Terraform about the progress.
+        if !recorder.begin_apply()? {
+            return Ok(ApplyResult::NotStarted);
+        }
+        let (output, _) = session.watch_files(|| session.apply(&files.plan()))?;
+        let ended = clock::now();
+        recorder.record_apply(&metadata.summary);
+        let mut problems = session.list_warnings(&output);
+        let hook = run_hook(session, &self.run.id, StackHook::PostApply, Some(files));
+        problems.extend(hook.err().map(|failure| failure.problem.note("the stack was applied")));
+        problems.extend(self.files.discard(ended).err().map(|problem| problem.kind(ProblemKind::Warning)));
+        Ok(ApplyResult::Applied { output, problems })
+    }
+
+    /// Checks that the plan file matches its metadata.
+    fn check_plan_file(&self, metadata: &PlanMetadata) -> Result<(), Problem> {
+        if self.files.own.is_whole(metadata)? {
+            return Ok(());
+        }
+        let what = format!("the plan file of {} was changed after the plan", self.session.stack.title);
+        Err(Problem::new(what).help("plan the stack again").kind(ProblemKind::Refused))
+    }
+}
+
+fn unknown_inputs_problem(title: &str, metadata: &PlanMetadata) -> Problem {
+    let problem = Problem::new(format!("{title} cannot be applied: some of its inputs are not known"));
+    let problem = metadata.unknown.iter().fold(problem, |problem, value| problem.note(format!("unknown: {value}")));
+    problem.help("apply the stacks that they come from first").kind(ProblemKind::Refused)
+}

@@ -1,0 +1,117 @@
+//! Learns the sensitive outputs of the states that a stack reads. `terraform_remote_state` returns them without their mark, so
+//! Terraform prints them.
+
+use super::init::read_code;
+use super::plan_json::{DataSource, REMOTE_STATE, get_list, get_text, list_data_sources, list_stored_outputs};
+use super::terraform_session::TerraformSession;
+use super::terraform_stack::TerraformPurpose;
+use crate::driver::{CommandInputs, DEFAULT_WORKSPACE, ResourceAction, WorkingFolder, WorkspaceChoice};
+use serde_json::{Map, Value, json};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use suil_base::core::file;
+
+/// For each output of a state, whether it is sensitive.
+type OutputMarks = BTreeMap<String, bool>;
+
+impl TerraformSession<'_> {
+    /// Gives the redactor the sensitive outputs that a plan has read, and their values at the last apply. An output counts as
+    /// sensitive unless suil can see that it is not.
+    pub(super) fn learn_secrets_of_states(&self, plan: &Value) {
+        let mut public: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        let mut has_secrets = false;
+        for state in list_data_sources(plan, REMOTE_STATE) {
+            let Some(outputs) = state.values.get("outputs").and_then(Value::as_object) else { continue };
+            let marks = self.find_marks(&state, outputs);
+            let names = outputs.keys().filter(|name| marks.get(*name) == Some(&false)).cloned().collect();
+            has_secrets |= self.learn_others(outputs, &names);
+            public.insert(state.address, names);
+        }
+        let changes = get_list(plan, "resource_changes").iter().filter_map(|resource| resource.get("change"));
+        let mut changes =
+            changes.chain(plan.get("output_changes").and_then(Value::as_object).into_iter().flat_map(Map::values));
+        let shows_old =
+            |change| !matches!(ResourceAction::read(change), ResourceAction::Nothing | ResourceAction::Create);
+        if has_secrets && changes.any(shows_old) {
+            let state = self.pull_state(&self.working_folder(TerraformPurpose::Plan)).unwrap_or_default();
+            for old in list_stored_outputs(&serde_json::from_slice(&state).unwrap_or_default()) {
+                let Some((outputs, names)) = old.values.as_object().zip(public.get(&old.address)) else { continue };
+                self.learn_others(outputs, names);
+            }
+        }
+    }
+
+    /// Learns the outputs that are not public. Returns whether there are any.
+    fn learn_others(&self, outputs: &Map<String, Value>, public: &BTreeSet<String>) -> bool {
+        let secrets: Vec<&Value> =
+            outputs.iter().filter(|(name, _)| !public.contains(*name)).map(|(_, value)| value).collect();
+        secrets.iter().for_each(|value| self.environment.redactor.add_all(value));
+        !secrets.is_empty()
+    }
+
+    /// Looks in the cheapest place that knows all outputs: a local state, the code of the stack, the backend.
+    fn find_marks(&self, state: &DataSource<'_>, outputs: &Map<String, Value>) -> OutputMarks {
+        if let Some(marks) = read_local_marks(&self.stack.folder, state.values) {
+            return marks;
+        }
+        let mut marks = self.read_declared_marks(state.name);
+        if outputs.keys().any(|name| !marks.contains_key(name)) {
+            marks.extend(self.ask_backend(state.values).unwrap_or_default());
+        }
+        marks
+    }
+
+    /// The outputs in the code of the stacks that a block reads. The code of a layer is not final before it is rendered.
+    fn read_declared_marks(&self, block: &str) -> OutputMarks {
+        let blocks = self.graph.state_blocks.iter().filter(|own| own.from == self.stack.key() && own.name == block);
+        let mut marks = OutputMarks::new();
+        for block in blocks {
+            let source = self.graph.stacks.iter().find(|stack| stack.key == block.to);
+            let Some(source) = source.filter(|stack| stack.layer.is_none() && !stack.external) else {
+                return [].into();
+            };
+            let code = read_code(&self.environment.root.join(&source.path)).unwrap_or_default();
+            for (name, is_sensitive) in code.into_iter().flat_map(|(_, file)| file.outputs) {
+                *marks.entry(name).or_default() |= is_sensitive;
+            }
+        }
+        marks
+    }
+
+    /// Reads the outputs with Terraform, in a folder that has only the backend of the data source.
+    fn ask_backend(&self, values: &Value) -> Option<OutputMarks> {
+        let folder = file::create_temporary_folder(self.logs, "state-").ok()?;
+        let config = values.get("config").filter(|config| config.is_object()).cloned().unwrap_or_else(|| json!({}));
+        let code = json!({"terraform": {"backend": {get_text(values, "backend"): config}}});
+        file::create_new(&folder.path().join("backend.tf.json"), code.to_string().as_bytes(), 0o600).ok()?;
+        let environment = self.stack.inputs.environment.clone();
+        let workspace = WorkspaceChoice::Named(get_workspace(values).to_owned());
+        let inputs = CommandInputs { environment, ..CommandInputs::default() };
+        let at = WorkingFolder { inputs, ..WorkingFolder::new(folder.path()).with_workspace(workspace) };
+        // Outputs need no provider. Terraform reports the missing ones only after it has set up the backend.
+        self.run(&at, &["init", "-input=false", "-no-color", "-plugin-dir=."]).ok()?;
+        read_marks(&serde_json::from_slice(&self.run_checked(&at, &["output", "-json", "-no-color"]).ok()?).ok()?)
+    }
+}
+
+fn get_workspace(values: &Value) -> &str {
+    Some(get_text(values, "workspace")).filter(|name| !name.is_empty()).unwrap_or(DEFAULT_WORKSPACE)
+}
+
+fn read_local_marks(folder: &Path, values: &Value) -> Option<OutputMarks> {
+    let setting =
+        |name: &str, usual| values.get("config").and_then(|config| config.get(name)?.as_str()).unwrap_or(usual);
+    let path = match (get_text(values, "backend"), get_workspace(values)) {
+        ("local", DEFAULT_WORKSPACE) => folder.join(setting("path", "terraform.tfstate")),
+        ("local", name) => {
+            folder.join(setting("workspace_dir", "terraform.tfstate.d")).join(name).join("terraform.tfstate")
+        }
+        _ => return None,
+    };
+    read_marks(serde_json::from_slice::<Value>(&file::read(&path).ok()?).ok()?.get("outputs")?)
+}
+
+fn read_marks(outputs: &Value) -> Option<OutputMarks> {
+    let is_sensitive = |output: &Value| output.get("sensitive").is_some_and(|mark| *mark != false);
+    Some(outputs.as_object()?.iter().map(|(name, output)| (name.clone(), is_sensitive(output))).collect())
+}

@@ -1,0 +1,37 @@
+//! Tests what counts as drift.
+
+use crate::common::terraform_tree::{TerraformTree, assert_says, local_state};
+use serde_json::json;
+
+#[test]
+#[ignore = "needs Terraform and providers"]
+fn drift_is_a_change_outside_and_not_one_of_the_code() {
+    let tree = TerraformTree::new();
+    let file = "resource \"local_file\" \"it\" {\n  filename = \"../../made\"\n  content  = \"x\"\n}\n";
+    tree.stack("a", &format!("resource \"random_pet\" \"old\" {{}}\n{file}"));
+    tree.apply_all();
+    tree.infra("drift --all").expect(0);
+    let moved = "moved {\n  from = random_pet.old\n  to   = random_pet.new\n}\noutput \"new\" { value = 1 }\n";
+    tree.stack("a", &format!("resource \"random_pet\" \"new\" {{}}\n{file}{moved}"));
+    tree.infra("drift --all").expect(0);
+    tree.write("made", "by hand");
+    assert_says(&tree.infra("drift --all").expect(2), &["  - local_file.it\n", "!random_pet", "!output"]);
+}
+
+#[test]
+#[ignore = "needs Terraform"]
+fn an_output_that_its_reader_does_not_have_yet_is_named() {
+    let tree = TerraformTree::new();
+    tree.stack("net", "output \"note\" { value = \"old\" }\noutput \"unread\" { value = \"old\" }\n");
+    let reader = "resource \"terraform_data\" \"it\" { input = data.terraform_remote_state.net.outputs.note }\n";
+    tree.stack("db", &(local_state("net") + reader));
+    tree.apply_all();
+    tree.edit("stacks/net/main.tf", "old", "new");
+    tree.infra("apply --stacks stacks/net --fresh --confirm").expect(0);
+    let found = tree.infra("drift stacks/db --output json").expect(2).json();
+    assert_eq!(found["stacks"][0]["attributes"], json!({"data.terraform_remote_state.net": ["outputs.note"]}));
+    assert_says(
+        &tree.infra("drift stacks/db --max-age 1h").expect(2),
+        &["~ data.terraform_remote_state.net: outputs.note"],
+    );
+}

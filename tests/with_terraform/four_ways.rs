@@ -1,0 +1,25 @@
+//! Runs each case of `tests/github_cases/four_ways.py` by the command line, by a role, by a server and by Actions alone.
+
+use crate::common::s3_server::S3Bucket;
+use crate::github_cases::run_script;
+
+macro_rules! four_ways {
+    ($($case:ident)*) => {$(
+        mod $case {
+            four_ways!(@ $case: command_line role server actions);
+        }
+    )*};
+    (@ $case:ident: $($way:ident)*) => {$(
+        #[test]
+        #[ignore = "needs Terraform, python3, moto and providers"]
+        fn $way() {
+            super::run_case(stringify!($case), stringify!($way));
+        }
+    )*};
+}
+
+four_ways!(shared_state failing_hook forgotten_resource changed_output failed_dependency archive_file new_reader);
+
+fn run_case(case: &str, way: &str) {
+    run_script("four_ways.py", &[case, way, &S3Bucket::new().settings("@KEY")]);
+}

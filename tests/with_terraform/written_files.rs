@@ -1,0 +1,84 @@
+//! Tests stacks whose plan or apply writes files among their code.
+
+use crate::common::terraform_tree::{TerraformTree, assert_says};
+
+/// In place of a function in a cloud, `upload` reads the archive during the apply.
+const ARCHIVE: &str = r#"
+data "archive_file" "f" {
+  type        = "zip"
+  output_path = "${path.module}/f.zip"
+  source {
+    filename = "main.py"
+    content  = "${file("${path.module}/src/main.py")}${terraform.workspace}"
+  }
+}
+resource "terraform_data" "upload" {
+  triggers_replace = data.archive_file.f.output_sha256
+  provisioner "local-exec" { command = "sha256sum f.zip | grep ${data.archive_file.f.output_sha256}" }
+}
+resource "local_file" "out" {
+  filename = "${path.module}/out/${terraform.workspace}.ini"
+  content  = data.archive_file.f.output_md5
+}
+"#;
+
+#[test]
+#[ignore = "needs Terraform and providers"]
+fn each_instance_applies_its_own_archive_and_an_edit_is_still_refused() {
+    let tree = TerraformTree::new();
+    tree.stack("a", ARCHIVE);
+    tree.write("stacks/a/.stackorder.yaml", "instances: {dev: {workspace: dev}, prod: {workspace: prod}}\n");
+    for source in ["one", "two"] {
+        tree.write("stacks/a/src/main.py", source);
+        tree.apply_all();
+    }
+    tree.shell("TF_WORKSPACE=dev TF_DATA_DIR=.terraform/suil/dev terraform -chdir=stacks/a plan -detailed-exitcode")
+        .expect(0);
+
+    tree.write("stacks/a/src/main.py", "three");
+    tree.infra("plan --all").expect(0);
+    for path in ["stacks/a/src/main.py", "stacks/a/main.tf"] {
+        let before = tree.read(path);
+        tree.write(path, &format!("{before}\n# edited\n"));
+        assert_says(&tree.infra("apply --all --confirm").expect(3), &[&format!("`{path}` has changed")]);
+        tree.write(path, &before);
+    }
+    // As in another checkout, which has only the plan files.
+    tree.shell("rm -r stacks/a/f.zip stacks/a/.terraform .suil/infra/written").expect(0);
+    tree.infra("apply --all --confirm").expect(0);
+}
+
+#[test]
+#[ignore = "needs Terraform"]
+fn a_file_of_a_failed_apply_does_not_prevent_its_resume() {
+    let tree = TerraformTree::new();
+    let script = "test -e kubeconfig || { touch kubeconfig; false; }";
+    tree.stack(
+        "a",
+        &format!(
+            "resource \"terraform_data\" \"it\" {{\n  provisioner \"local-exec\" {{ command = \"{script}\" }}\n}}\n"
+        ),
+    );
+    tree.infra("apply --all --fresh --confirm").expect(1);
+    tree.infra("resume").expect(0);
+    tree.assert_settled(&["stacks/a"]);
+}
+
+#[test]
+#[ignore = "needs Terraform and providers"]
+fn a_render_keeps_what_terraform_wrote_and_the_lock_file_that_init_completed() {
+    let tree = TerraformTree::new();
+    let layer = "stacks/a/layers/prod";
+    tree.write("environments/prod/env.tfvars", "");
+    tree.write(&format!("{layer}/layer.tfvars"), "");
+    tree.write("stacks/a/base/main.tf", &format!("terraform {{\n  backend \"local\" {{}}\n}}\n{ARCHIVE}"));
+    tree.write("stacks/a/base/src/main.py", "one");
+    // A lock file from another platform has only the hash of the package.
+    let lock = r#"printf 'provider "registry.terraform.io/hashicorp/local" {\n  version = "2.9.0"\n  hashes = ["zh:%s"]\n}\n' \
+        $(cat "$PROVIDER_MIRROR"/registry.terraform.io/hashicorp/local/*.zip | sha256sum | cut -c-64)"#;
+    tree.shell(&format!("{lock} >stacks/a/base/.terraform.lock.hcl")).expect(0);
+    tree.apply_all();
+    assert_says(&tree.infra("plan --all --detailed-exitcode").expect(0), &["no changes"]);
+    tree.infra("drift --all").expect(0);
+    tree.0.run_in(layer, &[], &["infra", "terraform", "plan", "-detailed-exitcode"]).expect(0);
+}
