@@ -77,6 +77,11 @@ impl DeferredWork {
         self.nodes.is_empty()
     }
 
+    /// True if the node is deferred.
+    pub fn has_node(&self, node: &str) -> bool {
+        self.nodes.contains(node)
+    }
+
     /// The problems in the data of deferred nodes that do not depend on what they wait for.
     pub fn problems(&self, workspace: &Workspace) -> (Catalogue, Problems) {
         if self.nodes.is_empty() {

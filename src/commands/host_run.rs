@@ -5,6 +5,7 @@ use super::deferred::{BlockedLayer, DeferralCheck, DeferredWork};
 use super::loaded_workspace::LoadedWorkspace;
 use super::login_prompts::build_session_context;
 use super::node_layers::NodeLayers;
+use super::outdated_outputs::warn_of_outdated_outputs;
 use super::settings::read_variable;
 use super::stop_signals::listen_for_stop_signals;
 use super::{CliContext, SelectionArgs, digest_key};
@@ -96,7 +97,7 @@ impl HostRun {
     fn from_catalogue(
         selection: &SelectionArgs,
         loaded: LoadedWorkspace,
-        (catalogue, broken): (Catalogue, Vec<BrokenNode>),
+        (mut catalogue, broken): (Catalogue, Vec<BrokenNode>),
         deferred: DeferredWork,
         parallel: u16,
         force: bool,
@@ -106,6 +107,7 @@ impl HostRun {
             selection.check_modules(catalogue.entries.iter().flat_map(|e| e.modules.iter().map(|m| &**m)))?;
         }
         digest_key::create_if_missing(&loaded, &catalogue);
+        catalogue.warnings.extend(warn_of_outdated_outputs(&loaded, selection, &catalogue, &deferred));
         let options = HostRunOptions {
             modules: selection.modules.iter().cloned().collect(),
             force,

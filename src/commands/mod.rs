@@ -38,6 +38,7 @@ pub mod login_prompts;
 pub mod node_layers;
 pub mod open_session;
 pub mod open_workspace;
+mod outdated_outputs;
 mod pager;
 pub mod pick_roles;
 pub mod plan_file;

@@ -1,7 +1,7 @@
 //! `facts/<node>/`: the last facts of a node, one file per module, and the probe.
 
 use crate::plan::ModuleState;
-use chrono::{DateTime, Utc};
+use chrono::{DateTime, TimeDelta, Utc};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{Read, Seek, SeekFrom};
@@ -91,6 +91,17 @@ impl FactsFolder {
     pub fn read_facts(&self, module: &str) -> Option<PlainValue> {
         let text = self.read(&self.path.join(format!("{module}.yaml"))).ok()?;
         PlainValue::from_yaml(&text).ok()?.get("facts").cloned()
+    }
+
+    /// When the facts of a module were last read; `None` if that never happened. The timestamp has whole seconds, so
+    /// the file's modification time gives the fraction. If that is later or has no fraction, the end of the second
+    /// counts.
+    pub fn find_read_time(&self, module: &str) -> Option<DateTime<Utc>> {
+        let path = self.path.join(format!("{module}.yaml"));
+        let start = read_timestamp(&path)?;
+        let end = start + TimeDelta::seconds(1);
+        let modified = fs::metadata(&path).and_then(|found| found.modified()).ok().map(DateTime::<Utc>::from);
+        Some(modified.filter(|at| at.timestamp_subsec_nanos() != 0).map_or(end, |at| at.clamp(start, end)))
     }
 
     /// Writes the probe to `suil.yaml`.

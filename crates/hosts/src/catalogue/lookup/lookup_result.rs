@@ -19,6 +19,14 @@ pub struct LookupResult {
 }
 
 impl LookupResult {
+    pub fn query(&self) -> &LookupQuery {
+        &self.lookup
+    }
+
+    pub fn place(&self) -> Place {
+        self.place
+    }
+
     /// A text that identifies the lookup, independent of its place: `net.addresses role=web ip=v4`.
     pub fn key(&self) -> String {
         let LookupQuery { field, nodes, role, ip, from, .. } = &*self.lookup;
