@@ -35,6 +35,17 @@ impl TerraformTree {
         self.write(&format!("stacks/{name}/main.tf"), &(local_backend(name) + code));
     }
 
+    /// Writes the code of the layer `stacks/NAME:prod`, with the same state as [`TerraformTree::stack`].
+    pub fn layer(&self, name: &str, code: &str) {
+        self.write("environments/prod/env.tfvars", "");
+        self.write(&format!("stacks/{name}/layers/prod/layer.tfvars"), "");
+        let states = format!("{}/states", self.0.path().display());
+        self.write(
+            &format!("stacks/{name}/base/main.tf"),
+            &(local_backend(name) + code).replace("../../states", &states),
+        );
+    }
+
     pub fn write(&self, path: &str, text: &str) {
         self.0.write(path, text);
     }

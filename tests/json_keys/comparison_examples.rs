@@ -31,27 +31,17 @@ impl ExampleRecorder {
         let sandbox = Sandbox::with(&[("stacks/a/main.tf", code)]);
         git(&sandbox.path(), &["init", "--quiet"]);
         let program = sandbox.path().join("../terraform");
-        let moved: Vec<String> = [
-            ("n", "create", ""),
-            ("c", "update", ""),
-            ("d", "delete", ""),
-            ("r", "delete\", \"create", ""),
-            ("i", "no-op", ", \"importing\": {\"id\": \"x\"}"),
-            ("m", "no-op", ""),
-        ]
-        .iter()
-        .map(|(name, action, more)| {
-            let before = if *name == "m" { ", \"previous_address\": \"a.before\"" } else { "" };
-            format!(
-                "{{\"address\": \"a.{name}\", \"mode\": \"managed\"{before}, \"change\": {{\"actions\": [\"{action}\"]{more}}}}}"
-            )
-        })
-        .collect();
+        let list = |gone: &str| {
+            [("a.c", "update"), ("a.d", gone)].map(|(address, action)| {
+                let change = serde_json::json!({"actions": [action], "before": {"size": 1}, "after": {"size": 2}});
+                serde_json::json!({"address": address, "mode": "managed", "change": change})
+            })
+        };
+        let plan = serde_json::json!({"format_version": "1.2", "resource_drift": list("delete"), "resource_changes": list("create")});
         let script = format!(
             "#!/bin/sh\ncase \"$2\" in\nplan) [ ! -e broken ] || {{ echo broken >&2; exit 1; }}\n\
              for word; do case $word in -out=*) echo >\"${{word#-out=}}\" ;; esac; done; exit 2 ;;\n\
-             show) echo '{{\"format_version\": \"1.2\", \"resource_drift\": [{}]}}' ;;\nesac\n",
-            moved.join(", ")
+             show) echo '{plan}' ;;\nesac\n"
         );
         write_program(&program, &script);
         let program = program.display().to_string();

@@ -104,7 +104,9 @@ fn scripted() -> Sandbox {
         case \"$2 ${folder##*/}\" in\n\
         'plan b') [ ! -e \"$here/broken\" ] || { echo 'Error: broken, password = \"canary-word\"' >&2; exit 1; }\n\
         [ ! -e \"$here/moved\" ] || exit 2 ;;\n\
-        show*) printf '{\"format_version\": \"1.2\", \"resource_drift\": [%s]}' \"$(cat \"$here/moved\" 2>/dev/null)\" ;;\n\
+        'show a') echo '{\"format_version\": \"1.2\"}' ;;\n\
+        show*) outside=$(cat \"$here/moved\" 2>/dev/null); back=$(echo \"$outside\" | sed s/delete/create/)\n\
+        printf '{\"format_version\": \"1.2\", \"resource_drift\": [%s], \"resource_changes\": [%s]}' \"$outside\" \"$back\" ;;\n\
         esac\n";
     write_program(&program, script);
     let program = program.display().to_string();
@@ -112,7 +114,8 @@ fn scripted() -> Sandbox {
 }
 
 fn moved(address: &str, action: &str) -> String {
-    format!("{{\"address\": \"{address}\", \"mode\": \"managed\", \"change\": {{\"actions\": [\"{action}\"]}}}}")
+    let change = serde_json::json!({"actions": [action], "before": {"size": 1}, "after": {"size": 2}});
+    serde_json::json!({"address": address, "mode": "managed", "change": change}).to_string()
 }
 
 #[test]
@@ -126,7 +129,7 @@ stacks/a  clean    now    now
 stacks/b  drifted  now    now     drifted
 
 stacks/b
-  ~ aws_queue.q
+  ~ aws_queue.q: size
 
 drift: 1 stack drifted, 1 clean; 1 new
 ";
@@ -160,7 +163,7 @@ fn it_only_looks_without_a_lock() {
     let plans: Vec<&str> = log.lines().filter(|line| line.contains(" plan ")).collect();
     assert_eq!(plans.len(), 2, "{log}");
     for plan in plans {
-        assert!(plan.contains(" -refresh-only ") && plan.contains(" -lock=false "), "{plan}");
+        assert!(plan.contains(" -lock=false "), "{plan}");
     }
     assert!(!log.contains(" apply"), "{log}");
     let left = sandbox.run(&["infra", "drift"]);

@@ -35,3 +35,19 @@ fn an_output_that_its_reader_does_not_have_yet_is_named() {
         &["~ data.terraform_remote_state.net: outputs.note"],
     );
 }
+
+#[test]
+#[ignore = "needs Terraform"]
+fn a_new_output_and_one_that_a_template_reads_are_drift_too() {
+    let tree = TerraformTree::new();
+    let reader = |input: &str| format!("resource \"terraform_data\" \"it\" {{ input = {input} }}\n");
+    tree.layer("net", "output \"note\" { value = \"old\" }\n");
+    tree.layer("db", &(local_state("net") + &reader("try(data.terraform_remote_state.net.outputs.extra, 0)")));
+    tree.layer("web", &reader("\"{{ output('note', stack='net') }}\""));
+    tree.apply_all();
+    tree.layer("net", "output \"note\" { value = \"new\" }\noutput \"extra\" { value = 1 }\n");
+    tree.infra("drift --all").expect(0);
+    tree.infra("apply --stacks stacks/net:prod --fresh --confirm").expect(0);
+    let named = ["~ data.terraform_remote_state.net: outputs.extra\n", "~ stacks/net:prod: outputs\n"];
+    assert_says(&tree.infra("drift --all").expect(2), &named);
+}

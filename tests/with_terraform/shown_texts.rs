@@ -32,6 +32,21 @@ fn read_secret(tree: &TerraformTree, source: &str) {
     assert_eq!(tree.shell("grep -rla canary .suil --exclude='*.tfplan' || true").stdout, "");
     tree.write("stacks/db/bad.tf", "output \"bad\" { value = tonumber(local.net.pw) }\n");
     assert_says(&tree.infra("plan --stacks stacks/db").expect(1), &["Invalid function argument", "!canary"]);
+    // The old values are shown although the code no longer reads the state.
+    tree.write("stacks/db/bad.tf", "");
+    tree.stack("db", "");
+    assert_says(&tree.infra("plan --stacks stacks/db --text").expect(0), &["***@harbor", "!canary"]);
+}
+
+#[test]
+#[ignore = "needs Terraform"]
+fn the_members_of_a_sensitive_output_in_json_are_masked() {
+    let tree = TerraformTree::new();
+    tree.stack("net", &NET.replace("\"canary-first\"", "jsonencode({ word = \"canary\" })"));
+    tree.apply_all();
+    let reader = "resource \"terraform_data\" \"it\" { input = data.terraform_remote_state.net.outputs.pw }\n";
+    tree.stack("db", &(local_state("net") + reader));
+    assert_says(&tree.infra("plan --stacks stacks/db --text").expect(0), &["word = \"***\"", "!canary"]);
 }
 
 #[test]

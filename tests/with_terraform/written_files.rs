@@ -1,6 +1,6 @@
 //! Tests stacks whose plan or apply writes files among their code.
 
-use crate::common::terraform_tree::{TerraformTree, assert_says};
+use crate::common::terraform_tree::{TerraformTree, assert_says, local_state};
 
 /// In place of a function in a cloud, `upload` reads the archive during the apply.
 const ARCHIVE: &str = r#"
@@ -81,4 +81,67 @@ fn a_render_keeps_what_terraform_wrote_and_the_lock_file_that_init_completed() {
     assert_says(&tree.infra("plan --all --detailed-exitcode").expect(0), &["no changes"]);
     tree.infra("drift --all").expect(0);
     tree.0.run_in(layer, &[], &["infra", "terraform", "plan", "-detailed-exitcode"]).expect(0);
+}
+
+#[test]
+#[ignore = "needs Terraform"]
+fn an_edit_of_a_layer_is_refused_though_it_is_planned_again() {
+    let tree = TerraformTree::new();
+    tree.layer("a", "output \"v\" { value = \"one\" }\n");
+    let reader = "resource \"terraform_data\" \"it\" { input = \"${data.terraform_remote_state.a.outputs.v}-seen\" }\n";
+    tree.layer("web", &(local_state("a") + reader));
+    tree.apply_all();
+    tree.edit("stacks/a/base/main.tf", "\"one\"", "\"two\"");
+    tree.infra("plan --all").expect(0);
+    for path in ["stacks/web/base/main.tf", "stacks/web/layers/prod/layer.tfvars", "environments/prod/env.tfvars"] {
+        let before = tree.read(path);
+        tree.write(path, &format!("{before}\n# edited\n"));
+        assert_says(&tree.infra("apply --all --confirm").expect(3), &[&format!("`{path}` has changed")]);
+        tree.write(path, &before);
+    }
+    tree.infra("apply --all --confirm").expect(0);
+    assert!(tree.read("states/web.tfstate").contains("two-seen"));
+}
+
+#[test]
+#[ignore = "needs Terraform and providers"]
+fn stacks_that_write_one_archive_outside_their_folders_each_apply_their_own() {
+    let tree = TerraformTree::new();
+    for name in ["a", "b"] {
+        let code = ARCHIVE.replace("${path.module}/f.zip", "../../f.zip");
+        tree.stack(name, &code.replace("sha256sum f.zip", "sleep 1; sha256sum ../../f.zip"));
+        tree.write(&format!("stacks/{name}/src/main.py"), name);
+    }
+    tree.apply_all();
+}
+
+#[test]
+#[ignore = "needs Terraform"]
+fn a_draft_that_is_saved_during_a_plan_is_never_put_back() {
+    let mut tree = TerraformTree::new();
+    let run = "provisioner \"local-exec\" { command = \"cp script ../../ran\" }";
+    tree.stack("a", &format!("resource \"terraform_data\" \"it\" {{\n  {run}\n}}\n"));
+    tree.write("stacks/a/script", "reviewed");
+    let (root, program) = (tree.0.path().display().to_string(), tree.0.path().join("../terraform"));
+    let edit = format!("[ \"$2\" != plan ] || ! rm {root}/editing || echo draft >{root}/stacks/a/script");
+    crate::common::files::write_program(&program, &format!("#!/bin/sh\n{edit}\nexec terraform \"$@\"\n"));
+    tree.0 = tree.0.set("SUIL_TERRAFORM_BIN", &program.display().to_string());
+    tree.write("editing", "");
+    tree.infra("plan --all").expect(0);
+    assert_eq!(tree.read("stacks/a/script"), "draft\n");
+    tree.write("stacks/a/script", "reviewed");
+    tree.infra("apply --all --confirm").expect(0);
+    assert_eq!([tree.read("ran"), tree.read("stacks/a/script")], ["reviewed", "reviewed"]);
+}
+
+#[test]
+#[ignore = "needs Terraform and providers"]
+fn variables_that_a_dependency_generates_are_no_edit() {
+    let tree = TerraformTree::new();
+    let file = "filename = \"../b/net.auto.tfvars\"\n  content  = \"v = \\\"made\\\"\"";
+    tree.stack("a", &format!("resource \"local_file\" \"it\" {{\n  {file}\n}}\n"));
+    tree.stack("b", "variable \"v\" { default = \"\" }\nresource \"terraform_data\" \"it\" { input = var.v }\n");
+    tree.write("stacks/b/.stackorder.yaml", "depends_on: [stacks/a]\n");
+    tree.apply_all();
+    tree.assert_settled(&["stacks/a", "stacks/b"]);
 }

@@ -19,7 +19,7 @@ pub struct ApplyStacksOptions {
     pub confirm: bool,
     /// Plan again, even if there are approved plans.
     pub fresh: bool,
-    /// What the store of a pull request knows about the plans, by stack.
+    /// The history of the plans, by stack, from the store of a pull request.
     pub histories: BTreeMap<String, PlanHistory>,
     /// Print the text of each plan.
     pub text: bool,

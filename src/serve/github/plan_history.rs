@@ -1,4 +1,4 @@
-//! What the store knows about the approved plan of a stack that is about to be applied.
+//! The history of the approved plan of a stack that is about to be applied, from the store.
 
 use super::github_server::GithubServer;
 use super::pull_rows;

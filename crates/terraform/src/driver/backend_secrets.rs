@@ -7,7 +7,10 @@ use suil_base::core::{Problem, file};
 
 /// Moves secret backend settings from the arguments of a command, which all users of this machine can see, to private
 /// files. The files are removed when the returned value is dropped.
-pub fn hide_secret_settings(folder: &Path, words: &mut [OsString]) -> Result<Vec<tempfile::TempPath>, Problem> {
+pub fn hide_secret_settings<'a>(
+    folder: &Path,
+    words: impl Iterator<Item = &'a mut OsString>,
+) -> Result<Vec<tempfile::TempPath>, Problem> {
     let mut covers = Vec::new();
     for word in words {
         let entry = word.to_str().and_then(|word| word.strip_prefix("-backend-config=")?.split_once('='));

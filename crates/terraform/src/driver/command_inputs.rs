@@ -104,9 +104,11 @@ impl WorkingFolder {
         self.inputs.set_environment(&words, command);
         // Set last, so that no variable of a stack changes where it works.
         self.apply_to(command);
-        let mut words = self.inputs.complete_arguments(&self.path, &words);
-        let files = hide_secret_settings(&self.path.join(&self.data).join("suil"), &mut words)?;
-        Ok((words, files))
+        let mut all = self.inputs.complete_arguments(&self.path, &words);
+        // The user's own arguments are passed on as they are.
+        let added = all.iter_mut().filter(|word| !words.contains(word));
+        let files = hide_secret_settings(&self.path.join(&self.data).join("suil"), added)?;
+        Ok((all, files))
     }
 }
 

@@ -21,6 +21,8 @@ pub struct InitInputs {
     pub needs_variables: bool,
     /// True if a variable is ephemeral.
     pub has_ephemeral: bool,
+    /// True if the path of an `archive_file` may lead out of the folders of its module and its stack.
+    pub has_far_archive: bool,
     /// The names of the outputs, each with whether it may be sensitive.
     pub outputs: BTreeMap<String, bool>,
     /// The first part of the types of resources and data sources.
@@ -72,6 +74,8 @@ pub fn read_init_inputs(file: FileId) -> InitInputs {
                 let mut labels = block.labels.iter().map(|(label, _)| label.as_str());
                 let Some(kind) = labels.next() else { continue };
                 setup.providers.insert(kind.split('_').next().unwrap_or(kind).to_owned());
+                setup.has_far_archive |=
+                    kind == "archive_file" && !find_setting(&source, block, "output_path").is_some_and(is_near_path);
                 if let ("terraform_remote_state", Some(name)) = (kind, labels.next()) {
                     let text = source.slice(block.span).to_owned();
                     let first = source.place(block.keyword).line;
@@ -104,6 +108,12 @@ fn find_setting<'a>(source: &'a HclSource, block: &HclBlock, name: &str) -> Opti
 
 fn is_switched_on(source: &HclSource, block: &HclBlock, name: &str) -> bool {
     find_setting(source, block, name).is_some_and(|text| text != "false")
+}
+
+/// True for the text of a path that begins in the folder of its module or its stack, and does not go up.
+fn is_near_path(text: &str) -> bool {
+    let is_relative = text.strip_prefix('"').is_some_and(|path| !path.starts_with(['/', '$', '%', '~']));
+    (is_relative || text.starts_with("\"${path.")) && !text.contains("..")
 }
 
 /// True for a module in a folder of the tree.
@@ -150,6 +160,7 @@ pub fn read_init_inputs_json(file: FileId) -> InitInputs {
     for keyword in ["resource", "data", "ephemeral"] {
         for (kind, names) in list_blocks(keyword) {
             setup.providers.insert(kind.split('_').next().unwrap_or(kind).to_owned());
+            setup.has_far_archive |= kind == "archive_file";
             if kind == "terraform_remote_state" {
                 let state = |(name, body): (&String, &serde_json::Value)| RemoteStateCode {
                     name: name.clone(),

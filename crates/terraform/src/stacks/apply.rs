@@ -99,7 +99,7 @@ impl StackRun<'_> {
         TaskResult::Failed
     }
 
-    /// What the rules need to know about a stack whose dependencies are done.
+    /// The facts that the rules need about a stack whose dependencies are done.
     fn list_facts(&self, at: usize, approved: &ApprovedPlan) -> Result<ApplyFacts, Problem> {
         let destroys = self.run.mode == StackRunMode::Destroy;
         let follows_change = !destroys && self.set.order.before(at).iter().any(|before| self.status(*before).changed);

@@ -3,7 +3,7 @@
 use super::plan_files::{PlanFiles, PlanMetadata};
 use super::rules::PlanTolerance;
 use super::stack_run::StackRun;
-use super::{PlanSummary, StackEnvironment, TerraformStack};
+use super::{PlanSummary, StackEnvironment};
 use crate::graph::Edge;
 use crate::store::{
     StackCheck, StackCheckState, StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow, StackRunState,
@@ -53,7 +53,7 @@ impl ApprovedPlan {
     }
 }
 
-/// What a caller knows about a stack's plan from a store of its own.
+/// The history of a stack's plan, from a caller that has a store of its own.
 #[derive(Clone, Debug, Default)]
 pub struct PlanHistory {
     /// The plan that was shown. Without it, the plan files of the tree count.
@@ -171,10 +171,10 @@ impl StackRun<'_> {
             made: metadata.begun.map_or_else(made, DateTime::from_timestamp_millis),
             ..ApprovedPlan::default()
         };
-        // The output folder of a layer is rendered again before the apply, and compared with the metadata then.
-        let edit = self.with_session(at, |session| match session.stack.layer {
-            Some(_) => Ok(None),
-            None => session.find_edit(&metadata),
+        // A layer that has a plan file is rendered again before the apply, and compared with the metadata then.
+        let edit = self.with_session(at, |session| match session.stack.layer.is_some() && !metadata.is_provisional() {
+            true => Ok(None),
+            false => session.find_source_edit(&metadata),
         });
         match edit.map_err(|failure| *failure.problem)?? {
             Some(problem) if !accepts_edits => return Err(needs_plan(problem)),
@@ -318,13 +318,6 @@ fn not_planned_problem(environment: &StackEnvironment, key: &str) -> Problem {
     };
     Problem::new(format!("stack `{key}` has no plan {at}"))
         .help(format!("run `suil infra plan --stacks {key}` first, or plan and apply in one step with `--fresh`"))
-        .kind(ProblemKind::Refused)
-}
-
-/// The problem of a stack whose files changed after it was planned.
-pub(super) fn changed_files_problem(stack: &TerraformStack) -> Problem {
-    Problem::new(format!("the files of {} changed after it was planned", stack.title))
-        .help("plan it again")
         .kind(ProblemKind::Refused)
 }
 

@@ -1,9 +1,9 @@
-//! Tells the files that Terraform writes among the inputs of a stack from the edits of a user.
+//! Records the files that Terraform writes among the inputs of stacks.
 //!
-//! suil reads the inputs before and after each plan and apply, and records the differences. Code and variables are never
-//! recorded. While Terraform runs, a marker stands for its record, since other stacks may have the same inputs.
+//! suil reads the inputs before and after each plan and apply, and records the differences. Code and variables are recorded
+//! only if a plan names them. While Terraform runs, a marker stands for its record, since other stacks may have the same inputs.
 
-use super::input_files::{FileDigests, InputFiles, InputPlaces, list_differences};
+use super::input_files::{InputFiles, InputPlaces, digest_file, list_differences};
 use super::plan_files::{PlanMetadata, has_ended};
 use super::terraform_session::{TerraformFailure, TerraformSession};
 use serde::de::DeserializeOwned;
@@ -14,6 +14,7 @@ use suil_base::core::{Problem, file};
 
 const MARKER: &str = "running";
 const RECORD: &str = "json";
+const TARGETS: &str = "targets";
 
 /// The files that the Terraform of one stack wrote, with their digests; `None` for those that it removed.
 type WriteRecord = BTreeMap<String, Option<String>>;
@@ -34,10 +35,11 @@ pub(super) struct WatchedFiles {
     pub after: InputFiles,
 }
 
-/// What the starts of Terraform in a tree wrote, or are writing.
+/// The files that the starts of Terraform in a tree wrote, or are writing.
 pub(super) struct KnownWrites {
     markers: Vec<WatchMarker>,
     records: Vec<WriteRecord>,
+    targets: Vec<WriteRecord>,
 }
 
 impl KnownWrites {
@@ -47,9 +49,17 @@ impl KnownWrites {
             let full = marker.places.root.join(path);
             marker.places.parts.iter().any(|part| full.starts_with(part)) && marker.before.files.get(path) != digest
         };
-        self.records.iter().any(|record| record.get(path).is_some_and(|known| known.as_ref() == digest))
-            || self.markers.iter().any(is_writing)
+        is_recorded(&self.records, path, digest) || self.markers.iter().any(is_writing)
     }
+
+    /// The same for a file that an applied plan has named.
+    pub fn has_target(&self, path: &str, digest: Option<&String>) -> bool {
+        is_recorded(&self.targets, path, digest)
+    }
+}
+
+fn is_recorded(records: &[WriteRecord], path: &str, digest: Option<&String>) -> bool {
+    records.iter().any(|record| record.get(path).is_some_and(|known| known.as_ref() == digest))
 }
 
 impl TerraformSession<'_> {
@@ -83,53 +93,24 @@ impl TerraformSession<'_> {
         }
     }
 
-    /// Returns the problem if a user has changed an input since the plan.
-    ///
-    /// # Errors
-    /// A file cannot be read.
-    pub(super) fn find_edit(&self, metadata: &PlanMetadata) -> Result<Option<Problem>, Problem> {
-        let places = self.input_places();
-        let mut now = places.read()?;
-        if now.digest == metadata.tree {
-            return Ok(None);
-        }
-        let problem = super::approved_plan::changed_files_problem(self.stack);
-        // The plans of older versions list no files.
-        let Some(planned) = &metadata.files else { return Ok(Some(problem)) };
-        let find = |now: &FileDigests| {
-            let writes = self.read_known_writes();
-            let is_written = |path: &str| {
-                let digest = now.get(path);
-                digest.is_none() && metadata.generated.contains(path)
-                    || metadata.written.get(path).is_some_and(|file| digest.is_none() || digest == file.before.as_ref())
-                    || writes.has(path, digest)
-            };
-            list_differences(planned, now)
-                .into_iter()
-                .find(|path| places.is_code(path) || !is_written(path))
-                .map(str::to_owned)
-        };
-        if find(&now.files).is_some() {
-            // Another Terraform may have completed a file and its record since the first look.
-            now = places.read()?;
-        }
-        Ok(find(&now.files).map(|path| problem.note(format!("`{path}` has changed"))))
+    /// Calls `work`, which applies a plan, and records those of the plan's targets that it changes.
+    pub(super) fn watch_targets<T>(&self, metadata: &PlanMetadata, work: impl FnOnce() -> T) -> T {
+        let root = self.stack.root(self.environment);
+        let read = || metadata.targets.iter().map(|path| (path.clone(), digest_file(&root.join(path))));
+        let before: WriteRecord = read().collect();
+        let result = work();
+        let written = read().filter(|(path, digest)| before.get(path) != Some(digest)).collect();
+        // Without the record, the files count as edits.
+        let _ = extend_record(&self.watch_folder().join(format!("{}.{TARGETS}", self.stack.slug())), written);
+        result
     }
 
     pub(super) fn read_known_writes(&self) -> KnownWrites {
         let folder = self.watch_folder();
         // A marker is removed after its record is written, so it is read first.
         let markers = read_all(&folder, MARKER).map(|(_, marker)| marker).collect();
-        KnownWrites { markers, records: read_all(&folder, RECORD).map(|(_, record)| record).collect() }
-    }
-
-    pub(super) fn input_places(&self) -> InputPlaces {
-        InputPlaces {
-            root: self.stack.root(self.environment).to_owned(),
-            parts: self.stack.parts.clone(),
-            foreign: self.stack.foreign.clone(),
-            variables: self.stack.inputs.variables.clone(),
-        }
+        let read = |extension| read_all(&folder, extension).map(|(_, record)| record).collect();
+        KnownWrites { markers, records: read(RECORD), targets: read(TARGETS) }
     }
 
     fn watch_folder(&self) -> PathBuf {
@@ -143,18 +124,22 @@ fn end_watch(path: &Path, marker: WatchMarker) -> Result<WatchedFiles, Problem> 
     let record = || {
         let after = places.read()?;
         let written = list_differences(&before.files, &after.files).into_iter().filter(|path| !places.is_code(path));
-        let written: WriteRecord = written.map(|path| (path.to_owned(), after.files.get(path).cloned())).collect();
-        if !written.is_empty() {
-            let path = path.with_file_name(format!("{slug}.{RECORD}"));
-            let mut record: WriteRecord = read_json(&path).unwrap_or_default();
-            record.extend(written);
-            write_json(&path, &record)?;
-        }
+        let written = written.map(|path| (path.to_owned(), after.files.get(path).cloned())).collect();
+        extend_record(&path.with_file_name(format!("{slug}.{RECORD}")), written)?;
         Ok::<_, Problem>(after)
     };
     let after = record();
     let _ = std::fs::remove_file(path);
     Ok(WatchedFiles { after: after?, places, before })
+}
+
+fn extend_record(path: &Path, written: WriteRecord) -> Result<(), Problem> {
+    if written.is_empty() {
+        return Ok(());
+    }
+    let mut record: WriteRecord = read_json(path).unwrap_or_default();
+    record.extend(written);
+    write_json(path, &record)
 }
 
 fn read_all<T: DeserializeOwned>(folder: &Path, extension: &str) -> impl Iterator<Item = (PathBuf, T)> {

@@ -26,7 +26,9 @@ pub struct InitRequirements {
     pub needs_variables: bool,
     pub has_ephemeral: bool,
     /// The folders whose code uses the provider `archive`, which writes files during a plan.
-    archive_folders: BTreeSet<PathBuf>,
+    pub archive_folders: BTreeSet<PathBuf>,
+    /// True if an archive may be outside those folders and that of the stack.
+    pub has_far_archive: bool,
     /// The providers to download, by the first part of resource types, without those built into Terraform.
     providers: BTreeSet<String>,
     /// The remote states that the code reads, each with its file. This includes local modules.
@@ -48,6 +50,7 @@ impl InitRequirements {
         for folder in stack.parts.iter().filter(|part| part.is_dir()) {
             for (path, setup) in read_code(folder)? {
                 needs.archive_folders.extend(setup.providers.contains("archive").then(|| folder.clone()));
+                needs.has_far_archive |= setup.has_far_archive;
                 needs.has_ephemeral |= setup.has_ephemeral;
                 lines.extend(setup.texts);
                 lines.extend(setup.providers.iter().cloned());
@@ -107,7 +110,7 @@ impl InitRequirements {
     /// # Errors
     /// A lock cannot be taken.
     pub fn lock(&self, environment: &StackEnvironment, stack: &TerraformStack) -> Result<InitLock, Problem> {
-        let folder = lock_folder(environment, "init", &stack.tree_folder(environment))?;
+        let folder = lock_folder(environment, "init", &stack.tree_folder(environment), LockMode::Exclusive)?;
         let cache = match self.providers.is_empty() && !self.far {
             true => None,
             false => {
@@ -117,20 +120,6 @@ impl InitRequirements {
             }
         };
         Ok(InitLock { _folder: folder, _cache: cache })
-    }
-
-    /// Waits until no other stack uses the archives of this one. Instances of a folder, and stacks with the same module, may
-    /// write different content to one path.
-    ///
-    /// # Errors
-    /// A lock cannot be taken.
-    pub fn lock_archives(
-        &self,
-        environment: &StackEnvironment,
-        stack: &TerraformStack,
-    ) -> Result<Vec<FileLock>, Problem> {
-        let folders = self.archive_folders.iter().map(|folder| stack.find_run_folder(environment, folder));
-        folders.collect::<BTreeSet<_>>().iter().map(|folder| lock_folder(environment, "archive", folder)).collect()
     }
 
     /// True if the lock file of the folder names all needed providers, and the cache has all of them.
@@ -150,16 +139,21 @@ fn format_state_line(stack: &TerraformStack) -> String {
 }
 
 fn digest_file(path: impl AsRef<Path>) -> String {
-    fs::read(path).map_or_else(|_| "-".to_owned(), |bytes| digest::sha256(&bytes))
+    super::input_files::digest_file(path.as_ref()).unwrap_or_else(|| "-".to_owned())
 }
 
-/// Waits until no other thread or process uses a folder for this purpose.
-fn lock_folder(environment: &StackEnvironment, purpose: &str, folder: &Path) -> Result<FileLock, Problem> {
+/// Waits for the lock that threads and processes take to use a folder for this purpose.
+pub(super) fn lock_folder(
+    environment: &StackEnvironment,
+    purpose: &str,
+    folder: &Path,
+    mode: LockMode,
+) -> Result<FileLock, Problem> {
     let work = environment.work_folder();
     file::ensure_private_folder(&work)?;
     let name = digest::sha256(folder.as_os_str().as_encoded_bytes());
     let name = format!("{purpose}-{}.lock", name.get(..16).unwrap_or(&name));
-    wait_for_lock(&work.join(name), LockMode::Exclusive, &environment.cancellation)
+    wait_for_lock(&work.join(name), mode, &environment.cancellation)
 }
 
 /// Reads the files of Terraform code directly in a folder.

@@ -55,6 +55,12 @@ pub fn list_differences<'a>(one: &'a FileDigests, other: &'a FileDigests) -> BTr
     one.keys().chain(other.keys()).filter(|path| one.get(*path) != other.get(*path)).map(String::as_str).collect()
 }
 
+/// The digest of a regular file; `None` if it cannot be read.
+pub fn digest_file(path: &Path) -> Option<String> {
+    let file = File::open(Some(path).filter(|path| path.is_file())?).ok()?;
+    digest::sha256_reader(file).ok().map(|(_, digest)| digest)
+}
+
 fn read_inputs(root: &Path, parts: &[PathBuf], foreign: &BTreeSet<PathBuf>) -> Result<InputFiles, Problem> {
     let mut lines: BTreeMap<PathBuf, String> = BTreeMap::new();
     let mut inputs = InputFiles::default();
@@ -120,7 +126,8 @@ fn is_plan_input(name: &str) -> bool {
     let written = [".terraform", ".terraform.lock.hcl", ".git", ".suil", ".terraform.tfstate.lock.info"];
     let state = name.ends_with(".tfstate") || name.contains(".tfstate.") || name.ends_with(".tfplan");
     let log = name.starts_with("crash.") && name.ends_with("log");
-    !(written.contains(&name) || state || log)
+    // suil writes a file under such a name before it renames it.
+    !(written.contains(&name) || state || log || name.starts_with(".suil-"))
 }
 
 #[cfg(test)]

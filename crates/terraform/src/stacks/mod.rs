@@ -9,6 +9,7 @@
 mod apply;
 mod approved_plan;
 pub mod drift;
+mod edited_files;
 mod file_watch;
 mod folder_overlay;
 mod init;

@@ -55,12 +55,18 @@ pub struct PlanMetadata {
     /// The files from which the plan was made; `None` in plans of older versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub files: Option<FileDigests>,
-    /// Those of them that Terraform wrote at some time. Another checkout need not have them.
+    /// For a layer, the files from which it was rendered, and its inputs outside the output folder.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sources: Option<FileDigests>,
+    /// The inputs that Terraform wrote at some time. Another checkout need not have them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub generated: BTreeSet<String>,
     /// The files that this plan wrote, by their paths from the root.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub written: BTreeMap<String, WrittenFile>,
+    /// The files in the tree that its apply is going to write or remove, as `local_file` does.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub targets: BTreeSet<String>,
 }
 
 /// The files of a stack's plan for one run.

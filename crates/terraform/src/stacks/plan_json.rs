@@ -1,6 +1,6 @@
 //! Finds data sources in the JSON of a plan, and in a state.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// The type of the data sources that read states.
 pub const REMOTE_STATE: &str = "terraform_remote_state";
@@ -42,8 +42,9 @@ pub fn list_data_sources<'a>(plan: &'a Value, kind: &str) -> Vec<DataSource<'a>>
     own.filter_map(read).collect()
 }
 
-/// The outputs of other states that the last apply of a stack used, from the state of that stack.
-pub fn list_stored_outputs(state: &Value) -> Vec<DataSource<'_>> {
+/// The remote states that the last apply of a stack read, from the state of that stack. Each is an address with its values,
+/// in the form that a plan has.
+pub fn list_stored_reads(state: &Value) -> Vec<(String, Value)> {
     let mut found = Vec::new();
     for resource in get_list(state, "resources").iter().filter(|resource| is_data_source(resource, REMOTE_STATE)) {
         let (module, name) = (get_text(resource, "module"), get_text(resource, "name"));
@@ -51,8 +52,13 @@ pub fn list_stored_outputs(state: &Value) -> Vec<DataSource<'_>> {
             let index = instance.get("index_key").map(|key| format!("[{key}]")).unwrap_or_default();
             let address =
                 format!("{module}{}data.{REMOTE_STATE}.{name}{index}", if module.is_empty() { "" } else { "." });
-            let values = instance.pointer("/attributes/outputs/value");
-            found.extend(values.map(|values| DataSource { address, name, values }));
+            let get = |path: &str| instance.pointer(&format!("/attributes/{path}"));
+            let (backend, workspace) = (get("backend"), get("workspace"));
+            let (config, outputs) = (get("config/value"), get("outputs/value"));
+            found.push((
+                address,
+                json!({"backend": backend, "workspace": workspace, "config": config, "outputs": outputs}),
+            ));
         }
     }
     found

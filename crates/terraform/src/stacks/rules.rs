@@ -6,7 +6,7 @@ use crate::store::{StackState, StackStatusRow};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-/// What is known about a stack and its approved plan when its turn has come.
+/// The facts about a stack and its approved plan when its dependencies are done.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ApplyFacts {
     /// The plan changes nothing.
@@ -22,7 +22,7 @@ pub struct ApplyFacts {
     pub has_plan_file: bool,
 }
 
-/// What a run does with a stack.
+/// The next step of a run for a stack.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ApplyChoice {
     /// Terraform is not started.

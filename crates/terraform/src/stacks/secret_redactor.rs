@@ -95,9 +95,21 @@ impl SecretRedactor {
         }
     }
 
-    /// Adds every text and number in a value.
+    /// Adds every text and number in a value, also in texts that are JSON: Terraform shows those member by member.
     pub fn add_all(&self, value: &Value) {
-        self.learn_marked(value, &Value::Bool(true));
+        match value {
+            Value::String(text) => {
+                self.add(text);
+                let inner = serde_json::from_str::<Value>(text).ok();
+                inner
+                    .iter()
+                    .filter(|inner| inner.is_object() || inner.is_array())
+                    .for_each(|inner| self.add_all(inner));
+            }
+            Value::Array(items) => items.iter().for_each(|item| self.add_all(item)),
+            Value::Object(map) => map.values().for_each(|member| self.add_all(member)),
+            _ => self.learn_marked(value, &Value::Bool(true)),
+        }
     }
 
     /// Adds the values of variables whose names are names of secrets.

@@ -32,7 +32,7 @@ pub struct StackRun<'a> {
     pub run: StackRunRow,
     pub observer: &'a dyn RunObserver,
     pub concurrency: Concurrency,
-    /// What the caller knows about the plans, by stack.
+    /// The history of the plans, by stack, if the caller has a store of its own.
     pub histories: BTreeMap<String, PlanHistory>,
     pub(super) logs: PathBuf,
     pub(super) locks: RunLocks,

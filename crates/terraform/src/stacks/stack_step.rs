@@ -71,6 +71,7 @@ impl StackStep<'_> {
             checked => checked?,
         }
         run_hook(session, &self.run.id, StackHook::PrePlan, None)?;
+        made.metadata.sources = session.read_sources()?;
         // The stacks that a destroyed stack reads are destroyed after it.
         let dependencies = self.dependencies.as_ref().filter(|_| !made.metadata.destroys);
         let inputs = dependencies.map(|dependencies| FutureInputs { session, dependencies });
@@ -83,7 +84,7 @@ impl StackStep<'_> {
         }
         let purpose = if made.metadata.destroys { TerraformPurpose::Destroy } else { TerraformPurpose::Plan };
         let needs = session.prepare(purpose, upgrades)?;
-        let archives = needs.lock_archives(session.environment, session.stack)?;
+        let archives = session.lock_archives(&needs, None)?;
         let file = files.create_temporary_plan()?;
         let plan = || match &inputs {
             Some(inputs) => inputs.plan(&needs, &file).map_err(|failure| self.advise_order(failure)),

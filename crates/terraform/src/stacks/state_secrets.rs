@@ -2,12 +2,13 @@
 //! Terraform prints them.
 
 use super::init::read_code;
-use super::plan_json::{DataSource, REMOTE_STATE, get_list, get_text, list_data_sources, list_stored_outputs};
+use super::plan_json::{REMOTE_STATE, get_list, get_text, list_data_sources, list_stored_reads};
 use super::terraform_session::TerraformSession;
 use super::terraform_stack::TerraformPurpose;
 use crate::driver::{CommandInputs, DEFAULT_WORKSPACE, ResourceAction, WorkingFolder, WorkspaceChoice};
 use serde_json::{Map, Value, json};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::io::{Cursor, Read};
 use std::path::Path;
 use suil_base::core::file;
 
@@ -17,46 +18,47 @@ type OutputMarks = BTreeMap<String, bool>;
 impl TerraformSession<'_> {
     /// Gives the redactor the sensitive outputs that a plan has read, and their values at the last apply. An output counts as
     /// sensitive unless suil can see that it is not.
-    pub(super) fn learn_secrets_of_states(&self, plan: &Value) {
-        let mut public: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        let mut has_secrets = false;
-        for state in list_data_sources(plan, REMOTE_STATE) {
-            let Some(outputs) = state.values.get("outputs").and_then(Value::as_object) else { continue };
-            let marks = self.find_marks(&state, outputs);
-            let names = outputs.keys().filter(|name| marks.get(*name) == Some(&false)).cloned().collect();
-            has_secrets |= self.learn_others(outputs, &names);
-            public.insert(state.address, names);
-        }
+    pub(super) fn learn_secrets_of_states(&self, plan: &Value, file: &Path) {
+        let mut known: BTreeMap<String, OutputMarks> = BTreeMap::new();
+        let mut learn = |block: Option<&str>, values: &Value| {
+            let Some(outputs) = values.get("outputs").and_then(Value::as_object) else { return };
+            let place = json!([values.get("backend"), values.get("config"), get_workspace(values)]).to_string();
+            let marks = known.entry(place).or_insert_with(|| self.find_marks(block, values, outputs));
+            let secrets = outputs.iter().filter(|(name, _)| marks.get(*name) != Some(&false));
+            secrets.for_each(|(_, value)| self.environment.redactor.add_all(value));
+        };
+        list_data_sources(plan, REMOTE_STATE).iter().for_each(|state| learn(Some(state.name), state.values));
         let changes = get_list(plan, "resource_changes").iter().filter_map(|resource| resource.get("change"));
         let mut changes =
             changes.chain(plan.get("output_changes").and_then(Value::as_object).into_iter().flat_map(Map::values));
-        let shows_old =
-            |change| !matches!(ResourceAction::read(change), ResourceAction::Nothing | ResourceAction::Create);
-        if has_secrets && changes.any(shows_old) {
-            let state = self.pull_state(&self.working_folder(TerraformPurpose::Plan)).unwrap_or_default();
-            for old in list_stored_outputs(&serde_json::from_slice(&state).unwrap_or_default()) {
-                let Some((outputs, names)) = old.values.as_object().zip(public.get(&old.address)) else { continue };
-                self.learn_others(outputs, names);
-            }
+        if changes
+            .any(|change| !matches!(ResourceAction::read(change), ResourceAction::Nothing | ResourceAction::Create))
+        {
+            // The plan shows old values, also of states that the code no longer reads.
+            let state = serde_json::from_slice(&self.read_previous_state(file).unwrap_or_default()).unwrap_or_default();
+            list_stored_reads(&state).iter().for_each(|(_, values)| learn(None, values));
         }
     }
 
-    /// Learns the outputs that are not public. Returns whether there are any.
-    fn learn_others(&self, outputs: &Map<String, Value>, public: &BTreeSet<String>) -> bool {
-        let secrets: Vec<&Value> =
-            outputs.iter().filter(|(name, _)| !public.contains(*name)).map(|(_, value)| value).collect();
-        secrets.iter().for_each(|value| self.environment.redactor.add_all(value));
-        !secrets.is_empty()
+    /// The state as the last apply left it. A plan file is a zip archive that contains it, or JSON if OpenTofu encrypts it.
+    fn read_previous_state(&self, plan: &Path) -> Option<Vec<u8>> {
+        let plan = file::read(plan).ok()?;
+        if plan.starts_with(b"{") {
+            return self.pull_state(&self.working_folder(TerraformPurpose::Plan)).ok();
+        }
+        let (mut archive, mut state) = (zip::ZipArchive::new(Cursor::new(plan)).ok()?, Vec::new());
+        archive.by_name("tfstate-prev").ok()?.read_to_end(&mut state).ok()?;
+        Some(state)
     }
 
     /// Looks in the cheapest place that knows all outputs: a local state, the code of the stack, the backend.
-    fn find_marks(&self, state: &DataSource<'_>, outputs: &Map<String, Value>) -> OutputMarks {
-        if let Some(marks) = read_local_marks(&self.stack.folder, state.values) {
+    fn find_marks(&self, block: Option<&str>, values: &Value, outputs: &Map<String, Value>) -> OutputMarks {
+        if let Some(marks) = read_local_marks(&self.stack.folder, values) {
             return marks;
         }
-        let mut marks = self.read_declared_marks(state.name);
+        let mut marks = block.map(|block| self.read_declared_marks(block)).unwrap_or_default();
         if outputs.keys().any(|name| !marks.contains_key(name)) {
-            marks.extend(self.ask_backend(state.values).unwrap_or_default());
+            marks.extend(self.ask_backend(values).unwrap_or_default());
         }
         marks
     }

@@ -177,7 +177,7 @@ impl TerraformSession<'_> {
         })
     }
 
-    /// True if a plan without changes is converted to JSON, which takes half as long as the plan itself. Only the JSON has
+    /// True if a plan without changes is converted to JSON, which starts all providers once more. Only the JSON has
     /// the version of the program, and says which values in a warning are secret.
     fn needs_json(&self, text: &str, purpose: TerraformPurpose) -> bool {
         self.environment.needs_plan_json
@@ -194,7 +194,7 @@ impl TerraformSession<'_> {
         let value = serde_json::from_slice(&shown).map_err(|e| {
             Problem::new(format!("{}: the output of `terraform show` is not JSON: {e}", self.stack.title))
         })?;
-        self.learn_secrets_of_states(&value);
+        self.learn_secrets_of_states(&value, file);
         Ok(value)
     }
 

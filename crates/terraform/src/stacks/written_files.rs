@@ -1,18 +1,21 @@
-//! The files that a plan writes and its apply reads, such as the archive of `archive_file`. They are saved with the plan, and
-//! put back before it is applied: in another checkout, or after another instance has written the same path.
+//! The files that a plan writes and its apply reads. The archives of `archive_file` are saved with the plan, and put back before
+//! it is applied: in another checkout, or after another stack has written the same path.
 
 use super::file_watch::WatchedFiles;
-use super::input_files::list_differences;
+use super::init::{InitRequirements, lock_folder};
+use super::input_files::{digest_file, list_differences};
 use super::plan_files::{PlanFiles, PlanMetadata};
-use super::plan_json::list_data_sources;
+use super::plan_json::{get_list, get_text, list_prior_resources};
 use super::terraform_session::TerraformSession;
+use crate::driver::ResourceAction;
 use crate::graph::terraform_settings::normalize_path;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Component, Path};
+use std::path::{Component, Path, PathBuf};
+use suil_base::core::file_lock::{FileLock, LockMode};
 use suil_base::core::{Problem, digest, file};
 
 /// A file that a plan wrote.
@@ -26,7 +29,7 @@ pub struct WrittenFile {
 }
 
 impl TerraformSession<'_> {
-    /// Adds the inputs of a new plan to its metadata. `shown` is its JSON. Returns the files that it wrote, as a tar archive
+    /// Adds the inputs of a new plan to its metadata. `shown` is its JSON. Returns the archives that it wrote, as a tar file
     /// with their digests as names; it is empty if there are none.
     ///
     /// # Errors
@@ -60,55 +63,90 @@ impl TerraformSession<'_> {
                 WrittenFile { digest, before: before.files.get(path).cloned(), is_archive: false },
             );
         }
-        for archive in list_data_sources(shown, "archive_file") {
-            let text = |name| archive.values.get(name).and_then(Value::as_str);
-            let Some(full) = text("output_path").map(|path| normalize_path(&self.stack.folder.join(path))) else {
-                continue;
-            };
-            let Some(digest) = text("output_sha256").map(str::to_owned).or_else(|| digest_file(&full)) else {
-                continue;
-            };
-            let path = full.strip_prefix(&places.root).unwrap_or(&full).display().to_string();
-            let before = before.files.get(&path).cloned();
-            metadata.written.insert(path, WrittenFile { digest, before, is_archive: true });
+        let to_tree_path = |path: &str| {
+            let full = normalize_path(&self.stack.folder.join(path));
+            full.strip_prefix(&places.root).unwrap_or(&full).display().to_string()
+        };
+        for archive in list_prior_resources(shown).into_iter().filter(|one| get_text(one, "type") == "archive_file") {
+            let text = |name| archive.get("values")?.get(name)?.as_str();
+            let Some(path) = text("output_path").map(to_tree_path) else { continue };
+            let found = digest_file(&places.root.join(&path));
+            let digest = text("output_sha256").map(str::to_owned).or_else(|| found.clone());
+            // Only some versions of the resource write their file during a plan.
+            let is_written = get_text(archive, "mode") == "data" || digest == found;
+            if let Some(digest) = digest.filter(|_| is_written) {
+                let before = before.files.get(&path).cloned();
+                metadata.written.insert(path, WrittenFile { digest, before, is_archive: true });
+            }
         }
+        let targets = list_targets(shown).map(to_tree_path);
+        metadata.targets = targets.filter(|path| Path::new(path).is_relative()).collect();
         pack_files(&places.root, &metadata.written)
             .map_err(|e| Problem::new(format!("{}: cannot save the files that its plan wrote: {e}", self.stack.title)))
     }
 
-    /// Puts back the files that a plan wrote. Returns false if an archive cannot be put back, so that only a new plan can
-    /// make it.
+    /// True if the files that changed during a plan, other than its archives, are as the plan left them. They are never put
+    /// back, since they may be drafts of the user.
+    pub(super) fn has_other_written_files(&self, metadata: &PlanMetadata) -> bool {
+        let root = self.stack.root(self.environment);
+        let mut others = metadata.written.iter().filter(|(_, written)| !written.is_archive);
+        others.all(|(path, written)| digest_file(&root.join(path)).as_ref() == Some(&written.digest))
+    }
+
+    /// Puts back the archives of a plan. Returns false if only a new plan can make one of them.
     ///
     /// # Errors
     /// A file cannot be written.
-    pub(super) fn restore_files(&self, plan_files: &PlanFiles, metadata: &PlanMetadata) -> Result<bool, Problem> {
+    pub(super) fn restore_archives(&self, plan_files: &PlanFiles, metadata: &PlanMetadata) -> Result<bool, Problem> {
         let places = self.input_places();
-        for (path, written) in &metadata.written {
+        for (path, written) in metadata.written.iter().filter(|(_, written)| written.is_archive) {
             let full = places.root.join(path);
-            let now = digest_file(&full);
-            if now.as_ref() == Some(&written.digest) {
+            if digest_file(&full).as_ref() == Some(&written.digest) {
                 continue;
             }
-            let may_write = (written.is_archive || now.is_none() || now == written.before)
-                && is_inside(&places.root, Path::new(path))
-                && !places.is_code(path);
-            match may_write.then(|| unpack_file(&plan_files.written(), &written.digest)).flatten() {
-                Some((content, mode)) => {
-                    let folder = full.parent().unwrap_or(&full);
-                    std::fs::create_dir_all(folder).map_err(|e| Problem::io("make folder", folder, &e))?;
-                    file::write(&full, &content, mode)?;
-                }
-                None if written.is_archive => return Ok(false),
-                None => {}
-            }
+            let may_write = is_inside(&places.root, Path::new(path)) && !places.is_code(path);
+            let saved = may_write.then(|| unpack_file(&plan_files.written(), &written.digest)).flatten();
+            let Some((content, mode)) = saved else { return Ok(false) };
+            let folder = full.parent().unwrap_or(&full);
+            std::fs::create_dir_all(folder).map_err(|e| Problem::io("make folder", folder, &e))?;
+            file::write(&full, &content, mode)?;
         }
         Ok(true)
     }
+
+    /// Waits until no other stack can write the archives of this one. Instances of a folder, and stacks with the same module,
+    /// may write different content to one path. An archive elsewhere may be that of any stack.
+    ///
+    /// # Errors
+    /// A lock cannot be taken.
+    pub(super) fn lock_archives(
+        &self,
+        needs: &InitRequirements,
+        plan: Option<&PlanMetadata>,
+    ) -> Result<Vec<FileLock>, Problem> {
+        let (environment, stack) = (self.environment, self.stack);
+        let known = plan.iter().flat_map(|plan| &plan.written).filter(|(_, written)| written.is_archive);
+        let known: Vec<PathBuf> = known.map(|(path, _)| stack.root(environment).join(path)).collect();
+        if known.is_empty() && needs.archive_folders.is_empty() {
+            return Ok(Vec::new());
+        }
+        let folders = needs.archive_folders.iter().map(|folder| stack.find_run_folder(environment, folder));
+        let folders: BTreeSet<PathBuf> = folders.chain([stack.folder.clone()]).collect();
+        let is_far = |path: &PathBuf| !folders.iter().any(|folder| path.starts_with(folder));
+        let mode =
+            if needs.has_far_archive || known.iter().any(is_far) { LockMode::Exclusive } else { LockMode::Shared };
+        let all = lock_folder(environment, "archives", &environment.root, mode);
+        let own = folders.iter().map(|folder| lock_folder(environment, "archive", folder, LockMode::Exclusive));
+        [all].into_iter().chain(own).collect()
+    }
 }
 
-fn digest_file(path: &Path) -> Option<String> {
-    let file = std::fs::File::open(Some(path).filter(|path| path.is_file())?).ok()?;
-    digest::sha256_reader(file).ok().map(|(_, digest)| digest)
+/// The files that the provider `local` is going to write or remove.
+fn list_targets(plan: &Value) -> impl Iterator<Item = &str> {
+    let is_file = |resource: &&Value| matches!(get_text(resource, "type"), "local_file" | "local_sensitive_file");
+    let changes = get_list(plan, "resource_changes").iter().filter(is_file).filter_map(|one| one.get("change"));
+    let changes = changes.filter(|change| ResourceAction::read(change) != ResourceAction::Nothing);
+    changes.flat_map(|change| ["/before/filename", "/after/filename"].map(|at| change.pointer(at)?.as_str())).flatten()
 }
 
 /// True if a relative path stays in the tree, also through symlinks, and outside git's own folder.
@@ -120,7 +158,9 @@ fn is_inside(root: &Path, path: &Path) -> bool {
 
 fn pack_files(root: &Path, written: &BTreeMap<String, WrittenFile>) -> std::io::Result<Vec<u8>> {
     let mut archive = tar::Builder::new(Vec::new());
-    for (path, written) in written.iter().filter(|(path, _)| is_inside(root, Path::new(path))) {
+    for (path, written) in
+        written.iter().filter(|(path, written)| written.is_archive && is_inside(root, Path::new(path)))
+    {
         let path = root.join(path);
         // A file that has changed again is left out.
         let Some(content) = file::read(&path).ok().filter(|bytes| digest::sha256(bytes) == written.digest) else {

@@ -1,4 +1,4 @@
-//! What a job and its server tell each other about one stack: the approved plan, and the result.
+//! The messages between a job and its server about one stack: the approved plan, and the result.
 
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
@@ -130,7 +130,7 @@ impl JobResult {
     }
 }
 
-/// What the store of a pull request knows about the approved plan of a stack.
+/// The history of a stack's approved plan, from the store of a pull request.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ApprovedSource {

@@ -190,7 +190,7 @@ fn plan_stack(
     file::ensure_private_folder(session.logs)?;
     session.render()?;
     let needs = session.prepare(purpose, false)?;
-    let archives = needs.lock_archives(session.environment, session.stack)?;
+    let archives = session.lock_archives(&needs, None)?;
     let (planned, _) = session.watch_files(|| session.plan(&session.stack.folder, purpose, plan))?;
     drop(archives);
     if let Some(problem) = find_missing_state(store, session, purpose, &planned.shown)? {
@@ -201,7 +201,11 @@ fn plan_stack(
         let state = serde_json::from_slice(&session.pull_state(&session.working_folder(purpose))?).unwrap_or_default();
         outside_changes::add_changed_inputs(&mut drift, &planned, &state, &needs);
     }
-    Ok((outside_changes::redact_names(drift, &session.environment.redactor), planned.warnings))
+    let mut warnings = planned.warnings;
+    if !planned.summary.is_empty() {
+        warnings.extend(outside_changes::add_changed_sources(&mut drift, session, store)?);
+    }
+    Ok((outside_changes::redact_names(drift, &session.environment.redactor), warnings))
 }
 
 /// Passes Terraform's output to the observer.

@@ -4,10 +4,12 @@
 
 use crate::driver::ResourceAction;
 use crate::stacks::init::InitRequirements;
-use crate::stacks::plan_json::{REMOTE_STATE, get_list, get_text, list_data_sources, list_stored_outputs};
-use crate::stacks::{PlanSummary, SecretRedactor, TerraformPlan};
+use crate::stacks::plan_json::{REMOTE_STATE, get_list, get_text, list_data_sources, list_stored_reads};
+use crate::stacks::{PlanSummary, SecretRedactor, TerraformPlan, TerraformSession};
+use crate::store::{StackPhase, Store};
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};
+use suil_base::core::{Problem, Problems};
 
 /// The keys and indexes that lead to an attribute.
 type AttributePath = Vec<String>;
@@ -39,19 +41,49 @@ pub fn find_undone_changes(plan: &Value) -> PlanSummary {
 /// Adds the outputs of other stacks that the code reads, and that differ from those of the last apply. `state` is that of
 /// the stack itself.
 pub fn add_changed_inputs(drift: &mut PlanSummary, planned: &TerraformPlan, state: &Value, needs: &InitRequirements) {
-    let stored = list_stored_outputs(state);
+    let stored = list_stored_reads(state);
     let before = drift.addresses.changes.len();
     for now in list_data_sources(&planned.shown, REMOTE_STATE) {
-        let old = stored.iter().find(|old| old.address == now.address).and_then(|old| old.values.as_object());
-        let (Some(old), Some(new)) = (old, now.values.get("outputs")) else { continue };
+        let old = stored.iter().find(|(address, _)| *address == now.address).map(|(_, values)| values);
+        let [Some(old), Some(new)] = [old, Some(now.values)].map(|values| values?.get("outputs")?.as_object()) else {
+            continue;
+        };
         let is_read =
             |name: &str| needs.reads.iter().any(|(_, block, read)| block == now.name && (read == name || read == "*"));
-        let changed = old.iter().filter(|(name, value)| is_read(name) && new.get(name) != Some(value));
-        add_change(drift, &now.address, changed.map(|(name, _)| format!("outputs.{name}")).collect());
+        let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
+        let changed = names.into_iter().filter(|name| is_read(name) && new.get(*name) != old.get(*name));
+        add_change(drift, &now.address, changed.map(|name| format!("outputs.{name}")).collect());
     }
     if drift.addresses.changes.len() > before {
         drift.outputs.clone_from(&planned.summary.outputs);
     }
+}
+
+/// Adds the stacks whose outputs the templates of a layer read, and that were changed after its last apply. Its state has no
+/// copy of those outputs, so only the store can tell.
+///
+/// # Errors
+/// The store cannot be read.
+pub fn add_changed_sources(
+    drift: &mut PlanSummary,
+    session: &TerraformSession<'_>,
+    store: &dyn Store,
+) -> Result<Problems, Problem> {
+    let (repo, stack) = (&session.environment.repo, session.stack);
+    let reads = session.graph.edges.iter().filter(|edge| edge.is_of_template() && edge.from.key == stack.key());
+    let sources: BTreeSet<&str> = reads.map(|edge| edge.to.key.as_str()).collect();
+    let Some(first) = sources.first() else { return Ok(Problems::new()) };
+    let Some(applied) = store.last_outcome(repo, stack.key(), StackPhase::Apply)? else {
+        let what = format!("{}: its plan has changes, which may come from new outputs of `{first}`", stack.title);
+        let warning = Problem::warning(what).note("the store knows no apply of it, so suil cannot tell");
+        return Ok(vec![warning.help(format!("see `{}`", stack.plan_command))]);
+    };
+    for source in sources {
+        if store.has_changed_since(repo, source, applied.started)? {
+            add_change(drift, source, vec!["outputs".to_owned()]);
+        }
+    }
+    Ok(Problems::new())
 }
 
 /// Redacts secrets in the keys of resources and of maps, and sorts the lists.

@@ -38,6 +38,13 @@ pub enum ApplyResult {
     Failed(TerraformFailure),
 }
 
+/// The approved plan file, or one that was made just now.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum PlanAge {
+    Saved,
+    New,
+}
+
 impl<T: Into<TerraformFailure>> From<T> for ApplyResult {
     fn from(failure: T) -> ApplyResult {
         ApplyResult::Refused(failure.into())
@@ -66,7 +73,7 @@ impl StackStep<'_> {
                 Some(problem) if !approved.accepts_edits => return Err(problem.into()),
                 None if choice == ApplyChoice::Skip => {}
                 Some(_) => choice = ApplyChoice::PlanAgain(PlanTolerance::Same),
-                None => match self.apply_file(metadata, recorder)? {
+                None => match self.apply_file(metadata, PlanAge::Saved, recorder)? {
                     Some(result) => return Ok(result),
                     None => choice = ApplyChoice::PlanAgain(PlanTolerance::Same),
                 },
@@ -85,7 +92,7 @@ impl StackStep<'_> {
         }
         let changed =
             || Problem::new(format!("{}: an archive that its plan wrote has changed since", session.stack.title));
-        Ok(self.apply_file(&made.metadata, recorder)?.ok_or_else(changed)?)
+        Ok(self.apply_file(&made.metadata, PlanAge::New, recorder)?.ok_or_else(changed)?)
     }
 
     fn end_unapplied(&self, result: ApplyResult) -> ApplyResult {
@@ -102,9 +109,8 @@ impl StackStep<'_> {
         recorder: &dyn ApplyRecorder,
     ) -> Result<StackPlan, ApplyResult> {
         let stack = self.session.stack;
-        // The output folder of a layer changes with the outputs that its templates read.
-        if let Some((_, metadata)) = self.files.find()?.filter(|_| !approved.accepts_edits && stack.layer.is_none())
-            && let Some(problem) = self.session.find_edit(&metadata)?
+        if let Some((_, metadata)) = self.files.find()?.filter(|_| !approved.accepts_edits)
+            && let Some(problem) = self.session.find_source_edit(&metadata)?
         {
             return Err(problem.into());
         }
@@ -128,17 +134,19 @@ impl StackStep<'_> {
         }
     }
 
-    /// Applies the plan file of this run. `None` if a file that the plan wrote cannot be put back.
+    /// Applies the plan file of this run. `None` if a file that the plan wrote has changed and cannot be put back.
     fn apply_file(
         &self,
         metadata: &PlanMetadata,
+        age: PlanAge,
         recorder: &dyn ApplyRecorder,
     ) -> Result<Option<ApplyResult>, TerraformFailure> {
         let session = &self.session;
         let needs = session.prepare(TerraformPurpose::Plan, false)?;
         self.check_plan_file(metadata)?;
-        let _archives = needs.lock_archives(session.environment, session.stack)?;
-        if !session.restore_files(&self.files.own, metadata)? {
+        let _archives = session.lock_archives(&needs, Some(metadata))?;
+        let has_other_files = age == PlanAge::New || session.has_other_written_files(metadata);
+        if !has_other_files || !session.restore_archives(&self.files.own, metadata)? {
             return Ok(None);
         }
         Ok(Some(self.run_apply(metadata, recorder).unwrap_or_else(ApplyResult::Failed)))
@@ -161,7 +169,7 @@ impl StackStep<'_> {
         if !recorder.begin_apply()? {
             return Ok(ApplyResult::NotStarted);
         }
-        let (output, _) = session.watch_files(|| session.apply(&files.plan()))?;
+        let (output, _) = session.watch_files(|| session.watch_targets(metadata, || session.apply(&files.plan())))?;
         let ended = clock::now();
         recorder.record_apply(&metadata.summary);
         let mut problems = session.list_warnings(&output);
