@@ -1,5 +1,6 @@
 //! Tests what counts as drift.
 
+use crate::common::s3_server::S3Bucket;
 use crate::common::terraform_tree::{TerraformTree, assert_says, local_state};
 use serde_json::json;
 
@@ -50,4 +51,36 @@ fn a_new_output_and_one_that_a_template_reads_are_drift_too() {
     tree.infra("apply --stacks stacks/net:prod --fresh --confirm").expect(0);
     let named = ["~ data.terraform_remote_state.net: outputs.extra\n", "~ stacks/net:prod: outputs\n"];
     assert_says(&tree.infra("drift --all").expect(2), &named);
+}
+
+#[test]
+#[ignore = "needs Terraform"]
+fn a_reader_whose_apply_failed_is_not_clean() {
+    let tree = TerraformTree::new();
+    tree.stack("net", "output \"note\" { value = \"true\" }\n");
+    let run = "provisioner \"local-exec\" { command = self.triggers_replace }";
+    let reader = format!(
+        "resource \"terraform_data\" \"it\" {{\n  triggers_replace = data.terraform_remote_state.net.outputs.note\n  {run}\n}}\n"
+    );
+    tree.stack("db", &(local_state("net") + &reader));
+    tree.apply_all();
+    tree.edit("stacks/net/main.tf", "true", "false");
+    tree.infra("apply --all --fresh --confirm").expect(1);
+    assert_says(&tree.infra("drift stacks/db").expect(1), &["its last apply failed"]);
+}
+
+#[test]
+#[ignore = "needs Terraform and moto"]
+fn the_lost_state_of_a_workspace_is_neither_clean_nor_destroyed() {
+    let (tree, bucket) = (TerraformTree::new(), S3Bucket::new());
+    tree.write("stacks/a/main.tf", &(bucket.backend("a") + "resource \"terraform_data\" \"it\" {}\n"));
+    tree.write("stacks/a/.stackorder.yaml", "workspace: prod\n");
+    tree.apply_all();
+    tree.shell("cd stacks/a; terraform init; terraform workspace delete -force prod").expect(0);
+    let missing = ["its state does not exist"];
+    assert_says(&tree.infra("drift --all").expect(1), &missing);
+    assert_says(&tree.infra("plan --all").expect(0), &missing);
+    let destroyed = tree.infra("destroy --all --confirm");
+    assert_says(&destroyed, &missing);
+    assert_ne!(destroyed.status, 0);
 }

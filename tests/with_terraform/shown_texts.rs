@@ -40,6 +40,17 @@ fn read_secret(tree: &TerraformTree, source: &str) {
 
 #[test]
 #[ignore = "needs Terraform"]
+fn a_state_that_is_read_during_the_apply_is_masked() {
+    let tree = TerraformTree::new();
+    tree.stack("net", NET);
+    tree.apply_all();
+    let late = local_state("net").replace("  backend =", "  depends_on = [terraform_data.first]\n  backend =");
+    tree.stack("db", &format!("{late}resource \"terraform_data\" \"first\" {{}}\n{DB}"));
+    assert_says(&tree.infra("apply --stacks stacks/db --fresh --confirm").expect(1), &["echo ***", "!canary"]);
+}
+
+#[test]
+#[ignore = "needs Terraform"]
 fn the_members_of_a_sensitive_output_in_json_are_masked() {
     let tree = TerraformTree::new();
     tree.stack("net", &NET.replace("\"canary-first\"", "jsonencode({ word = \"canary\" })"));

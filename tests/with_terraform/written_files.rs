@@ -145,3 +145,40 @@ fn variables_that_a_dependency_generates_are_no_edit() {
     tree.apply_all();
     tree.assert_settled(&["stacks/a", "stacks/b"]);
 }
+
+#[test]
+#[ignore = "needs Terraform"]
+fn a_new_plan_takes_no_edit_of_settings_or_of_a_shared_module() {
+    let tree = TerraformTree::new();
+    let module = "module \"m\" { source = \"../../m\" }\n";
+    let edit = "provisioner \"local-exec\" { command = \"echo edited >../../m/size\" }";
+    tree.write("m/size", "seen");
+    tree.write("m/main.tf", "output \"size\" { value = file(\"${path.module}/size\") }\n");
+    tree.stack(
+        "a",
+        &format!("{module}resource \"terraform_data\" \"it\" {{\n  {edit}\n}}\noutput \"v\" {{ value = 1 }}\n"),
+    );
+    let input = "input = [data.terraform_remote_state.a.outputs.v, module.m.size, var.v]";
+    tree.stack(
+        "b",
+        &format!("{module}{}variable \"v\" {{}}\nresource \"terraform_data\" \"it\" {{ {input} }}\n", local_state("a")),
+    );
+    let settings = tree.read("stackorder.yaml") + "env: {TF_VAR_v: seen}\n";
+    tree.write("stackorder.yaml", &settings);
+    tree.infra("plan --all").expect(0);
+    tree.edit("stackorder.yaml", "seen", "edited");
+    assert_says(&tree.infra("apply --all --confirm").expect(3), &["its `env`"]);
+    tree.write("stackorder.yaml", &settings);
+    assert_says(&tree.infra("apply --all --confirm"), &["`m/size` has changed"]);
+    assert_eq!(tree.shell("grep -rl edited states || true").stdout, "");
+}
+
+#[test]
+#[ignore = "needs Terraform"]
+fn the_report_of_a_hook_is_no_edit() {
+    let tree = TerraformTree::new();
+    tree.stack("a", "resource \"terraform_data\" \"it\" {}\n");
+    tree.write("infra/hooks/post-plan.sh", "cp \"$SUIL_PLAN_JSON\" \"$SUIL_STACK_PATH/report\"\n");
+    tree.shell("chmod +x infra/hooks/*").expect(0);
+    tree.apply_all();
+}

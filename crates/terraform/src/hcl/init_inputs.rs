@@ -19,6 +19,8 @@ pub struct InitInputs {
     /// True if a backend, the encryption or the source of a module has a variable or a local value, which OpenTofu allows.
     /// Then `init` needs the values of variables, as do all commands that use the state.
     pub needs_variables: bool,
+    /// The variables that are the `passphrase` of an encryption.
+    pub key_variables: BTreeSet<String>,
     /// True if a variable is ephemeral.
     pub has_ephemeral: bool,
     /// True if the path of an `archive_file` may lead out of the folders of its module and its stack.
@@ -69,6 +71,9 @@ pub fn read_init_inputs(file: FileId) -> InitInputs {
                 setup.far |= keyword == "module" && !is_local_module(&source, block);
                 setup.needs_variables |= has_early_variable(&source, keyword, block);
                 setup.texts.push(source.slice(block.span).to_owned());
+                let providers = block.body.blocks.iter().flat_map(|encryption| &encryption.body.blocks);
+                let phrases = providers.filter_map(|provider| find_setting(&source, provider, "passphrase"));
+                setup.key_variables.extend(phrases.filter_map(|text| text.strip_prefix("var.")).map(str::to_owned));
             }
             "resource" | "data" | "ephemeral" => {
                 let mut labels = block.labels.iter().map(|(label, _)| label.as_str());
@@ -223,6 +228,12 @@ locals { a = 1 }
         let found = read_init_inputs_json(FileId::new("main.tf.json", json));
         assert_eq!((found.providers, found.states.len()), (set(&["aws", "terraform"]), 1));
         assert_eq!(read_init_inputs(FileId::new("odd.tf", "}{")).texts, ["}{"]);
+    }
+
+    #[test]
+    fn the_passphrase_of_an_encryption_is_found() {
+        let code = "terraform {\n  encryption {\n    key_provider \"pbkdf2\" \"k\" { passphrase = var.words }\n  }\n}";
+        assert_eq!(read_init_inputs(FileId::new("a.tofu", code)).key_variables, ["words".to_owned()].into());
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Checks all preconditions of an apply and reports every violation together.
 
+use super::edited_files::FileUse;
 use super::plan_files::{PlanFiles, PlanMetadata};
 use super::rules::PlanTolerance;
 use super::stack_run::StackRun;
@@ -174,7 +175,7 @@ impl StackRun<'_> {
         // A layer that has a plan file is rendered again before the apply, and compared with the metadata then.
         let edit = self.with_session(at, |session| match session.stack.layer.is_some() && !metadata.is_provisional() {
             true => Ok(None),
-            false => session.find_source_edit(&metadata),
+            false => session.find_edit(&metadata, FileUse::Undecided),
         });
         match edit.map_err(|failure| *failure.problem)?? {
             Some(problem) if !accepts_edits => return Err(needs_plan(problem)),

@@ -2,31 +2,55 @@
 
 use super::input_files::{FileDigests, InputPlaces, list_differences};
 use super::plan_files::PlanMetadata;
+use super::secret_redactor::is_secret_name;
 use super::terraform_session::TerraformSession;
 use crate::layer::is_terraform_input;
 use std::path::{Path, PathBuf};
-use suil_base::core::{Problem, problem::ProblemKind};
+use suil_base::core::{Problem, digest, problem::ProblemKind};
+
+/// The use of the files that are compared with a plan.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FileUse {
+    /// The plan file is applied. A layer must be rendered.
+    SavedPlan,
+    /// It is not decided yet. The output folder of a layer does not count, since it changes with the outputs that its
+    /// templates read. Nor do the files that other stacks have generated.
+    Undecided,
+    /// The same for a new plan, which would contain each edit. A file of the user counts even if it changed while the Terraform
+    /// of another stack ran.
+    NewPlan,
+}
 
 impl TerraformSession<'_> {
-    /// Returns the problem if the plan file was made from other files than today's. A layer must be rendered.
+    /// Returns the problem if a user has changed an input since the plan.
     ///
     /// # Errors
     /// A file cannot be read.
-    pub(super) fn find_edit(&self, metadata: &PlanMetadata) -> Result<Option<Problem>, Problem> {
-        self.compare_files(&self.input_places(), metadata.files.as_ref(), metadata, false)
+    pub(super) fn find_edit(&self, metadata: &PlanMetadata, usage: FileUse) -> Result<Option<Problem>, Problem> {
+        if metadata.settings.as_ref().is_some_and(|planned| *planned != self.digest_settings()) {
+            return Ok(Some(self.edit_problem().note("its `env`, its `var_files` or its workspace has changed")));
+        }
+        if usage == FileUse::SavedPlan || self.stack.layer.is_none() {
+            return self.compare_files(&self.input_places(), metadata.files.as_ref(), metadata, usage);
+        }
+        let sources = self.source_places().zip(metadata.sources.as_ref());
+        sources.map_or(Ok(None), |(places, planned)| self.compare_files(&places, Some(planned), metadata, usage))
     }
 
-    /// Returns the problem if a new plan would contain an edit. The output folder of a layer does not count, since it changes
-    /// with the outputs that its templates read. Nor do the files that other stacks have generated meanwhile.
-    ///
-    /// # Errors
-    /// A file cannot be read.
-    pub(super) fn find_source_edit(&self, metadata: &PlanMetadata) -> Result<Option<Problem>, Problem> {
-        match (self.source_places(), &metadata.sources) {
-            (Some(places), Some(planned)) => self.compare_files(&places, Some(planned), metadata, true),
-            _ if self.stack.layer.is_some() => Ok(None),
-            _ => self.compare_files(&self.input_places(), metadata.files.as_ref(), metadata, true),
-        }
+    /// The digest of the settings that decide the values of a plan. Credentials may differ between a plan and its apply.
+    pub(super) fn digest_settings(&self) -> String {
+        let (inputs, root) = (&self.stack.inputs, self.stack.root(self.environment));
+        let variables =
+            inputs.environment.iter().filter(|(name, _)| name.starts_with("TF_VAR_") && !is_secret_name(name));
+        let variables: Vec<_> = variables.map(|(name, [reading, _])| (name, reading)).collect();
+        let files: Vec<_> =
+            inputs.variables.iter().map(|file| file.strip_prefix(root).unwrap_or(file).to_string_lossy()).collect();
+        digest::sha256(serde_json::json!([variables, files, self.stack.stack.workspace]).to_string().as_bytes())
+    }
+
+    fn edit_problem(&self) -> Problem {
+        let problem = Problem::new(format!("the files of {} changed after it was planned", self.stack.title));
+        problem.help("plan it again").kind(ProblemKind::Refused)
     }
 
     /// Reads the sources of a layer. `None` for other stacks.
@@ -42,14 +66,13 @@ impl TerraformSession<'_> {
         places: &InputPlaces,
         planned: Option<&FileDigests>,
         metadata: &PlanMetadata,
-        accepts_targets: bool,
+        usage: FileUse,
     ) -> Result<Option<Problem>, Problem> {
         let mut now = places.read()?;
         if now.digest == metadata.tree || Some(&now.files) == planned {
             return Ok(None);
         }
-        let problem = Problem::new(format!("the files of {} changed after it was planned", self.stack.title));
-        let problem = problem.help("plan it again").kind(ProblemKind::Refused);
+        let problem = self.edit_problem();
         // The plans of older versions list no files.
         let Some(planned) = planned else { return Ok(Some(problem)) };
         let find = |now: &FileDigests| {
@@ -61,8 +84,15 @@ impl TerraformSession<'_> {
                         .written
                         .get(*path)
                         .is_some_and(|file| digest.is_none() || digest == file.before.as_ref())
-                    || writes.has(path, digest);
-                (places.is_code(path) || !is_written) && !(accepts_targets && writes.has_target(path, digest))
+                    || match usage == FileUse::NewPlan
+                        && planned.contains_key(*path)
+                        && !metadata.generated.contains(*path)
+                    {
+                        true => writes.has_own(path, digest),
+                        false => writes.has(path, digest),
+                    };
+                (places.is_code(path) || !is_written)
+                    && (usage == FileUse::SavedPlan || !writes.has_target(path, digest))
             };
             list_differences(planned, now).into_iter().find(is_edit).map(str::to_owned)
         };

@@ -39,6 +39,8 @@ pub(super) struct WatchedFiles {
 pub(super) struct KnownWrites {
     markers: Vec<WatchMarker>,
     records: Vec<WriteRecord>,
+    /// The record of the stack that asks.
+    own: Option<WriteRecord>,
     targets: Vec<WriteRecord>,
 }
 
@@ -52,6 +54,11 @@ impl KnownWrites {
         is_recorded(&self.records, path, digest) || self.markers.iter().any(is_writing)
     }
 
+    /// The same for the Terraform and the hooks of the stack that asks.
+    pub fn has_own(&self, path: &str, digest: Option<&String>) -> bool {
+        is_recorded(self.own.as_slice(), path, digest)
+    }
+
     /// The same for a file that an applied plan has named.
     pub fn has_target(&self, path: &str, digest: Option<&String>) -> bool {
         is_recorded(&self.targets, path, digest)
@@ -63,7 +70,7 @@ fn is_recorded(records: &[WriteRecord], path: &str, digest: Option<&String>) -> 
 }
 
 impl TerraformSession<'_> {
-    /// Calls `work`, which starts Terraform, and records the files that it writes.
+    /// Calls `work`, which starts Terraform or a hook, and records the files that it writes.
     pub(super) fn watch_files<T>(
         &self,
         work: impl FnOnce() -> Result<T, TerraformFailure>,
@@ -110,7 +117,8 @@ impl TerraformSession<'_> {
         // A marker is removed after its record is written, so it is read first.
         let markers = read_all(&folder, MARKER).map(|(_, marker)| marker).collect();
         let read = |extension| read_all(&folder, extension).map(|(_, record)| record).collect();
-        KnownWrites { markers, records: read(RECORD), targets: read(TARGETS) }
+        let own = read_json(&folder.join(format!("{}.{RECORD}", self.stack.slug())));
+        KnownWrites { markers, own, records: read(RECORD), targets: read(TARGETS) }
     }
 
     fn watch_folder(&self) -> PathBuf {

@@ -58,6 +58,9 @@ pub struct PlanMetadata {
     /// For a layer, the files from which it was rendered, and its inputs outside the output folder.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sources: Option<FileDigests>,
+    /// The digest of the variables and the workspace that the configuration gives the stack.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<String>,
     /// The inputs that Terraform wrote at some time. Another checkout need not have them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub generated: BTreeSet<String>,

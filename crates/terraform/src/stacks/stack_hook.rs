@@ -71,7 +71,8 @@ pub fn run_hook(
         precious: false,
         patience: session.environment.patience,
     };
-    let ended = TerraformTool::new("bash").script(root, &job, &session.environment.cancellation, session.watch)?;
+    let run = || Ok(TerraformTool::new("bash").script(root, &job, &session.environment.cancellation, session.watch)?);
+    let (ended, _) = session.watch_files(run)?;
     if ended.is_success() && !ended.interrupted {
         return Ok(());
     }

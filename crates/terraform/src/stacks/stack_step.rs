@@ -117,6 +117,7 @@ impl StackStep<'_> {
             begun: Some(now.timestamp_millis()),
             destroys: self.run.mode == StackRunMode::Destroy,
             planned: true,
+            settings: Some(self.session.digest_settings()),
             ..PlanMetadata::default()
         }
     }
@@ -158,10 +159,19 @@ impl StackStep<'_> {
         Ok(problem.map(|problem| problem.note(note).kind(ProblemKind::Warning)))
     }
 
-    /// The problem of a removed stack without a state, since an empty plan would not show that.
+    /// The problem of a stack to destroy that has no state, since an empty plan would not show that.
     fn check_has_state(&self, planned: &TerraformPlan) -> Result<Option<Problem>, TerraformFailure> {
         let session = &self.session;
-        let Some(removed_source) = &session.stack.removed_source else { return Ok(None) };
+        let Some(removed_source) = &session.stack.removed_source else {
+            if self.run.mode == StackRunMode::Destroy
+                && planned.summary.is_empty()
+                && let Some(problem) =
+                    find_missing_state(self.store, session, TerraformPurpose::Destroy, &planned.shown)?
+            {
+                return Err(problem.note("its resources may still exist").kind(ProblemKind::Refused).into());
+            }
+            return Ok(None);
+        };
         if !planned.summary.is_empty() || session.has_state(TerraformPurpose::Destroy)? {
             return Ok(None);
         }

@@ -28,6 +28,8 @@ impl TerraformSession<'_> {
             secrets.for_each(|(_, value)| self.environment.redactor.add_all(value));
         };
         list_data_sources(plan, REMOTE_STATE).iter().for_each(|state| learn(Some(state.name), state.values));
+        self.learn_secrets_of_late_reads(plan);
+        self.learn_key_variables(plan);
         let changes = get_list(plan, "resource_changes").iter().filter_map(|resource| resource.get("change"));
         let mut changes =
             changes.chain(plan.get("output_changes").and_then(Value::as_object).into_iter().flat_map(Map::values));
@@ -38,6 +40,26 @@ impl TerraformSession<'_> {
             let state = serde_json::from_slice(&self.read_previous_state(file).unwrap_or_default()).unwrap_or_default();
             list_stored_reads(&state).iter().for_each(|(_, values)| learn(None, values));
         }
+    }
+
+    /// Reads the states that Terraform reads only during the apply, for example because of `depends_on`.
+    fn learn_secrets_of_late_reads(&self, plan: &Value) {
+        let reads = get_list(plan, "resource_changes").iter().filter(|one| get_text(one, "type") == REMOTE_STATE);
+        for values in reads.filter_map(|read| read.pointer("/change/after").filter(|after| after.is_object())) {
+            let outputs = read_local_outputs(&self.stack.folder, values).or_else(|| self.ask_backend(values));
+            let secrets = outputs.iter().flat_map(Map::values).filter(|output| is_sensitive(output));
+            secrets.filter_map(|output| output.get("value")).for_each(|value| self.environment.redactor.add_all(value));
+        }
+    }
+
+    /// Learns the variables from which OpenTofu makes the key of its states and plans.
+    fn learn_key_variables(&self, plan: &Value) {
+        let Some(variables) = plan.get("variables") else { return };
+        let code = read_code(&self.stack.folder).unwrap_or_default();
+        let names = code.iter().flat_map(|(_, file)| &file.key_variables);
+        names
+            .filter_map(|name| variables.get(name)?.get("value"))
+            .for_each(|value| self.environment.redactor.add_all(value));
     }
 
     /// The state as the last apply left it. A plan file is a zip archive that contains it, or JSON if OpenTofu encrypts it.
@@ -53,12 +75,12 @@ impl TerraformSession<'_> {
 
     /// Looks in the cheapest place that knows all outputs: a local state, the code of the stack, the backend.
     fn find_marks(&self, block: Option<&str>, values: &Value, outputs: &Map<String, Value>) -> OutputMarks {
-        if let Some(marks) = read_local_marks(&self.stack.folder, values) {
-            return marks;
+        if let Some(outputs) = read_local_outputs(&self.stack.folder, values) {
+            return read_marks(&outputs);
         }
         let mut marks = block.map(|block| self.read_declared_marks(block)).unwrap_or_default();
         if outputs.keys().any(|name| !marks.contains_key(name)) {
-            marks.extend(self.ask_backend(values).unwrap_or_default());
+            marks.extend(read_marks(&self.ask_backend(values).unwrap_or_default()));
         }
         marks
     }
@@ -81,7 +103,7 @@ impl TerraformSession<'_> {
     }
 
     /// Reads the outputs with Terraform, in a folder that has only the backend of the data source.
-    fn ask_backend(&self, values: &Value) -> Option<OutputMarks> {
+    fn ask_backend(&self, values: &Value) -> Option<Map<String, Value>> {
         let folder = file::create_temporary_folder(self.logs, "state-").ok()?;
         let config = values.get("config").filter(|config| config.is_object()).cloned().unwrap_or_else(|| json!({}));
         let code = json!({"terraform": {"backend": {get_text(values, "backend"): config}}});
@@ -92,7 +114,7 @@ impl TerraformSession<'_> {
         let at = WorkingFolder { inputs, ..WorkingFolder::new(folder.path()).with_workspace(workspace) };
         // Outputs need no provider. Terraform reports the missing ones only after it has set up the backend.
         self.run(&at, &["init", "-input=false", "-no-color", "-plugin-dir=."]).ok()?;
-        read_marks(&serde_json::from_slice(&self.run_checked(&at, &["output", "-json", "-no-color"]).ok()?).ok()?)
+        serde_json::from_slice(&self.run_checked(&at, &["output", "-json", "-no-color"]).ok()?).ok()
     }
 }
 
@@ -100,7 +122,7 @@ fn get_workspace(values: &Value) -> &str {
     Some(get_text(values, "workspace")).filter(|name| !name.is_empty()).unwrap_or(DEFAULT_WORKSPACE)
 }
 
-fn read_local_marks(folder: &Path, values: &Value) -> Option<OutputMarks> {
+fn read_local_outputs(folder: &Path, values: &Value) -> Option<Map<String, Value>> {
     let setting =
         |name: &str, usual| values.get("config").and_then(|config| config.get(name)?.as_str()).unwrap_or(usual);
     let path = match (get_text(values, "backend"), get_workspace(values)) {
@@ -110,10 +132,13 @@ fn read_local_marks(folder: &Path, values: &Value) -> Option<OutputMarks> {
         }
         _ => return None,
     };
-    read_marks(serde_json::from_slice::<Value>(&file::read(&path).ok()?).ok()?.get("outputs")?)
+    serde_json::from_slice::<Value>(&file::read(&path).ok()?).ok()?.get("outputs")?.as_object().cloned()
 }
 
-fn read_marks(outputs: &Value) -> Option<OutputMarks> {
-    let is_sensitive = |output: &Value| output.get("sensitive").is_some_and(|mark| *mark != false);
-    Some(outputs.as_object()?.iter().map(|(name, output)| (name.clone(), is_sensitive(output))).collect())
+fn is_sensitive(output: &Value) -> bool {
+    output.get("sensitive").is_some_and(|mark| *mark != false)
+}
+
+fn read_marks(outputs: &Map<String, Value>) -> OutputMarks {
+    outputs.iter().map(|(name, output)| (name.clone(), is_sensitive(output))).collect()
 }

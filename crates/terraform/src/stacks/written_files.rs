@@ -52,6 +52,13 @@ impl TerraformSession<'_> {
         let generated = files.iter().filter(|(path, digest)| !places.is_code(path) && writes.has(path, Some(digest)));
         metadata.generated = generated.map(|(path, _)| path.clone()).collect();
         metadata.files = Some(files);
+        let to_tree_path = |path: &str| {
+            let full = normalize_path(&self.stack.folder.join(path));
+            full.strip_prefix(&places.root).unwrap_or(&full).display().to_string()
+        };
+        let archives = list_prior_resources(shown).into_iter().filter(|one| get_text(one, "type") == "archive_file");
+        let paths = archives.clone().filter_map(|archive| archive.pointer("/values/output_path")?.as_str());
+        metadata.generated.extend(paths.map(to_tree_path));
         if metadata.is_provisional() || metadata.destroys || metadata.summary.is_empty() {
             return Ok(Vec::new());
         }
@@ -63,11 +70,7 @@ impl TerraformSession<'_> {
                 WrittenFile { digest, before: before.files.get(path).cloned(), is_archive: false },
             );
         }
-        let to_tree_path = |path: &str| {
-            let full = normalize_path(&self.stack.folder.join(path));
-            full.strip_prefix(&places.root).unwrap_or(&full).display().to_string()
-        };
-        for archive in list_prior_resources(shown).into_iter().filter(|one| get_text(one, "type") == "archive_file") {
+        for archive in archives {
             let text = |name| archive.get("values")?.get(name)?.as_str();
             let Some(path) = text("output_path").map(to_tree_path) else { continue };
             let found = digest_file(&places.root.join(&path));

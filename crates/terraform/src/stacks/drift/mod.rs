@@ -13,7 +13,7 @@ use crate::stacks::{
     rules::{TaskOrder, TaskResult},
     schedule::{self, Concurrency},
 };
-use crate::store::{self, DriftRow, DriftState, Store};
+use crate::store::{self, DriftRow, DriftState, StackPhase, Store};
 use chrono::TimeDelta;
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
@@ -200,6 +200,12 @@ fn plan_stack(
     if !planned.summary.is_empty() && !needs.states.is_empty() {
         let state = serde_json::from_slice(&session.pull_state(&session.working_folder(purpose))?).unwrap_or_default();
         outside_changes::add_changed_inputs(&mut drift, &planned, &state, &needs);
+        let last = store.last_outcome(&session.environment.repo, session.stack.key(), StackPhase::Apply)?;
+        if drift.is_empty() && last.is_some_and(|applied| applied.error.is_some()) {
+            let what = format!("{}: its last apply failed, and its plan still has changes", session.stack.title);
+            let problem = Problem::new(what).note("its state does not show which outputs of other stacks are in use");
+            return Err(problem.help("complete the apply: `suil infra resume`").into());
+        }
     }
     let mut warnings = planned.warnings;
     if !planned.summary.is_empty() {

@@ -2,6 +2,7 @@
 
 use super::{StackPlan, StackStep};
 use crate::stacks::approved_plan::{ApprovedPlan, check_approved};
+use crate::stacks::edited_files::FileUse;
 use crate::stacks::rules::{ApplyChoice, ApplyFacts, PlanTolerance, choose_apply};
 use crate::stacks::stack_hook::{StackHook, run_hook};
 use crate::stacks::{PlanMetadata, PlanSummary, TerraformFailure, TerraformPurpose};
@@ -69,7 +70,7 @@ impl StackStep<'_> {
         if let (ApplyChoice::Skip | ApplyChoice::ApplySaved, Some(metadata)) = (choice, &approved.metadata) {
             session.render()?;
             // The files may have changed since the preconditions were checked.
-            match session.find_edit(metadata)? {
+            match session.find_edit(metadata, FileUse::SavedPlan)? {
                 Some(problem) if !approved.accepts_edits => return Err(problem.into()),
                 None if choice == ApplyChoice::Skip => {}
                 Some(_) => choice = ApplyChoice::PlanAgain(PlanTolerance::Same),
@@ -110,7 +111,7 @@ impl StackStep<'_> {
     ) -> Result<StackPlan, ApplyResult> {
         let stack = self.session.stack;
         if let Some((_, metadata)) = self.files.find()?.filter(|_| !approved.accepts_edits)
-            && let Some(problem) = self.session.find_source_edit(&metadata)?
+            && let Some(problem) = self.session.find_edit(&metadata, FileUse::NewPlan)?
         {
             return Err(problem.into());
         }
