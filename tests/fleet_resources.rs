@@ -150,6 +150,6 @@ fn performed(action: &OperationAction) -> String {
         text.push_str(&format!("printf %s {bytes} | base64 -d >{place}\n"));
         places.push(place);
     }
-    text.push_str(&format!("set -- {}\n{}", places.join(" "), action.script));
+    text.push_str(&format!("set -- {}\n{}", places.join(" "), action.to_script()));
     text
 }

@@ -103,7 +103,7 @@ over_both_clients!(a_large_upload_is_verified_and_leaves_nothing, transport, {
     let script =
         "mv \"$1\" /var/tmp/big; sha256sum /var/tmp/big; rm /var/tmp/big; ls -a /var/tmp | grep -c '^.suil-' || true";
     let outcome = session
-        .perform("upload", &OperationAction { script: script.into(), uploads, layer: None }, STEP)
+        .perform("upload", &OperationAction { uploads, ..OperationAction::script(script) }, STEP)
         .await
         .expect("outcome");
     assert_eq!(outcome.stdout, format!("{}  /var/tmp/big\n0\n", content.sha256()), "{}", outcome.stderr);
@@ -273,7 +273,7 @@ over_both_clients!(every_kind_of_node_carries_a_session, transport, {
             let quoted = suil_base::core::shell::quote(name);
             let script = format!("mv \"$1\" {quoted}; sha256sum <{quoted}; rm {quoted}; umask; command -v sysctl");
             let outcome = session
-                .perform("upload", &OperationAction { script, uploads, layer: None }, STEP)
+                .perform("upload", &OperationAction { uploads, ..OperationAction::script(script) }, STEP)
                 .await
                 .expect("outcome");
             let mut lines = outcome.stdout.lines();
@@ -301,7 +301,7 @@ over_both_clients!(a_cut_connection_ends_what_was_running_and_leaves_nothing, tr
             content: FileContent::Bytes(vec![7; 99].into()),
             beside: Some("/opt/cut-target".into()),
         }];
-        let action = OperationAction { script: "exec sleep 98765".into(), uploads, layer: None };
+        let action = OperationAction { uploads, ..OperationAction::script("exec sleep 98765") };
         tokio::select! {
             outcome = session.perform("hang", &action, STEP) => panic!("{outcome:?}"),
             () = wait_on_node("debian1", "pgrep -f 'sleep 9876[5]'") => {}
@@ -319,7 +319,7 @@ async fn what_a_killed_session_left_is_removed_by_the_next() {
     let folder = session.run("look", "printf %s $suil_folder", STEP).await.expect("outcome").stdout;
     let uploads =
         vec![FileUpload { content: FileContent::Bytes(vec![7; 99].into()), beside: Some("/srv/kill-target".into()) }];
-    let action = OperationAction { script: "kill -9 $$; sleep 1; echo ended".into(), uploads, layer: None };
+    let action = OperationAction { uploads, ..OperationAction::script("kill -9 $$; sleep 1; echo ended") };
     // The job runs longer than the session program, and its answer still arrives.
     let outcome = session.perform("break", &action, STEP).await.expect("outcome");
     assert!(outcome.stdout.contains("ended\n"), "{outcome:?}");

@@ -135,3 +135,33 @@ fn a_planted_fault_is_seen() {
     let text = "use crate::core::{Place, Problem};\nuse crate::{data::{Map, Value}, ui};\n// crate::cli is only named\nfn f() { crate::run::x() }";
     assert_eq!(imports(text), ["core", "data", "run", "ui"].map(str::to_owned).into());
 }
+
+/// The engine knows kinds only by the rules that they declare.
+#[test]
+fn plans_and_runs_compare_no_kind_with_a_text() {
+    let mut found = Vec::new();
+    for path in ["plan", "run"].iter().flat_map(|folder| files(&root().join("crates/hosts/src").join(folder))) {
+        let name = path.file_name().expect("a name").to_string_lossy();
+        // The first format of saved plans is a fixed text.
+        if name.ends_with("test.rs") || ["tests.rs", "format_1_script.rs"].contains(&&*name) {
+            continue;
+        }
+        let text = fs::read_to_string(&path).expect("a file");
+        for line in text.split("#[cfg(test)]").next().unwrap_or_default().lines() {
+            let names = |kind: &&str| {
+                let forms = [
+                    format!("== \"{kind}\""),
+                    format!("!= \"{kind}\""),
+                    format!("\"{kind}\" =>"),
+                    format!("\"{kind} \""),
+                ];
+                forms.iter().any(|form| line.contains(form))
+            };
+            let matches_kind = line.contains("match ") && line.contains(".kind() {") && !line.contains("error");
+            if matches_kind || suil_hosts::resource::KINDS.iter().any(names) {
+                found.push(format!("{name}: {line}"));
+            }
+        }
+    }
+    assert_eq!(found, Vec::<String>::new());
+}

@@ -116,7 +116,7 @@ under_every_shell!(uploads_arrive_byte_for_byte, session, shell, {
         let uploads = vec![FileUpload { content: content.clone(), beside }, FileUpload { content, beside: None }];
         let script = format!("cmp \"$1\" \"$2\"; mv -- \"$1\" {quoted}; echo done");
         let outcome = session
-            .perform("upload", &OperationAction { script, uploads, layer: None }, STEP)
+            .perform("upload", &OperationAction { uploads, ..OperationAction::script(script) }, STEP)
             .await
             .expect("an outcome");
         assert_eq!((outcome.status, outcome.stdout.as_str()), (0, "done\n"), "{shell:?} {size}: {}", outcome.stderr);
@@ -132,7 +132,7 @@ under_every_shell!(an_upload_that_cannot_be_stored_fails_and_the_session_goes_on
         beside: Some(beside.to_owned()),
     };
     let action =
-        OperationAction { script: "echo ran".into(), uploads: vec![upload("/no/such/folder/file")], layer: None };
+        OperationAction { uploads: vec![upload("/no/such/folder/file")], ..OperationAction::script("echo ran") };
     let failure = session.perform("write /no/such", &action, STEP).await.expect_err("a failure");
     assert!(failure.problem.what.contains("cannot store an upload"), "{shell:?}: {failure:?}");
     assert_eq!(said(&mut session, "echo on").await, "on\n", "{shell:?}");
@@ -201,7 +201,7 @@ under_every_shell!(nothing_is_left_when_the_session_ends, session, shell, {
     let uploads = vec![FileUpload { content: FileContent::Bytes(vec![1; 9].into()), beside }];
     let pid = place.path().join("pid");
     let script = format!("echo $$ >{0}.new; mv {0}.new {0}; sleep 1000", pid.display());
-    let action = OperationAction { script, uploads, layer: None };
+    let action = OperationAction { uploads, ..OperationAction::script(script) };
     tokio::select! {
         outcome = session.perform("hang", &action, STEP) => panic!("{shell:?}: {outcome:?}"),
         () = appears(&pid) => {}
@@ -289,7 +289,7 @@ async fn a_large_file_is_streamed_and_arrives_verified() {
     let to = place.path().join("to");
     let content = FileContent::File { path: source, size, sha256: sha256.clone() };
     let uploads = vec![FileUpload { content, beside: to.to_str().map(str::to_owned) }];
-    let action = OperationAction { script: format!("mv \"$1\" {}", to.display()), uploads, layer: None };
+    let action = OperationAction { uploads, ..OperationAction::script(format!("mv \"$1\" {}", to.display())) };
     let outcome = session.perform("write it", &action, Duration::from_secs(120)).await.expect("an outcome");
     assert_eq!(outcome.status, 0, "{}", outcome.stderr);
     let found = suil_base::core::digest::sha256_reader(std::fs::File::open(&to).expect("file")).expect("digest");

@@ -180,7 +180,7 @@ fn shown(change: &ResourceChange) -> String {
     if let Some(text) = &change.diff.text {
         out.extend(text.after.lines().map(|line| format!("  + {line}\n")));
     }
-    out.extend(change.action.script.lines().map(|line| format!("  $ {line}\n")));
+    out.extend(change.action.to_script().lines().map(|line| format!("  $ {line}\n")));
     for upload in &change.action.uploads {
         let content = match &upload.content {
             FileContent::Bytes(bytes) => format!("{} bytes", bytes.len()),

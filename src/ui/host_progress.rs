@@ -95,7 +95,7 @@ impl HostRunObserver for HostProgressView {
                 progress.finished(node, if *well { ProgressOutcome::Nothing } else { ProgressOutcome::NotReached });
             }
             HostRunEvent::Starting { node, operation, of } => {
-                progress.phase(node, &format!("{}/{of} {}", operation.id, operation.title));
+                progress.phase(node, &format!("{}/{of} {}", operation.id, operation.change.title));
             }
             HostRunEvent::Ended { .. }
             | HostRunEvent::Printed { .. }
@@ -104,7 +104,7 @@ impl HostRunObserver for HostProgressView {
             // The output of the command says so.
             HostRunEvent::Skipped { operation, .. } if operation.module.is_empty() => {}
             HostRunEvent::Skipped { node, operation, why } => {
-                let line = format!("{node}: `{}` was no longer needed: {why}", operation.title);
+                let line = format!("{node}: `{}` was no longer needed: {why}", operation.change.title);
                 progress.print_above(&(terminal_text::clean_line(&line) + "\n"));
             }
             HostRunEvent::Batch { batch, of, begins, .. } => {

@@ -243,7 +243,7 @@ impl ImpactView<'_> {
     }
 
     fn resource(&self, changed: &ResourceImpact) -> String {
-        let id = self.show(&changed.id.0);
+        let id = self.show(changed.id.as_str());
         let head = match changed.verb {
             OperationVerb::Create => self.paint.added(&format!("+ {id}")),
             OperationVerb::Remove => self.paint.removed(&format!("- {id}")),

@@ -287,7 +287,7 @@ fn an_operation_that_dies_leaves_the_old_file() {
                 );
             }
             let changes = resource.compare(&facts, &Default::default(), false).expect("planned");
-            let script = format!("set -eu\n{}", changes[0].action.script);
+            let script = format!("set -eu\n{}", changes[0].action.to_script());
             let output = shell.run(&script, &[staged.to_str().expect("text")]);
             assert!(!output.status.success());
             assert_eq!(std::fs::read_to_string(&file).expect("read"), "old\n", "{} {signal}", shell.name);

@@ -79,6 +79,6 @@ fn a_package_transaction_that_fails_enters_what_it_brought() {
         update.add_made(ResourceId::new("file", "/a"), None);
         let filter = format!(":\n)\nPATH={}:$PATH\nmanaged_keep_packages\n( :", tools.path().display());
         let list = run(&shell, home.path(), "web", &update, &filter).expect("a place");
-        assert_eq!(list.iter().map(|(id, _)| id.0.as_str()).collect::<Vec<_>>(), ["package half"], "{}", shell.name);
+        assert_eq!(list.iter().map(|(id, _)| id.as_str()).collect::<Vec<_>>(), ["package half"], "{}", shell.name);
     }
 }

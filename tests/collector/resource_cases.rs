@@ -114,7 +114,7 @@ fn perform(shell: &Shell, action: &OperationAction) -> std::process::Output {
         staged.push(path.to_str().expect("text").to_owned());
     }
     let words: Vec<&str> = staged.iter().map(String::as_str).collect();
-    shell.run(&format!("(\nset -eu\n{})\n", action.script), &words)
+    shell.run(&format!("(\nset -eu\n{})\n", action.to_script()), &words)
 }
 
 fn shown(planned: &[PlannedChange]) -> Vec<String> {

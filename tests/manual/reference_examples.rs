@@ -7,7 +7,7 @@ use regex::Regex;
 use std::collections::BTreeMap;
 use std::path::Path;
 use suil_hosts::library::stock_modules;
-use suil_hosts::resource::build_resource::find_kind;
+use suil_hosts::resource::find_kind;
 
 #[test]
 fn each_kind_has_a_heading_with_a_valid_example_and_all_its_attributes() {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_hosts::resource::{FactAnswer, FactFields, FactRequest, Facts, Resource, path::parent_folder};
+use suil_hosts::resource::{FactAnswer, FactFields, FactRequest, Facts, PackageTool, Resource, path::parent_folder};
 
 /// Adds the facts of a node on which none of the resources exists yet. Their parent folders exist, unless they are
 /// resources themselves.
@@ -37,11 +37,7 @@ fn build_folder_fields() -> FactFields {
 }
 
 fn build_absent_fields(request: &FactRequest, family: &str) -> FactFields {
-    let tool = match family {
-        "redhat" => "rpm",
-        "alpine" => "apk",
-        _ => "apt",
-    };
+    let tool = PackageTool::for_family(family).unwrap_or_default().rules().database;
     match request.kind {
         "path" => FactFields::from_pairs([("type", "missing"), ("me_uid", "0"), ("me_gid", "0")]),
         "package" => FactFields::from_pairs([("tool", tool), ("lines", "")]),

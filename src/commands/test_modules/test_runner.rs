@@ -79,7 +79,7 @@ fn plan_module(
     for resource in resources {
         resource.simulate(&mut left);
     }
-    Ok((planned.operations.into_iter().map(|op| op.title).collect(), left))
+    Ok((planned.operations.into_iter().map(|op| op.change.title).collect(), left))
 }
 
 /// Checks that a second run has no operation left.
@@ -91,8 +91,8 @@ fn check_second_run(case: &ModuleTestCase, resources: &[Arc<dyn Resource>], left
     let want = ModuleInput { module: case.module.clone(), resources: resources.to_vec(), ..ModuleInput::default() };
     let planned = operation_order::plan_node(&case.header.node, &[want], &left);
     let rest = planned.operations.iter().map(|op| {
-        let problem = case.problem(&format!("a second run would again `{}`", op.title)).at(place);
-        let attributes = op.diff.attributes.iter().map(|a| {
+        let problem = case.problem(&format!("a second run would again `{}`", op.change.title)).at(place);
+        let attributes = op.change.diff.attributes.iter().map(|a| {
             let shown = |value: &Option<String>| value.clone().unwrap_or_else(|| "nothing".to_owned());
             format!("`{}` is {}, expected {}", a.name, shown(&a.before), shown(&a.after))
         });
@@ -148,7 +148,7 @@ fn build_resource(thing: &ModuleTestResource) -> Result<Arc<dyn Resource>, Probl
 
 fn compare_resources(case: &ModuleTestCase, wanted: &[ModuleTestResource], found: &[Arc<dyn Resource>]) -> Problems {
     let mut problems = Problems::new();
-    let ids: Vec<String> = found.iter().map(|resource| resource.id().0).collect();
+    let ids: Vec<String> = found.iter().map(|resource| resource.id().to_string()).collect();
     let texts: Vec<(String, Place)> =
         wanted.iter().map(|d| (format!("{} {}", d.kind, d.name).trim().to_owned(), d.place)).collect();
     problems.extend(compare_texts(case, "resource", &texts, &ids));

@@ -28,7 +28,7 @@ pub fn render(limit: usize, plan: &Plan, addresses: &NodeAddresses, mask: &Mask,
         operations.for_each(|operation| out.push_str(&operation.render(limit, mask, paint)));
         out.push('\n');
     }
-    if plan.nodes.iter().flat_map(|node| &node.operations).any(|operation| operation.guards_access) {
+    if plan.nodes.iter().flat_map(|node| &node.operations).any(|operation| operation.change.guards_access) {
         out.push_str(&format!("{} {}\n\n", paint.quiet("access:"), super::ACCESS_NOTE));
     }
     out

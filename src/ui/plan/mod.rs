@@ -97,7 +97,7 @@ pub fn render_summary(plan: &Plan, paint: Paint) -> String {
         ];
         let kinds: Vec<String> = kinds
             .into_iter()
-            .map(|(verb, word)| (list_operations(plan).filter(|op| op.verb == verb).count(), word))
+            .map(|(verb, word)| (list_operations(plan).filter(|op| op.change.verb == verb).count(), word))
             .filter(|(n, _)| *n > 0)
             .map(|(n, word)| format!("{n} {word}"))
             .collect();
@@ -164,7 +164,7 @@ pub fn wrap_node_names(lead: &str, nodes: &[&str], paint: Paint) -> String {
 /// One operation: its line, the differences, and its notes.
 fn render_operation(op: &Operation, mask: &Mask, paint: Paint) -> String {
     let (title, origin) = format_head(op, mask);
-    let head = shared_operation::paint_title(op.verb, &title, paint);
+    let head = shared_operation::paint_title(op.change.verb, &title, paint);
     format!("  {head}  {}\n{}", paint.quiet(&origin), render_operation_details(usize::MAX, op, mask, paint))
 }
 
@@ -174,10 +174,10 @@ fn format_head(op: &Operation, mask: &Mask) -> (String, String) {
     let named = op.resource();
     let resource = match named.split_once(' ') {
         // The title already contains the name.
-        Some((kind, name)) if op.title.contains(name) => kind.to_owned(),
+        Some((kind, name)) if op.change.title.contains(name) => kind.to_owned(),
         _ => show(&named),
     };
-    (show(&op.title), format!("· {} · {resource}", op.module))
+    (show(&op.change.title), format!("· {} · {resource}", op.module))
 }
 
 /// Renders the details of each operation, by node and id, with at most `lines` lines of each content.
@@ -191,19 +191,19 @@ pub type OperationDetails = HashMap<(String, usize), String>;
 
 fn render_operation_details(lines: usize, op: &Operation, mask: &Mask, paint: Paint) -> String {
     let mut out = String::new();
-    let attributes = op.diff.redacted_attributes(mask);
+    let attributes = op.change.diff.redacted_attributes(mask);
     let names = attributes.iter().map(|a| terminal_text::measure_width(&a.name)).max().unwrap_or(0);
     for attribute in &attributes {
         out.push_str(&render_attribute(attribute, names, mask, paint));
     }
-    if let Some(diff) = &op.diff.text {
+    if let Some(diff) = &op.change.diff.text {
         out.push_str(&unified_diff::render(lines, diff, mask, paint));
     }
     let mut remark = |label: &str, words: &str| {
         out.push_str(&format!("      {} {words}\n", paint.quiet(&format!("{label}:"))));
     };
     list_notes(op, mask).iter().for_each(|(label, words)| remark(label, words));
-    if op.guards_access {
+    if op.change.guards_access {
         remark("access", ACCESS_NOTE);
     }
     out
@@ -214,8 +214,9 @@ const ACCESS_NOTE: &str = "could lock you out; suil undoes it if a new login fai
 
 /// The labelled lines below an operation.
 fn list_notes(op: &Operation, mask: &Mask) -> Vec<(&'static str, String)> {
-    let triggers = Some(op.triggered_by.join(", ")).filter(|_| !op.triggered_by.is_empty());
-    let notes = [("note", op.judged_then.clone()), ("triggered by", triggers), ("owed", op.owed.clone())];
+    let triggers =
+        Some(op.triggered_by.iter().map(|id| id.as_str()).collect::<Vec<_>>().join(", ")).filter(|ids| !ids.is_empty());
+    let notes = [("note", op.change.judged_then.clone()), ("triggered by", triggers), ("owed", op.owed.clone())];
     let show = |text: String| terminal_text::clean_line(&mask.apply(&text));
     notes.into_iter().filter_map(|(label, text)| Some((label, show(text?)))).collect()
 }

@@ -52,7 +52,7 @@ impl<'a> SharedOperation<'a> {
     /// An operation that only one node has so far.
     pub fn new(operation: &'a Operation, names: &OwnNames<'_>, mask: &Mask) -> SharedOperation<'a> {
         let show = |text: &str| terminal_text::clean_line(&mask.apply(text));
-        let attributes = operation.diff.redacted_attributes(mask);
+        let attributes = operation.change.diff.redacted_attributes(mask);
         let (title, origin) = format_head(operation, mask);
         let mut texts = vec![(PartKind::Title, title), (PartKind::Origin, origin)];
         for (n, attribute) in attributes.iter().enumerate() {
@@ -60,7 +60,7 @@ impl<'a> SharedOperation<'a> {
             let text = [show(&attribute.name), value(&attribute.before), value(&attribute.after)].join("\n");
             texts.push((PartKind::Attribute(n), text));
         }
-        if let Some(diff) = &operation.diff.text {
+        if let Some(diff) = &operation.change.diff.text {
             let (before, after) = diff.redacted(mask);
             let lines = unified_diff::compare_texts(&before, &after).into_iter();
             texts.extend(lines.map(|(kind, text)| (PartKind::Diff(kind), text)));
@@ -92,8 +92,8 @@ impl<'a> SharedOperation<'a> {
         let fits =
             |(mine, other): (&OperationPart, &OperationPart)| mine.kind == other.kind && mine.text.accepts(&other.text);
         if self.key() != other.key()
-            || self.operation.verb != other.operation.verb
-            || self.operation.guards_access != other.operation.guards_access
+            || self.operation.change.verb != other.operation.change.verb
+            || self.operation.change.guards_access != other.operation.change.guards_access
             || !self.compared().zip(other.compared()).all(fits)
         {
             return false;
@@ -111,10 +111,11 @@ impl<'a> SharedOperation<'a> {
         let (title, mut behind) = (join(PartKind::Title), join(PartKind::Origin));
         let own = describe_own_names(head(PartKind::Title).chain(head(PartKind::Origin)));
         behind.extend(own.map(|own| format!(" · {own}")));
-        if self.operation.guards_access {
+        if self.operation.change.guards_access {
             behind.push_str(" · access");
         }
-        let mut out = format!("  {}  {}\n", paint_title(self.operation.verb, &title, paint), paint.quiet(&behind));
+        let mut out =
+            format!("  {}  {}\n", paint_title(self.operation.change.verb, &title, paint), paint.quiet(&behind));
         out.push_str(&self.render_attributes(mask, paint));
         for line in self.render_diff(limit, paint) {
             out.push_str(format!("      {line}").trim_end());
@@ -200,7 +201,7 @@ pub fn paint_title(verb: OperationVerb, title: &str, paint: Paint) -> String {
 
 /// True if a new path has this attribute unless the data says otherwise.
 fn is_usual(operation: &Operation, attribute: &AttributeDiff) -> bool {
-    let mode = match operation.resources.iter().any(|resource| resource.starts_with("directory ")) {
+    let mode = match operation.resources.iter().any(|resource| resource.kind() == "directory") {
         true => "0755",
         false => "0644",
     };

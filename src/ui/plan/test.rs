@@ -1,15 +1,13 @@
 use super::*;
 use suil_base::core::Problem;
-use suil_hosts::resource::{ResourceDiff, TextDiff};
+use suil_hosts::resource::{ResourceChange, ResourceDiff, TextDiff};
 
 fn operation(verb: OperationVerb, title: &str, resource: &str, diff: ResourceDiff) -> Operation {
     Operation {
         id: 1,
         module: "web".to_owned(),
-        resources: vec![resource.to_owned()],
-        verb,
-        title: title.to_owned(),
-        diff,
+        resources: vec![resource.into()],
+        change: ResourceChange { verb, title: title.to_owned(), diff, ..ResourceChange::default() },
         ..Operation::default()
     }
 }
@@ -44,10 +42,10 @@ fn a_plan_reads_from_top_to_bottom() {
         "file /etc/nginx.conf",
         content("a\nb\nc\n", "a\nB\nc"),
     );
-    changed.diff = changed.diff.attribute("mode", some("0600"), some("0644"));
-    changed.judged_then = some("nginx -t -c /etc/nginx.conf");
+    changed.change.diff = changed.change.diff.attribute("mode", some("0600"), some("0644"));
+    changed.change.judged_then = some("nginx -t -c /etc/nginx.conf");
     let mut reload = operation(OperationVerb::Run, "reload nginx", "service nginx", ResourceDiff::default());
-    reload.triggered_by = vec!["file /etc/nginx.conf".to_owned()];
+    reload.triggered_by = vec!["file /etc/nginx.conf".into()];
     reload.owed = some("the process is older than /etc/nginx.conf");
     let removed = operation(
         OperationVerb::Remove,
@@ -108,7 +106,7 @@ fn each_operation_is_shown_once_with_its_nodes() {
         if n == 3 {
             operations.insert(1, write("/etc/extra", "", "only here\n"));
         }
-        operations[0].guards_access = true;
+        operations[0].change.guards_access = true;
         node(&format!("web-{n}.example.com"), operations)
     };
     let addresses = (1..=4).map(|n| (format!("web-{n}.example.com"), format!("192.0.2.{n}"))).collect();
@@ -185,8 +183,8 @@ fn a_secret_shows_as_its_digest_and_a_changed_one_as_two() {
     mask.add("new-secret");
     let mut op =
         operation(OperationVerb::Change, "write new-secret", "file /x", content("k=old-secret\n", "k=new-secret\n"));
-    op.diff = op.diff.attribute("comment", Some("old-secret".to_owned()), None);
-    op.judged_then = Some("check new-secret".to_owned());
+    op.change.diff = op.change.diff.attribute("comment", Some("old-secret".to_owned()), None);
+    op.change.judged_then = Some("check new-secret".to_owned());
     let shown = {
         let plan = Plan { nodes: vec![node("a", vec![op])], ..Plan::default() };
         render(&plan, &PlanForm::Brief(&NodeAddresses::new()), &mask, Paint::OFF)

@@ -47,7 +47,7 @@ impl TracedResources {
 
 /// Compares without building an id for each.
 fn has_id(resource: &dyn Resource, id: &ResourceId) -> bool {
-    id.0.split_once(' ').is_some_and(|(kind, name)| resource.kind() == kind && resource.name() == name)
+    resource.kind() == id.kind() && resource.name() == id.name()
 }
 
 /// A call of module code.

@@ -217,7 +217,7 @@ impl NodeSession {
             self.unread = failure.reason != NodeFailureReason::Local;
             return Err(failure);
         }
-        let script = &action.script;
+        let script = action.to_script();
         let text = match before.is_empty() && after.is_empty() {
             true => format!("{}{script}", upload::format_upload_arguments(&names)),
             // In a subshell, because the script may call `exit`.

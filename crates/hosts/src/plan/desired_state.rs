@@ -3,15 +3,17 @@
 
 use super::drift_problems::{DriftEvidence, drift_problem};
 use super::{
-    Leftovers, NodePlan, Operation, ServiceReports, leftovers, module_conflicts, module_input::ModuleInput,
-    operation_order,
+    Leftovers, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput, operation_order,
 };
 use crate::catalogue::{NodeEntry, SchemaDefaults};
 use crate::library::{self, ModuleDir, ModuleLibrary};
 use crate::module::{Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret, compare_facts};
 use crate::resource::path::PATH_FACT;
 use crate::resource::redact::MADE_FROM_SECRET;
-use crate::resource::{FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, cover_named_secrets};
+use crate::resource::{
+    FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,
+    is_reported_file,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem, Problems, Result};
@@ -179,7 +181,7 @@ impl DesiredState {
     /// The facts that the comparison needs, each once.
     pub fn requests(&self) -> Vec<FactRequest> {
         let mut requests: BTreeSet<FactRequest> = collect_requests(self.parts.iter()).into_iter().collect();
-        requests.extend(leftovers::request_user_keys(self.resources()));
+        requests.extend(self.resources().flat_map(|resource| resource.part_requests()));
         requests.extend(self.leftovers.requests());
         requests.into_iter().collect()
     }
@@ -268,7 +270,7 @@ impl DesiredState {
             let module_state = self.parts.iter().find(|module_state| module_state.name == rest.module);
             let mask = module_state.map_or(&none, |module_state| module_state.config.mask());
             let mut resources = module_state.into_iter().flat_map(|module_state| &module_state.resources);
-            let resource = resources.find(|resource| rest.resources.contains(&resource.id().0));
+            let resource = resources.find(|resource| rest.resources.contains(&resource.id()));
             let evidence = DriftEvidence { plan, services, resource: resource.map(|resource| &**resource) };
             drift_problem(&self.node, rest, &evidence, mask)
         }));
@@ -317,9 +319,9 @@ impl DesiredState {
 
 /// True if `operation` is only needed because another operation of the same plan triggers it.
 fn is_consequence(operation: &Operation, plan: &NodePlan) -> bool {
-    let triggers = |id: &String| plan.operations.iter().any(|other| other.resources.contains(id));
-    operation.verb == OperationVerb::Run
-        && operation.diff == ResourceDiff::default()
+    let triggers = |id: &ResourceId| plan.operations.iter().any(|other| other.resources.contains(id));
+    operation.change.verb == OperationVerb::Run
+        && operation.change.diff == ResourceDiff::default()
         && !operation.is_pending
         && operation.triggered_by.iter().any(triggers)
 }
@@ -379,17 +381,17 @@ impl ModuleState {
         let mut own: Vec<_> = plan
             .operations
             .iter_mut()
-            .filter(|operation| operation.module == self.name && operation.diff.text.is_some())
+            .filter(|operation| operation.module == self.name && operation.change.diff.text.is_some())
             .collect();
         if own.is_empty() || !self.config.has_secrets() {
             return;
         }
         let is_shown =
-            |resource: &&Arc<dyn Resource>| own.iter().any(|operation| operation.resources.contains(&resource.id().0));
+            |resource: &&Arc<dyn Resource>| own.iter().any(|operation| operation.resources.contains(&resource.id()));
         let resources: Vec<&Arc<dyn Resource>> = self.resources.iter().filter(is_shown).collect();
         let secret_lines = self.module.find_secret_lines(&self.config, &resources, facts);
         let mask = self.config.mask();
-        for text in own.iter_mut().filter_map(|operation| operation.diff.text.as_mut()) {
+        for text in own.iter_mut().filter_map(|operation| operation.change.diff.text.as_mut()) {
             let lines = text.after.lines().filter(|line| secret_lines.contains(line) && mask.apply(line) == *line);
             text.covers.extend(lines.map(|line| (line.to_owned(), MADE_FROM_SECRET.to_owned())));
         }
@@ -410,7 +412,7 @@ impl ModuleState {
     fn resource_facts(&self, facts: &Facts) -> PlainValue {
         let mut all = PlainValue::map();
         let mask = self.config.mask();
-        for resource in self.resources.iter().filter(|r| r.kind() != "file") {
+        for resource in self.resources.iter().filter(|one| !is_reported_file(one.as_ref())) {
             let has_secret = |wanted: PlainValue| mask.apply_to_plain_value(&wanted) != wanted;
             let wants_secret = mask.has_secrets() && has_secret(resource.wanted());
             for request in resource.state_requests() {
@@ -421,7 +423,7 @@ impl ModuleState {
                         let wants_secret = wants_secret && request.kind != PATH_FACT;
                         (name.clone(), PlainValue::Str(self.redact_fact(&text, wants_secret)))
                     });
-                    all.set(resource.id().0, fields.collect::<PlainValue>());
+                    all.set(resource.id().as_str(), fields.collect::<PlainValue>());
                 }
             }
         }
@@ -490,8 +492,8 @@ pub fn build_module_facts(
 ) -> PlainValue {
     let mut all = collected.cloned().unwrap_or_else(PlainValue::map);
     let mut files = PlainValue::map();
-    for resource in resources.iter().filter(|r| r.kind() == "file") {
-        for request in resource.requests().iter().filter(|r| r.kind == "path" && is_about(r, &**resource)) {
+    for resource in resources.iter().filter(|one| is_reported_file(one.as_ref())) {
+        for request in resource.requests().iter().filter(|r| r.kind == PATH_FACT && is_about(r, &**resource)) {
             if let Some(FactAnswer::Known(fields)) = facts.get(request) {
                 files.set(resource.name(), PlainValue::from(fields.text("sha256").map(PlainValue::from)));
             }

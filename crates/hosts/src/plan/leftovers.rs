@@ -1,15 +1,14 @@
 //! Leftovers: resources that are still on a node although they were removed from the data. They are found by comparing
 //! the node's list of managed resources with those that the data declares.
 
-use super::declared_resources::{DeclaredResources, list_groups};
+use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
 use crate::resource::{
-    FactRequest, Facts, PlannedEffects, Resource, ResourceId, file_access,
-    key_removal::{self, list_keys},
-    managed_list::{self, MEMBERSHIP, ManagedList, ManagedOrigin},
+    FactRequest, Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
+    managed_list::{ManagedList, ManagedOrigin},
     mounts_below::reject_mounts,
     path::is_below,
-    removal::{build_removal, is_wanted},
+    removal::{Removal, build_removal},
     shared_content::{list_own_digests, request_digest},
 };
 use std::collections::BTreeSet;
@@ -19,39 +18,15 @@ use suil_base::core::shell;
 /// The module of the operations of `--prune`. No module can have this name, since the facts of the node itself use it.
 pub const PRUNE_MODULE: &str = "suil";
 
-/// The order in which resources are removed. Those before `None` are removed before the operations of the data, so
-/// that, for example, an old service frees its port for the new one.
-const ORDER: &[Option<&str>] = &[
-    Some("timer"),
-    Some("cron"),
-    Some("container"),
-    Some("service"),
-    Some("unit"),
-    None,
-    Some("authorized_key"),
-    Some("sudoer"),
-    Some("grant"),
-    Some("database_user"),
-    Some("package"),
-    Some("repository"),
-    Some("user"),
-    Some("group"),
-    Some("swap"),
-    Some("mount"),
-    Some("sysctl"),
-    Some("kernel_module"),
-    Some("link"),
-    Some("file"),
-    Some("download"),
-    Some("directory"),
-];
-
 /// A resource that was removed from the data.
 #[derive(Clone, Debug)]
 struct Leftover {
     id: ResourceId,
     origin: ManagedOrigin,
     removal: Arc<dyn Resource>,
+    rank: (RemovalTurn, usize),
+    /// True for a folder that stays if it has other entries.
+    must_be_empty: bool,
     /// The module that removes it without `--prune`, because the resource that it is a part of is still in the data.
     part_of: Option<String>,
     /// Why it stays on the node although suil created it.
@@ -66,8 +41,8 @@ pub struct Leftovers {
     found: Vec<Leftover>,
     /// `--prune`: remove what suil created.
     pub prune: bool,
-    /// The users for whom the plan lists additional keys and groups. Empty if the run does not know all of the data.
-    users: Vec<Arc<dyn Resource>>,
+    /// The resources whose additional parts the plan lists. Empty if the run does not know all of the data.
+    wholes: Vec<Arc<dyn Resource>>,
     declared: DeclaredResources,
 }
 
@@ -84,45 +59,50 @@ pub struct LeftoverReport {
 
 impl Leftovers {
     /// Compares the list of a node with the data. With `parts_only`, the run is for some modules: it removes parts of
-    /// their resources and nothing else. `module_of` returns the module of a user.
+    /// their resources and nothing else. `modules` has the resources of the run, each with its module.
     pub fn find(
         list: &ManagedList,
         declared: DeclaredResources,
-        users: Vec<Arc<dyn Resource>>,
-        module_of: &dyn Fn(&str) -> Option<String>,
+        modules: &[(&str, &Arc<dyn Resource>)],
         parts_only: bool,
         ssh_user: &str,
     ) -> Leftovers {
         let mut found = Vec::new();
-        for (id, origin) in list.iter() {
-            let Some(removal) = build_removal(id) else { continue };
-            if declared.has(id, &*removal) {
+        for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
+            let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
+            let whole = removal.part_of().filter(|whole| declared.wholes.contains(whole));
+            let part_of = whole.as_ref().and_then(|whole| {
+                let owner = modules.iter().find(|(_, one)| one.id() == *whole || one.part_of().as_ref() == Some(whole));
+                owner.map(|(module, _)| (*module).to_owned())
+            });
+            if part_of.is_none() && (parts_only || whole.is_some()) {
                 continue;
             }
-            let user =
-                removal.name().split_once(": ").map(|(user, _)| user).filter(|_| removal.kind() == "authorized_key");
-            let part_of = user.filter(|user| declared.users.contains(*user)).and_then(module_of);
-            if part_of.is_none() && (parts_only || user.is_some_and(|user| declared.users.contains(user))) {
-                continue;
+            let (mut kept, mut own_digests, mut must_be_empty) = (None, Vec::new(), false);
+            match rule.guard {
+                RemovalGuard::Never => {}
+                RemovalGuard::Login(is_needed) => {
+                    kept = is_needed(id.name(), ssh_user).then_some("suil may need it to log in")
+                }
+                RemovalGuard::ForeignContent => own_digests = list_own_digests(list, id.name()),
+                RemovalGuard::Entries => must_be_empty = true,
+                RemovalGuard::Always(reason) => kept = Some(reason),
             }
-            let kept = guards_login(&*removal, ssh_user).then_some("suil may need it to log in");
-            let is_file = ["file", "download"].contains(&removal.kind());
-            let own_digests = if is_file { list_own_digests(list, removal.name()) } else { Vec::new() };
-            found.push(Leftover { id: id.clone(), origin, removal, part_of, kept, own_digests });
+            found.push(Leftover { id: id.clone(), origin, removal, rank, must_be_empty, part_of, kept, own_digests });
         }
-        found.sort_by_key(|leftover| rank(leftover.removal.kind()));
         // The content of a folder is removed before the folder.
-        let folders = found.iter().position(|leftover| leftover.removal.kind() == "directory");
-        if let Some(folders) = folders.and_then(|at| found.get_mut(at..)) {
-            folders.reverse();
-        }
-        Leftovers { found, prune: false, users: if parts_only { Vec::new() } else { users }, declared }
+        found.sort_by(|one, other| match (one.rank.0, other.rank.0) {
+            (RemovalTurn::Folders, RemovalTurn::Folders) => other.id.name().cmp(one.id.name()),
+            _ => one.rank.cmp(&other.rank),
+        });
+        let wholes = modules.iter().filter(|(_, one)| !parts_only && !one.part_requests().is_empty());
+        Leftovers { found, prune: false, wholes: wholes.map(|(_, one)| Arc::clone(one)).collect(), declared }
     }
 
     /// Keeps files that others have changed, mount points, and folders that contain more than this run removes.
     pub fn keep_data_of_others(&mut self, facts: &Facts) {
         let paths = self.removed_paths();
-        let mut unmounts = PlannedEffects::default();
+        let mut earlier = PlannedEffects::default();
         let mut staying: Vec<String> = Vec::new();
         // Mounts come first, and the content of a folder comes before the folder.
         for leftover in &mut self.found {
@@ -134,15 +114,14 @@ impl Leftovers {
                     || staying.iter().any(|path| is_below(path, name))
             };
             let is_own = || read(request_digest(name), "sha256").is_some_and(|now| leftover.own_digests.contains(&now));
-            let reason = match removal.kind() {
-                "mount" if leftover.origin == ManagedOrigin::Made => {
-                    unmounts.settled.push(leftover.removal.clone());
+            let reason = match leftover.must_be_empty {
+                true if is_full() => "not empty",
+                true if reject_mounts(removal, facts, &earlier).is_err() => "a mount point",
+                _ if !leftover.own_digests.is_empty() && !is_own() => "it may have content of others",
+                _ => {
+                    earlier.settled.extend((leftover.origin == ManagedOrigin::Made).then(|| leftover.removal.clone()));
                     continue;
                 }
-                "directory" if is_full() => "not empty",
-                "directory" if reject_mounts(removal, facts, &unmounts).is_err() => "a mount point",
-                _ if !leftover.own_digests.is_empty() && !is_own() => "it may have content of others",
-                _ => continue,
             };
             staying.extend(exists(removal, facts).then(|| name.to_owned()));
             leftover.kept = Some(reason);
@@ -160,7 +139,7 @@ impl Leftovers {
 
     /// The facts that show whether the leftovers still exist.
     pub fn requests(&self) -> Vec<FactRequest> {
-        let folders = self.found.iter().filter(|leftover| leftover.removal.kind() == "directory");
+        let folders = self.found.iter().filter(|leftover| leftover.must_be_empty);
         let paths = self.removed_paths();
         let content = folders.map(|folder| request_other_content(folder.removal.name(), &paths));
         let shared = self.found.iter().filter(|leftover| !leftover.own_digests.is_empty());
@@ -188,11 +167,10 @@ impl Leftovers {
     /// The removals of a run: before the operations of the data, and after them.
     pub fn inputs(&self) -> [Vec<ModuleInput>; 2] {
         let mut inputs: [Vec<ModuleInput>; 2] = Default::default();
-        let first = ORDER.iter().position(Option::is_none).unwrap_or_default();
         for leftover in &self.found {
             let Some(module) = self.removing_module(leftover) else { continue };
             let [before, after] = &mut inputs;
-            let group = if rank(leftover.removal.kind()) < first { before } else { after };
+            let group = if leftover.rank.0.is_early() { before } else { after };
             match group.iter_mut().find(|input| input.module == module) {
                 Some(input) => input.resources.push(leftover.removal.clone()),
                 None => group.push(ModuleInput {
@@ -211,15 +189,16 @@ impl Leftovers {
         let mut lines: Vec<LeftoverReport> = stays
             .filter(|leftover| exists(&*leftover.removal, facts))
             .map(|leftover| LeftoverReport {
-                resource: leftover.id.0.clone(),
+                resource: leftover.id.to_string(),
                 made: leftover.origin == ManagedOrigin::Made && leftover.kept.is_none(),
                 kept: leftover.kept.filter(|_| leftover.origin == ManagedOrigin::Made),
             })
             .collect();
-        for user in &self.users {
-            let foreign = self.foreign_keys(user.name(), facts).into_iter().chain(foreign_groups(&**user, facts));
-            lines.extend(foreign.map(|id| LeftoverReport { resource: id.0, made: false, kept: None }));
-        }
+        // Parts that are not in the data and that this run does not remove.
+        let is_known =
+            |id: &ResourceId| self.declared.contains(id) || self.found.iter().any(|leftover| leftover.id == *id);
+        let foreign = self.wholes.iter().flat_map(|whole| whole.list_parts(facts)).filter(|id| !is_known(id));
+        lines.extend(foreign.map(|id| LeftoverReport { resource: id.to_string(), made: false, kept: None }));
         lines.sort();
         lines.dedup();
         lines
@@ -237,39 +216,6 @@ impl Leftovers {
         let settled = self.found.iter().filter(|leftover| stays(leftover) || !exists(&*leftover.removal, facts));
         settled.map(|leftover| leftover.id.clone()).collect()
     }
-
-    /// The keys of a user that are not in the data and that this run does not remove.
-    fn foreign_keys(&self, user: &str, facts: &Facts) -> Vec<ResourceId> {
-        let keys = list_keys(facts, user).into_iter().map(|(name, _)| ResourceId::new("authorized_key", &name));
-        let is_known =
-            |id: &ResourceId| self.declared.ids.contains(id) || self.found.iter().any(|leftover| leftover.id == *id);
-        keys.filter(|id| !is_known(id)).collect()
-    }
-}
-
-/// The groups of a user that are not in the data and that this run does not remove.
-fn foreign_groups(user: &dyn Resource, facts: &Facts) -> Vec<ResourceId> {
-    let wanted = user.wanted();
-    if wanted.get("groups").is_none() {
-        return Vec::new();
-    }
-    let requests = user.requests();
-    let Some(request) = requests.iter().find(|request| request.kind == "user").cloned() else { return Vec::new() };
-    let mut after = Facts { family: facts.family.clone(), ssh_user: facts.ssh_user.clone(), ..Facts::default() };
-    for (request, answer) in facts.iter() {
-        if request.kind == managed_list::FACT || requests.contains(request) {
-            after.insert(request.clone(), answer.clone());
-        }
-    }
-    if facts.known_fields(&request).map_or(true, |fields| fields.text("source").as_deref() != Some("files")) {
-        return Vec::new();
-    }
-    user.simulate(&mut after);
-    let Ok(fields) = after.known_fields(&request) else { return Vec::new() };
-    let (groups, primary) = (list_groups(&wanted), fields.text("group"));
-    let found = fields.text("groups").unwrap_or_default();
-    let others = found.lines().filter(|group| !groups.iter().any(|g| g == group) && primary.as_deref() != Some(group));
-    others.map(|group| ResourceId::new(MEMBERSHIP, &format!("{}: {group}", user.name()))).collect()
 }
 
 /// Asks whether a folder contains nothing but `removed` paths.
@@ -288,27 +234,6 @@ fn request_other_content(folder: &str, removed: &[String]) -> FactRequest {
 /// True if the resource that `removal` removes still exists. If that cannot be read, it counts as existing.
 fn exists(removal: &dyn Resource, facts: &Facts) -> bool {
     removal.compare(facts, &PlannedEffects::default(), false).map_or(true, |changes| !changes.is_empty())
-}
-
-fn rank(kind: &str) -> usize {
-    ORDER.iter().position(|known| *known == Some(kind)).unwrap_or(ORDER.len())
-}
-
-/// True for the resources through which suil logs in. They are never removed.
-fn guards_login(removal: &dyn Resource, ssh_user: &str) -> bool {
-    let name = removal.name();
-    match removal.kind() {
-        "service" | "unit" => file_access::UNITS.contains(&name.rsplit_once('.').map_or(name, |(name, _)| name)),
-        "package" => file_access::PACKAGES.contains(&name),
-        "user" | "sudoer" => name == ssh_user || name == "root",
-        _ => false,
-    }
-}
-
-/// The facts about the keys of all users in the data, so that a plan can list keys that others added.
-pub fn request_user_keys<'a>(resources: impl Iterator<Item = &'a Arc<dyn Resource>>) -> Vec<FactRequest> {
-    let users = resources.filter(|resource| resource.kind() == "user" && is_wanted(&***resource));
-    users.map(|user| key_removal::request_keys(user.name())).collect()
 }
 
 #[cfg(test)]

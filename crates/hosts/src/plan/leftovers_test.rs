@@ -1,5 +1,5 @@
 use super::*;
-use crate::resource::{FactAnswer, FactFields, build_resource, managed_list::request_managed_list};
+use crate::resource::{FactAnswer, FactFields, build_resource, key_removal, managed_list::request_managed_list};
 use suil_base::core::PlainValue;
 
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
@@ -22,13 +22,12 @@ fn facts(list: &str, user: &[(&str, &str)], keys: &str) -> Facts {
 
 fn find(list: &str, declared: &[Arc<dyn Resource>], parts_only: bool) -> Leftovers {
     let list = ManagedList::read(&facts(list, &[], "")).expect("known").expect("a place");
-    let users = declared.iter().filter(|one| one.kind() == "user").cloned().collect();
-    let module = |_: &str| Some("accounts".to_owned());
-    Leftovers::find(&list, DeclaredResources::new(declared), users, &module, parts_only, "deploy")
+    let modules: Vec<_> = declared.iter().map(|one| ("accounts", one)).collect();
+    Leftovers::find(&list, DeclaredResources::new(declared), &modules, parts_only, "deploy")
 }
 
 fn ids(leftovers: &Leftovers) -> Vec<&str> {
-    leftovers.found.iter().map(|leftover| leftover.id.0.as_str()).collect()
+    leftovers.found.iter().map(|leftover| leftover.id.as_str()).collect()
 }
 
 const KIM: &[(&str, &str)] = &[("state", "present"), ("source", "files"), ("group", "kim")];
@@ -61,7 +60,11 @@ fn a_key_that_suil_added_goes_and_others_are_named() {
         let removal = input.resources.first().expect("a removal");
         let changes = removal.compare(&facts, &PlannedEffects::default(), false).expect("known");
         let [change] = changes.as_slice() else { panic!("one change") };
-        assert!(change.action.script.contains("0dh2l9GKJl") && change.guards_access, "{}", change.action.script);
+        assert!(
+            change.action.to_script().contains("0dh2l9GKJl") && change.guards_access,
+            "{}",
+            change.action.to_script()
+        );
         let named = leftovers.report(&facts);
         let others = if parts_only { Vec::new() } else { vec![format!("authorized_key {}", build_key(OTHER))] };
         assert_eq!(named.into_iter().map(|line| line.resource).collect::<Vec<_>>(), others);
@@ -116,4 +119,13 @@ fn a_user_leaves_the_groups_that_suil_gave_and_no_others() {
     let named = find(list, &declared, false).report(&there(list));
     let named: Vec<String> = named.into_iter().map(|line| line.resource).collect();
     assert_eq!(named, ["membership kim: audio", "membership kim: sudo"]);
+}
+
+#[test]
+fn a_python_environment_is_named_and_stays() {
+    let mut leftovers = find("python_environment\t/opt/a/venv\tmade\n", &[], false);
+    leftovers.prune = true;
+    let kept = Some("its program may keep data in it");
+    let named = LeftoverReport { resource: "python_environment /opt/a/venv".to_owned(), made: false, kept };
+    assert_eq!((leftovers.report(&Facts::default()), leftovers.inputs().iter().flatten().count()), (vec![named], 0));
 }

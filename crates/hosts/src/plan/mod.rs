@@ -19,12 +19,11 @@ pub mod saved_plan;
 pub mod service_reports;
 
 pub use crate::module::{CollectorKind, ModuleCollector};
-pub use crate::resource::installed_package::CONFIGURATION_ONLY;
-pub(crate) use crate::resource::list_resource_paths;
 pub use crate::resource::{
-    CommandGuard, FactAnswer, FactFields, FactRequest, Facts, LEFT_AS_IT_WAS, MachineRestart, OperationAction,
-    OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, RemoteRevision, Resource, ResourceDiff, ResourceId,
-    SavedLayerPlan, ServiceGuard, managed_list, removal, secret_content, shared_content, trigger_list, written_file,
+    ActionCode, CommandGuard, FactAnswer, FactFields, FactRequest, Facts, FileRollback, LEFT_AS_IT_WAS, MachineRestart,
+    OperationAction, OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, Reach, RemoteRevision, Resource,
+    ResourceChange, ResourceDiff, ResourceId, SavedLayerPlan, ServiceGuard, ServiceStep, managed_list, removal,
+    secret_content, shared_content, to_user_id, trigger_list, written_file,
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{
@@ -66,28 +65,16 @@ pub struct Operation {
     /// Counts from 1 within the node.
     pub id: usize,
     pub module: String,
-    /// Its resources, as `kind name`, or `deploy` for an operation that a module's `deploy()` queued. Several if one
-    /// transaction handles them.
-    pub resources: Vec<String>,
-    pub verb: OperationVerb,
-    pub title: String,
-    pub diff: ResourceDiff,
-    pub action: OperationAction,
-    /// Ids of the resources whose change triggered it.
-    pub triggered_by: Vec<String>,
-    pub judged_then: Option<String>,
+    /// Its resources, or `deploy MODULE` for an operation that a module's `deploy()` queued. Several if one transaction
+    /// handles them.
+    pub resources: Vec<ResourceId>,
+    /// Those of them that count as made by suil afterwards.
+    pub created: Vec<ResourceId>,
+    pub change: ResourceChange,
+    /// The resources whose change triggered it.
+    pub triggered_by: Vec<ResourceId>,
     /// Why it is pending from an earlier run although nothing in this plan triggers it.
     pub owed: Option<String>,
-    pub guards_access: bool,
-    /// The script that undoes it if it cuts the access, in addition to the state that suil saves itself.
-    pub undo: Option<String>,
-    /// The service that it starts, restarts or reloads.
-    pub service: Option<ServiceGuard>,
-    /// The commands that run on the node right before the operation.
-    pub guard: Option<CommandGuard>,
-    pub attempts: OperationAttempts,
-    /// Set if the machine restarts.
-    pub restart: Option<MachineRestart>,
     /// True if it is needed even if nothing in `triggered_by` changes, because an earlier run did not perform it.
     pub is_pending: bool,
     /// The place of the resource in the module's code.
@@ -108,7 +95,7 @@ impl Plan {
 impl Operation {
     /// Its resources in one line, for plans and records.
     pub fn resource(&self) -> String {
-        self.resources.join(", ")
+        self.resources.iter().map(ResourceId::as_str).collect::<Vec<_>>().join(", ")
     }
 }
 
@@ -117,7 +104,7 @@ impl NodePlan {
     pub fn cover_digests(&self, mask: &Mask) {
         self.operations
             .iter()
-            .for_each(|operation| secret_content::cover_change(&operation.diff, &operation.action, mask));
+            .for_each(|operation| secret_content::cover_change(&operation.change.diff, &operation.change.action, mask));
     }
 
     /// The modules that have operations.

@@ -166,7 +166,7 @@ mod tests {
     /// The module that owns the resource, and the state that all modules together want.
     fn owner(inputs: &[ModuleInput], id: &str) -> (String, String) {
         let mut owned = inputs.iter().flat_map(|want| want.resources.iter().map(move |resource| (want, resource)));
-        let (want, resource) = owned.find(|(_, resource)| resource.id().0 == id).expect("an owner");
+        let (want, resource) = owned.find(|(_, resource)| resource.id().as_str() == id).expect("an owner");
         (want.module.clone(), resource.wanted().to_json_line())
     }
 

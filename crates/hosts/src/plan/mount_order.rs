@@ -1,9 +1,8 @@
 //! The order of mounts: a folder is mounted before anything is put into it, whichever modules declare the two.
 
 use super::module_input::ModuleInput;
-use crate::resource::{Facts, PlannedEffects, Resource, path::is_below, removal::is_wanted, unescape_fstab};
+use crate::resource::{Facts, MountOrder, PlannedEffects, Resource, find_kind, path::is_below};
 use std::sync::Arc;
-use suil_base::core::PlainValue;
 
 /// A resource, or the end of a module, where the operations of its `deploy()` are.
 #[derive(Clone, Copy)]
@@ -19,7 +18,7 @@ pub fn move_mounts_first(inputs: Vec<ModuleInput>, facts: &Facts) -> Vec<ModuleI
         !mount.compare(facts, &PlannedEffects::default(), false).is_ok_and(|changes| changes.is_empty())
     };
     let resources = inputs.iter().flat_map(|input| &input.resources);
-    let mounts: Vec<_> = resources.filter(|resource| is_mount(&***resource) && changes(&***resource)).collect();
+    let mounts: Vec<_> = resources.filter(|resource| resource.is_mount() && changes(&***resource)).collect();
     if mounts.is_empty() {
         return inputs;
     }
@@ -65,41 +64,28 @@ impl OrderEntry<'_> {
     /// True if this resource may not work without the earlier one.
     fn needs(self, earlier: OrderEntry<'_>) -> bool {
         let (Some(own), Some(other)) = (self.resource, earlier.resource) else { return false };
-        let is_implied = match other.kind() {
-            "volume" | "filesystem" => true,
-            "package" | "repository" | "kernel_module" => self.module == earlier.module,
-            "user" | "group" => !is_mount(&**own) && own.claim().is_some(),
-            "mount" => is_mount(&**other) && waits_for_mount(&**own, &**other),
-            _ => other.name().starts_with('/') && uses_path(&**own, other.name()),
+        let is_implied = match find_kind(other.kind()).map(|kind| kind.mount_order) {
+            _ if other.is_mount() => waits_for_mount(&**own, &**other),
+            Some(MountOrder::Device) => true,
+            Some(MountOrder::Tool) => self.module == earlier.module,
+            Some(MountOrder::Owner) => !own.is_mount() && own.claim().is_some(),
+            Some(MountOrder::ByPath) | None => {
+                other.name().starts_with('/') && other.name() != "/" && own.uses_path(other.name())
+            }
         };
         is_implied || own.needs().contains(&other.id())
     }
-}
-
-/// True for a mount on a folder other than `/`, which is always mounted.
-fn is_mount(resource: &dyn Resource) -> bool {
-    resource.kind() == "mount" && resource.name().starts_with('/') && resource.name() != "/"
 }
 
 /// True if `resource` must come after `mount`. Folders are unmounted from the inside out.
 fn waits_for_mount(resource: &dyn Resource, mount: &dyn Resource) -> bool {
     if resource.name() == mount.name() {
         false
-    } else if uses_path(resource, mount.name()) {
-        is_wanted(mount) && is_wanted(resource)
+    } else if resource.uses_path(mount.name()) {
+        mount.is_wanted() && resource.is_wanted()
     } else {
-        is_mount(resource) && is_below(mount.name(), resource.name()) && !is_wanted(mount)
+        resource.is_mount() && is_below(mount.name(), resource.name()) && !mount.is_wanted()
     }
-}
-
-/// True if the resource is at or below `path`, or if its line of /etc/fstab names such a path.
-fn uses_path(resource: &dyn Resource, path: &str) -> bool {
-    if resource.kind() != "mount" {
-        return is_below(resource.name(), path);
-    }
-    let wanted = resource.wanted();
-    let line = wanted.get("fstab").and_then(PlainValue::as_str).unwrap_or_default();
-    is_below(resource.name(), path) || line.split([' ', ',', '=']).any(|word| is_below(&unescape_fstab(word), path))
 }
 
 #[cfg(test)]
@@ -107,6 +93,7 @@ mod tests {
     use super::*;
     use crate::plan::operation_order::plan_node;
     use crate::resource::{FactAnswer, FactFields, build_resource};
+    use suil_base::core::PlainValue;
 
     /// Plans modules of resources that are written `KIND NAME ATTRIBUTES`. Only the folders below /old are mounted.
     fn plan_titles(modules: &[&[&str]]) -> String {
@@ -128,7 +115,7 @@ mod tests {
         }
         let plan = plan_node("n", &inputs, &facts);
         assert_eq!(plan.problems, []);
-        plan.operations.iter().map(|operation| operation.title.as_str()).collect::<Vec<_>>().join(", ")
+        plan.operations.iter().map(|operation| operation.change.title.as_str()).collect::<Vec<_>>().join(", ")
     }
 
     #[test]

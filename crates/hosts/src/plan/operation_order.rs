@@ -3,7 +3,7 @@
 use super::{NodePlan, Operation, module_input::ModuleInput, trigger_list};
 use crate::resource::{
     Facts, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction,
-    find_coming_packages, list_resource_paths, plan_changes, sort_resources,
+    find_coming_packages, plan_changes, sort_resources,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -19,6 +19,7 @@ struct OperationDraft {
     turn: OperationPosition,
     module: usize,
     ids: Vec<ResourceId>,
+    created: Vec<ResourceId>,
     change: ResourceChange,
     triggered_by: Vec<ResourceId>,
     owed: Option<String>,
@@ -56,6 +57,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
                 turn: (m, last, n),
                 module: m,
                 ids: vec![identify_queued(change, &want.module)],
+                created: Vec::new(),
                 change: change.clone(),
                 triggered_by: Vec::new(),
                 owed: None,
@@ -95,6 +97,7 @@ fn build_first_step(
         turn: (module, first, made),
         module,
         ids: planned.resources.iter().filter_map(|i| resources.get(*i)).map(|r| r.id()).collect(),
+        created: planned.created,
         change: planned.change,
         triggered_by: Vec::new(),
         owed: None,
@@ -124,7 +127,7 @@ impl ResourceReaction<'_> {
     /// Adds a reload for each removed file in a folder from which the service reads other files, such as a site of nginx.
     /// Its data is gone, so no trigger names it. All services share the folder of unit files.
     fn add_removed_files(&mut self, removed: &[ResourceId]) {
-        let folder = |id: &ResourceId| Some(list_resource_paths(&id.0).first()?.rsplit_once('/')?.0.to_owned());
+        let folder = |id: &ResourceId| Some(id.footprint().paths.first()?.rsplit_once('/')?.0.to_owned());
         let is_own = |folder: &String| folder.matches('/').count() > 1 && folder != "/etc/systemd/system";
         let reloads = self.triggers().filter(|(_, trigger)| trigger.action == TriggerAction::Reload);
         let folders: BTreeMap<String, usize> =
@@ -152,7 +155,7 @@ impl OwnedPaths {
     fn new(inputs: &[ModuleInput]) -> OwnedPaths {
         let mut paths = BTreeSet::new();
         for resource in inputs.iter().flat_map(|want| &want.resources) {
-            paths.extend(list_resource_paths(&resource.id().0));
+            paths.extend(resource.id().footprint().paths);
         }
         OwnedPaths(paths)
     }
@@ -277,6 +280,7 @@ fn build_reaction_step(
         turn: (turn.0, turn.1, AFTER),
         module,
         ids: vec![reaction.id.clone()],
+        created: Vec::new(),
         change,
         triggered_by,
         is_pending: owed.is_some(),
@@ -288,7 +292,7 @@ fn build_reaction_step(
 /// The pending trigger from the record of an earlier run, if the node itself cannot show it: nothing on the node shows
 /// that a command was not run.
 fn find_recorded_trigger(resource: &dyn Resource, want: &ModuleInput) -> Option<(TriggerAction, String)> {
-    let why = want.owed.get(&resource.id().0)?;
+    let why = want.owed.get(resource.id().as_str())?;
     let action = resource.triggers().iter().map(|trigger| trigger.action).max()?;
     // A service that only needs a reload is not restarted.
     let action = if trigger_list::asks_for_reload(why) { TriggerAction::Reload } else { action };
@@ -315,29 +319,18 @@ fn build_operation(id: usize, step: OperationDraft, inputs: &[ModuleInput]) -> O
     Operation {
         id,
         module,
-        resources: step.ids.iter().map(|id| id.0.clone()).collect(),
-        verb: step.change.verb,
-        title: step.change.title,
-        diff: step.change.diff,
-        action: step.change.action,
-        triggered_by: step.triggered_by.into_iter().map(|id| id.0).collect(),
-        judged_then: step.change.judged_then,
+        resources: step.ids,
+        created: step.created,
+        change: step.change,
+        triggered_by: step.triggered_by,
         owed: step.owed,
-        guards_access: step.change.guards_access,
-        undo: step.change.undo,
-        service: step.change.service,
-        guard: step.change.guard,
-        attempts: step.change.attempts,
-        restart: step.change.restart,
         is_pending: step.is_pending,
         place: step.resource.and_then(|r| r.place()),
     }
 }
 
 fn add_context(mut problem: Problem, node: &str, module: &str) -> Problem {
-    if !problem.what.starts_with("node `") {
-        problem.what = format!("node `{node}`: module `{module}`: {}", problem.what);
-    }
+    problem.what = format!("node `{node}`: module `{module}`: {}", problem.what);
     problem
 }
 
@@ -359,7 +352,7 @@ mod tests {
             facts.insert(request, FactAnswer::Known(FactFields::from_pairs([("type", kind)])));
         }
         let plan = plan_node("n", &[ModuleInput { resources, ..ModuleInput::default() }], &facts);
-        let titles: Vec<&str> = plan.operations.iter().map(|operation| operation.title.as_str()).collect();
+        let titles: Vec<&str> = plan.operations.iter().map(|operation| operation.change.title.as_str()).collect();
         assert_eq!(titles, ["write /b", "write /a"]);
     }
 
@@ -383,7 +376,7 @@ mod tests {
             facts.insert(request, FactAnswer::Known(fields));
         }
         let titles = |inputs: &[ModuleInput]| -> Vec<String> {
-            plan_node("n", inputs, &facts).operations.into_iter().map(|operation| operation.title).collect()
+            plan_node("n", inputs, &facts).operations.into_iter().map(|operation| operation.change.title).collect()
         };
         let want = |resources: Vec<Arc<dyn Resource>>| ModuleInput { resources, ..ModuleInput::default() };
         let apart = [want(vec![service.clone()]), want(vec![file.clone()])];
@@ -421,7 +414,7 @@ mod tests {
             facts.insert(request, FactAnswer::Known(fields));
         }
         let titles = |inputs: &[ModuleInput]| -> Vec<String> {
-            plan_node("n", inputs, &facts).operations.into_iter().map(|operation| operation.title).collect()
+            plan_node("n", inputs, &facts).operations.into_iter().map(|operation| operation.change.title).collect()
         };
         let all = ["write /a", "write /b", "write /c", "run chain", "restart app"];
         assert_eq!(titles(&inputs), all);
@@ -465,7 +458,7 @@ mod tests {
             ];
             let plan = plan_node("n", &inputs, &facts);
             assert!(plan.problems.is_empty(), "{:?}", plan.problems);
-            plan.operations.into_iter().map(|operation| operation.title).collect()
+            plan.operations.into_iter().map(|operation| operation.change.title).collect()
         };
         let [beside, other] = gone;
         assert_eq!(titles(&[beside]), ["remove /etc/web/sites/b", "reload web"]);
@@ -499,7 +492,7 @@ mod tests {
             }
             let plan = plan_node("n", &[ModuleInput { resources, ..ModuleInput::default() }], &facts);
             assert_eq!(plan.problems, []);
-            plan.operations.into_iter().map(|operation| operation.title).collect()
+            plan.operations.into_iter().map(|operation| operation.change.title).collect()
         };
         for path in ["/etc/systemd/system/app.service", "/etc/systemd/system/app.service.d"] {
             assert_eq!(titles(path, vec![service.clone()]), ["restart app"], "{path}");

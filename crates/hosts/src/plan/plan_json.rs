@@ -53,18 +53,21 @@ impl LeftoverReport {
 impl Operation {
     pub fn to_plain_value(&self, mask: &Mask) -> PlainValue {
         let masked = |text: &str| PlainValue::Str(mask.apply(text));
-        let diff = ResourceDiff { attributes: self.diff.redacted_attributes(mask), text: self.diff.text.clone() };
+        let diff = ResourceDiff {
+            attributes: self.change.diff.redacted_attributes(mask),
+            text: self.change.diff.text.clone(),
+        };
         PlainValue::from_iter([
             ("id", PlainValue::from(self.id)),
             ("module", PlainValue::from(&self.module)),
             ("resource", masked(&self.resource())),
-            ("verb", PlainValue::from(format_verb(self.verb))),
-            ("title", masked(&self.title)),
+            ("verb", PlainValue::from(format_verb(self.change.verb))),
+            ("title", masked(&self.change.title)),
             ("diff", diff_to_plain_value(&diff, mask)),
-            ("command", masked(&self.action.script)),
-            ("uploads", self.action.uploads.iter().map(|upload| upload_to_plain_value(upload, mask)).collect()),
-            ("triggered_by", self.triggered_by.iter().map(|id| masked(id)).collect()),
-            ("judged_then", PlainValue::from(self.judged_then.as_deref().map(&masked))),
+            ("command", masked(&self.change.action.to_script())),
+            ("uploads", self.change.action.uploads.iter().map(|upload| upload_to_plain_value(upload, mask)).collect()),
+            ("triggered_by", self.triggered_by.iter().map(|id| masked(id.as_str())).collect()),
+            ("judged_then", PlainValue::from(self.change.judged_then.as_deref().map(&masked))),
             ("owed", PlainValue::from(self.owed.as_deref().map(&masked))),
             ("place", PlainValue::from(self.place.map(|place| place.to_string()))),
         ])

@@ -113,7 +113,7 @@ impl<'a> EvaluatedModules<'a> {
             return Err(self.problems.clone());
         }
         let row = |(part, resource): (&EvaluatedModule, &Arc<dyn Resource>)| {
-            (mask.apply(&resource.id().0), part.module.name().to_owned(), resource.place())
+            (mask.apply(resource.id().as_str()), part.module.name().to_owned(), resource.place())
         };
         Ok(self.resources().map(row).collect())
     }
@@ -122,7 +122,7 @@ impl<'a> EvaluatedModules<'a> {
     pub fn resource_names(&self) -> Vec<String> {
         let words = |(_, resource): (&EvaluatedModule, &Arc<dyn Resource>)| {
             let path = resource.claim().map(|(path, _)| path.to_owned());
-            std::iter::once(resource.id().0).chain(path)
+            std::iter::once(resource.id().to_string()).chain(path)
         };
         self.resources().flat_map(words).collect()
     }
@@ -136,12 +136,12 @@ impl<'a> EvaluatedModules<'a> {
             self.resources().filter(|(_, resource)| meant(&***resource)).map(|(_, resource)| resource.id()).collect()
         };
         let ways: [ResourcePredicate; 3] =
-            [&|resource| resource.id().0 == query, &|resource| resource.name() == query, &|resource| {
+            [&|resource| resource.id().as_str() == query, &|resource| resource.name() == query, &|resource| {
                 resource.claim().is_some_and(|(path, _)| path == query)
             }];
         let found = ways.into_iter().map(ids).find(|ids| !ids.is_empty()).unwrap_or_default();
         if found.len() > 1 {
-            let names: Vec<String> = found.iter().map(|id| format!("`{}`", mask.apply(&id.0))).collect();
+            let names: Vec<String> = found.iter().map(|id| format!("`{}`", mask.apply(id.as_str()))).collect();
             let what = format!("`{query}` matches {} resources of node `{}`", names.len(), self.entry.name);
             return Err(Problem::usage(what).expected(format!("expected one of {}", names.join(", "))).into());
         }
@@ -155,7 +155,7 @@ impl<'a> EvaluatedModules<'a> {
     fn unknown_resource_problem(&self, query: &str, mask: &Mask) -> Problem {
         let node = &self.entry.name;
         let problem = Problem::new(format!("no module of node `{node}` declares a resource `{query}`"));
-        let ids: Vec<String> = self.resources().map(|(_, resource)| mask.apply(&resource.id().0)).collect();
+        let ids: Vec<String> = self.resources().map(|(_, resource)| mask.apply(resource.id().as_str())).collect();
         let names: Vec<String> = self.resources().map(|(_, resource)| mask.apply(resource.name())).collect();
         let near = |words: &[String]| find_nearest(query, words.iter().map(String::as_str)).map(str::to_owned);
         match near(&ids).or_else(|| near(&names)) {
@@ -176,7 +176,7 @@ impl<'a> EvaluatedModules<'a> {
         let mut makers = self.parts.iter().filter_map(|part| Some((part, part.traced.position(id)?)));
         let made = makers.next().and_then(|(part, at)| Some((part, at, part.module.origin_of(&part.traced, at)?)));
         let Some((part, at, origin)) = made else {
-            return Err(Problem::new(format!("resource `{}` does not exist", mask.apply(&id.0))).into());
+            return Err(Problem::new(format!("resource `{}` does not exist", mask.apply(id.as_str()))).into());
         };
         let place = |(part, at): (&EvaluatedModule, usize)| {
             let place = part.traced.resources.get(at).and_then(|resource| resource.place());
@@ -209,7 +209,7 @@ impl<'a> EvaluatedModules<'a> {
         Ok(ResourceExplanation {
             node: entry.name.to_string(),
             provisional: entry.provisional,
-            resource: mask.apply(&id.0),
+            resource: mask.apply(id.as_str()),
             module: name.to_owned(),
             position: (entry.modules.iter().position(|m| m == name).map_or(0, |at| at + 1), entry.modules.len()),
             also,

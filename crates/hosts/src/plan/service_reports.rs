@@ -1,6 +1,6 @@
 //! Explains why services are not running, with messages of the node.
 
-use super::NodePlan;
+use super::{NodePlan, OperationVerb, ServiceStep};
 use std::collections::BTreeMap;
 use suil_base::core::shell;
 
@@ -21,12 +21,12 @@ impl ServiceReports {
     /// Returns the script that requests the reports; `None` if no service of `remaining` is down. `seconds` is the time
     /// since the run began to change the node.
     pub fn build_script(remaining: &NodePlan, seconds: u64) -> Option<String> {
-        let is_down = |name: &str, after: Option<&str>| name == "running" && after == Some("yes");
         let stopped = remaining.operations.iter().filter(|operation| {
-            operation.diff.attributes.iter().any(|attribute| is_down(&attribute.name, attribute.after.as_deref()))
+            // A restart that a trigger asks for has no attributes.
+            operation.change.verb != OperationVerb::Run && operation.change.action.has_service_step(ServiceStep::STARTS)
         });
         let units: Vec<&str> =
-            stopped.filter_map(|operation| Some(operation.service.as_ref()?.unit.as_str())).collect();
+            stopped.filter_map(|operation| Some(operation.change.service.as_ref()?.unit.as_str())).collect();
         (!units.is_empty()).then(|| format!("service_reports {seconds} {}\n", shell::join(units)))
     }
 

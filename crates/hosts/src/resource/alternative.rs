@@ -3,10 +3,18 @@
 use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "alternative", attributes: &["path", "link", "priority"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "alternative",
+    attributes: &["path", "link", "priority"],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    // Each node has such a setting.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct AlternativeResource {
@@ -69,10 +77,7 @@ impl Resource for AlternativeResource {
         Ok(vec![ResourceChange {
             title: format!("use {} as {}", self.path, self.name()),
             diff: ResourceDiff::default().attribute("path", found, Some(self.path.clone())),
-            action: OperationAction::script(format!(
-                "alternative_set {}\n",
-                shell::join(words.iter().map(String::as_str))
-            )),
+            action: OperationAction::call("alternative_set", words),
             judged_then: (!is_known).then(|| format!("a package must register {}", self.path)),
             ..ResourceChange::default()
         }])

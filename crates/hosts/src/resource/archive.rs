@@ -12,6 +12,11 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["url", "source", "sha256", "strip", "only", "owner", "group"],
     build,
     join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    // Programs keep data in it.
+    removal: None,
+    mount_order: MountOrder::ByPath,
 };
 
 /// The request for the state of a folder.
@@ -220,11 +225,10 @@ impl ArchiveResource {
                 diff = diff.attribute(name, show(before), show(after));
             }
         }
-        let words = shell::join([self.name(), owner, group, &self.mark()]);
         ResourceChange {
             title: format!("set {} of everything in {}", file::format_attribute_names(&diff.attributes), self.name()),
             diff,
-            action: OperationAction::script(format!("set_archive_owner {words}\n")),
+            action: OperationAction::call("set_archive_owner", [self.name(), owner, group, &self.mark()]),
             ..ResourceChange::default()
         }
     }

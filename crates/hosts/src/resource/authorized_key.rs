@@ -2,10 +2,20 @@
 
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "authorized_key", attributes: &["key", "ensure"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "authorized_key",
+    attributes: &["key", "ensure"],
+    build,
+    join: None,
+    footprint: |name| Footprint::without_paths(Reach::Keys(find_key_user(name).to_owned())),
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        build: |id| Ok(key_removal::build_key_removal(id.name())),
+        ..RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)
+    }),
+    mount_order: MountOrder::ByPath,
+};
 
 /// The fact with a user's home and the content of `~/.ssh/authorized_keys`.
 pub const KEYS: &str = "authorized_keys";
@@ -47,6 +57,11 @@ pub fn build_key_name(user: &str, kind: &str, body: &str) -> String {
     format!("{user}: {kind} …{tail}")
 }
 
+/// The user in the name of such a resource.
+pub fn find_key_user(name: &str) -> &str {
+    name.split_once(": ").map_or(name, |(user, _)| user)
+}
+
 /// The type and body of the key in a line. The options before them may contain quoted spaces.
 pub fn parse_public_key(line: &str) -> Option<(&str, &str)> {
     let mut quoted = false;
@@ -65,6 +80,10 @@ pub fn parse_public_key(line: &str) -> Option<(&str, &str)> {
 
 impl Resource for AuthorizedKeyResource {
     common_methods!("authorized_key");
+
+    fn part_of(&self) -> Option<ResourceId> {
+        Some(user::to_user_id(&self.user))
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
@@ -110,10 +129,7 @@ impl Resource for AuthorizedKeyResource {
             verb,
             title: format!("{} a key of {}", if self.present { "set" } else { "remove" }, self.user),
             diff: ResourceDiff::default().attribute("key", before, after),
-            action: OperationAction::script(format!(
-                "authorize {}\n",
-                shell::join([self.user.as_str(), &self.body, wanted])
-            )),
+            action: OperationAction::call("authorize", [self.user.as_str(), &self.body, wanted]),
             guards_access: !self.present || facts.ssh_user == self.user,
             judged_then: (!exists).then(|| format!("`{}` must come with an earlier operation", self.user)),
             ..ResourceChange::default()

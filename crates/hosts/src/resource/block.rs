@@ -10,6 +10,11 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["marker", "content", "comment", "at", "ensure", "validate", "create"],
     build,
     join: None,
+    footprint: Footprint::of_part,
+    rollback: FileRollback::File,
+    // Others write the rest of the file.
+    removal: None,
+    mount_order: MountOrder::ByPath,
 };
 
 #[derive(Debug)]

@@ -1,90 +1,13 @@
-//! Builds a resource from its kind, name and attributes, with the table of all kinds.
+//! Builds a resource from its kind, name and attributes.
 
 use super::attributes::{ResourceAttributes, add_suggestion};
-use super::{FileContent, Resource, ResourceChange};
-use super::{alternative, archive, checkout, download, old_releases};
-use super::{authorized_key, block, command, cron, directory, file, line, link, sudoer};
-use super::{container, database, database_user, filesystem, grant, kernel_module, locale, mount, swap_area, volume};
-use super::{group, hostname, package, repository, service, sysctl, timer, timezone, unit, user};
-use super::{python_environment, reboot, replace, setting, wait};
+use super::kinds::{KINDS, find_kind};
+use super::{FileContent, Resource};
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem};
 
-/// One kind of resource.
-#[derive(Clone, Copy)]
-pub struct ResourceKind {
-    /// The name in module code.
-    pub name: &'static str,
-    /// Its attributes, besides [`SHARED`].
-    pub attributes: &'static [&'static str],
-    pub build: fn(&ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem>,
-    /// Joins the changes of several resources with the same [`Resource::batch`] into one, in the given order.
-    pub join: Option<fn(&[ResourceChange]) -> ResourceChange>,
-}
-
 /// Attributes of every kind.
 pub const SHARED: &[&str] = &["needs"];
-
-/// All kinds, in the order of the documentation. A new kind needs one line here.
-const TABLE: &[ResourceKind] = &[
-    file::KIND,
-    directory::KIND,
-    link::KIND,
-    line::KIND,
-    block::KIND,
-    setting::KIND,
-    replace::KIND,
-    download::KIND,
-    archive::KIND,
-    checkout::KIND,
-    old_releases::KIND,
-    authorized_key::KIND,
-    sudoer::KIND,
-    cron::KIND,
-    command::KIND,
-    wait::KIND,
-    reboot::KIND,
-    package::KIND,
-    repository::KIND,
-    alternative::KIND,
-    python_environment::KIND,
-    service::KIND,
-    unit::KIND,
-    timer::KIND,
-    container::KIND,
-    user::KIND,
-    group::KIND,
-    sysctl::KIND,
-    hostname::KIND,
-    timezone::KIND,
-    locale::KIND,
-    kernel_module::KIND,
-    mount::KIND,
-    volume::KIND,
-    filesystem::KIND,
-    swap_area::KIND,
-    database::KIND,
-    database_user::KIND,
-    grant::KIND,
-];
-
-/// The names of all kinds.
-pub const KINDS: &[&str] = &list_kind_names();
-
-const fn list_kind_names() -> [&'static str; TABLE.len()] {
-    let mut names = [""; TABLE.len()];
-    let mut i = 0;
-    while i < TABLE.len() {
-        names[i] = TABLE[i].name;
-        i += 1;
-    }
-    names
-}
-
-/// Returns the kind of this name.
-pub fn find_kind(name: &str) -> Option<&'static ResourceKind> {
-    TABLE.iter().find(|kind| kind.name == name)
-}
 
 /// Builds a resource. `content` was read by the module from `content`, `source` or `template`; if it is given, these
 /// attributes are ignored. Other resources (`needs`, `restart_on`, …) are lists of ids.

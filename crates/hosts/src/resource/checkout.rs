@@ -10,6 +10,11 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["repo", "revision", "owner", "key", "depth", "submodules"],
     build,
     join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    // Programs keep data in it.
+    removal: None,
+    mount_order: MountOrder::ByPath,
 };
 
 /// The request for the state of the folder.

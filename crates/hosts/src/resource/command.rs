@@ -26,6 +26,11 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    footprint: |_| Footprint::without_paths(Reach::Program),
+    rollback: FileRollback::Never,
+    // It leaves nothing that suil knows.
+    removal: None,
+    mount_order: MountOrder::ByPath,
 };
 
 /// The fact for the result of a guard.
@@ -102,6 +107,16 @@ enum GuardVerdict {
 
 impl Resource for CommandResource {
     common_methods!("command");
+
+    fn explain_drift(&self, _rest: &ResourceChange, _node: &str, _is_done: bool) -> Option<DriftAdvice> {
+        let note = match &self.creates {
+            Some(path) => format!("the command ran, but {path} is still missing"),
+            None if self.only_if.is_some() => "the command ran, but its `only_if` still succeeds".to_owned(),
+            None => "the command ran, but its `unless` still fails".to_owned(),
+        };
+        let help = "make sure that `run` changes what `creates`, `unless` or `only_if` check, and list in `needs` the resources that they depend on";
+        Some(DriftAdvice { note: Some(note), help: help.to_owned() })
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         let tests = [&self.unless, &self.only_if].into_iter().flatten().map(|test| self.test(test));

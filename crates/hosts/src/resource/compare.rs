@@ -2,7 +2,10 @@
 
 use super::package_source;
 use super::private_lines::cover_private_lines;
-use super::{Effect, Facts, PlannedEffects, Resource, ResourceChange, ResourceId, build_resource};
+use super::{
+    Creation, Effect, Facts, OperationVerb, PackageTool, PlannedEffects, Resource, ResourceChange, ResourceId,
+    find_kind,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems, Result};
@@ -13,6 +16,8 @@ pub struct PlannedChange {
     /// The indexes of the compared resources.
     pub resources: Vec<usize>,
     pub change: ResourceChange,
+    /// Those of them that count as made by suil afterwards.
+    pub created: Vec<ResourceId>,
 }
 
 /// Returns the changes that remove all differences, in the order of the list and of `needs`. The changes of one
@@ -69,7 +74,7 @@ pub fn find_coming_packages<'a>(
 #[derive(Default)]
 struct ChangeList {
     changes: Vec<PlannedChange>,
-    /// The transactions that may still grow: by batch, the position in `changes` and the parts.
+    /// The transactions that may still grow: by kind, the position in `changes` and the parts.
     transactions: BTreeMap<&'static str, (usize, Vec<ResourceChange>)>,
 }
 
@@ -77,22 +82,33 @@ impl ChangeList {
     /// Adds the changes of a resource, to an open transaction if they can be part of one.
     fn add(&mut self, index: usize, resource: &dyn Resource, changes: Vec<ResourceChange>) {
         let planned = &mut self.changes;
-        let join = build_resource::find_kind(resource.kind()).and_then(|kind| kind.join);
-        let Some((batch, join)) = resource.batch().zip(join) else {
-            planned.extend(changes.into_iter().map(|change| PlannedChange { resources: vec![index], change }));
+        let kind = find_kind(resource.kind());
+        let is_stated = kind.and_then(|kind| kind.removal).is_some_and(|rule| rule.creation == Creation::Stated);
+        let list_created = |changes: &[ResourceChange]| -> Vec<ResourceId> {
+            let creates =
+                |change: &ResourceChange| if is_stated { change.creates } else { change.verb == OperationVerb::Create };
+            changes.iter().any(creates).then(|| resource.id()).into_iter().collect()
+        };
+        let (batch, Some(join)) = (resource.kind(), kind.and_then(|kind| kind.join)) else {
+            for change in changes {
+                let created = list_created(std::slice::from_ref(&change));
+                planned.push(PlannedChange { resources: vec![index], change, created });
+            }
             return;
         };
+        let created = list_created(&changes);
         let open = self.transactions.get_mut(batch);
         let open = open.filter(|(at, _)| !must_wait(resource, planned.iter().skip(at + 1)));
         let Some((at, parts)) = open else {
             let change = if let [change] = changes.as_slice() { change.clone() } else { join(&changes) };
             self.transactions.insert(batch, (planned.len(), changes));
-            planned.push(PlannedChange { resources: vec![index], change });
+            planned.push(PlannedChange { resources: vec![index], change, created });
             return;
         };
         parts.extend(changes);
         if let Some(earlier) = planned.get_mut(*at) {
             earlier.resources.push(index);
+            earlier.created.extend(created);
             earlier.change = join(parts);
         }
     }
@@ -101,12 +117,10 @@ impl ChangeList {
 /// True if a resource must come after these changes: it needs one of them, or they change the package repositories or
 /// write its package file.
 fn must_wait<'a>(resource: &dyn Resource, between: impl Iterator<Item = &'a PlannedChange>) -> bool {
-    const SOURCES: &[&str] =
-        &["/etc/apt/", "/etc/yum", "/etc/dnf/", "/etc/pki/", "/etc/apk/", "/etc/zypp/", "/etc/pacman"];
     let sources = |brought: &Effect| match brought {
         Effect::Repository(_) => true,
         Effect::Path(path) => {
-            SOURCES.iter().any(|root| path.starts_with(root))
+            PackageTool::ALL.iter().flat_map(|tool| tool.rules().settings).any(|root| path.starts_with(root))
                 || resource.requests().contains(&package_source::request_package_file(path))
         }
         _ => false,

@@ -7,7 +7,6 @@ use super::container_spec::{ContainerSpec, UnitForm, read_spec};
 use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "container",
@@ -29,6 +28,10 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    footprint: find_footprint,
+    rollback: FileRollback::File,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Containers, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
 };
 
 /// The request for the facts of a container. Its answer also says in which form systemd starts containers there.
@@ -56,11 +59,11 @@ struct ContainerUnit {
     removal: Arc<dyn Resource>,
 }
 
-/// The paths that a container of this name may have: its secrets, its unit file and its quadlet.
-pub fn list_container_paths(name: &str) -> [String; 3] {
-    let [unit, quadlet] =
-        [UnitForm::Service, UnitForm::Quadlet].map(|form| unit::find_unit_path(&form.file_name(name)));
-    [secrets_path(name), unit, quadlet]
+/// Its paths are its secrets, its unit file and its quadlet.
+fn find_footprint(name: &str) -> Footprint {
+    let units = Vec::from([UnitForm::Service, UnitForm::Quadlet].map(|form| form.file_name(name)));
+    let paths = [secrets_path(name)].into_iter().chain(units.iter().map(|unit| unit::find_unit_path(unit))).collect();
+    Footprint { paths, units, reach: Reach::Node }
 }
 
 fn secrets_path(name: &str) -> String {
@@ -96,7 +99,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         let Some(spec) = &spec else { return Ok(ContainerUnit { file: removal.clone(), service: None, removal }) };
         let content = PlainValue::from(spec.format_unit(form));
         let file = make("unit", &file_name, PlainValue::from_iter([("content", content)]))?;
-        let triggers = [secrets.id(), file.id()].map(|id| PlainValue::from(id.0)).to_vec();
+        let triggers = [secrets.id(), file.id()].map(|id| PlainValue::from(id.as_str())).to_vec();
         let mut state =
             PlainValue::from_iter([("running", PlainValue::Bool(true)), ("restart_on", PlainValue::List(triggers))]);
         if form == UnitForm::Service {
@@ -220,7 +223,7 @@ impl Resource for ContainerResource {
         if found.form == UnitForm::Quadlet && !found.has_engine {
             // Which form the package reads was known from the release of the system only.
             if let Some(change) = all.last_mut() {
-                change.action.script.push_str("container_reads_quadlets\n");
+                change.action.surround("", "container_reads_quadlets\n");
             }
         }
         let is_other = found.state != "running" || found.digest != spec.digest;
@@ -235,7 +238,7 @@ impl Resource for ContainerResource {
             }
             // The service depends on the files that its own operations write.
             for guard in changes.iter_mut().filter_map(|change| change.service.as_mut()) {
-                guard.reacts_to.push(self.id().to_string());
+                guard.reacts_to.push(self.id());
             }
             all.extend(changes);
         }
@@ -323,10 +326,7 @@ impl ContainerResource {
         ResourceChange {
             verb: OperationVerb::Run,
             title,
-            action: OperationAction::script(format!(
-                "container_fetch {}\n",
-                shell::join([self.engine.as_str(), spec.pull, &spec.image])
-            )),
+            action: OperationAction::call("container_fetch", [self.engine.as_str(), spec.pull, &spec.image]),
             ..ResourceChange::default()
         }
     }
@@ -344,12 +344,11 @@ impl ContainerResource {
         }
         all.extend(self.secrets.compare(facts, effects, false)?);
         if found.has_engine && !["missing", "unreachable"].contains(&found.state.as_str()) {
-            let script = format!("container_remove {}\n", shell::join([found.engine.as_str(), self.name()]));
             all.push(ResourceChange {
                 verb: OperationVerb::Remove,
                 title: format!("remove the container {}", self.name()),
                 diff: ResourceDiff::default().attribute("container", Some(found.state.clone()), None),
-                action: OperationAction::script(script),
+                action: OperationAction::call("container_remove", [found.engine.as_str(), self.name()]),
                 ..ResourceChange::default()
             });
         }

@@ -4,6 +4,7 @@ use super::file::FileResource;
 use super::path::{self, ContentDetail, PathState, PathType};
 use super::*;
 use crate::file_methods;
+use std::path::PathBuf;
 use suil_base::core::shell;
 
 #[derive(Debug)]
@@ -98,13 +99,12 @@ impl CopiedFile {
     fn with_content(&self, size: u64, sha256: Option<String>) -> FileResource {
         let sha256 = sha256.unwrap_or_default();
         let content = FileContent::File { path: PathBuf::from(&self.source), size, sha256: sha256.clone() };
-        FileResource { content: Some(content), sha256: Some(sha256), ..self.file.clone() }
+        let write_words = format!("copy {} to", self.source);
+        FileResource { content: Some(content), sha256: Some(sha256), write_words, ..self.file.clone() }
     }
 
     /// Replaces the upload of a change by a copy of the source. Without a digest, any content is copied.
     fn copy_on_node(&self, change: &mut ResourceChange, sha256: Option<&str>) {
-        let rest = change.title.strip_prefix("write ").unwrap_or(&change.title);
-        change.title = format!("copy {} to {rest}", self.source);
         if sha256.is_none() {
             change.judged_then = Some(format!("the content of {} is known only then", self.source));
             if let Some(content) = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content") {
@@ -113,7 +113,7 @@ impl CopiedFile {
         }
         let real = change.action.uploads.pop().and_then(|upload| upload.beside).unwrap_or_default();
         let words = shell::join([self.source.as_str(), sha256.unwrap_or("-"), &real]);
-        change.action.script.insert_str(0, &format!("stage_copy {words}\nset -- \"$staged\"\n"));
+        change.action.surround(&format!("stage_copy {words}\nset -- \"$staged\"\n"), "");
     }
 
     fn source_problem(&self, found: &PathType) -> Problem {

@@ -14,6 +14,10 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["schedule", "command", "user", "environment", "content", "source", "template", "ensure"],
     build,
     join: None,
+    footprint: |name| Footprint::of_path(&format!("/etc/cron.d/{name}")),
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Jobs, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
 };
 
 /// The daemon on systems that call it `crond`.

@@ -111,9 +111,8 @@ pub(super) fn compare_crontab_job(
         title,
         diff: ResourceDiff::default().attribute("crontab", found.map(show), wanted.map(show)),
         action: OperationAction {
-            script,
             uploads: content.into_iter().map(|content| FileUpload { content, beside: None }).collect(),
-            layer: None,
+            ..OperationAction::script(script)
         },
         ..ResourceChange::default()
     }])

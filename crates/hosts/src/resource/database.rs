@@ -12,6 +12,11 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["server", "owner", "encoding", "extensions", "ensure", "purge"],
     build,
     join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    // Programs keep data in it.
+    removal: None,
+    mount_order: MountOrder::ByPath,
 };
 
 const POSTGRESQL: &str = include_str!("sql/postgresql-database.sql");

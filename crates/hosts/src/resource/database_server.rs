@@ -3,7 +3,7 @@
 
 use super::path::{add_place, unknown_state_problem};
 use super::{
-    FactFields, FactRequest, Facts, FileContent, FileUpload, OperationAction, OperationVerb, PlannedEffects, Resource,
+    FactFields, FactRequest, Facts, FileContent, OperationAction, OperationVerb, PlannedEffects, Reach, Resource,
     ResourceAttributes, ResourceId,
 };
 use suil_base::core::{Problem, digest, secret_digest};
@@ -96,11 +96,7 @@ impl DatabaseServer {
     /// Runs statements. They are in a file of the session's private folder, since they may contain a verifier.
     pub fn run(self, database: &str, statements: &str) -> OperationAction {
         let content = FileContent::Bytes(statements.as_bytes().into());
-        OperationAction {
-            script: format!("run_sql {} {database} <\"$1\"\n", self.word()),
-            uploads: vec![FileUpload { content, beside: None }],
-            layer: None,
-        }
+        OperationAction::script(format!("run_sql {} {database} <\"$1\"\n", self.word())).with_upload(content, None)
     }
 }
 
@@ -182,7 +178,7 @@ pub fn read_sql_answer<'a>(
     match (fields.text("server").as_deref(), fields.text("database").as_deref()) {
         (Some("absent"), _) => Ok(SqlAnswer::Nowhere(format!("the node has no {title}"))),
         (Some(_), _) => {
-            let starts = |id: &ResourceId| id.0.starts_with("service ") || id.0.starts_with("command ");
+            let starts = |id: &ResourceId| matches!(id.footprint().reach, Reach::Unit(_) | Reach::Program);
             if effects.any_package() || effects.changed.iter().any(starts) {
                 return Ok(SqlAnswer::Later(format!("{title} must run then; the operation changes only what differs")));
             }

@@ -6,6 +6,7 @@ use super::fact_simulation::simulate_answer;
 use super::password_verifier::{build_new_scram_verifier, is_scram_password};
 use super::*;
 use crate::common_methods;
+use std::collections::BTreeSet;
 use std::fmt::Write;
 use suil_base::core::digest;
 
@@ -14,6 +15,13 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["server", "password", "host", "options", "ensure"],
     build,
     join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        build: build_removal,
+        ..RemovalRule::by_ensure(RemovalTurn::Logins, RemovalGuard::Never)
+    }),
+    mount_order: MountOrder::ByPath,
 };
 
 const QUERY: &str = include_str!("sql/postgresql-user.sql");
@@ -67,6 +75,14 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         return Err(from.problem("the server needs this user").expected("expected another one"));
     }
     Ok(Arc::new(DatabaseUserResource { common: from.common(from.name)?, server, present, password, options }))
+}
+
+fn build_removal(id: &ResourceId) -> BuiltResource {
+    // Only users of MariaDB have a host.
+    match id.name().rsplit_once('@') {
+        Some((user, host)) => build_absent(KIND.name, user, [("server", "mariadb"), ("host", host)]),
+        None => build_absent(KIND.name, id.name(), [("server", "postgresql")]),
+    }
 }
 
 impl Resource for DatabaseUserResource {

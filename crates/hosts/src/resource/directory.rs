@@ -12,6 +12,10 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["owner", "group", "mode", "recursive", "only", "ensure", "purge"],
     build,
     join: None,
+    footprint: Footprint::of_path,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Folders, RemovalGuard::Entries)),
+    mount_order: MountOrder::ByPath,
 };
 
 pub const ENTRIES_FACT: &str = "folder_entries";

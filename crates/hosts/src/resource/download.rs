@@ -13,6 +13,10 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["url", "sha256", "trusted", "owner", "group", "mode", "headers", "via", "ensure"],
     build,
     join: None,
+    footprint: Footprint::of_path,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
+    mount_order: MountOrder::ByPath,
 };
 
 #[derive(Debug)]
@@ -48,6 +52,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         sha256,
         present,
         shown: false,
+        write_words: "download".to_owned(),
         ..FileResource::new("download", from.common(path.clone())?, path, DesiredAccess::read(from, 0o644, present)?)
     };
     Ok(Arc::new(DownloadResource { file, source, by_node }))
@@ -77,7 +82,6 @@ impl Resource for DownloadResource {
         let mut changes = self.file.compare(facts, effects, force)?;
         let Some(source) = &self.source else { return Ok(changes) };
         for change in changes.iter_mut().filter(|change| !change.action.uploads.is_empty()) {
-            change.title = change.title.replacen("write", "download", 1);
             let content = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content");
             if let Some(content) = content {
                 let digest = source.sha256.as_ref().and_then(|sha256| sha256.get(..12));

@@ -24,6 +24,10 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    footprint: Footprint::of_path,
+    rollback: FileRollback::File,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
+    mount_order: MountOrder::ByPath,
 };
 
 /// Longer texts are not shown as a diff. `facts.sh` has the same limit.
@@ -53,6 +57,8 @@ pub struct FileResource {
     pub backup: bool,
     /// True if a content with the same values as JSON counts as equal, in any order and layout.
     pub is_json: bool,
+    /// The words before the path in the title of a change of the content.
+    pub write_words: String,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -99,6 +105,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         is_json: from.choice("compare", &["bytes", "json"])? == "json",
         common: from.common(path.clone())?,
         kind: "file",
+        write_words: "write".to_owned(),
         path,
     };
     match copied {
@@ -168,6 +175,15 @@ impl Resource for FileResource {
         self.compare_found(&found, facts, effects, force)
     }
 
+    fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
+        // suil wrote the whole file, so it was changed afterwards.
+        let path = Some(&self.path).filter(|_| is_done && !rest.action.uploads.is_empty())?;
+        let help = format!(
+            "find the module command or the program on `{node}` that writes {path}, then `suil apply --node {node}`"
+        );
+        Some(DriftAdvice { note: Some(format!("{path} was changed after this run wrote it")), help })
+    }
+
     fn claim(&self) -> Option<(&str, PathClaim)> {
         let whole = self.content.is_some() && !self.keep || !self.present;
         Some((&self.path, if whole { PathClaim::Whole } else { PathClaim::Access }))
@@ -211,6 +227,7 @@ impl FileResource {
             keep: false,
             backup: false,
             is_json: false,
+            write_words: "write".to_owned(),
         }
     }
 
@@ -331,20 +348,16 @@ impl FileResource {
         }
         let backup = self.build_backup(real, found).filter(|_| differs && !fresh);
         attributes.extend(backup.iter().map(|(_, attribute)| attribute.clone()));
+        let access = self.access.script_arguments(found, (!fresh).then_some(there));
+        let code = match (self.validate.as_deref(), backup.map(|(script, _)| script)) {
+            (None, None) => ActionCode::WriteFile { path: real.to_owned(), access },
+            (validate, backup) => ActionCode::Script(build_put_script(real, &access, validate, backup.as_deref())),
+        };
         ResourceChange {
             verb: if fresh { OperationVerb::Create } else { OperationVerb::Change },
-            title: format!("write {}{}", self.path, found.format_through(&self.path)),
+            title: format!("{} {}{}", self.write_words, self.path, found.format_through(&self.path)),
             diff: ResourceDiff { attributes, text },
-            action: OperationAction {
-                script: build_put_script(
-                    real,
-                    &self.access.script_arguments(found, (!fresh).then_some(there)),
-                    self.validate.as_deref(),
-                    backup.map(|(script, _)| script).as_deref(),
-                ),
-                uploads: vec![FileUpload { content: content.clone(), beside: Some(real.to_owned()) }],
-                layer: None,
-            },
+            action: OperationAction::from(code).with_upload(content.clone(), Some(real)),
             ..ResourceChange::default()
         }
     }
@@ -358,7 +371,7 @@ impl FileResource {
         let mut change = path::build_removal(&self.path, found, "rm -f");
         let real = found.real.as_deref().unwrap_or(&self.path);
         if let Some((script, attribute)) = self.build_backup(real, found).filter(|_| found.kind == PathType::File) {
-            change.action.script.insert_str(0, &script);
+            change.action.surround(&script, "");
             change.diff.attributes.push(attribute);
         }
         Ok(vec![change])
@@ -386,6 +399,11 @@ impl FileResource {
         }
         brings
     }
+}
+
+/// True for a resource whose digest module code finds in `facts.files`.
+pub fn is_reported_file(resource: &dyn Resource) -> bool {
+    resource.kind() == KIND.name
 }
 
 /// The script that replaces `target` with the staged upload `$1`. `backup` runs right before that.

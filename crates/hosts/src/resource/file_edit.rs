@@ -136,19 +136,10 @@ impl FileEdit {
             verb: if fresh { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("{}{}", resource.title(), found.format_through(&self.path)),
             diff: ResourceDiff { attributes: Vec::new(), text },
-            action: OperationAction {
-                script,
-                uploads: vec![FileUpload { content: FileContent::Bytes(after.into()), beside: Some(real.to_owned()) }],
-                layer: None,
-            },
+            action: OperationAction::script(script).with_upload(FileContent::Bytes(after.into()), Some(real)),
             brings: vec![Effect::Path(self.path.clone())],
             guards_access: found.is_access_path(&self.path),
-            undo: None,
-            service: None,
-            guard: None,
-            attempts: OperationAttempts::default(),
-            restart: None,
-            judged_then: None,
+            ..ResourceChange::default()
         }
     }
 
@@ -174,11 +165,7 @@ impl FileEdit {
             judged_then: Some(format!("{} must come with an earlier operation", self.path)),
             brings: vec![Effect::Path(self.path.clone())],
             guards_access: file_access::is_access_path(&self.path),
-            undo: None,
-            service: None,
-            guard: None,
-            attempts: OperationAttempts::default(),
-            restart: None,
+            ..ResourceChange::default()
         }
     }
 

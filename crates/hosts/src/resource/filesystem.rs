@@ -4,10 +4,18 @@ use super::fact_simulation::simulate_answer;
 use super::mount_source::USE_STABLE_NAME;
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "filesystem", attributes: &["type", "label", "options"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "filesystem",
+    attributes: &["type", "label", "options"],
+    build,
+    join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    // Programs keep data in it.
+    removal: None,
+    mount_order: MountOrder::Device,
+};
 
 /// The types, each with the longest label and the package of its tools.
 const TYPES: &[(&str, usize, &str)] = &[
@@ -121,7 +129,7 @@ impl Resource for FilesystemResource {
             verb: OperationVerb::Create,
             title: format!("format {} with {}", self.name(), self.kind),
             diff: ResourceDiff::default().attribute("type", Some("empty".to_owned()), Some(self.kind.clone())),
-            action: OperationAction::script(format!("filesystem_make {}\n", shell::join(words))),
+            action: OperationAction::call("filesystem_make", words),
             judged_then: is_planned.then(|| "known only after the device exists".to_owned()),
             ..ResourceChange::default()
         }])
@@ -160,11 +168,11 @@ impl FilesystemResource {
 
     fn compare_label(&self, found: &str) -> Vec<ResourceChange> {
         let Some(label) = self.label.as_ref().filter(|label| *label != found) else { return Vec::new() };
-        let words = shell::join([self.name(), &self.kind, label.as_str()]);
+        let words = [self.name(), &self.kind, label.as_str()];
         vec![ResourceChange {
             title: format!("label {}", self.name()),
             diff: ResourceDiff::default().attribute("label", Some(found.to_owned()), Some(label.clone())),
-            action: OperationAction::script(format!("filesystem_label {words}\n")),
+            action: OperationAction::call("filesystem_label", words),
             ..ResourceChange::default()
         }]
     }

@@ -4,6 +4,7 @@
 use super::attributes::ResourceAttributes;
 use super::path::{AFTER_INSTALL, add_place, is_below, unknown_state_problem};
 use super::*;
+use std::collections::BTreeSet;
 use suil_base::core::shell;
 
 const ACCESS_FACT: &str = "access_below";
@@ -111,7 +112,7 @@ impl ExclusiveFolder {
         }
         let mut kept = Vec::new();
         for id in from.ids("only")? {
-            let paths = list_resource_paths(&id.0).into_iter();
+            let paths = id.footprint().paths.into_iter();
             let inside = paths.filter_map(|path| Some(path.strip_prefix(folder)?.strip_prefix('/')?.to_owned()));
             let inside: Vec<String> = inside.filter(|path| !path.is_empty() && !path.contains('\n')).collect();
             if inside.is_empty() {

@@ -6,8 +6,19 @@ use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "grant", attributes: &["server", "on", "to", "rights", "ensure"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "grant",
+    attributes: &["server", "on", "to", "rights", "ensure"],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        build: build_removal,
+        ..RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)
+    }),
+    mount_order: MountOrder::ByPath,
+};
 
 const QUERY: &str = include_str!("sql/postgresql-grant.sql");
 
@@ -126,8 +137,27 @@ pub fn describe_grant(present: bool, rights: &[String], on: &str, to: &str) -> S
     }
 }
 
+/// Separates the user from the database in an entry of the node's list.
+const ON: &str = " on ";
+
+/// All grants of a user in a database are one entry: its removal revokes all rights there.
+pub fn to_grant_entry(user: &str, on: &str) -> ResourceId {
+    ResourceId::new(KIND.name, &format!("{user}{ON}{}", on.split_once('.').map_or(on, |(database, _)| database)))
+}
+
+fn build_removal(id: &ResourceId) -> BuiltResource {
+    let (to, on) = id.name().split_once(ON).unwrap_or_default();
+    // Only users of MariaDB have a host.
+    let server = if id.name().contains('@') { "mariadb" } else { "postgresql" };
+    build_absent(KIND.name, id.name(), [("server", server), ("to", to), ("on", on)])
+}
+
 impl Resource for GrantResource {
     common_methods!("grant");
+
+    fn list_entry(&self) -> ResourceId {
+        to_grant_entry(&self.to, &self.on())
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]

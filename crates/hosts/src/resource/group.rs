@@ -3,10 +3,17 @@
 use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "group", attributes: &["ensure", "gid", "system", "members"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "group",
+    attributes: &["ensure", "gid", "system", "members"],
+    build,
+    join: None,
+    footprint: |_| Footprint::without_paths(Reach::Accounts),
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Groups, RemovalGuard::Never)),
+    mount_order: MountOrder::Owner,
+};
 
 #[derive(Debug)]
 struct GroupResource {
@@ -106,14 +113,14 @@ impl Resource for GroupResource {
         }
         self.must_be_local(fields)?;
         let gid = self.gid.map(|gid| gid.to_string()).unwrap_or_default();
-        let mut words = vec!["group_set", self.name(), &gid, if self.system { "yes" } else { "no" }];
+        let mut words = vec![self.name(), &gid, if self.system { "yes" } else { "no" }];
         let joined = self.members.as_ref().map(|members| members.join(","));
         words.extend(joined.as_deref());
         Ok(vec![ResourceChange {
             verb: if there { OperationVerb::Change } else { OperationVerb::Create },
             title: format!("{} group {}", if there { "change" } else { "create" }, self.name()),
             diff,
-            action: OperationAction::script(format!("{}\n", shell::join(words))),
+            action: OperationAction::call("group_set", words),
             brings: vec![Effect::Group(self.name().to_owned())],
             guards_access: (there || self.members.is_some()) && self.may_cut_access(fields, facts),
             ..ResourceChange::default()
@@ -159,7 +166,7 @@ impl GroupResource {
             verb: OperationVerb::Remove,
             title: format!("remove group {}", self.name()),
             diff: ResourceDiff::default().attribute("gid", fields.text("gid"), None),
-            action: OperationAction::script(format!("group_remove {}\n", self.name())),
+            action: OperationAction::call("group_remove", [self.name()]),
             guards_access: self.may_cut_access(fields, facts),
             ..ResourceChange::default()
         })

@@ -3,9 +3,18 @@
 use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind = ResourceKind { name: "hostname", attributes: &[], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "hostname",
+    attributes: &[],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    // Each node has such a setting.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct HostnameResource {
@@ -58,7 +67,7 @@ impl Resource for HostnameResource {
         Ok(vec![ResourceChange {
             title: format!("set the hostname to {}", self.name()),
             diff,
-            action: OperationAction::script(format!("hostname_set {}\n", shell::quote(self.name()))),
+            action: OperationAction::call("hostname_set", [self.name()]),
             brings: vec![Effect::Path("/etc/hostname".to_owned())],
             ..ResourceChange::default()
         }])

@@ -1,9 +1,6 @@
-//! Reads the state of a package from the databases of dpkg, rpm, apk and pacman.
+//! The state of a package on a node.
 
-use super::FactFields;
-
-/// The state of a removed package whose configuration files still exist, as shown in plans.
-pub const CONFIGURATION_ONLY: &str = "configuration files only";
+use super::{FactFields, PackageTool};
 
 /// The state of a package on a node.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -20,10 +17,7 @@ pub enum PackageState {
 /// One package, with all its installed versions and architectures.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct InstalledPackage {
-    /// `apt`, `rpm`, `apk` or `pacman`.
-    pub tool: String,
-    /// The tool that changes it: `apt`, `dnf`, `zypper`, `apk` or `pacman`.
-    pub changed_by: &'static str,
+    pub tool: PackageTool,
     pub state: PackageState,
     pub versions: Vec<String>,
     pub held: bool,
@@ -38,16 +32,11 @@ impl InstalledPackage {
     ///
     /// # Errors
     /// The answer names an unknown package tool, or none.
-    pub fn read(fields: &FactFields) -> Result<InstalledPackage, String> {
-        let lines = fields.text("lines").unwrap_or_default();
-        let tool = fields.text("tool").unwrap_or_default();
-        let mut installed = match tool.as_str() {
-            "apt" => parse_dpkg(&lines),
-            "rpm" => parse_rpm(&lines),
-            "apk" => parse_apk(&lines),
-            "pacman" => parse_pacman(&lines),
-            other => return Err(format!("the node answered with the package tool `{other}`")),
-        };
+    pub fn read(fields: &FactFields, family: &str) -> Result<InstalledPackage, String> {
+        let database = fields.text("tool").unwrap_or_default();
+        let tool = PackageTool::for_database(&database, family);
+        let tool = tool.ok_or_else(|| format!("the node answered with the package tool `{database}`"))?;
+        let mut installed = (tool.rules().parse)(&fields.text("lines").unwrap_or_default());
         installed.tool = tool;
         installed.held |= fields.text("held").as_deref() == Some("yes") && !installed.versions.is_empty();
         installed.provided_by =
@@ -56,7 +45,7 @@ impl InstalledPackage {
         Ok(installed)
     }
 
-    fn add_version(&mut self, version: &str) {
+    pub fn add_version(&mut self, version: &str) {
         if !version.is_empty() && !self.versions.iter().any(|known| known == version) {
             self.versions.push(version.to_owned());
         }
@@ -66,97 +55,20 @@ impl InstalledPackage {
     pub fn describe(&self) -> Option<String> {
         match &self.state {
             PackageState::Absent => None,
-            PackageState::Leftovers => Some(CONFIGURATION_ONLY.to_owned()),
+            PackageState::Leftovers => Some("configuration files only".to_owned()),
             PackageState::Installed => Some(self.versions.join(", ")),
             PackageState::Broken(words) => Some(format!("{words}, needs repair")),
         }
     }
 }
 
-/// Reads lines of `name want eflag status version arch`, separated by tabs. If one architecture is broken, the package
-/// is.
-pub fn parse_dpkg(lines: &str) -> InstalledPackage {
-    let mut out = InstalledPackage::default();
-    for line in lines.lines() {
-        let fields: Vec<&str> = line.split('\t').collect();
-        let [_, want, flag, status, version, _] = fields.as_slice() else { continue };
-        // A hold remains after its package was removed.
-        out.held |= *want == "hold" && !["not-installed", "config-files"].contains(status);
-        let state = match (*flag, *status) {
-            (_, "not-installed") => continue,
-            (_, "config-files") => PackageState::Leftovers,
-            // The next run of dpkg processes triggers; the package itself is complete.
-            ("ok", "installed" | "triggers-awaited" | "triggers-pending") => PackageState::Installed,
-            (_, status) => PackageState::Broken(status.to_owned()),
-        };
-        if state != PackageState::Leftovers {
-            out.add_version(version);
-        }
-        out.state = match (std::mem::take(&mut out.state), state) {
-            (broken @ PackageState::Broken(_), _) => broken,
-            (PackageState::Installed, PackageState::Leftovers) => PackageState::Installed,
-            (_, state) => state,
-        };
-    }
-    out
-}
-
-/// Reads lines of `name epoch version release arch`, separated by tabs, with a sign in front. Messages have no tabs and
-/// are ignored.
-pub fn parse_rpm(lines: &str) -> InstalledPackage {
-    let mut out = InstalledPackage::default();
-    for line in lines.lines() {
-        let fields: Vec<&str> = line.strip_prefix("=\t").unwrap_or(line).split('\t').collect();
-        let [name, epoch, version, release, _] = fields.as_slice() else { continue };
-        // The database contains imported keys as packages with this name.
-        if *name == "gpg-pubkey" {
-            continue;
-        }
-        out.state = PackageState::Installed;
-        match *epoch {
-            "0" => out.add_version(&format!("{version}-{release}")),
-            epoch => out.add_version(&format!("{epoch}:{version}-{release}")),
-        }
-    }
-    out
-}
-
-/// Reads lines of `name version arch`, separated by tabs, and a fourth field if a part of the package is broken.
-pub fn parse_apk(lines: &str) -> InstalledPackage {
-    let mut out = InstalledPackage::default();
-    for line in lines.lines() {
-        let fields: Vec<&str> = line.split('\t').collect();
-        let [_, version, _, rest @ ..] = fields.as_slice() else { continue };
-        out.state = match rest.first() {
-            Some(broken) => PackageState::Broken((*broken).to_owned()),
-            None => PackageState::Installed,
-        };
-        out.add_version(version);
-    }
-    out
-}
-
-/// Reads lines of `name version`, separated by tabs.
-pub fn parse_pacman(lines: &str) -> InstalledPackage {
-    let mut out = InstalledPackage::default();
-    for (_, version) in lines.lines().filter_map(|line| line.split_once('\t')) {
-        out.state = PackageState::Installed;
-        out.add_version(version);
-    }
-    out
-}
-
-/// True if `found` is the desired version. A star matches any text. A desired version of rpm or pacman may omit the epoch
-/// and the release.
-pub fn version_fits(tool: &str, wanted: &str, found: &str) -> bool {
+/// True if `found` is the desired version. A star matches any text.
+pub fn version_fits(tool: PackageTool, wanted: &str, found: &str) -> bool {
     let bare = found.split_once(':').map_or(found, |(_, rest)| rest);
     let fits = |candidate: &str| fits_pattern(wanted, candidate);
-    match tool {
-        "rpm" | "pacman" => {
-            fits(found) || fits(bare) || bare.rsplit_once('-').is_some_and(|(version, _)| fits(version))
-        }
-        _ => fits(found),
-    }
+    fits(found)
+        || tool.rules().has_short_versions
+            && (fits(bare) || bare.rsplit_once('-').is_some_and(|(version, _)| fits(version)))
 }
 
 fn fits_pattern(pattern: &str, text: &str) -> bool {
@@ -178,6 +90,7 @@ fn fits_pattern(pattern: &str, text: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use super::super::tools::{apt::parse_dpkg, dnf::parse_rpm};
     use super::*;
     use std::path::PathBuf;
     use suil_base::core::PlainValue;
@@ -255,7 +168,11 @@ mod tests {
             ("apk", "1.1-r0", "1.1-r0", true),
             ("pacman", "1.1", "2:1.1-3", true),
         ] {
-            assert_eq!(version_fits(tool, wanted, found), fits, "{tool} {wanted} {found}");
+            assert_eq!(
+                version_fits(PackageTool::for_database(tool, "").expect("a tool"), wanted, found),
+                fits,
+                "{tool} {wanted} {found}"
+            );
         }
     }
 }

@@ -4,8 +4,19 @@ use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "kernel_module", attributes: &["ensure", "now"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "kernel_module",
+    attributes: &["ensure", "now"],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        creation: Creation::Stated,
+        ..RemovalRule::by_ensure(RemovalTurn::Kernel, RemovalGuard::Never)
+    }),
+    mount_order: MountOrder::Tool,
+};
 
 #[derive(Debug)]
 struct KernelModuleResource {
@@ -61,14 +72,17 @@ impl Resource for KernelModuleResource {
         if diff.attributes.is_empty() && !(force && self.present) {
             return Ok(Vec::new());
         }
-        let (verb, word) =
-            if self.present { (OperationVerb::Change, "load") } else { (OperationVerb::Remove, "unload") };
+        let (verb, word, function) = match self.present {
+            true => (OperationVerb::Change, "load", "kernel_module_load"),
+            false => (OperationVerb::Remove, "unload", "kernel_module_unload"),
+        };
         let now = if self.now { "now" } else { "later" };
         Ok(vec![ResourceChange {
             verb,
+            creates: fields.text("saved").as_deref() != Some("yes"),
             title: format!("{word} the kernel module {}", self.name()),
             diff,
-            action: OperationAction::script(format!("kernel_module_{word} {} {now}\n", self.name())),
+            action: OperationAction::call(function, [self.name(), now]),
             ..ResourceChange::default()
         }])
     }

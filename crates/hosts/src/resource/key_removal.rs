@@ -1,6 +1,6 @@
 //! Removes a key of a user. The node's list identifies it by its type and last characters.
 
-use super::authorized_key::{KEYS, build_key_name, parse_public_key};
+use super::authorized_key::{KEYS, build_key_name, find_key_user, parse_public_key};
 use super::*;
 use crate::common_methods;
 
@@ -11,13 +11,12 @@ struct KeyRemoval {
 }
 
 /// Returns the resource for a name such as `kim: ssh-ed25519 …AAAABBBBCCCC`.
-pub fn build_key_removal(name: &str) -> Option<Arc<dyn Resource>> {
-    let (user, _) = name.split_once(": ")?;
+pub fn build_key_removal(name: &str) -> Arc<dyn Resource> {
     let attributes = PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
     let declaration = ResourceDeclaration { kind: "authorized_key", name: name.to_owned(), attributes, content: None };
     let common =
         CommonAttributes { name: name.to_owned(), place: None, needs: Vec::new(), declaration: Arc::new(declaration) };
-    Some(Arc::new(KeyRemoval { common, user: user.to_owned() }))
+    Arc::new(KeyRemoval { common, user: find_key_user(name).to_owned() })
 }
 
 /// The keys of a user in the facts: the resource name of each, and its line.
@@ -40,6 +39,10 @@ pub fn request_keys(user: &str) -> FactRequest {
 
 impl Resource for KeyRemoval {
     common_methods!("authorized_key");
+
+    fn part_of(&self) -> Option<ResourceId> {
+        Some(user::to_user_id(&self.user))
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         vec![request_keys(&self.user)]

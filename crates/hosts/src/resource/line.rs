@@ -11,6 +11,11 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["line", "match", "after", "at", "ensure", "validate", "create"],
     build,
     join: None,
+    footprint: Footprint::of_part,
+    rollback: FileRollback::File,
+    // Others write the rest of the file.
+    removal: None,
+    mount_order: MountOrder::ByPath,
 };
 
 /// The line replaces the first line that matches `pattern` (or is equal). Comments are skipped if the line itself

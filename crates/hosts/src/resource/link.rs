@@ -4,9 +4,17 @@ use super::file_access;
 use super::path::{self, ContentDetail, PathState, PathType};
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind = ResourceKind { name: "link", attributes: &["target", "ensure"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "link",
+    attributes: &["target", "ensure"],
+    build,
+    join: None,
+    footprint: Footprint::of_path,
+    rollback: FileRollback::Link,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Links, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct LinkResource {
@@ -66,15 +74,11 @@ impl Resource for LinkResource {
             verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("link {} to {target}", self.name()),
             diff: ResourceDiff::default().attribute("target", found.target.clone(), Some(target.clone())),
-            action: OperationAction::script(format!("put_link {}\n", shell::join([target.as_str(), self.name()]))),
+            action: OperationAction::call("put_link", [target.as_str(), self.name()]),
             judged_then: path::check_parent(self, self.name(), facts, effects)?,
             brings: vec![Effect::Path(self.name().to_owned())],
             guards_access: file_access::is_access_path(self.name()),
-            undo: None,
-            service: None,
-            guard: None,
-            attempts: OperationAttempts::default(),
-            restart: None,
+            ..ResourceChange::default()
         }])
     }
 

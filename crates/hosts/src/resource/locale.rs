@@ -3,9 +3,18 @@
 use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind = ResourceKind { name: "locale", attributes: &[], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "locale",
+    attributes: &[],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    // Each node has such a setting.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct LocaleResource {
@@ -61,10 +70,7 @@ impl Resource for LocaleResource {
         Ok(vec![ResourceChange {
             title: format!("set the locale to {}", self.name()),
             diff,
-            action: OperationAction::script(format!(
-                "locale_set {} {file}\n",
-                shell::quote(&spell_charset(self.name()))
-            )),
+            action: OperationAction::call("locale_set", [&spell_charset(self.name()), file]),
             brings: vec![Effect::Path(file.to_owned())],
             ..ResourceChange::default()
         }])

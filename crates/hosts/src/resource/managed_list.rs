@@ -141,7 +141,7 @@ impl ManagedListUpdate {
             return Default::default();
         }
         let line = |(id, (origin, path)): (&ResourceId, &(Option<ManagedOrigin>, Option<String>))| {
-            let (kind, name) = id.0.split_once(' ').unwrap_or((&id.0, ""));
+            let (kind, name) = (id.kind(), id.name());
             let origin = origin.map_or("gone", ManagedOrigin::word);
             // The script tests the path literally, so a path that needs escapes is left out.
             let path = path.as_deref().filter(|path| escape_word(path) == **path).unwrap_or_default();

@@ -8,6 +8,7 @@ use super::fact_simulation::simulate_answer;
 use super::grant::{describe_grant, read_rights};
 use super::*;
 use crate::common_methods;
+use std::collections::BTreeSet;
 
 const QUERY: &str = include_str!("sql/mariadb-grant.sql");
 const SERVER: DatabaseServer = DatabaseServer::MariaDb;
@@ -86,6 +87,10 @@ pub fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem
 
 impl Resource for MariaDbGrant {
     common_methods!("grant");
+
+    fn list_entry(&self) -> ResourceId {
+        grant::to_grant_entry(&self.to(), &self.on())
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]

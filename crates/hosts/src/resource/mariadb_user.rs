@@ -7,6 +7,7 @@ use super::fact_simulation::simulate_answer;
 use super::password_verifier::{build_ed25519_verifier, build_native_verifier};
 use super::*;
 use crate::common_methods;
+use std::collections::BTreeSet;
 use suil_base::core::digest;
 
 const QUERY: &str = include_str!("sql/mariadb-user.sql");

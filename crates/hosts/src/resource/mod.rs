@@ -5,12 +5,14 @@
 //! nothing here connects, reads a clock or starts a process.
 
 mod account_limits;
+mod action;
 mod alternative;
 mod archive;
 mod attributes;
 mod authorized_key;
 mod block;
 pub mod build_resource;
+mod change;
 mod checkout;
 mod command;
 pub mod command_settings;
@@ -26,6 +28,7 @@ mod database_server;
 mod database_user;
 mod directory;
 mod download;
+mod effects;
 pub mod fact;
 mod fact_protocol;
 mod fact_simulation;
@@ -41,6 +44,8 @@ pub mod installed_package;
 mod job_user;
 mod kernel_module;
 pub mod key_removal;
+mod kind;
+pub mod kinds;
 mod line;
 mod link;
 mod locale;
@@ -57,6 +62,8 @@ mod openpgp_key;
 mod other_writer;
 mod package;
 mod package_source;
+mod package_tool;
+mod package_transaction;
 mod password_verifier;
 pub mod path;
 mod path_conflict;
@@ -69,7 +76,7 @@ mod replace;
 mod repository;
 mod repository_key;
 mod repository_settings;
-mod resource_paths;
+mod resource_id;
 pub mod saved_layer_plan;
 pub mod secret_content;
 mod service;
@@ -84,6 +91,7 @@ mod sysctl_value;
 mod timer;
 mod timestamp;
 mod timezone;
+mod tools;
 pub mod trigger_list;
 mod unit;
 mod unit_text;
@@ -94,29 +102,36 @@ mod wait;
 mod web_source;
 pub mod written_file;
 
+pub use action::{ActionCode, FileContent, FileUpload, OperationAction, ServiceStep};
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
 pub use authorized_key::parse_public_key;
-pub use build_resource::{KINDS, ResourceKind, build_resource};
+pub use build_resource::build_resource;
+pub use change::{
+    AttributeDiff, CommandGuard, OperationAttempts, OperationVerb, ResourceChange, ResourceDiff, TextDiff,
+};
 pub use checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRevision};
 pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resources};
+pub use effects::{Effect, PlannedEffects};
 pub use fact::{FactAnswer, FactFields, FactRequest, Facts};
-pub use file::LEFT_AS_IT_WAS;
-pub(crate) use mount_source::unescape_fstab;
+pub use file::{LEFT_AS_IT_WAS, is_reported_file};
+pub use kind::{
+    BuiltResource, Creation, FileRollback, Footprint, MountOrder, Reach, RemovalGuard, RemovalRule, RemovalTurn,
+    ResourceKind, build_absent,
+};
+pub use kinds::{KINDS, find_kind};
 pub use named_secrets::cover_named_secrets;
 pub use openpgp_key::PublicKeys;
-pub(crate) use package::split_package_transaction;
+pub use package_tool::PackageTool;
 pub use path_conflict::find_conflicts;
 pub use private_lines::list_wanted_lines;
 pub use reboot::MachineRestart;
-pub(crate) use resource_paths::list_resource_paths;
+pub use resource_id::ResourceId;
 pub use saved_layer_plan::SavedLayerPlan;
 pub use service_guard::ServiceGuard;
+pub use user::to_user_id;
 pub use web_source::ControlDownload;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem};
 
 /// A thing on a node with a desired state. Each kind has its own file in this module.
@@ -207,9 +222,50 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
     /// which must need no changes.
     fn simulate(&self, facts: &mut Facts);
 
-    /// The name of the transaction for this resource's changes: all changes of one batch of a module become one
-    /// operation, through the `join` of its [`ResourceKind`].
-    fn batch(&self) -> Option<&'static str> {
+    /// True if it should exist, not be absent or off.
+    fn is_wanted(&self) -> bool {
+        !matches!(self.wanted().get("ensure").and_then(PlainValue::as_str), Some("absent" | "purged"))
+    }
+
+    /// Its entry in the node's list, from which [`RemovalRule::build`] can build its removal.
+    fn list_entry(&self) -> ResourceId {
+        self.id()
+    }
+
+    /// The users and groups that it belongs to. They are not removed while it is in the data.
+    fn accounts(&self) -> Vec<ResourceId> {
+        let wanted = self.wanted();
+        let find = |kind, key| Some(ResourceId::new(kind, wanted.get(key)?.as_str()?));
+        find(user::KIND.name, "owner").into_iter().chain(find(group::KIND.name, "group")).collect()
+    }
+
+    /// The resource that this one is a part of. While that is in the data, a part is removed without `--prune`.
+    fn part_of(&self) -> Option<ResourceId> {
+        None
+    }
+
+    /// The facts that [`Resource::list_parts`] needs; none if it has no parts.
+    fn part_requests(&self) -> Vec<FactRequest> {
+        Vec::new()
+    }
+
+    /// The parts that it has on the node and that its own attributes do not name.
+    fn list_parts(&self, _facts: &Facts) -> Vec<ResourceId> {
+        Vec::new()
+    }
+
+    /// True if it mounts something on the folder of its name.
+    fn is_mount(&self) -> bool {
+        false
+    }
+
+    /// True if it needs `folder`, or something in it.
+    fn uses_path(&self, folder: &str) -> bool {
+        path::is_below(self.name(), folder)
+    }
+
+    /// Advice for a change that is still needed after a run. `is_done`: the run has performed it.
+    fn explain_drift(&self, _rest: &ResourceChange, _node: &str, _is_done: bool) -> Option<DriftAdvice> {
         None
     }
 
@@ -218,20 +274,10 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
     }
 }
 
-/// `kind name`: identifies a resource on a node, in triggers, plans and messages.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct ResourceId(pub String);
-
-impl ResourceId {
-    pub fn new(kind: &str, name: &str) -> ResourceId {
-        ResourceId(format!("{kind} {name}"))
-    }
-}
-
-impl std::fmt::Display for ResourceId {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(&self.0)
-    }
+/// The explanation of a difference that an operation did not remove.
+pub struct DriftAdvice {
+    pub note: Option<String>,
+    pub help: String,
 }
 
 /// Which part of a path a resource owns.
@@ -258,246 +304,6 @@ pub enum TriggerAction {
     Reload,
     Restart,
     Run,
-}
-
-/// The content of a file on a node.
-#[derive(Clone, PartialEq, Eq)]
-pub enum FileContent {
-    Bytes(Arc<[u8]>),
-    /// A file of the control machine. It is streamed, never read into memory as a whole.
-    File {
-        path: PathBuf,
-        size: u64,
-        sha256: String,
-    },
-    /// A file of another server, which the control machine downloads right before the operation.
-    Download(Arc<ControlDownload>),
-}
-
-impl FileContent {
-    /// The digest; empty for a download without one.
-    pub fn sha256(&self) -> String {
-        match self {
-            FileContent::Bytes(bytes) => suil_base::core::digest::sha256(bytes),
-            FileContent::File { sha256, .. } => sha256.clone(),
-            FileContent::Download(download) => download.sha256.clone().unwrap_or_default(),
-        }
-    }
-
-    /// The size; 0 for a download.
-    pub fn size(&self) -> u64 {
-        match self {
-            FileContent::Bytes(bytes) => bytes.len() as u64,
-            FileContent::File { size, .. } => *size,
-            FileContent::Download(_) => 0,
-        }
-    }
-}
-
-impl std::fmt::Debug for FileContent {
-    /// Never prints the bytes: they may contain a secret.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Content({} bytes)", self.size())
-    }
-}
-
-/// One step that removes a difference.
-#[derive(Clone, Debug, Default)]
-pub struct ResourceChange {
-    pub verb: OperationVerb,
-    /// One line that starts with a verb: `write /etc/motd`, `install nginx, curl`, `restart nginx`.
-    pub title: String,
-    pub diff: ResourceDiff,
-    pub action: OperationAction,
-    /// A check that is only possible when the operation runs, such as `validate`.
-    pub judged_then: Option<String>,
-    /// The effects that later comparisons of the same plan can rely on.
-    pub brings: Vec<Effect>,
-    /// True if the operation could cut suil's own access to the node.
-    pub guards_access: bool,
-    /// The script that undoes the change if it cuts the access, in addition to the saved state of files, accounts,
-    /// services and the network.
-    pub undo: Option<String>,
-    /// The service that the change starts, restarts or reloads.
-    pub service: Option<ServiceGuard>,
-    /// The commands that run on the node right before the change.
-    pub guard: Option<CommandGuard>,
-    pub attempts: OperationAttempts,
-    /// Set if the machine restarts. Then the action only begins the restart.
-    pub restart: Option<MachineRestart>,
-}
-
-/// How long an operation may take, and how often it is tried.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct OperationAttempts {
-    /// The limit of one attempt. `None`: that of the run.
-    pub timeout: Option<Duration>,
-    /// The further attempts after a failure.
-    pub retries: u32,
-    /// The time between two attempts.
-    pub delay: Duration,
-}
-
-/// The guards of a command, which run again right before it. Plans and the digests of saved plans use
-/// [`OperationAction::script`]; these two texts run in its place.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct CommandGuard {
-    /// Ends the operation if the command is no longer needed, or if a guard gives no answer.
-    pub questions: String,
-    pub run: String,
-}
-
-impl CommandGuard {
-    /// A part of the node's message if a guard gave no answer.
-    pub const NOT_RUN: &str = "so the command was not run";
-
-    /// Returns why the command did not run, if `questions` ended the operation with this status and stdout.
-    pub fn read_refusal(status: i32, stdout: &str) -> Option<&str> {
-        stdout.trim_end().strip_prefix("no longer needed: ").filter(|_| status == 113)
-    }
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum OperationVerb {
-    Create,
-    #[default]
-    Change,
-    Remove,
-    /// The step has no attributes: a command, a restart.
-    Run,
-}
-
-/// The differences to show.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct ResourceDiff {
-    /// Attributes: name, current value, desired value.
-    pub attributes: Vec<AttributeDiff>,
-    /// The content before and after. `None` if it is the same, binary, or too large to show.
-    pub text: Option<TextDiff>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct AttributeDiff {
-    pub name: String,
-    pub before: Option<String>,
-    pub after: Option<String>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct TextDiff {
-    /// Empty if the file is new.
-    pub before: String,
-    pub after: String,
-    /// True if others edit the file as well.
-    pub shared: bool,
-    /// Lines that must not be shown, whatever the mask knows, without their line ends, each with its replacement.
-    pub covers: BTreeMap<String, String>,
-}
-
-impl ResourceDiff {
-    pub fn attribute(mut self, name: &str, before: Option<String>, after: Option<String>) -> ResourceDiff {
-        self.attributes.push(AttributeDiff { name: name.to_owned(), before, after });
-        self
-    }
-}
-
-/// The code that runs on the node: a POSIX sh script as root, with the functions of `collector/`, `LC_ALL=C`, the sbin
-/// folders in PATH, umask 022 and `/dev/null` as stdin. Uploads are complete and verified by sha256 before it starts;
-/// their paths are `$1`, `$2`, …
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct OperationAction {
-    pub script: String,
-    pub uploads: Vec<FileUpload>,
-    /// A layer that is applied on the control machine. Then nothing runs on the node, and the script only describes the
-    /// step.
-    pub layer: Option<SavedLayerPlan>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct FileUpload {
-    pub content: FileContent,
-    /// The path beside which the upload is staged, so that a rename is atomic; `None`: in the session's private folder.
-    pub beside: Option<String>,
-}
-
-impl OperationAction {
-    pub fn script(script: impl Into<String>) -> OperationAction {
-        OperationAction { script: script.into(), ..OperationAction::default() }
-    }
-
-    /// True if it runs a package tool, which continues if its session ends.
-    pub fn changes_packages(&self) -> bool {
-        self.script.lines().any(|line| line.starts_with("package_"))
-    }
-}
-
-/// An effect of an operation that later comparisons use, so that a dry run works on a new node.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Effect {
-    /// A file or folder will exist.
-    Path(String),
-    User(String),
-    Group(String),
-    /// A package will be installed or upgraded; it may provide files, units, users and commands with any name.
-    Package(String),
-    /// The package was not installed before.
-    NewPackage(String),
-    /// A unit file will exist.
-    Unit(String),
-    Repository(String),
-}
-
-/// The effects of the earlier operations of a plan.
-#[derive(Clone, Debug, Default)]
-pub struct PlannedEffects {
-    pub brought: BTreeSet<Effect>,
-    /// The ids of resources that change in this plan.
-    pub changed: BTreeSet<ResourceId>,
-    /// Those resources in order, so that a later module is compared with their result: two modules may own a line each
-    /// in one file.
-    pub settled: Vec<Arc<dyn Resource>>,
-    /// The facts after these changes; `None` before the first.
-    expected: Option<Facts>,
-    /// The packages that the whole plan installs, including those after the current comparison.
-    pub coming: BTreeSet<Effect>,
-    /// The paths of all resources of the plan, whether they change or not.
-    pub declared_paths: BTreeSet<String>,
-}
-
-impl PlannedEffects {
-    pub fn has(&self, what: &Effect) -> bool {
-        self.brought.contains(what)
-    }
-
-    /// True if the plan installs a package earlier, which may provide what is missing now.
-    pub fn any_package(&self) -> bool {
-        self.brought.iter().any(|b| matches!(b, Effect::Package(_)))
-    }
-
-    /// True if the plan installs a new package earlier, other than `name`.
-    pub fn any_new_package_but(&self, name: &str) -> bool {
-        self.brought.iter().any(|b| matches!(b, Effect::NewPackage(new) if new != name))
-    }
-
-    /// True if a new package may contain a file at `path`.
-    pub fn may_bring_file(&self, path: &str) -> bool {
-        // Folders in which packages do not install files.
-        const NOT_OF_PACKAGES: &[&str] = &[
-            "/etc/sudoers.d/",
-            "/etc/systemd/system/",
-            "/home/",
-            "/media/",
-            "/mnt/",
-            "/proc/",
-            "/root/",
-            "/run/",
-            "/srv/",
-            "/sys/",
-            "/tmp/",
-            "/usr/local/",
-        ];
-        self.any_new_package_but("") && !NOT_OF_PACKAGES.iter().any(|folder| path.starts_with(folder))
-    }
 }
 
 #[cfg(test)]

@@ -14,6 +14,13 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["ensure", "source", "type", "options", "dump", "pass", "by_uuid", "replaces", "hide_files"],
     build,
     join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        build: build_removal,
+        ..RemovalRule::by_ensure(RemovalTurn::Mounts, RemovalGuard::Never)
+    }),
+    mount_order: MountOrder::ByPath,
 };
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -78,8 +85,23 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     Ok(Arc::new(MountResource { common: from.common(name)?, ensure, line, filesystem, replaces, hide_files }))
 }
 
+fn build_removal(id: &ResourceId) -> BuiltResource {
+    match id.name().strip_prefix(swap::NAME_START) {
+        Some(source) => build_absent(KIND.name, "none", [("type", "swap"), ("source", source)]),
+        None => build_absent(KIND.name, id.name(), []),
+    }
+}
+
 impl Resource for MountResource {
     common_methods!("mount");
+
+    fn is_mount(&self) -> bool {
+        self.name().starts_with('/') && self.name() != "/"
+    }
+
+    fn uses_path(&self, folder: &str) -> bool {
+        path::is_below(self.name(), folder) || mount_source::names_path(&self.line, folder)
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         std::iter::once(self.request()).chain(self.filesystem.clone()).collect()

@@ -153,6 +153,11 @@ pub fn escape_fstab(word: &str) -> String {
         .collect()
 }
 
+/// True if a line of /etc/fstab names `folder`, or a path in it.
+pub fn names_path(line: &str, folder: &str) -> bool {
+    line.split([' ', ',', '=']).any(|word| super::path::is_below(&unescape_fstab(word), folder))
+}
+
 /// Reverses [`escape_fstab`].
 pub fn unescape_fstab(word: &str) -> String {
     let mut parts = word.split('\\');

@@ -3,10 +3,18 @@
 
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "old_releases", attributes: &["current", "repo"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "old_releases",
+    attributes: &["current", "repo"],
+    build,
+    join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    // It leaves nothing that suil knows.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct OldReleases {
@@ -45,10 +53,7 @@ impl Resource for OldReleases {
         let remove = |release: String| ResourceChange {
             verb: OperationVerb::Remove,
             title: format!("remove the old release {release}"),
-            action: OperationAction::script(format!(
-                "remove_release {}\n",
-                shell::join([release.as_str(), &self.repo])
-            )),
+            action: OperationAction::call("remove_release", [release.as_str(), &self.repo]),
             ..ResourceChange::default()
         };
         let is_unused = |release: &String| !effects.declared_paths.iter().any(|own| path::is_below(own, release));

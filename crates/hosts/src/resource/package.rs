@@ -3,6 +3,7 @@
 use super::fact_simulation::simulate_answer;
 use super::installed_package::{InstalledPackage, PackageState, version_fits};
 use super::package_source::{PackageFile, PackageSource};
+use super::package_transaction::{PackageAction, PackageStep, PackageTransaction, join_changes};
 use super::*;
 use crate::common_methods;
 
@@ -11,6 +12,13 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["ensure", "version", "source", "recommends", "allow"],
     build,
     join: Some(join_changes),
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(
+        RemovalTurn::Packages,
+        RemovalGuard::Login(|name, _| file_access::PACKAGES.contains(&name)),
+    )),
+    mount_order: MountOrder::Tool,
 };
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -116,8 +124,8 @@ impl Resource for PackageResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fields = facts.known_fields(&self.request()).map_err(|words| self.unknown_state_problem(&words))?;
-        let mut found = InstalledPackage::read(fields).map_err(|words| self.unknown_state_problem(&words))?;
-        found.changed_by = find_change_tool(&found.tool, &facts.family);
+        let found =
+            InstalledPackage::read(fields, &facts.family).map_err(|words| self.unknown_state_problem(&words))?;
         match self.ensure {
             PackageEnsure::Present | PackageEnsure::Latest => {
                 let file = match &self.source {
@@ -135,46 +143,29 @@ impl Resource for PackageResource {
         let file = self.source.as_ref().and_then(PackageSource::request);
         let file = file.and_then(|request| facts.known_fields(&request).ok()?.text("version"));
         let wanted = self.version.clone().or(file).or(candidate).filter(|version| !version.is_empty());
-        let tool = match facts.family.as_str() {
-            "redhat" | "suse" => "rpm",
-            "alpine" => "apk",
-            "arch" => "pacman",
-            _ => "apt",
-        };
-        simulate_answer(facts, &self.request(), &[("tool", tool)], |fields| {
+        let family = facts.family.clone();
+        let database = PackageTool::for_family(&family).unwrap_or_default().rules().database;
+        simulate_answer(facts, &self.request(), &[("tool", database)], |fields| {
             let absent = matches!(self.ensure, PackageEnsure::Absent | PackageEnsure::Purged);
-            let found = InstalledPackage::read(fields).unwrap_or_default();
+            let found = InstalledPackage::read(fields, &family).unwrap_or_default();
             let there = found.versions.first().filter(|_| found.state == PackageState::Installed);
             let version = wanted.as_ref().or(there).map_or("0", String::as_str).replace('*', "");
-            let name = &self.common.name;
-            let line = match fields.text("tool").as_deref() {
-                _ if absent => String::new(),
-                Some("rpm") => {
-                    let (epoch, rest) = version.split_once(':').unwrap_or(("0", &version));
-                    let (version, release) = rest.split_once('-').unwrap_or((rest, "1"));
-                    format!("=\t{name}\t{epoch}\t{version}\t{release}\tnoarch\n")
-                }
-                Some("apk") => format!("{name}\t{version}\tnoarch\n"),
-                Some("pacman") => format!("{name}\t{version}\n"),
-                _ => format!("{name}\tinstall\tok\tinstalled\t{version}\tall\n"),
-            };
+            let line =
+                if absent { String::new() } else { (found.tool.rules().format_installed)(self.name(), &version) };
             fields.set("lines", line);
             fields.0.remove("there");
         });
-    }
-
-    fn batch(&self) -> Option<&'static str> {
-        Some("package")
     }
 }
 
 /// A change of one package, and the arguments of `package_change` on the node.
 struct PackageChange<'a> {
     verb: OperationVerb,
-    title: String,
+    /// The verb of the title, and its object.
+    title: (&'static str, String),
     /// The new state in the diff.
     after: Option<String>,
-    action: &'a str,
+    action: PackageAction,
     allow: &'a [String],
     /// The name, or `NAME=VERSION`.
     spec: &'a str,
@@ -217,7 +208,7 @@ impl PackageResource {
         file: Option<&PackageFile>,
         force: bool,
     ) -> Result<Vec<ResourceChange>, Problem> {
-        let tool = found.tool.as_str();
+        let tool = found.tool.rules();
         let VersionChoice { version, fits, newer } = self.choose_version(facts, found, file)?;
         if fits && !newer && !force {
             let is_dependency = found.is_dependency && found.state == PackageState::Installed;
@@ -232,11 +223,13 @@ impl PackageResource {
             allow.push("repair".to_owned());
         }
         let star = version.as_deref().and_then(|version| version.split_once('*'));
-        if tool == "apk" && star.is_some_and(|(_, behind)| !behind.is_empty()) {
-            return Err(self.problem("apk allows `*` only at the end of `version`").help("write it like `1.26*`"));
+        if !tool.has_inner_star && star.is_some_and(|(_, behind)| !behind.is_empty()) {
+            return Err(self
+                .problem(&format!("{} allows `*` only at the end of `version`", tool.name))
+                .help("write it like `1.26*`"));
         }
         let spec = match &version {
-            Some(_) if newer && tool == "apk" => self.name().to_owned(),
+            Some(_) if newer && !tool.upgrades_by_version => self.name().to_owned(),
             Some(version) if newer || self.source.is_none() => format!("{}={version}", self.name()),
             _ => self.build_source_spec(found, file)?,
         };
@@ -255,9 +248,9 @@ impl PackageResource {
         };
         let change = PackageChange {
             verb,
-            title: format!("{word} {}{shown}", self.name()),
+            title: (word, format!("{}{shown}", self.name())),
             after: Some(after),
-            action: if newer && tool == "apk" { "latest" } else { "install" },
+            action: if newer && !tool.upgrades_by_version { PackageAction::Latest } else { PackageAction::Install },
             allow: &allow,
             spec: &spec,
         };
@@ -279,7 +272,7 @@ impl PackageResource {
         let fits = match (&found.state, &version) {
             _ if file == Some(&PackageFile::Coming) => false,
             (PackageState::Installed, Some(wanted)) => {
-                found.versions.iter().any(|there| version_fits(&found.tool, wanted, there))
+                found.versions.iter().any(|there| version_fits(found.tool, wanted, there))
             }
             (PackageState::Installed, None) => true,
             (PackageState::Absent | PackageState::Leftovers, None) => !found.provided_by.is_empty(),
@@ -304,8 +297,8 @@ impl PackageResource {
     /// The package file does not exist, or the tool cannot choose a source.
     fn build_source_spec(&self, found: &InstalledPackage, file: Option<&PackageFile>) -> Result<String, Problem> {
         let Some(source) = &self.source else { return Ok(self.name().to_owned()) };
-        if !["apt", "dnf", "zypper"].contains(&found.changed_by) {
-            let what = format!("`source` is not supported with {}", found.changed_by);
+        if !found.tool.rules().takes_source {
+            let what = format!("`source` is not supported with {}", found.tool.rules().name);
             return Err(self.problem(&what).expected("expected apt, dnf or zypper on the node"));
         }
         if file == Some(&PackageFile::Missing) {
@@ -319,7 +312,7 @@ impl PackageResource {
     /// Marks a package that was installed as a dependency as manually installed, so that it stays without the other
     /// package.
     fn keep(&self, found: &InstalledPackage) -> ResourceChange {
-        let change = PackageChange { allow: &[], ..self.named_change(OperationVerb::Change, "keep") };
+        let change = PackageChange { allow: &[], ..self.named_change(OperationVerb::Change, PackageAction::Keep) };
         let change = self.change(found, change);
         let before = format!("{}, only as a dependency", found.versions.join(", "));
         let diff =
@@ -328,12 +321,12 @@ impl PackageResource {
     }
 
     fn remove(&self, found: &InstalledPackage, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
-        let purge = self.ensure == PackageEnsure::Purged && ["apt", "pacman"].contains(&found.tool.as_str());
+        let purge = self.ensure == PackageEnsure::Purged && found.tool.rules().purges;
         let is_absent = found.state == PackageState::Absent || (found.state == PackageState::Leftovers && !purge);
         if is_absent && effects.any_new_package_but(self.name()) {
             // Another package may depend on it, or recommend it.
             let after = Some("absent".to_owned());
-            let change = PackageChange { after, ..self.named_change(OperationVerb::Remove, "avoid") };
+            let change = PackageChange { after, ..self.named_change(OperationVerb::Remove, PackageAction::Avoid) };
             let change = self.change(found, change);
             let judged_then = Some(path::AFTER_INSTALL.to_owned());
             return Ok(vec![ResourceChange { brings: Vec::new(), judged_then, ..change }]);
@@ -346,26 +339,25 @@ impl PackageResource {
         if found.held && !self.allows("held") {
             return Err(self.held_problem(found, "cannot be removed"));
         }
-        let word = if purge { "purge" } else { "remove" };
-        let change = self.change(found, self.named_change(OperationVerb::Remove, word));
+        let action = if purge { PackageAction::Purge } else { PackageAction::Remove };
+        let change = self.change(found, self.named_change(OperationVerb::Remove, action));
         Ok(vec![ResourceChange { brings: Vec::new(), ..change }])
     }
 
     /// A change whose action is the first word of its title, for any version of the package.
-    fn named_change<'a>(&'a self, verb: OperationVerb, word: &'a str) -> PackageChange<'a> {
-        let title = format!("{word} {}", self.name());
-        PackageChange { verb, title, after: None, action: word, allow: &self.allow, spec: self.name() }
+    fn named_change(&self, verb: OperationVerb, action: PackageAction) -> PackageChange<'_> {
+        let title = (action.word(), self.name().to_owned());
+        PackageChange { verb, title, after: None, action, allow: &self.allow, spec: self.name() }
     }
 
     fn change(&self, found: &InstalledPackage, change: PackageChange<'_>) -> ResourceChange {
         let PackageChange { verb, title, after, action, allow, spec } = change;
-        let tool = found.changed_by;
-        let allow = if allow.is_empty() { "-".to_owned() } else { allow.join(",") };
+        let step = PackageStep { action, allow: allow.to_vec(), spec: spec.to_owned(), title };
         ResourceChange {
             verb,
-            title,
+            title: format!("{} {}", step.title.0, step.title.1),
             diff: ResourceDiff::default().attribute(self.name(), found.describe(), after),
-            action: OperationAction::script(format!("package_change {tool} {action} {allow} {spec}\n")),
+            action: ActionCode::Packages(PackageTransaction { tool: found.tool, steps: vec![step] }).into(),
             brings: match verb {
                 OperationVerb::Create => {
                     vec![Effect::Package(self.name().to_owned()), Effect::NewPackage(self.name().to_owned())]
@@ -382,94 +374,8 @@ impl PackageResource {
     }
 
     fn held_problem(&self, found: &InstalledPackage, what: &str) -> Problem {
-        let release = match found.changed_by {
-            "zypper" => "`zypper removelock`",
-            "pacman" => "`IgnorePkg` in /etc/pacman.conf",
-            _ => "`apt-mark unhold`",
-        };
+        let release = found.tool.rules().release_hold;
         self.problem(&format!("it is held at {} on the node and {what}", found.versions.join(", ")))
             .help(format!("release it on the node ({release}), or set `allow = [\"held\"]`"))
-    }
-}
-
-/// The tool that changes packages: both dnf and zypper use the database of rpm.
-fn find_change_tool(tool: &str, family: &str) -> &'static str {
-    match tool {
-        "rpm" if family == "suse" => "zypper",
-        "rpm" => "dnf",
-        "apk" => "apk",
-        "pacman" => "pacman",
-        _ => "apt",
-    }
-}
-
-/// Joins the changes of several packages: those of the same sort become one transaction.
-fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
-    let mut lines: Vec<(String, Vec<String>)> = Vec::new();
-    let mut titles: Vec<(String, Vec<String>)> = Vec::new();
-    let mut out = ResourceChange::default();
-    // The transaction itself keeps such a package away. Nothing changes, so there is nothing to show.
-    let is_avoided = |change: &ResourceChange| change.title.starts_with("avoid ");
-    let shows_avoided = changes.iter().all(is_avoided);
-    for change in changes {
-        for line in change.action.script.lines() {
-            let words: Vec<&str> = line.split(' ').collect();
-            let (head, specs) = words.split_at(words.len().min(4));
-            add_to_group(&mut lines, head.join(" "), specs.iter().map(|spec| (*spec).to_owned()));
-        }
-        if is_avoided(change) && !shows_avoided {
-            continue;
-        }
-        let (word, rest) = change.title.split_once(' ').unwrap_or((&change.title, ""));
-        add_to_group(&mut titles, word.to_owned(), [rest.to_owned()]);
-        out.diff.attributes.extend(change.diff.attributes.iter().cloned());
-        out.brings.extend(change.brings.iter().cloned());
-        out.guards_access |= change.guards_access;
-        out.judged_then = out.judged_then.or_else(|| change.judged_then.clone());
-    }
-    let mut shown = changes.iter().filter(|change| shows_avoided || !is_avoided(change));
-    let same = shown.next().filter(|first| shown.all(|change| change.verb == first.verb));
-    out.verb = same.map_or(OperationVerb::Change, |first| first.verb);
-    out.title =
-        titles.iter().map(|(word, names)| format!("{word} {}", names.join(", "))).collect::<Vec<_>>().join("; ");
-    out.action.script = build_package_script(&lines);
-    out
-}
-
-/// One transaction for each group, or one for all if some packages are removed and others installed: after a failed
-/// download, the node must not lack both.
-fn build_package_script(groups: &[(String, Vec<String>)]) -> String {
-    let split = |(head, specs): &(String, Vec<String>)| {
-        let (tool, action) = head.strip_prefix(CHANGE)?.split_once(' ')?;
-        let removes = ["remove ", "purge ", AVOID].iter().any(|word| action.starts_with(word));
-        Some((tool.to_owned(), removes, format!("{action} {}", specs.join(" "))))
-    };
-    let parts: Option<Vec<(String, bool, String)>> = groups.iter().map(split).collect();
-    if let Some(parts) = parts
-        && let Some((tool, first, _)) = parts.first()
-        && parts.iter().any(|(_, removes, _)| removes != first)
-    {
-        let parts: Vec<&str> = parts.iter().map(|(_, _, part)| part.as_str()).collect();
-        return format!("{PACKAGES_TOGETHER}{tool} {}\n", parts.join(" -- "));
-    }
-    groups.iter().map(|(head, specs)| format!("{head} {}\n", specs.join(" "))).collect()
-}
-
-const CHANGE: &str = "package_change ";
-const AVOID: &str = "avoid ";
-/// Several groups of `package_change` in one transaction, separated by ` -- `.
-const PACKAGES_TOGETHER: &str = "package_together ";
-
-/// The transactions of format version 1 of saved plans for such a line.
-pub(crate) fn split_package_transaction(line: &str) -> Option<String> {
-    let (tool, parts) = line.strip_prefix(PACKAGES_TOGETHER)?.trim_end().split_once(' ')?;
-    let parts = parts.split(" -- ").filter(|part| !part.starts_with(AVOID));
-    Some(parts.map(|part| format!("{CHANGE}{tool} {part}\n")).collect())
-}
-
-fn add_to_group(groups: &mut Vec<(String, Vec<String>)>, key: String, items: impl IntoIterator<Item = String>) {
-    match groups.iter_mut().find(|(known, _)| *known == key) {
-        Some((_, list)) => list.extend(items),
-        None => groups.push((key, items.into_iter().collect())),
     }
 }

@@ -1,6 +1,6 @@
 //! Finds resources that exclude each other.
 
-use super::{PathClaim, Resource, list_resource_paths, path, removal::is_wanted};
+use super::{PathClaim, Resource, path};
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
@@ -26,8 +26,8 @@ pub fn find_conflicts<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resour
     }
     problems.extend(find_access_conflicts(&by_path));
     for (owner, folder) in exclusive {
-        let is_lost = |other: &dyn Resource| list_resource_paths(&other.id().0).iter().any(|path| folder.removes(path));
-        for other in resources.iter().filter(|other| is_wanted(other.as_ref()) && is_lost(other.as_ref())) {
+        let is_lost = |other: &dyn Resource| other.id().footprint().paths.iter().any(|path| folder.removes(path));
+        for other in resources.iter().filter(|other| other.is_wanted() && is_lost(other.as_ref())) {
             let what = format!("`{}` would remove the path of `{}`", owner.id(), other.id());
             let problem = Problem::new(what).expected("expected this resource in `only` of the folder");
             problems.push(path::add_place(owner.as_ref(), problem));
@@ -51,7 +51,7 @@ fn find_access_conflicts(by_path: &ResourcesByPath<'_>) -> Problems {
         let start = format!("{path}/");
         let inside = by_path.range::<str, _>((Bound::Included(start.as_str()), Bound::Unbounded));
         let inside = inside.take_while(|(inner, _)| inner.starts_with(&start)).flat_map(|(_, claims)| claims);
-        for (other, _) in inside.filter(|(other, _)| is_wanted(*other)) {
+        for (other, _) in inside.filter(|(other, _)| other.is_wanted()) {
             let own = other.wanted();
             let differs = |key: &str| match (wanted.get(key), own.get(key)) {
                 (Some(a), Some(b)) if key == "mode" && other.kind() != "directory" => !is_file_mode(a, b),

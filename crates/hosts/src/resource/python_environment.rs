@@ -3,10 +3,20 @@
 use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "python_environment", attributes: &["packages", "owner"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "python_environment",
+    attributes: &["packages", "owner"],
+    build,
+    join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        build: |id| build_absent(directory::KIND.name, id.name(), []),
+        ..RemovalRule::by_ensure(RemovalTurn::Folders, RemovalGuard::Always("its program may keep data in it"))
+    }),
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct PythonEnvironment {
@@ -126,7 +136,7 @@ impl Resource for PythonEnvironment {
                 false => format!("install {} in {}", names.join(", "), self.name()),
             },
             diff,
-            action: OperationAction::script(format!("python_install {}\n", shell::join(words))),
+            action: OperationAction::call("python_install", words),
             judged_then: (!has_python).then(|| "python3 must come with a package".to_owned()).or(writer),
             brings: vec![Effect::Path(self.name().to_owned())],
             ..ResourceChange::default()

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::common_methods;
+use std::time::Duration;
 use suil_base::core::duration::format_duration;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -9,6 +10,11 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["triggered_by", "where_required", "timeout", "test"],
     build,
     join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    // It leaves nothing that suil knows.
+    removal: None,
+    mount_order: MountOrder::ByPath,
 };
 
 const TIMEOUT: Duration = Duration::from_secs(600);
@@ -83,7 +89,7 @@ impl Resource for RebootResource {
             judged_then: Some("only if the system requires it after the packages have changed".to_owned()),
             guard: Some(CommandGuard {
                 questions: "reboot_why || no_longer_needed 'no restart is required'\n".to_owned(),
-                run: change.action.script.clone(),
+                run: change.action.to_script(),
             }),
             ..change
         }])

@@ -1,106 +1,27 @@
-//! Builds the resource that removes another one, from only its kind and name.
+//! The entries of resources in the node's list, and the resources that remove them.
 
-use super::{Resource, ResourceId, build_resource, key_removal, swap, sysctl};
-use std::sync::Arc;
-use suil_base::core::PlainValue;
+use super::kinds::TABLE;
+use super::*;
 
-/// Separates a key of sysctl from its file in an entry of the list, if the file is not the usual one.
-const IN_FILE: &str = " in ";
-
-/// Separates the user of a grant from the database.
-const ON: &str = " on ";
-
-/// Returns the id of a resource in the node's list. `None` for a setting that every node has, a command, a line that is
-/// identified by its text, or a folder, a filesystem or a volume in which programs may keep data.
+/// Returns the entry of a resource in the node's list; `None` if its kind is not listed.
 pub fn find_managed_id(resource: &dyn Resource) -> Option<ResourceId> {
-    const NOT_LISTED: &[&str] = &[
-        "command",
-        "hostname",
-        "timezone",
-        "locale",
-        "line",
-        "block",
-        "setting",
-        "replace",
-        "wait",
-        "reboot",
-        "archive",
-        "checkout",
-        "old_releases",
-        "filesystem",
-        "volume",
-    ];
-    if NOT_LISTED.contains(&resource.kind()) {
-        return None;
-    }
-    let wanted = resource.wanted();
-    let text = |key: &str| wanted.get(key).and_then(PlainValue::as_str).unwrap_or_default();
-    match resource.kind() {
-        // Data is never removed.
-        "database" => return None,
-        // All grants of a user in a database are one entry: its removal revokes all rights there.
-        "grant" => {
-            let database = text("on").split('.').next().unwrap_or_default();
-            return Some(ResourceId::new("grant", &format!("{}{ON}{database}", text("to"))));
-        }
-        _ => {}
-    }
-    let file = wanted.get("file").and_then(PlainValue::as_str).filter(|_| resource.kind() == "sysctl");
-    Some(match file.filter(|file| *file != sysctl::FILE) {
-        Some(file) => ResourceId::new("sysctl", &format!("{}{IN_FILE}{file}", resource.name())),
-        None => resource.id(),
-    })
+    find_kind(resource.kind())?.removal.map(|_| resource.list_entry())
 }
 
-/// True for a resource that should exist, not be absent or off.
-pub fn is_wanted(resource: &dyn Resource) -> bool {
-    let wanted = resource.wanted();
-    let is = |key: &str, value: bool| wanted.get(key).and_then(PlainValue::as_bool) == Some(value);
-    match resource.kind() {
-        "service" => is("running", true) || is("enabled", true),
-        // They consist of files.
-        "timer" | "repository" => !resource.texts().is_empty(),
-        _ => !matches!(wanted.get("ensure").and_then(PlainValue::as_str), Some("absent" | "purged")),
-    }
+/// The resource that removes an entry of the list, and the rule of the entry's kind.
+#[derive(Clone)]
+pub struct Removal {
+    pub resource: Arc<dyn Resource>,
+    pub rule: RemovalRule,
+    /// Its place among all removals.
+    pub rank: (RemovalTurn, usize),
 }
 
-/// Returns the resource that removes the one named `id`. The content of folders, the home of a user and the data of a
-/// package are kept.
-pub fn build_removal(id: &ResourceId) -> Option<Arc<dyn Resource>> {
-    let (kind, name) = id.0.split_once(' ')?;
-    let mut attributes = match kind {
-        "authorized_key" => return key_removal::build_key_removal(name),
-        "service" => {
-            PlainValue::from_iter([("running", PlainValue::Bool(false)), ("enabled", PlainValue::Bool(false))])
-        }
-        _ => PlainValue::from_iter([("ensure", PlainValue::from("absent"))]),
-    };
-    let mut name = name;
-    if ["database_user", "grant"].contains(&kind) {
-        // Only users of MariaDB have a host.
-        attributes.set("server", if name.contains('@') { "mariadb" } else { "postgresql" });
-    }
-    if let Some((user, host)) = name.rsplit_once('@').filter(|_| kind == "database_user") {
-        attributes.set("host", host);
-        name = user;
-    }
-    if let Some((to, on)) = name.split_once(ON).filter(|_| kind == "grant") {
-        attributes.set("to", to);
-        attributes.set("on", on);
-    }
-    let name = match (kind, name.split_once(IN_FILE), name.strip_prefix(swap::NAME_START)) {
-        ("sysctl", Some((key, file)), _) => {
-            attributes.set("file", file);
-            key
-        }
-        ("mount", _, Some(source)) => {
-            attributes.set("type", "swap");
-            attributes.set("source", source);
-            "none"
-        }
-        _ => name,
-    };
-    build_resource(kind, name, &attributes, None, None).ok()
+/// Returns the removal of an entry. `None` for the entries of parts and contents, and for what is never removed.
+pub fn build_removal(id: &ResourceId) -> Option<Removal> {
+    let (position, kind) = TABLE.iter().enumerate().find(|(_, kind)| kind.name == id.kind())?;
+    let rule = kind.removal?;
+    Some(Removal { resource: (rule.build)(id).ok()?, rule, rank: (rule.turn, position) })
 }
 
 #[cfg(test)]
@@ -135,15 +56,20 @@ mod tests {
             ("database_user", "shop", "{server: mariadb, host: 10.%, password: x}"),
             ("grant", "report@localhost on shop", "{server: mariadb, on: shop, to: report, rights: read}"),
             ("grant", "report on shop", "{server: postgresql, on: shop, to: report, rights: read}"),
+            ("python_environment", "/opt/a/venv", "{}"),
             ("cron", "report", "{schedule: '5 3 * * *', command: 'true'}"),
         ];
+        for kind in TABLE {
+            let has_example = declared.iter().any(|(name, ..)| *name == kind.name);
+            assert_eq!(kind.removal.is_some(), has_example, "{}", kind.name);
+        }
         for (kind, name, attributes) in declared {
             let attributes = PlainValue::from_yaml(attributes).expect("yaml");
             let resource = build_resource(kind, name, &attributes, None, None).expect("a resource");
             let id = find_managed_id(&*resource).expect("an entry");
-            let removal = build_removal(&id).unwrap_or_else(|| panic!("{id} cannot be removed"));
-            assert_eq!((removal.kind(), removal.name()), (resource.kind(), resource.name()), "{id}");
-            assert!(!is_wanted(&*removal), "{id}");
+            let removal = build_removal(&id).unwrap_or_else(|| panic!("{id} cannot be removed")).resource;
+            assert_eq!(removal.name(), resource.name(), "{id}");
+            assert!(resource.is_wanted() && !removal.is_wanted(), "{id}");
         }
     }
 }

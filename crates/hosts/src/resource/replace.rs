@@ -6,8 +6,17 @@ use crate::common_methods;
 use regex::bytes::{Captures, Regex, RegexBuilder};
 use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "replace", attributes: &["match", "text", "with", "count", "validate"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "replace",
+    attributes: &["match", "text", "with", "count", "validate"],
+    build,
+    join: None,
+    footprint: Footprint::of_part,
+    rollback: FileRollback::File,
+    // Others write the rest of the file.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct ReplaceResource {

@@ -28,6 +28,10 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    footprint: |name| Footprint { paths: list_repository_paths(name), ..Footprint::NODE },
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Repositories, RemovalGuard::Never)),
+    mount_order: MountOrder::Tool,
 };
 
 #[derive(Debug)]
@@ -42,26 +46,17 @@ struct RepositoryResource {
 /// The files of one tool, the key first.
 #[derive(Debug)]
 struct RepositoryFiles {
-    /// The family of systems that uses this tool.
-    family: &'static str,
-    tool: &'static str,
+    tool: PackageTool,
     files: Vec<Arc<dyn Resource>>,
     source: String,
     lacking: Option<RepositoryLack>,
 }
 
-/// The paths that a repository may have: keys and sources of apt, the key of dnf and zypper, their sources, and the key and
-/// the source of apk. Pacman has a section in a common file.
-pub fn list_repository_paths(name: &str) -> [String; 7] {
-    [
-        format!("/etc/apt/keyrings/{name}.asc"),
-        format!("/etc/apt/sources.list.d/{name}.sources"),
-        format!("/etc/pki/rpm-gpg/RPM-GPG-KEY-{name}"),
-        format!("/etc/yum.repos.d/{name}.repo"),
-        format!("/etc/zypp/repos.d/{name}.repo"),
-        format!("/etc/apk/keys/{name}.rsa.pub"),
-        format!("/etc/apk/repositories.d/{name}.list"),
-    ]
+/// The files that a repository may have of its own, with any tool.
+fn list_repository_paths(name: &str) -> Vec<String> {
+    let tools = PackageTool::ALL.map(PackageTool::rules).into_iter();
+    let sources = tools.clone().filter(|tool| !tool.shares_source_file).map(|tool| (tool.source_path)(name));
+    tools.map(|tool| (tool.key_path)(name, None)).chain(sources).collect()
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -85,36 +80,23 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         Some(RepositoryKey::Text(text)) => build_root_file(from, path, content(text), &values).map(Some),
         _ => build_root_file(from, path, None, &values).map(Some),
     };
-    let side = |family, tool, key: &str, source: String, text: String, lacking| {
-        let source_file = match tool {
-            "pacman" => build_pacman_section(from, &source, &text, &values)?,
-            _ => build_root_file(from, &source, content(&text), &values)?,
+    let side = |tool: PackageTool| {
+        let rules = tool.rules();
+        let (key, source) = ((rules.key_path)(name, words.key_name.as_deref()), (rules.source_path)(name));
+        let text = (rules.format_source)(&words, name, &key);
+        let source_file = match rules.shares_source_file {
+            true => build_section(from, &source, &text, &values)?,
+            false => build_root_file(from, &source, content(&text), &values)?,
         };
-        let files = key_file(key)?.into_iter().chain([source_file]).collect();
-        Ok::<_, Problem>(RepositoryFiles { family, tool, files, source, lacking })
+        let files = key_file(&key)?.into_iter().chain([source_file]).collect();
+        Ok(RepositoryFiles { tool, files, source, lacking: (rules.find_lack)(&words) })
     };
-    let [apt_key, apt_source, rpm_key, dnf_source, zypper_source, apk_key, apk_source] = list_repository_paths(name);
-    let apk_key = words.key_name.as_ref().map_or(apk_key, |file| format!("/etc/apk/keys/{file}"));
-    let (pacman_key, pacman_source) = (format!("/etc/pacman.d/keys/{name}.asc"), "/etc/pacman.conf".to_owned());
-    let sides = vec![
-        side("debian", "apt", &apt_key, apt_source, words.to_deb822(&apt_key), words.find_lack_for_apt())?,
-        side("redhat", "dnf", &rpm_key, dnf_source, words.to_repo_file(name, &rpm_key), words.find_key_lack())?,
-        side("suse", "zypper", &rpm_key, zypper_source, words.to_zypper_file(name, &rpm_key), words.find_key_lack())?,
-        side("alpine", "apk", &apk_key, apk_source, words.to_apk_list(), words.find_lack_for_apk())?,
-        side(
-            "arch",
-            "pacman",
-            &pacman_key,
-            pacman_source,
-            words.to_pacman_section(name),
-            words.find_lack_for_pacman(),
-        )?,
-    ];
+    let sides = PackageTool::ALL.into_iter().map(side).collect::<Result<_, Problem>>()?;
     Ok(Arc::new(RepositoryResource { common: from.common(name)?, enabled: words.enabled, present, sides }))
 }
 
-/// The block of pacman.conf that is a repository: pacman has no folder for them.
-fn build_pacman_section(
+/// The block that is a repository, for a tool without a folder for them.
+fn build_section(
     from: &ResourceAttributes<'_>,
     path: &str,
     text: &str,
@@ -128,6 +110,10 @@ fn build_pacman_section(
 
 impl Resource for RepositoryResource {
     common_methods!("repository");
+
+    fn is_wanted(&self) -> bool {
+        self.present
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         self.files().flat_map(|file| file.requests()).collect()
@@ -157,11 +143,17 @@ impl Resource for RepositoryResource {
             // The script creates the folder of a key.
             effects.brought.insert(Effect::Path(path::parent_folder(file.name()).to_owned()));
         }
-        let mut changes = Vec::new();
+        let (mut changes, mut verb) = (Vec::new(), None);
         for file in &side.files {
-            changes.extend(file.compare(facts, &effects, force)?);
+            // The name of a block is more than its path.
+            let path = file.claim().map_or(file.name(), |(path, _)| path);
+            for change in file.compare(facts, &effects, force)? {
+                let is_section = side.tool.rules().shares_source_file && path == side.source;
+                verb = Some(if is_section { self.find_section_verb(&**file, facts) } else { change.verb });
+                changes.push((path, change));
+            }
         }
-        Ok(self.merge_changes(changes, side).into_iter().collect())
+        Ok(verb.map(|verb| self.merge_changes(changes, side, verb)).into_iter().collect())
     }
 
     fn simulate(&self, facts: &mut Facts) {
@@ -177,25 +169,29 @@ impl RepositoryResource {
     }
 
     fn find_side(&self, facts: &Facts) -> Option<&RepositoryFiles> {
-        self.sides.iter().find(|side| side.family == facts.family)
+        self.sides.iter().find(|side| side.tool.rules().family == facts.family)
     }
 
-    /// A section of pacman.conf is added or removed, while its file only changes.
-    fn find_verb(&self, change: &ResourceChange, side: &RepositoryFiles) -> OperationVerb {
+    /// A section is added or removed, while its file only changes.
+    fn find_section_verb(&self, section: &dyn Resource, facts: &Facts) -> OperationVerb {
         let begin = format!("# BEGIN repository {}\n", self.name());
-        let is_there = change.diff.text.as_ref().is_some_and(|text| text.before.contains(&begin));
-        match change.verb {
-            verb if side.tool != "pacman" || !change.title.ends_with(&side.source) => verb,
-            _ if !self.present => OperationVerb::Remove,
-            _ if is_there => OperationVerb::Change,
-            _ => OperationVerb::Create,
+        let mut contents =
+            section.requests().into_iter().filter_map(|request| facts.known_fields(&request).ok()?.text("content"));
+        match self.present {
+            false => OperationVerb::Remove,
+            true if contents.any(|content| content.contains(&begin)) => OperationVerb::Change,
+            true => OperationVerb::Create,
         }
     }
 
     /// Key and source are one operation. It downloads the package lists, and restores everything if that fails:
     /// otherwise the next run would find nothing to do.
-    fn merge_changes(&self, changes: Vec<ResourceChange>, side: &RepositoryFiles) -> Option<ResourceChange> {
-        let verb = self.find_verb(changes.last()?, side);
+    fn merge_changes(
+        &self,
+        changes: Vec<(&str, ResourceChange)>,
+        side: &RepositoryFiles,
+        verb: OperationVerb,
+    ) -> ResourceChange {
         let mut out = ResourceChange {
             verb,
             brings: vec![Effect::Repository(self.name().to_owned())],
@@ -207,12 +203,10 @@ impl RepositoryResource {
             _ => "change",
         };
         out.title = format!("{word} repository {}", self.name());
-        // The name of a block is more than its path.
         let paths: Vec<&str> = side.files.iter().filter_map(|file| file.claim()).map(|(path, _)| path).collect();
         let mut script = format!("repository_keep {}\n", shell::join(paths));
-        for change in changes {
+        for (path, change) in changes {
             let first = out.action.uploads.len();
-            let path = change.title.split(' ').next_back().unwrap_or_default();
             let told = change.diff.attributes.into_iter().filter(|attribute| attribute.before.is_some());
             let told = told.map(|attribute| AttributeDiff { name: format!("{path} {}", attribute.name), ..attribute });
             out.diff.attributes.extend(told);
@@ -229,22 +223,23 @@ impl RepositoryResource {
                 None => {}
             }
             let action = stage_on_node(change.action);
+            let part = action.to_script();
             out.action.uploads.extend(action.uploads);
             // Each part runs as its own script, with its own upload as `$1`.
             let own: String = (first..out.action.uploads.len()).map(|i| format!(" \"${{{}}}\"", i + 1)).collect();
-            script.push_str(&format!("part() (\n{})\npart{own}\n", action.script));
+            script.push_str(&format!("part() (\n{part})\npart{own}\n"));
         }
         if self.present && self.enabled {
             script.push_str(&format!(
                 "repository_lists {} {} {}\n",
-                side.tool,
+                side.tool.rules().name,
                 shell::quote(&side.source),
                 self.name()
             ));
         }
         script.push_str("repository_done\n");
-        out.action.script = script;
-        Some(out)
+        out.action.code = ActionCode::Script(script);
+        out
     }
 
     fn problem(&self, what: &str) -> Problem {

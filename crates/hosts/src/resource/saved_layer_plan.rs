@@ -66,9 +66,8 @@ pub fn build_layer_change(name: &str, plan: &PlainValue) -> Option<ResourceChang
     let folder = text(plan, "folder").unwrap_or_default();
     let script = format!("# on the control machine: terraform -chdir={folder} apply, of the saved plan {digest}\n");
     let action = OperationAction {
-        script,
         layer: Some(SavedLayerPlan { name: name.to_owned(), plan: digest }),
-        ..OperationAction::default()
+        ..OperationAction::script(script)
     };
     Some(ResourceChange {
         verb,

@@ -11,6 +11,14 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["running", "enabled", "masked", "restart_on", "reload_on", "check"],
     build,
     join: None,
+    footprint: find_footprint,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        creation: Creation::Stated,
+        build: build_stopped,
+        ..RemovalRule::by_ensure(RemovalTurn::Services, RemovalGuard::Login(|name, _| is_access_unit(name)))
+    }),
+    mount_order: MountOrder::ByPath,
 };
 
 #[derive(Debug)]
@@ -63,16 +71,35 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }))
 }
 
-/// The name of a unit; `.service` is added if it has no suffix.
-pub fn read_unit_name(from: &ResourceAttributes<'_>) -> Result<String, Problem> {
+fn find_footprint(name: &str) -> Footprint {
+    Footprint { units: vec![add_suffix(name)], ..Footprint::without_paths(Reach::Unit(add_suffix(name))) }
+}
+
+fn build_stopped(id: &ResourceId) -> BuiltResource {
+    let off = PlainValue::from_iter([("running", PlainValue::Bool(false)), ("enabled", PlainValue::Bool(false))]);
+    build_resource(KIND.name, id.name(), &off, None, None)
+}
+
+/// True for a unit that suil may need to log in.
+pub fn is_access_unit(unit: &str) -> bool {
+    file_access::UNITS.contains(&unit.rsplit_once('.').map_or(unit, |(name, _)| name))
+}
+
+/// Adds `.service` to the name of a unit without a suffix.
+pub fn add_suffix(name: &str) -> String {
     const SUFFIXES: &[&str] =
         &["service", "socket", "timer", "path", "mount", "automount", "target", "swap", "slice", "scope"];
+    let has_suffix = name.rsplit_once('.').is_some_and(|(_, suffix)| SUFFIXES.contains(&suffix));
+    if has_suffix { name.to_owned() } else { format!("{name}.service") }
+}
+
+/// The name of a unit; `.service` is added if it has no suffix.
+pub fn read_unit_name(from: &ResourceAttributes<'_>) -> Result<String, Problem> {
     let good = |c: char| c.is_ascii_alphanumeric() || ":-_.\\@".contains(c);
     if from.name.starts_with('-') || !from.name.chars().all(good) {
         return Err(from.problem("this is not a valid unit name").expected("expected letters, digits and `:-_.\\@`"));
     }
-    let suffixed = from.name.rsplit_once('.').is_some_and(|(_, suffix)| SUFFIXES.contains(&suffix));
-    Ok(if suffixed { from.name.to_owned() } else { format!("{}.service", from.name) })
+    Ok(add_suffix(from.name))
 }
 
 /// True for `worker@.service`: for systemd, a template is a file without a state.
@@ -82,6 +109,18 @@ pub fn is_template(unit: &str) -> bool {
 
 impl Resource for ServiceResource {
     common_methods!("service");
+
+    fn is_wanted(&self) -> bool {
+        self.running == Some(true) || self.enabled == Some(true)
+    }
+
+    fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
+        let (name, is_started_again) = (self.name(), is_done && rest.action.has_service_step(&[ServiceStep::Stop]));
+        let help = format!(
+            "`suil run --node {node} -- systemctl show -p TriggeredBy {name}` shows the socket or timer that starts it again: stop that as well"
+        );
+        is_started_again.then_some(DriftAdvice { note: None, help })
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         let files = self.triggers.iter().filter_map(|trigger| find_watched_file(&trigger.on));
@@ -133,7 +172,7 @@ impl Resource for ServiceResource {
         let mut changes = Vec::new();
         if found.need_reload || self.unit_changes(effects) {
             changes.push(self.change(
-                &["reload-units"],
+                &[ServiceStep::ReloadUnits],
                 OperationVerb::Run,
                 "reload systemd's unit files for",
                 ResourceDiff::default(),
@@ -142,7 +181,8 @@ impl Resource for ServiceResource {
         if !steps.verbs.is_empty() {
             let words = steps.title();
             changes.push(ResourceChange {
-                guards_access: self.is_access_unit(),
+                creates: steps.turns_on,
+                guards_access: is_access_unit(&self.unit),
                 ..self.change(&steps.verbs, OperationVerb::Change, &words, steps.diff)
             });
         }
@@ -154,14 +194,9 @@ impl Resource for ServiceResource {
     }
 
     fn fire(&self, what: TriggerAction, facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
-        let script = |words: &[&str]| {
-            own_changes
-                .iter()
-                .flat_map(|change| change.action.script.split_whitespace())
-                .any(|word| words.contains(&word))
-        };
-        // A start in this plan comes after the resources that trigger it, and `start-anew` never keeps an old process.
-        if script(&["start", "start-anew", "restart", "stop", "mask"]) {
+        use ServiceStep::*;
+        // A start in this plan comes after the resources that trigger it, and `StartAnew` never keeps an old process.
+        if own_changes.iter().any(|change| change.action.has_service_step(&[Start, StartAnew, Restart, Stop, Mask])) {
             return None;
         }
         let found = UnitState::read(facts, &self.unit).unwrap_or_default();
@@ -170,13 +205,13 @@ impl Resource for ServiceResource {
         }
         let try_only = self.running != Some(true);
         let (verb, word) = match (what, try_only) {
-            (TriggerAction::Reload, false) => ("reload", "reload"),
-            (TriggerAction::Reload, true) => ("try-reload", "reload"),
-            (_, false) => ("restart", "restart"),
-            (_, true) => ("try-restart", "restart"),
+            (TriggerAction::Reload, false) => (Reload, "reload"),
+            (TriggerAction::Reload, true) => (TryReload, "reload"),
+            (_, false) => (Restart, "restart"),
+            (_, true) => (TryRestart, "restart"),
         };
         Some(ResourceChange {
-            guards_access: self.is_access_unit(),
+            guards_access: is_access_unit(&self.unit),
             ..self.change(&[verb], OperationVerb::Run, word, ResourceDiff::default())
         })
     }
@@ -242,15 +277,14 @@ impl Resource for ServiceResource {
     }
 }
 
-/// The verbs of `service_change` after which a service has read its files again.
-const LOADING_VERBS: &[&str] = &["start", "start-anew", "restart", "reload", "try-restart", "try-reload"];
-
 /// The steps that are needed, as verbs of `service_change`, as words of a title, and as a diff.
 #[derive(Default)]
 struct ServiceSteps {
-    verbs: Vec<&'static str>,
+    verbs: Vec<ServiceStep>,
     words: Vec<&'static str>,
     diff: ResourceDiff,
+    /// True if it was plainly off, and is enabled or started.
+    turns_on: bool,
 }
 
 impl ServiceSteps {
@@ -263,8 +297,9 @@ impl ServiceSteps {
         }
     }
 
-    fn add(&mut self, verb: &'static str, word: &'static str, attribute: &str, before: &str, after: &str) {
+    fn add(&mut self, verb: ServiceStep, word: &'static str, attribute: &str, before: &str, after: &str) {
         self.verbs.push(verb);
+        self.turns_on |= (before, after) == ("no", "yes") && verb != ServiceStep::Mask;
         self.words.push(word);
         let diff = std::mem::take(&mut self.diff);
         self.diff = diff.attribute(attribute, Some(before.to_owned()), Some(after.to_owned()));
@@ -276,12 +311,14 @@ impl ServiceResource {
         let mut steps = ServiceSteps::default();
         let yes_no = |yes: bool| if yes { "yes" } else { "no" };
         if self.masked == Some(false) && found.is_masked() {
-            steps.add("unmask", "unmask", "masked", "yes", "no");
+            steps.add(ServiceStep::Unmask, "unmask", "masked", "yes", "no");
         }
         match self.enabled {
-            Some(true) if !found.is_enabled() => steps.add("enable", "enable", "enabled", found.enabled_word(), "yes"),
+            Some(true) if !found.is_enabled() => {
+                steps.add(ServiceStep::Enable, "enable", "enabled", found.enabled_word(), "yes")
+            }
             Some(false) if found.can_be_disabled() => {
-                steps.add("disable", "disable", "enabled", found.enabled_word(), "no");
+                steps.add(ServiceStep::Disable, "disable", "enabled", found.enabled_word(), "no");
             }
             _ => {}
         }
@@ -292,22 +329,28 @@ impl ServiceResource {
             }
             Some(true) if found.is_up() && found.restarts.is_some() => {
                 let count = found.restarts.as_deref().unwrap_or_default();
-                steps.add("restart", "restart", "running", &format!("ended again and again, {count} times"), "yes");
+                steps.add(
+                    ServiceStep::Restart,
+                    "restart",
+                    "running",
+                    &format!("ended again and again, {count} times"),
+                    "yes",
+                );
             }
             Some(false) if found.is_up() || found.active == "activating" => {
-                steps.add("stop", "stop", "running", running, "no");
+                steps.add(ServiceStep::Stop, "stop", "running", running, "no");
             }
             _ => {}
         }
         if self.masked == Some(true) && !found.is_masked() {
-            steps.add("mask", "mask", "masked", "no", "yes");
+            steps.add(ServiceStep::Mask, "mask", "masked", "no", "yes");
         }
         steps
     }
 
     /// A package may have started it with the package's own files, before those of this plan existed.
-    fn start_verb(&self) -> &'static str {
-        if self.triggers.is_empty() { "start" } else { "start-anew" }
+    fn start_verb(&self) -> ServiceStep {
+        if self.triggers.is_empty() { ServiceStep::Start } else { ServiceStep::StartAnew }
     }
 
     /// The unit does not exist. That is no problem if it should neither run nor be enabled, or if this plan may install
@@ -329,8 +372,10 @@ impl ServiceResource {
         let judged = (self.masked != Some(true)).then(|| format!("known only after {after}"));
         let words = steps.title();
         Ok(vec![ResourceChange {
-            guards_access: self.is_access_unit(),
+            guards_access: is_access_unit(&self.unit),
             judged_then: judged,
+            // A package starts its services by itself.
+            creates: steps.turns_on && effects.declared_paths.contains(&unit::find_unit_path(&self.unit)),
             ..self.change(&steps.verbs, OperationVerb::Create, &words, steps.diff)
         }])
     }
@@ -359,32 +404,28 @@ impl ServiceResource {
         })
     }
 
-    fn change(&self, verbs: &[&str], verb: OperationVerb, words: &str, diff: ResourceDiff) -> ResourceChange {
+    fn change(&self, verbs: &[ServiceStep], verb: OperationVerb, words: &str, diff: ResourceDiff) -> ResourceChange {
         ResourceChange {
             verb,
             title: format!("{words} {}", self.name()),
             diff,
-            action: OperationAction::script(format!(
-                "service_change {} {}\n",
-                suil_base::core::shell::quote(&self.unit),
-                verbs.join(" ")
-            )),
-            service: verbs.iter().any(|verb| LOADING_VERBS.contains(verb)).then(|| ServiceGuard {
+            action: ActionCode::Service { unit: self.unit.clone(), steps: verbs.to_vec() }.into(),
+            service: verbs.iter().any(|verb| verb.loads_files()).then(|| ServiceGuard {
                 unit: self.unit.clone(),
                 checks: self.check.iter().cloned().collect(),
                 reacts_to: self.proven_resources(),
                 is_new: verb == OperationVerb::Create,
-                is_reload: verbs.iter().all(|verb| verb.ends_with("reload")),
+                is_reload: verbs.iter().all(|verb| matches!(verb, ServiceStep::Reload | ServiceStep::TryReload)),
             }),
             ..ResourceChange::default()
         }
     }
 
     /// The ids of the resources that a start proves: those that trigger the service, and always its own unit file.
-    fn proven_resources(&self) -> Vec<String> {
-        let mut ids: Vec<String> = self.triggers.iter().map(|trigger| trigger.on.0.clone()).collect();
+    fn proven_resources(&self) -> Vec<ResourceId> {
+        let mut ids: Vec<ResourceId> = self.triggers.iter().map(|trigger| trigger.on.clone()).collect();
         for unit in std::iter::once(self.unit.clone()).chain(self.template()) {
-            let id = format!("unit {unit}");
+            let id = ResourceId::new(unit::KIND.name, &unit);
             if !ids.contains(&id) {
                 ids.push(id);
             }
@@ -401,11 +442,6 @@ impl ServiceResource {
     /// The paths of the unit file and the drop-ins that administrators write.
     fn unit_files(&self) -> [String; 2] {
         [format!("/etc/systemd/system/{}", self.unit), format!("/etc/systemd/system/{}.d", self.unit)]
-    }
-
-    fn is_access_unit(&self) -> bool {
-        let name = self.unit.rsplit_once('.').map_or(self.unit.as_str(), |(name, _)| name);
-        file_access::UNITS.contains(&name)
     }
 
     fn problem(&self, what: &str) -> Problem {
@@ -432,7 +468,7 @@ fn read_mtime(facts: &Facts, path: &str) -> Option<FactTimestamp> {
 
 /// The file whose age shows whether a trigger is still pending.
 fn find_watched_file(id: &ResourceId) -> Option<String> {
-    let paths = list_resource_paths(&id.0);
+    let paths = id.footprint().paths;
     // Which files of a repository or a container the node has is not known here.
     <[String; 1]>::try_from(paths).ok().map(|[path]| path)
 }

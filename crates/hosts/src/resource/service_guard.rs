@@ -1,6 +1,8 @@
 //! The service that an operation starts, restarts or reloads, with the resources that trigger it. If the service fails,
 //! this run's changes of those resources are undone.
 
+use super::ResourceId;
+
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ServiceGuard {
     /// The name with its suffix.
@@ -9,7 +11,7 @@ pub struct ServiceGuard {
     /// knows one.
     pub checks: Vec<String>,
     /// The ids of the resources that trigger it.
-    pub reacts_to: Vec<String>,
+    pub reacts_to: Vec<ResourceId>,
     /// True if the unit did not exist before the run.
     pub is_new: bool,
     /// True if the process continues and only reads its files again.
@@ -19,10 +21,10 @@ pub struct ServiceGuard {
 impl ServiceGuard {
     /// Adds the values of another declaration of the same service.
     pub fn add(&mut self, other: ServiceGuard) {
-        let join = |own: &mut Vec<String>, more: Vec<String>| {
-            let more: Vec<String> = more.into_iter().filter(|text| !own.contains(text)).collect();
+        fn join<T: PartialEq>(own: &mut Vec<T>, more: Vec<T>) {
+            let more: Vec<T> = more.into_iter().filter(|item| !own.contains(item)).collect();
             own.extend(more);
-        };
+        }
         join(&mut self.checks, other.checks);
         join(&mut self.reacts_to, other.reacts_to);
     }

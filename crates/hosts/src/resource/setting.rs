@@ -11,6 +11,11 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["key", "value", "section", "separator", "comment", "ensure", "validate", "create"],
     build,
     join: None,
+    footprint: Footprint::of_part,
+    rollback: FileRollback::File,
+    // Others write the rest of the file.
+    removal: None,
+    mount_order: MountOrder::ByPath,
 };
 
 /// The last line that sets the key is changed. Without such a line, a commented default is replaced, or else the setting

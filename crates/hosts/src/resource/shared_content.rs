@@ -5,7 +5,7 @@
 
 use super::managed_list::{ManagedList, ManagedListUpdate};
 use super::path::{self, ContentDetail};
-use super::{FactAnswer, FactRequest, Facts, PathClaim, Resource, ResourceId, removal};
+use super::{FactAnswer, FactRequest, Facts, PathClaim, Resource, ResourceId};
 use std::sync::Arc;
 
 const ENTRY: &str = "content";
@@ -28,7 +28,7 @@ fn is_shared(resource: &dyn Resource) -> bool {
 /// The entries of the list, each with its digest and its path.
 fn list_entries(list: &ManagedList) -> impl Iterator<Item = (&ResourceId, &str, &str)> {
     list.iter().filter_map(|(id, _)| {
-        let (sha256, path) = id.0.strip_prefix(ENTRY)?.strip_prefix(' ')?.split_once(' ')?;
+        let (sha256, path) = id.name().split_once(' ').filter(|_| id.kind() == ENTRY)?;
         Some((id, sha256, path))
     })
 }
@@ -58,7 +58,7 @@ pub fn update_contents(
             update.remove((*id).clone());
         }
     }
-    for file in resources.iter().filter(|one| is_shared(one.as_ref()) && removal::is_wanted(one.as_ref())) {
+    for file in resources.iter().filter(|one| is_shared(one.as_ref()) && one.is_wanted()) {
         let path = file.name();
         let writers = resources.iter().filter(|one| one.claim().is_some_and(|(own, _)| own == path));
         let mut content = SharedContent::new(path, writers.map(|one| one.as_ref()).collect(), facts);

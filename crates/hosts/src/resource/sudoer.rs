@@ -10,6 +10,10 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["rule", "content", "source", "template", "ensure"],
     build,
     join: None,
+    footprint: |name| Footprint::of_path(&format!("/etc/sudoers.d/{name}")),
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Login(user::is_login_user))),
+    mount_order: MountOrder::ByPath,
 };
 
 /// A file with rules. sudo uses the last rule that matches, so a rule for a group in a later file, such as `%sudo

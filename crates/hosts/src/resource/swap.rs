@@ -50,6 +50,10 @@ pub fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem
 impl Resource for SwapResource {
     common_methods!("mount");
 
+    fn uses_path(&self, folder: &str) -> bool {
+        mount_source::names_path(&self.line, folder)
+    }
+
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

@@ -6,10 +6,17 @@ use super::mount_source::{USE_STABLE_NAME, is_unstable_name};
 use super::volume::{format_size, parse_size};
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "swap", attributes: &["ensure", "size", "options"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "swap",
+    attributes: &["ensure", "size", "options"],
+    build,
+    join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Swap, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct SwapAreaResource {
@@ -74,7 +81,7 @@ impl Resource for SwapAreaResource {
                     verb: OperationVerb::Remove,
                     title: format!("remove the swap file {}", self.name()),
                     diff: ResourceDiff::default().attribute("size", found.map(format_size), None),
-                    action: OperationAction::script(format!("swap_remove {}\n", shell::quote(self.name()))),
+                    action: OperationAction::call("swap_remove", [self.name()]),
                     ..ResourceChange::default()
                 });
             }
@@ -97,7 +104,7 @@ impl Resource for SwapAreaResource {
             verb: if is_swap { OperationVerb::Change } else { OperationVerb::Create },
             title: format!("{what} {}", self.name()),
             diff: ResourceDiff::default().attribute("size", found.map(format_size), self.size.map(format_size)),
-            action: OperationAction::script(format!("swap_make {}\n", shell::join([self.name(), &size]))),
+            action: OperationAction::call("swap_make", [self.name(), &size]),
             ..ResourceChange::default()
         }];
         // A new area is not in use yet.

@@ -9,8 +9,20 @@ use super::*;
 use crate::common_methods;
 use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "sysctl", attributes: &["value", "ensure", "file", "now"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "sysctl",
+    attributes: &["value", "ensure", "file", "now"],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        creation: Creation::Stated,
+        build: build_removal,
+        ..RemovalRule::by_ensure(RemovalTurn::Kernel, RemovalGuard::Never)
+    }),
+    mount_order: MountOrder::ByPath,
+};
 
 /// The default file for keys.
 pub const FILE: &str = "/etc/sysctl.d/90-suil.conf";
@@ -54,8 +66,23 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }))
 }
 
+/// Separates a key from its file in an entry of the node's list, if the file is not the usual one.
+const IN_FILE: &str = " in ";
+
+fn build_removal(id: &ResourceId) -> BuiltResource {
+    let (key, file) = id.name().split_once(IN_FILE).unwrap_or((id.name(), FILE));
+    build_absent(KIND.name, key, [("file", file)])
+}
+
 impl Resource for SysctlResource {
     common_methods!("sysctl");
+
+    fn list_entry(&self) -> ResourceId {
+        match self.file == FILE {
+            true => self.id(),
+            false => ResourceId::new(KIND.name, &format!("{}{IN_FILE}{}", self.name(), self.file)),
+        }
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
@@ -82,6 +109,7 @@ impl Resource for SysctlResource {
             let now = fields.text("value").map(|value| normalize_value(&value));
             return Ok(self.remove(saved, own_last, now).into_iter().collect());
         };
+        let creates = saved.is_none();
         let mut diff = ResourceDiff::default();
         let mut script = String::new();
         let there = fields.text("state").as_deref() == Some("present");
@@ -128,6 +156,7 @@ impl Resource for SysctlResource {
         let guards = file_access::is_access_sysctl(&key);
         let undo = fields.text("value").filter(|_| guards && self.now);
         Ok(vec![ResourceChange {
+            creates,
             guards_access: guards,
             undo: undo.map(|old| {
                 format!("sysctl_now {} {}", shell::quote(&self.proc_path()), shell::quote(&normalize_value(&old)))

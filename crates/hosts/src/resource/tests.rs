@@ -38,7 +38,7 @@ fn a_sudo_rule_is_checked_by_sudo_before_it_is_put_there() {
     let want = "staged=$1\ntrap 'rm -f -- \"$staged\"' EXIT\ntrap 'exit 1' HUP INT TERM\n(\nset +eu\n\
                 visudo -c -q -f \"$1\"\n) >&2 || fail '/etc/sudoers.d/deploy is left as it was: \
                 `visudo -c -q -f %s` refused the new content'\nput_file \"$1\" /etc/sudoers.d/deploy root root 0440\n";
-    assert_eq!(change.action.script, want);
+    assert_eq!(change.action.to_script(), want);
     let [upload] = change.action.uploads.as_slice() else { panic!("one upload") };
     assert_eq!(upload.content, FileContent::Bytes(Arc::from(b"deploy ALL=(ALL:ALL) NOPASSWD: ALL\n".as_slice())));
 }
@@ -162,7 +162,7 @@ fn a_later_module_sees_what_an_earlier_one_leaves() {
         }
     );
     let expected = format!("unchanged /etc/hosts {}\n", suil_base::core::digest::sha256(b"zero\none\n"));
-    assert!(second[0].change.action.script.contains(&expected));
+    assert!(second[0].change.action.to_script().contains(&expected));
 }
 
 #[test]
@@ -215,7 +215,7 @@ fn a_line_of_a_file_that_a_package_brings_is_set_on_the_node() {
     let mut effects = PlannedEffects::default();
     effects.brought.insert(Effect::Package("x".to_owned()));
     let changes = line.compare(&facts(std::slice::from_ref(&line), &["/etc"]), &effects, false).expect("planned");
-    assert!(changes[0].action.script.contains("with_line \"$entry_at\" 'a 1' '^a ' '' end >&9"));
+    assert!(changes[0].action.to_script().contains("with_line \"$entry_at\" 'a 1' '^a ' '' end >&9"));
     assert!(changes[0].judged_then.is_some());
 }
 
@@ -236,7 +236,7 @@ fn a_command_that_waits_for_another_runs_only_then() {
     assert_eq!(command.triggers(), [ResourceTrigger { on: ResourceId::new("file", "/f"), action: TriggerAction::Run }]);
     let change = command.fire(TriggerAction::Run, &facts, &[]).expect("a change");
     let guard = "if (\nset +eu\ntest -e /done\n) >/dev/null 2>&1; then exit 0; fi\n(\nset +u\nx\n)\n";
-    assert_eq!(change.action.script, guard);
+    assert_eq!(change.action.to_script(), guard);
 }
 
 proptest::proptest! {

@@ -22,6 +22,10 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    footprint: find_footprint,
+    rollback: FileRollback::File,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Timers, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
 };
 
 #[derive(Debug)]
@@ -31,6 +35,12 @@ struct TimerResource {
     parts: Vec<Arc<dyn Resource>>,
     /// The default is root.
     user: Option<String>,
+}
+
+fn find_footprint(name: &str) -> Footprint {
+    let units = vec![format!("{name}.service"), format!("{name}.timer")];
+    let paths = units.iter().map(|unit| unit::find_unit_path(unit)).collect();
+    Footprint { paths, units, reach: Reach::Unit(service::add_suffix(name)) }
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -143,6 +153,10 @@ fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String
 impl Resource for TimerResource {
     common_methods!("timer");
 
+    fn is_wanted(&self) -> bool {
+        self.parts.iter().any(|part| part.is_wanted())
+    }
+
     fn requests(&self) -> Vec<FactRequest> {
         let account = self.user.as_deref().filter(|user| *user != "root").map(request_account);
         self.parts.iter().flat_map(|part| part.requests()).chain(account).collect()
@@ -186,7 +200,7 @@ impl Resource for TimerResource {
         }
         // The timer depends on the units that its own operations write.
         for service in all.iter_mut().filter_map(|change| change.service.as_mut()) {
-            service.reacts_to.push(self.id().to_string());
+            service.reacts_to.push(self.id());
         }
         Ok(all)
     }

@@ -3,9 +3,18 @@
 use super::fact_simulation::simulate_answer;
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind = ResourceKind { name: "timezone", attributes: &[], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "timezone",
+    attributes: &[],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    // Each node has such a setting.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
 
 #[derive(Debug)]
 struct TimezoneResource {
@@ -61,7 +70,7 @@ impl Resource for TimezoneResource {
         Ok(vec![ResourceChange {
             title: format!("set the time zone to {}", self.name()),
             diff,
-            action: OperationAction::script(format!("timezone_set {}\n", shell::quote(self.name()))),
+            action: OperationAction::call("timezone_set", [self.name()]),
             judged_then,
             ..ResourceChange::default()
         }])

@@ -5,8 +5,19 @@ use super::*;
 use crate::{common_methods, file_content_methods};
 use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "unit", attributes: &["content", "source", "template", "ensure", "mode"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "unit",
+    attributes: &["content", "source", "template", "ensure", "mode"],
+    build,
+    join: None,
+    footprint: |name| Footprint::of_path(&find_unit_path(name)),
+    rollback: FileRollback::File,
+    removal: Some(RemovalRule::by_ensure(
+        RemovalTurn::Units,
+        RemovalGuard::Login(|name, _| service::is_access_unit(name)),
+    )),
+    mount_order: MountOrder::ByPath,
+};
 
 const FOLDER: &str = "/etc/systemd/system";
 const QUADLET_FOLDER: &str = "/etc/containers/systemd";
@@ -107,7 +118,7 @@ pub fn stage_on_node(mut action: OperationAction) -> OperationAction {
     {
         let staged = shell::quote(&format!("{target}.suil-new"));
         let folder = shell::quote(path::parent_folder(&target));
-        action.script = format!("mkdir -p -- {folder}\ncp -- \"$1\" {staged}\nset -- {staged}\n{}", action.script);
+        action.surround(&format!("mkdir -p -- {folder}\ncp -- \"$1\" {staged}\nset -- {staged}\n"), "");
     }
     action
 }
@@ -154,10 +165,10 @@ impl Resource for UnitResource {
                 // The unit itself stays.
             } else if !self.present && service::is_template(&self.unit) {
                 let (unit, instances) = (shell::quote(&self.unit), shell::quote(&self.unit.replacen("@.", "@*.", 1)));
-                action.script = format!(
-                    "systemctl disable -- {unit} 2>/dev/null || :\nsystemctl stop -- {instances} 2>/dev/null || :\n{}",
-                    action.script
+                let stop = format!(
+                    "systemctl disable -- {unit} 2>/dev/null || :\nsystemctl stop -- {instances} 2>/dev/null || :\n"
                 );
+                action.surround(&stop, "");
             } else if !self.present {
                 let unit = shell::quote(&self.unit);
                 if found.is_up() {
@@ -167,9 +178,9 @@ impl Resource for UnitResource {
                 }
                 // systemd refuses to disable a generated unit, and does not stop it then.
                 let verb = if self.is_quadlet { "stop" } else { "disable --now" };
-                action.script = format!("systemctl {verb} -- {unit} 2>/dev/null || :\n{}", action.script);
+                action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
             }
-            action.script.push_str("systemctl daemon-reload\n");
+            action.surround("", "systemctl daemon-reload\n");
             change.action = action;
             // Without the path: it would make a later operation reload systemd, which this one already does.
             change.brings.clear();

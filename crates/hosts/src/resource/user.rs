@@ -1,6 +1,7 @@
 //! `user`: a local account, its groups and its password hash.
 
 use super::account_limits::AccountLimits;
+use super::authorized_key::find_key_user;
 use super::fact_simulation::simulate_answer;
 use super::group::{check_account_name, must_be_local, read_account_id};
 use super::managed_list::{MEMBERSHIP, ManagedList};
@@ -8,7 +9,7 @@ use super::path::{self, ContentDetail, PathState, PathType};
 use super::user_login::{HomeStep, HomeWish, ShellState, check_login_shell};
 use super::*;
 use crate::common_methods;
-use suil_base::core::{digest, shell};
+use suil_base::core::digest;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "user",
@@ -33,6 +34,10 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    footprint: |_| Footprint::without_paths(Reach::Accounts),
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Users, RemovalGuard::Login(is_login_user))),
+    mount_order: MountOrder::Owner,
 };
 
 #[derive(Clone)]
@@ -127,8 +132,32 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }))
 }
 
+pub fn to_user_id(name: &str) -> ResourceId {
+    ResourceId::new(KIND.name, name)
+}
+
+/// True for the name of a user that suil logs in as, or becomes.
+pub fn is_login_user(name: &str, ssh_user: &str) -> bool {
+    name == ssh_user || name == "root"
+}
+
 impl Resource for UserResource {
     common_methods!("user");
+
+    fn accounts(&self) -> Vec<ResourceId> {
+        let groups = self.group.iter().chain(self.groups.iter().flatten()).filter(|_| self.present);
+        groups.map(|name| ResourceId::new(group::KIND.name, name)).collect()
+    }
+
+    fn part_requests(&self) -> Vec<FactRequest> {
+        self.present.then(|| key_removal::request_keys(self.name())).into_iter().collect()
+    }
+
+    fn list_parts(&self, facts: &Facts) -> Vec<ResourceId> {
+        let keys = key_removal::list_keys(facts, self.name()).into_iter();
+        let keys = keys.map(|(name, _)| ResourceId::new(authorized_key::KIND.name, &name));
+        keys.chain(self.list_foreign_groups(facts).iter().map(|group| self.to_membership(group))).collect()
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         let condition = self.not_groups_if.as_ref().map(|path| path::request_path(path, ContentDetail::Nothing));
@@ -280,12 +309,12 @@ impl UserResource {
         let mut changes = Vec::new();
         if !there || !account.attributes.is_empty() || force {
             must_be_local(self, fields)?;
-            let mut change = self.change_account(account, there, &read_groups(fields));
-            self.add_login_words(&mut change, there, home, &shell);
-            if locked {
-                change.action.script = format!("{} unlock=yes\n", change.action.script.trim_end());
-            }
-            changes.push(change);
+            let (mut words, judged_then) = self.list_login_words(&account, there, home, &shell);
+            words.extend(locked.then(|| "unlock=yes".to_owned()));
+            changes.push(ResourceChange {
+                judged_then,
+                ..self.change_account(account, there, &read_groups(fields), words)
+            });
         }
         if let Some(hash) = self.password.as_ref().filter(|_| password || force) {
             must_be_local(self, fields)?;
@@ -309,24 +338,24 @@ impl UserResource {
         })
     }
 
-    /// Adds the arguments of `user_set` besides the changed attributes.
-    fn add_login_words(&self, change: &mut ResourceChange, there: bool, home: Option<HomeStep>, shell: &ShellState) {
-        let attributes = &change.diff.attributes;
+    /// The arguments of `user_set` besides the changed attributes, and what is known only when it runs.
+    fn list_login_words(
+        &self,
+        diff: &ResourceDiff,
+        there: bool,
+        home: Option<HomeStep>,
+        shell: &ShellState,
+    ) -> (Vec<String>, Option<String>) {
+        let attributes = &diff.attributes;
         let is_given = |name: &str| !there || attributes.is_empty() || attributes.iter().any(|a| a.name == name);
-        let mut words = String::new();
-        if there && self.home.is_some() && is_given("home") {
-            words.push_str(if self.create_home { "" } else { " keep_home=yes" });
-        } else if home == Some(HomeStep::Made) {
-            words.push_str(" make_home=yes");
-        }
-        match (shell, &self.shell) {
-            (ShellState::Awaited, Some(path)) if is_given("shell") => {
-                change.judged_then = Some(format!("{path} must come with an earlier operation"));
-            }
-            (ShellState::Later, _) if is_given("shell") => words.push_str(" late_shell=yes"),
-            _ => {}
-        }
-        change.action.script = format!("{}{words}\n", change.action.script.trim_end());
+        let home = match there && self.home.is_some() && is_given("home") {
+            true => (!self.create_home).then_some("keep_home=yes"),
+            false => (home == Some(HomeStep::Made)).then_some("make_home=yes"),
+        };
+        let late = (matches!(shell, ShellState::Later) && is_given("shell")).then_some("late_shell=yes");
+        let awaited = self.shell.as_ref().filter(|_| matches!(shell, ShellState::Awaited) && is_given("shell"));
+        let words = home.into_iter().chain(late).map(str::to_owned).collect();
+        (words, awaited.map(|path| format!("{path} must come with an earlier operation")))
     }
 
     /// The same resource with the groups to remove the user from: also those to which suil had added the user, and
@@ -344,13 +373,27 @@ impl UserResource {
         };
         if let Some(wanted) = &self.groups {
             let found = facts.known_fields(&self.request()).map(read_groups).unwrap_or_default();
-            let made =
-                |group: &String| list.is_made(&ResourceId::new(MEMBERSHIP, &format!("{}: {group}", self.name())));
+            let made = |group: &String| list.is_made(&self.to_membership(group));
             let left = found.into_iter().filter(|group| !wanted.contains(group) && !not_groups.contains(group));
             let left: Vec<String> = left.filter(made).collect();
             not_groups.extend(left);
         }
         Ok(UserResource { not_groups, not_groups_if: None, ..self.clone() })
+    }
+
+    fn to_membership(&self, group: &str) -> ResourceId {
+        ResourceId::new(MEMBERSHIP, &format!("{}: {group}", self.name()))
+    }
+
+    /// The groups of a local user that are not in the data and that the plan does not remove.
+    fn list_foreign_groups(&self, facts: &Facts) -> Vec<String> {
+        let fields = facts.known_fields(&self.request()).ok();
+        let fields = fields.filter(|fields| fields.text("source").as_deref() == Some("files"));
+        let (Some(wanted), Some(fields)) = (&self.groups, fields) else { return Vec::new() };
+        let left = self.with_left_groups(facts).unwrap_or_else(|_| self.clone());
+        let primary = self.group.clone().or_else(|| fields.text("group"));
+        let after = left.groups_after(&read_groups(fields)).into_iter();
+        after.filter(|group| !wanted.contains(group) && Some(group) != primary.as_ref()).collect()
     }
 
     /// The groups after the change, of a user who is in the groups `found`.
@@ -438,7 +481,7 @@ impl UserResource {
         }
     }
 
-    fn change_account(&self, diff: ResourceDiff, there: bool, found: &[String]) -> ResourceChange {
+    fn change_account(&self, diff: ResourceDiff, there: bool, found: &[String], more: Vec<String>) -> ResourceChange {
         let yes = |yes: bool| yes.then(|| "yes".to_owned());
         // The account tools remove a user from a group by setting the list of the user's other groups.
         let leaves = there && found.iter().any(|name| self.not_groups.contains(name));
@@ -465,18 +508,24 @@ impl UserResource {
         }
         let words: Vec<String> =
             words.into_iter().filter_map(|(key, value)| value.map(|value| format!("{key}={value}"))).collect();
-        let script = shell::join(["user_set", self.name()].into_iter().chain(words.iter().map(String::as_str)));
+        let action = OperationAction::call("user_set", [self.name().to_owned()].into_iter().chain(words).chain(more));
         let mut brings = vec![Effect::User(self.name().to_owned())];
         if !there {
             brings.extend(self.group.is_none().then(|| Effect::Group(self.name().to_owned())));
             let home = self.home.clone().unwrap_or_else(|| format!("/home/{}", self.name()));
             brings.extend(self.create_home.then_some(Effect::Path(home)));
         }
+        let after = if differs("groups") { self.groups_after(found) } else { found.to_vec() };
+        let list_lacking = |all: &[String], others: &[String]| {
+            all.iter().filter(|group| !others.contains(group)).map(|group| self.to_membership(group)).collect()
+        };
         ResourceChange {
+            made_parts: list_lacking(&after, found),
+            removed_parts: list_lacking(found, &after),
             verb: if there { OperationVerb::Change } else { OperationVerb::Create },
             title: format!("{} user {}", if there { "change" } else { "create" }, self.name()),
             diff,
-            action: OperationAction::script(format!("{script}\n")),
+            action,
             brings,
             ..ResourceChange::default()
         }
@@ -492,11 +541,8 @@ impl UserResource {
             verb: OperationVerb::Change,
             title: format!("set the password of {}", self.name()),
             diff: ResourceDiff::default().attribute("password", there.then(|| "another one".to_owned()), Some(after)),
-            action: OperationAction {
-                script: "user_password \"$1\"\n".to_owned(),
-                uploads: vec![FileUpload { content: FileContent::Bytes(line.into_bytes().into()), beside: None }],
-                layer: None,
-            },
+            action: OperationAction::script("user_password \"$1\"\n")
+                .with_upload(FileContent::Bytes(line.into_bytes().into()), None),
             ..ResourceChange::default()
         }
     }
@@ -508,11 +554,16 @@ impl UserResource {
         if self.remove_home {
             diff = diff.attribute("home", fields.text("home"), None);
         }
+        let list = ManagedList::read(facts).ok().flatten().unwrap_or_default();
+        let is_own = |id: &&ResourceId| {
+            [authorized_key::KIND.name, MEMBERSHIP].contains(&id.kind()) && find_key_user(id.name()) == self.name()
+        };
         Ok(ResourceChange {
+            removed_parts: list.iter().map(|(id, _)| id).filter(is_own).cloned().collect(),
             verb: OperationVerb::Remove,
             title: format!("remove user {}", self.name()),
             diff,
-            action: OperationAction::script(format!("user_remove {} {home}\n", self.name())),
+            action: OperationAction::call("user_remove", [self.name(), home]),
             guards_access: facts.ssh_user == self.common.name,
             ..ResourceChange::default()
         })

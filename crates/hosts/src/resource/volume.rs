@@ -4,10 +4,18 @@ use super::fact_simulation::simulate_answer;
 use super::filesystem::{full_device_problem, read_device_content, request_device};
 use super::*;
 use crate::common_methods;
-use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "volume", attributes: &["group", "size", "grow", "devices"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "volume",
+    attributes: &["group", "size", "grow", "devices"],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    // Programs keep data in it.
+    removal: None,
+    mount_order: MountOrder::Device,
+};
 
 #[derive(Debug)]
 struct VolumeResource {
@@ -142,11 +150,11 @@ impl Resource for VolumeResource {
             0 => (OperationVerb::Create, "create the volume", "volume_make"),
             _ => (OperationVerb::Change, "grow the volume", "volume_grow"),
         };
-        let option = match self.size {
-            VolumeSize::Bytes(bytes) => format!("-L {bytes}b"),
-            VolumeSize::Percent(percent) => format!("-l {percent}%VG"),
-            VolumeSize::Rest if found > 0 => "-l +100%FREE".to_owned(),
-            VolumeSize::Rest => "-l 100%FREE".to_owned(),
+        let (flag, amount) = match self.size {
+            VolumeSize::Bytes(bytes) => ("-L", format!("{bytes}b")),
+            VolumeSize::Percent(percent) => ("-l", format!("{percent}%VG")),
+            VolumeSize::Rest if found > 0 => ("-l", "+100%FREE".to_owned()),
+            VolumeSize::Rest => ("-l", "100%FREE".to_owned()),
         };
         let before = (found > 0).then(|| format_size(found));
         let after = if is_known {
@@ -158,7 +166,7 @@ impl Resource for VolumeResource {
             verb,
             title: format!("{title} {}", self.name()),
             diff: ResourceDiff::default().attribute("size", before, Some(after.trim_matches('"').to_owned())),
-            action: OperationAction::script(format!("{function} {} {option}\n", shell::quote(self.name()))),
+            action: OperationAction::call(function, [self.name(), flag, &amount]),
             brings: vec![Effect::Path(device), Effect::Path(format!("/dev/{}", self.group))],
             ..ResourceChange::default()
         });
@@ -202,7 +210,7 @@ impl VolumeResource {
         Ok(ResourceChange {
             verb: OperationVerb::Create,
             title: format!("create the volume group {} on {}", self.group, self.devices.join(", ")),
-            action: OperationAction::script(format!("volume_group {}\n", shell::join(words))),
+            action: OperationAction::call("volume_group", words),
             ..ResourceChange::default()
         })
     }

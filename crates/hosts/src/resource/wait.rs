@@ -2,11 +2,21 @@
 
 use super::*;
 use crate::common_methods;
+use std::time::Duration;
 use suil_base::core::duration::format_duration;
 use suil_base::core::shell;
 
-pub const KIND: ResourceKind =
-    ResourceKind { name: "wait", attributes: &["port", "path", "url", "run", "status", "timeout"], build, join: None };
+pub const KIND: ResourceKind = ResourceKind {
+    name: "wait",
+    attributes: &["port", "path", "url", "run", "status", "timeout"],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    // It leaves nothing that suil knows.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -103,11 +113,7 @@ impl Resource for WaitResource {
             verb: OperationVerb::Run,
             title: format!("wait for {}", self.name()),
             diff: diff.attribute("timeout", None, Some(format_duration(self.timeout))),
-            action: OperationAction::script(format!(
-                "wait_for {} {}\n",
-                self.timeout.as_secs(),
-                shell::quote(&self.test)
-            )),
+            action: OperationAction::call("wait_for", [&self.timeout.as_secs().to_string(), &self.test]),
             attempts: OperationAttempts { timeout: Some(self.timeout + GRACE), ..OperationAttempts::default() },
             ..ResourceChange::default()
         })

@@ -1,7 +1,6 @@
 //! Files that a node writes together: an operation for each would cost it ten programs and a round trip.
 
-use super::file::build_put_script;
-use super::{FileContent, FileUpload, OperationAction, OperationVerb};
+use super::{ActionCode, FileContent, FileUpload, OperationAction, OperationVerb};
 use suil_base::core::{digest, shell};
 
 /// Longer texts are sent as an upload.
@@ -31,8 +30,7 @@ impl<'a> WrittenFile<'a> {
         let [FileUpload { content: FileContent::Bytes(bytes), beside: Some(path) }] = action.uploads.as_slice() else {
             return None;
         };
-        let start = build_put_script(path, "", None, None);
-        let access = action.script.strip_prefix(start.trim_end_matches('\n'))?.strip_suffix('\n')?;
+        let ActionCode::WriteFile { access, .. } = &action.code else { return None };
         let (folder, name) = path.rsplit_once('/')?;
         let text = std::str::from_utf8(bytes).ok().filter(|text| text.len() <= LONGEST && !text.contains('\0'))?;
         let is_plain = !access.contains('\n') && !name.starts_with('-') && shell::quote(name) == name;
@@ -63,10 +61,8 @@ pub fn build_writing_script(files: &[WrittenFile<'_>], staging: &str) -> String 
 #[cfg(test)]
 pub fn build_test_action(path: &str, text: &str) -> OperationAction {
     let content = FileContent::Bytes(std::sync::Arc::from(text.as_bytes()));
-    OperationAction {
-        uploads: vec![FileUpload { content, beside: Some(path.to_owned()) }],
-        ..OperationAction::script(build_put_script(path, "root root 0644", None, None))
-    }
+    let code = ActionCode::WriteFile { path: path.to_owned(), access: "root root 0644".to_owned() };
+    OperationAction::from(code).with_upload(content, Some(path))
 }
 
 #[cfg(test)]
@@ -75,7 +71,9 @@ mod tests {
 
     fn action(path: &str, text: &str, after: &str) -> OperationAction {
         let mut action = build_test_action(path, text);
-        action.script.push_str(after);
+        if !after.is_empty() {
+            action.surround("", after);
+        }
         action
     }
 
@@ -91,7 +89,7 @@ mod tests {
         let root = action("/x", "", "");
         assert_eq!(read(&root).map(|file| file.folder), Some("/"));
         let mut checked = plain.clone();
-        checked.script = build_put_script("/srv/a b/x.conf", "root root 0644", Some("check %s"), None);
+        checked.surround("check\n", "");
         let others = [
             action("/srv/x", "a", "systemctl daemon-reload\n"),
             action("/srv/-x", "a", ""),

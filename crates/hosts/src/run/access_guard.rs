@@ -8,7 +8,7 @@ use super::observer::HostRunEvent;
 use super::plan_nodes::PlannedNode;
 use super::unapplied_changes::UnappliedChanges;
 use crate::node::{AccessBackup, NodeFailure, NodeFailureReason, RollbackStatus, ScriptOutput};
-use crate::plan::{NodePlan, Operation, list_resource_paths};
+use crate::plan::{NodePlan, Operation, Reach, ResourceId};
 use std::time::Duration;
 use suil_base::core::{Problem, clock};
 
@@ -22,17 +22,15 @@ pub struct AccessLost {
 /// Saves the state that the operation could change. If the session ends before the access was proven, the node restores
 /// it by itself, since a lost connection cannot request that.
 pub async fn back_up_access(planned_node: &mut PlannedNode, operation: &Operation) -> Result<(), NodeFailure> {
-    let user = planned_node.session.user().to_owned();
-    planned_node.session.back_up_access(&build_access_backup(operation, &user)).await?;
+    planned_node.session.back_up_access(&build_access_backup(operation)).await?;
     next_boot::record_login(planned_node).await
 }
 
 /// True for an operation that runs programs of the node. They may change the firewall or the routes without any sign in
 /// the plan: a unit `rules.service`, or a command that calls a script.
 pub fn may_change_network(operation: &Operation) -> bool {
-    let runs = |id: &String| ["service ", "timer ", "command "].iter().any(|kind| id.starts_with(kind));
-    let runs_program = operation.service.is_some() || operation.resources.is_empty();
-    !operation.action.changes_packages() && (runs_program || operation.resources.iter().any(runs))
+    let runs = |id: &ResourceId| matches!(id.footprint().reach, Reach::Unit(_) | Reach::Program);
+    operation.change.service.is_some() || operation.resources.iter().any(runs)
 }
 
 /// Saves the firewall and the routes before such an operation. The node restores them by itself if the session ends and
@@ -48,28 +46,18 @@ pub async fn watch_network(planned_node: &mut PlannedNode, undo: Option<String>)
 }
 
 /// The state that the operation could change and that affects the access.
-fn build_access_backup(operation: &Operation, user: &str) -> AccessBackup {
-    let beside = operation.action.uploads.iter().filter_map(|upload| upload.beside.clone());
+fn build_access_backup(operation: &Operation) -> AccessBackup {
+    let beside = operation.change.action.uploads.iter().filter_map(|upload| upload.beside.clone());
     let mut backup =
-        AccessBackup { operation: operation.id, script: operation.undo.clone(), ..AccessBackup::default() };
+        AccessBackup { operation: operation.id, script: operation.change.undo.clone(), ..AccessBackup::default() };
     let mut paths: Vec<String> = beside.collect();
-    for resource in &operation.resources {
-        let (kind, name) = resource.split_once(' ').unwrap_or((resource.as_str(), ""));
-        match kind {
-            "file" | "directory" | "link" | "download" => paths.push(name.to_owned()),
-            "line" | "block" | "setting" | "replace" | "sudoer" | "unit" => paths.extend(list_resource_paths(resource)),
-            "user" | "group" => backup.accounts = true,
-            "authorized_key" => {
-                // `authorize USER …`: the resource may have another name.
-                let named = operation.action.script.split_whitespace().nth(1).unwrap_or(user);
-                backup.keys_of = Some(named.to_owned());
-            }
-            "service" | "timer" => {
-                let unit = if name.contains('.') { name.to_owned() } else { format!("{name}.service") };
-                (backup.net, backup.unit) = (true, Some(unit));
-            }
-            // A package, a command or an operation of `deploy()` may change anything.
-            _ => (backup.net, backup.accounts) = (true, true),
+    for footprint in operation.resources.iter().map(ResourceId::footprint) {
+        match footprint.reach {
+            Reach::Paths => paths.extend(footprint.paths),
+            Reach::Accounts => backup.accounts = true,
+            Reach::Keys(user) => backup.keys_of = Some(user),
+            Reach::Unit(unit) => (backup.net, backup.unit) = (true, Some(unit)),
+            Reach::Node | Reach::Program => (backup.net, backup.accounts) = (true, true),
         }
     }
     paths.sort();
@@ -91,7 +79,7 @@ pub async fn prove_access(
 ) -> Result<(), AccessLost> {
     let later = node_run.plan.operations.iter().filter(|later| later.id > operation.id);
     // A restart of the machine ends the session, which would undo proven changes.
-    let more = later.take_while(|later| later.restart.is_none()).any(|later| later.guards_access)
+    let more = later.take_while(|later| later.change.restart.is_none()).any(|later| later.change.guards_access)
         || UnappliedChanges::find(node_run.plan, operation.id + 1, &[]).is_some();
     match retry_access_proof(&mut node_run.planned_node, RELOAD).await {
         Ok(()) if more || has_failed => Ok(()),
@@ -120,7 +108,7 @@ pub async fn end_open_guard(node_run: &mut NodeRun<'_>, last: usize) -> Result<(
 }
 
 fn find_last_guarded(plan: &NodePlan, last: usize) -> Option<&Operation> {
-    plan.operations.iter().rfind(|operation| operation.id <= last && operation.guards_access)
+    plan.operations.iter().rfind(|operation| operation.id <= last && operation.change.guards_access)
 }
 
 /// Ends the guard of a run that stops at `operation`. Changes that no daemon has applied are undone: no login has
@@ -245,7 +233,7 @@ fn explain_lost_access(node: &str, operation: &Operation, planned: usize, failur
         NodeFailureReason::Local => "would shut suil out",
         _ => "shut suil out",
     };
-    let what = format!("node `{node}`: operation {} of {planned}, `{}`, {shut}", operation.id, operation.title);
+    let what = format!("node `{node}`: operation {} of {planned}, `{}`, {shut}", operation.id, operation.change.title);
     let problem = Problem::new(what).note(failure.problem.what.clone()).help(match shut {
         "breaks sudo" => format!("fix the rule, then run `suil apply --node {node}`"),
         _ => format!("change what locks suil out, then run `suil apply --node {node}`"),
@@ -258,8 +246,10 @@ fn explain_lost_access(node: &str, operation: &Operation, planned: usize, failur
 
 /// The problem of a node that does not answer any more. Nothing shows whether the operation or a power cut is the reason.
 fn explain_silent_node(node: &str, operation: &Operation, planned: usize, last_try: String) -> Problem {
-    let what =
-        format!("node `{node}` has not answered since operation {} of {planned}, `{}`", operation.id, operation.title);
+    let what = format!(
+        "node `{node}` has not answered since operation {} of {planned}, `{}`",
+        operation.id, operation.change.title
+    );
     let problem = Problem::new(what)
         .note(last_try)
         .note("it is down, or the operation shut suil out and was not undone within three minutes")
@@ -347,35 +337,28 @@ mod tests {
         assert_eq!(tries.map(|reason| is_worth_another_try(reason, &mut refused)), [true, true, true, false]);
         assert!(!is_worth_another_try(NodeFailureReason::Lost, &mut 0));
     }
-    use crate::plan::{OperationAction, OperationVerb};
 
-    fn operation(resource: &str, script: &str) -> Operation {
-        Operation {
-            id: 1,
-            resources: vec![resource.to_owned()],
-            verb: OperationVerb::Run,
-            action: OperationAction::script(script),
-            guards_access: true,
-            ..Operation::default()
-        }
+    fn operation(resource: &str) -> Operation {
+        Operation { id: 1, resources: vec![resource.into()], ..Operation::default() }
     }
 
     #[test]
     fn what_is_kept_is_what_the_resource_could_change() {
-        let keep = |resource, script| build_access_backup(&operation(resource, script), "deploy");
-        assert_eq!(keep("file /etc/ssh/sshd_config", "").paths, ["/etc/ssh/sshd_config"]);
-        assert_eq!(keep("file /etc/ssh/sshd_config.d/a, b", "").paths, ["/etc/ssh/sshd_config.d/a, b"]);
-        assert_eq!(keep("line /etc/sudoers: deploy", "").paths, ["/etc/sudoers"]);
-        assert!(keep("user deploy", "").accounts && !keep("user deploy", "").net);
-        assert_eq!(keep("authorized_key laptop", "authorize deploy AAAA ''\n").keys_of.as_deref(), Some("deploy"));
-        let service = keep("service nftables", "");
+        let keep = |resource| build_access_backup(&operation(resource));
+        assert_eq!(keep("file /etc/ssh/sshd_config").paths, ["/etc/ssh/sshd_config"]);
+        assert_eq!(keep("file /etc/ssh/sshd_config.d/a, b").paths, ["/etc/ssh/sshd_config.d/a, b"]);
+        assert_eq!(keep("line /etc/sudoers: deploy").paths, ["/etc/sudoers"]);
+        assert!(keep("user deploy").accounts && !keep("user deploy").net);
+        assert_eq!(keep("authorized_key deploy: ssh-ed25519 …AAAA").keys_of.as_deref(), Some("deploy"));
+        let service = keep("service nftables");
         assert!(service.net && service.unit.as_deref() == Some("nftables.service"));
-        assert!(keep("command rules", "").net && keep("deploy", "").accounts);
+        assert!(keep("command rules").net && keep("deploy").accounts);
     }
 
     #[test]
     fn a_node_that_stays_silent_may_have_lost_its_power() {
-        let start = Operation { title: "start shop".to_owned(), ..operation("service shop", "") };
+        let mut start = operation("service shop");
+        start.change.title = "start shop".to_owned();
         let problem = explain_silent_node("web-1", &start, 3, "no route".to_owned());
         assert_eq!(problem.what, "node `web-1` has not answered since operation 1 of 3, `start shop`");
         let notes: Vec<&str> = problem.notes.iter().map(|note| note.text.as_str()).collect();
@@ -384,13 +367,13 @@ mod tests {
 
     #[test]
     fn programs_of_the_node_may_change_its_network_and_files_do_not() {
-        for (resource, script, may) in [
-            ("service rules", "service_change rules.service start\n", true),
-            ("command load the rules", "/opt/rules\n", true),
-            ("file /etc/rules", "put_file\n", false),
-            ("package docker", "package_install docker\n", false),
+        for (resource, may) in [
+            ("service rules", true),
+            ("command load the rules", true),
+            ("file /etc/rules", false),
+            ("package docker", false),
         ] {
-            assert_eq!(may_change_network(&operation(resource, script)), may, "{resource}");
+            assert_eq!(may_change_network(&operation(resource)), may, "{resource}");
         }
     }
 }

@@ -17,7 +17,9 @@ use super::restart_machine::restart_machine;
 use super::service_rollback::{self, ServiceRollback};
 use super::write_files::WrittenFiles;
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{CommandGuard, LEFT_AS_IT_WAS, NodePlan, Operation, ServiceReports, trigger_list::TriggerListUpdate};
+use crate::plan::{
+    ActionCode, CommandGuard, LEFT_AS_IT_WAS, NodePlan, Operation, ServiceReports, trigger_list::TriggerListUpdate,
+};
 use std::borrow::Cow;
 use std::time::Duration;
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
@@ -219,7 +221,7 @@ impl NodeRun<'_> {
         operation: &Operation,
         triggers: &[TriggerListUpdate; 2],
     ) -> Result<OperationSuccess, OperationFailure> {
-        if operation.restart.is_some() {
+        if operation.change.restart.is_some() {
             access_guard::end_open_guard(self, operation.id).await.map_err(to_operation_failure)?;
         }
         let (runner, planned) = (self.runner, self.plan.operations.len());
@@ -277,7 +279,7 @@ impl NodeRun<'_> {
                     // The node was reached, so its connection settings are right.
                     problem.place = operation.place.or(problem.place);
                 }
-                if reason == NodeFailureReason::Limit && operation.attempts.timeout.is_some() {
+                if reason == NodeFailureReason::Limit && operation.change.attempts.timeout.is_some() {
                     *problem = problem.help("set a longer `timeout` for this command");
                 }
                 report(Some(&problem.what), "");
@@ -291,7 +293,7 @@ impl NodeRun<'_> {
             None => {
                 let problem = Problem::new(format!(
                     "node `{node}`: stopped in the middle of operation {} of {planned}, `{}`",
-                    operation.id, operation.title
+                    operation.id, operation.change.title
                 ))
                 .kind(ProblemKind::Interrupted);
                 report(Some(&problem.what), "");
@@ -309,13 +311,13 @@ impl NodeRun<'_> {
         triggers: &[TriggerListUpdate; 2],
     ) -> OperationEnd {
         let unguarded = |result| OperationEnd { result, shut: None, rollback: None };
-        if let Some(layer) = &operation.action.layer {
+        if let Some(layer) = &operation.change.action.layer {
             return unguarded(layer_runner::apply_layer(self, layer, triggers).await);
         }
-        if let Some(restart) = &operation.restart {
+        if let Some(restart) = &operation.change.restart {
             return unguarded(restart_machine(self, operation, restart, triggers).await);
         }
-        if operation.guards_access
+        if operation.change.guards_access
             && let Err(failure) = access_guard::back_up_access(&mut self.planned_node, operation).await
         {
             let cut = failure.reason == NodeFailureReason::Lost && self.planned_node.session.is_rollback_armed();
@@ -326,7 +328,7 @@ impl NodeRun<'_> {
             return OperationEnd { result: Err(failure), shut, rollback: None };
         }
         let was_armed = self.planned_node.session.is_rollback_armed();
-        let watches = !operation.guards_access
+        let watches = !operation.change.guards_access
             && self.planned_node.session.is_remote()
             && access_guard::may_change_network(operation);
         if watches
@@ -344,7 +346,7 @@ impl NodeRun<'_> {
         };
         let mut result = self.run_script(operation, triggers, &guard).await;
         let is_skipped = result.as_ref().is_ok_and(|outcome| is_no_longer_needed(operation, outcome));
-        if is_skipped && operation.guards_access {
+        if is_skipped && operation.change.guards_access {
             result = self.planned_node.session.discard_last_backup().await.and(result);
         }
         let has_failed = !is_skipped && !result.as_ref().is_ok_and(|outcome| outcome.status == 0);
@@ -352,12 +354,14 @@ impl NodeRun<'_> {
         let shut = match &result {
             Err(failure)
                 if failure.reason == NodeFailureReason::Lost
-                    && (was_armed || operation.guards_access || (watches && operation.service.is_some())) =>
+                    && (was_armed
+                        || operation.change.guards_access
+                        || (watches && operation.change.service.is_some())) =>
             {
                 Some(access_guard::recover_lost_access(self, operation, failure).await)
             }
             Err(failure) if matches!(failure.reason, NodeFailureReason::Lost | NodeFailureReason::Locked) => None,
-            _ if operation.guards_access => access_guard::prove_access(self, operation, has_failed).await.err(),
+            _ if operation.change.guards_access => access_guard::prove_access(self, operation, has_failed).await.err(),
             _ if watches && self.planned_node.session.is_rollback_armed() => {
                 match self.planned_node.session.is_network_same(!was_armed).await {
                     Ok(true) => None,
@@ -379,9 +383,9 @@ impl NodeRun<'_> {
         around: &[String; 2],
     ) -> Result<ScriptOutput, NodeFailure> {
         let mut between = triggers.each_ref().map(TriggerListUpdate::script);
-        let mut action = Cow::Borrowed(&operation.action);
-        if let Some(guard) = &operation.guard {
-            action.to_mut().script.clone_from(&guard.run);
+        let mut action = Cow::Borrowed(&operation.change.action);
+        if let Some(guard) = &operation.change.guard {
+            action.to_mut().code = ActionCode::Script(guard.run.clone());
         }
         let mask = self.runner.context.vault.mask();
         let managed = managed_updates::build_update(&self.planned_node, operation, mask);
@@ -389,15 +393,15 @@ impl NodeRun<'_> {
         between[0].push_str(&around[0]);
         between[1].insert_str(0, &around[1]);
         between.iter_mut().zip(&managed).for_each(|(text, more)| text.push_str(more));
-        let limit = operation.attempts.timeout.unwrap_or(self.runner.options.operation_limit);
+        let limit = operation.change.attempts.timeout.unwrap_or(self.runner.options.operation_limit);
         // They come first: a command that is no longer needed triggers nothing.
-        let mut questions = operation.guard.as_ref().map_or("", |guard| guard.questions.as_str());
+        let mut questions = operation.change.guard.as_ref().map_or("", |guard| guard.questions.as_str());
         let mut attempt = 1;
         loop {
             let before = format!("{questions}{}", between[0]);
             let texts = [before.as_str(), between[1].as_str()];
-            let ended = self.planned_node.session.perform_between(&operation.title, texts, &action, limit).await;
-            let is_last = attempt > operation.attempts.retries || self.runner.cancellation.is_requested();
+            let ended = self.planned_node.session.perform_between(&operation.change.title, texts, &action, limit).await;
+            let is_last = attempt > operation.change.attempts.retries || self.runner.cancellation.is_requested();
             if is_last || !can_try_again(operation, &ended) {
                 return ended;
             }
@@ -405,8 +409,8 @@ impl NodeRun<'_> {
             if !ended.is_ok_and(|outcome| outcome.stderr.contains(CommandGuard::NOT_RUN)) {
                 questions = "";
             }
-            self.report_phase(&format!("trying again after attempt {attempt}: {}", operation.title));
-            self.wait_on_node(operation.attempts.delay).await?;
+            self.report_phase(&format!("trying again after attempt {attempt}: {}", operation.change.title));
+            self.wait_on_node(operation.change.attempts.delay).await?;
             attempt += 1;
         }
     }
@@ -482,7 +486,7 @@ fn can_try_again(operation: &Operation, ended: &Result<ScriptOutput, NodeFailure
 
 /// True if a guard of the command reported that there is nothing to do.
 fn is_no_longer_needed(operation: &Operation, outcome: &ScriptOutput) -> bool {
-    operation.guard.is_some() && CommandGuard::read_refusal(outcome.status, &outcome.stdout).is_some()
+    operation.change.guard.is_some() && CommandGuard::read_refusal(outcome.status, &outcome.stdout).is_some()
 }
 
 /// How an operation succeeded.
@@ -501,7 +505,7 @@ enum OperationFailure {
 
 /// Adds that a package tool is still running.
 fn add_left_work(problem: Problem, operation: &Operation) -> Problem {
-    match operation.action.changes_packages() {
+    match operation.change.action.changes_packages() {
         true => problem.note("the node finishes it; the next run waits for it and reports how it ended"),
         false => problem,
     }

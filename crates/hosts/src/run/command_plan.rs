@@ -9,8 +9,8 @@ use super::plan_nodes::{PlannedNode, PlannedRun};
 use crate::catalogue::NodeEntry;
 use crate::node::{NodeFailure, NodeSession, NodeTarget, UserScript};
 use crate::plan::{
-    CollectedFacts, CommandGuard, DesiredState, Facts, Leftovers, MachineRestart, NodePlan, Operation, OperationAction,
-    OperationVerb, Rollout,
+    ActionCode, CollectedFacts, CommandGuard, DesiredState, Facts, Leftovers, MachineRestart, NodePlan, Operation,
+    OperationAction, OperationVerb, ResourceChange, Rollout,
 };
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -35,33 +35,31 @@ pub struct ConnectedNode {
 
 /// How long a machine may take until it can be used again.
 const RESTART_LIMIT: Duration = Duration::from_secs(600);
-const UPDATE_SCRIPT: &str = "package_updates\n\
-    if reboot_why; then printf 'a restart is required: %s\\n' \"$reboot_reason\"; fi\n";
 
 impl CommandSteps {
     /// The operations belong to no module, and the name of their resource is only a kind.
     fn to_operations(&self) -> Vec<Operation> {
-        let step = |kind: &str, title: &str, script: String| Operation {
-            resources: vec![kind.to_owned()],
-            verb: OperationVerb::Run,
-            title: title.to_owned(),
-            action: OperationAction::script(script),
+        let step = |kind: &str, title: &str, change: ResourceChange| Operation {
+            resources: vec![kind.into()],
+            change: ResourceChange { verb: OperationVerb::Run, title: title.to_owned(), ..change },
             ..Operation::default()
         };
-        let script = self.script.iter().map(|(title, script)| step("script", title, script.to_operation_script()));
-        let updates = self.updates.then(|| Operation {
-            // An update of sshd or of its libraries can end all logins.
-            guards_access: true,
-            ..step("updates", "install all updates", UPDATE_SCRIPT.to_owned())
-        });
-        let reboot = self.reboot.then(|| Operation {
+        let run = |action| ResourceChange { action, ..ResourceChange::default() };
+        let script = self.script.iter();
+        let script = script
+            .map(|(title, script)| step("script", title, run(OperationAction::script(script.to_operation_script()))));
+        // An update of sshd or of its libraries can end all logins.
+        let updates = ResourceChange { guards_access: true, ..run(ActionCode::PackageUpdates.into()) };
+        let updates = self.updates.then(|| step("updates", "install all updates", updates));
+        let reboot = ResourceChange {
             restart: Some(MachineRestart { timeout: RESTART_LIMIT, test: None }),
             guard: Some(CommandGuard {
                 questions: "reboot_why || no_longer_needed 'no restart is required'\n".to_owned(),
                 run: "restart_machine\n".to_owned(),
             }),
-            ..step("reboot", "restart the machine if its system requires that", "restart_machine\n".to_owned())
-        });
+            ..run(OperationAction::script("restart_machine\n"))
+        };
+        let reboot = self.reboot.then(|| step("reboot", "restart the machine if its system requires that", reboot));
         let steps = script.chain(updates).chain(reboot).enumerate();
         steps.map(|(n, operation)| Operation { id: n + 1, ..operation }).collect()
     }
@@ -148,9 +146,9 @@ mod tests {
         let steps = CommandSteps { updates: true, reboot: true, ..CommandSteps::default() };
         let operations = steps.to_operations();
         let brief: Vec<(usize, String, bool)> =
-            operations.iter().map(|one| (one.id, one.resource(), one.guard.is_some())).collect();
+            operations.iter().map(|one| (one.id, one.resource(), one.change.guard.is_some())).collect();
         assert_eq!(brief, [(1, "updates".to_owned(), false), (2, "reboot".to_owned(), true)]);
-        assert!(operations[0].action.changes_packages(), "a lost connection does not end it");
-        assert!(operations[1].restart.is_some());
+        assert!(operations[0].change.action.changes_packages(), "a lost connection does not end it");
+        assert!(operations[1].change.restart.is_some());
     }
 }

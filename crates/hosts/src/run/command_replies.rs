@@ -25,10 +25,11 @@ impl HostRunObserver for CommandReplies {
         match event {
             HostRunEvent::Printed { node, operation, output } => {
                 let own = &mut nodes.entry((*node).to_owned()).or_default().output;
-                match operation.resource().as_str() {
-                    "reboot" if output.status == 0 => own.stdout.push_str("restarted the machine\n"),
+                let restarts = operation.change.restart.is_some();
+                match output.status {
+                    0 if restarts => own.stdout.push_str("restarted the machine\n"),
                     // The problem of the node contains the output.
-                    "reboot" | "updates" if output.status != 0 => {}
+                    status if status != 0 && (restarts || operation.change.action.changes_packages()) => {}
                     _ => *own = (*output).clone(),
                 }
             }

@@ -14,7 +14,7 @@ pub(super) fn explain_failed_operation(
 ) -> Problem {
     let NodeRun { runner, plan, planned_node } = node_run;
     let (node, planned) = (&planned_node.node, plan.operations.len());
-    let what = format!("node `{node}`: operation {} of {planned}, `{}`, failed", operation.id, operation.title);
+    let what = format!("node `{node}`: operation {} of {planned}, `{}`, failed", operation.id, operation.change.title);
     let mut problem = Problem::new(what);
     let said = if outcome.stderr.trim().is_empty() { &outcome.stdout } else { &outcome.stderr };
     if let Some(place) = find_data_place(planned_node, operation, said).or(operation.place) {
@@ -28,8 +28,8 @@ pub(super) fn explain_failed_operation(
     if lines.is_empty() {
         problem = problem.note(format!("it ended with status {} and printed nothing", outcome.status));
     }
-    if operation.attempts.retries > 0 {
-        problem = problem.note(format!("suil tried it up to {} times", operation.attempts.retries + 1));
+    if operation.change.attempts.retries > 0 {
+        problem = problem.note(format!("suil tried it up to {} times", operation.change.attempts.retries + 1));
     }
     problem.help(format!("fix this, then {}", runner.options.explain_next_run(Some(node))))
 }
@@ -39,8 +39,7 @@ pub(super) fn explain_failed_operation(
 fn find_data_place(planned_node: &PlannedNode, operation: &Operation, said: &str) -> Option<Place> {
     operation.place.filter(|place| place.to_string().starts_with("stock:"))?;
     let module = planned_node.desired.parts.iter().find(|module| module.name == operation.module)?;
-    let names = operation.resources.iter().filter_map(|id| id.split_once(' '));
-    let names = names.map(|(_, name)| name.split(": ").next().unwrap_or(name));
+    let names = operation.resources.iter().map(|id| id.name().split(": ").next().unwrap_or_default());
     module.config.find_value(names.max_by_key(|name| said.rfind(name))?)
 }
 

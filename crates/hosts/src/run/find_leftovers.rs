@@ -31,26 +31,24 @@ pub(super) async fn find_leftovers(
     };
     let parts_only = !options.modules.is_empty();
     let declared = DeclaredResources::new(desired.resources());
-    let declared =
-        match parts_only && list.iter().any(|(id, _)| id.0.starts_with("authorized_key ") && !declared.contains(id)) {
-            false => declared,
-            // Another module of the node may declare the resource. If one fails, it is not known whether there are
-            // leftovers.
-            true => match DesiredState::evaluate(
-                entry,
-                &context.modules,
-                &context.vault,
-                &desired.ssh_user,
-                &ModuleFilter::new(),
-            ) {
-                Ok(whole) => DeclaredResources::new(whole.resources()),
-                Err(_) => return Ok(warning),
-            },
-        };
-    let users: Vec<_> = desired.resources().filter(|one| one.kind() == "user" && removal::is_wanted(&***one)).collect();
-    let users = users.into_iter().cloned().collect();
-    let mut leftovers =
-        Leftovers::find(&list, declared, users, &|user| find_user_module(desired, user), parts_only, &desired.ssh_user);
+    let is_part = |id| removal::build_removal(id).is_some_and(|removal| removal.resource.part_of().is_some());
+    let declared = match parts_only && list.iter().any(|(id, _)| !declared.contains(id) && is_part(id)) {
+        false => declared,
+        // Another module of the node may declare the resource. If one fails, it is not known whether there are
+        // leftovers.
+        true => match DesiredState::evaluate(
+            entry,
+            &context.modules,
+            &context.vault,
+            &desired.ssh_user,
+            &ModuleFilter::new(),
+        ) {
+            Ok(whole) => DeclaredResources::new(whole.resources()),
+            Err(_) => return Ok(warning),
+        },
+    };
+    let modules = desired.parts.iter().flat_map(|part| part.resources.iter().map(|one| (part.name.as_str(), one)));
+    let mut leftovers = Leftovers::find(&list, declared, &modules.collect::<Vec<_>>(), parts_only, &desired.ssh_user);
     leftovers.prune = options.prune;
     let requests = leftovers.requests();
     if !requests.is_empty() {
@@ -79,16 +77,4 @@ fn warn_of_broken_lines(node: &str, list: &ManagedList) -> Option<Problem> {
     let help =
         format!("remove that line from {LIST_FILE} on the node; suil then treats its resource as not created by suil");
     Some(Problem::warning(what).note(note).help(help))
-}
-
-/// The module of this run that declares a user, or else a key of that user.
-fn find_user_module(desired: &DesiredState, user: &str) -> Option<String> {
-    let owns = |kind: &str, name: &str| match kind {
-        "user" => name == user,
-        "authorized_key" => name.split_once(": ").is_some_and(|(owner, _)| owner == user),
-        _ => false,
-    };
-    let module =
-        desired.parts.iter().find(|part| part.resources.iter().any(|resource| owns(resource.kind(), resource.name())));
-    module.map(|module| module.name.clone())
 }

@@ -22,7 +22,7 @@ pub(super) async fn add_full_file_system(
         return problem;
     }
     // A path in the message is one that the tool was writing to. suil's uploads are beside the path of the resource.
-    let resources = operation.resources.iter().filter_map(|id| id.split_once(' ').map(|(_, name)| name));
+    let resources = operation.resources.iter().map(|id| id.name());
     let paths = lines.iter().flat_map(|line| find_paths(line)).chain(resources.filter(|name| name.starts_with('/')));
     let Some(path) = paths.map(str::to_owned).next() else { return problem };
     let script = format!(

@@ -131,7 +131,7 @@ async fn read_module_layers(
 
 /// The nodes on which a plan applies layers.
 pub fn find_nodes_with_layers(plan: &Plan) -> Vec<String> {
-    let works = |node: &&NodePlan| node.operations.iter().any(|operation| operation.action.layer.is_some());
+    let works = |node: &&NodePlan| node.operations.iter().any(|operation| operation.change.action.layer.is_some());
     plan.nodes.iter().filter(works).map(|node| node.node.clone()).collect()
 }
 

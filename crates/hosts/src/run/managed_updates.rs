@@ -4,13 +4,8 @@ use super::apply_node::NodeRun;
 use super::lock;
 use super::plan_nodes::PlannedNode;
 use crate::node::NodeFailureReason;
-use crate::plan::{
-    CONFIGURATION_ONLY, Operation, OperationVerb,
-    managed_list::{MEMBERSHIP, ManagedList, ManagedListUpdate},
-    removal, shared_content,
-};
-use crate::plan::{Resource, ResourceId};
-use std::collections::BTreeSet;
+use crate::plan::managed_list::{ManagedList, ManagedListUpdate};
+use crate::plan::{Operation, OperationVerb, Resource, ResourceId, removal, shared_content};
 use std::sync::Arc;
 use suil_base::core::{Mask, Problems};
 
@@ -20,102 +15,47 @@ pub(super) fn build_update(planned_node: &PlannedNode, operation: &Operation, ma
     let mut update = if operation.id == 1 { build_missing_entries(planned_node, mask) } else { Default::default() };
     let leftovers = planned_node.desired.leftovers.removals();
     for id in &operation.resources {
-        // Without a copy of each id: a plan may have thousands of operations.
-        let (kind, name) = id.split_once(' ').unwrap_or((id, ""));
         let mut resources = planned_node.desired.resources().chain(leftovers.iter());
-        let resource = resources.find(|resource| resource.name() == name && resource.kind() == kind);
-        if let Some(resource) = resource.filter(|resource| mask.apply(&resource.id().0) == resource.id().0) {
-            add_resource(&mut update, planned_node, operation, resource);
+        // Without a copy of each id: a plan may have thousands of operations.
+        let resource = resources.find(|resource| resource.name() == id.name() && resource.kind() == id.kind());
+        if let Some(resource) = resource.filter(|_| is_public(id, mask)) {
+            add_resource(&mut update, operation, &**resource);
         }
     }
     update
 }
 
-fn add_resource(
-    update: &mut ManagedListUpdate,
-    planned_node: &PlannedNode,
-    operation: &Operation,
-    resource: &Arc<dyn Resource>,
-) {
-    let Some(id) = removal::find_managed_id(&**resource) else { return };
-    if !removal::is_wanted(&**resource) {
-        if operation.verb != OperationVerb::Run {
+fn is_public(id: &ResourceId, mask: &Mask) -> bool {
+    mask.apply(id.as_str()) == id.as_str()
+}
+
+fn add_resource(update: &mut ManagedListUpdate, operation: &Operation, resource: &dyn Resource) {
+    let Some(id) = removal::find_managed_id(resource) else { return };
+    let change = &operation.change;
+    change.made_parts.iter().for_each(|part| update.add_made(part.clone(), None));
+    change.removed_parts.iter().for_each(|part| update.remove(part.clone()));
+    if !resource.is_wanted() {
+        if change.verb != OperationVerb::Run {
             update.remove(id);
-        }
-        if resource.kind() == "user" {
-            remove_parts(update, planned_node, resource.name());
         }
         return;
     }
-    if resource.kind() == "user" {
-        add_memberships(update, operation, resource.name());
-    }
-    if operation.verb == OperationVerb::Create && shared_content::is_open_download(&**resource) {
+    if change.verb == OperationVerb::Create && shared_content::is_open_download(resource) {
         update.add_content(resource.name());
     }
-    match is_made(planned_node, operation, &**resource) {
+    match operation.created.contains(&resource.id()) {
         true => update.add_made(id, resource.claim().map(|(path, _)| path)),
         false => update.add_found(id),
     }
-}
-
-/// True if the resource did not exist when the plan was made.
-fn is_made(planned_node: &PlannedNode, operation: &Operation, resource: &dyn Resource) -> bool {
-    let turned_on = |name: &str| {
-        let mut attributes = operation.diff.attributes.iter();
-        attributes.any(|attribute| attribute.name == name && matches!(attribute.before.as_deref(), None | Some("no")))
-    };
-    match resource.kind() {
-        // One transaction can handle several packages.
-        "package" => {
-            let mut attributes = operation.diff.attributes.iter();
-            let was_removed = |before: &Option<String>| before.as_deref().is_none_or(|text| text == CONFIGURATION_ONLY);
-            attributes.any(|attribute| attribute.name == resource.name() && was_removed(&attribute.before))
-        }
-        "sysctl" => turned_on("saved"),
-        "kernel_module" => turned_on("saved"),
-        // A package starts its services by itself.
-        "service" => {
-            let own_unit = |other: &Arc<dyn Resource>| {
-                other.kind() == "unit"
-                    && other.name().strip_suffix(".service").unwrap_or(other.name()) == resource.name()
-            };
-            (turned_on("running") || turned_on("enabled"))
-                && (operation.judged_then.is_none() || planned_node.desired.resources().any(own_unit))
-        }
-        _ => operation.verb == OperationVerb::Create,
-    }
-}
-
-/// Adds the groups that the operation adds a user to, and removes those that it removes the user from.
-fn add_memberships(update: &mut ManagedListUpdate, operation: &Operation, user: &str) {
-    let groups = operation.diff.attributes.iter().find(|attribute| attribute.name == "groups");
-    let Some(groups) = groups else { return };
-    let split = |text: &Option<String>| -> BTreeSet<String> {
-        let names = text.iter().flat_map(|text| text.split(", "));
-        names.filter(|name| !name.is_empty()).map(str::to_owned).collect()
-    };
-    let (before, after) = (split(&groups.before), split(&groups.after));
-    let entry = |group: &String| ResourceId::new(MEMBERSHIP, &format!("{user}: {group}"));
-    after.difference(&before).for_each(|group| update.add_made(entry(group), None));
-    before.difference(&after).for_each(|group| update.remove(entry(group)));
-}
-
-/// Removes the keys and groups of a removed user.
-fn remove_parts(update: &mut ManagedListUpdate, planned_node: &PlannedNode, user: &str) {
-    let Ok(Some(list)) = ManagedList::read(&planned_node.facts) else { return };
-    let starts = [format!("authorized_key {user}: "), format!("{MEMBERSHIP} {user}: ")];
-    let parts = list.iter().filter(|(id, _)| starts.iter().any(|start| id.0.starts_with(start)));
-    parts.for_each(|(id, _)| update.remove(id.clone()));
 }
 
 /// Entries for resources in the data that the list lacks, and the removal of entries that are no longer needed.
 fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask) -> ManagedListUpdate {
     let mut update = build_content_entries(planned_node, mask);
     let Ok(Some(list)) = ManagedList::read(&planned_node.facts) else { return update };
-    let wanted = planned_node.desired.resources().filter(|resource| removal::is_wanted(&***resource));
+    let wanted = planned_node.desired.resources().filter(|resource| resource.is_wanted());
     let ids = wanted.filter_map(|resource| removal::find_managed_id(&**resource));
-    ids.filter(|id| !list.contains(id) && mask.apply(&id.0) == id.0).for_each(|id| update.add_found(id));
+    ids.filter(|id| !list.contains(id) && is_public(id, mask)).for_each(|id| update.add_found(id));
     planned_node.desired.leftovers.list_settled(&planned_node.facts).into_iter().for_each(|id| update.remove(id));
     update
 }

@@ -2,7 +2,7 @@
 
 use super::plan_nodes::PlannedNode;
 use crate::node::{NodeFailure, NodeFailureReason};
-use crate::plan::{NodePlan, Operation};
+use crate::plan::{ActionCode, NodePlan, Operation, ServiceStep};
 use std::time::Duration;
 use suil_base::core::{Problem, Problems, shell};
 
@@ -61,7 +61,8 @@ pub(super) async fn warn_of_untested_firewalls(planned_node: &mut PlannedNode, p
 }
 
 fn find_firewall_enabled_without_start(operation: &Operation) -> Option<&str> {
-    let unit = operation.resources.first()?.strip_prefix("service ")?.trim_end_matches(".service");
-    let has = |verbs: &[&str]| operation.action.script.split_whitespace().any(|word| verbs.contains(&word));
-    (FIREWALLS.contains(&unit) && has(&["enable"]) && !has(&["start", "start-anew", "restart"])).then_some(unit)
+    let action = &operation.change.action;
+    let ActionCode::Service { unit, .. } = &action.code else { return None };
+    let is_untested = action.has_service_step(&[ServiceStep::Enable]) && !action.has_service_step(ServiceStep::STARTS);
+    unit.strip_suffix(".service").filter(|name| is_untested && FIREWALLS.contains(name))
 }

@@ -9,7 +9,7 @@ use super::plan_nodes::PlannedNode;
 use super::unselected_listener;
 use crate::node::NodeFailureReason;
 use crate::plan::{
-    Facts, NodePlan, Operation,
+    Facts, NodePlan, Operation, ResourceId,
     trigger_list::{self, TriggerListUpdate, TriggersByModule},
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -43,7 +43,7 @@ pub(super) struct PendingTriggers {
     /// The triggers that the last operation added, as module and resource.
     added: Vec<(String, String)>,
     /// The resources that this run has changed.
-    changed: BTreeSet<String>,
+    changed: BTreeSet<ResourceId>,
 }
 
 impl PendingTriggers {
@@ -90,7 +90,7 @@ impl PendingTriggers {
         let NodeRun { runner, plan, planned_node } = node_run;
         let context = &runner.context;
         let mask = context.vault.mask();
-        let changes: BTreeSet<&str> = operation.resources.iter().map(String::as_str).collect();
+        let changes: BTreeSet<&str> = operation.resources.iter().map(ResourceId::as_str).collect();
         let mut before = TriggerListUpdate::default();
         for told in unselected_listener::record_listener_triggers(context, planned_node, operation)? {
             before.add(&told.module, &told.id, &mask.apply(&told.why));
@@ -99,7 +99,7 @@ impl PendingTriggers {
         self.added.clear();
         for later in plan.operations.iter().filter(|later| later.id > operation.id) {
             if later.triggered_by.iter().any(|id| changes.contains(id.as_str())) {
-                let why = mask.apply(&trigger_list::explain_trigger(&operation.title, &later.title));
+                let why = mask.apply(&trigger_list::explain_trigger(&operation.change.title, &later.change.title));
                 let (debts, id) = (self.debts.entry(later.module.clone()).or_default(), later.resource());
                 let known = debts.get(&id);
                 // A restart includes a reload.
@@ -225,9 +225,9 @@ mod tests {
         Operation {
             id,
             module: "web".to_owned(),
-            resources: vec![resource.to_owned()],
-            verb: OperationVerb::Run,
-            triggered_by: triggered_by.iter().map(|id| (*id).to_owned()).collect(),
+            resources: vec![resource.into()],
+            change: crate::plan::ResourceChange { verb: OperationVerb::Run, ..Default::default() },
+            triggered_by: triggered_by.iter().map(|id| (*id).into()).collect(),
             ..Operation::default()
         }
     }

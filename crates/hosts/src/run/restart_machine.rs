@@ -57,13 +57,13 @@ pub(super) async fn restart_machine(
         return Ok(refuse(format!("suil restarts no further machine, because `{lost}` did not come back")));
     }
     let session = &mut node_run.planned_node.session;
-    let questions = operation.guard.as_ref().map_or("", |guard| guard.questions.as_str());
+    let questions = operation.change.guard.as_ref().map_or("", |guard| guard.questions.as_str());
     let before = format!("{questions}{}boot_mark\n", triggers[0].script());
-    let mark = session.run(&operation.title, &format!("set -eu\n{before}"), QUESTION).await?;
+    let mark = session.run(&operation.change.title, &format!("set -eu\n{before}"), QUESTION).await?;
     if mark.status != 0 {
         return Ok(mark);
     }
-    match session.run(&operation.title, "restart_machine\n", QUESTION).await {
+    match session.run(&operation.change.title, "restart_machine\n", QUESTION).await {
         Ok(output) if output.status != 0 => return Ok(output),
         Err(failure) if failure.reason != NodeFailureReason::Lost => return Err(failure),
         _ => {}
@@ -84,7 +84,7 @@ pub(super) async fn restart_machine(
     let tests = ["has_booted"].into_iter().chain(restart.test.as_deref());
     let tests: String = tests.map(|test| format!("wait_for {left} {}\n", shell::quote(test))).collect();
     let script = format!("set -eu\n{tests}{}", triggers[1].script());
-    node_run.planned_node.session.run(&operation.title, &script, Duration::from_secs(left * 2) + QUESTION).await
+    node_run.planned_node.session.run(&operation.change.title, &script, Duration::from_secs(left * 2) + QUESTION).await
 }
 
 fn refuse(words: String) -> ScriptOutput {

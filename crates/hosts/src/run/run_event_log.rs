@@ -53,13 +53,13 @@ pub(super) fn describe_event(event: &HostRunEvent<'_>) -> PlainValue {
             line.set("event", "starting");
             line.set("node", *node);
             line.set("operation", operation.id);
-            line.set("title", &operation.title);
+            line.set("title", &operation.change.title);
         }
         HostRunEvent::Ended { node, operation, seconds, problem, output } => {
             line.set("event", "ended");
             line.set("node", *node);
             line.set("operation", operation.id);
-            line.set("title", &operation.title);
+            line.set("title", &operation.change.title);
             line.set("seconds", round_to_milliseconds(*seconds));
             line.set("problem", problem.map(PlainValue::from));
             line.set("output", keep_end(output));
@@ -69,7 +69,7 @@ pub(super) fn describe_event(event: &HostRunEvent<'_>) -> PlainValue {
             line.set("event", "ended");
             line.set("node", *node);
             line.set("operation", operation.id);
-            line.set("title", &operation.title);
+            line.set("title", &operation.change.title);
             line.set("seconds", 0.0);
             line.set("problem", PlainValue::Null);
             line.set("output", format!("not performed, no longer needed: {why}"));

@@ -6,7 +6,7 @@ use super::apply_node::NodeRun;
 use super::observer::HostRunEvent;
 use super::plan_nodes::PlannedNode;
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{NodePlan, Operation, ServiceGuard, list_resource_paths};
+use crate::plan::{FileRollback, NodePlan, Operation, ServiceGuard};
 use suil_base::core::{Problem, shell};
 
 /// The result of undoing changes after a service failed.
@@ -74,7 +74,7 @@ pub async fn prepare_rollback(
     operation: &Operation,
     plan: &NodePlan,
 ) -> Result<[String; 2], NodeFailure> {
-    let before = match &operation.service {
+    let before = match &operation.change.service {
         Some(service) => build_check_script(service),
         None => build_backup_script(operation, plan),
     };
@@ -84,7 +84,7 @@ pub async fn prepare_rollback(
     // A process that continues with known files needs no proof.
     let waits =
         |service: &ServiceGuard| !service.is_reload || !find_unproven_changes(operation, service, plan).is_empty();
-    let after = if operation.service.as_ref().is_some_and(waits) { "suil_stays_up\n" } else { "" };
+    let after = if operation.change.service.as_ref().is_some_and(waits) { "suil_stays_up\n" } else { "" };
     Ok([before, after.to_owned()])
 }
 
@@ -111,7 +111,7 @@ fn build_check_script(service: &ServiceGuard) -> String {
 
 fn build_backup_script(operation: &Operation, plan: &NodePlan) -> String {
     let later = plan.operations.iter().filter(|later| later.id > operation.id);
-    if !later.filter_map(|later| later.service.as_ref()).any(|service| reacts_to(service, operation)) {
+    if !later.filter_map(|later| later.change.service.as_ref()).any(|service| reacts_to(service, operation)) {
         return String::new();
     }
     let steps = find_changed_paths(operation).into_iter().enumerate().map(|(index, (path, through))| {
@@ -128,10 +128,12 @@ fn format_backup_name(operation: &Operation, index: usize) -> String {
 
 /// The paths that an operation changes, and for each whether a symlink is followed.
 fn find_changed_paths(operation: &Operation) -> Vec<(String, bool)> {
-    const KINDS: &[&str] = &["file", "link", "line", "block", "setting", "replace", "unit", "timer", "container"];
-    let kinds = operation.resources.iter().filter_map(|id| Some((id, id.split_once(' ')?.0)));
-    let files = kinds.filter(|(_, kind)| KINDS.contains(kind));
-    files.flat_map(|(id, kind)| list_resource_paths(id).into_iter().map(move |path| (path, kind != "link"))).collect()
+    let ids = operation.resources.iter().filter_map(|id| match id.rules()?.rollback {
+        FileRollback::File => Some((id, true)),
+        FileRollback::Link => Some((id, false)),
+        FileRollback::Never => None,
+    });
+    ids.flat_map(|(id, through)| id.footprint().paths.into_iter().map(move |path| (path, through))).collect()
 }
 
 fn reacts_to(service: &ServiceGuard, operation: &Operation) -> bool {
@@ -143,17 +145,17 @@ fn reacts_to(service: &ServiceGuard, operation: &Operation) -> bool {
 fn find_unproven_changes<'a>(operation: &Operation, service: &ServiceGuard, plan: &'a NodePlan) -> Vec<&'a Operation> {
     let earlier = plan.operations.iter().rev().filter(|earlier| earlier.id < operation.id);
     let unproven =
-        earlier.take_while(|earlier| earlier.service.as_ref().is_none_or(|other| other.unit != service.unit));
+        earlier.take_while(|earlier| earlier.change.service.as_ref().is_none_or(|other| other.unit != service.unit));
     unproven
         .filter(|earlier| reacts_to(service, earlier))
-        .filter(|earlier| earlier.service.is_none() && !find_changed_paths(earlier).is_empty())
+        .filter(|earlier| earlier.change.service.is_none() && !find_changed_paths(earlier).is_empty())
         .collect()
 }
 
 /// Returns the script that undoes this run's changes of the files that trigger a service, for a service that cuts
 /// suil's access.
 pub fn build_undo_script(operation: &Operation, plan: &NodePlan) -> Option<String> {
-    let service = operation.service.as_ref()?;
+    let service = operation.change.service.as_ref()?;
     let changes = find_unproven_changes(operation, service, plan);
     Some(build_rollback_script(operation, service, &changes, plan))
 }
@@ -165,7 +167,7 @@ pub async fn take_back_changes(
     result: &Result<ScriptOutput, NodeFailure>,
 ) -> Option<ServiceRollback> {
     let NodeRun { runner, plan, planned_node } = node_run;
-    let service = operation.service.as_ref()?;
+    let service = operation.change.service.as_ref()?;
     let failed = match result {
         Ok(outcome) => outcome.status != 0,
         Err(failure) => failure.reason == NodeFailureReason::Limit,
@@ -212,8 +214,8 @@ fn build_rollback_script(
             other.unit != service.unit
                 && changes.iter().any(|change| change.id < earlier.id && reacts_to(other, change))
         };
-        if earlier.service.as_ref().is_some_and(shares) {
-            script.push_str(&format!("(\nset -eu\n{}) || exit 1\n", earlier.action.script));
+        if earlier.change.service.as_ref().is_some_and(shares) {
+            script.push_str(&format!("(\nset -eu\n{}) || exit 1\n", earlier.change.action.to_script()));
         }
     }
     script
@@ -222,24 +224,19 @@ fn build_rollback_script(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::OperationAction;
+    use crate::plan::{OperationAction, ResourceChange};
 
     fn operation(id: usize, resource: &str, service: Option<&[&str]>) -> Operation {
         let guard = |reacts_to: &[&str]| ServiceGuard {
             unit: format!("{}.service", resource.trim_start_matches("service ")),
             checks: Vec::new(),
-            reacts_to: reacts_to.iter().map(|on| (*on).to_owned()).collect(),
+            reacts_to: reacts_to.iter().map(|on| (*on).into()).collect(),
             is_new: false,
             is_reload: true,
         };
-        Operation {
-            id,
-            resources: vec![resource.to_owned()],
-            verb: crate::plan::OperationVerb::Run,
-            action: OperationAction::script(format!("do {id}\n")),
-            service: service.map(guard),
-            ..Operation::default()
-        }
+        let action = OperationAction::script(format!("do {id}\n"));
+        let change = ResourceChange { action, service: service.map(guard), ..ResourceChange::default() };
+        Operation { id, resources: vec![resource.into()], change, ..Operation::default() }
     }
 
     #[test]
@@ -260,7 +257,7 @@ mod tests {
         let kept: Vec<String> = plan.operations.iter().map(|one| build_backup_script(one, &plan)).collect();
         assert_eq!(kept, ["suil_keep_change 1 /a through\n", "", "suil_keep_change 3 /b through\n", "", "", "", ""]);
         let failed = plan.operations.last().expect("one");
-        let service = failed.service.as_ref().expect("a service");
+        let service = failed.change.service.as_ref().expect("a service");
         let changes = find_unproven_changes(failed, service, &plan);
         assert_eq!(changes.iter().map(|change| change.id).collect::<Vec<_>>(), [3]);
         // The other service is running with the file that is restored.
@@ -271,7 +268,7 @@ mod tests {
     #[test]
     fn a_check_of_the_module_takes_the_place_of_the_default() {
         let script = |checks: &[&str]| {
-            let mut service = operation(1, "service web", Some(&[])).service.expect("a service");
+            let mut service = operation(1, "service web", Some(&[])).change.service.expect("a service");
             service.checks = checks.iter().map(|check| (*check).to_owned()).collect();
             build_check_script(&service)
         };

@@ -13,7 +13,7 @@ pub(super) struct UnappliedChanges {
 impl UnappliedChanges {
     /// Returns them for a run that did not complete the operation `end`. The operations `undone` are undone already.
     pub fn find(plan: &NodePlan, end: usize, undone: &[usize]) -> Option<UnappliedChanges> {
-        let guarded = || plan.operations.iter().filter(|operation| operation.guards_access);
+        let guarded = || plan.operations.iter().filter(|operation| operation.change.guards_access);
         let mut changes = UnappliedChanges { operations: Vec::new(), resources: Vec::new() };
         let mut modules: Vec<&String> = Vec::new();
         for operation in guarded().filter(|operation| operation.id <= end && !undone.contains(&operation.id)) {
@@ -32,6 +32,6 @@ impl UnappliedChanges {
 
 /// True if `reader` puts the change of `writer` in force.
 fn applies(reader: &Operation, writer: &Operation) -> bool {
-    let read_at_start = reader.service.iter().flat_map(|service| &service.reacts_to);
+    let read_at_start = reader.change.service.iter().flat_map(|service| &service.reacts_to);
     reader.triggered_by.iter().chain(read_at_start).any(|id| writer.resources.contains(id))
 }

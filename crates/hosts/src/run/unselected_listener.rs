@@ -4,7 +4,7 @@
 use super::facts_folder::FactsFolder;
 use super::plan_nodes::PlannedNode;
 use super::{HostRunContext, HostRunner};
-use crate::plan::{DesiredState, ModuleFilter, Operation};
+use crate::plan::{DesiredState, ModuleFilter, Operation, ResourceId};
 use std::collections::BTreeSet;
 use suil_base::core::Problem;
 
@@ -12,7 +12,7 @@ use suil_base::core::Problem;
 pub struct UnselectedListener {
     module: String,
     id: String,
-    on: BTreeSet<String>,
+    on: BTreeSet<ResourceId>,
 }
 
 /// The unselected listeners of a node. A module with invalid data or code has none: its problems do not concern this
@@ -31,9 +31,9 @@ pub fn find_unselected_listeners(runner: &HostRunner, planned_node: &PlannedNode
     let mut found = Vec::new();
     for module_state in intents.flat_map(|desired| desired.parts) {
         for resource in &module_state.resources {
-            let on: BTreeSet<String> = resource.triggers().into_iter().map(|trigger| trigger.on.0).collect();
+            let on: BTreeSet<ResourceId> = resource.triggers().into_iter().map(|trigger| trigger.on).collect();
             if !on.is_empty() {
-                found.push(UnselectedListener { module: module_state.name.clone(), id: resource.id().0, on });
+                found.push(UnselectedListener { module: module_state.name.clone(), id: resource.id().to_string(), on });
             }
         }
     }
@@ -61,7 +61,8 @@ pub fn record_listener_triggers(
     let asked = |bystander: &UnselectedListener| operation.resources.iter().any(|id| bystander.on.contains(id));
     let mut told = Vec::new();
     for bystander in bystanders.iter().filter(|bystander| asked(bystander)) {
-        let why = format!("`{}` was performed by a run that left module `{}` out", operation.title, bystander.module);
+        let why =
+            format!("`{}` was performed by a run that left module `{}` out", operation.change.title, bystander.module);
         folder.add_pending_trigger(&bystander.module, &bystander.id, &why, context.vault.mask())?;
         told.push(ListenerTrigger { module: bystander.module.clone(), id: bystander.id.clone(), why });
     }

@@ -3,7 +3,7 @@
 use super::RunMode;
 use super::apply_node::NodeRun;
 use super::plan_nodes::PlannedNode;
-use crate::plan::{Resource, removal};
+use crate::plan::{Resource, to_user_id};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Problem, shell};
@@ -15,7 +15,7 @@ const HELP: &str = "create the user with `accounts.users`: a public key in `ssh_
 /// Warns if the user of the data is neither on the node nor in its plan.
 pub(super) async fn warn_of_missing_user(planned_node: &mut PlannedNode) -> Option<Problem> {
     let user = planned_node.session.usual_user()?.to_owned();
-    let creates = |one: &Arc<dyn Resource>| one.kind() == "user" && one.name() == user && removal::is_wanted(&**one);
+    let creates = |one: &Arc<dyn Resource>| one.id() == to_user_id(&user) && one.is_wanted();
     if planned_node.desired.resources().any(creates) {
         return None;
     }

@@ -5,7 +5,7 @@ use super::managed_updates;
 use super::observer::HostRunEvent;
 use super::pending_triggers::PendingTriggers;
 use crate::plan::written_file::{WrittenFile, build_writing_script};
-use crate::plan::{NodePlan, Operation, OperationAction, OperationAttempts, managed_list};
+use crate::plan::{NodePlan, Operation, OperationAction, OperationAttempts, ResourceId, managed_list};
 use std::collections::BTreeSet;
 use suil_base::core::clock;
 
@@ -97,9 +97,9 @@ fn find_written_files<'a>(
     if rest().take(2).filter_map(read_written_file).count() < 2 {
         return Vec::new();
     }
-    let services = plan.operations.iter().filter_map(|operation| operation.service.as_ref());
-    let mut causes: BTreeSet<&str> = services.flat_map(|service| &service.reacts_to).map(String::as_str).collect();
-    causes.extend(plan.operations.iter().flat_map(|operation| &operation.triggered_by).map(String::as_str));
+    let services = plan.operations.iter().filter_map(|operation| operation.change.service.as_ref());
+    let mut causes: BTreeSet<&str> = services.flat_map(|service| &service.reacts_to).map(ResourceId::as_str).collect();
+    causes.extend(plan.operations.iter().flat_map(|operation| &operation.triggered_by).map(ResourceId::as_str));
     let mut found: Vec<(&Operation, WrittenFile<'_>)> = Vec::new();
     let mut bytes = 0;
     for operation in rest().take(MOST_FILES) {
@@ -120,29 +120,25 @@ fn find_written_files<'a>(
 fn read_written_file(operation: &Operation) -> Option<WrittenFile<'_>> {
     let is_plain = operation.resources.len() == 1
         && operation.triggered_by.is_empty()
-        && !operation.guards_access
-        && operation.undo.is_none()
-        && operation.service.is_none()
-        && operation.guard.is_none()
-        && operation.restart.is_none()
-        && operation.attempts == OperationAttempts::default();
-    WrittenFile::read(operation.verb, &operation.action).filter(|_| is_plain)
+        && !operation.change.guards_access
+        && operation.change.undo.is_none()
+        && operation.change.service.is_none()
+        && operation.change.guard.is_none()
+        && operation.change.restart.is_none()
+        && operation.change.attempts == OperationAttempts::default();
+    WrittenFile::read(operation.change.verb, &operation.change.action).filter(|_| is_plain)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::OperationVerb;
     use crate::plan::written_file::build_test_action;
+    use crate::plan::{OperationVerb, ResourceChange};
 
     fn create(id: usize, path: &str) -> Operation {
-        Operation {
-            id,
-            resources: vec![format!("file {path}")],
-            verb: OperationVerb::Create,
-            action: build_test_action(path, "text\n"),
-            ..Operation::default()
-        }
+        let action = build_test_action(path, "text\n");
+        let change = ResourceChange { verb: OperationVerb::Create, action, ..ResourceChange::default() };
+        Operation { id, resources: vec![ResourceId::new("file", path)], change, ..Operation::default() }
     }
 
     #[test]
@@ -155,10 +151,10 @@ mod tests {
             [found(1), found(2), found(4)]
         };
         assert_eq!(count(&|_| {}), [5, 4, 2]);
-        assert_eq!(count(&|operation| operation.verb = OperationVerb::Change), [5, 4, 2]);
-        assert_eq!(count(&|operation| operation.verb = OperationVerb::Remove), [3, 2, 0]);
-        assert_eq!(count(&|operation| operation.guards_access = true), [3, 2, 0]);
-        assert_eq!(count(&|operation| operation.triggered_by = vec!["file /srv/1".to_owned()]), [0, 2, 0]);
+        assert_eq!(count(&|operation| operation.change.verb = OperationVerb::Change), [5, 4, 2]);
+        assert_eq!(count(&|operation| operation.change.verb = OperationVerb::Remove), [3, 2, 0]);
+        assert_eq!(count(&|operation| operation.change.guards_access = true), [3, 2, 0]);
+        assert_eq!(count(&|operation| operation.triggered_by = vec!["file /srv/1".into()]), [0, 2, 0]);
         assert_eq!(count(&|operation| *operation = create(4, "/other/4")), [3, 2, 1]);
     }
 }

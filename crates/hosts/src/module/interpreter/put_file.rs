@@ -6,9 +6,7 @@ use super::deploy::{QueuedOperation, require_deploy_context};
 use super::resource_value::add_call_place;
 use super::value_conversion::type_name;
 use crate::module::schema::text_formats;
-use crate::resource::{
-    Effect, FileContent, FileUpload, OperationAction, OperationVerb, ResourceChange, ResourceDiff, TextDiff,
-};
+use crate::resource::{Effect, FileContent, OperationAction, OperationVerb, ResourceChange, ResourceDiff, TextDiff};
 use starlark::values::Value;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, Problems, shell};
@@ -51,11 +49,7 @@ pub fn queue_file<'v>(
             text: shown.map(|after| TextDiff { before: String::new(), after, ..TextDiff::default() }),
             ..ResourceDiff::default()
         },
-        action: OperationAction {
-            script,
-            uploads: vec![FileUpload { content, beside: Some(path.to_owned()) }],
-            layer: None,
-        },
+        action: OperationAction::script(script).with_upload(content, Some(path)),
         brings: vec![Effect::Path(path.to_owned())],
         ..ResourceChange::default()
     };

@@ -3,7 +3,7 @@
 #![allow(unsafe_code, reason = "the interpreter's derive implements an unsafe marker trait; none is written here")]
 
 use crate::module::wrong_declaration::{WrongDeclaration, WrongResource};
-use crate::resource::{FileContent, Resource, ResourceDeclaration, build_resource::find_kind};
+use crate::resource::{FileContent, Resource, ResourceDeclaration, find_kind};
 use allocative::Allocative;
 use starlark::starlark_simple_value;
 use starlark::values::list::{AllocList, ListRef};
@@ -42,7 +42,7 @@ impl<'v> StarlarkValue<'v> for ResourceValue {
 /// True for a kind with `content`: then `source` and `template` are other ways to set it. For the other kinds, `source`
 /// is an ordinary attribute: a URL, a device.
 fn has_content(kind: &str) -> bool {
-    crate::resource::build_resource::find_kind(kind).is_some_and(|kind| kind.attributes.contains(&"content"))
+    find_kind(kind).is_some_and(|kind| kind.attributes.contains(&"content"))
 }
 
 /// Declares one resource, or one for each of several names.

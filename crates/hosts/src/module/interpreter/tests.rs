@@ -21,7 +21,10 @@ fn declared(main: &str, yaml: &str) -> Result<Vec<(String, PlainValue, String)>,
     let module = module(files);
     let config = config(&module, yaml).map_err(|p| told(&p))?;
     let list = module.resources(&config).map_err(|p| told(&p))?;
-    Ok(list.iter().map(|r| (r.id().0, r.wanted(), r.place().map(|p| p.to_string()).unwrap_or_default())).collect())
+    Ok(list
+        .iter()
+        .map(|r| (r.id().to_string(), r.wanted(), r.place().map(|p| p.to_string()).unwrap_or_default()))
+        .collect())
 }
 
 #[test]
@@ -156,10 +159,10 @@ def check(config, facts):
         queued[1]
             .change
             .action
-            .script
+            .to_script()
             .contains("target=$(end_of_links /etc/app) || exit 1\nput_file \"$1\" \"$target\" root root 0600"),
         "{}",
-        queued[1].change.action.script
+        queued[1].change.action.to_script()
     );
     assert_eq!(module.check(&config, &facts).expect("check").len(), 1);
     let fine = module.expected(&config).expect("expected");

@@ -89,7 +89,7 @@ fn read_value(value: Value, depth: usize, room: &mut usize) -> Result<PlainValue
         return Ok(out);
     }
     if let Some(thing) = value.downcast_ref::<ResourceValue>() {
-        return Ok(PlainValue::Str(thing.resource.id().0));
+        return Ok(PlainValue::Str(thing.resource.id().to_string()));
     }
     match value.get_type() {
         "int" => Err("a number beyond 64 bits".to_owned()),

@@ -10,7 +10,7 @@ fn told(files: &[(&str, &str)], yaml: &str, name: &str) -> String {
     let module = Module::load("app", Memory::of(files.iter().copied()), None);
     let config = std::sync::Arc::new(config(&module, yaml).expect("config"));
     let traced = module.trace_resources(&config).expect("resources");
-    let at = traced.resources.iter().position(|resource| resource.id().0.ends_with(name)).expect("a resource");
+    let at = traced.resources.iter().position(|resource| resource.id().as_str().ends_with(name)).expect("a resource");
     let origin = module.origin_of(&traced, at).expect("an origin");
     let all = module.influences(&config, &traced, at);
     let mut out = String::new();

@@ -115,7 +115,7 @@ fn resource_to_plain_value(changed: &ResourceImpact, vault: &Vault) -> PlainValu
     });
     PlainValue::from_iter([
         ("module", PlainValue::from(&changed.module)),
-        ("resource", show(&changed.id.0)),
+        ("resource", show(changed.id.as_str())),
         ("change", PlainValue::from(format_verb(changed.verb))),
         ("attributes", attributes.collect()),
         ("texts", texts.collect()),

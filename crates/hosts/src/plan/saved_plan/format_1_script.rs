@@ -2,11 +2,29 @@
 //! library have replaced some of these commands since. The operations are the same, so plans that were saved before
 //! stay valid.
 
-use crate::resource::split_package_transaction;
+use crate::plan::{ActionCode, Operation, OperationAction};
 use std::borrow::Cow;
 
-/// The script in format version 1.
-pub fn format_1_script(script: &str) -> Cow<'_, str> {
+/// The script of an action in format version 1.
+pub fn format_1_action(action: &OperationAction) -> String {
+    match &action.code {
+        ActionCode::Packages(transaction) => transaction.to_format_1_script(),
+        _ => format_1_script(&action.to_script()).into_owned(),
+    }
+}
+
+/// The note about what is known only when the operation runs. It has the wording of format version 1, whose plans
+/// contain digests of it.
+pub fn format_1_note(operation: &Operation) -> Option<String> {
+    let note = operation.change.judged_then.as_ref()?;
+    match &operation.change.service {
+        Some(service) if service.is_new => Some(format!("the unit {} comes with this plan", service.unit)),
+        _ if operation.resources.iter().any(|id| id.kind() == "mount") => None,
+        _ => Some(note.clone()),
+    }
+}
+
+fn format_1_script(script: &str) -> Cow<'_, str> {
     if let Some(account) = script.strip_suffix(" keep_home=yes\n").filter(|script| script.starts_with("user_set ")) {
         return Cow::Owned(format!("{account}\n"));
     }
@@ -19,11 +37,11 @@ pub fn format_1_script(script: &str) -> Cow<'_, str> {
     if let Some(script) = format_1_mount(script) {
         return Cow::Owned(script);
     }
-    if !["at_path ", "end_of_links ", "package_together "].iter().any(|word| script.contains(word)) {
+    if !["at_path ", "end_of_links "].iter().any(|word| script.contains(word)) {
         return Cow::Borrowed(script);
     }
-    let format_1_line = |line| format_1_removal(line).or_else(|| split_package_transaction(line).map(Cow::Owned));
-    let lines: String = script.split_inclusive('\n').map(|line| format_1_line(line).unwrap_or(line.into())).collect();
+    let lines: String =
+        script.split_inclusive('\n').map(|line| format_1_removal(line).unwrap_or(line.into())).collect();
     Cow::Owned(format_1_target(&lines).unwrap_or(lines))
 }
 
@@ -89,10 +107,6 @@ mod tests {
             ("mount_set '/a b' '/a\\040b' 'x y'\n", "mount_save '/a b' '/a\\040b' 'x y'\nmount_now '/a b'\n"),
             ("mount_line=x\nmount_set /a /a y\n", "mount_line=x\nmount_save /a /a y\nmount_now /a\n"),
             ("systemctl restart app\n", "systemctl restart app\n"),
-            (
-                "package_together apt remove - docker.io -- install held docker-ce=5 containerd.io\n",
-                "package_change apt remove - docker.io\npackage_change apt install held docker-ce=5 containerd.io\n",
-            ),
         ] {
             assert_eq!(format_1_script(now), then);
         }

@@ -93,18 +93,18 @@ impl SavedNode {
             }
             own.past = digest_history((asked.past)(module_state), mask);
             for resource in &module_state.resources {
-                node.facts.insert(mask.apply(&resource.id().0), digest_answers(&**resource, asked.facts, mask));
+                node.facts.insert(mask.apply(resource.id().as_str()), digest_answers(&**resource, asked.facts, mask));
             }
         }
         let resources = view.desired.parts.iter().flat_map(|module_state| &module_state.resources);
         let contents: BTreeMap<String, String> = resources
-            .filter_map(|resource| Some((resource.id().0, find_content_digest(&**resource, asked.facts)?)))
+            .filter_map(|resource| Some((resource.id().to_string(), find_content_digest(&**resource, asked.facts)?)))
             .collect();
         let step = |operation: &Operation| {
             let replaces = operation
                 .resources
                 .iter()
-                .filter_map(|id| contents.get(id))
+                .filter_map(|id| contents.get(id.as_str()))
                 .map(|sha256| PlainValue::from(mask.apply(sha256)));
             SavedOperation::from_operation(operation, replaces.collect(), mask)
         };

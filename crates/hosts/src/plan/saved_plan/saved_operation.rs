@@ -1,7 +1,7 @@
 //! One operation of a saved plan: everything that identifies it, as digests.
 
 use super::digest_document;
-use super::format_1_script::format_1_script;
+use super::format_1_script::{format_1_action, format_1_note};
 use crate::plan::{Operation, plan_json};
 use serde::{Serialize, Serializer};
 use suil_base::core::{Mask, PlainValue, digest};
@@ -19,17 +19,6 @@ pub struct SavedOperation {
     pub fields: PlainValue,
 }
 
-/// The note about what is known only when the operation runs. It has the wording of format version 1, whose plans
-/// contain digests of it.
-fn format_1_note(operation: &Operation) -> Option<String> {
-    let note = operation.judged_then.as_ref()?;
-    match &operation.service {
-        Some(service) if service.is_new => Some(format!("the unit {} comes with this plan", service.unit)),
-        _ if operation.resources.iter().any(|id| id.starts_with("mount ")) => None,
-        _ => Some(note.clone()),
-    }
-}
-
 impl Serialize for SavedOperation {
     /// The fields, and the digest behind them.
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
@@ -44,24 +33,27 @@ impl SavedOperation {
     /// current contents, since a diff does not show binary or large ones.
     pub fn from_operation(operation: &Operation, replaces: PlainValue, mask: &Mask) -> SavedOperation {
         let masked = |text: &str| PlainValue::Str(mask.apply(text));
-        let title = mask.apply(&operation.title);
+        let title = mask.apply(&operation.change.title);
         let resource = mask.apply(&operation.resource());
         let fields = PlainValue::from_iter([
             ("module", PlainValue::from(&operation.module)),
             ("resource", PlainValue::from(&resource)),
-            ("verb", PlainValue::from(plan_json::format_verb(operation.verb))),
+            ("verb", PlainValue::from(plan_json::format_verb(operation.change.verb))),
             ("title", PlainValue::from(&title)),
             (
                 "script",
-                PlainValue::from(digest::sha256(mask.apply(&format_1_script(&operation.action.script)).as_bytes())),
+                PlainValue::from(digest::sha256(mask.apply(&format_1_action(&operation.change.action)).as_bytes())),
             ),
-            ("uploads", operation.action.uploads.iter().map(|u| plan_json::upload_to_plain_value(u, mask)).collect()),
-            ("diff", PlainValue::from(digest_document(&plan_json::diff_to_plain_value(&operation.diff, mask)))),
+            (
+                "uploads",
+                operation.change.action.uploads.iter().map(|u| plan_json::upload_to_plain_value(u, mask)).collect(),
+            ),
+            ("diff", PlainValue::from(digest_document(&plan_json::diff_to_plain_value(&operation.change.diff, mask)))),
             ("replaces", replaces),
-            ("triggered_by", operation.triggered_by.iter().map(|id| masked(id)).collect()),
+            ("triggered_by", operation.triggered_by.iter().map(|id| masked(id.as_str())).collect()),
             ("judged_then", PlainValue::from(format_1_note(operation).as_deref().map(masked))),
             ("owed", PlainValue::from(operation.owed.as_deref().map(masked))),
-            ("guards_access", PlainValue::Bool(operation.guards_access)),
+            ("guards_access", PlainValue::Bool(operation.change.guards_access)),
         ]);
         SavedOperation { module: operation.module.clone(), resource, title, sha256: digest_document(&fields), fields }
     }

@@ -69,7 +69,7 @@ fn a_plan_of_an_earlier_version_is_compared_with_plain_digests() {
     mask.add("hush-4711");
     let content = b"pin=hush-4711\n";
     let action = OperationAction {
-        script: "echo hush-4711\n".to_owned(),
+        code: crate::plan::ActionCode::Script("echo hush-4711\n".to_owned()),
         uploads: vec![FileUpload { content: FileContent::Bytes(content.as_slice().into()), beside: None }],
         layer: None,
     };
@@ -78,11 +78,14 @@ fn a_plan_of_an_earlier_version_is_compared_with_plain_digests() {
     let operation = Operation {
         id: 1,
         module: "app".to_owned(),
-        resources: vec!["file /a".to_owned()],
-        verb: OperationVerb::Create,
-        title: "write /a".to_owned(),
-        diff,
-        action,
+        resources: vec!["file /a".into()],
+        change: crate::plan::ResourceChange {
+            verb: OperationVerb::Create,
+            title: "write /a".to_owned(),
+            diff,
+            action,
+            ..Default::default()
+        },
         ..Operation::default()
     };
     let field = |form: DigestForm, name: &str| {

@@ -1,0 +1,197 @@
+//! The work of an operation as a value. It becomes shell code only when it is sent, shown or hashed.
+
+use super::file::build_put_script;
+use super::package_transaction::PackageTransaction;
+use super::{ControlDownload, SavedLayerPlan};
+use std::path::PathBuf;
+use std::sync::Arc;
+use suil_base::core::shell;
+
+/// The code that runs on the node: a POSIX sh script as root, with the functions of `collector/`, `LC_ALL=C`, the sbin
+/// folders in PATH, umask 022 and `/dev/null` as stdin. Uploads are complete and verified by sha256 before it starts;
+/// their paths are `$1`, `$2`, …
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct OperationAction {
+    pub code: ActionCode,
+    pub uploads: Vec<FileUpload>,
+    /// A layer that is applied on the control machine. Then nothing runs on the node, and the code only describes the
+    /// step.
+    pub layer: Option<SavedLayerPlan>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum ActionCode {
+    /// A function of `collector/`, with its arguments.
+    Call {
+        function: &'static str,
+        args: Vec<String>,
+    },
+    /// Replaces a file with the only upload. `access` is `OWNER GROUP MODE`, quoted for sh.
+    WriteFile {
+        path: String,
+        access: String,
+    },
+    Packages(PackageTransaction),
+    /// Installs all updates, and reports whether a restart is required.
+    PackageUpdates,
+    Service {
+        unit: String,
+        steps: Vec<ServiceStep>,
+    },
+    /// Code of the user, or several steps.
+    Script(String),
+}
+
+impl Default for ActionCode {
+    fn default() -> ActionCode {
+        ActionCode::Script(String::new())
+    }
+}
+
+impl From<ActionCode> for OperationAction {
+    fn from(code: ActionCode) -> OperationAction {
+        OperationAction { code, uploads: Vec::new(), layer: None }
+    }
+}
+
+impl OperationAction {
+    pub fn script(script: impl Into<String>) -> OperationAction {
+        ActionCode::Script(script.into()).into()
+    }
+
+    pub fn call(function: &'static str, args: impl IntoIterator<Item = impl AsRef<str>>) -> OperationAction {
+        ActionCode::Call { function, args: args.into_iter().map(|arg| arg.as_ref().to_owned()).collect() }.into()
+    }
+
+    /// Adds an upload; see [`FileUpload::beside`].
+    pub fn with_upload(mut self, content: FileContent, beside: Option<&str>) -> OperationAction {
+        self.uploads.push(FileUpload { content, beside: beside.map(str::to_owned) });
+        self
+    }
+
+    /// Adds lines of shell code before and after its own.
+    pub fn surround(&mut self, before: &str, after: &str) {
+        self.code = ActionCode::Script(format!("{before}{}{after}", self.to_script()));
+    }
+
+    pub fn to_script(&self) -> String {
+        let call = |function, args: Vec<&str>| shell::join([function].into_iter().chain(args)) + "\n";
+        match &self.code {
+            ActionCode::Call { function, args } => call(*function, args.iter().map(String::as_str).collect()),
+            ActionCode::WriteFile { path, access } => build_put_script(path, access, None, None),
+            ActionCode::Packages(transaction) => transaction.to_script(),
+            ActionCode::PackageUpdates => "package_updates\n\
+                if reboot_why; then printf 'a restart is required: %s\\n' \"$reboot_reason\"; fi\n"
+                .to_owned(),
+            ActionCode::Service { unit, steps } => {
+                let steps: Vec<&str> = steps.iter().map(|step| step.word()).collect();
+                format!("service_change {} {}\n", shell::quote(unit), steps.join(" "))
+            }
+            ActionCode::Script(script) => script.clone(),
+        }
+    }
+
+    /// True if it runs a package tool, which continues if its session ends.
+    pub fn changes_packages(&self) -> bool {
+        matches!(self.code, ActionCode::Packages(_) | ActionCode::PackageUpdates)
+    }
+
+    /// True if it does one of these steps with a service.
+    pub fn has_service_step(&self, wanted: &[ServiceStep]) -> bool {
+        matches!(&self.code, ActionCode::Service { steps, .. } if steps.iter().any(|step| wanted.contains(step)))
+    }
+}
+
+/// A step of `service_change` on the node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ServiceStep {
+    ReloadUnits,
+    Unmask,
+    Enable,
+    Disable,
+    Start,
+    /// Starts it, or restarts it if a package has started it meanwhile.
+    StartAnew,
+    Restart,
+    Reload,
+    TryRestart,
+    TryReload,
+    Stop,
+    Mask,
+}
+
+impl ServiceStep {
+    fn word(self) -> &'static str {
+        match self {
+            ServiceStep::ReloadUnits => "reload-units",
+            ServiceStep::Unmask => "unmask",
+            ServiceStep::Enable => "enable",
+            ServiceStep::Disable => "disable",
+            ServiceStep::Start => "start",
+            ServiceStep::StartAnew => "start-anew",
+            ServiceStep::Restart => "restart",
+            ServiceStep::Reload => "reload",
+            ServiceStep::TryRestart => "try-restart",
+            ServiceStep::TryReload => "try-reload",
+            ServiceStep::Stop => "stop",
+            ServiceStep::Mask => "mask",
+        }
+    }
+
+    /// The steps after which a service runs.
+    pub const STARTS: &[ServiceStep] = &[ServiceStep::Start, ServiceStep::StartAnew, ServiceStep::Restart];
+
+    /// True if the service has read its files again afterwards.
+    pub fn loads_files(self) -> bool {
+        ServiceStep::STARTS.contains(&self)
+            || matches!(self, ServiceStep::Reload | ServiceStep::TryRestart | ServiceStep::TryReload)
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct FileUpload {
+    pub content: FileContent,
+    /// The path beside which the upload is staged, so that a rename is atomic; `None`: in the session's private folder.
+    pub beside: Option<String>,
+}
+
+/// The content of a file on a node.
+#[derive(Clone, PartialEq, Eq)]
+pub enum FileContent {
+    Bytes(Arc<[u8]>),
+    /// A file of the control machine. It is streamed, never read into memory as a whole.
+    File {
+        path: PathBuf,
+        size: u64,
+        sha256: String,
+    },
+    /// A file of another server, which the control machine downloads right before the operation.
+    Download(Arc<ControlDownload>),
+}
+
+impl FileContent {
+    /// The digest; empty for a download without one.
+    pub fn sha256(&self) -> String {
+        match self {
+            FileContent::Bytes(bytes) => suil_base::core::digest::sha256(bytes),
+            FileContent::File { sha256, .. } => sha256.clone(),
+            FileContent::Download(download) => download.sha256.clone().unwrap_or_default(),
+        }
+    }
+
+    /// The size; 0 for a download.
+    pub fn size(&self) -> u64 {
+        match self {
+            FileContent::Bytes(bytes) => bytes.len() as u64,
+            FileContent::File { size, .. } => *size,
+            FileContent::Download(_) => 0,
+        }
+    }
+}
+
+impl std::fmt::Debug for FileContent {
+    /// Never prints the bytes: they may contain a secret.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "Content({} bytes)", self.size())
+    }
+}

@@ -1,0 +1,110 @@
+//! A change of a resource, and the differences that it shows.
+
+use super::{Effect, MachineRestart, OperationAction, ResourceId, ServiceGuard};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// One step that removes a difference.
+#[derive(Clone, Debug, Default)]
+pub struct ResourceChange {
+    pub verb: OperationVerb,
+    /// One line that starts with a verb: `write /etc/motd`, `install nginx, curl`, `restart nginx`.
+    pub title: String,
+    pub diff: ResourceDiff,
+    pub action: OperationAction,
+    /// A check that is only possible when the operation runs, such as `validate`.
+    pub judged_then: Option<String>,
+    /// The effects that later comparisons of the same plan can rely on.
+    pub brings: Vec<Effect>,
+    /// True if the operation could cut suil's own access to the node.
+    pub guards_access: bool,
+    /// The script that undoes the change if it cuts the access, in addition to the saved state of files, accounts,
+    /// services and the network.
+    pub undo: Option<String>,
+    /// The service that the change starts, restarts or reloads.
+    pub service: Option<ServiceGuard>,
+    /// The commands that run on the node right before the change.
+    pub guard: Option<CommandGuard>,
+    pub attempts: OperationAttempts,
+    /// Set if the machine restarts. Then the action only begins the restart.
+    pub restart: Option<MachineRestart>,
+    /// True if the resource is new afterwards. Only kinds with [`super::Creation::Stated`] set it.
+    pub creates: bool,
+    /// The entries of the node's list for the parts that it adds, such as the groups of a user.
+    pub made_parts: Vec<ResourceId>,
+    pub removed_parts: Vec<ResourceId>,
+}
+
+/// How long an operation may take, and how often it is tried.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct OperationAttempts {
+    /// The limit of one attempt. `None`: that of the run.
+    pub timeout: Option<Duration>,
+    /// The further attempts after a failure.
+    pub retries: u32,
+    /// The time between two attempts.
+    pub delay: Duration,
+}
+
+/// The guards of a command, which run again right before it. Plans and the digests of saved plans use
+/// [`OperationAction::to_script`]; these two texts run in its place.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct CommandGuard {
+    /// Ends the operation if the command is no longer needed, or if a guard gives no answer.
+    pub questions: String,
+    pub run: String,
+}
+
+impl CommandGuard {
+    /// A part of the node's message if a guard gave no answer.
+    pub const NOT_RUN: &str = "so the command was not run";
+
+    /// Returns why the command did not run, if `questions` ended the operation with this status and stdout.
+    pub fn read_refusal(status: i32, stdout: &str) -> Option<&str> {
+        stdout.trim_end().strip_prefix("no longer needed: ").filter(|_| status == 113)
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum OperationVerb {
+    Create,
+    #[default]
+    Change,
+    Remove,
+    /// The step has no attributes: a command, a restart.
+    Run,
+}
+
+/// The differences to show.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ResourceDiff {
+    /// Attributes: name, current value, desired value.
+    pub attributes: Vec<AttributeDiff>,
+    /// The content before and after. `None` if it is the same, binary, or too large to show.
+    pub text: Option<TextDiff>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct AttributeDiff {
+    pub name: String,
+    pub before: Option<String>,
+    pub after: Option<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct TextDiff {
+    /// Empty if the file is new.
+    pub before: String,
+    pub after: String,
+    /// True if others edit the file as well.
+    pub shared: bool,
+    /// Lines that must not be shown, whatever the mask knows, without their line ends, each with its replacement.
+    pub covers: BTreeMap<String, String>,
+}
+
+impl ResourceDiff {
+    pub fn attribute(mut self, name: &str, before: Option<String>, after: Option<String>) -> ResourceDiff {
+        self.attributes.push(AttributeDiff { name: name.to_owned(), before, after });
+        self
+    }
+}

@@ -1,0 +1,180 @@
+//! The rules that a kind of resource declares. None has a default, so that a new kind must answer each question.
+
+use super::{Resource, ResourceAttributes, ResourceChange, ResourceId, build_resource};
+use std::sync::Arc;
+use suil_base::core::{PlainValue, Problem};
+
+/// The result of building a resource.
+pub type BuiltResource = Result<Arc<dyn Resource>, Problem>;
+
+/// One kind of resource.
+#[derive(Clone, Copy)]
+pub struct ResourceKind {
+    /// The name in module code.
+    pub name: &'static str,
+    /// Its attributes, besides `needs`.
+    pub attributes: &'static [&'static str],
+    pub build: fn(&ResourceAttributes<'_>) -> BuiltResource,
+    /// Joins the changes of several resources of a module into one transaction, in the given order.
+    pub join: Option<fn(&[ResourceChange]) -> ResourceChange>,
+    /// The parts of a node that the resource of this name touches.
+    pub footprint: fn(&str) -> Footprint,
+    pub rollback: FileRollback,
+    /// `None` if it is not in the node's list, and so is neither named nor removed after it has left the data.
+    pub removal: Option<RemovalRule>,
+    pub mount_order: MountOrder,
+}
+
+/// The parts of a node that a resource touches.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Footprint {
+    /// All paths that it may own. Some of them exist only on other systems.
+    pub paths: Vec<String>,
+    /// The units that it stands for.
+    pub units: Vec<String>,
+    pub reach: Reach,
+}
+
+/// The state that a change may alter. It is saved before a change that could cut suil's access.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Reach {
+    /// Only the paths of its footprint.
+    Paths,
+    /// Users and groups.
+    Accounts,
+    /// The keys of this user.
+    Keys(String),
+    /// This unit, whose program may change the network.
+    Unit(String),
+    /// Accounts and the network, through a tool of the system.
+    Node,
+    /// The same through a program of the user. The network is watched even if the plan shows no risk.
+    Program,
+}
+
+impl Footprint {
+    pub const NODE: Footprint = Footprint::without_paths(Reach::Node);
+
+    pub const fn without_paths(reach: Reach) -> Footprint {
+        Footprint { paths: Vec::new(), units: Vec::new(), reach }
+    }
+
+    /// One path and nothing else.
+    pub fn of_path(path: &str) -> Footprint {
+        Footprint { paths: vec![path.to_owned()], ..Footprint::without_paths(Reach::Paths) }
+    }
+
+    /// The file of a resource whose name is `PATH: PART`.
+    pub fn of_part(name: &str) -> Footprint {
+        Footprint::of_path(name.split_once(": ").map_or(name, |(path, _)| path))
+    }
+
+    /// A path that a tool of the system changes. A name that is no path has none.
+    pub fn of_tool(name: &str) -> Footprint {
+        Footprint { paths: name.starts_with('/').then(|| name.to_owned()).into_iter().collect(), ..Footprint::NODE }
+    }
+}
+
+/// How the paths of a resource are restored if a service fails with them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum FileRollback {
+    /// The file, also behind a symlink.
+    File,
+    /// The symlink itself.
+    Link,
+    /// They stay as they are.
+    Never,
+}
+
+/// The reason for which a mount that moves to an earlier place takes a resource along.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum MountOrder {
+    /// It makes a device, which any mount may use.
+    Device,
+    /// It brings tools for the mounts of its own module.
+    Tool,
+    /// It may own a path that the mount needs.
+    Owner,
+    /// Only if the mount uses its path.
+    ByPath,
+}
+
+/// How a resource leaves a node after it has left the data.
+#[derive(Clone, Copy)]
+pub struct RemovalRule {
+    pub creation: Creation,
+    pub turn: RemovalTurn,
+    /// Builds the resource that removes the one with this entry in the node's list. It fails for what is never removed,
+    /// such as a top-level folder.
+    pub build: fn(&ResourceId) -> BuiltResource,
+    pub guard: RemovalGuard,
+}
+
+impl RemovalRule {
+    /// The rule of a kind that is created with the verb for that, and removed with `ensure = "absent"`.
+    pub const fn by_ensure(turn: RemovalTurn, guard: RemovalGuard) -> RemovalRule {
+        RemovalRule { creation: Creation::ByVerb, turn, build: |id| build_absent(id.kind(), id.name(), []), guard }
+    }
+}
+
+/// Builds a resource with `ensure = "absent"` and these attributes.
+///
+/// # Errors
+/// The kind refuses them.
+pub fn build_absent<const N: usize>(kind: &str, name: &str, attributes: [(&str, &str); N]) -> BuiltResource {
+    let attributes = attributes.into_iter().chain([("ensure", "absent")]);
+    let attributes: PlainValue = attributes.map(|(key, value)| (key, PlainValue::from(value))).collect();
+    build_resource(kind, name, &attributes, None, None)
+}
+
+/// The changes after which a resource counts as made by suil. `--prune` removes no others.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Creation {
+    /// Those with the verb "create".
+    ByVerb,
+    /// Those that set [`ResourceChange::creates`].
+    Stated,
+}
+
+/// The order of removals. Within a turn, it is that of the table of kinds.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum RemovalTurn {
+    Timers,
+    Jobs,
+    Containers,
+    Services,
+    Units,
+    Rights,
+    Logins,
+    Packages,
+    Repositories,
+    Users,
+    Groups,
+    Swap,
+    Mounts,
+    Kernel,
+    Links,
+    Files,
+    Folders,
+}
+
+impl RemovalTurn {
+    /// True if it comes before the operations of the data, so that an old service frees its port for the new one.
+    pub fn is_early(self) -> bool {
+        self <= RemovalTurn::Units
+    }
+}
+
+/// The condition under which a resource stays although suil made it.
+#[derive(Clone, Copy)]
+pub enum RemovalGuard {
+    Never,
+    /// suil may need the resource of this name to log in as this user.
+    Login(fn(name: &str, ssh_user: &str) -> bool),
+    /// The file has another content than suil gave it.
+    ForeignContent,
+    /// The folder is a mount point, or contains more than the run removes.
+    Entries,
+    /// It is only named, with this reason.
+    Always(&'static str),
+}

@@ -1,0 +1,64 @@
+//! The table of all kinds.
+
+use super::*;
+
+/// All kinds, in the order of the documentation. A new kind needs one line here.
+pub const TABLE: &[ResourceKind] = &[
+    file::KIND,
+    directory::KIND,
+    link::KIND,
+    line::KIND,
+    block::KIND,
+    setting::KIND,
+    replace::KIND,
+    download::KIND,
+    archive::KIND,
+    checkout::KIND,
+    old_releases::KIND,
+    authorized_key::KIND,
+    sudoer::KIND,
+    cron::KIND,
+    command::KIND,
+    wait::KIND,
+    reboot::KIND,
+    package::KIND,
+    repository::KIND,
+    alternative::KIND,
+    python_environment::KIND,
+    service::KIND,
+    unit::KIND,
+    timer::KIND,
+    container::KIND,
+    user::KIND,
+    group::KIND,
+    sysctl::KIND,
+    hostname::KIND,
+    timezone::KIND,
+    locale::KIND,
+    kernel_module::KIND,
+    mount::KIND,
+    volume::KIND,
+    filesystem::KIND,
+    swap_area::KIND,
+    database::KIND,
+    database_user::KIND,
+    grant::KIND,
+];
+
+/// The names of all kinds.
+pub const KINDS: &[&str] = &list_kind_names();
+
+const fn list_kind_names() -> [&'static str; TABLE.len()] {
+    let mut names = [""; TABLE.len()];
+    let mut i = 0;
+    while i < TABLE.len() {
+        names[i] = TABLE[i].name;
+        i += 1;
+    }
+    names
+}
+
+/// Returns the kind of this name.
+pub fn find_kind(name: &str) -> Option<&'static ResourceKind> {
+    TABLE.iter().find(|kind| kind.name == name)
+}

@@ -1,0 +1,65 @@
+//! The id of a resource.
+
+use super::kind::{Footprint, ResourceKind};
+use super::kinds::find_kind;
+
+/// Identifies a resource on a node, in triggers, plans and messages. Its text is `kind name`.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct ResourceId(String);
+
+impl ResourceId {
+    pub fn new(kind: &str, name: &str) -> ResourceId {
+        ResourceId(format!("{kind} {name}"))
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    pub fn kind(&self) -> &str {
+        self.0.split_once(' ').map_or(&self.0, |(kind, _)| kind)
+    }
+
+    pub fn name(&self) -> &str {
+        self.0.split_once(' ').map_or("", |(_, name)| name)
+    }
+
+    /// The rules of its kind. `None` for the steps of `deploy()` and of `suil run`.
+    pub fn rules(&self) -> Option<&'static ResourceKind> {
+        find_kind(self.kind())
+    }
+
+    /// The parts of a node that the resource touches. A step without a kind may change anything.
+    pub fn footprint(&self) -> Footprint {
+        self.rules().map_or(Footprint::NODE, |kind| (kind.footprint)(self.name()))
+    }
+}
+
+impl From<&str> for ResourceId {
+    /// Reads the text of an id.
+    fn from(text: &str) -> ResourceId {
+        ResourceId(text.to_owned())
+    }
+}
+
+impl std::fmt::Display for ResourceId {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_file_of_a_resource_is_found_by_its_id() {
+        let paths = |id: &str| ResourceId::from(id).footprint().paths.join(" ");
+        assert_eq!(paths("line /etc/fstab: /data"), "/etc/fstab");
+        assert_eq!(paths("file /srv/a: b"), "/srv/a: b");
+        assert_eq!(paths("unit web.container"), "/etc/containers/systemd/web.container");
+        assert_eq!(paths("timer backup"), "/etc/systemd/system/backup.service /etc/systemd/system/backup.timer");
+        assert!(paths("repository docker").contains("/etc/apt/sources.list.d/docker.sources"));
+        assert_eq!([paths("package vim"), paths("command /opt/setup")], ["", ""]);
+    }
+}
