@@ -12,18 +12,10 @@ use crate::commands::{
                         and other secrets are left out, and are named. `suil plan --node NODE` then shows what suil would change."
 )]
 pub struct Args {
-    /// The node; a new one is reached by this name
-    #[arg(value_name = "NODE", required = true)]
-    nodes: Vec<String>,
-    /// Print the YAML, and write nothing
-    #[arg(long)]
-    dry_run: bool,
-    /// Work on this many nodes at once
-    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..))]
-    parallel: u16,
+    #[command(flatten)]
+    options: AdoptOptions,
 }
 
-pub fn run(args: Args, context: &CliContext) -> CliResult {
-    let Args { nodes, dry_run, parallel } = args;
-    adopt_nodes::adopt_nodes(&AdoptOptions { nodes, dry_run, parallel }, context)
+pub fn run(Args { options }: Args, context: &CliContext) -> CliResult {
+    adopt_nodes::adopt_nodes(&options, context)
 }

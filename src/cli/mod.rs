@@ -164,7 +164,7 @@ fn raise_open_file_limit() {
 fn run_command(cli: Cli) -> ExitKind {
     ui::verbose_log::start_log(cli.verbose);
     let output = cli.output.unwrap_or_default();
-    let context = crate::commands::CliContext { workspace: cli.workspace, output, login_user: None };
+    let context = crate::commands::CliContext { workspace: cli.workspace, output, login_user: None, reason: None };
     let outcome = match cli.command {
         None => crate::commands::pick_roles::pick_roles(&context),
         Some(CliCommand::Apply(LazyArgs(args))) => apply::run(args, &context),

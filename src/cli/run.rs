@@ -62,7 +62,6 @@ fn parse_timeout(text: &str) -> Result<u32, &'static str> {
 pub fn run(args: Args, context: &CliContext) -> CliResult {
     let Args { selection, command, script, updates, reboot, no_sudo, timeout, parallel, rolling, hooks, .. } = args;
     let is_rolling = rolling.batch.is_some() || rolling.max_failures.is_some() || hooks;
-    // `host_run::describe_invocation` reads the reason from the command line.
     let changes = args.lock || args.reason.is_some() || is_rolling || updates || reboot;
     let options = CommandRunOptions {
         selection,
@@ -77,5 +76,5 @@ pub fn run(args: Args, context: &CliContext) -> CliResult {
         hooks,
         changes,
     };
-    run_command::run_command(&options, &args.login.to_context(context))
+    run_command::run_command(&options, &CliContext { reason: args.reason, ..args.login.to_context(context) })
 }

@@ -2,7 +2,7 @@
 
 use crate::commands::{
     CliContext, CliResult,
-    export_schemas::{self, EditorKind, SchemaExportOptions, WorkspaceFileKind},
+    export_schemas::{self, SchemaExportOptions},
 };
 
 /// Print the JSON Schema of the data files, or the editor settings that use it
@@ -15,21 +15,10 @@ Write the schemas to .suil/schema/, and again after a module changed:
 Make the editor use them, and know the tags:
   suil schema --editor vscode > .vscode/settings.json")]
 pub struct Args {
-    /// Print the schema of this module's config, with defaults, instead
-    #[arg(value_name = "MODULE", conflicts_with_all = ["file", "editor", "write"])]
-    module: Option<String>,
-    /// The kind of file to print the schema of
-    #[arg(long = "for", value_name = "FILES", value_enum, default_value_t)]
-    file: WorkspaceFileKind,
-    /// Print the settings of this editor
-    #[arg(long, value_name = "EDITOR", value_enum, conflicts_with_all = ["file", "write"])]
-    editor: Option<EditorKind>,
-    /// Write the schemas of all files into .suil/schema/
-    #[arg(long, conflicts_with = "file")]
-    write: bool,
+    #[command(flatten)]
+    options: SchemaExportOptions,
 }
 
-pub fn run(args: Args, context: &CliContext) -> CliResult {
-    let Args { module, file, editor, write } = args;
-    export_schemas::export_schemas(&SchemaExportOptions { module, file, editor, write }, context)
+pub fn run(Args { options }: Args, context: &CliContext) -> CliResult {
+    export_schemas::export_schemas(&options, context)
 }

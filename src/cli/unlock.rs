@@ -32,8 +32,10 @@ pub struct Args {
 }
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {
-    // `host_run::describe_invocation` reads the reason from the command line.
-    let Args { mut names, mut selection, confirm, dry_run, reason: _, parallel } = args;
+    let Args { mut names, mut selection, confirm, dry_run, reason, parallel } = args;
     selection.nodes.append(&mut names);
-    release_node_locks::release_node_locks(&LockReleaseOptions { selection, confirm, dry_run, parallel }, context)
+    release_node_locks::release_node_locks(
+        &LockReleaseOptions { selection, confirm, dry_run, parallel },
+        &CliContext { reason, ..context.clone() },
+    )
 }

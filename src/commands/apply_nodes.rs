@@ -2,6 +2,7 @@
 //! rounds.
 
 use super::open_workspace::note_stacks;
+use super::plan_args::PlanArgs;
 use super::{
     CliContext, CliResult, SelectionArgs,
     deferred::{self, BlockedLayer, DeferredNode, NextRound},
@@ -10,8 +11,7 @@ use super::{
     pager::print_paged,
     plan_file,
     print_outcomes::{RunNodes, choose_exit, print_outcomes, summarize_outcomes},
-    report_file::{self, ReportFile},
-    rollout_args::RolloutArgs,
+    report_file::{self},
 };
 use crate::ui::{
     self, ExitKind, OutputFormat, Paint, node_problems::combine_problems, own_names::NodeAddresses, plan::PlanForm,
@@ -24,48 +24,46 @@ use suil_hosts::catalogue::{self, Catalogue};
 use suil_hosts::run::{self, NewRunRecord, RunRecorder, layer_runner, run_history::RunReport, saved_nodes};
 use tempfile::TempDir;
 
-/// Options of an apply on nodes.
-#[derive(Debug, Default)]
+#[derive(clap::Args, Debug, Default)]
 pub struct ApplyOptions {
-    pub selection: SelectionArgs,
-    pub rolling: RolloutArgs,
-    /// Apply without a question.
+    #[command(flatten)]
+    pub planning: PlanArgs,
+    /// Apply without asking
+    #[arg(long, conflicts_with = "dry_run")]
     pub confirm: bool,
-    /// Show the plan and change nothing.
+    /// Show the plan and change nothing
+    #[arg(long)]
     pub dry_run: bool,
-    /// Show the whole plan of each node.
-    pub full: bool,
-    /// Write every resource again, even if nothing differs.
-    pub force: bool,
-    /// Remove leftovers that suil created.
-    pub prune: bool,
-    /// The largest number of nodes at once.
-    pub parallel: u16,
-    /// Exit 2 if a dry run finds a difference.
+    /// Record this reason in the lock of each node that is changed
+    #[arg(long, value_name = "TEXT")]
+    pub reason: Option<String>,
+    /// With --dry-run: exit 2 if something differs
+    #[arg(long, requires = "dry_run")]
     pub detailed_exitcode: bool,
-    /// The file to write the plan of a dry run to.
+    /// With --dry-run: write the plan to this file, to be applied later with --plan
+    #[arg(long, value_name = "FILE", requires = "dry_run")]
     pub out: Option<PathBuf>,
-    /// The saved plan to apply, instead of a new one.
+    /// Apply this saved plan and nothing else; refuse if its inputs have changed since it was made
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["roles", "nodes", "modules", "failed", "affected", "dry_run", "force", "prune"])]
     pub plan: Option<PathBuf>,
-    /// The reports to write of the run.
-    pub reports: Vec<ReportFile>,
 }
 
 /// Plans the selected nodes, asks, and applies the plan. The reports are written even if the command fails.
 pub fn apply_nodes(options: ApplyOptions, context: &CliContext) -> CliResult {
-    report_file::check(&options.reports)?;
-    let reports = options.reports.clone();
+    report_file::check(&options.planning.reports)?;
+    let reports = options.planning.reports.clone();
+    let context = &CliContext { reason: options.reason.clone(), ..options.planning.login.clone().to_context(context) };
     check_and_apply(options, context)
         .inspect_err(|problems| report_file::write_problems(&reports, problems, &Mask::new()))
 }
 
 fn check_and_apply(options: ApplyOptions, context: &CliContext) -> CliResult {
-    if options.selection.is_empty() && options.plan.is_none() {
+    if options.planning.selection.is_empty() && options.plan.is_none() {
         let problem = Problem::usage("no node is selected")
             .help("select nodes with `--role ROLE` or `--node NODE`, or all with `--node '*'`");
         return Err(if context.find_workspace_root().is_ok() { problem } else { note_stacks(problem) }.into());
     }
-    if options.prune && !options.selection.modules.is_empty() {
+    if options.planning.prune && !options.planning.selection.modules.is_empty() {
         return Err(Problem::usage("`--prune` needs all modules of a node, but `--module` selects only some")
             .help("leave out `--module`")
             .into());
@@ -82,7 +80,7 @@ fn check_and_apply(options: ApplyOptions, context: &CliContext) -> CliResult {
     let options = saved.iter().fold(options, |options, saved| saved.complete_options(options));
     if let Some(saved) = saved.as_ref().filter(|saved| saved.is_empty()) {
         let nothing = Problem::warning("nothing to apply: the plan contains no node");
-        report_file::write_problems(&options.reports, &[nothing], &Mask::new());
+        report_file::write_problems(&options.planning.reports, &[nothing], &Mask::new());
         return saved.print_nothing_to_apply(context);
     }
     apply_rounds(options, saved.as_ref(), context)
@@ -96,20 +94,17 @@ fn apply_rounds(mut options: ApplyOptions, saved: Option<&LoadedPlan>, context: 
     loop {
         let host_run = match saved {
             // The nodes of a saved plan depend on nothing that this apply changes.
-            Some(_) => HostRun::new(context, &options.selection, options.parallel, options.force),
-            None => {
-                HostRun::with_deferred(context, &options.selection, options.parallel, options.force, &before.blocked)
-            }
+            Some(_) => HostRun::new(context, &options.planning),
+            None => HostRun::with_deferred(context, &options.planning, &before.blocked),
         };
         let mut host_run = host_run.map_err(|problems| plan_file::write_empty_plan(&options, problems))?;
         saved.iter().for_each(|saved| host_run.restrict(saved.modules()));
-        host_run.set_prune(options.prune);
         let mask = host_run.mask();
         let round = host_run.run_then_shutdown(|host_run| {
             ApplyRound { options: &options, saved, context, host_run, before: &mut before }.apply()
         });
         let RoundResult { exit: ended, next } = round.unwrap_or_else(|problems| {
-            report_file::write_problems(&options.reports, &problems, &mask);
+            report_file::write_problems(&options.planning.reports, &problems, &mask);
             RoundResult { exit: ui::print_problems(&problems, &mask), next: Vec::new() }
         });
         exit = if exit == ExitKind::Done { ended } else { exit };
@@ -122,7 +117,8 @@ fn apply_rounds(mut options: ApplyOptions, saved: Option<&LoadedPlan>, context: 
             return Ok(exit);
         }
         let nodes = catalogue::NodeSelection::names(next.iter().map(String::as_str)).nodes;
-        options.selection = SelectionArgs { nodes, modules: options.selection.modules, ..SelectionArgs::default() };
+        options.planning.selection =
+            SelectionArgs { nodes, modules: options.planning.selection.modules, ..SelectionArgs::default() };
     }
 }
 
@@ -208,7 +204,7 @@ impl ApplyRound<'_> {
     fn plan(&mut self) -> Result<RoundPlan, Problems> {
         let (text, host_run) = (self.is_text(), &mut *self.host_run);
         // Problems of the rollout are reported before suil connects.
-        host_run.rollout(&self.options.rolling, true)?;
+        host_run.rollout(&self.options.planning.rolling, true)?;
         let prepared = host_run.prepare()?;
         let mut connections = saved_nodes::describe_connections(&prepared, &host_run.mask());
         if let Some(plan) = self.saved {
@@ -244,7 +240,7 @@ impl ApplyRound<'_> {
                 return Err(problems);
             }
         };
-        planned_run.plan.rollout = host_run.rollout(&self.options.rolling, true)?;
+        planned_run.plan.rollout = host_run.rollout(&self.options.planning.rolling, true)?;
         if let Some(plan) = self.saved
             && let Err(moved) = plan.check_after(host_run, &planned_run, &connections)
         {
@@ -264,7 +260,7 @@ impl ApplyRound<'_> {
         if !waiting.is_empty() {
             plan.set("waiting", waiting.iter().map(DeferredNode::to_plain_value).collect::<PlainValue>());
         }
-        let details = report_file::render_details(&self.options.reports, &planned_run.plan, &host_run.mask());
+        let details = report_file::render_details(&self.options.planning.reports, &planned_run.plan, &host_run.mask());
         let older_commit = host_run.newer_commit_warnings(planned_run);
         let (recorder, _temporary) = self.write_record(planned_run, &plan)?;
         host_run.watch_record(&recorder);
@@ -297,7 +293,7 @@ impl ApplyRound<'_> {
     }
 
     fn render_plan(&self, planned: &RoundPlan, addresses: &NodeAddresses) -> String {
-        let form = match self.options.full {
+        let form = match self.options.planning.full {
             true => PlanForm::Full,
             false => PlanForm::Brief(addresses),
         };
@@ -406,7 +402,7 @@ impl ApplyRound<'_> {
     ) -> Result<(Arc<RunRecorder>, Option<TempDir>), Problem> {
         let (host_run, mask) = (&*self.host_run, self.host_run.mask());
         let record = NewRunRecord {
-            about: &host_run.describe_run(&self.options.selection, self.options.dry_run),
+            about: &host_run.describe_run(&self.options.planning.selection, self.options.dry_run),
             nodes: &host_run.records(planned_run),
             root: host_run.root(),
             started: clock::now(),
@@ -441,10 +437,10 @@ impl ApplyRound<'_> {
         let left = self.before.outcomes.iter().filter(|(_, outcome)| outcome.is_failure());
         let all: Vec<(String, run::NodeOutcome)> = left.chain(outcomes).cloned().collect();
         record.recorder.finish(&all, code);
-        if !self.options.reports.is_empty() {
+        if !self.options.planning.reports.is_empty() {
             let story = record.recorder.to_record().report()?;
             let story = self.before.story.take().map_or(story.clone(), |earlier| earlier.merge_next(story));
-            report_file::write(&self.options.reports, &story, &record.details)?;
+            report_file::write(&self.options.planning.reports, &story, &record.details)?;
             self.before.story = Some(story);
         }
         self.host_run.prune();

@@ -1,5 +1,6 @@
 //! Prints the facts of nodes.
 
+use super::plan_args::PlanArgs;
 use super::{CliContext, CliResult, SelectionArgs, host_run::HostRun};
 use crate::ui::{
     self, ExitKind, hidden_characters::write_yaml, node_problems::combine_problems, own_names::NodeAddresses,
@@ -8,7 +9,7 @@ use suil_base::core::{PlainValue, Problems};
 
 /// Prints the facts of the selected nodes as `NODE: {suil: {…}, MODULE: {…}}`. Exits 1 if a node was not reached.
 pub fn collect_facts(selection: &SelectionArgs, parallel: u16, context: &CliContext) -> CliResult {
-    let host_run = HostRun::new(context, selection, parallel, false)?;
+    let host_run = HostRun::new(context, &PlanArgs { selection: selection.clone(), parallel, ..PlanArgs::default() })?;
     let mask = host_run.mask();
     host_run
         .run_then_shutdown(|host_run| print_facts(context, host_run))

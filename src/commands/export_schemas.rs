@@ -13,16 +13,19 @@ use suil_base::core::{PlainValue, Problem, Problems, file};
 /// The folder for written schemas, relative to the workspace.
 const FOLDER: &str = ".suil/schema";
 
-/// The schema to export. Without a module, an editor and `write`, it is that of `file`.
-#[derive(Debug)]
+#[derive(clap::Args, Debug)]
 pub struct SchemaExportOptions {
-    /// Print the schema of this module's config.
+    /// Print the schema of this module's config, with defaults, instead
+    #[arg(value_name = "MODULE", conflicts_with_all = ["file", "editor", "write"])]
     pub module: Option<String>,
-    /// The kind of file to print the schema of.
+    /// The kind of file to print the schema of
+    #[arg(long = "for", value_name = "FILES", value_enum, default_value_t)]
     pub file: WorkspaceFileKind,
-    /// Print the settings of this editor.
+    /// Print the settings of this editor
+    #[arg(long, value_name = "EDITOR", value_enum, conflicts_with_all = ["file", "write"])]
     pub editor: Option<EditorKind>,
-    /// Write the schemas of all files into the workspace.
+    /// Write the schemas of all files into .suil/schema/
+    #[arg(long, conflicts_with = "file")]
     pub write: bool,
 }
 

@@ -6,6 +6,7 @@ use super::loaded_workspace::LoadedWorkspace;
 use super::login_prompts::build_session_context;
 use super::node_layers::NodeLayers;
 use super::outdated_outputs::warn_of_outdated_outputs;
+use super::plan_args::PlanArgs;
 use super::settings::read_variable;
 use super::stop_signals::listen_for_stop_signals;
 use super::{CliContext, SelectionArgs, digest_key};
@@ -52,17 +53,12 @@ impl HostRun {
     ///
     /// # Errors
     /// The problems of the selection, or those of the data if no node is usable.
-    pub fn new(
-        context: &CliContext,
-        selection: &SelectionArgs,
-        parallel: u16,
-        force: bool,
-    ) -> Result<HostRun, Problems> {
+    pub fn new(context: &CliContext, args: &PlanArgs) -> Result<HostRun, Problems> {
         let loaded = context.load_workspace()?;
-        let selected = selection.select_nodes(&loaded)?;
+        let selected = args.selection.select_nodes(&loaded)?;
         let built = Catalogue::build_usable(&loaded.workspace, &selected)?;
-        let deferred = DeferredWork::only_layers(&loaded, selection, &selected)?;
-        HostRun::from_catalogue(selection, loaded, built, deferred, parallel, force)
+        let deferred = DeferredWork::only_layers(&loaded, &args.selection, &selected)?;
+        HostRun::from_catalogue(args, loaded, built, deferred)
     }
 
     /// The same with nodes deferred if their data reads outputs of other selected nodes' layers. Layers that earlier
@@ -70,16 +66,10 @@ impl HostRun {
     ///
     /// # Errors
     /// As [`HostRun::new`], for the nodes that can be planned at once; or nodes and layers wait for each other.
-    pub fn with_deferred(
-        context: &CliContext,
-        selection: &SelectionArgs,
-        parallel: u16,
-        force: bool,
-        blocked: &[BlockedLayer],
-    ) -> Result<HostRun, Problems> {
+    pub fn with_deferred(context: &CliContext, args: &PlanArgs, blocked: &[BlockedLayer]) -> Result<HostRun, Problems> {
         let loaded = context.load_workspace()?;
-        let selected = selection.select_nodes(&loaded)?;
-        let (first, deferred) = DeferredWork::split(&loaded, selection, selected, blocked)?;
+        let selected = args.selection.select_nodes(&loaded)?;
+        let (first, deferred) = DeferredWork::split(&loaded, &args.selection, selected, blocked)?;
         let built = match deferred.is_empty() {
             true => Catalogue::build_usable(&loaded.workspace, &first),
             // A deferred node may depend on a broken one.
@@ -91,17 +81,16 @@ impl HostRun {
             problem::sort(&mut problems);
             problems
         })?;
-        HostRun::from_catalogue(selection, loaded, built, deferred, parallel, force)
+        HostRun::from_catalogue(args, loaded, built, deferred)
     }
 
     fn from_catalogue(
-        selection: &SelectionArgs,
+        args: &PlanArgs,
         loaded: LoadedWorkspace,
         (mut catalogue, broken): (Catalogue, Vec<BrokenNode>),
         deferred: DeferredWork,
-        parallel: u16,
-        force: bool,
     ) -> Result<HostRun, Problems> {
+        let PlanArgs { ref selection, force, prune, parallel, .. } = *args;
         // The selected modules may belong to deferred nodes, whose modules are not known yet.
         if deferred.is_empty() {
             selection.check_modules(catalogue.entries.iter().flat_map(|e| e.modules.iter().map(|m| &**m)))?;
@@ -111,9 +100,9 @@ impl HostRun {
         let options = HostRunOptions {
             modules: selection.modules.iter().cloned().collect(),
             force,
-            prune: false,
+            prune,
             parallel: parallel.into(),
-            purpose: describe_invocation(),
+            purpose: describe_invocation(loaded.context.reason.as_deref()),
             operation_limit: OPERATION_LIMIT,
             login_user: loaded.context.login_user.clone(),
             mode: RunMode::Apply,
@@ -159,7 +148,7 @@ impl HostRun {
             force: false,
             prune: false,
             parallel: parallel.into(),
-            purpose: describe_invocation(),
+            purpose: describe_invocation(loaded.context.reason.as_deref()),
             operation_limit: OPERATION_LIMIT,
             login_user: loaded.context.login_user.clone(),
             mode: RunMode::Command,
@@ -197,11 +186,6 @@ impl HostRun {
 
     pub fn mask(&self) -> Mask {
         self.run_context.vault.mask().clone()
-    }
-
-    /// Sets whether the run removes leftovers.
-    pub fn set_prune(&mut self, prune: bool) {
-        Arc::make_mut(&mut self.options).prune = prune;
     }
 
     /// Sets the timeout for one operation.
@@ -560,9 +544,9 @@ fn build_context(
 
 /// `anna@desk: suil apply --role web`, or with a reason `anna@desk: new kernel (suil apply --role web)`. Arguments of
 /// suil never contain secrets of the workspace.
-pub fn describe_invocation() -> String {
+pub fn describe_invocation(reason: Option<&str>) -> String {
     let words: Vec<String> = std::env::args().skip(1).collect();
-    format!("{}: {}", format_user_at_host(), describe_command_line(&words))
+    format!("{}: {}", format_user_at_host(), describe_command_line(&words, reason))
 }
 
 /// `anna@desk`
@@ -575,10 +559,9 @@ pub fn read_login_name() -> String {
     read_variable("USER").or_else(|| read_variable("LOGNAME")).unwrap_or_else(|| "someone".to_owned())
 }
 
-/// The command line for a lock, after the reason.
-fn describe_command_line(words: &[String]) -> String {
+/// The reason, and the command line without its option.
+fn describe_command_line(words: &[String], reason: Option<&str>) -> String {
     let mut command = Vec::new();
-    let mut reason = None;
     let mut rest = words.iter();
     while let Some(word) = rest.next() {
         match word.strip_prefix("--reason") {
@@ -587,8 +570,8 @@ fn describe_command_line(words: &[String]) -> String {
                 command.push(word);
                 command.extend(rest.by_ref());
             }
-            Some("") => reason = rest.next().map(String::as_str),
-            Some(value) if value.starts_with('=') => reason = value.strip_prefix('='),
+            Some("") => drop(rest.next()),
+            Some(value) if value.starts_with('=') => {}
             _ => command.push(word),
         }
     }
@@ -602,9 +585,13 @@ mod tests {
 
     #[test]
     fn the_reason_stands_before_the_command() {
-        let work = |line: &str| describe_command_line(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
-        assert_eq!(work("apply --role web --reason kernel --confirm"), "kernel (suil apply --role web --confirm)");
-        assert_eq!(work("apply --reason=kernel"), "kernel (suil apply)");
-        assert_eq!(work("run --node a -- x --reason y"), "suil run --node a -- x --reason y");
+        let work =
+            |line: &str, reason| describe_command_line(&line.split(' ').map(str::to_owned).collect::<Vec<_>>(), reason);
+        assert_eq!(
+            work("apply --role web --reason kernel --confirm", Some("kernel")),
+            "kernel (suil apply --role web --confirm)"
+        );
+        assert_eq!(work("apply --reason=kernel", Some("kernel")), "kernel (suil apply)");
+        assert_eq!(work("run --node a -- x --reason y", None), "suil run --node a -- x --reason y");
     }
 }

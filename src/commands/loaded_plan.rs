@@ -1,5 +1,6 @@
 //! Reads a saved plan, and checks that it is still valid.
 
+use super::plan_args::PlanArgs;
 use super::{CliContext, CliResult, SelectionArgs, apply_nodes::ApplyOptions, digest_key, host_run::HostRun};
 use crate::ui::{self, ExitKind};
 use std::collections::BTreeSet;
@@ -83,7 +84,8 @@ impl LoadedPlan {
     pub fn complete_options(&self, options: ApplyOptions) -> ApplyOptions {
         let nodes = self.saved.nodes.iter().map(|node| node.name.clone()).collect();
         let selection = SelectionArgs { nodes, ..SelectionArgs::default() };
-        ApplyOptions { selection, force: self.saved.chosen.force, prune: self.saved.chosen.prune, ..options }
+        let (force, prune) = (self.saved.chosen.force, self.saved.chosen.prune);
+        ApplyOptions { planning: PlanArgs { selection, force, prune, ..options.planning }, ..options }
     }
 
     /// The selected modules of the plan. Empty means all modules of each node.

@@ -41,6 +41,7 @@ pub mod open_workspace;
 mod outdated_outputs;
 mod pager;
 pub mod pick_roles;
+pub mod plan_args;
 pub mod plan_file;
 pub mod print_configs;
 pub mod print_outcomes;
@@ -80,6 +81,8 @@ pub struct CliContext {
     pub output: OutputFormat,
     /// The user to log in as on nodes, instead of that of the data.
     pub login_user: Option<String>,
+    /// The text of `--reason`, for the locks of nodes.
+    pub reason: Option<String>,
 }
 
 impl CliContext {

@@ -1,5 +1,6 @@
 //! `suil` without a command: lets the user select roles from a list.
 
+use super::plan_args::PlanArgs;
 use super::{
     CliContext, CliResult, SelectionArgs,
     apply_nodes::{ApplyOptions, apply_nodes},
@@ -31,12 +32,7 @@ pub fn pick_roles(context: &CliContext) -> CliResult {
     }
     let Some(picked) = select_items("Roles", &items, INSTEAD)? else { return Ok(ExitKind::Done) };
     let picked: Vec<String> = picked.into_iter().filter_map(|i| roles.get(i)).map(|row| row.name.clone()).collect();
-    apply_nodes(
-        ApplyOptions {
-            selection: SelectionArgs { roles: picked, ..SelectionArgs::default() },
-            parallel: 32,
-            ..ApplyOptions::default()
-        },
-        context,
-    )
+    let selection = SelectionArgs { roles: picked, ..SelectionArgs::default() };
+    let planning = PlanArgs { selection, parallel: 32, ..PlanArgs::default() };
+    apply_nodes(ApplyOptions { planning, ..ApplyOptions::default() }, context)
 }

@@ -53,7 +53,10 @@ pub fn write_empty_plan(options: &ApplyOptions, mut problems: Problems) -> Probl
     else {
         return problems;
     };
-    let made = PlanOrigin { at: clock::format_timestamp(clock::now()), by: host_run::describe_invocation() };
+    let made = PlanOrigin {
+        at: clock::format_timestamp(clock::now()),
+        by: host_run::describe_invocation(options.reason.as_deref()),
+    };
     let saved = SavedPlan { suil: OWN.to_owned(), made, ..SavedPlan::default() };
     problems.extend(write_plan_file(out, &saved.to_plain_value(&Mask::new())).err());
     problems
@@ -102,12 +105,12 @@ pub fn write_plan(path: &Path, round: &ApplyRound<'_>, planned: &RoundPlan) -> R
 
 /// Returns the selection to save with the plan. The nodes of `--failed` and `--affected` are saved by name.
 fn build_plan_selection(options: &ApplyOptions, host_run: &HostRun) -> PlanSelection {
-    let SelectionArgs { roles, nodes, modules, .. } = options.selection.clone();
-    let (roles, nodes) = match options.selection.failed || options.selection.affected.is_some() {
+    let SelectionArgs { roles, nodes, modules, .. } = options.planning.selection.clone();
+    let (roles, nodes) = match options.planning.selection.failed || options.planning.selection.affected.is_some() {
         true => (Vec::new(), host_run.catalogue.entries.iter().map(|entry| entry.name.to_string()).collect()),
         false => (roles, nodes),
     };
-    PlanSelection { roles, nodes, modules, force: options.force, prune: options.prune }
+    PlanSelection { roles, nodes, modules, force: options.planning.force, prune: options.planning.prune }
 }
 
 /// Prints whether the plan was written, after the rest of the dry run's output.

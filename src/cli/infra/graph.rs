@@ -2,14 +2,10 @@
 
 use crate::commands::{
     CliContext, CliResult,
-    infra::{
-        print_stack_graph::{self, DrawingFormat, PrintGraphOptions},
-        stack_tree::{ChangedPathsArgs, StackTreeArgs},
-    },
+    infra::print_stack_graph::{self, DrawingFormat, PrintGraphOptions},
 };
 use clap::ValueEnum;
 use std::ffi::OsString;
-use std::path::PathBuf;
 
 /// Show the stacks and modules of a tree, and their dependencies
 #[derive(clap::Args, Debug)]
@@ -23,27 +19,11 @@ Examples:
   suil infra graph --output html --affected --write graph.html")]
 pub struct Args {
     #[command(flatten)]
-    tree: StackTreeArgs,
-    /// Print a drawing instead; `--output dot`, `mermaid` and `html` mean the same
-    #[arg(long, value_enum, value_name = "FORM")]
-    format: Option<DrawingFormat>,
-    /// Write the drawing to this file instead
-    #[arg(long, value_name = "FILE")]
-    write: Option<PathBuf>,
-    /// Mark the stacks that the changes affect, in a drawing
-    #[arg(long)]
-    affected: bool,
-    /// Also show the nodes whose data reads an output, and those that a template reads from; an HTML page always shows
-    /// them
-    #[arg(long)]
-    nodes: bool,
-    #[command(flatten)]
-    since: ChangedPathsArgs,
+    options: PrintGraphOptions,
 }
 
-pub fn run(args: Args, context: &CliContext) -> CliResult {
-    let Args { tree, format, write, affected, nodes, since } = args;
-    print_stack_graph::print_stack_graph(&PrintGraphOptions { tree, format, write, affected, nodes, since }, context)
+pub fn run(Args { options }: Args, context: &CliContext) -> CliResult {
+    print_stack_graph::print_stack_graph(&options, context)
 }
 
 /// Replaces `--output dot` with `--format dot`, and the other drawings likewise. All commands share `--output`, but

@@ -108,7 +108,7 @@ pub fn find_graph(
     root: Option<std::path::PathBuf>,
     workspace: Option<std::path::PathBuf>,
 ) -> Option<suil_terraform::graph::Graph> {
-    let context = CliContext { workspace, output: crate::ui::OutputFormat::Text, login_user: None };
+    let context = CliContext { workspace, output: crate::ui::OutputFormat::Text, login_user: None, reason: None };
     let place = crate::commands::infra::stack_tree::StackTreeArgs { repo_root: root, repo: None };
     crate::commands::infra::stack_tree::open(&place, None, &context).ok().map(|(tree, _)| tree.graph)
 }

@@ -2,10 +2,7 @@
 
 use crate::commands::{
     CliContext, CliResult,
-    infra::{
-        plan_stacks::{self, PlanStacksOptions},
-        stack_context::{ConcurrencyArgs, StackSelection},
-    },
+    infra::plan_stacks::{self, PlanStacksOptions},
 };
 
 /// Plan stacks in dependency order, and save the plan files
@@ -13,26 +10,9 @@ use crate::commands::{
 #[command(after_help = "Example: suil infra plan --base main")]
 pub struct Args {
     #[command(flatten)]
-    selection: StackSelection,
-    #[command(flatten)]
-    concurrency: ConcurrencyArgs,
-    /// Print the text of every plan
-    #[arg(long)]
-    text: bool,
-    /// Exit 2 if something would change
-    #[arg(long)]
-    detailed_exitcode: bool,
-    /// Run `init -upgrade` first, for newer modules and providers
-    #[arg(long)]
-    upgrade: bool,
-    /// Record this reason in the run
-    #[arg(long, value_name = "TEXT")]
-    reason: Option<String>,
+    options: PlanStacksOptions,
 }
 
-pub fn run(args: Args, context: &CliContext) -> CliResult {
-    let Args { selection, concurrency, text, detailed_exitcode, upgrade, reason } = args;
-    let options =
-        PlanStacksOptions { selection, concurrency, text, detailed_exitcode, upgrade, needs_json: false, reason };
+pub fn run(Args { options }: Args, context: &CliContext) -> CliResult {
     plan_stacks::plan_stacks(&options, context).map(|result| result.exit)
 }

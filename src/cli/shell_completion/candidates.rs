@@ -193,7 +193,7 @@ impl CandidateFinder {
 
     fn root(&self) -> Option<PathBuf> {
         let workspace = self.find_folder_option("workspace");
-        CliContext { workspace, output: OutputFormat::Text, login_user: None }.find_workspace_root().ok()
+        CliContext { workspace, output: OutputFormat::Text, login_user: None, reason: None }.find_workspace_root().ok()
     }
 
     fn workspace(&self) -> Option<Workspace> {

@@ -10,9 +10,11 @@ use suil_terraform::store::{self, StackRunFilter, Store, StoreLookup};
 const RUNS: u32 = 100;
 
 fn open_local_store() -> Option<Arc<dyn Store>> {
-    let tree =
-        tree_root::find_root(None, &CliContext { workspace: None, output: OutputFormat::Text, login_user: None })
-            .ok()?;
+    let tree = tree_root::find_root(
+        None,
+        &CliContext { workspace: None, output: OutputFormat::Text, login_user: None, reason: None },
+    )
+    .ok()?;
     match store::open_existing(None, &tree) {
         Ok(StoreLookup::Open(store)) => Some(store),
         _ => None,

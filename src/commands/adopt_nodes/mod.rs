@@ -34,12 +34,16 @@ use suil_hosts::run::{CommandReply, RemoteCommand};
 /// The longest time that the reading of one node may take.
 const LIMIT: Duration = Duration::from_secs(300);
 
-#[derive(Debug)]
+#[derive(clap::Args, Debug)]
 pub struct AdoptOptions {
+    /// The node; a new one is reached by this name
+    #[arg(value_name = "NODE", required = true)]
     pub nodes: Vec<String>,
-    /// Print the data instead of writing it.
+    /// Print the YAML, and write nothing
+    #[arg(long)]
     pub dry_run: bool,
-    /// The largest number of nodes at once.
+    /// Work on this many nodes at once
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..))]
     pub parallel: u16,
 }
 

@@ -10,21 +10,27 @@ use suil_base::core::{Problem, Problems};
 use suil_terraform::stacks::{ApprovedPlans, PlanHistory, PlanSummary, StackStatus};
 use suil_terraform::store::{StackRunMode, StackRunState, StackState};
 
-/// The settings of [`apply_stacks`].
-#[derive(Default)]
+#[derive(clap::Args, Default, Debug)]
 pub struct ApplyStacksOptions {
+    #[command(flatten)]
     pub selection: StackSelection,
+    #[command(flatten)]
     pub concurrency: ConcurrencyArgs,
-    /// Apply without asking.
+    /// Apply without asking
+    #[arg(long, visible_alias = "yes")]
     pub confirm: bool,
-    /// Plan again, even if there are approved plans.
+    /// Make a new plan, show it and apply it, even if a saved plan exists
+    #[arg(long, visible_alias = "local")]
     pub fresh: bool,
-    /// The history of the plans, by stack, from the store of a pull request.
-    pub histories: BTreeMap<String, PlanHistory>,
-    /// Print the text of each plan.
+    /// Print the text of every plan before asking
+    #[arg(long)]
     pub text: bool,
-    /// The reason that is recorded with the run, its locks and the audit.
+    /// Record this reason in the run, in its locks and in the audit
+    #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
+    /// The history of the plans, by stack, from the store of a pull request.
+    #[arg(skip)]
+    pub histories: BTreeMap<String, PlanHistory>,
 }
 
 const QUESTION: &str = "Apply?";

@@ -6,19 +6,26 @@ use super::stack_tree::StackTreeArgs;
 use crate::commands::CliContext;
 use crate::ui::{self, ExitKind, Paint, stack_run_view};
 use chrono::TimeDelta;
+use suil_base::core::duration::parse_duration;
 use suil_base::core::{PlainValue, Problems, clock, problem::ProblemKind};
 use suil_terraform::stacks::drift::{DriftCheck, DriftOptions, check_drift};
 use suil_terraform::store::DriftState;
 
-/// The settings of [`check_stack_drift`].
+#[derive(clap::Args, Debug)]
 pub struct CheckDriftOptions {
+    /// Check these stacks
+    #[arg(value_name = "STACK", required_unless_present = "all")]
     pub stacks: Vec<String>,
-    /// Check every stack of the tree.
+    /// Check every stack of the tree
+    #[arg(long, conflicts_with = "stacks")]
     pub all: bool,
-    /// Reuse the last result of a stack if it is younger than this.
+    /// Reuse the result of the last check if it is younger than this: `90s`, `30m`, `24h`, `7d`
+    #[arg(long, value_name = "AGE", value_parser = parse_age)]
     pub max_age: Option<TimeDelta>,
-    /// The number of stacks that are checked at once.
+    /// Check this many stacks at once [default: `apply.max_parallel` of the tree, or 6]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub parallel: Option<u16>,
+    #[command(flatten)]
     pub tree: StackTreeArgs,
 }
 
@@ -62,4 +69,23 @@ pub fn check_stack_drift(
         (false, false) => ExitKind::Done,
     };
     Ok((exit, looks))
+}
+
+/// Parses a length of time such as `24h`.
+fn parse_age(text: &str) -> Result<TimeDelta, String> {
+    let age = parse_duration(text).and_then(|age| TimeDelta::from_std(age).ok());
+    let age = age.filter(|age| u32::try_from(age.num_days()).is_ok());
+    age.ok_or_else(|| "a number and `s`, `m`, `h` or `d`, such as `24h`".to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::parse_age;
+
+    #[test]
+    fn an_age_has_a_unit() {
+        let seconds = |text| parse_age(text).map(|age| age.num_seconds()).ok();
+        assert_eq!(["90s", "30m", "24h", "7d", "0s"].map(seconds), [90, 1800, 86_400, 604_800, 0].map(Some));
+        assert_eq!(["", "7", "d", "-1h", "1.5h", "9999999999d", "1w"].map(seconds), [None; 7]);
+    }
 }

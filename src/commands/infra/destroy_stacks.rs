@@ -9,19 +9,27 @@ use crate::ui::{self, stack_run_view};
 use suil_base::core::{Problem, problem::ProblemKind};
 use suil_terraform::store::StackRunMode;
 
-/// The settings of [`destroy_stacks`].
+#[derive(clap::Args, Debug)]
 pub struct DestroyStacksOptions {
+    #[command(flatten)]
     pub selection: StackSelection,
+    #[command(flatten)]
     pub concurrency: ConcurrencyArgs,
-    /// Destroy without asking.
+    /// Destroy without asking
+    #[arg(long, visible_alias = "yes")]
     pub confirm: bool,
-    /// Also destroy all stacks that depend on the selected ones.
+    /// Also destroy every stack that depends on one of these
+    #[arg(long)]
     pub with_dependents: bool,
-    /// Destroy stacks that the tree no longer has; all of them if none is named.
+    /// Destroy stacks and layers that were removed from the tree: all of them, or those that are named. Their code
+    /// comes from the last commit that had it
+    #[arg(long, conflicts_with_all = ["all", "base", "changed_from", "with_dependents"])]
     pub removed: bool,
-    /// Print the text of each plan.
+    /// Print the text of every plan before asking
+    #[arg(long)]
     pub text: bool,
-    /// The reason that is recorded with the run, its locks and the audit.
+    /// Record this reason in the run, in its locks and in the audit
+    #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
 }
 

@@ -8,15 +8,19 @@ use suil_base::core::{Mask, PlainValue, Problems, problem::ProblemKind};
 use suil_base::git::GitRepository;
 use suil_terraform::layer::compare::{LayerComparison, LayerDiff, LayerFileChange};
 
-/// The settings of [`diff_layers`].
+#[derive(clap::Args, Debug)]
 pub struct DiffLayersOptions {
-    /// Folders of layers, or patterns of folders; without any, the layer of the current folder.
+    /// Compare these layers: folders, or patterns of folders [default: the one in the current folder]
+    #[arg(value_name = "LAYER")]
     pub layers: Vec<String>,
-    /// Compare every layer of both revisions.
+    /// Compare every layer that either side has
+    #[arg(long, conflicts_with = "layers")]
     pub all: bool,
-    /// The git revision to compare with.
+    /// Compare with this revision; `REV...` is the merge base of REV and the current branch
+    #[arg(long = "ref", value_name = "REV", default_value = "HEAD")]
     pub revision: String,
-    /// Let templates read files outside the tree.
+    /// Let templates read files outside the tree
+    #[arg(long)]
     pub allow_outside: bool,
 }
 

@@ -7,21 +7,27 @@ use crate::ui::{self, ExitKind, stack_run_view};
 use suil_base::core::{Problems, problem::ProblemKind};
 use suil_terraform::store::StackRunMode;
 
-/// The settings of [`plan_stacks`].
-#[derive(Default)]
+#[derive(clap::Args, Default, Debug)]
 pub struct PlanStacksOptions {
+    #[command(flatten)]
     pub selection: StackSelection,
+    #[command(flatten)]
     pub concurrency: ConcurrencyArgs,
-    /// Print the text of each plan.
+    /// Print the text of every plan
+    #[arg(long)]
     pub text: bool,
-    /// Exit 2 if a plan changes something.
+    /// Exit 2 if something would change
+    #[arg(long)]
     pub detailed_exitcode: bool,
-    /// Run `init -upgrade` first.
+    /// Run `init -upgrade` first, for newer modules and providers
+    #[arg(long)]
     pub upgrade: bool,
-    /// Save Terraform's own JSON of plans without changes, too.
-    pub needs_json: bool,
-    /// The reason that is recorded with the run.
+    /// Record this reason in the run
+    #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
+    /// Save Terraform's own JSON of plans without changes, too.
+    #[arg(skip)]
+    pub needs_json: bool,
 }
 
 /// Plans stacks, each after the stacks it depends on, and keeps the plan files.

@@ -9,17 +9,24 @@ use std::path::PathBuf;
 use suil_base::core::{Mask, PlainValue, Problem, Problems, file};
 use suil_terraform::graph::{self, AffectedQuery, Graph};
 
-/// The settings of [`print_stack_graph`].
+#[derive(clap::Args, Debug)]
 pub struct PrintGraphOptions {
+    #[command(flatten)]
     pub tree: StackTreeArgs,
-    /// The format of the drawing; without it, the graph is printed as text or JSON.
+    /// Print a drawing instead; `--output dot`, `mermaid` and `html` mean the same
+    #[arg(long, value_enum, value_name = "FORM")]
     pub format: Option<DrawingFormat>,
-    /// The file to which the drawing is written instead of stdout.
+    /// Write the drawing to this file instead
+    #[arg(long, value_name = "FILE")]
     pub write: Option<PathBuf>,
-    /// Mark the affected stacks in the drawing.
+    /// Mark the stacks that the changes affect, in a drawing
+    #[arg(long)]
     pub affected: bool,
-    /// Add the nodes of the workspace.
+    /// Also show the nodes whose data reads an output, and those that a template reads from; an HTML page always shows
+    /// them
+    #[arg(long)]
     pub nodes: bool,
+    #[command(flatten)]
     pub since: ChangedPathsArgs,
 }
 

@@ -13,17 +13,22 @@ use suil_base::core::{
 };
 use suil_terraform::layer::envelope::{EnvelopeFile, EnvelopeKeys, RsaPublicKey};
 
-/// The settings of [`rekey_layers`].
+#[derive(clap::Args, Debug)]
 pub struct RekeyLayersOptions {
-    /// The root of the tree of layers.
+    /// Rekey the *.tfvars and *.tfvars.jinja below this folder, the root of the tree
+    #[arg(value_name = "DIR", default_value = ".")]
     pub folder: PathBuf,
-    /// The key to encrypt for.
+    /// Encrypt for this public key
+    #[arg(long, value_name = "FILE")]
     pub public_key_path: Option<String>,
-    /// The keys to decrypt with, separated by commas.
+    /// Decrypt with these private keys, comma separated
+    #[arg(long, value_name = "FILES")]
     pub private_key_path: Option<String>,
-    /// Write nothing.
+    /// Only show what would be written
+    #[arg(long)]
     pub dry_run: bool,
-    /// Continue even if no private key fits the public key.
+    /// Continue even if none of your private keys matches the public key
+    #[arg(long)]
     pub force: bool,
 }
 

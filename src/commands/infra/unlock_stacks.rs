@@ -9,16 +9,22 @@ use suil_terraform::store::{ProcessLiveness, StoreLock};
 
 const OWN_LOCK: &str = "if Terraform has left a lock of its own, `suil infra plan` prints the command that releases it";
 
-/// The settings of [`unlock_stacks`].
+#[derive(clap::Args, Debug)]
 pub struct UnlockStacksOptions {
-    /// The keys of the stacks; `owner/name//KEY` is a stack of another repository.
+    /// The stacks; `owner/name//KEY` is a stack of another repository that shares the store
+    #[arg(value_name = "KEY", required = true)]
     pub keys: Vec<String>,
-    /// The reason that is recorded in the audit.
+    /// The reason, which is recorded in the audit
+    #[arg(long, value_name = "TEXT")]
     pub reason: String,
-    /// Release locks even if the process that holds them is still running.
+    /// Release locks even if the process that holds them still runs
+    #[arg(long)]
     pub force: bool,
-    /// Also print the commands that release Terraform's own lock of each state.
+    /// Record in the audit that Terraform's own lock of the state is to be released as well, and show the command for
+    /// it; suil does not release that lock
+    #[arg(long)]
     pub force_state: bool,
+    #[command(flatten)]
     pub tree: StackTreeArgs,
 }
 

@@ -20,6 +20,8 @@ const REASON: &str = "role";
 
 pub struct LayerTree {
     pub context: StackContext,
+    /// The reason of its runs.
+    invocation: String,
     /// The folder for the plans of this process, and its lock. Plans contain secrets, so it is removed with the process.
     _plans: (TempDir, FileLock),
 }
@@ -40,6 +42,7 @@ impl LayerTree {
     pub fn open(root: &Path, held: &Path, mask: &Mask, context: &CliContext) -> Result<LayerTree> {
         let (tree, _) =
             stack_tree::open(&StackTreeArgs { repo_root: Some(root.to_owned()), repo: None }, None, context)?;
+        let invocation = host_run::describe_invocation(context.reason.as_deref());
         let mut context = StackContext::within_run(tree, mask.clone(), Cancellation::default(), context)?;
         let failed = |e: std::io::Error| Problem::io("make a folder in", held, &e);
         for (abandoned, _lock) in folder_lock::lock_abandoned_folders(held).map_err(failed)? {
@@ -50,7 +53,7 @@ impl LayerTree {
         context.environment.plans = plans.0.path().to_owned();
         // The facts of a layer come from the JSON.
         context.environment.needs_plan_json = true;
-        Ok(LayerTree { context, _plans: plans })
+        Ok(LayerTree { context, invocation, _plans: plans })
     }
 
     /// Prepares the layer that a node calls `name`. `tool` replaces the program of the tree.
@@ -140,7 +143,7 @@ impl LayerWork<'_> {
             order: TaskOrder::new(vec![Vec::new()]),
         };
         let inputs = context.run_inputs(&context.graph, &set, &ConcurrencyArgs::default(), self.observer);
-        let info = context.run_info(mode, Some(&host_run::describe_invocation()));
+        let info = context.run_info(mode, Some(&self.tree.invocation));
         work(RunInputs { environment: &self.environment, ..inputs }.new_run(info))
     }
 }

@@ -53,13 +53,18 @@ impl JobMode {
     }
 }
 
-/// The settings of [`run_job`].
+#[derive(clap::Args, Debug)]
 pub struct JobOptions {
+    /// The work of the job
+    #[arg(value_enum, value_name = "MODE")]
     pub mode: JobMode,
-    /// The id of the run on the server.
+    /// The run on the server
+    #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     pub run: String,
-    /// The key of the stack.
+    /// The stack
+    #[arg(long, value_name = "KEY", default_value = "", hide_default_value = true)]
     pub stack: String,
+    #[command(flatten)]
     pub tree: StackTreeArgs,
 }
 

@@ -76,7 +76,7 @@ impl StateEditTree {
         let mask = Mask::new();
         let render_context = Arc::new(layer_run::begin(context, &root, options, &mask)?);
         let tool = TerraformTool::new(&render_context.options.terraform);
-        Ok(StateEditTree { root, render_context, tool, mask, by: host_run::describe_invocation() })
+        Ok(StateEditTree { root, render_context, tool, mask, by: host_run::describe_invocation(None) })
     }
 
     /// Renders a layer, and initialises Terraform there if that was never done.
