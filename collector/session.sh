@@ -73,7 +73,7 @@ suil_unstage() {
 	[ ! -s "$suil_folder/staged" ] || . "$suil_folder/staged"
 }
 
-# Waits for work that outlives its session (see lib-outlive.sh). Until it ends, nothing is undone and no lock is
+# Waits for work that outlives its session (see packages/outlive.sh). Until it ends, nothing is undone and no lock is
 # released. The folder is kept, so that the next session can report the result.
 suil_finish_work() {
 	suil_lives "$suil_folder/work" || [ -e "$suil_folder/ended" ] || return 0
@@ -576,7 +576,7 @@ trap 'exit 0' HUP INT TERM PIPE
 suil_program=$p
 unset p
 own_ids
-# shellcheck disable=SC2154 # lib.sh sets it
+# shellcheck disable=SC2154 # common/base.sh sets it
 suil_own=$own_uid
 suil_read=
 case $suil_early in

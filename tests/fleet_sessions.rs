@@ -226,7 +226,7 @@ E
 }
 
 over_both_clients!(unknown_host_keys_are_learned_and_added_and_a_changed_one_is_refused, transport, {
-    use suil_hosts::node::host_key;
+    use suil_hosts::node::transport::host_key;
     let folder = tempfile::tempdir().expect("folder");
     let file = folder.path().join("known_hosts");
     let access = SessionContext::default();

@@ -1,6 +1,7 @@
-//! Builds the crate again when a stock module gains or loses a file: the embedding macro sees only files that it knew.
+//! Builds the crate again when a stock module or the collector gains or loses a file: the embedding macro sees only files that it knew.
 #![allow(clippy::print_stdout, reason = "this is how a build script speaks to cargo")]
 
 fn main() {
     println!("cargo:rerun-if-changed=modules");
+    println!("cargo:rerun-if-changed=collector");
 }

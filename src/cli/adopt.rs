@@ -1,9 +1,7 @@
 //! `suil adopt`.
 
-use crate::commands::{
-    CliContext, CliResult,
-    adopt_nodes::{self, AdoptOptions},
-};
+use crate::commands::hosts::adopt_nodes::{self, AdoptOptions};
+use crate::commands::{CliContext, CliResult};
 
 /// Take over what is set up on a node as data, and change nothing on it
 #[derive(clap::Args, Debug)]

@@ -1,6 +1,6 @@
 //! `suil apply`.
 
-use crate::commands::apply_nodes::{self, ApplyOptions};
+use crate::commands::hosts::apply_nodes::{self, ApplyOptions};
 use crate::commands::{CliContext, CliResult};
 
 /// Show what differs on nodes, ask, and change it

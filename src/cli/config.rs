@@ -1,6 +1,7 @@
 //! `suil config`.
 
-use crate::commands::{CliContext, CliResult, SelectionArgs, print_configs};
+use crate::commands::workspace::print_configs;
+use crate::commands::{CliContext, CliResult, SelectionArgs};
 
 /// Print the public catalogue of nodes
 ///

@@ -1,6 +1,7 @@
 //! `suil decrypt`.
 
-use crate::commands::{CliContext, CliResult, decrypt_value};
+use crate::commands::secrets::decrypt_value;
+use crate::commands::{CliContext, CliResult};
 
 /// Decrypt a value of the data files
 #[derive(clap::Args, Debug)]

@@ -1,6 +1,7 @@
 //! `suil diff`.
 
-use crate::commands::{CliContext, CliResult, SelectionArgs, compare_revisions};
+use crate::commands::workspace::compare_revisions;
+use crate::commands::{CliContext, CliResult, SelectionArgs};
 
 /// Show what a change does to every node, without connecting
 ///

@@ -1,6 +1,7 @@
 //! `suil edit`.
 
-use crate::commands::{CliContext, CliResult, edit_secrets};
+use crate::commands::secrets::edit_secrets;
+use crate::commands::{CliContext, CliResult};
 use std::path::PathBuf;
 
 /// Edit a data file with its secrets in plain text

@@ -1,6 +1,7 @@
 //! `suil encrypt`.
 
-use crate::commands::{CliContext, CliResult, encrypt_value};
+use crate::commands::secrets::encrypt_value;
+use crate::commands::{CliContext, CliResult};
 
 /// Encrypt a value for the data files
 ///

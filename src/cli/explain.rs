@@ -1,6 +1,7 @@
 //! `suil explain`.
 
-use crate::commands::{CliContext, CliResult, explain_key, explain_resource};
+use crate::commands::workspace::{explain_key, explain_resource};
+use crate::commands::{CliContext, CliResult};
 
 /// Show where a value comes from
 ///

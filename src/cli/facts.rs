@@ -1,6 +1,7 @@
 //! `suil facts`.
 
-use crate::commands::{CliContext, CliResult, SelectionArgs, collect_facts, login_args::LoginArgs};
+use crate::commands::hosts::{collect_facts, login_args::LoginArgs};
+use crate::commands::{CliContext, CliResult, SelectionArgs};
 
 /// Collect the facts of nodes, and change nothing
 #[derive(clap::Args, Debug)]

@@ -1,7 +1,8 @@
 //! `suil init`.
 
-use crate::commands::create_workspace::{self, HostAddress};
-use crate::commands::{CliContext, CliResult, from_ansible};
+use crate::commands::workspace::create_workspace::{self, HostAddress};
+use crate::commands::workspace::from_ansible;
+use crate::commands::{CliContext, CliResult};
 use std::path::PathBuf;
 
 /// Create a workspace: an example, for a host, or from Ansible

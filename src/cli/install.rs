@@ -1,9 +1,7 @@
 //! `suil install`.
 
-use crate::commands::{
-    CliContext, CliResult,
-    install_modules::{self, LockPolicy},
-};
+use crate::commands::modules::install_modules::{self, LockPolicy};
+use crate::commands::{CliContext, CliResult};
 
 /// Install the modules of other repositories
 ///

@@ -1,6 +1,7 @@
 //! `suil keygen`.
 
-use crate::commands::{CliContext, CliResult, generate_key};
+use crate::commands::secrets::generate_key;
+use crate::commands::{CliContext, CliResult};
 
 /// Make your key for secrets, and add it to the recipients
 ///

@@ -117,7 +117,7 @@ pub fn main() -> ExitCode {
     raise_open_file_limit();
     ui::set_colour(crate::commands::settings::read_colour());
     let args: Vec<OsString> = std::env::args_os().collect();
-    if let Some(exit) = crate::commands::login_prompts::act_as_askpass(&args) {
+    if let Some(exit) = crate::commands::hosts::login_prompts::act_as_askpass(&args) {
         return exit.into();
     }
     if let Some(exit) = shell_completion::complete_command_line(&args) {
@@ -166,7 +166,7 @@ fn run_command(cli: Cli) -> ExitKind {
     let output = cli.output.unwrap_or_default();
     let context = crate::commands::CliContext { workspace: cli.workspace, output, login_user: None, reason: None };
     let outcome = match cli.command {
-        None => crate::commands::pick_roles::pick_roles(&context),
+        None => crate::commands::hosts::pick_roles::pick_roles(&context),
         Some(CliCommand::Apply(LazyArgs(args))) => apply::run(args, &context),
         Some(CliCommand::Plan(LazyArgs(args))) => plan::run(args, &context),
         Some(CliCommand::Run(LazyArgs(args))) => run::run(args, &context),

@@ -1,6 +1,7 @@
 //! `suil modules`.
 
-use crate::commands::{CliContext, CliResult, list_modules, show_module};
+use crate::commands::modules::{list_modules, show_module};
+use crate::commands::{CliContext, CliResult};
 
 /// List the modules in run order, or show what one module does
 ///

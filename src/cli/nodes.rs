@@ -1,6 +1,7 @@
 //! `suil nodes`.
 
-use crate::commands::{CliContext, CliResult, list_nodes};
+use crate::commands::workspace::list_nodes;
+use crate::commands::{CliContext, CliResult};
 
 /// List the nodes, their roles and systems
 #[derive(clap::Args, Debug)]

@@ -1,7 +1,8 @@
 //! `suil plan`.
 
-use crate::commands::apply_nodes::{self, ApplyOptions};
-use crate::commands::{CliContext, CliResult, plan_args::PlanArgs};
+use crate::commands::hosts::apply_nodes::{self, ApplyOptions};
+use crate::commands::hosts::plan_args::PlanArgs;
+use crate::commands::{CliContext, CliResult};
 use std::path::PathBuf;
 
 /// Show what differs on nodes, and change nothing

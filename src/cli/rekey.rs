@@ -1,6 +1,7 @@
 //! `suil rekey`.
 
-use crate::commands::{CliContext, CliResult, rekey_secrets};
+use crate::commands::secrets::rekey_secrets;
+use crate::commands::{CliContext, CliResult};
 
 /// Encrypt all secrets again, for the current recipients
 #[derive(clap::Args, Debug)]

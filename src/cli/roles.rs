@@ -1,6 +1,7 @@
 //! `suil roles`.
 
-use crate::commands::{CliContext, CliResult, list_roles};
+use crate::commands::workspace::list_roles;
+use crate::commands::{CliContext, CliResult};
 
 /// List the roles, their nodes and modules
 #[derive(clap::Args, Debug)]

@@ -4,7 +4,8 @@ mod diff;
 mod prune;
 mod show;
 
-use crate::commands::{CliContext, CliResult, list_host_runs};
+use crate::commands::hosts::list_host_runs;
+use crate::commands::{CliContext, CliResult};
 
 /// List the recorded runs, and show their details
 #[derive(clap::Args, Debug)]

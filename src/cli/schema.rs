@@ -1,9 +1,7 @@
 //! `suil schema`.
 
-use crate::commands::{
-    CliContext, CliResult,
-    export_schemas::{self, SchemaExportOptions},
-};
+use crate::commands::workspace::export_schemas::{self, SchemaExportOptions};
+use crate::commands::{CliContext, CliResult};
 
 /// Print the JSON Schema of the data files, or the editor settings that use it
 ///

@@ -1,6 +1,7 @@
 //! `suil secrets`, `suil secrets list`.
 
-use crate::commands::{CliContext, CliResult, SelectionArgs, list_secrets};
+use crate::commands::secrets::list_secrets;
+use crate::commands::{CliContext, CliResult, SelectionArgs};
 use clap::Subcommand;
 
 /// List the secrets of the data files, and who can read them

@@ -1,6 +1,7 @@
 //! `suil ssh`.
 
-use crate::commands::{CliContext, CliResult, login_args::LoginArgs, open_session};
+use crate::commands::hosts::{login_args::LoginArgs, open_session};
+use crate::commands::{CliContext, CliResult};
 
 /// Open an SSH session on one node, with the same connection settings as suil
 #[derive(clap::Args, Debug)]

@@ -1,6 +1,7 @@
 //! `suil test`.
 
-use crate::commands::{CliContext, CliResult, test_modules};
+use crate::commands::modules::test_modules;
+use crate::commands::{CliContext, CliResult};
 
 /// Run the tests of the modules, without a node
 #[derive(clap::Args, Debug)]

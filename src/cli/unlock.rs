@@ -1,9 +1,7 @@
 //! `suil unlock`.
 
-use crate::commands::{
-    CliContext, CliResult, SelectionArgs,
-    release_node_locks::{self, LockReleaseOptions},
-};
+use crate::commands::hosts::release_node_locks::{self, LockReleaseOptions};
+use crate::commands::{CliContext, CliResult, SelectionArgs};
 
 /// Show who holds the locks of nodes, ask, and release them
 #[derive(clap::Args, Debug)]

@@ -1,9 +1,7 @@
 //! `suil update`.
 
-use crate::commands::{
-    CliContext, CliResult,
-    install_modules::{self, LockPolicy},
-};
+use crate::commands::modules::install_modules::{self, LockPolicy};
+use crate::commands::{CliContext, CliResult};
 
 /// Install what the versions of modules mean now
 ///

@@ -1,6 +1,7 @@
 //! `suil validate`.
 
-use crate::commands::{CliContext, CliResult, validate_workspace};
+use crate::commands::workspace::validate_workspace;
+use crate::commands::{CliContext, CliResult};
 
 /// Check the whole workspace without connecting
 ///

@@ -4,7 +4,7 @@ use super::api_response::{ApiError, ApiResponse, ApiResult};
 use super::host_cache::{CachedHostRun, HostSnapshot, NodeOverview};
 use super::pagination::{PageRequest, PathParams, QueryParams, ResultPage};
 use super::server_state::ServerState;
-use crate::commands::list_nodes::node_row_to_plain_value;
+use crate::commands::workspace::list_nodes::node_row_to_plain_value;
 use axum::extract::State;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, clock};

@@ -4,7 +4,7 @@ use super::terminal_text::clean_lines;
 use super::{print_stderr, prompt};
 use std::io::Write;
 use suil_base::core::{Mask, Problem};
-use suil_hosts::node::prompts::{LoginQuestion, QuestionKind};
+use suil_hosts::node::transport::prompts::{LoginQuestion, QuestionKind};
 use zeroize::Zeroizing;
 
 /// Asks a question of ssh. An empty answer declines it.

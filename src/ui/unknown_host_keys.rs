@@ -2,7 +2,7 @@
 
 use super::Paint;
 use super::terminal_text::{clean_lines, format_count};
-use suil_hosts::node::host_key::HostKey;
+use suil_hosts::node::transport::host_key::HostKey;
 
 /// Two lines for each host: the node and its address, then the key's kind and fingerprint as ssh prints them. Nothing is
 /// cut to the width of the terminal.

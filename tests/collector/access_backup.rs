@@ -7,7 +7,8 @@ use std::path::Path;
 
 /// Runs `text` with the functions of the guard; `$R` is the folder of the test.
 fn guarded(shell: &Shell, root: &Path, text: &str) -> String {
-    let program = concat!(include_str!("../../collector/guard.sh"), include_str!("../../collector/network-guard.sh"));
+    let program =
+        concat!(include_str!("../../collector/guards/access.sh"), include_str!("../../collector/guards/network.sh"));
     let folder = root.join("private");
     fs::create_dir_all(&folder).expect("a folder");
     let head =

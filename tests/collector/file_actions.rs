@@ -1,10 +1,11 @@
-//! Tests functions of `collector/lib.sh` that no whole plan reaches, under every shell.
+//! Tests functions of `collector/common/base.sh` that no whole plan reaches, under every shell.
 
 use super::posix_shells::{Shell, shells};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 use suil_base::core::{PlainValue, shell};
-use suil_hosts::resource::{FactAnswer, FactFields, Facts, build_resource, path};
+use suil_hosts::resource::files::path;
+use suil_hosts::resource::{FactAnswer, FactFields, Facts, build_resource};
 
 /// Returns the file that the Rust side would write, taken from the diff of a plan.
 fn rewritten(kind: &str, yaml: &str, before: &str) -> String {

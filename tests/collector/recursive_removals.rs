@@ -5,15 +5,15 @@ use std::path::Path;
 
 /// The end of a file's path, and a text in its lines that may remove a folder.
 const ALLOWED: &[(&str, &str)] = &[
-    ("lib-remove.sh", "rm -rf -- \"$entry\""),
+    ("common/remove.sh", "rm -rf -- \"$entry\""),
     // Words for `at_path`.
-    ("lib.sh", "= 'rm -rf' ]"),
+    ("common/base.sh", "= 'rm -rf' ]"),
     ("directory.rs", "let command ="),
     ("format_1_script.rs", "find_map(removed)"),
     // Temporary folders of suil.
     ("session.sh", "rm -rf -- \"$suil_"),
-    ("lib-container.sh", "rm -rf -- \"$container_folder\""),
-    ("lib-written-files.sh", "staged\""),
+    ("services/container.sh", "rm -rf -- \"$container_folder\""),
+    ("files/written-files.sh", "staged\""),
 ];
 
 const REMOVAL: &str = r"\b(rm|userdel)\s([^;&|]*\s)?-([a-zA-Z]*[rR]|-recursive|-remove)|\s--?delete\b|--remove-(home|all-files)|-exec(dir)? rm\b|xargs.* rm\b|venv.*clear|git\b.* clean\b|rmtree";
@@ -46,5 +46,5 @@ fn one_function_removes_folders() {
     for folder in ["collector", "modules", "crates/hosts/src"] {
         find_removals(&Path::new(env!("CARGO_MANIFEST_DIR")).join(folder), &patterns, &mut found);
     }
-    assert_eq!(found, Vec::<String>::new(), "use remove_folder of collector/lib-remove.sh");
+    assert_eq!(found, Vec::<String>::new(), "use remove_folder of collector/common/remove.sh");
 }

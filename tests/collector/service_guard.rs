@@ -27,7 +27,7 @@ sleep() { :; }
 need() { case $1 in systemctl | nginx) ;; *) return 1 ;; esac; }
 set -eu
 "#;
-    let program = format!("{head}{}{}{systemctl}{text}\n", code("guard.sh"), code("service-guard.sh"));
+    let program = format!("{head}{}{}{systemctl}{text}\n", code("guards/access.sh"), code("guards/service.sh"));
     let output = shell.run(&program, &[]);
     (String::from_utf8(output.stdout).expect("text"), String::from_utf8(output.stderr).expect("text"))
 }

@@ -328,7 +328,7 @@ fn a_shell_knows_who_it_acts_as_with_proc_and_without() {
 /// The digests in the collector's code must be correct.
 #[test]
 fn a_locked_account_has_the_digest_of_its_mark() {
-    let code = include_str!("../../collector/facts-system.sh");
+    let code = include_str!("../../collector/accounts/facts/account.sh");
     for mark in ["!", "*"] {
         let digest = suil_base::core::digest::sha256(mark.as_bytes());
         assert!(code.contains(&format!("'{mark}') facts_password={digest} ;;")), "{mark}: {digest}");

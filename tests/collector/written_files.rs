@@ -7,10 +7,8 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 use suil_base::core::{PlainValue, shell};
-use suil_hosts::resource::{
-    FactAnswer, FactFields, Facts, OperationVerb, PlannedEffects, build_resource,
-    written_file::{WrittenFile, build_writing_script},
-};
+use suil_hosts::resource::files::written_file::{WrittenFile, build_writing_script};
+use suil_hosts::resource::{FactAnswer, FactFields, Facts, OperationVerb, PlannedEffects, build_resource};
 
 /// The programs that the script may use. Each start is written to the file `started`.
 const TOOLS: &[&str] =

@@ -59,15 +59,24 @@ pub fn copy_from_repository(folder: &str, to: &Path) {
     }
 }
 
-/// Returns the functions that scripts on a node can call: `lib*.sh` and `facts*.sh` of the collector.
+/// Returns the shell files of the collector, sorted.
+pub fn list_collector_files() -> Vec<PathBuf> {
+    let (mut open, mut files) = (vec![Path::new(env!("CARGO_MANIFEST_DIR")).join("collector")], Vec::new());
+    while let Some(path) = open.pop() {
+        match std::fs::read_dir(&path) {
+            Ok(entries) => open.extend(entries.map(|entry| entry.expect("an entry").path())),
+            Err(_) => files.extend(Some(path).filter(|path| path.extension().is_some_and(|end| end == "sh"))),
+        }
+    }
+    files.sort();
+    files
+}
+
+/// Returns the functions that scripts on a node can call, in the order in which a session gets them.
 pub fn read_node_library() -> String {
-    let collector = Path::new(env!("CARGO_MANIFEST_DIR")).join("collector");
-    let entries = std::fs::read_dir(collector).expect("the collector").map(|entry| entry.expect("an entry").path());
-    let is_part = |path: &PathBuf| {
-        let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-        name.starts_with("lib") || name.starts_with("facts")
-    };
-    let mut parts: Vec<PathBuf> = entries.filter(is_part).collect();
-    parts.sort();
+    let is_in = |path: &PathBuf, folder: &str| path.parent().is_some_and(|parent| parent.ends_with(folder));
+    let mut parts = list_collector_files();
+    parts.retain(|path| !is_in(path, "collector") && !is_in(path, "guards"));
+    parts.sort_by_key(|path| (!is_in(path, "common"), !is_in(path, "facts")));
     parts.iter().map(|part| std::fs::read_to_string(part).expect("collector code")).collect()
 }

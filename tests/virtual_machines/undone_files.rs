@@ -36,9 +36,9 @@ fn restored_files_keep_their_selinux_labels() {
 fn attributes_survive_a_private_folder_that_cannot_store_them() {
     let script = concat!(
         "suil_folder=/mnt suil_mine=0\n",
-        include_str!("../../collector/lib.sh"),
-        include_str!("../../collector/guard.sh"),
-        include_str!("../../collector/network-guard.sh"),
+        include_str!("../../collector/common/base.sh"),
+        include_str!("../../collector/guards/access.sh"),
+        include_str!("../../collector/guards/network.sh"),
         "mount -t ramfs none /mnt && echo old >/srv/a && setcap cap_net_raw=ep /srv/a &&
          suil_keep_path /srv/a /srv/a && rm /srv/a && suil_undo && cat /srv/a && getcap /srv/a",
     );

@@ -271,13 +271,14 @@ fn a_layer_is_held_by_one_node() {
 #[test]
 #[ignore = "needs Terraform"]
 fn a_stale_plan_is_refused() {
-    use suil::commands::{CliContext, node_layers::NodeLayers};
+    use suil::commands::CliContext;
+    use suil::commands::hosts::node_layers::NodeLayers;
     use suil_hosts::plan::SavedLayerPlan;
     use suil_hosts::run::{LayerRequest, TerraformLayerRunner};
     use suil_terraform::driver::{TerraformTool, WorkingFolder};
 
     let sandbox = nest(&["harbor"]);
-    let context = CliContext { workspace: None, output: suil::ui::OutputFormat::Text, login_user: None };
+    let context = CliContext { workspace: None, output: suil::ui::OutputFormat::Text, login_user: None, reason: None };
     let desk = NodeLayers::new(
         &context,
         &sandbox.path(),

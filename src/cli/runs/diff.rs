@@ -1,7 +1,8 @@
 //! `suil runs diff`.
 
 use crate::cli::RUN_NAMES;
-use crate::commands::{CliContext, CliResult, compare_host_runs};
+use crate::commands::hosts::compare_host_runs;
+use crate::commands::{CliContext, CliResult};
 
 /// Show what differs between two runs: nodes, outcomes, public configs, operations
 #[derive(clap::Args, Debug)]

@@ -1,6 +1,7 @@
 //! `suil runs prune`.
 
-use crate::commands::{CliContext, CliResult, prune_host_runs};
+use crate::commands::hosts::prune_host_runs;
+use crate::commands::{CliContext, CliResult};
 
 /// Remove old records
 ///

@@ -3,7 +3,8 @@
 use super::stack_context::{ConcurrencyArgs, StackContext, StackSelection};
 use super::stack_discovery::require_named_stacks;
 use super::stack_run_output::{StackCommand, StackRunResult, print_no_stacks};
-use crate::commands::{CliContext, CliResult, confirm_apply::confirm_apply};
+use crate::commands::hosts::confirm_apply::confirm_apply;
+use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, OutputFormat, Paint, stack_run_view};
 use std::collections::BTreeMap;
 use suil_base::core::{Problem, Problems};

@@ -2,8 +2,8 @@
 
 use super::stack_tree::{ChangedPaths, StackTree};
 use super::{layer_options, layer_run, workspace_lookup};
-use crate::commands::{
-    CliContext,
+use crate::commands::CliContext;
+use crate::commands::workspace::{
     loaded_workspace::LoadedWorkspace,
     workspace_comparison::{NodeLayer, find_layer_modules, find_node_layers},
 };

@@ -1,7 +1,8 @@
 //! Encrypts all secrets of layers again, for another public key.
 
 use super::envelope_keys;
-use crate::commands::{CliContext, CliResult, secret_update::begin_secret_update, settings::read_variable};
+use crate::commands::secrets::secret_update::begin_secret_update;
+use crate::commands::{CliContext, CliResult, settings::read_variable};
 use crate::ui::{self, ExitKind, terminal_text::format_count};
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,8 +1,9 @@
 //! Reads the settings for running stacks from the environment.
 
 use super::{layer_options, layer_run};
+use crate::commands::CliContext;
+use crate::commands::hosts::host_run;
 use crate::commands::settings::{self, read_variable};
-use crate::commands::{CliContext, host_run};
 use crate::ui::OutputFormat;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};

@@ -1,7 +1,8 @@
 //! Releases the locks of stacks.
 
 use super::{stack_run_lookup::to_store_key, stack_tree::StackTreeArgs, tree_root};
-use crate::commands::{CliContext, CliResult, host_run};
+use crate::commands::hosts::host_run;
+use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind};
 use std::collections::BTreeSet;
 use suil_base::core::{PlainValue, Problem, Problems, nearest::find_nearest, problem::ProblemKind};

@@ -1,6 +1,6 @@
 //! Downloads a file on the control machine, with the same shell code as on a node.
 
-use super::{session_process, session_program};
+use super::session::{session_process, session_program};
 use crate::resource::{ControlDownload, FileContent, PublicKeys};
 use std::io::Read;
 use std::path::Path;

@@ -1,6 +1,6 @@
 //! `suil ssh`: the command that opens a terminal on a node, with the connection settings of suil.
 
-use super::{NodeTarget, Transport, UserScript, ssh_options};
+use super::{NodeTarget, Transport, UserScript, transport::ssh_options};
 use std::os::unix::process::CommandExt;
 use suil_base::core::{Problem, own_variables::remove_private_variables, shell};
 

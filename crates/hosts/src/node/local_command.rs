@@ -1,6 +1,6 @@
 //! Runs a hook on the control machine.
 
-use super::session_process;
+use super::session::session_process;
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::path::Path;
 use std::time::Duration;

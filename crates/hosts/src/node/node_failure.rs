@@ -1,7 +1,7 @@
 //! Why a node cannot be used, from the messages of ssh, shells and sudo.
 
-use super::ssh_errors::classify_ssh_error;
-use super::{NodeTarget, Transport, ssh_options};
+use super::transport::ssh_errors::classify_ssh_error;
+use super::{NodeTarget, Transport, transport::ssh_options};
 use suil_base::core::Problem;
 
 /// A problem with a node. The reason decides what the run does about it.

@@ -1,7 +1,7 @@
 //! The probe: what the first answer of a session says about the node.
 
 use super::os_release::{SystemRelease, find_family, list_families, parse_assignments, parse_release};
-use super::unfinished_work::FinishedWork;
+use super::session::unfinished_work::FinishedWork;
 use suil_base::core::{PlainValue, Problem};
 
 /// The operating system of a node.
@@ -59,7 +59,7 @@ impl SystemProbe {
 
 /// The first answer of a session, not yet interpreted.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) struct SessionGreeting {
+pub(crate) struct SessionGreeting {
     /// The user id of the session.
     pub acts_as: String,
     pub shell: String,
@@ -78,7 +78,7 @@ pub(super) struct SessionGreeting {
     pub is_container: bool,
     /// Earlier sessions that restored the saved access: whether they restored all of it, and their names.
     pub taken: Vec<(bool, String)>,
-    /// The holder of the node's lock, in the format of [`super::node_lock::format_lock_holder`].
+    /// The holder of the node's lock, in the format of [`super::session::node_lock::format_lock_holder`].
     pub changed_by: Option<String>,
     /// A package transaction of an earlier session that is still running.
     pub unfinished: Option<String>,

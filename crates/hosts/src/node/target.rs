@@ -1,7 +1,7 @@
 //! The connection settings of one node.
 
 use super::SshDestination;
-use super::prompts::AskpassSettings;
+use super::transport::prompts::AskpassSettings;
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem, duration::parse_seconds};

@@ -8,7 +8,7 @@ use super::{
 use crate::catalogue::{NodeEntry, SchemaDefaults};
 use crate::library::{self, ModuleDir, ModuleLibrary};
 use crate::module::{Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret, compare_facts};
-use crate::resource::path::PATH_FACT;
+use crate::resource::files::path::PATH_FACT;
 use crate::resource::redact::MADE_FROM_SECRET;
 use crate::resource::{
     FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,

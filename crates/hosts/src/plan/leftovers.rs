@@ -3,13 +3,15 @@
 
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
+use crate::resource::files::{
+    path::is_below,
+    shared_content::{list_own_digests, request_digest},
+};
+use crate::resource::storage::mounts_below::reject_mounts;
 use crate::resource::{
     FactRequest, Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
     managed_list::{ManagedList, ManagedOrigin},
-    mounts_below::reject_mounts,
-    path::is_below,
     removal::{Removal, build_removal},
-    shared_content::{list_own_digests, request_digest},
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;

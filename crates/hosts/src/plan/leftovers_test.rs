@@ -1,5 +1,6 @@
 use super::*;
-use crate::resource::{FactAnswer, FactFields, build_resource, key_removal, managed_list::request_managed_list};
+use crate::resource::accounts::key_removal;
+use crate::resource::{FactAnswer, FactFields, build_resource, managed_list::request_managed_list};
 use suil_base::core::PlainValue;
 
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";

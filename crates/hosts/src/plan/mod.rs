@@ -19,11 +19,12 @@ pub mod saved_plan;
 pub mod service_reports;
 
 pub use crate::module::{CollectorKind, ModuleCollector};
+pub use crate::resource::files::{shared_content, written_file};
 pub use crate::resource::{
     ActionCode, CommandGuard, FactAnswer, FactFields, FactRequest, Facts, FileRollback, LEFT_AS_IT_WAS, MachineRestart,
     OperationAction, OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, Reach, RemoteRevision, Resource,
     ResourceChange, ResourceDiff, ResourceId, SavedLayerPlan, ServiceGuard, ServiceStep, managed_list, removal,
-    secret_content, shared_content, to_user_id, trigger_list, written_file,
+    secret_content, to_user_id, trigger_list,
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{

@@ -1,7 +1,8 @@
 //! The order of mounts: a folder is mounted before anything is put into it, whichever modules declare the two.
 
 use super::module_input::ModuleInput;
-use crate::resource::{Facts, MountOrder, PlannedEffects, Resource, find_kind, path::is_below};
+use crate::resource::files::path::is_below;
+use crate::resource::{Facts, MountOrder, PlannedEffects, Resource, find_kind};
 use std::sync::Arc;
 
 /// A resource, or the end of a module, where the operations of its `deploy()` are.

@@ -1,7 +1,7 @@
 //! The work of an operation as a value. It becomes shell code only when it is sent, shown or hashed.
 
-use super::file::build_put_script;
-use super::package_transaction::PackageTransaction;
+use super::files::file::build_put_script;
+use super::packages::package_transaction::PackageTransaction;
 use super::{ControlDownload, SavedLayerPlan};
 use std::path::PathBuf;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! The attributes of one resource in module code, and their problems.
 
-use super::{FileContent, ResourceId, path};
+use super::{FileContent, ResourceId, files::path};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem, duration::parse_timeout, nearest::find_nearest};

@@ -1,6 +1,6 @@
 //! Compares all resources of a module with the facts, in order.
 
-use super::package_source;
+use super::packages::package_source;
 use super::private_lines::cover_private_lines;
 use super::{
     Creation, Effect, Facts, OperationVerb, PackageTool, PlannedEffects, Resource, ResourceChange, ResourceId,

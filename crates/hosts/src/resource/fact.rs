@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 pub use super::fact_protocol::{build_request_script, parse_facts};
 
-/// A request to a node: `path /etc/motd <sha256>`, `package nginx`, … Functions in `collector/facts.sh` and
-/// `facts-system.sh` answer it: one function for each kind, which gets all requests of that kind together.
+/// A request to a node: `path /etc/motd <sha256>`, `package nginx`, … Functions in `collector/` answer
+/// it: one function for each kind, which gets all requests of that kind together.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct FactRequest {
     pub kind: &'static str,

@@ -54,8 +54,8 @@ pub fn parse_facts(requests: &[FactRequest], output: &[u8]) -> Facts {
     let mut facts = Facts::default();
     for (id, request) in requests.iter().enumerate() {
         let answer = match answers.remove(&id) {
-            Some(FactAnswer::Known(fields)) if request.kind == super::path::PATH_FACT => {
-                super::path::parse_path_answer(fields)
+            Some(FactAnswer::Known(fields)) if request.kind == super::files::path::PATH_FACT => {
+                super::files::path::parse_path_answer(fields)
             }
             Some(answer) => answer,
             None => FactAnswer::Unknown(describe_missing_answer(request, &noise)),

@@ -1,5 +1,14 @@
 //! The table of all kinds.
 
+use super::accounts::{authorized_key, group, sudoer, user};
+use super::commands::{command, wait};
+use super::databases::{database, database_user, grant};
+use super::fetch::{archive, checkout, download, old_releases};
+use super::files::{block, directory, file, line, link, replace, setting};
+use super::machine::{hostname, kernel_module, locale, reboot, sysctl, timezone};
+use super::packages::{alternative, package, python_environment, repository};
+use super::services::{container, cron, service, timer, unit};
+use super::storage::{filesystem, mount, swap_area, volume};
 use super::*;
 
 /// All kinds, in the order of the documentation. A new kind needs one line here.

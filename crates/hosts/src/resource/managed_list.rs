@@ -2,7 +2,7 @@
 //! whether suil created a resource or found it, so that suil can remove resources that are no longer in the data.
 //!
 //! One line each: kind, name, origin, and the node's name in the data, separated by tabs. Two workspaces may manage one
-//! machine under different names. `collector/lib-managed.sh` writes the lines.
+//! machine under different names. `collector/common/managed-list.sh` writes the lines.
 
 use super::trigger_list::{escape_word, unescape_word};
 use super::{FactRequest, Facts, ResourceId};

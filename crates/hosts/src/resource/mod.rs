@@ -4,137 +4,74 @@
 //! Input: attributes from module code, facts from a node. Output: requests for facts, changes. Without side effects:
 //! nothing here connects, reads a clock or starts a process.
 
-mod account_limits;
+pub mod accounts;
 mod action;
-mod alternative;
-mod archive;
 mod attributes;
-mod authorized_key;
-mod block;
 pub mod build_resource;
 mod change;
-mod checkout;
-mod command;
-pub mod command_settings;
+pub mod commands;
 pub mod compare;
-mod container;
-mod container_spec;
-mod copied_file;
-mod cron;
-mod cron_schedule;
-mod crontab_job;
-mod database;
-mod database_server;
-mod database_user;
-mod directory;
-mod download;
+pub mod databases;
 mod effects;
 pub mod fact;
 mod fact_protocol;
 mod fact_simulation;
-mod file;
-pub mod file_access;
-mod file_edit;
-mod filesystem;
-mod folder_content;
-mod grant;
-mod group;
-mod hostname;
-pub mod installed_package;
-mod job_user;
-mod kernel_module;
-pub mod key_removal;
+pub mod fetch;
+pub mod files;
 mod kind;
 pub mod kinds;
-mod line;
-mod link;
-mod locale;
+pub mod machine;
 pub mod managed_list;
-mod mariadb_grant;
-mod mariadb_user;
 pub mod merge_declarations;
-mod mount;
-mod mount_source;
-pub mod mounts_below;
 mod named_secrets;
-mod old_releases;
-mod openpgp_key;
-mod other_writer;
-mod package;
-mod package_source;
-mod package_tool;
-mod package_transaction;
-mod password_verifier;
-pub mod path;
-mod path_conflict;
+pub mod packages;
 mod private_lines;
-mod python_environment;
-mod reboot;
 pub mod redact;
 pub mod removal;
-mod replace;
-mod repository;
-mod repository_key;
-mod repository_settings;
 mod resource_id;
 pub mod saved_layer_plan;
 pub mod secret_content;
-mod service;
-mod service_guard;
-mod setting;
-pub mod shared_content;
-mod sudoer;
-mod swap;
-mod swap_area;
-mod sysctl;
-mod sysctl_value;
-mod timer;
-mod timestamp;
-mod timezone;
-mod tools;
+pub mod services;
+pub mod storage;
 pub mod trigger_list;
-mod unit;
-mod unit_text;
-mod user;
-mod user_login;
-mod volume;
-mod wait;
-mod web_source;
-pub mod written_file;
 
+pub use accounts::authorized_key::parse_public_key;
+pub use accounts::user::to_user_id;
 pub use action::{ActionCode, FileContent, FileUpload, OperationAction, ServiceStep};
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
-pub use authorized_key::parse_public_key;
 pub use build_resource::build_resource;
 pub use change::{
     AttributeDiff, CommandGuard, OperationAttempts, OperationVerb, ResourceChange, ResourceDiff, TextDiff,
 };
-pub use checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRevision};
 pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resources};
 pub use effects::{Effect, PlannedEffects};
 pub use fact::{FactAnswer, FactFields, FactRequest, Facts};
-pub use file::{LEFT_AS_IT_WAS, is_reported_file};
+pub use fetch::checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRevision};
+pub use fetch::web_source::ControlDownload;
+pub use files::file::{LEFT_AS_IT_WAS, is_reported_file};
+pub use files::path_conflict::find_conflicts;
 pub use kind::{
     BuiltResource, Creation, FileRollback, Footprint, MountOrder, Reach, RemovalGuard, RemovalRule, RemovalTurn,
     ResourceKind, build_absent,
 };
 pub use kinds::{KINDS, find_kind};
+pub use machine::reboot::MachineRestart;
 pub use named_secrets::cover_named_secrets;
-pub use openpgp_key::PublicKeys;
-pub use package_tool::PackageTool;
-pub use path_conflict::find_conflicts;
+pub use packages::openpgp_key::PublicKeys;
+pub use packages::package_tool::PackageTool;
 pub use private_lines::list_wanted_lines;
-pub use reboot::MachineRestart;
 pub use resource_id::ResourceId;
 pub use saved_layer_plan::SavedLayerPlan;
-pub use service_guard::ServiceGuard;
-pub use user::to_user_id;
-pub use web_source::ControlDownload;
+pub use services::service_guard::ServiceGuard;
 
+use accounts::{group, user};
+use fetch::archive;
+use files::{directory, folder_content, path};
 use std::sync::Arc;
+use storage::mounts_below;
 use suil_base::core::{Place, PlainValue, Problem};
 
-/// A thing on a node with a desired state. Each kind has its own file in this module.
+/// A thing on a node with a desired state. Each kind has its own file in the folder of its subject.
 pub trait Resource: Send + Sync + std::fmt::Debug {
     /// The kind, as in module code: `file`, `package`, …
     fn kind(&self) -> &'static str;

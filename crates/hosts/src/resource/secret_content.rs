@@ -31,7 +31,7 @@ pub fn cover_change(diff: &ResourceDiff, action: &OperationAction, mask: &Mask) 
 /// Marks contents on the node that differ from the desired ones: they may contain an earlier secret, which no run knows
 /// any more.
 pub fn cover_found(facts: &Facts) {
-    for (request, answer) in facts.iter().filter(|(request, _)| request.kind == super::path::PATH_FACT) {
+    for (request, answer) in facts.iter().filter(|(request, _)| request.kind == super::files::path::PATH_FACT) {
         let FactAnswer::Known(fields) = answer else { continue };
         let Some(sha256) = fields.bytes("sha256") else { continue };
         let is_wanted = request.args.get(1).is_some_and(|wanted| wanted.trim_start_matches('=').as_bytes() == sha256);

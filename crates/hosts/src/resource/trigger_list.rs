@@ -1,7 +1,7 @@
 //! The pending triggers of a node: triggers that were requested and have not run yet. The node itself stores them, in a
 //! file that exists only while there are any, so that every control machine finds them.
 //!
-//! One line each: module, id of the resource, reason, separated by tabs. `owe` in `collector/lib.sh` writes them.
+//! One line each: module, id of the resource, reason, separated by tabs. `owe` in `collector/common/base.sh` writes them.
 
 use super::{FactRequest, Facts};
 use std::collections::BTreeMap;

@@ -2,7 +2,8 @@
 
 use super::HostRunner;
 use super::observer::HostRunEvent;
-use crate::node::{NodeFailure, NodeFailureReason, NodeSession, node_lock::format_lock_holder};
+use crate::node::session::node_lock::format_lock_holder;
+use crate::node::{NodeFailure, NodeFailureReason, NodeSession};
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

@@ -6,7 +6,7 @@ use crate::plan::{ActionCode, NodePlan, Operation, ServiceStep};
 use std::time::Duration;
 use suil_base::core::{Problem, Problems, shell};
 
-const PROGRAM: &str = include_str!("../../collector/boot-guard.sh");
+const PROGRAM: &str = include_str!("../../collector/guards/boot.sh");
 const LIMIT: Duration = Duration::from_secs(30);
 
 const FIREWALLS: &[&str] =

@@ -1,10 +1,9 @@
 //! The layer whose state a surgery command works on, and the options that name it.
 
 use super::undo_state_edit::warn_interrupted_edits;
-use crate::commands::{
-    CliContext, host_run,
-    infra::{layer_options, layer_run, layer_selection},
-};
+use crate::commands::CliContext;
+use crate::commands::hosts::host_run;
+use crate::commands::infra::{layer_options, layer_run, layer_selection};
 use crate::ui;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};

@@ -4,7 +4,7 @@ use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkBuiltinBody, StarlarkCallContext};
 use super::call::ModuleContext;
 use super::value_conversion::{to_plain_value, type_name};
-use crate::resource::command_settings::{ATTRIBUTES, CommandSettings};
+use crate::resource::commands::command_settings::{ATTRIBUTES, CommandSettings};
 use crate::resource::{
     OperationAction, OperationVerb, ResourceAttributes, ResourceChange, ResourceDiff, saved_layer_plan,
 };

@@ -4,7 +4,7 @@ use super::arguments::StarlarkArguments;
 use super::builtin::StarlarkCallContext;
 use super::resource_value::{add_call_place, declare_resource};
 use crate::resource::FileContent;
-use crate::resource::path::{format_mode, parse_mode};
+use crate::resource::files::path::{format_mode, parse_mode};
 use indexmap::IndexMap;
 use starlark::values::Value;
 use starlark::values::list::AllocList;

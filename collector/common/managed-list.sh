@@ -1,0 +1,156 @@
+# shellcheck shell=sh disable=SC2154
+# The list of resources that suil manages on a node, one `KIND<tab>NAME<tab>ORIGIN<tab>NODE` per line. ORIGIN is `made`
+# or `found`, and NODE is the name of this machine in the data. Needs common/texts.sh, which also sets owed_file.
+
+# managed_place: sets managed_file to the list of this node; empty if this user cannot store one.
+managed_place() {
+    owed_place
+    managed_file=${owed_file:+${XDG_STATE_HOME:-${owed_file%/suil/owed}}/suil/managed}
+}
+
+# managed_before NODE LINES: stores the changes that managed_after makes to the list, one
+# `KIND<tab>NAME<tab>ORIGIN<tab>PATH` per line. The ORIGIN `gone` removes the entry. If PATH exists before the
+# operation, suil did not create it.
+managed_before() {
+    managed_tab='	'
+    managed_end='
+'
+    managed_node=$1 managed_new='' managed_rest=$2
+    while [ -n "$managed_rest" ]; do
+        managed_line=${managed_rest%%"$managed_end"*}
+        managed_rest=${managed_rest#*"$managed_end"}
+        managed_path=${managed_line##*"$managed_tab"}
+        managed_line=${managed_line%"$managed_tab"*}
+        if [ -n "$managed_path" ] && { [ -e "$managed_path" ] || [ -L "$managed_path" ]; }; then
+            managed_line=${managed_line%"$managed_tab"*}${managed_tab}found
+        fi
+        managed_new=$managed_new$managed_line$managed_end
+    done
+}
+
+# managed_content PATH ESCAPED: adds an entry with the digest of the file to the changes.
+managed_content() {
+    managed_sum=$(sha256sum <"$1") || managed_sum=unknown
+    managed_new="${managed_new}content$managed_tab${managed_sum%% *} $2${managed_tab}made$managed_end"
+}
+
+# managed_after: writes the list. An entry with `made` does not change if the resource is found again.
+managed_after() {
+    managed_place
+    if [ -z "$managed_file" ]; then return 0; fi
+    # The dot protects the last line end.
+    managed_all=$(managed_merge && printf .) || managed_all=''
+    # The operation has succeeded. Without an entry, its resource counts as found, and suil never removes it.
+    if [ -z "$managed_all" ] || ! managed_write "${managed_all%.}"; then
+        rm -f -- "$managed_file.new"
+        printf '%s\n' "cannot write $managed_file" >&2
+    fi
+    managed_new=''
+}
+
+# managed_merge: prints the list with the changes of managed_new. Lists have thousands of lines, too many for the shell.
+managed_merge() {
+    managed_old=$managed_file
+    [ -f "$managed_old" ] || managed_old=/dev/null
+    printf %s "$managed_new" | managed_node=$managed_node awk '
+function key_of(line) {
+    match(line, /[^\t]*$/)
+    return substr(line, 1, RSTART - 1)
+}
+BEGIN {
+    end = "\t" ENVIRON["managed_node"]
+    size = length(end)
+}
+is_new {
+    key = key_of($0)
+    keys[++news] = key
+    origin[key] = substr($0, length(key) + 1)
+    next
+}
+length($0) < size || substr($0, length($0) - size + 1) != end {
+    print
+    next
+}
+{
+    key = key_of(substr($0, 1, length($0) - size))
+    if (origin[key] == "made" || origin[key] == "gone") next
+    known[key] = 1
+    own[++olds] = $0
+}
+END {
+    for (n = 1; n <= olds; n++) print own[n]
+    for (n = 1; n <= news; n++) {
+        key = keys[n]
+        if (origin[key] != "gone" && !(key in known)) print key origin[key] end
+    }
+}' is_new=1 - is_new=0 "$managed_old"
+}
+
+# managed_keep_packages: removes packages from managed_new that are not installed. A failed transaction may have
+# installed some of them.
+managed_keep_packages() {
+    managed_rest=$managed_new managed_new=''
+    while [ -n "$managed_rest" ]; do
+        managed_line=${managed_rest%%"$managed_end"*}
+        managed_rest=${managed_rest#*"$managed_end"}
+        case $managed_line in package"$managed_tab"*"${managed_tab}made") ;; *) continue ;; esac
+        managed_key=${managed_line#*"$managed_tab"} managed_key=${managed_key%"$managed_tab"*}
+        if need dpkg-query; then
+            case $(dpkg-query -W -f '${db:Status-Status}' -- "$managed_key" 2>/dev/null) in
+                '' | not-installed* | config-files*) continue ;;
+            esac
+        elif need rpm; then
+            rpm -q -- "$managed_key" >/dev/null 2>&1 || continue
+        else
+            apk info -e -- "$managed_key" >/dev/null 2>&1 || continue
+        fi
+        managed_new=$managed_new$managed_line$managed_end
+    done
+}
+
+managed_write() {
+    { [ -d "${managed_file%/*}" ] || { mkdir -p -- "${managed_file%/*}" && chmod 700 -- "${managed_file%/*}"; }; } && (
+        umask 077
+        printf %s "$1" >|"$managed_file.new"
+    ) && mv -f -- "$managed_file.new" "$managed_file"
+}
+
+# managed_of NODE: the lines of the list with this name, without the name.
+managed_of() {
+    known_read
+    managed_tab='	' managed_ifs=$IFS
+    IFS=$fact_newline
+    set -f
+    for managed_line in $known_lines; do
+        case $managed_line in "$managed_file:"*) managed_line=${managed_line#"$managed_file:"} ;; *) continue ;; esac
+        case $managed_line in
+            *"$managed_tab$1") printf '%s\n' "${managed_line%"$managed_tab$1"}" ;;
+            *"$managed_tab"*"$managed_tab"*"$managed_tab"*) ;;
+            # A damaged line: suil says so.
+            *) printf '%s\n' "$managed_line" ;;
+        esac
+    done
+    set +f
+    IFS=$managed_ifs
+}
+
+# facts_managed ID NODE: the list of managed resources for the machine that the data calls NODE.
+facts_managed() {
+    while [ $# -ge 2 ]; do
+        managed_place
+        if [ -z "$managed_file" ]; then
+            fact "$1" state=nowhere
+        elif [ ! -e "$managed_file" ]; then
+            fact "$1" state=nothing
+        else
+            fact_open "$1"
+            fact_field state=something
+            # One field, written in parts, so that no process is needed.
+            printf 'managed='
+            managed_of "$2"
+            printf '\0'
+            fact_close
+        fi
+        shift 2
+    done
+}

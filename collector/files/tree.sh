@@ -1,0 +1,86 @@
+# shellcheck shell=sh disable=SC2154
+# (common/base.sh sets own_uid.)
+# Changes everything below a folder. Needs files/facts/tree.sh.
+
+# set_access_below PATH OWNER GROUP MODE: sets owner, group and mode by the rules of find_access; `-` changes nothing.
+set_access_below() {
+    guard_saves suil_keep_access_below "$@"
+    own_ids
+    # If another user can change a folder, a path could be exchanged meanwhile, so that each one is opened first.
+    if [ -n "$(cd -P -- "$1" && find . -type d ! -user "$own_uid" | head -n 1)" ]; then
+        # The lines of a name with a newline would be taken for other paths.
+        find_access "$1" "$2" "$3" "$4" ! -path "*$fact_newline*" -print | set_access_of_each "$@"
+        return
+    fi
+    below_owner=$2 below_group=$3
+    if [ "$2" = - ]; then below_owner=''; fi
+    if [ "$3" = - ]; then below_group=''; fi
+    if [ "$2$3" != -- ]; then
+        find_access "$1" "$2" "$3" - -type f -exec chown -- "$below_owner:$below_group" '{}' +
+    fi
+    if [ "$4" != - ]; then
+        find_access "$1" - - "$4" -type f '(' -perm -100 -o -perm -10 -o -perm -1 ')' \
+            -exec chmod -- "0$(printf %o "$((0$4 & 0777))")" '{}' +
+        find_access "$1" - - "$4" -type f -exec chmod -- "0$(printf %o "$((0$4 & 0666))")" '{}' +
+        find_access "$1" - - "$4" -type d -exec chmod -- "0$4" '{}' +
+    fi
+    if [ "$2$3" != -- ]; then
+        find_access "$1" "$2" "$3" - -type d -exec chown -- "$below_owner:$below_group" '{}' +
+    fi
+}
+
+# set_access_of_each PATH OWNER GROUP MODE: the same for the paths on stdin, which are relative to PATH.
+set_access_of_each() {
+    while IFS= read -r below_path; do
+        case $below_path in ./*) below_path=$1/${below_path#./} ;; *) continue ;; esac
+        if [ ! -e "$below_path" ]; then continue; fi
+        # shellcheck disable=SC2046 # three words
+        (below_access "$below_path" "$2" "$3" "$4" $(stat -c '%u %g %a' -- "$below_path")) || return 1
+    done
+}
+
+# below_access PATH OWNER GROUP MODE UID GID MODE: sets the access of one path, which has the last three now.
+below_access() {
+    below_owner=$2 below_group=$3 below_mode=$7
+    if [ "$4" != - ]; then
+        below_mode=$4
+        if [ ! -d "$1" ]; then
+            below_mode=$((0$4 & 0666))
+            if [ "$((0$7 & 0111))" != 0 ]; then below_mode=$((0$4 & 0777)); fi
+            below_mode=$(printf %o "$below_mode")
+        fi
+    fi
+    if [ "$2" = - ]; then below_owner=$5; fi
+    if [ "$3" = - ]; then below_group=$6; fi
+    set_access "$1" "$below_owner" "$below_group" "$below_mode"
+}
+
+# enter_folder_of FOLDER OWNER: changes to the folder. If it is missing, it is made for OWNER.
+enter_folder_of() {
+    if [ ! -d "$1" ]; then make_directory "$1" "$2" "$(id -gn -- "$2")" 0755; fi
+    go_to "$1" || exit 1
+}
+
+# give_folder OWNER[:GROUP] FOLDER: sets the owner of everything in it. Mount points and hard links may lead to files of others.
+give_folder() {
+    go_to "$2" && give_found=$(list_mounts "$PWD") || exit 1
+    give_found=$(printf '%s\n' "$give_found" | grep -vxF -e "$PWD" | head -n 1)
+    [ -z "$give_found" ] || fail "$2 was not changed: $give_found is a mount point"
+    give_found=$(find . -type f -links +1 ! -user "$(stat -c %u .)" ! -user "${1%%:*}") || exit 1
+    [ -z "$give_found" ] || fail "$2 was not changed: ${give_found%%"$fact_newline"*} is a hard link to a file of another user"
+    chown -hR -- "$1" . || exit 1
+    cd /
+}
+
+# remove_strays PATH KEEP: removes what find_strays prints, except the folders that contain one of KEEP.
+remove_strays() {
+    stray_top=$(real_path "$1/") && stray_list=$(find_strays "$1" "$2") || exit 1
+    [ -n "$stray_list" ] || return 0
+    for stray_step in refuse_mounts remove_folder; do
+        printf '%s\n' "$stray_list" | while IFS= read -r stray_path; do
+            case $stray_path in ./*) stray_path=${stray_path#./} ;; *) fail "$stray_path" ;; esac
+            case $fact_newline$2 in *"$fact_newline$stray_path/"*) continue ;; esac
+            "$stray_step" "$stray_top/$stray_path" || exit 1
+        done || exit 1
+    done
+}

@@ -1,0 +1,137 @@
+# shellcheck shell=sh
+# Judges whether suil could log in after the next boot. A test login cannot show that: it reaches an sshd that runs
+# already, perhaps with earlier settings. Only a test that passed before the changes counts afterwards.
+
+# shellcheck disable=SC2154 # of the session program and common/base.sh
+boot_passed=$suil_folder/kept-boot
+set +eu -f
+read -r boot_client _ boot_address boot_port <<END
+$suil_connection
+END
+
+# boot_record USER: saves which tests pass, once for each guard. USER is the login user of the next run.
+boot_record() {
+	[ -n "$boot_port" ] && [ ! -f "$boot_passed" ] || return 0
+	{
+		! boot_starts_sshd || echo unit
+		boot_is_below_sshd && boot_admits "$suil_login" || return 0
+		echo "user $suil_login"
+		[ "$1" = "$suil_login" ] || ! boot_admits "$1" || echo "user $1"
+	} >"$boot_passed"
+}
+
+# boot_check USER: prints why no login would work. The user of this session may be refused if USER is not.
+boot_check() {
+	if grep -qsx unit "$boot_passed" && ! boot_starts_sshd; then
+		echo "no enabled unit would start the SSH server on port $boot_port at the next boot"
+		return
+	fi
+	for boot_user in "$1" "$suil_login"; do
+		id -u "$boot_user" >/dev/null || continue
+		! boot_admits "$boot_user" || return 0
+		if [ -n "$boot_option" ] && grep -qsxF "user $boot_user" "$boot_passed"; then
+			echo "after its next start, sshd would refuse \`$boot_user\` on port $boot_port because of $boot_option"
+			return
+		fi
+	done
+}
+
+# boot_is_below_sshd: true if this session came through OpenSSH. Other servers do not read its files.
+boot_is_below_sshd() {
+	boot_process=$$
+	while read -r boot_name <"/proc/$boot_process/comm"; do
+		case $boot_name in sshd*) return 0 ;; esac
+		boot_process=$(sed -n 's/^PPid:[[:blank:]]*//p' "/proc/$boot_process/status")
+	done
+	return 1
+}
+
+boot_starts_sshd() {
+	for boot_unit in ssh sshd dropbear; do
+		[ "$(systemctl is-enabled -- "$boot_unit.service")" != enabled ] || return 0
+	done
+	! boot_has_socket || return 0
+	# shellcheck disable=SC2046 # names of units
+	boot_serves $(systemctl list-dependencies --all --plain --full default.target | grep -oE '[^ ]*[^ @]\.(service|socket)$' | sort -u)
+}
+
+# boot_has_socket: true if systemd will listen in place of sshd.
+boot_has_socket() {
+	for boot_unit in ssh.socket sshd.socket; do
+		[ "$(systemctl is-enabled -- "$boot_unit")" = enabled ] && boot_serves "$boot_unit" && return 0
+	done
+	return 1
+}
+
+# boot_serves UNIT…: true if one of them runs an SSH server, or listens on the port of this session.
+boot_serves() {
+	systemctl show -p ExecStart -p Listen -- "$@" | grep -qE "^ExecStart=.*bin/(sshd|dropbear) |^Listen.*:$boot_port( |\$)"
+}
+
+# boot_admits USER: true if the files of sshd let USER in. Otherwise boot_option is the reason, or empty if it is unknown.
+boot_admits() {
+	boot_option='' boot_login="user=$1,host=$boot_client,addr=$boot_client,laddr=$boot_address,lport=$boot_port"
+	boot_settings=$(sshd -T -C "$boot_login" </dev/null) || return 1
+	# The name of a group may contain spaces. BusyBox has no -z.
+	boot_groups=$({ id -Gnz "$1" || id -Gn "$1" | tr ' ' '\n'; } | tr '\0' '\n')
+	if boot_lists denyusers "$1"; then
+		boot_option=DenyUsers
+	elif boot_has 'allowusers .*' && ! boot_lists allowusers "$1"; then
+		boot_option=AllowUsers
+	elif boot_lists denygroups "$boot_groups"; then
+		boot_option=DenyGroups
+	elif boot_has 'allowgroups .*' && ! boot_lists allowgroups "$boot_groups"; then
+		boot_option=AllowGroups
+	elif boot_has 'permitrootlogin (no|forced-commands-only)' && [ "$(id -u "$1")" = 0 ]; then
+		boot_option=PermitRootLogin
+	elif boot_has 'pubkeyauthentication no' && boot_needs_key "$1"; then
+		boot_option=PubkeyAuthentication
+	elif boot_has 'forcecommand (internal-sftp.*|[^ ]*/(nologin|false))'; then
+		boot_option=ForceCommand
+	elif ! boot_has "listenaddress \[?(0\.0\.0\.0|::|$boot_address)]?:$boot_port( .*)?" && ! boot_has_socket; then
+		boot_option='Port or ListenAddress'
+	fi
+	[ -z "$boot_option" ]
+}
+
+# boot_has REGEX: true if it matches a whole line of the settings.
+boot_has() {
+	printf '%s\n' "$boot_settings" | grep -qixE "$1"
+}
+
+# boot_needs_key USER: true if USER has keys, or sshd accepts nothing else.
+boot_needs_key() {
+	! boot_has '(password|kbdinteractive|gssapi|hostbased)authentication yes' ||
+		{ home_of "$1" && [ -s "$home/.ssh/authorized_keys" ]; }
+}
+
+# boot_lists OPTION NAMES: true if a pattern of OPTION matches one of NAMES, which has one name per line.
+boot_lists() (
+	IFS=$fact_newline
+	for boot_pattern in $(boot_read_values "$1"); do
+		case "$1 $boot_pattern" in
+		allowusers*@* | denyusers*@*)
+			boot_is_client "$1" "${boot_pattern##*@}" || continue
+			boot_pattern=${boot_pattern%@*}
+			;;
+		esac
+		for boot_name in $2; do
+			# shellcheck disable=SC2254 # a pattern
+			case $boot_name in "$boot_pattern" | $boot_pattern) exit 0 ;; esac
+		done
+	done
+	exit 1
+)
+
+boot_read_values() {
+	printf '%s\n' "$boot_settings" | grep -i "^$1 " | cut -d ' ' -f 2-
+}
+
+# boot_is_client OPTION HOSTS: asks sshd whether HOSTS match the address of suil. In doubt, the answer lets suil in.
+boot_is_client() {
+	if boot_has 'usedns no' &&
+		boot_answer=$(printf 'Match Address %s\nBanner /matched\n' "$2" | sshd -T -f /dev/stdin -C "$boot_login"); then
+		case $boot_answer in *' /matched'*) return 0 ;; *) return 1 ;; esac
+	fi
+	[ "$1" = allowusers ]
+}

@@ -1,0 +1,220 @@
+# shellcheck shell=sh
+# Evaluated by the session program after guards/access.sh: saves and restores the firewall rules, links, addresses and routes
+# of the running kernel. suil_net lists the operations before which they were saved.
+
+# shellcheck disable=SC2154,SC2030,SC2031 # of the session program and guards/access.sh; subshells keep their own
+: "$suil_folder"
+
+# suil_keep_net: saves the network before an operation that could cut the access.
+suil_keep_net() {
+	case " $suil_net" in *" $suil_step "*) return 0 ;; esac
+	suil_net="$suil_net$suil_step " suil_links_of=$suil_step
+	suil_save_net "$suil_step"
+	# An earlier operation may have installed nft.
+	suil_file=$suil_folder/kept-net-${suil_net%% *}-nft
+	[ -f "$suil_file" ] || [ ! -f "$suil_at-nft" ] || cp -- "$suil_at-nft" "$suil_file"
+}
+
+# suil_watch_net: saves the network before another program runs, unless it is saved already.
+suil_watch_net() {
+	[ -n "$suil_net" ] || suil_keep_net
+	suil_links_of=''
+}
+
+# suil_save_net NAME
+suil_save_net() {
+	suil_at=$suil_folder/kept-net-$1
+	if need nft; then suil_snap nft nft list ruleset; fi
+	for suil_tool in iptables ip6tables; do
+		if need "$suil_tool-save"; then suil_snap "$suil_tool" suil_rules "$suil_tool"; fi
+	done
+	if need ip; then
+		suil_snap links ip -o link show up
+		suil_snap devices suil_devices
+		suil_snap addresses ip -o addr show
+		for suil_tool in 4 6; do suil_snap "routes-$suil_tool" suil_routes "$suil_tool"; done
+	fi
+}
+
+# suil_snap PART COMMAND…: saves the output of COMMAND; nothing if it fails.
+suil_snap() {
+	suil_file=$suil_at-$1
+	shift
+	"$@" >"$suil_file" 2>/dev/null || rm -f -- "$suil_file"
+}
+
+# suil_net_same: fails if the network differs from its first saved state.
+suil_net_same() (
+	set +eu
+	suil_save_net now
+	suil_parts_same "${suil_net%% *}" nft iptables ip6tables links addresses routes-4 routes-6
+)
+
+# suil_parts_same NAME PART…: compares a saved state with the one named `now`. Counters and the ages of addresses do not
+# matter.
+suil_parts_same() {
+	[ "$(suil_net_text "$@")" = "$(shift && suil_net_text now "$@")" ]
+}
+
+suil_net_text() {
+	suil_at=$suil_folder/kept-net-$1
+	shift
+	for suil_part; do
+		[ ! -f "$suil_at-$suil_part" ] ||
+			sed -e "s|^|$suil_part |; s/packets [0-9]* bytes [0-9]*//; s/ valid_lft .*//" "$suil_at-$suil_part"
+	done
+}
+
+# suil_rules TOOL: the rules of iptables, without counters.
+suil_rules() {
+	"$1-save" | sed -e '/^#/d; s/\[[0-9:]*\]//g'
+}
+
+# suil_devices: prints name, MTU and master of each link.
+suil_devices() {
+	ip -o link show | sed -n -e 's/^[0-9]*: \([^:@]*\)[^ ]* <[^>]*> mtu \([0-9]*\)/\1 \2 ;/; s/;.* master \([^ ]*\) .*/\1;/; s/ *;.*//p'
+}
+
+# suil_keep_new_links: after an operation, adds the removal of the bonds, bridges and VLANs that it made. Links that
+# appear between two guarded operations belong to other programs, such as Docker.
+suil_keep_new_links() {
+	suil_file=$suil_folder/kept-net-$suil_links_of-devices suil_links_of=''
+	[ -f "$suil_file" ] || return 0
+	for suil_dev in $(suil_devices | sed -n 's/^\([[:alnum:]_.-]*\) .*/\1/p'); do
+		grep -q "^$suil_dev " "$suil_file" || ! grep -qsxE 'DEVTYPE=(bond|bridge|vlan)' "/sys/class/net/$suil_dev/uevent" ||
+			suil_back "[ ! -e /sys/class/net/$suil_dev ] || ip link del dev $suil_dev"
+	done
+}
+
+# suil_net_back: restores the network as it was before the first operation that is undone.
+suil_net_back() {
+	for suil_first in $suil_net ''; do
+		! suil_is_chosen "$suil_first" || break
+	done
+	[ -n "$suil_first" ] || return 0
+	# firewalld answers after it has loaded its rules.
+	! need firewall-cmd || ! systemctl is-active -q firewalld || firewall-cmd --state >/dev/null 2>&1
+	suil_save_net now
+	suil_at=$suil_folder/kept-net-$suil_first suil_wrong=0
+	suil_parts_same "$suil_first" nft iptables ip6tables || suil_firewall_back
+	# A daemon that has just read its files may be changing the same link.
+	suil_parts_same "$suil_first" links devices addresses routes-4 routes-6 || [ ! -f "$suil_at-links" ] ||
+		suil_ways_back 2>/dev/null || { sleep 3 && suil_ways_back; } || suil_wrong=1
+	return "$suil_wrong"
+}
+
+# suil_load_tables FILTER: replaces all rules by the saved ones, after the sed script FILTER. A table with an owner is
+# left out: only that process can change it.
+suil_load_tables() {
+	{
+		echo 'flush ruleset'
+		# shellcheck disable=SC2016 # the last line, for sed
+		[ ! -f "$suil_at-nft" ] || sed -E "$1" "$suil_at-nft" | sed -e '/^table /{$!N;}' -e '/\n.*flags .*owner/,/^}/d'
+	} | nft -f -
+}
+
+suil_firewall_back() {
+	# nft cannot read all rules of iptables-nft; then iptables restores its tables below.
+	! need nft || suil_load_tables '' 2>/dev/null ||
+		suil_load_tables '/^table ip6? (filter|nat|mangle|raw|security) /,/^[}]/d' || {
+		nft flush ruleset
+		suil_wrong=1
+	}
+	for suil_tool in iptables ip6tables; do
+		need "$suil_tool-save" || continue
+		suil_rules "$suil_tool" >"$suil_at-now" 2>/dev/null
+		# If nft has also restored the rules of iptables-nft, nothing is left to do.
+		if cmp -s "$suil_at-now" "$suil_at-$suil_tool"; then
+			continue
+		elif [ -s "$suil_at-$suil_tool" ]; then
+			"$suil_tool-restore" <"$suil_at-$suil_tool" || suil_wrong=1
+		else
+			for suil_chain in INPUT OUTPUT FORWARD; do "$suil_tool" -P "$suil_chain" ACCEPT; done
+			"$suil_tool" -F
+			"$suil_tool" -X
+		fi
+	done
+}
+
+# suil_routes FAMILY: the routes, one per line in the format of `ip route`. Routes that the kernel adds by itself are
+# left out.
+suil_routes() {
+	ip -o "-$1" route show | sed -e 's/\\/ /g; s/ linkdown//g; s/ dead//g; s/[[:blank:]]*$//; / expires /d; / proto ra /d; /^fe80::\/64 /d'
+}
+
+suil_ways_back() {
+	suil_bad_way=0
+	suil_links_back
+	suil_remove_addresses
+	suil_addresses_back
+	for suil_kind in 4 6; do
+		# A route may depend on another one.
+		suil_routes_back 2>/dev/null || suil_routes_back || suil_bad_way=1
+	done
+	return "$suil_bad_way"
+}
+
+# Restores the master and the MTU of each earlier link, and whether it is up.
+suil_links_back() {
+	suil_devices >"$suil_at-now"
+	while read -r suil_dev suil_mtu suil_master; do
+		suil_line=$(grep "^$suil_dev " "$suil_at-now") || continue
+		# shellcheck disable=SC2086 # name, MTU and master
+		set -- $suil_line
+		if [ "${3:-}" != "$suil_master" ]; then
+			# A member of a bond must be down when it joins.
+			ip link set dev "$1" nomaster &&
+				{ [ -z "$suil_master" ] || { ip link set dev "$1" down && ip link set dev "$1" master "$suil_master"; }; } ||
+				suil_bad_way=1
+		fi
+		[ "$2" = "$suil_mtu" ] || ip link set dev "$1" mtu "$suil_mtu" || suil_bad_way=1
+		grep -q "^[0-9]*: ${1}[:@]" "$suil_at-links" || ip link set dev "$1" down || suil_bad_way=1
+	done <"$suil_at-devices"
+	while IFS=': @' read -r _ suil_dev suil_rest; do
+		# The link of a container disappears with the container.
+		ip link set dev "$suil_dev" up || case $suil_rest in *link-netns*) ;; *) suil_bad_way=1 ;; esac
+	done <"$suil_at-links"
+}
+
+# Removes new addresses from the earlier links. Those of DHCP and of routers stay: their daemons decide.
+suil_remove_addresses() {
+	# The last one first: the kernel may remove the other addresses of a network together with its first one.
+	ip -o addr show | tac >"$suil_at-now"
+	while read -r _ suil_dev suil_kind suil_address suil_word suil_rest; do
+		case "$suil_address $suil_rest" in [Ff][Ee]80:* | *' dynamic '*) continue ;; esac
+		grep -q "^$suil_dev " "$suil_at-devices" || continue
+		! grep -qF " $suil_dev    $suil_kind $suil_address " "$suil_at-addresses" || continue
+		suil_change_address del
+	done <"$suil_at-now"
+}
+
+suil_addresses_back() {
+	ip -o addr show >"$suil_at-now"
+	while read -r _ suil_dev suil_kind suil_address suil_word suil_rest; do
+		case $suil_address in [Ff][Ee]80:*) continue ;; esac
+		! grep -qF " $suil_dev    $suil_kind $suil_address " "$suil_at-now" || continue
+		suil_change_address replace
+	done <"$suil_at-addresses"
+}
+
+# suil_change_address del|replace: for the line of `ip -o addr` that was just read.
+suil_change_address() {
+	case $suil_word in
+	brd | peer | metric) ip addr "$1" "$suil_address" "$suil_word" "${suil_rest%% *}" dev "$suil_dev" ;;
+	*) ip addr "$1" "$suil_address" dev "$suil_dev" ;;
+	esac || suil_bad_way=1
+}
+
+suil_routes_back() {
+	suil_bad_route=0
+	suil_routes "$suil_kind" >"$suil_at-now"
+	while IFS= read -r suil_line; do
+		# shellcheck disable=SC2086 # the words of a route
+		grep -qxF -- "$suil_line" "$suil_at-routes-$suil_kind" || ip "-$suil_kind" route del $suil_line || suil_bad_route=1
+	done <"$suil_at-now"
+	while IFS= read -r suil_line; do
+		# shellcheck disable=SC2086
+		grep -qxF -- "$suil_line" "$suil_at-now" || ip "-$suil_kind" route replace $suil_line || suil_bad_route=1
+	done <"$suil_at-routes-$suil_kind"
+	return "$suil_bad_route"
+}

@@ -1,0 +1,157 @@
+# shellcheck shell=sh disable=SC2154
+# (common/facts.sh sets the shared variables.)
+# The facts of sysctl keys, the host name, the time zone, kernel modules and the locale.
+
+# ID KEY PROC FILE: the current value in the kernel, the lines of FILE for KEY, and those of all files that are read at
+# boot (`later`). Some values must be read in one step, which a shell cannot do; one grep reads all values with one
+# line.
+facts_sysctl() {
+    facts_at=0 facts_words='' facts_rest=''
+    for facts_word; do
+        facts_at=$((facts_at + 1))
+        if [ "$((facts_at % 4))" = 3 ] && [ -r "$facts_word" ]; then facts_words="$facts_words \"\${$facts_at}\""; fi
+    done
+    [ $# -lt 8 ] || [ -z "$facts_words" ] || eval "facts_rest=\$(grep -H '' --$facts_words 2>/dev/null)"
+    facts_rest=$facts_newline$facts_rest$facts_newline
+    facts_lines=$(sysctl_settings)
+    while [ $# -ge 4 ]; do
+        facts_id=$1 facts_name=$2 facts_proc=$3 facts_file=$4
+        shift 4
+        facts_found='' facts_there=''
+        facts_ifs=$IFS
+        IFS=$facts_newline
+        set -f
+        for facts_line in $facts_lines; do
+            case $facts_line in *"${facts_name##*.}"*) facts_there="$facts_there$facts_line$facts_newline" ;; esac
+        done
+        set +f
+        IFS=$facts_ifs
+        if [ -e "$facts_file" ]; then
+            if [ ! -r "$facts_file" ]; then
+                fact_unknown "$facts_id" "cannot read $facts_file"
+                continue
+            fi
+            while IFS= read -r facts_line || [ -n "$facts_line" ]; do
+                case $facts_line in *"$facts_name"*) facts_found="$facts_found$facts_line$facts_newline" ;; esac
+            done <"$facts_file"
+        fi
+        facts_line=${facts_rest#*"$facts_newline$facts_proc:"}
+        if [ ! -e "$facts_proc" ]; then
+            fact "$facts_id" state=absent "lines=$facts_found" "later=$facts_there"
+        elif [ "$facts_line" != "$facts_rest" ] && [ "${facts_line#*"$facts_newline$facts_proc:"}" = "$facts_line" ]; then
+            fact "$facts_id" state=present "value=${facts_line%%"$facts_newline"*}" "lines=$facts_found" "later=$facts_there"
+        elif facts_value=$(cat "$facts_proc" 2>&1); then
+            fact "$facts_id" state=present "value=$facts_value" "lines=$facts_found" "later=$facts_there"
+        else
+            fact_unknown "$facts_id" "$facts_value"
+        fi
+    done
+}
+
+# The lines with a value in the files that are read at boot, with file and line number. A file hides those with the same
+# name in later folders.
+sysctl_settings() {
+    set --
+    for facts_word in /etc /run /usr/local/lib /usr/lib /lib; do
+        for facts_file in "${sysctl_root:-}$facts_word"/sysctl.d/*.conf; do
+            [ -f "$facts_file" ] || continue
+            for facts_there in /etc /run /usr/local/lib /usr/lib; do
+                [ "$facts_there" != "$facts_word" ] || break
+                facts_there=${sysctl_root:-}$facts_there/sysctl.d/${facts_file##*/}
+                if [ -e "$facts_there" ] || [ -L "$facts_there" ]; then continue 2; fi
+            done
+            set -- "$@" "$facts_file"
+        done
+    done
+    # systemd reads this file only through a symlink in sysctl.d.
+    if [ ! -d /run/systemd/system ] && [ -f "${sysctl_root:-}/etc/sysctl.conf" ]; then set -- "$@" "${sysctl_root:-}/etc/sysctl.conf"; fi
+    [ $# = 0 ] || grep -Hn '^[^#;]*=' -- "$@" 2>/dev/null
+}
+
+# ID: the current name in the kernel, and the name after the next boot.
+facts_hostname() {
+    for facts_id in "$@"; do
+        facts_found=
+        if [ -r /etc/hostname ]; then
+            while read -r facts_word _ || [ -n "$facts_word" ]; do
+                case $facts_word in '' | '#'*) continue ;; esac
+                facts_found=$facts_word
+                break
+            done </etc/hostname
+        fi
+        facts_lines=
+        if [ -r /etc/hosts ]; then
+            while IFS= read -r facts_line || [ -n "$facts_line" ]; do
+                case $facts_line in '#'*) ;; *) facts_lines="$facts_lines${facts_line%%#*}$facts_newline" ;; esac
+            done </etc/hosts
+        fi
+        if read -r facts_value </proc/sys/kernel/hostname; then
+            fact "$facts_id" "now=$facts_value" "saved=$facts_found" "hosts=$facts_lines"
+        else
+            fact_unknown "$facts_id" 'cannot read /proc/sys/kernel/hostname'
+        fi
+    done
+}
+
+# ID ZONE: the target of /etc/localtime, the content of /etc/timezone, and whether ZONE exists.
+facts_timezone() {
+    while [ $# -ge 2 ]; do
+        facts_id=$1
+        facts_there=no
+        [ ! -f "/usr/share/zoneinfo/$2" ] || facts_there=yes
+        shift 2
+        facts_value=$(readlink /etc/localtime) || facts_value=
+        facts_found=
+        facts_word=no
+        if [ -r /etc/timezone ]; then
+            facts_word=yes
+            read -r facts_found </etc/timezone || :
+        fi
+        fact "$facts_id" "link=$facts_value" "has_text=$facts_word" "text=$facts_found" "zone=$facts_there"
+    done
+}
+
+# ID NAME: whether the module is loaded (`yes`, `no`, or `built-in` for a part of the kernel), and whether it is loaded
+# at boot.
+facts_kernel_module() {
+    while [ $# -ge 2 ]; do
+        facts_id=$1 facts_name=$2
+        shift 2
+        facts_there=no facts_found=no
+        if kernel_has "$facts_name"; then
+            facts_there=built-in
+            # Only loaded modules have a state.
+            # shellcheck disable=SC2154 # set by kernel_has
+            [ ! -e "/sys/module/$kernel_name/initstate" ] || facts_there=yes
+        fi
+        [ ! -e "/etc/modules-load.d/$facts_name.conf" ] || facts_found=yes
+        fact "$facts_id" "loaded=$facts_there" "saved=$facts_found"
+    done
+}
+
+# ID LOCALE: the system's LANG, and whether LOCALE exists.
+facts_locale() {
+    while [ $# -ge 2 ]; do
+        facts_id=$1 facts_name=$2
+        shift 2
+        facts_value='' facts_found=
+        for facts_file in /etc/locale.conf /etc/default/locale /etc/profile.d/10-locale.sh; do
+            [ -r "$facts_file" ] || continue
+            facts_found=$facts_file
+            while IFS= read -r facts_line || [ -n "$facts_line" ]; do
+                case $facts_line in LANG=* | 'export LANG='*) facts_value=${facts_line#*=} ;; esac
+            done <"$facts_file"
+            break
+        done
+        facts_there=$(locale -a 2>/dev/null) || facts_there=
+        fact "$facts_id" "lang=$facts_value" "file=$facts_found" "have=$facts_there"
+    done
+}
+
+# kernel_has NAME: true if the module is loaded, or a part of the kernel, which /sys does not always show.
+kernel_has() {
+    kernel_name=$(printf %s "$1" | tr - _)
+    if [ -d "/sys/module/$kernel_name" ]; then return 0; fi
+    : "${kernel_builtin:=/lib/modules/$(uname -r)/modules.builtin}"
+    [ -r "$kernel_builtin" ] && tr - _ <"$kernel_builtin" | grep -q "/$kernel_name\.ko"
+}

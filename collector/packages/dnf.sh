@@ -1,0 +1,88 @@
+# shellcheck shell=sh disable=SC2154
+# (common/base.sh sets the shared variables.)
+# Changes packages with dnf (Red Hat, Fedora). package.sh calls these functions.
+
+# dnf removes and installs in two transactions. New packages are downloaded before the first one begins.
+dnf_exchange() {
+    # dnf5 takes these options only after the command.
+    dnf_options=$(dnf_options "$@")
+    dnf_specs=$(dnf_specs "$@") || return 1
+    dnf_said=$(with_words "$dnf_options -- $dnf_specs" \
+        "$(dnf_tool)" -q -y install --setopt=keepcache=1 --allowerasing --downloadonly 2>&1) || refuse "$dnf_said" || return 1
+    dnf_exchange_new=$*
+    package_verb=remove
+    [ -z "$package_gone" ] || with_words "$package_gone" dnf_change
+    package_verb=install
+    with_words "$dnf_exchange_new" dnf_change
+}
+
+dnf_wait() {
+    lock_wait dnf /var/cache/dnf/metadata_lock.pid /var/cache/dnf/download_lock.pid /var/lib/dnf/rpmdb_lock.pid \
+        /run/dnf/rpmdb_lock.pid /var/run/yum.pid /var/lib/rpm/.rpm.lock /usr/lib/sysimage/rpm/.rpm.lock
+}
+
+dnf_tool() {
+    if command -v dnf >/dev/null 2>&1; then
+        echo dnf
+    elif command -v yum >/dev/null 2>&1; then
+        echo yum
+    else
+        fail 'needs dnf or yum'
+    fi
+}
+
+# dnf_options SPEC…: prints the options of an installation.
+dnf_options() {
+    ! package_allows no-recommends || echo --setopt=install_weak_deps=False
+    for dnf_spec in "$@"; do
+        case $dnf_spec in
+            *@/*) ;;
+            *@*) echo "--enablerepo=${dnf_spec#*@}" ;;
+        esac
+    done
+}
+
+# dnf_specs SPEC…: prints the packages as dnf names them: NAME-VERSION, or a path. For a repository, it is the newest
+# version there.
+dnf_specs() {
+    for dnf_spec in "$@"; do
+        case $dnf_spec in
+            *@/*) echo "${dnf_spec#*@}" ;;
+            *@*)
+                dnf_found=$("$(dnf_tool)" -q repoquery "--repo=${dnf_spec#*@}" --latest-limit=1 --qf '%{name}-%{evr}\n' "${dnf_spec%%@*}" 2>&1) ||
+                    refuse "$dnf_found" || return 1
+                dnf_found=$(printf '%s\n' "$dnf_found" | grep -F -- "${dnf_spec%%@*}-" | tail -n 1)
+                [ -n "$dnf_found" ] || refuse "the repository ${dnf_spec#*@} has no package ${dnf_spec%%@*}" || return 1
+                printf '%s\n' "$dnf_found"
+                ;;
+            *=*) printf '%s\n' "${dnf_spec%%=*}-${dnf_spec#*=}" ;;
+            *) printf '%s\n' "$dnf_spec" ;;
+        esac
+    done
+}
+
+dnf_change() {
+    dnf_tool=$(dnf_tool)
+    dnf_wait
+    if [ "$package_verb" = remove ]; then
+        if ! package_allows removals && ! dnf_words=$(rpm -e --test --allmatches -- "$@" 2>&1); then
+            fail "refused: other packages need them$lib_newline$dnf_words"
+            return 1
+        fi
+        # dnf5 prints its table even if it should be quiet.
+        dnf_said=$("$dnf_tool" -q -y --setopt=clean_requirements_on_remove=False remove -- "$@" 2>&1) ||
+            refuse "$dnf_said" || return 1
+        return
+    fi
+    dnf_options=$(dnf_options "$@")
+    dnf_specs=$(dnf_specs "$@") || return 1
+    dnf_said=$(with_words "$dnf_options -- $dnf_specs" "$dnf_tool" -q -y install 2>&1) || refuse "$dnf_said" || return 1
+    # dnf reports success even if a script of the package failed.
+    case $dnf_said in
+        *'rror in '*' scriptlet'*)
+            printf '%s\n' "$dnf_said" >&2
+            return 1
+            ;;
+    esac
+    printf '%s\n' "$dnf_said" | grep '\.rpmnew\|\.rpmsave' || :
+}

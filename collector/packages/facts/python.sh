@@ -1,0 +1,64 @@
+# shellcheck shell=sh disable=SC2154
+# (common/facts.sh sets facts_newline.)
+# The facts of virtual environments of Python.
+
+# facts_python_environment ID FOLDER OWNER: the names and versions of its packages, which the names of folders contain.
+# `writer` says who else can change it. The state is `broken` if its Python is gone, for example after an upgrade.
+facts_python_environment() {
+    facts_there=no
+    if need python3; then facts_there=yes; fi
+    while [ $# -ge 3 ]; do
+        if ! facts_real=$(real_path "$2/" 2>&1); then
+            fact_unknown "$1" "$facts_real"
+            shift 3
+            continue
+        fi
+        facts_lines=''
+        if [ ! -e "$2" ] && [ ! -L "$2" ]; then
+            facts_value=absent
+        elif [ -f "$2/pyvenv.cfg" ]; then
+            facts_value=broken
+            if [ -x "$2/bin/python3" ]; then facts_value=present; fi
+            # The packages of an earlier Python do not count.
+            facts_version=$(sed -n 's/^version[_a-z]* *= *\(3\.[0-9]*\).*/\1/p' "$2/pyvenv.cfg" 2>/dev/null | head -n 1)
+            for facts_file in "$2/lib/python${facts_version:-3}"*/site-packages/*.dist-info; do
+                [ -d "$facts_file" ] || continue
+                facts_file=${facts_file##*/}
+                facts_lines="$facts_lines${facts_file%.dist-info}$facts_newline"
+            done
+        elif [ "$(fact_folder "$2")" = empty ]; then
+            facts_value=absent
+        else
+            facts_value=other
+        fi
+        facts_writer=$(refuse_python_writers "$3" "$facts_real" 2>&1) || :
+        fact "$1" "state=$facts_value" "packages=$facts_lines" "python=$facts_there" ${facts_writer:+"writer=$facts_writer"}
+        shift 3
+    done
+}
+
+# refuse_python_writers OWNER REAL: refuse_writers for an environment, its interpreter and the folders that it imports from.
+# Other content does not matter.
+refuse_python_writers() {
+    refuse_writers "$1" "$2" pyvenv.cfg pip.conf bin lib lib64 || return 1
+    [ ! -e "$2/bin/python3" ] || refuse_writers "$1" "$(readlink -f -- "$2/bin/python3")" || return 1
+    for python_site in "$2"/lib*/python*/site-packages; do
+        list_import_paths "$python_site" | while IFS= read -r python_path; do
+            case $python_path in /*) ;; *) python_path=$python_site/$python_path ;; esac
+            python_real=$(readlink -f -- "$python_path") || python_real=$python_path
+            python_writer=$({ refuse_writers "$1" "$python_path" && refuse_writers "$1" "$python_real" .; } 2>&1) ||
+                fail "$python_writer, and the environment imports from $python_path"
+        done || return 1
+    done
+}
+
+# list_import_paths SITE: prints the paths in the .pth files of this folder, and in the finders that `pip install -e` writes.
+list_import_paths() {
+    for python_file in "$1"/*.pth "$1"/.*.pth "$1"/__editable__*finder.py; do
+        [ -f "$python_file" ] || continue
+        case $python_file in
+            *.pth) awk '{ sub(/[ \t\r]+$/, "") } !/^(#|import[ \t]|$)/' "$python_file" ;;
+            *) awk -F "'" '/^MAPPING/ { for (n = 4; n < NF; n += 4) print $n }' "$python_file" ;;
+        esac
+    done
+}

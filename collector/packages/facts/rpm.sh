@@ -1,0 +1,40 @@
+# shellcheck shell=sh disable=SC2154
+# (common/facts.sh sets the shared variables.)
+# The facts of packages in the database of rpm.
+
+facts_package_rpm() {
+    # Messages of rpm have no equals sign and tab at the start. Their text depends on the language, so it is ignored.
+    facts_format='=\t%{NAME}\t%{EPOCHNUM}\t%{VERSION}\t%{RELEASE}\t%{ARCH}\n'
+    # shellcheck disable=SC2086
+    facts_lines=$(rpm -q --qf "$facts_format" -- $facts_names 2>&1)
+    case "$facts_newline$facts_lines" in
+        *"${facts_newline}error: "*)
+            facts_none "$facts_lines" 1 "$@"
+            return
+            ;;
+    esac
+    while [ $# -ge 2 ]; do
+        facts_id=$1 facts_name=$2
+        shift 2
+        facts_found=
+        facts_ifs=$IFS
+        IFS=$facts_newline
+        set -f
+        for facts_line in $facts_lines; do
+            case $facts_line in
+                "=$facts_tab$facts_name$facts_tab"* | "=$facts_tab${facts_name%.*}$facts_tab"*"$facts_tab${facts_name##*.}")
+                    facts_found="$facts_found$facts_line$facts_newline"
+                    ;;
+            esac
+        done
+        set +f
+        IFS=$facts_ifs
+        facts_by=
+        if [ -z "$facts_found" ]; then
+            facts_by=$(rpm -q --whatprovides --qf '%{NAME} ' -- "$facts_name" 2>/dev/null) || facts_by=
+        fi
+        facts_value=no
+        [ -z "$(zypper_locks "$facts_name")" ] || facts_value=yes
+        fact "$facts_id" tool=rpm "lines=$facts_found" "provided_by=$facts_by" "held=$facts_value"
+    done
+}

@@ -1,0 +1,54 @@
+# shellcheck shell=sh
+# Changes containers of Podman and Docker. Needs common/base.sh and services/facts/container.sh.
+
+# container_fetch ENGINE missing|always|never IMAGE: brings the image to the node, as `pull` says.
+container_fetch() {
+    if "$1" image inspect -f x "$3" >/dev/null 2>&1; then
+        [ "$2" = always ] || return 0
+    elif [ "$2" = never ]; then
+        fail "the node does not have the image $3, and it may not be fetched"
+    fi
+    container_program=$1 container_image=$3
+    set -- pull -q "$3"
+    container_login "$container_image"
+    if [ -n "$container_folder" ]; then
+        case $container_program in
+            docker) set -- --config "$container_folder" "$@" ;;
+            *) set -- pull -q --authfile "$container_folder/config.json" "$container_image" ;;
+        esac
+    fi
+    container_said=$("$container_program" "$@" 2>&1) && container_status=0 || container_status=1
+    [ -z "$container_folder" ] || rm -rf -- "$container_folder"
+    [ "$container_status" = 0 ] || fail "the image $container_image cannot be fetched: $container_said"
+}
+
+# container_login IMAGE: if /etc/containers/registry-logins has a line `ADDRESS USER PASSWORD` for the registry of the image,
+# sets container_folder to a private folder with a config.json for that login.
+container_login() {
+    container_folder='' container_best=
+    [ -r "${container_logins:=/etc/containers/registry-logins}" ] || return 0
+    while read -r container_address container_user container_password; do
+        case $1 in "$container_address"/*) ;; *) continue ;; esac
+        [ "${#container_address}" -gt "${#container_best}" ] || continue
+        container_best=$container_address
+        # printf is built into the shell, so the password is in no argument list.
+        container_auth=$(printf %s:%s "$container_user" "$container_password" | base64 | tr -d '\n')
+    done <"$container_logins"
+    [ -n "$container_best" ] || return 0
+    if [ "$container_best" = docker.io ] && [ "$container_program" = docker ]; then container_best=https://index.docker.io/v1/; fi
+    container_folder=$(mktemp -d)
+    printf '{"auths": {"%s": {"auth": "%s"}}}\n' "$container_best" "$container_auth" >"$container_folder/config.json"
+}
+
+# container_remove ENGINE NAME: removes the container, but not its volumes.
+container_remove() {
+    container_said=$("$1" rm -f "$2" 2>&1) || case $container_said in
+        *'o such container'*) ;;
+        *) fail "$container_said" ;;
+    esac
+}
+
+# container_reads_quadlets: fails if the installed version of Podman does not.
+container_reads_quadlets() {
+    container_has_generator || fail 'this version of Podman does not read quadlets. Run suil again: it now knows the version'
+}

@@ -1,0 +1,130 @@
+# shellcheck shell=sh disable=SC2154
+# (common/facts.sh sets the shared variables.)
+# The facts of services, of the age of their files, and of cron.
+
+# ID UNIT: the state of the unit, with one call of systemctl for all of them. If that fails, each unit is requested
+# separately, because one invalid name spoils the whole answer.
+facts_service() {
+    if openrc_is_here; then
+        facts_service_openrc "$@"
+        return
+    elif ! command -v systemctl >/dev/null 2>&1; then
+        facts_none 'needs systemctl or rc-service: only systemd and OpenRC are supported' 1 "$@"
+        return
+    fi
+    facts_second "$@"
+    facts_uptime=0
+    ! [ -r /proc/uptime ] || read -r facts_uptime _ </proc/uptime
+    facts_properties=Id,Type,RemainAfterExit,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp,ActiveEnterTimestampMonotonic,NRestarts,StateChangeTimestamp,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy
+    set -f
+    # systemd before version 248 has no microseconds.
+    # shellcheck disable=SC2086
+    facts_rest=$(TZ=UTC systemctl show --timestamp=us -p "$facts_properties" -- $facts_names 2>/dev/null) ||
+        facts_rest=$(TZ=UTC systemctl show -p "$facts_properties" -- $facts_names 2>&1) || {
+        set +f
+        if [ $# -le 2 ]; then
+            facts_none "$facts_rest" 1 "$@"
+            return
+        fi
+        while [ $# -ge 2 ]; do
+            (facts_service "$1" "$2")
+            shift 2
+        done
+        return
+    }
+    set +f
+    while [ $# -ge 2 ]; do
+        facts_id=$1
+        shift 2
+        facts_block=${facts_rest%%"$facts_newline$facts_newline"*}
+        facts_rest=${facts_rest#"$facts_block"}
+        facts_rest=${facts_rest#"$facts_newline$facts_newline"}
+        facts_unit='' facts_type='' facts_remains='' facts_load='' facts_active='' facts_sub='' facts_enabled=''
+        facts_need='' facts_started='' facts_changed='' facts_by='' facts_restarts=0 facts_since=0
+        facts_ifs=$IFS
+        IFS=$facts_newline
+        set -f
+        for facts_line in $facts_block; do
+            facts_value=${facts_line#*=}
+            case $facts_line in
+                Id=*) facts_unit=$facts_value ;;
+                Type=*) facts_type=$facts_value ;;
+                RemainAfterExit=*) facts_remains=$facts_value ;;
+                LoadState=*) facts_load=$facts_value ;;
+                ActiveState=*) facts_active=$facts_value ;;
+                SubState=*) facts_sub=$facts_value ;;
+                UnitFileState=*) facts_enabled=$facts_value ;;
+                NeedDaemonReload=*) facts_need=$facts_value ;;
+                ActiveEnterTimestamp=*) facts_started=$facts_value ;;
+                ActiveEnterTimestampMonotonic=???????*) facts_since=${facts_value%??????} ;;
+                NRestarts=[1-9]*) facts_restarts=$facts_value ;;
+                StateChangeTimestamp=*) facts_changed=$facts_value ;;
+                *By=?*) facts_by="$facts_by${facts_by:+ }$facts_value" ;;
+            esac
+        done
+        set +f
+        IFS=$facts_ifs
+        if [ -z "$facts_load" ]; then
+            fact_unknown "$facts_id" "systemctl show printed nothing about it"
+            continue
+        fi
+        # It ended several times by itself, the last time less than a minute ago.
+        facts_since=$((${facts_uptime%%.*} - facts_since))
+        if [ "$facts_restarts" -lt 2 ] || [ "$facts_since" -lt 0 ] || [ "$facts_since" -ge 60 ]; then facts_restarts=''; fi
+        fact "$facts_id" "unit=$facts_unit" "type=$facts_type" "remains=$facts_remains" "load=$facts_load" \
+            "active=$facts_active" "sub=$facts_sub" "enabled=$facts_enabled" "need_reload=$facts_need" \
+            "started_at=$facts_started" "changed_at=$facts_changed" "pulled_by=$facts_by" \
+            ${facts_restarts:+"restarts=$facts_restarts"}
+    done
+}
+
+# ID PATH: when the file was last written; for a folder with drop-ins, the newest time of the folder and its files. One
+# call of stat handles all; missing answers are requested separately.
+facts_mtime() {
+    facts_at=0 facts_words=''
+    for facts_word; do
+        shift
+        case $facts_word in
+            /etc/systemd/system/*.d)
+                for facts_value in "$facts_word"/*.conf; do
+                    # shellcheck disable=SC3013 # known to dash, bash and busybox
+                    if [ "$facts_value" -nt "$facts_word" ]; then facts_word=$facts_value; fi
+                done
+                ;;
+        esac
+        set -- "$@" "$facts_word"
+    done
+    for facts_word; do
+        facts_at=$((facts_at + 1))
+        if [ "$((facts_at % 2))" = 0 ] && [ -e "$facts_word" ]; then facts_words="$facts_words \"\${$facts_at}\""; fi
+    done
+    facts_rest=''
+    [ -z "$facts_words" ] || eval "facts_rest=\$(TZ=UTC stat -L -c '%y %n' --$facts_words 2>/dev/null)"
+    while [ $# -ge 2 ]; do
+        facts_line=${facts_rest%%"$facts_newline"*}
+        if [ ! -e "$2" ]; then
+            fact "$1" state=absent
+        elif [ -n "$facts_line" ] && [ "${facts_line%" $2"}" != "$facts_line" ]; then
+            fact "$1" state=present "at=${facts_line%" $2"}"
+            facts_rest=${facts_rest#"$facts_line"}
+            facts_rest=${facts_rest#"$facts_newline"}
+        elif facts_value=$(TZ=UTC stat -L -c %y -- "$2" 2>&1); then
+            fact "$1" state=present "at=$facts_value"
+        else
+            fact_unknown "$1" "$facts_value"
+        fi
+        shift 2
+    done
+}
+
+# ID -: whether the node has a program that reads /etc/cron.d: a daemon, or systemd-cron.
+facts_cron_daemon() {
+    facts_value=missing
+    for facts_file in /usr/sbin/cron /usr/sbin/crond /usr/bin/crond /lib/systemd/system-generators/systemd-crontab-generator; do
+        if [ -e "$facts_file" ] || [ -L "$facts_file" ]; then facts_value=present; fi
+    done
+    while [ $# -ge 2 ]; do
+        fact "$1" "daemon=$facts_value"
+        shift 2
+    done
+}

@@ -1,0 +1,144 @@
+# shellcheck shell=sh
+# Changes services, and reports why they do not run.
+
+# service_change UNIT VERB…: reload-units, unmask, mask, enable, disable, stop, start, start-anew, restart, reload,
+# try-restart, try-reload. `start-anew` restarts a service that was started in the meantime, since it may be running
+# with old files.
+service_change() {
+    service_unit=$1
+    shift
+    service_later=''
+    if [ "$1" = enable ] && service_starts_first "${2:-}"; then
+        service_later=enable
+        shift
+    fi
+    for service_verb in "$@" $service_later; do
+        case $service_verb in
+            reload-units)
+                systemctl daemon-reload
+                continue
+                ;;
+            start-anew)
+                service_verb=start
+                ! systemctl is-active -q -- "$service_unit" || service_verb=restart
+                ;;
+            reload) service_verb=reload-or-restart ;;
+            try-reload) service_verb=try-reload-or-restart ;;
+        esac
+        case $service_verb in
+            start | *restart)
+                [ "$(systemctl show -p NeedDaemonReload -- "$service_unit")" != NeedDaemonReload=yes ] || systemctl daemon-reload
+                # systemd refuses to start a unit that failed too often, until its failures are reset.
+                systemctl reset-failed -- "$service_unit" 2>/dev/null || :
+                ;;
+        esac
+        service_begun=$(service_clock)
+        service_say=$(systemctl "$service_verb" -- "$service_unit" 2>&1) || {
+            service_failed "$service_verb" "$service_say"
+            return 1
+        }
+        case $service_verb in
+            start | restart)
+                # For suil_stays_up.
+                [ ! -d "${suil_folder:-}" ] || cat /proc/uptime >"$suil_folder/service-started"
+                service_up "$service_verb"
+                ;;
+            enable) service_enabled ;;
+        esac
+    done
+}
+
+# service_starts_first VERB: true if VERB is a start that can come before `enable`. That takes a while, in which the
+# service can already show that it stays up. It also makes systemd read all units again: a start may need that, and
+# systemd then forgets that a oneshot service has done its work.
+service_starts_first() {
+    case $1 in start*) ;; *) return 1 ;; esac
+    case $(systemctl show -p Type -p LoadState -p UnitFileState -p NeedDaemonReload -- "$service_unit") in
+        *Type=oneshot* | *LoadState=[!l]* | *NeedDaemonReload=yes*) return 1 ;;
+        *UnitFileState=disabled*) ;;
+        *) return 1 ;;
+    esac
+}
+
+# `systemctl enable` reports success even for a unit that cannot be enabled, so the result is checked.
+service_enabled() {
+    service_state=$(systemctl is-enabled -- "$service_unit" 2>/dev/null) || :
+    [ "$service_state" != enabled ] || return 0
+    # A unit that another one starts needs no symlink of its own.
+    service_pulled=$(systemctl show --value -p WantedBy -p RequiredBy -p BoundBy -p UpheldBy -p TriggeredBy -- "$service_unit")
+    [ -z "$service_pulled" ] || return 0
+    case $service_state in
+        static) fail "$service_unit has no [Install] section, so nothing starts it at boot" ;;
+        *) fail "$service_unit is not enabled: systemctl is-enabled says $service_state, and no unit starts it at boot" ;;
+    esac
+}
+
+# systemd reports a simple service as started before it has run any code, so the state is checked again a moment later.
+service_up() {
+    case $(systemctl show -p Type -- "$service_unit") in Type=simple | Type=idle | Type=exec) sleep 0.3 ;; esac
+    service_state=$(systemctl show -p ActiveState -p SubState -- "$service_unit")
+    case $service_state in
+        *ActiveState=failed* | *SubState=auto-restart*) service_failed "$1" "$service_state" ;;
+    esac
+}
+
+service_failed() {
+    # It starts at the next boot, even if it fails now.
+    [ -z "$service_later" ] || systemctl enable -- "$service_unit" >/dev/null 2>&1 || :
+    printf '%s\n' "systemctl $1 $service_unit failed: $2" >&2
+    service_words
+    return 1
+}
+
+# service_words: the messages about service_unit since service_begun.
+service_words() {
+    # systemd reports the invalid line of a unit file only when it reads the file.
+    case $(systemctl show -p LoadState -- "$service_unit" 2>/dev/null) in
+        *=bad-setting | *=error)
+            service_begun=$(service_clock)
+            systemctl daemon-reload || :
+            journalctl --sync 2>/dev/null || :
+            ;;
+    esac
+    systemctl status --no-pager -l -n 0 -- "$service_unit" >&2 || :
+    service_journal 20 >&2
+}
+
+# service_journal NUMBER: the last lines of service_unit since service_begun, without those about earlier failures.
+service_journal() {
+    if openrc_is_here; then
+        openrc_journal "$1"
+        return
+    fi
+    journalctl --no-pager -q -n "$1" -o cat --since "$service_begun" -u "$service_unit" 2>/dev/null || :
+}
+
+# Prints the time in seconds since 1970, with a fraction if `date` supports it, since an earlier failure may be in the
+# same second.
+service_clock() {
+    service_now=$(date +%s.%N)
+    case $service_now in *[!0-9.]* | *.) service_now=${service_now%%.*} ;; esac
+    printf '@%s\n' "$service_now"
+}
+
+# Prints systemd's message if a condition in its unit file prevents service_unit from starting. ConditionResult is not
+# enough: it is also `no` for units that were never started, and for those that have ended and are not needed.
+service_condition() {
+    service_journal 20 | grep 'ondition.*skipped\|[Ss]kipped.*ondition' | tail -n 1
+}
+
+# service_reports SECONDS UNIT…: why each of them is not running: `skipped UNIT WORDS`, or `stopped UNIT` followed by
+# its last lines after `> `. Events more than SECONDS ago are ignored.
+service_reports() {
+    service_begun=@$(($(date +%s) - $1))
+    shift
+    for service_unit in "$@"; do
+        service_unmet=$(service_condition) || :
+        if [ -n "$service_unmet" ]; then
+            printf 'skipped %s %s\n' "$service_unit" "$service_unmet"
+        else
+            printf 'stopped %s\n' "$service_unit"
+            service_journal 10 | sed 's/^/> /'
+        fi
+    done
+}

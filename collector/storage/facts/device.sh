@@ -1,0 +1,143 @@
+# shellcheck shell=sh disable=SC2154
+# (common/facts.sh sets facts_newline.)
+# The content of devices, and the volumes of LVM. Needs common/facts.sh and storage/facts/mount.sh.
+
+# ID DEVICE TYPE: whether DEVICE is a `block` device, a `file` or `missing`, what it holds in words (`holds`; empty if it is
+# empty), the type, label and UUID of its filesystem, the size of a file, and whether the node can make a filesystem of TYPE.
+# `other_labels`: see storage_other_labels.
+facts_filesystem() {
+    while [ $# -ge 3 ]; do
+        facts_id=$1 facts_file=$2 facts_kind=$3
+        shift 3
+        facts_there=no
+        if [ -z "$facts_kind" ] || need "mkfs.$facts_kind"; then facts_there=yes; fi
+        facts_value=
+        if [ -b "$facts_file" ]; then
+            facts_found=block
+        elif [ -f "$facts_file" ]; then
+            facts_found='file'
+            facts_value=$(stat -L -c %s -- "$facts_file")
+        elif [ -e "$facts_file" ]; then
+            fact_unknown "$facts_id" "$facts_file is not a block device or a file"
+            continue
+        else
+            fact "$facts_id" device=missing "tool=$facts_there"
+            continue
+        fi
+        if storage_probe "$facts_file"; then
+            fact "$facts_id" "device=$facts_found" "type=$storage_type" "label=$storage_label" "uuid=$storage_uuid" \
+                "holds=$storage_holds" "size=$facts_value" "tool=$facts_there" "other_labels=$(storage_other_labels)"
+        else
+            fact_unknown "$facts_id" "$storage_holds"
+        fi
+    done
+}
+
+# Prints `DEVICE LABEL` for each label by which /etc/fstab finds a device, except storage_label.
+storage_other_labels() {
+    [ -r /etc/fstab ] || return 0
+    while read -r storage_name _ || [ -n "$storage_name" ]; do
+        case $storage_name in
+            LABEL=*) storage_name=${storage_name#*=} ;;
+            /dev/disk/by-label/*) storage_name=${storage_name##*/} ;;
+            *) continue ;;
+        esac
+        storage_name=$(mount_text "$storage_name" | tr -d '"')
+        [ "$storage_name" != "$storage_label" ] || continue
+        if storage_device=$(blkid -c /dev/null -L "$storage_name" 2>/dev/null); then printf '%s %s\n' "$storage_device" "$storage_name"; fi
+    done </etc/fstab
+}
+
+# storage_probe DEVICE: sets storage_type, storage_label, storage_uuid and storage_holds. If it cannot read the device, it
+# returns 1, and storage_holds is the reason.
+storage_probe() {
+    storage_type='' storage_label='' storage_uuid='' storage_holds='' storage_table=''
+    # The first byte that is not zero.
+    storage_bytes=$(head -c 1048576 -- "$1" 2>/dev/null | tr -d '\0' | head -c 1 | od -An -tx1) || storage_bytes=
+    if ! head -c 1 -- "$1" >/dev/null 2>&1; then
+        storage_holds="cannot read $1"
+        return 1
+    fi
+    if ! need blkid; then
+        storage_holds='needs blkid'
+        return 1
+    fi
+    # Without -p, blkid would print what it found at an earlier time.
+    storage_said=$(blkid -p -o export -- "$1" 2>/dev/null) && storage_status=0 || storage_status=$?
+    case $storage_status in
+        # 2: it found nothing.
+        0 | 2) ;;
+        8)
+            storage_holds='several filesystems at once'
+            return 0
+            ;;
+        *)
+            storage_holds='needs blkid of util-linux'
+            return 1
+            ;;
+    esac
+    storage_ifs=$IFS
+    IFS=$facts_newline
+    set -f
+    for storage_line in $storage_said; do
+        storage_value=$(printf %s "${storage_line#*=}" | sed 's/\\\(.\)/\1/g')
+        case $storage_line in
+            TYPE=*) storage_type=$storage_value ;;
+            LABEL=*) storage_label=$storage_value ;;
+            UUID=*) storage_uuid=$storage_value ;;
+            PTTYPE=*) storage_table=$storage_value ;;
+        esac
+    done
+    set +f
+    IFS=$storage_ifs
+    case $storage_type:$storage_table in
+        :)
+            storage_name=$(readlink -f -- "$1")
+            for storage_line in "/sys/class/block/${storage_name##*/}"/holders/*; do
+                [ ! -e "$storage_line" ] || storage_holds="the device ${storage_line##*/}"
+            done
+            [ -z "$storage_bytes" ] || storage_holds=${storage_holds:-data of an unknown kind}
+            ;;
+        :*) storage_holds="a partition table ($storage_table)" ;;
+        swap:*) storage_holds=swap ;;
+        LVM2_member:*) storage_holds='a part of a volume group of LVM' ;;
+        crypto_LUKS:*) storage_holds='an encrypted volume (LUKS)' ;;
+        linux_raid_member:*) storage_holds='a part of a RAID' ;;
+        *) storage_holds="a filesystem of type $storage_type" ;;
+    esac
+    [ -z "$storage_label" ] || storage_holds="$storage_holds with the label $storage_label"
+}
+
+# ID GROUP/NAME: whether the node has LVM (`tool`) and the group, the sizes of the volume, the group and its extents, and
+# the free space, in bytes.
+facts_volume() {
+    if ! need lvs; then
+        while [ $# -ge 2 ]; do
+            fact "$1" tool=no group=no
+            shift 2
+        done
+        return
+    fi
+    facts_rest=$(vgs --noheadings --nosuffix --units b -o vg_name,vg_size,vg_free,vg_extent_size 2>&1) || {
+        facts_none "vgs: $facts_rest" 1 "$@"
+        return
+    }
+    facts_lines=$(lvs --noheadings --nosuffix --units b -o vg_name,lv_name,lv_size 2>&1) || {
+        facts_none "lvs: $facts_lines" 1 "$@"
+        return
+    }
+    while [ $# -ge 2 ]; do
+        facts_id=$1 facts_name=$2
+        shift 2
+        # shellcheck disable=SC2046 # words without spaces
+        set -- $(printf '%s\n' "$facts_rest" | awk -v g="${facts_name%%/*}" '$1 == g { print $2, $3, $4 }') - "$@"
+        if [ "$1" = - ]; then
+            shift
+            fact "$facts_id" tool=yes group=no
+            continue
+        fi
+        facts_value=$(printf '%s\n' "$facts_lines" | awk -v n="$facts_name" '$1 "/" $2 == n { print $3 }')
+        fact "$facts_id" tool=yes group=yes "total=$1" "free=$2" "extent=$3" "size=$facts_value"
+        shift 4
+    done
+}

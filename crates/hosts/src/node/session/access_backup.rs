@@ -1,0 +1,256 @@
+//! Protects suil's access to a node. Before an operation that could cut it, the affected state is saved on the node.
+//! Afterwards a second login proves the access. If that fails and the first connection is lost as well, the node
+//! restores the saved state itself.
+
+use super::login::build_connector;
+use super::node_session::NodeSession;
+use super::session_program;
+use crate::node::{LoginPurpose, NodeFailure, NodeFailureReason, NodeTarget, ScriptOutput};
+use std::time::Duration;
+use suil_base::core::{Problem, clock};
+
+const PROGRAM: &[&str] = &[
+    include_str!("../../../collector/guards/access.sh"),
+    include_str!("../../../collector/guards/paths.sh"),
+    include_str!("../../../collector/guards/network.sh"),
+    include_str!("../../../collector/guards/service.sh"),
+];
+const STEP: Duration = Duration::from_secs(60);
+/// The time in which daemons apply their earlier settings. A DHCP client alone may wait for a minute.
+const UNDO: Duration = Duration::from_secs(180);
+/// The time in which a node notices that its connection is gone (twice `suil_arm`) and restores the saved state.
+const REGAIN: Duration = Duration::from_secs(180);
+const PAUSE: Duration = Duration::from_secs(2);
+
+/// The state that an operation could change and that affects the access.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct AccessBackup {
+    /// The id of the operation, by which it can be undone alone.
+    pub operation: usize,
+    /// Files, symlinks and folders, or that the path does not exist.
+    pub paths: Vec<String>,
+    /// Users, groups and passwords.
+    pub accounts: bool,
+    /// The keys with which this user may log in.
+    pub keys_of: Option<String>,
+    /// A systemd unit. The backup contains whether it is active and enabled.
+    pub unit: Option<String>,
+    /// Firewall rules, network links, addresses and routes.
+    pub net: bool,
+    /// A script that undoes the rest.
+    pub script: Option<String>,
+    /// The state is restored only if the firewall, the addresses or the routes have changed.
+    pub if_network_changes: bool,
+}
+
+impl AccessBackup {
+    fn render(&self) -> String {
+        let mut steps = vec![format!("suil_step={}", self.operation)];
+        for path in &self.paths {
+            let quoted = session_program::quote_word(path);
+            steps.push(format!("suil_keep_path {quoted} {}", session_program::quote_word(&quoted)));
+        }
+        steps.extend(self.keys_of.as_ref().map(|user| format!("suil_keep_keys {}", session_program::quote_word(user))));
+        steps.extend(self.accounts.then(|| "suil_keep_accounts".to_owned()));
+        let keep_net = if self.if_network_changes { "suil_watch_net" } else { "suil_keep_net" };
+        steps.extend(self.net.then(|| keep_net.to_owned()));
+        steps.extend(self.unit.as_ref().map(|unit| format!("suil_keep_unit {}", session_program::quote_word(unit))));
+        steps.extend(
+            self.script.as_ref().map(|script| format!("suil_keep_script {}", session_program::quote_word(script))),
+        );
+        steps.push(if self.if_network_changes { "suil_arm_net" } else { "suil_arm" }.to_owned());
+        steps.join(" && ")
+    }
+}
+
+/// A node's report about a session that ended unexpectedly.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum RollbackStatus {
+    /// It restored the saved state.
+    Taken,
+    /// It tried to restore the state, and a part failed.
+    Partly,
+    /// The node is reachable and reports nothing.
+    Silent,
+}
+
+impl NodeSession {
+    /// Saves the state that an operation could change. Until [`NodeSession::disarm_rollback`], the node restores it by
+    /// itself if this session ends or sends nothing for a while.
+    ///
+    /// # Errors
+    /// The state cannot be saved: then the operation must not run.
+    pub async fn back_up_access(&mut self, backup: &AccessBackup) -> Result<(), NodeFailure> {
+        if self.target.purpose == LoginPurpose::AfterKeptConnection && !backup.if_network_changes {
+            self.test_new_login().await?;
+        }
+        self.evaluate_with_guard(&backup.render()).await?;
+        self.armed = true;
+        Ok(())
+    }
+
+    /// Logs in before anything is changed, since an open connection shows neither that a login works nor what it needs.
+    async fn test_new_login(&mut self) -> Result<(), NodeFailure> {
+        let target = NodeTarget { persist: Duration::ZERO, ..self.target.clone() };
+        let explain = |failure: NodeFailure| {
+            let note =
+                "suil came in over an open connection. The operation was not started: only a new login can test it";
+            NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(failure.problem.note(note)) }
+        };
+        NodeSession::open_as_any_user(&target, &self.context).await.map_err(explain)?.close().await;
+        self.target.purpose = LoginPurpose::Repeat;
+        Ok(())
+    }
+
+    /// Sends the functions that save and restore files.
+    ///
+    /// # Errors
+    /// The connection was lost.
+    pub async fn load_guard(&mut self) -> Result<(), NodeFailure> {
+        if self.guarded { Ok(()) } else { self.evaluate_with_guard("true").await }
+    }
+
+    async fn evaluate_with_guard(&mut self, text: &str) -> Result<(), NodeFailure> {
+        let load = match self.guarded {
+            true => String::new(),
+            false => PROGRAM.iter().map(|part| session_program::strip_comments(part)).collect(),
+        };
+        self.evaluate(&format!("{load}\n{text}")).await?;
+        self.guarded = true;
+        Ok(())
+    }
+
+    /// True if the firewall, the addresses and the routes are as they were saved. With `disarm`, the guard ends in that
+    /// case.
+    ///
+    /// # Errors
+    /// The connection was lost.
+    pub async fn is_network_same(&mut self, disarm: bool) -> Result<bool, NodeFailure> {
+        match self.evaluate(if disarm { "suil_net_same && suil_settled" } else { "suil_net_same" }).await {
+            Ok(()) => {
+                self.armed &= !disarm;
+                Ok(true)
+            }
+            Err(failure) if failure.reason == NodeFailureReason::Local => Ok(false),
+            Err(failure) => Err(failure),
+        }
+    }
+
+    /// True if the connection to the node uses its network.
+    pub fn is_remote(&self) -> bool {
+        self.target.uses_ssh()
+    }
+
+    /// True between [`NodeSession::back_up_access`] and [`NodeSession::disarm_rollback`].
+    pub fn is_rollback_armed(&self) -> bool {
+        self.armed
+    }
+
+    /// Proves that suil can still work with the node: logs in again without a master connection and becomes root, then
+    /// checks that this session is alive and has restored nothing.
+    ///
+    /// # Errors
+    /// The access is lost. The reason is that of the second login, or [`NodeFailureReason::Lost`].
+    pub async fn prove_access(&mut self) -> Result<(), NodeFailure> {
+        let mut target = self.target.clone();
+        target.persist = Duration::ZERO;
+        let second = NodeSession::open_as_any_user(&target, &self.context).await?;
+        self.target.prefers_usual_user = second.target.user != self.target.user;
+        self.regained = second.find_rollback(self.name());
+        second.close().await;
+        match self.regained {
+            // The connection was cut, and the node restored the access before this login.
+            Some(_) => Err(NodeFailure::lost(&self.target, "the test of a new login", &self.channel.stderr_text())),
+            None => self.evaluate(if self.armed { "suil_end_step" } else { "true" }).await,
+        }
+    }
+
+    /// Checks that sshd could start again with the changed files, which the running one has not read.
+    ///
+    /// # Errors
+    /// It could not start; the message is sshd's own. Or the connection was lost.
+    pub async fn check_next_start(&mut self) -> Result<(), NodeFailure> {
+        self.evaluate("suil_next_start").await
+    }
+
+    /// Records that the operation of the last [`NodeSession::back_up_access`] did not run, so that it is never undone.
+    ///
+    /// # Errors
+    /// The connection was lost.
+    pub async fn discard_last_backup(&mut self) -> Result<(), NodeFailure> {
+        self.evaluate("suil_skip_step").await
+    }
+
+    /// Undoes the operations with these ids over this connection; without ids, everything since the first
+    /// [`NodeSession::back_up_access`]. The guard stays armed.
+    ///
+    /// # Errors
+    /// As [`NodeSession::run`].
+    pub async fn roll_back(&mut self, operations: &[usize]) -> Result<ScriptOutput, NodeFailure> {
+        let ids: Vec<String> = operations.iter().map(usize::to_string).collect();
+        self.run("undoing the changes", &format!("suil_undo {}", ids.join(" ")), UNDO).await
+    }
+
+    /// Ends the guard: the access is proven, or the changes are undone.
+    ///
+    /// # Errors
+    /// The connection was lost.
+    pub async fn disarm_rollback(&mut self) -> Result<(), NodeFailure> {
+        self.evaluate("suil_settled").await?;
+        self.armed = false;
+        Ok(())
+    }
+
+    /// Drops this session without ending it properly, so that the node restores the saved state, and waits until the
+    /// node is reachable again. A new session replaces this one.
+    ///
+    /// # Errors
+    /// The node stays unreachable for longer than it should need.
+    pub async fn wait_for_rollback(&mut self) -> Result<RollbackStatus, NodeFailure> {
+        let begun = clock::instant();
+        self.channel.disconnect().await;
+        build_connector(self.target.transport).forget(&self.target).await;
+        let mut target: NodeTarget = self.target.clone();
+        // Only a new login proves the access.
+        target.persist = Duration::ZERO;
+        // A login that hangs would use up all of the time.
+        target.connect_timeout = target.connect_timeout.min(Duration::from_secs(5));
+        loop {
+            let late = begun.elapsed() >= REGAIN;
+            match NodeSession::open(&target, &self.context).await {
+                Ok(mut fresh) => {
+                    let word = self.regained.or_else(|| fresh.find_rollback(self.name()));
+                    if word.is_some() || late {
+                        fresh.target = self.target.clone();
+                        *self = fresh;
+                        return Ok(word.unwrap_or(RollbackStatus::Silent));
+                    }
+                    fresh.close().await;
+                }
+                Err(failure) if late => return Err(failure),
+                Err(_) => {}
+            }
+            tokio::time::sleep(PAUSE).await;
+        }
+    }
+
+    /// Evaluates a text in the session program itself.
+    async fn evaluate(&mut self, text: &str) -> Result<(), NodeFailure> {
+        let title = "backing up the access settings";
+        self.check_ready(title)?;
+        let request = |token: &str| {
+            format!(
+                "suil_open {token}; {{ {text}\n}} 2>\"$suil_folder/said\" && suil_shut {token} 0 || suil_shut {token} 1"
+            )
+        };
+        self.load_change_library().await;
+        self.send_job("do", request).await;
+        let (raw, _) = self.read_response(title, STEP, &[]).await?;
+        if raw.status == "0" {
+            return Ok(());
+        }
+        let words = self.masked(&raw.stderr);
+        let what = format!("node `{}`: {title}: {}", self.target.node, words.trim());
+        Err(NodeFailure::new(&self.target, NodeFailureReason::Local, Problem::new(what)))
+    }
+}

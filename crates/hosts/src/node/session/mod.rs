@@ -1,0 +1,21 @@
+//! The session on a node: login, channel, shell code, facts, lock and uploads.
+
+pub mod access_backup;
+mod channel;
+mod collector_files;
+pub(super) mod login;
+mod marker_scanner;
+pub(super) mod node_facts;
+pub mod node_lock;
+pub(super) mod node_session;
+mod response_parser;
+pub(super) mod session_context;
+pub(super) mod session_process;
+pub(super) mod session_program;
+mod session_response;
+mod shell_library;
+mod sudo_failure;
+pub(super) mod text_limit;
+pub(super) mod unfinished_work;
+mod upload;
+pub(super) mod user_script;

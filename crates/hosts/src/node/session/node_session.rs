@@ -1,0 +1,552 @@
+//! A session with a node: one channel for a whole run.
+
+use super::channel::SessionChannel;
+use super::login::{build_connector, resolve_target, start_session};
+use super::response_parser::{ResponseParser, StepLimit};
+use super::session_program::{self, SessionNonces};
+use super::session_response::SessionResponse;
+use super::shell_library::LibrarySelection;
+use super::text_limit::{self, ResponseMemoryShare};
+use super::upload;
+use crate::node::system_probe::{SessionGreeting, SystemProbe};
+use crate::node::transport::login_limiter;
+use crate::node::transport::prompts::LoginDialogue;
+use crate::node::{
+    LoginLimiter, NodeFailure, NodeFailureReason, NodeTarget, RollbackStatus, SessionContext, node_failure,
+};
+use crate::resource::OperationAction;
+use std::time::Duration;
+use suil_base::core::{LoggedStep, Problem};
+use tokio::time::{Instant, timeout, timeout_at};
+
+/// An open channel to the session program on a node. Dropping it ends the session, and the node cleans up by itself.
+pub struct NodeSession {
+    pub(crate) target: NodeTarget,
+    pub(crate) context: SessionContext,
+    pub(crate) channel: SessionChannel,
+    nonces: SessionNonces,
+    count: u64,
+    pub(crate) greeting: SessionGreeting,
+    /// The answer to a request was not read to its end.
+    unread: bool,
+    /// The memory that is reserved for the facts.
+    pub(crate) facts_memory: ResponseMemoryShare,
+    /// The functions of the session program that have been sent; `None` if the node has all of them.
+    functions: Option<LibrarySelection>,
+    /// The functions that change a node have been sent.
+    can_change: bool,
+    /// The program of the access guard has been sent.
+    pub(crate) guarded: bool,
+    /// State that affects the access is saved, and the access is not proven yet.
+    pub(crate) armed: bool,
+    /// The node's report about this session, if it ended unexpectedly.
+    pub(crate) regained: Option<RollbackStatus>,
+}
+
+/// Builds the text of a job from the token of its answer.
+pub(crate) type SessionJobBuilder<'a> = dyn Fn(&str) -> String + Send + Sync + 'a;
+
+/// The result of an action.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct ScriptOutput {
+    pub status: i32,
+    /// Masked, as is the text on stderr.
+    pub stdout: String,
+    pub stderr: String,
+    /// The memory that is reserved for the text.
+    pub(crate) memory: ResponseMemoryShare,
+}
+
+/// If a login holds its permit for longer and others wait, they may go first, because a slow login causes no load.
+const TURN: Duration = Duration::from_secs(15);
+/// A node that is asked this many times to skip a step, and sends nothing, no longer answers.
+const SILENT_SKIPS: usize = 2;
+/// How much longer than its limit an answer may take if text arrives without a pause.
+const STREAM: Duration = Duration::from_secs(1);
+
+impl NodeSession {
+    /// `asked`: the answer to a first job is expected.
+    pub(crate) fn new(
+        target: &NodeTarget,
+        context: &SessionContext,
+        channel: SessionChannel,
+        nonces: SessionNonces,
+        greeting: SessionGreeting,
+        asked: bool,
+        functions: LibrarySelection,
+    ) -> NodeSession {
+        let (target, context) = (target.clone(), context.clone());
+        NodeSession {
+            target,
+            context,
+            channel,
+            nonces,
+            count: asked.into(),
+            greeting,
+            unread: asked,
+            facts_memory: ResponseMemoryShare::default(),
+            functions: Some(functions),
+            can_change: false,
+            guarded: false,
+            armed: false,
+            regained: None,
+        }
+    }
+
+    /// Connects to a node, and becomes root if the settings want that. If a busy server refuses the login, it is
+    /// repeated.
+    ///
+    /// # Errors
+    /// The node cannot be used; the message quotes ssh, its shell or sudo.
+    pub async fn open(target: &NodeTarget, context: &SessionContext) -> Result<NodeSession, NodeFailure> {
+        NodeSession::open_with_job(target, context, None).await
+    }
+
+    pub(crate) async fn open_with_job(
+        target: &NodeTarget,
+        context: &SessionContext,
+        early: Option<&SessionJobBuilder<'_>>,
+    ) -> Result<NodeSession, NodeFailure> {
+        let mut attempt = 0;
+        let mut target = target.clone();
+        loop {
+            let mut turn = context.pace.acquire().await;
+            target = resolve_target(&target, context).await?;
+            let opened = {
+                let start = |target: NodeTarget| async move { start_session(&target, context, early).await };
+                let mut login = Box::pin(LoginDialogue::run(&target, context, start));
+                match timeout(TURN, &mut login).await {
+                    Ok(opened) => opened,
+                    Err(_) => {
+                        turn = None;
+                        login.await
+                    }
+                }
+            };
+            match opened {
+                Err(failure) if failure.reason == NodeFailureReason::Silent => {
+                    build_connector(target.transport).forget(&target).await;
+                    target.spent = target.kept_connection_limit();
+                }
+                Err(failure) if failure.reason == NodeFailureReason::Busy && attempt < login_limiter::MAX_RETRIES => {
+                    attempt += 1;
+                    context.pace.slow_down(turn);
+                    tokio::time::sleep(LoginLimiter::retry_delay(attempt, &target.node)).await;
+                }
+                other => return other,
+            }
+        }
+    }
+
+    /// The node's operating system, from the session's first answer.
+    ///
+    /// # Errors
+    /// Its os-release is missing or empty, or names a system of no known family.
+    pub fn probe(&self) -> Result<SystemProbe, Problem> {
+        let mut probe = self.greeting.probe(&self.target.node)?;
+        if self.target.uses_ssh() {
+            probe.ssh_user = self.target.user.is_none().then(|| self.greeting.user.clone());
+            probe.ssh_port = self.greeting.port.filter(|port| *port != self.target.port.unwrap_or(22));
+        }
+        Ok(probe)
+    }
+
+    /// A text that only sessions on the same running machine have in common.
+    pub fn machine(&self) -> Option<&str> {
+        self.greeting.machine.as_deref()
+    }
+
+    pub fn target(&self) -> &NodeTarget {
+        &self.target
+    }
+
+    pub fn node(&self) -> &str {
+        &self.target.node
+    }
+
+    /// The address of the connection.
+    pub fn host(&self) -> &str {
+        &self.target.host
+    }
+
+    /// The name of its private folder, which identifies the session on the node.
+    pub(crate) fn name(&self) -> &str {
+        &self.nonces.name
+    }
+
+    /// Returns how the node restored access after the session `name` ended unexpectedly, if this is the next session
+    /// after it.
+    pub(crate) fn find_rollback(&self, name: &str) -> Option<RollbackStatus> {
+        let (taken, _) = self.greeting.taken.iter().find(|(_, known)| known == name)?;
+        Some(if *taken { RollbackStatus::Taken } else { RollbackStatus::Partly })
+    }
+
+    /// The user that logged in.
+    pub fn user(&self) -> &str {
+        &self.greeting.user
+    }
+
+    /// Performs one action. Its uploads are complete and verified before its script starts.
+    ///
+    /// # Errors
+    /// The connection was lost (the result is unknown), the timeout passed (the child processes were terminated), or an
+    /// upload could not be stored. If the script fails, the result is still an [`ScriptOutput`].
+    pub async fn perform(
+        &mut self,
+        title: &str,
+        action: &OperationAction,
+        limit: Duration,
+    ) -> Result<ScriptOutput, NodeFailure> {
+        self.perform_between(title, ["", ""], action, limit).await
+    }
+
+    /// The same in one round trip, with a text that runs before the script, and one that runs after it if it succeeded.
+    ///
+    /// # Errors
+    /// As [`NodeSession::perform`].
+    pub async fn perform_between(
+        &mut self,
+        title: &str,
+        [before, after]: [&str; 2],
+        action: &OperationAction,
+        limit: Duration,
+    ) -> Result<ScriptOutput, NodeFailure> {
+        self.check_ready(title)?;
+        let names = upload::build_upload_paths(action, &self.nonces.name, self.count);
+        self.unread = true;
+        if let Err(failure) = upload::send_uploads(self, action, &names, title).await {
+            self.unread = failure.reason != NodeFailureReason::Local;
+            return Err(failure);
+        }
+        let script = action.to_script();
+        let text = match before.is_empty() && after.is_empty() {
+            true => format!("{}{script}", upload::format_upload_arguments(&names)),
+            // In a subshell, because the script may call `exit`.
+            false => format!("{before}{}(\n{script}\n)\n{after}", upload::format_upload_arguments(&names)),
+        };
+        let raw = self.run_job("job", &text, title, limit).await?;
+        if raw.status == "unlocked" {
+            return Err(self.explain_lost_lock(title, &self.masked(&raw.stderr)));
+        }
+        if raw.status == "upload" {
+            let words = self.masked(&raw.stderr);
+            let what = format!("node `{}`: {title}: {}", self.target.node, words.trim());
+            return Err(NodeFailure::new(&self.target, NodeFailureReason::Local, Problem::new(what)));
+        }
+        Ok(self.to_output(raw))
+    }
+
+    /// Runs a script that changes no resource: `suil run`, a health check. The node sends its output while it runs, and
+    /// its status may be anything.
+    ///
+    /// # Errors
+    /// As [`NodeSession::perform`].
+    pub async fn run(&mut self, title: &str, script: &str, limit: Duration) -> Result<ScriptOutput, NodeFailure> {
+        self.check_ready(title)?;
+        let raw = self.run_job("ask", script, title, limit).await?;
+        Ok(self.to_output(raw))
+    }
+
+    /// Ends the session and waits until the node has cleaned up.
+    pub async fn close(mut self) {
+        let _ = timeout(Duration::from_secs(1), self.channel.finish()).await;
+        let end = async { while self.channel.next_piece().await.is_some() {} };
+        let _ = timeout(Duration::from_secs(5), end).await;
+        let _ = timeout(Duration::from_secs(1), self.channel.exit.wait()).await;
+    }
+
+    /// Ends the session and begins a new one with a new login: after a restart of sshd, or if the groups of the login
+    /// user changed.
+    ///
+    /// # Errors
+    /// As [`NodeSession::open`].
+    pub async fn reconnect(self) -> Result<NodeSession, NodeFailure> {
+        let (target, context) = (self.target.clone(), self.context.clone());
+        self.close().await;
+        build_connector(target.transport).forget(&target).await;
+        NodeSession::open_as_any_user(&target, &context).await
+    }
+
+    /// Logs in again while this session may still look open: its machine has restarted. It is borrowed as mutable, since
+    /// a session cannot be shared between threads.
+    ///
+    /// # Errors
+    /// As [`NodeSession::open`].
+    pub async fn open_again(&mut self) -> Result<NodeSession, NodeFailure> {
+        build_connector(self.target.transport).forget(&self.target).await;
+        NodeSession::open_as_any_user(&self.target, &self.context).await
+    }
+
+    /// Logs in after this run has changed the node. Then sshd may accept only the user of the data, and no longer the one
+    /// of `--user`.
+    pub(crate) async fn open_as_any_user(
+        target: &NodeTarget,
+        context: &SessionContext,
+    ) -> Result<NodeSession, NodeFailure> {
+        let (first, second) = match target.to_usual() {
+            Some(usual) if target.prefers_usual_user => (usual, Some(target.clone())),
+            usual => (target.clone(), usual),
+        };
+        match (NodeSession::open(&first, context).await, second) {
+            (Err(failure), Some(second)) if failure.reason == NodeFailureReason::Login => {
+                NodeSession::open(&second, context).await.map_err(|_| failure)
+            }
+            (opened, _) => opened,
+        }
+    }
+
+    /// The user of the data, if this session logged in as another one.
+    pub fn usual_user(&self) -> Option<&str> {
+        self.target.usual_user.as_deref().filter(|user| self.target.user.as_deref() != Some(*user))
+    }
+
+    /// Logs in as the user of the data, and becomes root if the settings want that.
+    ///
+    /// # Errors
+    /// As [`NodeSession::open`].
+    pub async fn prove_usual_login(&mut self) -> Result<(), NodeFailure> {
+        let Some(usual) = self.target.to_usual() else { return Ok(()) };
+        let target = NodeTarget { persist: Duration::ZERO, ..usual };
+        NodeSession::open(&target, &self.context).await?.close().await;
+        Ok(())
+    }
+
+    pub(crate) fn masked(&self, bytes: &[u8]) -> String {
+        self.context.mask.apply(&String::from_utf8_lossy(bytes))
+    }
+
+    fn to_output(&self, raw: SessionResponse) -> ScriptOutput {
+        let status = raw.status.parse().unwrap_or(1);
+        // A long answer is copied only if it may contain something to mask.
+        let masked = |bytes: Vec<u8>| match String::from_utf8(bytes) {
+            Ok(text) if self.context.mask.is_empty() => text,
+            Ok(text) => self.context.mask.apply(&text),
+            Err(error) => self.masked(error.as_bytes()),
+        };
+        ScriptOutput { status, stdout: masked(raw.stdout), stderr: masked(raw.stderr), memory: raw.memory }
+    }
+
+    /// If the last answer was not read to its end, the next one cannot be distinguished from it.
+    pub(crate) fn check_ready(&self, title: &str) -> Result<(), NodeFailure> {
+        match self.unread {
+            false => Ok(()),
+            true => Err(NodeFailure::lost(&self.target, title, &self.channel.stderr_text())),
+        }
+    }
+
+    /// The token of the next answer.
+    pub(crate) fn token(&self) -> String {
+        format!("{}.{}", self.nonces.answer, self.count)
+    }
+
+    async fn run_job(
+        &mut self,
+        verb: &str,
+        text: &str,
+        title: &str,
+        limit: Duration,
+    ) -> Result<SessionResponse, NodeFailure> {
+        self.load_change_library().await;
+        self.send_job(verb, |_| text.to_owned()).await;
+        let (whole, _) = self.read_response(title, limit, &[]).await?;
+        Ok(whole)
+    }
+
+    /// Sends the functions that change a node, without waiting for an answer.
+    pub(crate) async fn load_change_library(&mut self) {
+        self.load_missing_functions().await;
+        if !std::mem::replace(&mut self.can_change, true) {
+            self.load_text(session_program::build_change_library()).await;
+        }
+    }
+
+    /// Sends the functions that the first job did not need.
+    pub(crate) async fn load_missing_functions(&mut self) {
+        if let Some(functions) = self.functions.take() {
+            self.load_text(&session_program::build_missing_functions(&functions)).await;
+        }
+    }
+
+    async fn load_text(&mut self, text: &str) {
+        let request = session_program::format_request("do", &self.token(), text);
+        let _ = timeout(self.context.limits.stall, self.channel.send(&request)).await;
+    }
+
+    /// Sends a job. If the connection is lost, reading the answer reports that.
+    pub(crate) async fn send_job(&mut self, verb: &str, text: impl FnOnce(&str) -> String) {
+        self.load_missing_functions().await;
+        self.count += 1;
+        self.unread = true;
+        let token = self.token();
+        let script = text(&token);
+        session_program::log_script(self.node(), &self.nonces, &script);
+        let request = session_program::format_request(verb, &token, &script);
+        let _ = timeout(self.context.limits.stall, self.channel.send(&request)).await;
+    }
+
+    /// Reads the answer to the last request. `steps` are the limits of its inner answers. A step that exceeds one of
+    /// them is skipped; if the whole exceeds its limit, it is terminated.
+    pub(crate) async fn read_response(
+        &mut self,
+        title: &str,
+        limit: Duration,
+        steps: &[StepLimit],
+    ) -> Result<(SessionResponse, Vec<SessionResponse>), NodeFailure> {
+        let token = self.token();
+        let logged = LoggedStep::start(format_args!("{}: {title}", self.node()));
+        let whole_until = Instant::now() + limit;
+        let mut reading = ResponseParser::new(&token, steps);
+        let memory = self.context.memory.start_share();
+        let grace = self.context.limits.grace;
+        let mut step_until: Option<Instant> = None;
+        let mut killed = false;
+        let begun = Instant::now();
+        // How many bytes had arrived when a step was last skipped, and how often nothing arrived after that.
+        let mut skipped = (0, 0);
+        let _awaited = self.channel.keep_alive(&token, self.context.limits.ping).await;
+        while !reading.whole.ended {
+            let until = step_until.map_or(whole_until, |until| until.min(whole_until));
+            let until = if killed { Instant::now() + grace } else { until };
+            // A piece that has arrived is read before the limit is checked, but a continuous stream must not delay the
+            // check forever.
+            let next = match Instant::now() > until + STREAM {
+                true => Err(()),
+                false => timeout_at(until, self.channel.next_piece()).await.map_err(drop),
+            };
+            match next {
+                Ok(Some(piece)) => {
+                    let before = reading.current;
+                    let was_too_long = reading.exceeded_step_limit().is_some();
+                    if let Some(fatal) = reading.push_piece(piece) {
+                        let what = format!("node `{}`: the session ended: {fatal}", self.target.node);
+                        return Err(NodeFailure::new(&self.target, NodeFailureReason::Local, Problem::new(what)));
+                    }
+                    if reading.current != before {
+                        step_until =
+                            reading.current.and_then(|i| steps.get(i)).map(|limit| Instant::now() + limit.time);
+                    } else if !was_too_long && reading.exceeded_step_limit().is_some() {
+                        step_until = Some(Instant::now() + grace);
+                        let _ = self.channel.send(b"skip 0 -\n").await;
+                    }
+                    if reading.received > text_limit::RESPONSE {
+                        let subject = format!("the output of {title}");
+                        return Err(text_limit::explain_long_text(&self.target, &subject, text_limit::RESPONSE, ""));
+                    }
+                    if !memory.grow_to(reading.kept) {
+                        return Err(self.context.memory.explain_shortage(&self.target, title));
+                    }
+                }
+                Ok(None) => {
+                    if let Some(failure) = self.channel.explain_long_stderr(&self.target) {
+                        return Err(failure);
+                    }
+                    return Err(NodeFailure::lost(&self.target, title, &self.channel.stderr_text()));
+                }
+                Err(()) if killed => {
+                    return Err(NodeFailure::silent(&self.target, title, begun.elapsed().as_secs()));
+                }
+                // The step was asked to end, and continues.
+                Err(()) if reading.exceeded_step_limit().is_some() => {
+                    let limit = reading.exceeded_step_limit().unwrap_or_default();
+                    let subject = format!("the output of {title}");
+                    return Err(text_limit::explain_long_text(&self.target, &subject, limit, ""));
+                }
+                Err(()) if Instant::now() < whole_until => {
+                    // One step hangs: its processes are ended, and the job continues with the next step.
+                    if let Some(step) = reading.current.and_then(|i| reading.inner.get_mut(i)) {
+                        step.late = true;
+                    }
+                    skipped = (reading.received, if skipped.0 == reading.received { skipped.1 + 1 } else { 1 });
+                    if skipped.1 > SILENT_SKIPS {
+                        return Err(NodeFailure::silent(&self.target, title, begun.elapsed().as_secs()));
+                    }
+                    step_until = Some(Instant::now() + grace);
+                    let _ = timeout(grace, self.channel.send(b"skip 0 -\n")).await;
+                }
+                Err(()) => {
+                    killed = true;
+                    let _ = timeout(grace, self.channel.send(format!("kill 0 {token}\n").as_bytes())).await;
+                }
+            }
+        }
+        if reading.whole.status == "gone" {
+            return Err(NodeFailure::shell_killed(&self.target, title));
+        }
+        self.unread = false;
+        if killed {
+            let what = format!("node `{}`: {title} took longer than {} s", self.target.node, limit.as_secs());
+            let ending = match reading.whole.status.as_str() {
+                "left" => {
+                    "the package tool keeps running, because stopping it would leave packages half installed; the next run waits for it"
+                }
+                _ => "its processes on the node were terminated",
+            };
+            let said = [&reading.whole.stderr, &reading.whole.stdout];
+            let words = said.into_iter().find_map(|bytes| node_failure::last_line(&self.masked(bytes)));
+            let problem = Problem::new(what).note(ending);
+            let problem = words.into_iter().fold(problem, |problem, line| problem.note(format!("it printed: {line}")));
+            return Err(NodeFailure::new(&self.target, NodeFailureReason::Limit, problem));
+        }
+        logged.finish(format_args!("status {}", reading.whole.status));
+        reading.whole.memory = memory;
+        Ok((reading.whole, reading.inner))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::node::{PrivilegeEscalation, Transport};
+
+    async fn open() -> NodeSession {
+        let mut target = NodeTarget::new("here");
+        (target.transport, target.escalation) = (Transport::Local, PrivilegeEscalation::No);
+        NodeSession::open(&target, &SessionContext::default()).await.map_err(|f| f.problem).expect("a session")
+    }
+
+    /// A lost connection must not turn `rm -rf /srv/old` into `rm -rf /srv`.
+    #[tokio::test]
+    async fn a_text_that_was_cut_is_never_run() {
+        let folder = tempfile::tempdir().expect("folder");
+        let mark = folder.path().join("mark");
+        for text in [format!("touch {}\nsleep 0\n", mark.display()), format!("touch {}\n#other", mark.display())] {
+            let mut session = open().await;
+            let request = format!("job {} t\n{text}", text.len() + 20);
+            session.channel.send_part(request.as_bytes(), true).await.expect("sent");
+            session.close().await;
+            assert!(!mark.exists());
+        }
+        let mut session = open().await;
+        let request = session_program::format_request("job", "t", &format!("touch {}", mark.display()));
+        session.channel.send(&request).await.expect("sent");
+        for _ in 0..500 {
+            if mark.exists() {
+                return;
+            }
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        panic!("a whole text is run");
+    }
+
+    /// The process number of an ended job may be used again before the session ends.
+    #[tokio::test]
+    async fn a_process_that_has_the_number_of_an_ended_job_is_left_alone() {
+        let folder = tempfile::tempdir().expect("folder");
+        let mark = folder.path().join("mark");
+        let mut session = open().await;
+        session.run("test", "true", Duration::from_secs(20)).await.map_err(|f| f.problem).expect("an end");
+        // The kernel counts start times in hundredths of a second, so the other process must start later than that.
+        tokio::time::sleep(Duration::from_millis(50)).await;
+        let text = format!("(sleep 1; echo on >{}) >/dev/null & suil_job=$!", mark.display());
+        session.channel.send(&session_program::format_request("do", "t", &text)).await.expect("sent");
+        session.channel.send(b"skip 0 -\n").await.expect("sent");
+        session.close().await;
+        for _ in 0..500 {
+            if mark.exists() {
+                return;
+            }
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        panic!("it was ended");
+    }
+}

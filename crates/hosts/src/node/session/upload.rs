@@ -1,0 +1,138 @@
+//! Uploads: sends file contents through the session's channel in pieces. The node verifies them before they are used.
+
+use super::node_session::NodeSession;
+use super::session_program;
+use crate::node::{NodeFailure, NodeFailureReason, control_download};
+use crate::resource::{FileContent, FileUpload, OperationAction};
+use suil_base::core::{LoggedStep, Problem, shell};
+use tokio::io::AsyncReadExt;
+use tokio::time::timeout;
+
+/// The path of an upload on the node.
+pub(crate) struct UploadPath {
+    /// The path, quoted for sh.
+    quoted: String,
+}
+
+const PIECE: usize = 128 * 1024;
+
+/// The paths for the uploads of action number `count`: beside the target, or else in the session's private folder.
+pub(crate) fn build_upload_paths(action: &OperationAction, secret: &str, count: u64) -> Vec<UploadPath> {
+    let name = |(i, upload): (usize, &FileUpload)| match &upload.beside {
+        Some(path) => {
+            let folder = path.rsplit_once('/').map_or(".", |(folder, _)| folder);
+            UploadPath { quoted: shell::quote(&format!("{folder}/.suil-{secret}-{count}-{i}")) }
+        }
+        None => UploadPath { quoted: format!("\"$suil_folder/upload-{count}-{i}\"") },
+    };
+    action.uploads.iter().enumerate().map(name).collect()
+}
+
+/// The line that passes the uploads to a script as `$1`, `$2`, …
+pub(crate) fn format_upload_arguments(names: &[UploadPath]) -> String {
+    if names.is_empty() {
+        // The script begins on the same line, so that the line numbers in its messages are right.
+        return "set --; ".to_owned();
+    }
+    let words: Vec<&str> = names.iter().map(|name| name.quoted.as_str()).collect();
+    format!("set -- {}\n", words.join(" "))
+}
+
+/// Sends the uploads of an action without waiting for an answer. The next job reports failures.
+///
+/// # Errors
+/// [`NodeFailureReason::Local`] if a file of this machine cannot be read and nothing was sent; otherwise the connection
+/// was lost.
+pub(crate) async fn send_uploads(
+    session: &mut NodeSession,
+    action: &OperationAction,
+    names: &[UploadPath],
+    title: &str,
+) -> Result<(), NodeFailure> {
+    let (mut contents, mut folders) = (Vec::new(), Vec::new());
+    for upload in &action.uploads {
+        contents.push(match &upload.content {
+            FileContent::Download(download) => {
+                let downloaded = control_download::download_file(download).await;
+                let (content, folder) = downloaded
+                    .map_err(|problem| NodeFailure::new(&session.target, NodeFailureReason::Local, problem))?;
+                folders.push(folder);
+                content
+            }
+            content => content.clone(),
+        });
+    }
+    session.load_missing_functions().await;
+    let mut files = Vec::new();
+    for content in &contents {
+        files.push(match content {
+            FileContent::Bytes(_) | FileContent::Download(_) => None,
+            FileContent::File { path, .. } => Some(tokio::fs::File::open(path).await.map_err(|error| {
+                NodeFailure::new(&session.target, NodeFailureReason::Local, Problem::io("read", path, &error))
+            })?),
+        });
+    }
+    for (i, ((content, name), file)) in contents.iter().zip(names).zip(files).enumerate() {
+        let quoted = &name.quoted;
+        let step = LoggedStep::start(format_args!("{}: {title}: upload {}", session.node(), i + 1));
+        let fresh = if i == 0 { "suil_fresh; " } else { "" };
+        let (size, digest) = (content.size(), content.sha256());
+        let text = format!("{fresh}suil_receive {size} {digest} {quoted} {}", session_program::quote_word(quoted));
+        let request = session_program::format_request("do", &session.token(), &text);
+        send_chunk(session, &request, size > 0, title).await?;
+        match (content, file) {
+            (FileContent::Bytes(bytes), _) => {
+                let mut left = bytes.len();
+                for part in bytes.chunks(PIECE) {
+                    left -= part.len();
+                    send_chunk(session, part, left > 0, title).await?;
+                }
+            }
+            (_, Some(file)) => send_file(session, file, size, title).await?,
+            (FileContent::File { .. } | FileContent::Download(_), None) => {}
+        }
+        step.finish("sent");
+    }
+    Ok(())
+}
+
+/// Sends exactly `size` bytes. If the file has become shorter, padding is sent, and its sha256 will not match.
+async fn send_file(
+    session: &mut NodeSession,
+    mut file: tokio::fs::File,
+    size: u64,
+    title: &str,
+) -> Result<(), NodeFailure> {
+    let mut left = size;
+    let mut buffer = vec![0; PIECE];
+    while left > 0 {
+        let want = usize::try_from(left).unwrap_or(PIECE).min(PIECE);
+        let Some(part) = buffer.get_mut(..want) else { break };
+        let n = match file.read(part).await {
+            Ok(n) if n > 0 => n,
+            _ => {
+                part.fill(0);
+                want
+            }
+        };
+        left -= n as u64;
+        send_chunk(session, buffer.get(..n).unwrap_or_default(), left > 0, title).await?;
+    }
+    Ok(())
+}
+
+async fn send_chunk(session: &mut NodeSession, bytes: &[u8], more: bool, title: &str) -> Result<(), NodeFailure> {
+    let limit = session.context.limits.stall;
+    match timeout(limit, session.channel.send_part(bytes, more)).await {
+        Ok(Ok(())) => Ok(()),
+        Ok(Err(_)) => Err(NodeFailure::lost(&session.target, title, &session.channel.stderr_text())),
+        Err(_) => {
+            let what = format!(
+                "node `{}`: {title}: an upload made no progress for {} s",
+                session.target.node,
+                limit.as_secs()
+            );
+            Err(NodeFailure::new(&session.target, NodeFailureReason::Limit, Problem::new(what)))
+        }
+    }
+}

@@ -1,0 +1,80 @@
+//! Removes a key of a user. The node's list identifies it by its type and last characters.
+
+use super::authorized_key::{KEYS, build_key_name, find_key_user, parse_public_key};
+use super::user;
+use crate::common_methods;
+use crate::resource::files::path;
+use crate::resource::*;
+
+#[derive(Debug)]
+struct KeyRemoval {
+    common: CommonAttributes,
+    user: String,
+}
+
+/// Returns the resource for a name such as `kim: ssh-ed25519 …AAAABBBBCCCC`.
+pub fn build_key_removal(name: &str) -> Arc<dyn Resource> {
+    let attributes = PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
+    let declaration = ResourceDeclaration { kind: "authorized_key", name: name.to_owned(), attributes, content: None };
+    let common =
+        CommonAttributes { name: name.to_owned(), place: None, needs: Vec::new(), declaration: Arc::new(declaration) };
+    Arc::new(KeyRemoval { common, user: find_key_user(name).to_owned() })
+}
+
+/// The keys of a user in the facts: the resource name of each, and its line.
+pub fn list_keys(facts: &Facts, user: &str) -> Vec<(String, String)> {
+    let fields = facts.known_fields(&request_keys(user)).ok();
+    let content = fields.and_then(|fields| fields.text("content")).unwrap_or_default();
+    let lines = content.lines().map(str::trim).filter(|line| !line.starts_with('#'));
+    lines
+        .filter_map(|line| {
+            let (kind, body) = parse_public_key(line)?;
+            Some((build_key_name(user, kind, body), line.to_owned()))
+        })
+        .collect()
+}
+
+/// The request for the keys of a user.
+pub fn request_keys(user: &str) -> FactRequest {
+    FactRequest::new(KEYS, [user])
+}
+
+impl Resource for KeyRemoval {
+    common_methods!("authorized_key");
+
+    fn part_of(&self) -> Option<ResourceId> {
+        Some(user::to_user_id(&self.user))
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![request_keys(&self.user)]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        PlainValue::from_iter([("user", PlainValue::from(&self.user)), ("ensure", PlainValue::from("absent"))])
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        facts.known_fields(&request_keys(&self.user)).map_err(|words| path::unknown_state_problem(self, &words))?;
+        match self.find_key(facts) {
+            Some(key) => key.compare(facts, effects, force),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        if let Some(key) = self.find_key(facts) {
+            key.simulate(facts);
+        }
+    }
+}
+
+impl KeyRemoval {
+    /// The whole key with this name.
+    fn find_key(&self, facts: &Facts) -> Option<Arc<dyn Resource>> {
+        let (_, line) = list_keys(facts, &self.user).into_iter().find(|(name, _)| name == self.name())?;
+        let attributes =
+            PlainValue::from_iter([("key", PlainValue::from(line)), ("ensure", PlainValue::from("absent"))]);
+        build_resource(self.kind(), &self.user, &attributes, None, None).ok()
+    }
+}

@@ -1,0 +1,9 @@
+//! Users, groups, their keys and their sudo rules.
+
+mod account_limits;
+pub(super) mod authorized_key;
+pub(super) mod group;
+pub mod key_removal;
+pub(super) mod sudoer;
+pub(super) mod user;
+mod user_login;

@@ -1,0 +1,642 @@
+//! `user`: a local account, its groups and its password hash.
+
+use super::account_limits::AccountLimits;
+use super::authorized_key::find_key_user;
+use super::group::{check_account_name, must_be_local, read_account_id};
+use super::user_login::{HomeStep, HomeWish, ShellState, check_login_shell};
+use super::{authorized_key, group, key_removal};
+use crate::common_methods;
+use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::managed_list::{MEMBERSHIP, ManagedList};
+use crate::resource::storage::mounts_below;
+use crate::resource::*;
+use suil_base::core::digest;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "user",
+    attributes: &[
+        "ensure",
+        "uid",
+        "group",
+        "groups",
+        "only_groups",
+        "not_groups",
+        "not_groups_if",
+        "comment",
+        "home",
+        "shell",
+        "password",
+        "system",
+        "create_home",
+        "remove_home",
+        "expires",
+        "password_days",
+        "create_ssh_key",
+    ],
+    build,
+    join: None,
+    footprint: |_| Footprint::without_paths(Reach::Accounts),
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Users, RemovalGuard::Login(is_login_user))),
+    mount_order: MountOrder::Owner,
+};
+
+#[derive(Clone)]
+struct UserResource {
+    common: CommonAttributes,
+    present: bool,
+    uid: Option<i64>,
+    group: Option<String>,
+    groups: Option<Vec<String>>,
+    /// True if the user must not be in other groups than `groups`.
+    only_groups: bool,
+    /// Groups that the user is removed from.
+    not_groups: Vec<String>,
+    /// The user is removed from them only if this path exists.
+    not_groups_if: Option<String>,
+    comment: Option<String>,
+    home: Option<String>,
+    shell: Option<String>,
+    /// The hash, as in /etc/shadow.
+    password: Option<String>,
+    system: bool,
+    create_home: bool,
+    remove_home: bool,
+    limits: AccountLimits,
+    /// True if the user must have an SSH key. The node makes it.
+    create_ssh_key: bool,
+}
+
+impl std::fmt::Debug for UserResource {
+    /// Never prints the hash.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "User({})", self.common.name)
+    }
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    check_account_name(from)?;
+    let no_colon = |key: &str| match from.line(key)? {
+        Some(text) if text.contains(':') => {
+            Err(from.problem(&format!("`{key}` contains a colon")).expected("expected text without colons"))
+        }
+        text => Ok(text),
+    };
+    let path = |key: &str| no_colon(key)?.map(|path| from.absolute_path(&format!("`{key}`"), &path)).transpose();
+    let read_group_names = |key: &str| {
+        let names = from.list(key)?;
+        match names.iter().flatten().find(|name| name.is_empty() || name.contains([',', ':', '\n'])) {
+            Some(bad) => Err(from
+                .problem(&format!("`{key}` contains `{}`", bad.escape_debug()))
+                .expected("expected names of groups")),
+            None => Ok(names),
+        }
+    };
+    let groups = read_group_names("groups")?;
+    let not_groups = read_group_names("not_groups")?.unwrap_or_default();
+    if let Some(both) = groups.iter().flatten().find(|name| not_groups.contains(name)) {
+        return Err(from
+            .problem(&format!("`{both}` is in `groups` and in `not_groups`"))
+            .expected("expected it in one of them"));
+    }
+    let password = no_colon("password")?;
+    if let Some(hash) = &password
+        && !hash.starts_with(['$', '!', '*', '_'])
+    {
+        return Err(from
+            .problem("`password` is not a hash")
+            .expected("expected a hash as `openssl passwd -6` prints it, `!` or `*`"));
+    }
+    let present = from.present()?;
+    if !present && from.name == "root" {
+        return Err(from.problem("root cannot be removed").expected("expected another user"));
+    }
+    let system = from.boolean("system")?.unwrap_or(false);
+    Ok(Arc::new(UserResource {
+        common: from.common(from.name)?,
+        present,
+        uid: read_account_id(from, "uid")?,
+        group: from.account("group")?,
+        groups,
+        only_groups: from.boolean("only_groups")?.unwrap_or(false),
+        not_groups,
+        not_groups_if: path("not_groups_if")?,
+        comment: no_colon("comment")?,
+        home: path("home")?,
+        shell: path("shell")?,
+        password,
+        system,
+        create_home: from.boolean("create_home")?.unwrap_or(!system),
+        remove_home: from.boolean("remove_home")?.unwrap_or(false),
+        limits: AccountLimits::read(from)?,
+        create_ssh_key: from.boolean("create_ssh_key")?.unwrap_or(false),
+    }))
+}
+
+pub fn to_user_id(name: &str) -> ResourceId {
+    ResourceId::new(KIND.name, name)
+}
+
+/// True for the name of a user that suil logs in as, or becomes.
+pub fn is_login_user(name: &str, ssh_user: &str) -> bool {
+    name == ssh_user || name == "root"
+}
+
+impl Resource for UserResource {
+    common_methods!("user");
+
+    fn accounts(&self) -> Vec<ResourceId> {
+        let groups = self.group.iter().chain(self.groups.iter().flatten()).filter(|_| self.present);
+        groups.map(|name| ResourceId::new(group::KIND.name, name)).collect()
+    }
+
+    fn part_requests(&self) -> Vec<FactRequest> {
+        self.present.then(|| key_removal::request_keys(self.name())).into_iter().collect()
+    }
+
+    fn list_parts(&self, facts: &Facts) -> Vec<ResourceId> {
+        let keys = key_removal::list_keys(facts, self.name()).into_iter();
+        let keys = keys.map(|(name, _)| ResourceId::new(authorized_key::KIND.name, &name));
+        keys.chain(self.list_foreign_groups(facts).iter().map(|group| self.to_membership(group))).collect()
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let condition = self.not_groups_if.as_ref().map(|path| path::request_path(path, ContentDetail::Nothing));
+        let new_home = self.home.as_deref().filter(|_| self.present);
+        let may_leave = new_home.is_some() || !self.present && self.remove_home;
+        let mounts = may_leave.then(|| mounts_below::request_home_mounts(self.name(), new_home));
+        [self.request()].into_iter().chain(condition).chain(mounts).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = PlainValue::from_iter([
+            ("name", PlainValue::from(self.name())),
+            ("ensure", PlainValue::from(if self.present { "present" } else { "absent" })),
+        ]);
+        if let Some(uid) = self.uid {
+            wanted.set("uid", uid);
+        }
+        let texts = [("group", &self.group), ("comment", &self.comment), ("home", &self.home), ("shell", &self.shell)];
+        for (name, text) in texts {
+            if let Some(text) = text {
+                wanted.set(name, text);
+            }
+        }
+        if let Some(groups) = &self.groups {
+            wanted.set("groups", groups.iter().map(PlainValue::from).collect::<PlainValue>());
+            wanted.set("only_groups", self.only_groups);
+        }
+        if !self.not_groups.is_empty() {
+            wanted.set("not_groups", self.not_groups.iter().map(PlainValue::from).collect::<PlainValue>());
+            if let Some(path) = &self.not_groups_if {
+                wanted.set("not_groups_if", path);
+            }
+        }
+        if let Some(hash) = &self.password {
+            wanted.set("password", format!("sha256:{}", digest::sha256(hash.as_bytes())));
+        }
+        self.limits.wanted(&mut wanted);
+        if self.create_ssh_key {
+            wanted.set("create_ssh_key", true);
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        self.with_left_groups(facts)?.plan_account(facts, effects, force)
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let left = self.with_left_groups(facts).unwrap_or_else(|_| self.clone());
+        left.simulate_account(facts);
+    }
+}
+
+impl UserResource {
+    fn simulate_account(&self, facts: &mut Facts) {
+        simulate_answer(facts, &self.request(), &[("state", "absent")], |fields| {
+            if !self.present {
+                *fields = FactFields::from_pairs([("state", "absent")]);
+                return;
+            }
+            let fresh = fields.text("state").as_deref() != Some("present");
+            fields.set("state", "present");
+            fields.set("source", "files");
+            if fresh {
+                fields.set("home", format!("/home/{}", self.common.name));
+                fields.set("group", self.common.name.as_str());
+            }
+            if let Some(uid) = self.uid {
+                fields.set("uid", uid.to_string());
+            }
+            let texts =
+                [("group", &self.group), ("comment", &self.comment), ("home", &self.home), ("shell", &self.shell)];
+            for (name, text) in texts {
+                if let Some(text) = text {
+                    fields.set(name, text.as_str());
+                }
+            }
+            if let Some(group) = self.group.as_ref().filter(|group| group.bytes().all(|b| b.is_ascii_digit())) {
+                fields.set("gid", group.as_str());
+            }
+            if self.groups.is_some() || !self.not_groups.is_empty() {
+                fields.set("groups", self.groups_after(&read_groups(fields)).join("\n"));
+                fields.0.remove("id");
+            }
+            if self.create_home {
+                fields.set("home_folder", "yes");
+            }
+            fields.set("shell_file", "program");
+            self.limits.simulate(fields);
+            if self.create_ssh_key {
+                fields.set("ssh_key", "yes");
+            }
+            fields.0.remove("locked");
+            fields.0.remove("keys_refused");
+            if let Some(hash) = &self.password {
+                fields.set("password", digest::sha256(hash.as_bytes()));
+            }
+        });
+    }
+
+    fn request(&self) -> FactRequest {
+        let text = |text: &'_ Option<String>| text.clone().unwrap_or_default();
+        FactRequest::new("user", [self.name(), &text(&self.home), &text(&self.shell)])
+    }
+
+    fn plan_account(
+        &self,
+        facts: &Facts,
+        effects: &PlannedEffects,
+        force: bool,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let there = fields.text("state").as_deref() == Some("present");
+        let check_home = |new_home: Option<&str>| {
+            mounts_below::check_leaving_home(self, &fields.text("home").unwrap_or_default(), new_home, facts, effects)
+        };
+        if !self.present {
+            if there && self.remove_home {
+                check_home(None)?;
+            }
+            return Ok(if there { vec![self.remove(fields, facts)?] } else { Vec::new() });
+        }
+        let shell = match &self.shell {
+            Some(shell) => check_login_shell(self, shell, fields, effects)?,
+            None => ShellState::Present,
+        };
+        let wish = HomeWish { home: self.home.as_deref(), folder: self.create_home };
+        let home = if there { wish.plan(self, fields)? } else { None };
+        if matches!(home, Some(HomeStep::Moves)) {
+            check_home(self.home.as_deref())?;
+        }
+        let mut account = self.diff_account(fields, there);
+        account.attributes.extend(self.diff_limits_and_key(fields, there)?);
+        if let Some(step) = home {
+            let before = fields.text("home").unwrap_or_default();
+            account.attributes.push(step.describe(&before, self.home.as_deref().unwrap_or(&before)));
+        }
+        let locked = there && fields.text("locked").as_deref() == Some("yes");
+        let old_home =
+            fields.text("old_home").filter(|owner| !there && self.create_home && !["", "0"].contains(&&**owner));
+        if let Some(owner) = old_home {
+            let before = format!("exists, of the user with the number {owner}");
+            account = account.attribute("home folder", Some(before), Some(format!("belongs to {}", self.name())));
+        }
+        if locked {
+            account = account.attribute("login", Some("locked by a removal that failed".into()), Some("open".into()));
+        }
+        let password = self.password_differs(fields, there)?;
+        let mut changes = Vec::new();
+        if !there || !account.attributes.is_empty() || force {
+            must_be_local(self, fields)?;
+            let (mut words, judged_then) = self.list_login_words(&account, there, home, &shell);
+            words.extend(locked.then(|| "unlock=yes".to_owned()));
+            changes.push(ResourceChange {
+                judged_then,
+                ..self.change_account(account, there, &read_groups(fields), words)
+            });
+        }
+        if let Some(hash) = self.password.as_ref().filter(|_| password || force) {
+            must_be_local(self, fields)?;
+            changes.push(self.set_password(hash, there));
+        }
+        changes.extend(self.accept_keys(fields, facts));
+        for change in &mut changes {
+            change.guards_access = there && facts.ssh_user == self.common.name;
+        }
+        Ok(changes)
+    }
+
+    /// Repairs an account that an older suil created with `!` as its password, if sshd refuses its keys for that reason.
+    /// An account that others created may be locked on purpose.
+    fn accept_keys(&self, fields: &FactFields, facts: &Facts) -> Option<ResourceChange> {
+        let is_refused = self.password.is_none() && fields.text("keys_refused").as_deref() == Some("yes");
+        (is_refused && ManagedList::read(facts).ok()??.is_made(&self.id())).then(|| ResourceChange {
+            title: format!("let {} log in with keys", self.name()),
+            diff: ResourceDiff::default().attribute("login", Some("locked".into()), Some("with keys only".into())),
+            ..self.set_password("*", true)
+        })
+    }
+
+    /// The arguments of `user_set` besides the changed attributes, and what is known only when it runs.
+    fn list_login_words(
+        &self,
+        diff: &ResourceDiff,
+        there: bool,
+        home: Option<HomeStep>,
+        shell: &ShellState,
+    ) -> (Vec<String>, Option<String>) {
+        let attributes = &diff.attributes;
+        let is_given = |name: &str| !there || attributes.is_empty() || attributes.iter().any(|a| a.name == name);
+        let home = match there && self.home.is_some() && is_given("home") {
+            true => (!self.create_home).then_some("keep_home=yes"),
+            false => (home == Some(HomeStep::Made)).then_some("make_home=yes"),
+        };
+        let late = (matches!(shell, ShellState::Later) && is_given("shell")).then_some("late_shell=yes");
+        let awaited = self.shell.as_ref().filter(|_| matches!(shell, ShellState::Awaited) && is_given("shell"));
+        let words = home.into_iter().chain(late).map(str::to_owned).collect();
+        (words, awaited.map(|path| format!("{path} must come with an earlier operation")))
+    }
+
+    /// The same resource with the groups to remove the user from: also those to which suil had added the user, and
+    /// which are no longer in the data. If the node's list does not know who created the path, `not_groups_if` decides.
+    fn with_left_groups(&self, facts: &Facts) -> Result<UserResource, Problem> {
+        let list = ManagedList::read(facts).ok().flatten().unwrap_or_default();
+        let mut not_groups = match &self.not_groups_if {
+            Some(condition) => {
+                let found = PathState::read(facts, &path::request_path(condition, ContentDetail::Nothing))
+                    .map_err(|words| path::unknown_state_problem(self, &words))?;
+                let gave = found.kind != PathType::Missing && !list.has_made_path(condition);
+                if gave { self.not_groups.clone() } else { Vec::new() }
+            }
+            None => self.not_groups.clone(),
+        };
+        if let Some(wanted) = &self.groups {
+            let found = facts.known_fields(&self.request()).map(read_groups).unwrap_or_default();
+            let made = |group: &String| list.is_made(&self.to_membership(group));
+            let left = found.into_iter().filter(|group| !wanted.contains(group) && !not_groups.contains(group));
+            let left: Vec<String> = left.filter(made).collect();
+            not_groups.extend(left);
+        }
+        Ok(UserResource { not_groups, not_groups_if: None, ..self.clone() })
+    }
+
+    fn to_membership(&self, group: &str) -> ResourceId {
+        ResourceId::new(MEMBERSHIP, &format!("{}: {group}", self.name()))
+    }
+
+    /// The groups of a local user that are not in the data and that the plan does not remove.
+    fn list_foreign_groups(&self, facts: &Facts) -> Vec<String> {
+        let fields = facts.known_fields(&self.request()).ok();
+        let fields = fields.filter(|fields| fields.text("source").as_deref() == Some("files"));
+        let (Some(wanted), Some(fields)) = (&self.groups, fields) else { return Vec::new() };
+        let left = self.with_left_groups(facts).unwrap_or_else(|_| self.clone());
+        let primary = self.group.clone().or_else(|| fields.text("group"));
+        let after = left.groups_after(&read_groups(fields)).into_iter();
+        after.filter(|group| !wanted.contains(group) && Some(group) != primary.as_ref()).collect()
+    }
+
+    /// The groups after the change, of a user who is in the groups `found`.
+    fn groups_after(&self, found: &[String]) -> Vec<String> {
+        let wanted = self.groups.as_deref().unwrap_or_default();
+        let only_wanted = self.only_groups && self.groups.is_some();
+        let stays = |name: &&String| !only_wanted && !self.not_groups.contains(name);
+        let mut after: Vec<String> = found.iter().filter(stays).cloned().collect();
+        for name in wanted {
+            if !after.contains(name) {
+                after.push(name.clone());
+            }
+        }
+        after
+    }
+
+    /// The differences except the password.
+    fn diff_account(&self, fields: &FactFields, there: bool) -> ResourceDiff {
+        let mut diff = ResourceDiff::default();
+        let mut add = |name: &str, before: Option<String>, after: &str| {
+            let before = before.filter(|_| there);
+            diff.attributes.push(AttributeDiff { name: name.to_owned(), before, after: Some(after.to_owned()) });
+        };
+        if let Some(uid) = self.uid.map(|uid| uid.to_string())
+            && fields.text("uid").as_ref() != Some(&uid)
+        {
+            add("uid", fields.text("uid"), &uid);
+        }
+        if let Some(group) = &self.group
+            && fields.text("group").as_ref() != Some(group)
+            && fields.text("gid").as_ref() != Some(group)
+        {
+            add("group", fields.text("group"), group);
+        }
+        let found = read_groups(fields);
+        let after = self.groups_after(&found);
+        // The primary group counts as a membership and is not added again.
+        let primary = fields.text("group");
+        let differs = |from: &[String], to: &[String]| {
+            from.iter().any(|name| !to.contains(name) && Some(name) != primary.as_ref())
+        };
+        if differs(&after, &found) || differs(&found, &after) {
+            add("groups", Some(found.join(", ")), &after.join(", "));
+        }
+        for (name, text) in [("comment", &self.comment), ("home", &self.home), ("shell", &self.shell)] {
+            if let Some(text) = text
+                && fields.text(name).unwrap_or_default() != *text
+            {
+                add(name, fields.text(name), text);
+            }
+        }
+        diff
+    }
+
+    /// # Errors
+    /// The limits could not be read, or whether the user has a key.
+    fn diff_limits_and_key(&self, fields: &FactFields, there: bool) -> Result<Vec<AttributeDiff>, Problem> {
+        let unknown = |words: &str| path::unknown_state_problem(self, words);
+        let limits = self.limits.differs(fields, there);
+        let mut diff = limits.ok_or_else(|| unknown("/etc/shadow cannot be read"))?;
+        match fields.text("ssh_key").as_deref() {
+            _ if !self.create_ssh_key => {}
+            Some("yes") if there => {}
+            Some("unreadable") if there => return Err(unknown("the home folder cannot be read")),
+            _ => diff.push(AttributeDiff {
+                name: "ssh_key".to_owned(),
+                before: None,
+                after: Some("made on the node".to_owned()),
+            }),
+        }
+        Ok(diff)
+    }
+
+    /// # Errors
+    /// The current password could not be read.
+    fn password_differs(&self, fields: &FactFields, there: bool) -> Result<bool, Problem> {
+        let Some(hash) = &self.password else { return Ok(false) };
+        if !there {
+            return Ok(true);
+        }
+        match fields.text("password").as_deref() {
+            Some("unreadable") | None if fields.text("source").as_deref() == Some("directory") => Ok(true),
+            Some("unreadable") | None => Err(path::unknown_state_problem(self, "/etc/shadow cannot be read")),
+            Some(found) => Ok(found != digest::sha256(hash.as_bytes())),
+        }
+    }
+
+    fn change_account(&self, diff: ResourceDiff, there: bool, found: &[String], more: Vec<String>) -> ResourceChange {
+        let yes = |yes: bool| yes.then(|| "yes".to_owned());
+        // The account tools remove a user from a group by setting the list of the user's other groups.
+        let leaves = there && found.iter().any(|name| self.not_groups.contains(name));
+        let groups = if leaves { Some(self.groups_after(found)) } else { self.groups.clone() };
+        let mut words = vec![
+            ("uid", self.uid.map(|uid| uid.to_string())),
+            ("group", self.group.clone()),
+            ("groups", groups.map(|groups| groups.join(","))),
+            ("comment", self.comment.clone()),
+            ("home", self.home.clone()),
+            ("shell", self.shell.clone()),
+        ];
+        words.extend(self.limits.words());
+        // For an existing user, only the differences are set; with force and no difference, everything.
+        let differs = |name: &str| diff.attributes.iter().any(|attribute| attribute.name == name);
+        if there && !diff.attributes.is_empty() {
+            words.retain(|(name, _)| differs(name));
+        }
+        words.push(("only_groups", yes((self.only_groups || leaves) && (!there || differs("groups")))));
+        words.push(("ssh_key", yes(differs("ssh_key"))));
+        if !there {
+            words.push(("system", yes(self.system)));
+            words.push(("create_home", Some(if self.create_home { "yes" } else { "no" }.to_owned())));
+        }
+        let words: Vec<String> =
+            words.into_iter().filter_map(|(key, value)| value.map(|value| format!("{key}={value}"))).collect();
+        let action = OperationAction::call("user_set", [self.name().to_owned()].into_iter().chain(words).chain(more));
+        let mut brings = vec![Effect::User(self.name().to_owned())];
+        if !there {
+            brings.extend(self.group.is_none().then(|| Effect::Group(self.name().to_owned())));
+            let home = self.home.clone().unwrap_or_else(|| format!("/home/{}", self.name()));
+            brings.extend(self.create_home.then_some(Effect::Path(home)));
+        }
+        let after = if differs("groups") { self.groups_after(found) } else { found.to_vec() };
+        let list_lacking = |all: &[String], others: &[String]| {
+            all.iter().filter(|group| !others.contains(group)).map(|group| self.to_membership(group)).collect()
+        };
+        ResourceChange {
+            made_parts: list_lacking(&after, found),
+            removed_parts: list_lacking(found, &after),
+            verb: if there { OperationVerb::Change } else { OperationVerb::Create },
+            title: format!("{} user {}", if there { "change" } else { "create" }, self.name()),
+            diff,
+            action,
+            brings,
+            ..ResourceChange::default()
+        }
+    }
+
+    /// The hash is passed in a file of the session's private folder, since all users of the node can read the arguments
+    /// of processes.
+    fn set_password(&self, hash: &str, there: bool) -> ResourceChange {
+        let line = format!("{}:{hash}\n", self.name());
+        let digest = digest::sha256(hash.as_bytes());
+        let after = format!("sha256 {}", digest.get(..12).unwrap_or(&digest));
+        ResourceChange {
+            verb: OperationVerb::Change,
+            title: format!("set the password of {}", self.name()),
+            diff: ResourceDiff::default().attribute("password", there.then(|| "another one".to_owned()), Some(after)),
+            action: OperationAction::script("user_password \"$1\"\n")
+                .with_upload(FileContent::Bytes(line.into_bytes().into()), None),
+            ..ResourceChange::default()
+        }
+    }
+
+    fn remove(&self, fields: &FactFields, facts: &Facts) -> Result<ResourceChange, Problem> {
+        must_be_local(self, fields)?;
+        let home = if self.remove_home { "yes" } else { "no" };
+        let mut diff = ResourceDiff::default().attribute("uid", fields.text("uid"), None);
+        if self.remove_home {
+            diff = diff.attribute("home", fields.text("home"), None);
+        }
+        let list = ManagedList::read(facts).ok().flatten().unwrap_or_default();
+        let is_own = |id: &&ResourceId| {
+            [authorized_key::KIND.name, MEMBERSHIP].contains(&id.kind()) && find_key_user(id.name()) == self.name()
+        };
+        Ok(ResourceChange {
+            removed_parts: list.iter().map(|(id, _)| id).filter(is_own).cloned().collect(),
+            verb: OperationVerb::Remove,
+            title: format!("remove user {}", self.name()),
+            diff,
+            action: OperationAction::call("user_remove", [self.name(), home]),
+            guards_access: facts.ssh_user == self.common.name,
+            ..ResourceChange::default()
+        })
+    }
+}
+
+/// The supplementary groups: by name from the local files, or from `id` for a user of a directory service.
+fn read_groups(fields: &FactFields) -> Vec<String> {
+    match fields.text("id") {
+        Some(line) => parse_id_groups(&line),
+        None => fields.text("groups").unwrap_or_default().lines().map(str::to_owned).collect(),
+    }
+}
+
+/// The names after `groups=` in a line of `id`. They may contain spaces, commas and backslashes, so only a closing
+/// bracket before the next number ends a name.
+fn parse_id_groups(line: &str) -> Vec<String> {
+    let Some((_, mut rest)) = line.trim_end().split_once(" groups=") else { return Vec::new() };
+    let mut names = Vec::new();
+    loop {
+        let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
+        let (number, after) = rest.split_at(digits);
+        let Some(open) = after.strip_prefix('(') else {
+            // A group without a name.
+            if !number.is_empty() {
+                names.push(number.to_owned());
+            }
+            match after.strip_prefix(',') {
+                Some(next) if !number.is_empty() => rest = next,
+                _ => return names,
+            }
+            continue;
+        };
+        let end = open
+            .match_indices("),")
+            .map(|(at, _)| at)
+            .find(|at| open.get(at + 2..).is_some_and(|next| next.starts_with(|c: char| c.is_ascii_digit())));
+        match end {
+            Some(at) => {
+                names.push(open.get(..at).unwrap_or_default().to_owned());
+                rest = open.get(at + 2..).unwrap_or_default();
+            }
+            None => {
+                names.push(open.trim_end_matches(')').to_owned());
+                return names;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_of_a_directory_are_read_whole() {
+        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cases/open/O04-busybox-stat-and-id");
+        let text = std::fs::read_to_string(format!("{folder}/input/directory-users.txt")).expect("the case");
+        let expect = std::fs::read_to_string(format!("{folder}/expect.json")).expect("the case");
+        let expect = PlainValue::from_json(&expect).expect("json");
+        let line = text.lines().find(|line| line.starts_with("uid=")).expect("a line of id");
+        let names: Vec<PlainValue> = parse_id_groups(line).into_iter().map(PlainValue::from).collect();
+        assert_eq!(expect.get("groups").and_then(PlainValue::as_list), Some(names.as_slice()));
+    }
+
+    #[test]
+    fn a_missing_list_of_groups_and_numbers_without_a_name_are_no_trouble() {
+        assert!(parse_id_groups("uid=0(root) gid=0(root)").is_empty());
+        assert_eq!(
+            parse_id_groups("uid=1 gid=2 groups=3,4(four),5"),
+            ["3", "4(four)", "5"].map(|s| s.replace("4(four)", "four"))
+        );
+    }
+}

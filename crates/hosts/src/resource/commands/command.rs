@@ -1,0 +1,314 @@
+//! `command`: a shell command that runs if a guard says that it is needed, or if another resource changed.
+
+use super::command_settings::CommandSettings;
+use crate::common_methods;
+use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::services::job_user::{check_job_user, request_account};
+use crate::resource::*;
+use suil_base::core::shell;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "command",
+    attributes: &[
+        "run",
+        "cwd",
+        "creates",
+        "unless",
+        "only_if",
+        "triggered_by",
+        "user",
+        "environment",
+        "timeout",
+        "retries",
+        "delay",
+        "guards_access",
+        "undo",
+    ],
+    build,
+    join: None,
+    footprint: |_| Footprint::without_paths(Reach::Program),
+    rollback: FileRollback::Never,
+    // It leaves nothing that suil knows.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
+
+/// The fact for the result of a guard.
+pub const TEST: &str = "test";
+
+#[derive(Debug)]
+struct CommandResource {
+    common: CommonAttributes,
+    run: String,
+    cwd: Option<String>,
+    creates: Option<String>,
+    unless: Option<String>,
+    only_if: Option<String>,
+    triggered_by: Vec<ResourceId>,
+    settings: CommandSettings,
+    /// True if it could cut suil's own access. `undo` restores what suil cannot save itself.
+    guards_access: bool,
+    undo: Option<String>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let run = match from.value("run") {
+        Some(PlainValue::List(_)) => shell::join(from.list("run")?.unwrap_or_default().iter().map(String::as_str)),
+        _ => from.required("run")?,
+    };
+    let path = |key: &str| match from.text(key)? {
+        Some(path) => from.absolute_path(&format!("`{key}`"), &path).map(Some),
+        None => Ok(None),
+    };
+    let command = CommandResource {
+        common: from.common(from.name)?,
+        run,
+        cwd: path("cwd")?,
+        creates: path("creates")?,
+        unless: from.text("unless")?,
+        only_if: from.text("only_if")?,
+        triggered_by: from.ids("triggered_by")?,
+        settings: CommandSettings::read(from)?,
+        guards_access: from.boolean("guards_access")?.unwrap_or(false),
+        undo: from.text("undo")?,
+    };
+    if command.undo.is_some() && !command.guards_access {
+        return Err(from
+            .problem("`undo` is set, but would never run")
+            .expected("expected `guards_access = True` as well"));
+    }
+    if command.run.trim().is_empty() {
+        return Err(from.problem("`run` is empty").expected("expected a command"));
+    }
+    let guarded = command.creates.is_some() || command.unless.is_some() || command.only_if.is_some();
+    if !guarded && command.triggered_by.is_empty() {
+        return Err(from
+            .problem("it would run every time")
+            .expected("expected one of `creates`, `unless`, `only_if`, `triggered_by`"));
+    }
+    Ok(Arc::new(command))
+}
+
+/// The first line of a test, for the plan.
+fn shorten_test(test: &str) -> String {
+    match test.trim().split_once('\n') {
+        Some((first, _)) => format!("{first} …"),
+        None => test.to_owned(),
+    }
+}
+
+/// The result of the guards.
+enum GuardVerdict {
+    Run,
+    Done,
+    /// The result is not known yet: the operation runs the guard itself.
+    Later(String),
+}
+
+impl Resource for CommandResource {
+    common_methods!("command");
+
+    fn explain_drift(&self, _rest: &ResourceChange, _node: &str, _is_done: bool) -> Option<DriftAdvice> {
+        let note = match &self.creates {
+            Some(path) => format!("the command ran, but {path} is still missing"),
+            None if self.only_if.is_some() => "the command ran, but its `only_if` still succeeds".to_owned(),
+            None => "the command ran, but its `unless` still fails".to_owned(),
+        };
+        let help = "make sure that `run` changes what `creates`, `unless` or `only_if` check, and list in `needs` the resources that they depend on";
+        Some(DriftAdvice { note: Some(note), help: help.to_owned() })
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let tests = [&self.unless, &self.only_if].into_iter().flatten().map(|test| self.test(test));
+        let paths = self.creates.iter().map(|path| path::request_path(path, ContentDetail::Nothing));
+        tests.chain(paths).chain(self.settings.user.iter().map(|user| request_account(user))).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = PlainValue::map();
+        // The command may contain a secret.
+        wanted.set("run", format!("sha256:{}", suil_base::core::digest::sha256(self.run.as_bytes())));
+        for (name, value) in
+            [("cwd", &self.cwd), ("creates", &self.creates), ("unless", &self.unless), ("only_if", &self.only_if)]
+        {
+            if let Some(value) = value {
+                wanted.set(name, value);
+            }
+        }
+        self.settings.wanted(&mut wanted);
+        wanted
+    }
+
+    fn texts(&self) -> Vec<(String, String)> {
+        vec![("run".to_owned(), self.run.clone())]
+    }
+
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        std::iter::once(self.run.as_bytes()).chain(self.settings.hashed_contents()).collect()
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        if let Some(user) = &self.settings.user {
+            check_job_user(self, user, facts, effects)?;
+        }
+        if !self.triggered_by.is_empty() {
+            return Ok(Vec::new());
+        }
+        let asks = self.unless.is_some() || self.only_if.is_some();
+        let verdict = match asks && self.common.needs.iter().any(|need| effects.changed.contains(need)) {
+            // A resource that it needs changes first, and may change the result of the guard.
+            true => GuardVerdict::Later(self.describe_guards()),
+            false => self.check_guards(facts, effects).map_err(|words| path::unknown_state_problem(self, &words))?,
+        };
+        Ok(self.change(verdict).into_iter().collect())
+    }
+
+    fn triggers(&self) -> Vec<ResourceTrigger> {
+        self.triggered_by.iter().map(|on| ResourceTrigger { on: on.clone(), action: TriggerAction::Run }).collect()
+    }
+
+    fn fire(&self, what: TriggerAction, _facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
+        if what != TriggerAction::Run || !own_changes.is_empty() {
+            return None;
+        }
+        // The resource that triggers it changes earlier in the plan and may change the result of the guards, so the
+        // operation runs them itself.
+        let guarded = self.creates.is_some() || self.unless.is_some() || self.only_if.is_some();
+        self.change(if guarded { GuardVerdict::Later(self.describe_guards()) } else { GuardVerdict::Run })
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        if let Some(creates) = &self.creates {
+            let asked = path::request_path(creates, ContentDetail::Nothing);
+            path::simulate_path(facts, creates, &asked, |fields| {
+                if fields.bytes("type") == Some(b"missing") {
+                    fields.set("type", "file");
+                }
+            });
+        }
+        for (test, status) in [(&self.unless, "0"), (&self.only_if, "1")] {
+            if let Some(test) = test {
+                facts.insert(self.test(test), FactAnswer::Known(FactFields::from_pairs([("status", status)])));
+            }
+        }
+    }
+}
+
+impl CommandResource {
+    fn test(&self, test: &str) -> FactRequest {
+        FactRequest::new(TEST, [self.build_test(test).as_str()])
+    }
+
+    /// The command in its folder and its environment.
+    fn add_surroundings(&self, command: &str) -> String {
+        let command = match &self.cwd {
+            Some(cwd) => format!("cd {} || exit 126\n{command}", shell::quote(cwd)),
+            None => command.to_owned(),
+        };
+        self.settings.add_environment(&command)
+    }
+
+    /// A guard, run as the user of the command.
+    fn build_test(&self, test: &str) -> String {
+        self.settings.run_as_user(self.add_surroundings(test))
+    }
+
+    fn check_guards(&self, facts: &Facts, effects: &PlannedEffects) -> Result<GuardVerdict, String> {
+        let mut later = false;
+        if let Some(creates) = &self.creates {
+            let found = PathState::read(facts, &path::request_path(creates, ContentDetail::Nothing))?;
+            if found.kind != PathType::Missing {
+                return Ok(GuardVerdict::Done);
+            }
+        }
+        for (test, done_at_success) in [(&self.unless, true), (&self.only_if, false)] {
+            let Some(test) = test else { continue };
+            let answer = facts.known_fields(&self.test(test))?;
+            let status = answer.text("status").ok_or_else(|| format!("`{test}` ended without a status"))?;
+            let missing = matches!(status.as_str(), "126" | "127");
+            let unsure = answer.text("unsure").map_or(missing, |word| word == "yes");
+            match status.as_str() {
+                // A program or a server that the guard needs is missing, and an earlier operation may install it.
+                _ if unsure && !effects.changed.is_empty() => later = true,
+                _ if unsure => {
+                    let said = answer.text("said").unwrap_or_default();
+                    let what = if missing { "cannot be run" } else { "gave no answer" };
+                    return Err(format!("`{}` {what}: {}", shorten_test(test), said.trim()));
+                }
+                "0" if done_at_success => return Ok(GuardVerdict::Done),
+                "0" => {}
+                _ if done_at_success => {}
+                _ => return Ok(GuardVerdict::Done),
+            }
+        }
+        Ok(if later { GuardVerdict::Later(self.describe_guards()) } else { GuardVerdict::Run })
+    }
+
+    fn describe_guards(&self) -> String {
+        let guards = [
+            self.creates.as_ref().map(|path| format!("`{path}` is missing")),
+            self.unless.as_ref().map(|test| format!("`{}` fails", shorten_test(test))),
+            self.only_if.as_ref().map(|test| format!("`{}` succeeds", shorten_test(test))),
+        ];
+        format!("it runs only if {}", guards.into_iter().flatten().collect::<Vec<_>>().join(" and "))
+    }
+
+    /// The guards to run again right before `run`. Their results may have changed since the plan was made.
+    fn build_guard(&self, run: String) -> Option<CommandGuard> {
+        let mut questions = String::new();
+        if let Some(creates) = &self.creates {
+            let why = shell::quote(&format!("`{creates}` is there"));
+            questions.push_str(&format!("[ ! -e {} ] || no_longer_needed {why}\n", shell::quote(creates)));
+        }
+        for (word, test) in [("unless", &self.unless), ("only_if", &self.only_if)] {
+            let Some(test) = test else { continue };
+            let (short, test) = (shell::quote(&shorten_test(test)), shell::quote(&self.build_test(test)));
+            questions.push_str(&format!("ask_again {word} {short} {test}\n"));
+        }
+        (!questions.is_empty()).then_some(CommandGuard { questions, run })
+    }
+
+    fn change(&self, verdict: GuardVerdict) -> Option<ResourceChange> {
+        let mut script = String::new();
+        let judged_then = match verdict {
+            GuardVerdict::Done => return None,
+            GuardVerdict::Run => None,
+            GuardVerdict::Later(words) => {
+                if let Some(creates) = &self.creates {
+                    script.push_str(&format!("[ ! -e {} ] || exit 0\n", shell::quote(creates)));
+                }
+                if let Some(test) = &self.unless {
+                    script.push_str(&format!(
+                        "if (\nset +eu\n{}\n) >/dev/null 2>&1; then exit 0; fi\n",
+                        self.build_test(test)
+                    ));
+                }
+                if let Some(test) = &self.only_if {
+                    script.push_str(&format!("(\nset +eu\n{}\n) >/dev/null 2>&1 || exit 0\n", self.build_test(test)));
+                }
+                Some(words)
+            }
+        };
+        // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of
+        // processes. `set -e` stays on, so a command of several lines ends at the first failure.
+        let run = self.add_surroundings(&self.run);
+        let run = match &self.settings.user {
+            Some(_) => self.settings.run_as_user(format!("set -e\n{run}")) + "\n",
+            None => format!("(\nset +u\n{run}\n)\n"),
+        };
+        script.push_str(&run);
+        Some(ResourceChange {
+            verb: OperationVerb::Run,
+            title: format!("run {}", self.name()),
+            diff: ResourceDiff { attributes: self.settings.attributes(), text: None },
+            action: OperationAction::script(script),
+            judged_then,
+            guards_access: self.guards_access,
+            undo: self.undo.clone(),
+            guard: self.build_guard(run),
+            attempts: self.settings.attempts,
+            brings: self.creates.iter().map(|path| Effect::Path(path.clone())).collect(),
+            ..ResourceChange::default()
+        })
+    }
+}

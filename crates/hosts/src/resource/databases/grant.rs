@@ -1,0 +1,327 @@
+//! `grant`: the rights of a role on a PostgreSQL database, on what it contains, and on what is added to it later. Rights
+//! in MariaDB are in [`super::mariadb_grant`].
+
+use super::database_server::{DatabaseServer, SqlAnswer, check_sql_name, expect_creation, fill_query, read_sql_answer};
+use super::mariadb_grant;
+use crate::common_methods;
+use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::files::path;
+use crate::resource::*;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "grant",
+    attributes: &["server", "on", "to", "rights", "ensure"],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        build: build_removal,
+        ..RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)
+    }),
+    mount_order: MountOrder::ByPath,
+};
+
+const QUERY: &str = include_str!("sql/postgresql-grant.sql");
+
+/// All roles together.
+const EVERYONE: &str = "public";
+
+/// Privileges by the kind of thing that they are for: `d` database, `n` schema, `r` table, `s` sequence.
+type Privileges = &'static [(&'static str, &'static str)];
+
+const CONNECT: Privileges = &[("d", "CONNECT")];
+const CREATE: Privileges = &[("n", "CREATE")];
+const READ: Privileges = &[("d", "CONNECT"), ("n", "USAGE"), ("r", "SELECT"), ("s", "SELECT")];
+const WRITE: Privileges = &[
+    ("d", "CONNECT"),
+    ("d", "TEMPORARY"),
+    ("n", "USAGE"),
+    ("r", "DELETE"),
+    ("r", "INSERT"),
+    ("r", "SELECT"),
+    ("r", "UPDATE"),
+    ("s", "SELECT"),
+    ("s", "USAGE"),
+];
+const ALL: Privileges = &[
+    ("d", "CONNECT"),
+    ("d", "CREATE"),
+    ("d", "TEMPORARY"),
+    ("n", "CREATE"),
+    ("n", "USAGE"),
+    ("r", "DELETE"),
+    ("r", "INSERT"),
+    ("r", "REFERENCES"),
+    ("r", "SELECT"),
+    ("r", "TRIGGER"),
+    ("r", "TRUNCATE"),
+    ("r", "UPDATE"),
+    ("s", "SELECT"),
+    ("s", "UPDATE"),
+    ("s", "USAGE"),
+];
+
+/// The words of `rights`.
+const RIGHTS: &[(&str, Privileges)] =
+    &[("connect", CONNECT), ("read", READ), ("write", WRITE), ("create", CREATE), ("all", ALL)];
+
+#[derive(Debug)]
+struct GrantResource {
+    common: CommonAttributes,
+    server: DatabaseServer,
+    present: bool,
+    database: String,
+    /// Empty: all of them.
+    schema: String,
+    table: String,
+    to: String,
+    /// The words of the data. Empty with `ensure = "absent"`: all rights.
+    rights: Vec<String>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let server = DatabaseServer::read(from)?;
+    if server == DatabaseServer::MariaDb {
+        return mariadb_grant::build(from);
+    }
+    let (on, to) = (from.required("on")?, from.required("to")?);
+    check_sql_name(from, "`to`", &to)?;
+    let mut parts = on.split('.').map(str::to_owned);
+    let [database, schema, table] = [(); 3].map(|()| parts.next().unwrap_or_default());
+    if parts.next().is_some() || on.ends_with('.') {
+        return Err(from
+            .problem(&format!("`on` is `{}`", on.escape_debug()))
+            .expected("expected `database`, `database.schema` or `database.schema.table`"));
+    }
+    for name in [&database, &schema, &table].into_iter().filter(|name| !name.is_empty() || **name == database) {
+        check_sql_name(from, "`on`", name)?;
+    }
+    let present = from.present()?;
+    let known: Vec<&str> = RIGHTS.iter().map(|(word, _)| *word).collect();
+    let rights = read_rights(from, present, &known)?;
+    Ok(Arc::new(GrantResource {
+        common: from.common(from.name)?,
+        server,
+        present,
+        database,
+        schema,
+        table,
+        to,
+        rights,
+    }))
+}
+
+/// The list in `rights`, which may contain only words of `known`. With `ensure = "absent"`, an empty list means all rights.
+///
+/// # Errors
+/// A word is unknown, or a grant that should exist has no rights.
+pub fn read_rights(from: &ResourceAttributes<'_>, present: bool, known: &[&str]) -> Result<Vec<String>, Problem> {
+    let rights = from.list("rights")?.unwrap_or_default();
+    if let Some(unknown) = rights.iter().find(|right| !known.contains(&right.as_str())) {
+        let problem = from
+            .problem(&format!("`rights` contains `{}`", unknown.escape_debug()))
+            .expected(format!("expected one of {}", known.join(", ")));
+        return Err(attributes::add_suggestion(problem, unknown, known));
+    }
+    if present && rights.is_empty() {
+        return Err(from.problem("`rights` is missing").expected("expected `rights = \"read\"`, \"write\" or \"all\""));
+    }
+    Ok(rights)
+}
+
+/// The title of an operation.
+pub fn describe_grant(present: bool, rights: &[String], on: &str, to: &str) -> String {
+    let rights = if rights.is_empty() { "all".to_owned() } else { rights.join(", ") };
+    match present {
+        true => format!("grant {rights} on {on} to {to}"),
+        false => format!("revoke {rights} on {on} from {to}"),
+    }
+}
+
+/// Separates the user from the database in an entry of the node's list.
+const ON: &str = " on ";
+
+/// All grants of a user in a database are one entry: its removal revokes all rights there.
+pub fn to_grant_entry(user: &str, on: &str) -> ResourceId {
+    ResourceId::new(KIND.name, &format!("{user}{ON}{}", on.split_once('.').map_or(on, |(database, _)| database)))
+}
+
+fn build_removal(id: &ResourceId) -> BuiltResource {
+    let (to, on) = id.name().split_once(ON).unwrap_or_default();
+    // Only users of MariaDB have a host.
+    let server = if id.name().contains('@') { "mariadb" } else { "postgresql" };
+    build_absent(KIND.name, id.name(), [("server", server), ("to", to), ("on", on)])
+}
+
+impl Resource for GrantResource {
+    common_methods!("grant");
+
+    fn list_entry(&self) -> ResourceId {
+        to_grant_entry(&self.to, &self.on())
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![self.request()]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = PlainValue::from_iter([
+            ("server", PlainValue::from(self.server.word())),
+            ("ensure", PlainValue::from(if self.present { "present" } else { "absent" })),
+            ("on", PlainValue::from(self.on())),
+            ("to", PlainValue::from(&self.to)),
+        ]);
+        if !self.rights.is_empty() {
+            wanted.set("rights", self.rights.iter().map(PlainValue::from).collect::<PlainValue>());
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let answer = read_sql_answer(self, self.server, &self.request(), facts, effects)?;
+        let (none, unknown) = (FactFields::default(), FactFields::from_pairs([("granted", "true")]));
+        let (fields, later) = match answer {
+            SqlAnswer::Known(fields) => (fields, None),
+            SqlAnswer::Later(why) => (&unknown, Some(why)),
+            SqlAnswer::Nowhere(_) if !self.present && self.to != EVERYONE => return Ok(Vec::new()),
+            SqlAnswer::Nowhere(why) => match expect_creation(self, &why, Some(&self.database), effects) {
+                // A new database gives everyone some rights.
+                Ok(why) => (&none, Some(why)),
+                Err(_) if !self.present => return Ok(Vec::new()),
+                Err(problem) => return Err(problem),
+            },
+        };
+        let steps = fields.text("steps").unwrap_or_default();
+        let later = later.or_else(|| self.find_new_creator(effects));
+        if self.present {
+            self.find_missing_part(fields, effects)?;
+        }
+        if steps.is_empty() && later.is_none() {
+            return Ok(Vec::new());
+        }
+        let is_new = fields.text("granted").as_deref() != Some("true");
+        let verb = if is_new { OperationVerb::Create } else { OperationVerb::Change };
+        let (on, to) = (self.on(), if self.to == EVERYONE { "everyone" } else { &self.to });
+        let mut diff = ResourceDiff::default();
+        match steps.is_empty() {
+            true if self.present => diff = diff.attribute("rights", None, Some(self.rights.join(", "))),
+            true => {}
+            false => diff.text = Some(TextDiff { after: format!("{steps}\n"), ..TextDiff::default() }),
+        }
+        let statements =
+            format!("BEGIN;\n{}SELECT step FROM steps ORDER BY rank, step \\gexec\nCOMMIT;\n", self.query());
+        Ok(vec![ResourceChange {
+            verb: if self.present { verb } else { OperationVerb::Remove },
+            title: describe_grant(self.present, &self.rights, &on, to),
+            diff,
+            action: self.server.run(&self.database, &statements),
+            judged_then: later,
+            ..ResourceChange::default()
+        }])
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        simulate_answer(facts, &self.request(), &[], |fields| {
+            let granted = if self.present { "true" } else { "false" };
+            *fields = FactFields::from_pairs([("steps", ""), ("granted", granted)]);
+        });
+    }
+}
+
+impl GrantResource {
+    fn on(&self) -> String {
+        let parts = [&self.database, &self.schema, &self.table];
+        parts.into_iter().filter(|part| !part.is_empty()).cloned().collect::<Vec<_>>().join(".")
+    }
+
+    fn request(&self) -> FactRequest {
+        let query = format!(
+            "{}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
+'granted=' || EXISTS (SELECT FROM granted g WHERE g.kind <> 'd'), 'role=' || CASE WHEN id < 0 THEN 'missing' ELSE '' END,
+'part=' || CASE WHEN EXISTS (SELECT FROM things WHERE rank = {}) THEN '' ELSE 'missing' END FROM who",
+            self.query(),
+            if self.table.is_empty() { self.rank() } else { 3 }
+        );
+        self.server.request(&self.database, &query)
+    }
+
+    /// 1 for a database, 2 for a schema, 3 for a table.
+    fn rank(&self) -> usize {
+        [&self.database, &self.schema, &self.table].into_iter().filter(|part| !part.is_empty()).count()
+    }
+
+    fn query(&self) -> String {
+        let mut privileges: Vec<String> = Vec::new();
+        for (_, list) in RIGHTS.iter().filter(|(word, _)| self.rights.iter().any(|right| right == word)) {
+            privileges.extend(list.iter().map(|(kind, privilege)| format!("('{kind}', '{privilege}')")));
+        }
+        privileges.sort();
+        privileges.dedup();
+        let privileges = privileges.join(", ");
+        let nothing = "(NULL::text, NULL::text)".to_owned();
+        let (wanted, excess) = match (self.present, self.rights.is_empty()) {
+            // MAINTAIN came with version 17, and belongs to `all`.
+            (true, _) if privileges.contains("TRUNCATE") => {
+                let excess = format!("(g.kind, g.privilege) NOT IN ({privileges}, ('r', 'MAINTAIN'))");
+                (privileges, excess)
+            }
+            (true, _) => (privileges.clone(), format!("(g.kind, g.privilege) NOT IN ({privileges})")),
+            (false, true) => (nothing, "true".to_owned()),
+            (false, false) => (nothing, format!("(g.kind, g.privilege) IN ({privileges})")),
+        };
+        let [role, schema, table] = [&self.to, &self.schema, &self.table].map(|name| format!("'{name}'"));
+        let rank = self.rank().to_string();
+        let values = [
+            ("role", &role),
+            ("schema", &schema),
+            ("table", &table),
+            ("wanted", &wanted),
+            ("rank", &rank),
+            ("excess", &excess),
+        ];
+        fill_query(QUERY, &values.map(|(name, value)| (name, value.as_str())))
+    }
+
+    /// An earlier change of the plan after which another role can make tables in the database.
+    fn find_new_creator(&self, effects: &PlannedEffects) -> Option<String> {
+        let creator = effects.settled.iter().find(|resource| {
+            let wanted = resource.wanted();
+            let text = |key: &str| wanted.get(key).and_then(PlainValue::as_str).unwrap_or_default();
+            let has = |key: &str, words: &[&str]| {
+                let list = wanted.get(key).and_then(PlainValue::as_list).unwrap_or_default();
+                list.iter().filter_map(PlainValue::as_str).any(|word| words.contains(&word))
+            };
+            text("ensure") == "present"
+                && match resource.kind() {
+                    "database" => resource.name() == self.database && !text("owner").is_empty(),
+                    "database_user" => has("options", &["superuser"]),
+                    "grant" => {
+                        text("on").split('.').next() == Some(&self.database) && has("rights", &["all", "create"])
+                    }
+                    _ => false,
+                }
+        })?;
+        let is_plain = self.present && self.table.is_empty();
+        is_plain.then(|| format!("covers the tables that `{}` lets others make", creator.id()))
+    }
+
+    /// # Errors
+    /// The role, the schema or the table does not exist, and nothing in the plan creates it.
+    fn find_missing_part(&self, fields: &FactFields, effects: &PlannedEffects) -> Result<(), Problem> {
+        let is_missing = |field: &str| fields.text(field).as_deref() == Some("missing");
+        let comes = effects.changed.contains(&ResourceId::new("database_user", &self.to));
+        let problem = |what: String| path::add_place(self, Problem::new(format!("grant `{}`: {what}", self.name())));
+        if is_missing("role") && !comes {
+            return Err(problem(format!("{} has no user `{}`", self.server.title(), self.to))
+                .help(format!("declare `database_user(\"{}\", …)` before this resource", self.to)));
+        }
+        if is_missing("part") && self.rank() > 1 {
+            return Err(problem(format!("`{}` does not exist", self.on())).help(format!(
+                "create it first, or grant the rights on `{}`, with all that is added later",
+                self.database
+            )));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,9 @@
+//! Databases, their users and their rights.
+
+pub(super) mod database;
+mod database_server;
+pub(super) mod database_user;
+pub(super) mod grant;
+mod mariadb_grant;
+mod mariadb_user;
+mod password_verifier;

@@ -1,0 +1,102 @@
+//! Verifiers: the form in which database servers store passwords.
+
+use crate::resource::FactFields;
+use base64::{Engine, engine::general_purpose::STANDARD};
+use curve25519_dalek::edwards::EdwardsPoint;
+use hmac::{Hmac, KeyInit, Mac};
+use sha1::Sha1;
+use sha2::{Digest, Sha256, Sha512};
+use suil_base::core::digest;
+
+/// The number of rounds that PostgreSQL uses.
+const ROUNDS: u32 = 4096;
+
+/// A node that reports more rounds than this has another password: nothing of a node may keep suil busy.
+const MOST_ROUNDS: u32 = 1_000_000;
+
+/// The start of a verifier: `SCRAM-SHA-256$ROUNDS:SALT`.
+const SCRAM: &str = "SCRAM-SHA-256$";
+
+/// Returns PostgreSQL's verifier for a password.
+pub fn build_scram_verifier(password: &str, salt: &[u8], rounds: u32) -> String {
+    // Like PostgreSQL, use the bytes of a password that cannot be normalized.
+    let normal = stringprep::saslprep(password);
+    let password = normal.as_deref().unwrap_or(password);
+    let salted = pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password.as_bytes(), salt, rounds);
+    let stored = Sha256::digest(sign(&salted, b"Client Key"));
+    let server = sign(&salted, b"Server Key");
+    let [salt, stored, server] = [salt, &stored, &server].map(|bytes| STANDARD.encode(bytes));
+    format!("{SCRAM}{rounds}:{salt}${stored}:{server}")
+}
+
+fn sign(key: &[u8], text: &[u8]) -> Vec<u8> {
+    // This cannot fail: HMAC takes keys of any length.
+    let Ok(mut hmac) = Hmac::<Sha256>::new_from_slice(key) else { return Vec::new() };
+    hmac.update(text);
+    hmac.finalize().into_bytes().to_vec()
+}
+
+/// The verifier to store for a role of the machine with this text. The salt is not random, since a plan must stay the
+/// same until it is applied. It differs from machine to machine and from role to role.
+pub fn build_new_scram_verifier(password: &str, machine: &str, role: &str) -> String {
+    let salt = Sha256::digest(format!("suil database_user {role} {machine}"));
+    build_scram_verifier(password, salt.get(..16).unwrap_or_default(), ROUNDS)
+}
+
+/// True if PostgreSQL has this password for a role, according to the answer of `postgresql-user.sql`.
+pub fn is_scram_password(password: &str, found: &FactFields) -> bool {
+    let hash = found.text("hash").unwrap_or_default();
+    let parts = hash.strip_prefix(SCRAM).and_then(|rest| rest.split_once(':'));
+    let Some((rounds, salt)) = parts else { return false };
+    let rounds = rounds.parse().ok().filter(|rounds| (1..=MOST_ROUNDS).contains(rounds));
+    let Some((rounds, salt)) = rounds.zip(STANDARD.decode(salt).ok()) else { return false };
+    let verifier = build_scram_verifier(password, &salt, rounds);
+    found.text("password") == Some(digest::sha256(verifier.as_bytes()))
+}
+
+/// Returns the verifier of MariaDB's plugin `mysql_native_password`.
+pub fn build_native_verifier(password: &str) -> String {
+    let twice = Sha1::digest(Sha1::digest(password.as_bytes()));
+    format!("*{}", digest::to_hex(&twice).to_uppercase())
+}
+
+/// Returns the verifier of MariaDB's plugin `ed25519`: the public key that belongs to the password.
+pub fn build_ed25519_verifier(password: &str) -> String {
+    let hash = Sha512::digest(password.as_bytes());
+    let secret = hash.first_chunk::<32>().copied().unwrap_or_default();
+    let public = EdwardsPoint::mul_base_clamped(secret).compress();
+    STANDARD.encode(public.as_bytes()).trim_end_matches('=').to_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The example of RFC 7677: the proof of the client and the signature of the server follow from these keys.
+    #[test]
+    fn a_verifier_is_as_postgresql_stores_it() {
+        let salt = STANDARD.decode("W22ZaJ0SNY7soEsUEjb6gQ==").expect("base64");
+        let verifier = build_scram_verifier("pencil", &salt, 4096);
+        let want = "SCRAM-SHA-256$4096:W22ZaJ0SNY7soEsUEjb6gQ==$WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=:wfPLwcE6nTWhTAmQ7tl2KeoiWGPlZqQxSrmfPwDl2dU=";
+        assert_eq!(verifier, want);
+    }
+
+    /// As `SELECT PASSWORD('secret')` and `CREATE USER … IDENTIFIED VIA ed25519 USING PASSWORD('secret')` of MariaDB 10.11.
+    #[test]
+    fn verifiers_are_as_mariadb_stores_them() {
+        assert_eq!(build_native_verifier("secret"), "*14E65567ABDB5135D0CFD9A70B3032C179A49EE7");
+        assert_eq!(build_ed25519_verifier("secret"), "ZIgUREUg5PVgQ6LskhXmO+eZLS0nC8be6HPjYWR4YJY");
+    }
+
+    #[test]
+    fn a_password_is_compared_with_the_salt_that_the_server_has() {
+        let verifier = build_new_scram_verifier("pa ss", "m", "shop");
+        let (hash, _) = verifier.rsplit_once('$').expect("parts");
+        let found = FactFields::from_pairs([("hash", hash), ("password", &digest::sha256(verifier.as_bytes()))]);
+        assert!(is_scram_password("pa ss", &found) && !is_scram_password("pa s", &found));
+        let endless = hash.replace("$4096:", "$4000000000:");
+        for hash in ["", "md5abc", "SCRAM-SHA-256$x:y", &endless] {
+            assert!(!is_scram_password("pa ss", &FactFields::from_pairs([("hash", hash)])), "{hash}");
+        }
+    }
+}

@@ -1,0 +1,340 @@
+//! `checkout`: a folder with one commit of a git repository. The plan names the commit: the control machine asks the
+//! repository which one a branch or a tag means.
+
+use crate::common_methods;
+use crate::resource::files::{other_writer, path};
+use crate::resource::storage::mounts_below;
+use crate::resource::*;
+use suil_base::core::shell;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "checkout",
+    attributes: &["repo", "revision", "owner", "key", "depth", "submodules"],
+    build,
+    join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    // Programs keep data in it.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
+
+/// The request for the state of the folder.
+const FACT: &str = "checkout";
+/// The kind of an answer that the control machine adds to the facts.
+pub const REMOTE_FACT: &str = "remote_revision";
+
+#[derive(Debug)]
+struct CheckoutResource {
+    common: CommonAttributes,
+    repo: String,
+    revision: String,
+    owner: String,
+    key: Option<PrivateKey>,
+    depth: i64,
+    submodules: bool,
+}
+
+struct PrivateKey(Arc<[u8]>);
+
+impl std::fmt::Debug for PrivateKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("PrivateKey")
+    }
+}
+
+/// A question to a repository: the commit of a branch or a tag.
+#[derive(Clone)]
+pub struct RemoteRevision {
+    pub repo: String,
+    pub revision: String,
+    /// A private key for ssh.
+    pub key: Option<String>,
+}
+
+impl RemoteRevision {
+    /// The question that a resource has for the control machine.
+    pub fn of_resource(resource: &dyn Resource) -> Option<RemoteRevision> {
+        if resource.kind() != KIND.name {
+            return None;
+        }
+        let text = |name: &str| resource.declaration().attributes.get(name).and_then(PlainValue::as_str);
+        let revision = text("revision").unwrap_or("HEAD").to_owned();
+        let repo = text("repo").filter(|repo| read_local_path(repo).is_none() && !is_commit(&revision))?.to_owned();
+        Some(RemoteRevision { repo, revision, key: text("key").map(str::to_owned) })
+    }
+
+    /// The request in the facts that has the answer.
+    pub fn request(&self) -> FactRequest {
+        FactRequest::new(REMOTE_FACT, [self.repo.as_str(), self.revision.as_str()])
+    }
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let path = from.absolute_path("path", from.name)?;
+    let repo = from.required("repo")?;
+    let wrong = |what: &str, expected: &str| Err(from.problem(what).expected(expected.to_owned()));
+    // git stores the address in a file that all users can read. This comes first, since the next message shows it.
+    if let Some((scheme, rest)) = repo.split_once("://")
+        && let Some((login, _)) = rest.split('/').next().and_then(|server| server.rsplit_once('@'))
+    {
+        let expected = "expected an address for ssh, with the private key in `key`";
+        if login.contains(':') {
+            return wrong("`repo` contains a password", expected);
+        }
+        if !["ssh", "git+ssh", "ssh+git"].contains(&scheme) {
+            return wrong("`repo` contains a login", expected);
+        }
+    }
+    if repo.is_empty() || repo.starts_with('-') || repo.contains(char::is_whitespace) || repo.contains("::") {
+        return wrong(&format!("`repo` is `{}`", repo.escape_debug()), "expected the address of a git repository");
+    }
+    let revision = from.text("revision")?.unwrap_or_else(|| "HEAD".to_owned());
+    if revision.is_empty() || revision.starts_with('-') || revision.contains([' ', '\n', '~', '^', ':', '*', '?', '['])
+    {
+        return wrong(
+            &format!("`revision` is `{}`", revision.escape_debug()),
+            "expected a branch, a tag, or a commit with all its digits",
+        );
+    }
+    let depth = from.number("depth")?.unwrap_or(1);
+    if depth < 0 {
+        return wrong(&format!("`depth` is {depth}"), "expected a number of commits, or 0 for all");
+    }
+    let key = from.text("key")?.map(|key| PrivateKey(Arc::from((key.trim_end().to_owned() + "\n").into_bytes())));
+    Ok(Arc::new(CheckoutResource {
+        repo,
+        revision,
+        owner: from.account("owner")?.unwrap_or_else(|| "root".to_owned()),
+        key,
+        depth,
+        submodules: from.boolean("submodules")?.unwrap_or(false),
+        common: from.common(path)?,
+    }))
+}
+
+impl Resource for CheckoutResource {
+    common_methods!("checkout");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![self.request(), mounts_below::request_inner_mounts(self.name())]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        PlainValue::from_iter([
+            ("path", PlainValue::from(self.name())),
+            ("repo", PlainValue::from(&self.repo)),
+            ("revision", PlainValue::from(&self.revision)),
+            ("owner", PlainValue::from(&self.owner)),
+            ("depth", PlainValue::from(self.depth)),
+            ("submodules", PlainValue::Bool(self.submodules)),
+        ])
+    }
+
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        self.key.iter().map(|key| &*key.0).collect()
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let state = fields.text("state").unwrap_or_default();
+        let problem = |what: &str| path::add_place(self, Problem::new(format!("checkout `{}`: {what}", self.name())));
+        match state.as_str() {
+            "other" => {
+                return Err(problem("the path is not a folder").expected("expected a folder, or nothing at this path"));
+            }
+            "full" if fields.text("git").is_none() => {
+                return Err(problem("the folder has files and is not a git checkout")
+                    .expected("expected an empty folder, or none")
+                    .help("move it away on the node, or use another path"));
+            }
+            _ => {}
+        }
+        // With another writer, the state of a clone was not read, so earlier operations do not help.
+        let earlier = if state == "clone" { &PlannedEffects::default() } else { effects };
+        let mut judged_then = other_writer::reject_other_writer(self, &self.owner, fields, earlier)?;
+        let without_git = fields.text("git").is_some();
+        if without_git {
+            if !effects.any_package() {
+                return Err(problem("the node has no git").help("declare package(\"git\") before it"));
+            }
+            judged_then = Some("a package must bring git".to_owned());
+        }
+        let commit = self.find_commit(facts, fields, without_git)?;
+        let clone = GitClone::parse(&fields.text("said").unwrap_or_default());
+        let owner = fields.text("owner").filter(|owner| !owner.is_empty() && state == "clone");
+        let mut diff = ResourceDiff::default();
+        if state == "clone" {
+            let is_current = clone.head == commit;
+            if is_current && clone.url == self.repo && owner.as_deref() == Some(&self.owner) && !force {
+                return Ok(Vec::new());
+            }
+            if !is_current && !clone.changes.is_empty() {
+                let problem = problem("files of the checkout were changed on the node");
+                let problem =
+                    clone.changes.iter().take(5).fold(problem, |problem, change| problem.note(change.clone()));
+                return Err(problem.help("commit and push the changes there, or undo them with `git checkout -- .`"));
+            }
+            if !is_current && clone.head != "none" && clone.last != clone.head && clone.pushed == "none" {
+                return Err(problem(&format!("the commit {} was made on the node", shorten_commit(&clone.head)))
+                    .help("push it there, or move the folder away"));
+            }
+            if clone.url != self.repo {
+                diff = diff.attribute("repo", Some(clone.url.clone()), Some(self.repo.clone()));
+            }
+            if owner.as_deref() != Some(&self.owner) {
+                diff = diff.attribute("owner", owner.clone(), Some(self.owner.clone()));
+            }
+        }
+        let before = (state == "clone" && clone.head != "none").then(|| shorten_commit(&clone.head));
+        if before.as_deref() != Some(&*shorten_commit(&commit)) {
+            diff = diff.attribute("commit", before, Some(format!("{} ({})", shorten_commit(&commit), self.revision)));
+        }
+        let (depth, submodules) = (self.depth.to_string(), if self.submodules { "yes" } else { "no" });
+        let words = shell::join([self.name(), &self.owner, &self.repo, &commit, &depth, submodules]);
+        let key = if self.key.is_some() { " \"$1\"" } else { "" };
+        let mut script = String::new();
+        if owner.is_some_and(|owner| owner != self.owner) {
+            mounts_below::reject_inner_mounts(self, facts, effects)?;
+            script.push_str(&format!("give_folder {} {}\n", shell::quote(&self.owner), shell::quote(self.name())));
+        }
+        script.push_str(&format!("check_out {words}{key}\n"));
+        let uploads = self.key.iter();
+        let uploads = uploads.map(|key| FileUpload { content: FileContent::Bytes(key.0.clone()), beside: None });
+        Ok(vec![ResourceChange {
+            verb: if state == "clone" { OperationVerb::Change } else { OperationVerb::Create },
+            title: format!("check out {} in {}", self.repo, self.name()),
+            diff,
+            action: OperationAction { uploads: uploads.collect(), ..OperationAction::script(script) },
+            judged_then,
+            brings: vec![Effect::Path(self.name().to_owned())],
+            ..ResourceChange::default()
+        }])
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        Some((self.name(), PathClaim::Whole))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let found = facts.known_fields(&self.request()).cloned().unwrap_or_default();
+        let commit = self.find_commit(facts, &found, true).unwrap_or_else(|_| self.revision.clone());
+        let said = format!("{commit}\n{commit}\n{}\norigin", self.repo);
+        let mut fields = FactFields::from_pairs([("state", "clone"), ("owner", &self.owner), ("said", &said)]);
+        if let Some(refs) = found.text("refs") {
+            fields.set("refs", refs);
+        }
+        facts.insert(self.request(), FactAnswer::Known(fields));
+    }
+}
+
+impl CheckoutResource {
+    fn request(&self) -> FactRequest {
+        let local = read_local_path(&self.repo).unwrap_or("-");
+        FactRequest::new(FACT, [self.name(), local, self.revision.as_str(), &self.owner])
+    }
+
+    /// The commit that the revision means.
+    fn find_commit(&self, facts: &Facts, fields: &FactFields, without_git: bool) -> Result<String, Problem> {
+        if is_commit(&self.revision) {
+            return Ok(self.revision.clone());
+        }
+        let refs = match read_local_path(&self.repo) {
+            Some(_) => fields.text("refs"),
+            None => {
+                let remote = RemoteRevision { repo: self.repo.clone(), revision: self.revision.clone(), key: None };
+                match facts.get(&remote.request()) {
+                    Some(FactAnswer::Known(fields)) => fields.text("refs"),
+                    Some(FactAnswer::Unknown(words)) => {
+                        let what = format!("checkout `{}`: the control machine cannot read {}", self.name(), self.repo);
+                        return Err(path::add_place(self, Problem::new(what))
+                            .note(words.clone())
+                            .help("with a commit as `revision`, only the node reads the repository"));
+                    }
+                    // Tests of modules have no control machine.
+                    None => None,
+                }
+            }
+        };
+        let Some(refs) = refs.filter(|refs| !refs.is_empty() || !without_git) else { return Ok(self.revision.clone()) };
+        find_commit_in_refs(&refs, &self.revision).ok_or_else(|| {
+            let what = format!("checkout `{}`: {} has no `{}`", self.name(), self.repo, self.revision);
+            let problem = path::add_place(self, Problem::new(what))
+                .expected("expected a branch, a tag, or a commit with all its digits");
+            match refs.lines().find(|line| line.starts_with("fatal:")) {
+                Some(words) => problem.note(words.to_owned()),
+                None => problem,
+            }
+        })
+    }
+}
+
+/// The report of `facts_checkout` about a clone.
+#[derive(Default)]
+struct GitClone {
+    head: String,
+    last: String,
+    url: String,
+    pushed: String,
+    changes: Vec<String>,
+}
+
+impl GitClone {
+    fn parse(said: &str) -> GitClone {
+        let mut lines = said.lines().map(|line| line.trim_end().to_owned());
+        let mut next = || lines.next().unwrap_or_default();
+        let (head, last, url, pushed) = (next(), next(), next(), next());
+        GitClone { head, last, url, pushed: pushed.trim().to_owned(), changes: lines.collect() }
+    }
+}
+
+/// The commit that `git ls-remote` prints for a branch or a tag. As in git, a branch comes before a tag.
+fn find_commit_in_refs(refs: &str, revision: &str) -> Option<String> {
+    let names = [
+        format!("refs/heads/{revision}"),
+        format!("refs/tags/{revision}^{{}}"),
+        format!("refs/tags/{revision}"),
+        revision.to_owned(),
+    ];
+    let find = |name: &String| refs.lines().find_map(|line| line.split_once('\t').filter(|(_, found)| found == name));
+    let (commit, _) = names.iter().find_map(find)?;
+    is_commit(commit).then(|| commit.to_owned())
+}
+
+/// True for a commit with all its digits.
+fn is_commit(text: &str) -> bool {
+    matches!(text.len(), 40 | 64) && text.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
+}
+
+fn shorten_commit(commit: &str) -> String {
+    if is_commit(commit) { commit.get(..12).unwrap_or(commit).to_owned() } else { commit.to_owned() }
+}
+
+/// The path of a repository on the node itself.
+fn read_local_path(repo: &str) -> Option<&str> {
+    let path = repo.strip_prefix("file://").unwrap_or(repo);
+    path.starts_with('/').then_some(path)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_revision_is_a_branch_then_the_commit_of_a_tag_and_never_a_longer_name() {
+        let id = |c: char| c.to_string().repeat(40);
+        let refs = format!(
+            "{}\tHEAD\n{}\trefs/heads/x/main\n{}\trefs/heads/main\n{}\trefs/tags/v1\n{}\trefs/tags/v1^{{}}\n",
+            id('a'),
+            id('b'),
+            id('c'),
+            id('d'),
+            id('e')
+        );
+        for (revision, want) in [("HEAD", 'a'), ("main", 'c'), ("v1", 'e'), ("x/main", 'b')] {
+            assert_eq!(find_commit_in_refs(&refs, revision), Some(id(want)), "{revision}");
+        }
+        assert_eq!(find_commit_in_refs(&refs, "x"), None);
+        assert_eq!(find_commit_in_refs("fatal: no such repository\tmain", "main"), None);
+    }
+}

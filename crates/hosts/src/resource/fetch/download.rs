@@ -1,0 +1,129 @@
+//! `download`: a file from a web server.
+
+use super::web_source::{self, ControlDownload};
+use crate::file_methods;
+use crate::resource::files::file::FileResource;
+use crate::resource::files::file_access::DesiredAccess;
+use crate::resource::files::path::{self, PathState, PathType};
+use crate::resource::*;
+use suil_base::core::shell;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "download",
+    attributes: &["url", "sha256", "trusted", "owner", "group", "mode", "headers", "via", "ensure"],
+    build,
+    join: None,
+    footprint: Footprint::of_path,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
+    mount_order: MountOrder::ByPath,
+};
+
+#[derive(Debug)]
+struct DownloadResource {
+    /// The file at the path. Its content is the download.
+    file: FileResource,
+    source: Option<Arc<ControlDownload>>,
+    /// True if the node itself downloads.
+    by_node: bool,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let path = from.absolute_path("path", from.name)?;
+    let present = from.present()?;
+    let sha256 = web_source::read_sha256(from)?;
+    if present && sha256.is_none() && from.boolean("trusted")? != Some(true) {
+        return Err(from
+            .problem("`sha256` is missing")
+            .expected("expected the digest of the file, or `trusted = True` to accept whatever the server sends"));
+    }
+    let by_node = from.choice("via", &["node", "control"])? == "node";
+    let source = match present {
+        true => Some(Arc::new(ControlDownload {
+            url: web_source::read_url(from)?,
+            headers: web_source::read_headers(from)?,
+            sha256: sha256.clone(),
+            fingerprints: Vec::new(),
+        })),
+        false => None,
+    };
+    let file = FileResource {
+        content: source.clone().map(FileContent::Download),
+        sha256,
+        present,
+        shown: false,
+        write_words: "download".to_owned(),
+        ..FileResource::new("download", from.common(path.clone())?, path, DesiredAccess::read(from, 0o644, present)?)
+    };
+    Ok(Arc::new(DownloadResource { file, source, by_node }))
+}
+
+impl Resource for DownloadResource {
+    file_methods!("download");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let mut requests = self.file.requests();
+        requests.extend((self.by_node && self.source.is_some()).then(web_source::request_downloader));
+        requests
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = self.file.wanted();
+        if let Some(source) = &self.source {
+            wanted.set("url", &source.url);
+            wanted.set("via", if self.by_node { "node" } else { "control" });
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        // Without a digest, an existing file is not downloaded again.
+        let force = force && self.file.sha256.is_some();
+        let mut changes = self.file.compare(facts, effects, force)?;
+        let Some(source) = &self.source else { return Ok(changes) };
+        for change in changes.iter_mut().filter(|change| !change.action.uploads.is_empty()) {
+            let content = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content");
+            if let Some(content) = content {
+                let digest = source.sha256.as_ref().and_then(|sha256| sha256.get(..12));
+                let digest = digest.map_or(String::new(), |digest| format!(", sha256 {digest}"));
+                content.after = Some(format!("{}{digest}", source.url));
+            }
+            if self.by_node {
+                change.judged_then = web_source::check_downloader(self, facts, effects)?.or(change.judged_then.take());
+                change.action = self.download_on_node(source, facts)?;
+            }
+        }
+        Ok(changes)
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        self.file.claim()
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        self.file.simulate(facts);
+    }
+}
+
+impl DownloadResource {
+    fn download_on_node(&self, source: &ControlDownload, facts: &Facts) -> Result<OperationAction, Problem> {
+        let found =
+            PathState::read(facts, &self.file.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let (kind, there) = found.follow_links();
+        let real = path::resolve_links(self, self.name(), &found)?;
+        let access = self.file.access.script_arguments(&found, (*kind != PathType::Missing).then_some(there));
+        let words = shell::join([source.url.as_str(), source.sha256.as_deref().unwrap_or("-")]);
+        let headers = if source.headers.is_empty() { "" } else { " \"$1\"" };
+        let script = format!("download_file {} {access} {words}{headers}\n", shell::quote(real));
+        Ok(OperationAction { uploads: upload_headers(&source.headers), ..OperationAction::script(script) })
+    }
+}
+
+/// The headers as a file in the session's private folder, since the script of an operation is part of the plan.
+fn upload_headers(headers: &[String]) -> Vec<FileUpload> {
+    if headers.is_empty() {
+        return Vec::new();
+    }
+    let text = headers.join("\n") + "\n";
+    vec![FileUpload { content: FileContent::Bytes(Arc::from(text.into_bytes())), beside: None }]
+}

@@ -1,0 +1,73 @@
+//! `old_releases`: removes the releases that suil put into a folder, when its symlink `current` gets another target. The
+//! new target and the one before it stay. `collector/fetch/facts/releases.sh` decides what a release is.
+
+use crate::common_methods;
+use crate::resource::files::path;
+use crate::resource::*;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "old_releases",
+    attributes: &["current", "repo"],
+    build,
+    join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    // It leaves nothing that suil knows.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
+
+#[derive(Debug)]
+struct OldReleases {
+    common: CommonAttributes,
+    current: String,
+    /// `-`: no checkout is a release.
+    repo: String,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let path = from.absolute_path("path", from.name)?;
+    let current = from.required("current")?;
+    if current.is_empty() || current.contains('/') {
+        let what = format!("`current` is `{}`", current.escape_debug());
+        return Err(from.problem(&what).expected(format!("expected the name of a folder in {path}")));
+    }
+    let repo = from.text("repo")?.unwrap_or_else(|| "-".to_owned());
+    Ok(Arc::new(OldReleases { current, repo, common: from.common(path)? }))
+}
+
+impl Resource for OldReleases {
+    common_methods!("old_releases");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![self.request()]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        PlainValue::from_iter([("path", PlainValue::from(self.name())), ("current", PlainValue::from(&self.current))])
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let names = fields.text("releases").unwrap_or_default();
+        let releases = names.lines().map(|name| format!("{}/{name}", self.name()));
+        let remove = |release: String| ResourceChange {
+            verb: OperationVerb::Remove,
+            title: format!("remove the old release {release}"),
+            action: OperationAction::call("remove_release", [release.as_str(), &self.repo]),
+            ..ResourceChange::default()
+        };
+        let is_unused = |release: &String| !effects.declared_paths.iter().any(|own| path::is_below(own, release));
+        Ok(releases.filter(is_unused).map(remove).collect())
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        facts.insert(self.request(), FactAnswer::Known(FactFields::default()));
+    }
+}
+
+impl OldReleases {
+    fn request(&self) -> FactRequest {
+        FactRequest::new(KIND.name, [self.name(), &self.current, &self.repo])
+    }
+}

@@ -1,0 +1,132 @@
+//! A `file` whose `source` is another file of the node.
+
+use super::file::FileResource;
+use super::path::{self, ContentDetail, PathState, PathType};
+use crate::file_methods;
+use crate::resource::*;
+use std::path::PathBuf;
+use suil_base::core::shell;
+
+#[derive(Debug)]
+struct CopiedFile {
+    /// The file without its content, which is known only from the facts.
+    file: FileResource,
+    source: String,
+}
+
+/// Builds the resource. `file` has everything except the content.
+///
+/// # Errors
+/// The source is not a valid path.
+pub fn build(from: &ResourceAttributes<'_>, source: &str, file: FileResource) -> Result<Arc<dyn Resource>, Problem> {
+    let source = from.absolute_path("`source`", source)?;
+    if source == file.path {
+        return Err(from.problem("`source` is the path itself").expected("expected another file of the node"));
+    }
+    if file.is_json {
+        return Err(from
+            .problem("`compare` is `json`, but `source` is a file of the node")
+            .expected("expected a file of the module"));
+    }
+    Ok(Arc::new(CopiedFile { file, source }))
+}
+
+impl Resource for CopiedFile {
+    file_methods!("file");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let folder = path::request_path(path::parent_folder(&self.file.path), ContentDetail::Nothing);
+        vec![self.request(), folder, self.source_request()]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = self.file.wanted();
+        wanted.set("source", &self.source);
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let read =
+            |request| PathState::read(facts, &request).map_err(|words| path::unknown_state_problem(self, &words));
+        let (found, source) = (read(self.request())?, read(self.source_request())?);
+        if self.file.keep && *found.follow_links().0 != PathType::Missing {
+            return Ok(Vec::new());
+        }
+        let comes = self.comes_earlier(&source, effects);
+        match source.follow_links().0 {
+            _ if comes => {}
+            PathType::File if source.sha256.is_some() => {}
+            PathType::File => return Err(path::unknown_state_problem(self, &format!("cannot read {}", self.source))),
+            other => return Err(self.source_problem(other)),
+        }
+        let sha256 = source.sha256.filter(|_| !comes);
+        let mut changes =
+            self.with_content(source.size, sha256.clone()).compare_found(&found, facts, effects, force)?;
+        for change in changes.iter_mut().filter(|change| !change.action.uploads.is_empty()) {
+            self.copy_on_node(change, sha256.as_deref());
+        }
+        Ok(changes)
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        Some((&self.file.path, if self.file.keep { PathClaim::Access } else { PathClaim::Whole }))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let found = PathState::read(facts, &self.source_request()).ok();
+        let (size, sha256) = found.map_or((0, None), |found| (found.size, found.sha256));
+        self.with_content(size, sha256).simulate(facts);
+    }
+}
+
+impl CopiedFile {
+    fn request(&self) -> FactRequest {
+        path::request_path(&self.file.path, ContentDetail::Digest(""))
+    }
+
+    fn source_request(&self) -> FactRequest {
+        path::request_path(&self.source, ContentDetail::Digest(""))
+    }
+
+    /// True if an earlier operation writes the source, so that its content is not known yet.
+    fn comes_earlier(&self, source: &PathState, effects: &PlannedEffects) -> bool {
+        let is_missing = *source.follow_links().0 == PathType::Missing;
+        let brings = |effect: &Effect| matches!(effect, Effect::Path(made) if path::is_below(&self.source, made));
+        effects.brought.iter().any(brings) || (is_missing && effects.any_package())
+    }
+
+    /// The file with the content of the source. It is never uploaded: the node copies it.
+    fn with_content(&self, size: u64, sha256: Option<String>) -> FileResource {
+        let sha256 = sha256.unwrap_or_default();
+        let content = FileContent::File { path: PathBuf::from(&self.source), size, sha256: sha256.clone() };
+        let write_words = format!("copy {} to", self.source);
+        FileResource { content: Some(content), sha256: Some(sha256), write_words, ..self.file.clone() }
+    }
+
+    /// Replaces the upload of a change by a copy of the source. Without a digest, any content is copied.
+    fn copy_on_node(&self, change: &mut ResourceChange, sha256: Option<&str>) {
+        if sha256.is_none() {
+            change.judged_then = Some(format!("the content of {} is known only then", self.source));
+            if let Some(content) = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content") {
+                content.after = Some(format!("that of {}", self.source));
+            }
+        }
+        let real = change.action.uploads.pop().and_then(|upload| upload.beside).unwrap_or_default();
+        let words = shell::join([self.source.as_str(), sha256.unwrap_or("-"), &real]);
+        change.action.surround(&format!("stage_copy {words}\nset -- \"$staged\"\n"), "");
+    }
+
+    fn source_problem(&self, found: &PathType) -> Problem {
+        let what = match found {
+            PathType::Missing => "does not exist on the node".to_owned(),
+            other => format!("is {}", other.noun()),
+        };
+        let what = format!("file `{}`: its source `{}` {what}", self.name(), self.source);
+        let problem = path::add_place(self, Problem::new(what)).expected("expected a file");
+        match found {
+            PathType::Missing => problem.help("declare the resource that makes it before this one"),
+            PathType::Directory => problem.help("to copy a folder, use a `command` with `cp -a` and `creates`"),
+            _ => problem,
+        }
+    }
+}

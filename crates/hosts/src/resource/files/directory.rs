@@ -1,0 +1,249 @@
+//! `directory`: owner, group and mode of a folder. Missing parent folders are created.
+
+use super::file_access;
+use super::file_access::DesiredAccess;
+use super::folder_content::{AccessBelow, ExclusiveFolder, PathList};
+use super::path::{self, ContentDetail, PathState, PathType};
+use crate::common_methods;
+use crate::resource::storage::mounts_below;
+use crate::resource::*;
+use suil_base::core::shell;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "directory",
+    attributes: &["owner", "group", "mode", "recursive", "only", "ensure", "purge"],
+    build,
+    join: None,
+    footprint: Footprint::of_path,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Folders, RemovalGuard::Entries)),
+    mount_order: MountOrder::ByPath,
+};
+
+pub const ENTRIES_FACT: &str = "folder_entries";
+
+#[derive(Debug)]
+struct DirectoryResource {
+    common: CommonAttributes,
+    access: DesiredAccess,
+    present: bool,
+    /// True if `absent` removes the folder with its content, and not only an empty folder.
+    purge: bool,
+    below: Option<AccessBelow>,
+    only: Option<ExclusiveFolder>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let path = from.absolute_path("path", from.name)?;
+    let present = from.present()?;
+    let purge = from.boolean("purge")?.unwrap_or(false);
+    if purge && present {
+        return Err(from
+            .problem("`purge` is only valid with `ensure = \"absent\"`")
+            .expected("expected `ensure = \"absent\"` as well"));
+    }
+    if !present && path.matches('/').count() < 2 {
+        return Err(from.problem("a top-level folder of a node is never removed").expected("expected a deeper path"));
+    }
+    let access = DesiredAccess::read(from, 0o755, false)?;
+    let recursive = from.boolean("recursive")?.unwrap_or(false);
+    let only = ExclusiveFolder::read(from, &path)?;
+    if !present && (recursive || only.is_some()) {
+        return Err(from.problem("it is absent, but `recursive` or `only` is set").expected("expected one of the two"));
+    }
+    let (owner, group) = (access.owner.as_deref(), access.group.as_deref());
+    if recursive && owner.is_none() && group.is_none() && access.mode.is_none() {
+        return Err(from
+            .problem("`recursive` is set, but changes nothing")
+            .expected("expected `owner`, `group` or `mode`"));
+    }
+    if recursive && path.matches('/').count() < 2 {
+        return Err(from
+            .problem("`recursive` would change everything in a top-level folder of the node")
+            .expected("expected a deeper path"));
+    }
+    Ok(Arc::new(DirectoryResource {
+        below: recursive.then(|| AccessBelow::new(&path, owner, group, access.mode)),
+        only,
+        access,
+        present,
+        purge,
+        common: from.common(path)?,
+    }))
+}
+
+impl Resource for DirectoryResource {
+    common_methods!("directory");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let below = self.below.iter().map(AccessBelow::request);
+        let only = self.only.iter().flat_map(|only| [only.request(), mounts_below::request_inner_mounts(self.name())]);
+        let mounts = (!self.present).then(|| mounts_below::request_mounts(self.name()));
+        let entries = self.purge.then(|| self.request_entries());
+        std::iter::once(self.request()).chain(below).chain(only).chain(mounts).chain(entries).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = PlainValue::map();
+        wanted.set("path", self.name());
+        wanted.set("ensure", if self.present { "present" } else { "absent" });
+        if self.present {
+            self.access.wanted(&mut wanted);
+            if self.below.is_some() {
+                wanted.set("recursive", true);
+            }
+        } else {
+            wanted.set("purge", self.purge);
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let found =
+            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        if !self.present {
+            return self.remove(&found, facts, effects);
+        }
+        path::reject_stray_link(self, &found)?;
+        let (kind, there) = found.follow_links();
+        let through = found.format_through(self.name());
+        let path = shell::quote(self.name());
+        let words = self.access.script_arguments(&found, (*kind == PathType::Directory).then_some(there));
+        let mut changes = Vec::new();
+        let mut change = match kind {
+            // A broken symlink is in the way.
+            PathType::Missing if found.kind == PathType::Missing => ResourceChange {
+                verb: OperationVerb::Create,
+                title: format!("make directory {}{through}", self.name()),
+                diff: ResourceDiff { attributes: self.access.new_attributes(&found), text: None },
+                action: OperationAction::script(format!("make_directory {path} {words}\n")),
+                ..ResourceChange::default()
+            },
+            PathType::Directory => {
+                let attributes = self.access.differs(&found, there);
+                changes.extend(self.compare_below(facts, force)?);
+                let only = self.only.as_ref().map(|only| only.compare(self, facts, effects)).transpose()?.flatten();
+                changes.extend(only);
+                if attributes.is_empty() && !force {
+                    return Ok(changes);
+                }
+                ResourceChange {
+                    title: format!(
+                        "set {} of {}{through}",
+                        super::file::format_attribute_names(&attributes),
+                        self.name()
+                    ),
+                    diff: ResourceDiff { attributes, text: None },
+                    action: OperationAction::script(format!("set_access {path} {words}\n")),
+                    ..ResourceChange::default()
+                }
+            }
+            other => return Err(path::wrong_type_problem(self, &found.kind, other)),
+        };
+        change.brings = vec![Effect::Path(self.name().to_owned())];
+        change.guards_access = found.is_access_path(self.name());
+        changes.insert(0, change);
+        Ok(changes)
+    }
+
+    fn exclusive_folder(&self) -> Option<&ExclusiveFolder> {
+        self.only.as_ref()
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        Some((self.name(), PathClaim::Whole))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        self.below.iter().for_each(|below| below.simulate(facts));
+        self.only.iter().for_each(|only| only.simulate(facts));
+        let above = self.parent_folders().into_iter().filter(|_| self.present);
+        for folder in above {
+            facts.update(path::PATH_FACT, folder, |_, answer| {
+                if let FactAnswer::Known(fields) = answer
+                    && path::is_missing(fields)
+                {
+                    fields.set("type", "directory");
+                    DesiredAccess { owner: None, group: None, mode: None, default_mode: 0o755, whole: true }
+                        .simulate(fields, "", true);
+                }
+            });
+        }
+        path::simulate_path(facts, self.name(), &self.request(), |fields| {
+            if self.present {
+                let made = path::is_missing(fields);
+                let prefix = path::simulate_type(fields, "directory");
+                self.access.simulate(fields, prefix, made);
+            } else {
+                *fields = path::build_missing_fields(fields);
+            }
+        });
+    }
+}
+
+impl DirectoryResource {
+    fn request(&self) -> FactRequest {
+        path::request_path(&self.common.name, ContentDetail::Nothing)
+    }
+
+    fn request_entries(&self) -> FactRequest {
+        FactRequest::new(ENTRIES_FACT, [self.name()])
+    }
+
+    /// The change of the access of everything below the folder.
+    fn compare_below(&self, facts: &Facts, force: bool) -> Result<Option<ResourceChange>, Problem> {
+        let Some(below) = &self.below else { return Ok(None) };
+        let (found, unknown) = below.compare(facts).map_err(|words| path::unknown_state_problem(self, &words))?;
+        if found.count == 0 && unknown.is_none() && !force {
+            return Ok(None);
+        }
+        let name = self.name();
+        let wanted = self.access.given();
+        let names = super::file::format_attribute_names(&wanted);
+        let values: Vec<String> = wanted.into_iter().filter_map(|attribute| attribute.after).collect();
+        Ok(Some(ResourceChange {
+            title: match (unknown.is_some(), found.count) {
+                (true, _) => format!("set {names} of everything in {name}"),
+                (_, 1) => format!("set {names} of 1 path in {name}"),
+                (_, count) => format!("set {names} of {count} paths in {name}"),
+            },
+            diff: ResourceDiff { attributes: found.to_attributes(name, None, Some(&values.join(" "))), text: None },
+            action: OperationAction::script(below.build_script()),
+            judged_then: unknown,
+            guards_access: file_access::contains_access_path(name),
+            ..ResourceChange::default()
+        }))
+    }
+
+    /// The parent folders that are created if they are missing.
+    fn parent_folders(&self) -> Vec<&str> {
+        std::iter::successors(Some(path::parent_folder(self.name())), |at| Some(path::parent_folder(at)))
+            .take_while(|at| *at != "/")
+            .collect()
+    }
+
+    fn remove(
+        &self,
+        found: &PathState,
+        facts: &Facts,
+        effects: &PlannedEffects,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        let command = if self.purge { "rm -rf" } else { "rmdir" };
+        match found.kind {
+            PathType::Missing => return Ok(path::build_expected_removal(self.name(), effects, command)),
+            PathType::Directory => mounts_below::reject_mounts(self, facts, effects)?,
+            ref other => return Err(path::wrong_type_problem(self, &found.kind, other)),
+        }
+        let mut change = path::build_removal(self.name(), found, command);
+        change.title = format!("remove directory {}{}", self.name(), found.format_through(self.name()));
+        if self.purge {
+            change.title.push_str(" and all that is in it");
+            let entries = facts.known_fields(&self.request_entries()).and_then(PathList::read);
+            let entries = entries.map_err(|words| path::unknown_state_problem(self, &words))?;
+            change.diff.attributes.extend(entries.to_attributes(self.name(), Some("present"), Some("absent")));
+        } else {
+            change.judged_then = Some("it is removed only if it is empty".to_owned());
+        }
+        Ok(vec![change])
+    }
+}

@@ -1,0 +1,463 @@
+//! `file`: content, owner, group and mode of a regular file.
+
+use super::copied_file;
+use super::file_access::DesiredAccess;
+use super::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::commands::command;
+use crate::resource::*;
+use suil_base::core::shell;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "file",
+    attributes: &[
+        "content",
+        "source",
+        "template",
+        "owner",
+        "group",
+        "mode",
+        "ensure",
+        "validate",
+        "unchanged_if",
+        "diff",
+        "compare",
+        "keep",
+        "backup",
+    ],
+    build,
+    join: None,
+    footprint: Footprint::of_path,
+    rollback: FileRollback::File,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
+    mount_order: MountOrder::ByPath,
+};
+
+/// Longer texts are not shown as a diff. `common/facts.sh` has the same limit.
+const SHOWN: u64 = 64 * 1024;
+
+/// A part of the node's message if the new content of a file was refused. Then nothing has changed.
+pub const LEFT_AS_IT_WAS: &str = "is left as it was";
+
+/// A file that suil owns as a whole. `cron` and `sudoer` are such files with a fixed path and format.
+#[derive(Clone, Debug)]
+pub struct FileResource {
+    pub kind: &'static str,
+    pub common: CommonAttributes,
+    pub path: String,
+    /// `None`: any content is accepted, as long as the file exists.
+    pub content: Option<FileContent>,
+    pub sha256: Option<String>,
+    pub access: DesiredAccess,
+    pub present: bool,
+    pub validate: Option<String>,
+    /// Succeeds if the content changes no setting that is in force. Then the plan says so.
+    pub unchanged_if: Option<String>,
+    pub shown: bool,
+    /// Write the file only if it does not exist.
+    pub keep: bool,
+    /// Keep a copy of a file that is replaced or removed.
+    pub backup: bool,
+    /// True if a content with the same values as JSON counts as equal, in any order and layout.
+    pub is_json: bool,
+    /// The words before the path in the title of a change of the content.
+    pub write_words: String,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let path = from.absolute_path("path", from.name)?;
+    if path == "/" {
+        return Err(from.problem("`/` cannot be a file").expected("expected the path of a file"));
+    }
+    // An absolute path is on the node.
+    let copied = from.text("source")?.filter(|source| from.content.is_none() && source.starts_with('/'));
+    let content = match (&from.content, from.text("content")?) {
+        _ if copied.is_some() => None,
+        (Some(content), _) => Some(content.clone()),
+        (None, Some(text)) => Some(FileContent::Bytes(text.into_bytes().into())),
+        (None, None) => match ["source", "template"].into_iter().find(|key| from.value(key).is_some()) {
+            Some(key) => return Err(from.problem(&format!("`{key}` was not found"))),
+            None => None,
+        },
+    };
+    let present = from.present()?;
+    let has_content = content.is_some() || copied.is_some();
+    if !present && has_content {
+        return Err(from.problem("it is absent, but has a content").expected("expected one of the two"));
+    }
+    let keep = from.boolean("keep")?.unwrap_or(false);
+    if !present && keep {
+        return Err(from.problem("it is absent, but `keep` is set").expected("expected one of the two"));
+    }
+    let validate = from.text("validate")?;
+    if validate.as_ref().is_some_and(|command| !command.contains("%s")) {
+        return Err(from
+            .problem("`validate` does not contain `%s`")
+            .expected("expected a command with `%s` for the path of the staged file"));
+    }
+    let file = FileResource {
+        sha256: content.as_ref().map(FileContent::sha256),
+        access: DesiredAccess::read(from, 0o644, has_content)?,
+        content,
+        present,
+        validate,
+        unchanged_if: from.text("unchanged_if")?,
+        shown: from.boolean("diff")?.unwrap_or(true),
+        keep,
+        backup: from.boolean("backup")?.unwrap_or(false),
+        is_json: from.choice("compare", &["bytes", "json"])? == "json",
+        common: from.common(path.clone())?,
+        kind: "file",
+        write_words: "write".to_owned(),
+        path,
+    };
+    match copied {
+        Some(source) => copied_file::build(from, &source, file),
+        None => Ok(Arc::new(file)),
+    }
+}
+
+impl Resource for FileResource {
+    fn kind(&self) -> &'static str {
+        self.kind
+    }
+
+    fn name(&self) -> &str {
+        &self.common.name
+    }
+
+    fn place(&self) -> Option<Place> {
+        self.common.place
+    }
+
+    fn needs(&self) -> Vec<ResourceId> {
+        self.common.needs.clone()
+    }
+
+    fn declaration(&self) -> &ResourceDeclaration {
+        &self.common.declaration
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let folder = path::request_path(path::parent_folder(&self.path), ContentDetail::Nothing);
+        [self.request(), folder].into_iter().chain(self.request_effect()).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = PlainValue::map();
+        wanted.set("path", &self.path);
+        wanted.set("ensure", if self.present { "present" } else { "absent" });
+        if self.present {
+            wanted.set("sha256", self.sha256.clone());
+            self.access.wanted(&mut wanted);
+        }
+        if self.keep {
+            wanted.set("keep", true);
+        }
+        wanted
+    }
+
+    fn texts(&self) -> Vec<(String, String)> {
+        let text = match &self.content {
+            Some(FileContent::Bytes(bytes)) if self.shown && bytes.len() as u64 <= SHOWN => decode_text(bytes),
+            _ => None,
+        };
+        text.map(|text| (self.path.clone(), text)).into_iter().collect()
+    }
+
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        match &self.content {
+            Some(FileContent::Bytes(bytes)) => vec![bytes],
+            _ => Vec::new(),
+        }
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let found =
+            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        self.compare_found(&found, facts, effects, force)
+    }
+
+    fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
+        // suil wrote the whole file, so it was changed afterwards.
+        let path = Some(&self.path).filter(|_| is_done && !rest.action.uploads.is_empty())?;
+        let help = format!(
+            "find the module command or the program on `{node}` that writes {path}, then `suil apply --node {node}`"
+        );
+        Some(DriftAdvice { note: Some(format!("{path} was changed after this run wrote it")), help })
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        let whole = self.content.is_some() && !self.keep || !self.present;
+        Some((&self.path, if whole { PathClaim::Whole } else { PathClaim::Access }))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        path::simulate_path(facts, &self.path, &self.request(), |fields| {
+            if !self.present {
+                *fields = path::build_missing_fields(fields);
+                return;
+            }
+            let made = path::is_missing(fields);
+            if self.keep && !made {
+                return;
+            }
+            let prefix = path::simulate_type(fields, "file");
+            if let Some(content) = &self.content {
+                path::simulate_content(fields, prefix, content);
+            } else if fields.bytes("sha256").is_none() {
+                path::simulate_content(fields, prefix, &FileContent::Bytes(Arc::from([])));
+            }
+            self.access.simulate(fields, prefix, made);
+        });
+    }
+}
+
+impl FileResource {
+    /// A file without a content and without options, for kinds of resources that are files.
+    pub fn new(kind: &'static str, common: CommonAttributes, path: String, access: DesiredAccess) -> FileResource {
+        FileResource {
+            kind,
+            common,
+            path,
+            content: None,
+            sha256: None,
+            access,
+            present: true,
+            validate: None,
+            unchanged_if: None,
+            shown: true,
+            keep: false,
+            backup: false,
+            is_json: false,
+            write_words: "write".to_owned(),
+        }
+    }
+
+    /// Compares the file with the state of its path.
+    ///
+    /// # Errors
+    /// The path cannot become this file.
+    pub fn compare_found(
+        &self,
+        found: &PathState,
+        facts: &Facts,
+        effects: &PlannedEffects,
+        force: bool,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        if !self.present {
+            return self.remove(found, effects);
+        }
+        path::reject_stray_link(self, found)?;
+        let (kind, there) = found.follow_links();
+        match kind {
+            PathType::File | PathType::Missing => {}
+            other => return Err(path::wrong_type_problem(self, &found.kind, other)),
+        }
+        let fresh = *kind == PathType::Missing;
+        if self.keep && !fresh {
+            return Ok(Vec::new());
+        }
+        let content = self.content_differs(found, fresh);
+        let attributes = if fresh { self.access.new_attributes(found) } else { self.access.differs(found, there) };
+        if !fresh && !content && attributes.is_empty() && !force {
+            return Ok(Vec::new());
+        }
+        let real = path::resolve_links(self, &self.path, found)?;
+        let mut judged = path::check_parent(self, &self.path, facts, effects)?;
+        let change = if fresh || content || (force && self.content.is_some()) {
+            judged = judged.or_else(|| self.find_same_effect(facts));
+            judged = judged.or_else(|| self.validate.as_ref().map(|command| format!("validated by `{command}`")));
+            self.write(found, real, content, attributes)
+        } else {
+            ResourceChange {
+                verb: OperationVerb::Change,
+                title: format!(
+                    "set {} of {}{}",
+                    format_attribute_names(&attributes),
+                    self.path,
+                    found.format_through(&self.path)
+                ),
+                diff: ResourceDiff { attributes, text: None },
+                action: OperationAction::script(format!(
+                    "set_access {} {}\n",
+                    shell::quote(real),
+                    self.access.script_arguments(found, Some(there))
+                )),
+                ..ResourceChange::default()
+            }
+        };
+        Ok(vec![ResourceChange {
+            judged_then: judged,
+            guards_access: found.is_access_path(&self.path),
+            brings: self.effects(),
+            ..change
+        }])
+    }
+
+    pub fn request(&self) -> FactRequest {
+        let want = match &self.sha256 {
+            _ if self.keep => ContentDetail::Nothing,
+            None => ContentDetail::Nothing,
+            Some(sha256) if self.shown => ContentDetail::Differing(sha256),
+            Some(sha256) => ContentDetail::Digest(sha256),
+        };
+        path::request_path(&self.path, want)
+    }
+
+    fn request_effect(&self) -> Option<FactRequest> {
+        self.unchanged_if.as_ref().map(|command| FactRequest::new(command::TEST, [command.as_str()]))
+    }
+
+    /// A note for the plan if the new content changes no setting; `None` if it does, or if that is not known.
+    fn find_same_effect(&self, facts: &Facts) -> Option<String> {
+        let fields = facts.known_fields(&self.request_effect()?).ok()?;
+        (fields.text("status").as_deref() == Some("0"))
+            .then(|| "no setting changes: all are in force already".to_owned())
+    }
+
+    fn content_differs(&self, found: &PathState, fresh: bool) -> bool {
+        match &self.sha256 {
+            None => fresh,
+            Some(wanted) => found.sha256.as_ref() != Some(wanted) && !self.has_same_values(found),
+        }
+    }
+
+    fn has_same_values(&self, found: &PathState) -> bool {
+        let (true, Some(FileContent::Bytes(wanted)), Some(found)) = (self.is_json, &self.content, &found.content)
+        else {
+            return false;
+        };
+        let parse = |bytes: &[u8]| std::str::from_utf8(bytes).ok().and_then(|text| PlainValue::from_json(text).ok());
+        parse(wanted).is_some_and(|wanted| parse(found).as_ref() == Some(&wanted))
+    }
+
+    fn write(
+        &self,
+        found: &PathState,
+        real: &str,
+        differs: bool,
+        mut attributes: Vec<AttributeDiff>,
+    ) -> ResourceChange {
+        let (kind, there) = found.follow_links();
+        let fresh = *kind == PathType::Missing;
+        let empty = FileContent::Bytes(Arc::from([]));
+        let content = self.content.as_ref().unwrap_or(&empty);
+        let text = if self.shown && differs { diff_text(found, content, fresh) } else { None };
+        if text.is_none() && differs {
+            let before = found.sha256.as_ref().map(|sha256| format_digest(found.size, sha256));
+            let after = Some(format_digest(content.size(), &content.sha256()));
+            attributes.insert(0, AttributeDiff { name: "content".to_owned(), before, after });
+        }
+        let backup = self.build_backup(real, found).filter(|_| differs && !fresh);
+        attributes.extend(backup.iter().map(|(_, attribute)| attribute.clone()));
+        let access = self.access.script_arguments(found, (!fresh).then_some(there));
+        let code = match (self.validate.as_deref(), backup.map(|(script, _)| script)) {
+            (None, None) => ActionCode::WriteFile { path: real.to_owned(), access },
+            (validate, backup) => ActionCode::Script(build_put_script(real, &access, validate, backup.as_deref())),
+        };
+        ResourceChange {
+            verb: if fresh { OperationVerb::Create } else { OperationVerb::Change },
+            title: format!("{} {}{}", self.write_words, self.path, found.format_through(&self.path)),
+            diff: ResourceDiff { attributes, text },
+            action: OperationAction::from(code).with_upload(content.clone(), Some(real)),
+            ..ResourceChange::default()
+        }
+    }
+
+    fn remove(&self, found: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
+        match found.kind {
+            PathType::Missing => return Ok(path::build_expected_removal(&self.path, effects, "rm -f")),
+            PathType::File | PathType::Link => {}
+            ref other => return Err(path::wrong_type_problem(self, &found.kind, other)),
+        }
+        let mut change = path::build_removal(&self.path, found, "rm -f");
+        let real = found.real.as_deref().unwrap_or(&self.path);
+        if let Some((script, attribute)) = self.build_backup(real, found).filter(|_| found.kind == PathType::File) {
+            change.action.surround(&script, "");
+            change.diff.attributes.push(attribute);
+        }
+        Ok(vec![change])
+    }
+
+    /// The script that copies the present file, and the path of the copy for the plan. The `~` at its end keeps other
+    /// programs from reading it.
+    fn build_backup(&self, real: &str, found: &PathState) -> Option<(String, AttributeDiff)> {
+        let time = found.changed_at.and_then(|time| chrono::DateTime::from_timestamp(time, 0));
+        let time = time.map(|time| time.format(".%Y%m%dT%H%M%SZ").to_string()).unwrap_or_default();
+        let copy = format!("{real}{time}~");
+        // The copy may hold the secret for which the file is closed to others now.
+        let closed = self.access.mode.zip(found.follow_links().1.mode).filter(|(new, old)| old & !new & 0o044 != 0);
+        let mode = closed.map(|(new, old)| format!(" {:o}", old & (new | 0o700))).unwrap_or_default();
+        let script = format!("(back_up_file {} {}{mode})\n", shell::quote(real), shell::quote(&copy));
+        let attribute = AttributeDiff { name: "backup".to_owned(), before: None, after: Some(copy) };
+        self.backup.then_some((script, attribute))
+    }
+
+    fn effects(&self) -> Vec<Effect> {
+        let path = self.path.as_str();
+        let mut brings = vec![Effect::Path(path.to_owned())];
+        if let (Some(unit), true) = (path.rsplit('/').next(), path.contains("/systemd/system/")) {
+            brings.push(Effect::Unit(unit.to_owned()));
+        }
+        brings
+    }
+}
+
+/// True for a resource whose digest module code finds in `facts.files`.
+pub fn is_reported_file(resource: &dyn Resource) -> bool {
+    resource.kind() == KIND.name
+}
+
+/// The script that replaces `target` with the staged upload `$1`. `backup` runs right before that.
+pub fn build_put_script(target: &str, access: &str, validate: Option<&str>, backup: Option<&str>) -> String {
+    let mut script = build_staging_script();
+    if let Some(command) = validate {
+        script.push_str(&build_validation_script(target, command));
+    }
+    script.push_str(backup.unwrap_or_default());
+    script.push_str(&format!("put_file \"$1\" {} {access}\n", shell::quote(target)));
+    script
+}
+
+/// The first lines of a script with a staged upload. They make sure that the upload is removed, however the script
+/// ends.
+pub fn build_staging_script() -> String {
+    // In bash, a trap that runs within a function sees the arguments of that function, so the path is stored first.
+    "staged=$1\ntrap 'rm -f -- \"$staged\"' EXIT\ntrap 'exit 1' HUP INT TERM\n".to_owned()
+}
+
+/// Runs `command` on the staged upload, and ends the script if the command fails.
+pub fn build_validation_script(target: &str, command: &str) -> String {
+    let staged = command.replace("'%s'", "%s").replace("\"%s\"", "%s").replace("%s", "\"$1\"");
+    let words = format!("{target} {LEFT_AS_IT_WAS}: `{command}` refused the new content");
+    // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of
+    // processes.
+    format!("(\nset +eu\n{staged}\n) >&2 || fail {}\n", shell::quote(&words))
+}
+
+/// The diff of two texts, if both can be shown.
+fn diff_text(found: &PathState, content: &FileContent, fresh: bool) -> Option<TextDiff> {
+    let FileContent::Bytes(after) = content else { return None };
+    let before = if fresh { &[] } else { found.content.as_deref()? };
+    if after.len() as u64 > SHOWN {
+        return None;
+    }
+    Some(TextDiff { before: decode_text(before)?, after: decode_text(after)?, ..TextDiff::default() })
+}
+
+/// The content as text, if it is text.
+pub fn decode_text(bytes: &[u8]) -> Option<String> {
+    String::from_utf8(bytes.to_vec()).ok().filter(|text| !text.contains('\0'))
+}
+
+fn format_digest(size: u64, sha256: &str) -> String {
+    format!("{size} bytes, sha256 {}", sha256.get(..12).unwrap_or(sha256))
+}
+
+/// `owner, mode`
+pub fn format_attribute_names(attributes: &[AttributeDiff]) -> String {
+    if attributes.is_empty() {
+        return "owner, group, mode".to_owned();
+    }
+    attributes.iter().map(|attribute| attribute.name.as_str()).collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,229 @@
+//! Edits in a file that others edit as well. Its owner, its mode and the rest of its content do not change.
+
+use super::file::{build_staging_script, build_validation_script, decode_text};
+use super::file_access;
+use super::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::*;
+use std::borrow::Cow;
+use suil_base::core::shell;
+
+/// The common part of `line`, `block`, `setting` and `replace`.
+#[derive(Debug)]
+pub struct FileEdit {
+    pub path: String,
+    pub validate: Option<String>,
+    /// Create the file if it does not exist.
+    pub create: bool,
+}
+
+/// Changes the content of a file to the desired one.
+pub trait ContentRewrite {
+    /// The new content; unchanged if nothing differs.
+    ///
+    /// # Errors
+    /// The current content is invalid.
+    fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String>;
+
+    /// One line that starts with a verb.
+    fn title(&self) -> String;
+
+    /// True if the edit adds something, false if it removes something.
+    fn present(&self) -> bool;
+
+    /// The same edit as a call of a function in `common/base.sh`, for a file that does not exist yet. The function gets the
+    /// path of the file, and prints the new content.
+    fn deferred(&self) -> String;
+}
+
+impl FileEdit {
+    /// Reads `validate` and `create`.
+    ///
+    /// # Errors
+    /// One of them, or the path, is invalid.
+    pub fn read(from: &ResourceAttributes<'_>) -> Result<FileEdit, Problem> {
+        let validate = from.text("validate")?;
+        if validate.as_ref().is_some_and(|command| !command.contains("%s")) {
+            return Err(from
+                .problem("`validate` does not contain `%s`")
+                .expected("expected a command with `%s` for the path of the staged file"));
+        }
+        Ok(FileEdit {
+            path: from.absolute_path("path", from.name)?,
+            validate,
+            create: from.boolean("create")?.unwrap_or(false),
+        })
+    }
+
+    pub fn requests(&self) -> Vec<FactRequest> {
+        vec![self.request(), path::request_path(path::parent_folder(&self.path), ContentDetail::Nothing)]
+    }
+
+    fn request(&self) -> FactRequest {
+        path::request_path(&self.path, ContentDetail::Content)
+    }
+
+    pub fn compare(
+        &self,
+        resource: &(impl Resource + ContentRewrite),
+        facts: &Facts,
+        effects: &PlannedEffects,
+        force: bool,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        let found =
+            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(resource, &words))?;
+        path::reject_stray_link(resource, &found)?;
+        let before = match found.follow_links().0 {
+            PathType::File => match (&found.content, &found.sha256) {
+                (Some(content), Some(_)) => content.as_slice(),
+                // An earlier operation writes a content that is too large to be read here.
+                _ if effects.has(&Effect::Path(self.path.clone())) => return Ok(vec![self.deferred(resource)]),
+                _ => {
+                    let what = format!("a file of {} bytes is too large to edit", found.size);
+                    return Err(path::unknown_state_problem(resource, &what));
+                }
+            },
+            PathType::Missing if !resource.present() => return Ok(Vec::new()),
+            PathType::Missing if self.create => &[],
+            PathType::Missing if effects.any_package() => return Ok(vec![self.deferred(resource)]),
+            PathType::Missing => {
+                let what = format!("{} `{}`: `{}` does not exist", resource.kind(), resource.name(), self.path);
+                return Err(path::add_place(resource, Problem::new(what)).help(match resource.kind() {
+                    "replace" => "declare the file before it",
+                    _ => "declare the file before it, or set `create = True`",
+                }));
+            }
+            other => return Err(path::wrong_type_problem(resource, &found.kind, other)),
+        };
+        let after = resource.rewrite(before).map_err(|what| {
+            path::add_place(resource, Problem::new(format!("{} `{}`: {what}", resource.kind(), resource.name())))
+        })?;
+        let fresh = *found.follow_links().0 == PathType::Missing;
+        if after == before && !fresh && !force {
+            return Ok(Vec::new());
+        }
+        let real = path::resolve_links(resource, &self.path, &found)?;
+        let judged = if fresh { path::check_parent(resource, &self.path, facts, effects)? } else { None };
+        Ok(vec![ResourceChange {
+            judged_then: judged.or(self.validation_note()),
+            ..self.change(resource, &found, real, before, after)
+        }])
+    }
+
+    fn change(
+        &self,
+        resource: &impl ContentRewrite,
+        found: &PathState,
+        real: &str,
+        before: &[u8],
+        after: Vec<u8>,
+    ) -> ResourceChange {
+        let fresh = *found.follow_links().0 == PathType::Missing;
+        let target = shell::quote(real);
+        let seen = if fresh { "missing" } else { found.sha256.as_deref().unwrap_or("missing") };
+        let mut script = build_staging_script();
+        script.push_str(&format!("unchanged {target} {seen}\n"));
+        if let Some(command) = &self.validate {
+            script.push_str(&build_validation_script(real, command));
+        }
+        script.push_str(&format!("put_file \"$1\" {target} - - -\n"));
+        let text = decode_text(before).zip(decode_text(&after)).map(|(before, after)| TextDiff {
+            before,
+            after,
+            shared: true,
+            ..TextDiff::default()
+        });
+        ResourceChange {
+            verb: if fresh { OperationVerb::Create } else { OperationVerb::Change },
+            title: format!("{}{}", resource.title(), found.format_through(&self.path)),
+            diff: ResourceDiff { attributes: Vec::new(), text },
+            action: OperationAction::script(script).with_upload(FileContent::Bytes(after.into()), Some(real)),
+            brings: vec![Effect::Path(self.path.clone())],
+            guards_access: found.is_access_path(&self.path),
+            ..ResourceChange::default()
+        }
+    }
+
+    /// The edit of a file that an earlier operation creates.
+    fn deferred(&self, resource: &impl ContentRewrite) -> ResourceChange {
+        let path = shell::quote(&self.path);
+        let mut script = format!(
+            "[ -f {path} ] || fail {}\ntarget=$(end_of_links {path}) || exit 1\nset -- \"$target.suil-$$\"\n{}\
+             go_beside \"$target\"\nopen_entry\nstage_file \"$entry.suil-$$\"\n",
+            shell::quote(&format!("{} did not come with a package", self.path)),
+            build_staging_script()
+        );
+        script.push_str(&format!("{} >&9\ncd /\n", resource.deferred().replace("{path}", "\"$entry_at\"")));
+        if let Some(command) = &self.validate {
+            script.push_str(&build_validation_script(&self.path, command));
+        }
+        script.push_str("put_file \"$1\" \"$target\" - - -\n");
+        ResourceChange {
+            verb: OperationVerb::Change,
+            title: resource.title(),
+            diff: ResourceDiff::default().attribute("content", None, Some(resource.title())),
+            action: OperationAction::script(script),
+            judged_then: Some(format!("{} must come with an earlier operation", self.path)),
+            brings: vec![Effect::Path(self.path.clone())],
+            guards_access: file_access::is_access_path(&self.path),
+            ..ResourceChange::default()
+        }
+    }
+
+    fn validation_note(&self) -> Option<String> {
+        self.validate.as_ref().map(|command| format!("validated by `{command}`"))
+    }
+
+    pub fn simulate(&self, resource: &impl ContentRewrite, facts: &mut Facts) {
+        path::simulate_path(facts, &self.path, &self.request(), |fields| {
+            let missing = path::is_missing(fields);
+            if missing && !resource.present() {
+                return;
+            }
+            let before = fields.bytes("content").unwrap_or_default().to_vec();
+            let Ok(after) = resource.rewrite(&before) else { return };
+            let prefix = path::simulate_type(fields, "file");
+            if missing {
+                let access = file_access::DesiredAccess {
+                    owner: None,
+                    group: None,
+                    mode: None,
+                    default_mode: 0o644,
+                    whole: true,
+                };
+                access.simulate(fields, prefix, true);
+            }
+            path::simulate_content(fields, prefix, &FileContent::Bytes(after.into()));
+        });
+    }
+}
+
+/// The lines of a file with their ends, unchanged, and the line end for new lines.
+pub fn split_lines(content: &[u8]) -> (Vec<Cow<'_, [u8]>>, &'static [u8]) {
+    let lines: Vec<Cow<'_, [u8]>> = content.split_inclusive(|byte| *byte == b'\n').map(Cow::Borrowed).collect();
+    let end: &[u8] = if lines.first().is_some_and(|line| line.ends_with(b"\r\n")) { b"\r\n" } else { b"\n" };
+    (lines, end)
+}
+
+/// A line without its end. The CR of a last line without LF counts as its end: an edit after that line adds the LF, and
+/// the next edit must read the same line.
+pub fn trim_line_end(line: &[u8]) -> &[u8] {
+    let line = line.strip_suffix(b"\n").unwrap_or(line);
+    line.strip_suffix(b"\r").unwrap_or(line)
+}
+
+/// A new line.
+pub fn build_line<'a>(text: &[u8], end: &[u8]) -> Cow<'a, [u8]> {
+    Cow::Owned([text, end].concat())
+}
+
+/// Joins the lines. A last line without an end gets one if another line follows.
+pub fn join_lines<'a>(lines: impl IntoIterator<Item = &'a Cow<'a, [u8]>>, end: &[u8]) -> Vec<u8> {
+    let mut out = Vec::new();
+    for line in lines {
+        if !out.is_empty() && !out.ends_with(b"\n") {
+            out.extend_from_slice(end);
+        }
+        out.extend_from_slice(line);
+    }
+    out
+}

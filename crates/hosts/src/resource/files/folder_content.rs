@@ -1,0 +1,204 @@
+//! The content of a folder, for `directory`: the access of everything below it (`recursive`), and the paths that may be in it
+//! (`only`).
+
+use super::path::{AFTER_INSTALL, add_place, is_below, unknown_state_problem};
+use super::{file_access, path};
+use crate::resource::attributes::ResourceAttributes;
+use crate::resource::storage::mounts_below;
+use crate::resource::*;
+use std::collections::BTreeSet;
+use suil_base::core::shell;
+
+const ACCESS_FACT: &str = "access_below";
+const STRAYS_FACT: &str = "strays";
+
+/// The number of paths that a plan lists.
+const SHOWN: usize = 100;
+
+/// The wanted access of everything below a folder.
+#[derive(Debug)]
+pub struct AccessBelow {
+    /// The folder, then owner, group and mode; `-` accepts any.
+    arguments: [String; 4],
+}
+
+impl AccessBelow {
+    pub fn new(folder: &str, owner: Option<&str>, group: Option<&str>, mode: Option<u32>) -> AccessBelow {
+        let word = |text: Option<&str>| text.unwrap_or("-").to_owned();
+        let mode = mode.map(path::format_mode);
+        AccessBelow { arguments: [folder.to_owned(), word(owner), word(group), word(mode.as_deref())] }
+    }
+
+    pub fn request(&self) -> FactRequest {
+        FactRequest::new(ACCESS_FACT, self.arguments.iter().map(String::as_str))
+    }
+
+    /// The script that sets the access.
+    pub fn build_script(&self) -> String {
+        format!("set_access_below {}\n", shell::join(self.arguments.iter().map(String::as_str)))
+    }
+
+    /// The paths that differ. If their number is not known yet, the second value says why.
+    ///
+    /// # Errors
+    /// The node's message.
+    pub fn compare(&self, facts: &Facts) -> Result<(PathList, Option<String>), String> {
+        let fields = facts.known_fields(&self.request())?;
+        match fields.text("missing") {
+            Some(account) => Ok((PathList::default(), Some(format!("`{account}` does not exist yet")))),
+            None => Ok((PathList::read(fields)?, None)),
+        }
+    }
+
+    pub fn simulate(&self, facts: &mut Facts) {
+        facts.insert(self.request(), FactAnswer::Known(FactFields::from_pairs([("count", "0"), ("list", "")])));
+    }
+}
+
+/// A list of paths on a node, relative to a folder.
+#[derive(Debug, Default)]
+pub struct PathList {
+    pub count: usize,
+    /// Sorted. If there are too many, some are missing.
+    pub paths: Vec<String>,
+}
+
+impl PathList {
+    /// Reads an answer of `fact_list`.
+    ///
+    /// # Errors
+    /// It has no count.
+    pub fn read(fields: &FactFields) -> Result<PathList, String> {
+        let count = fields.text("count").and_then(|count| count.parse().ok()).ok_or("the answer has no count")?;
+        let list = fields.text("list").unwrap_or_default();
+        let mut paths: Vec<String> =
+            list.lines().map(|line| line.strip_prefix("./").unwrap_or(line).to_owned()).collect();
+        paths.sort();
+        Ok(PathList { count, paths })
+    }
+
+    /// The first paths, and the number of the others.
+    pub fn to_attributes(&self, folder: &str, before: Option<&str>, after: Option<&str>) -> Vec<AttributeDiff> {
+        let attribute =
+            |name: String| AttributeDiff { name, before: before.map(str::to_owned), after: after.map(str::to_owned) };
+        let mut shown: Vec<AttributeDiff> =
+            self.paths.iter().take(SHOWN).map(|path| attribute(format!("{folder}/{path}"))).collect();
+        if self.count > shown.len() {
+            shown.push(attribute(format!("and {} more", self.count - shown.len())));
+        }
+        shown
+    }
+}
+
+/// A folder that may contain only the paths of some resources.
+#[derive(Debug)]
+pub struct ExclusiveFolder {
+    folder: String,
+    /// Relative to the folder, sorted.
+    kept: Vec<String>,
+}
+
+impl ExclusiveFolder {
+    /// Reads `only`.
+    ///
+    /// # Errors
+    /// It contains a resource without a path in the folder.
+    pub fn read(from: &ResourceAttributes<'_>, folder: &str) -> Result<Option<ExclusiveFolder>, Problem> {
+        if from.value("only").is_none() {
+            return Ok(None);
+        }
+        if folder.matches('/').count() < 2 {
+            return Err(from
+                .problem("`only` would remove the content of a top-level folder of the node")
+                .expected("expected a deeper path"));
+        }
+        let mut kept = Vec::new();
+        for id in from.ids("only")? {
+            let paths = id.footprint().paths.into_iter();
+            let inside = paths.filter_map(|path| Some(path.strip_prefix(folder)?.strip_prefix('/')?.to_owned()));
+            let inside: Vec<String> = inside.filter(|path| !path.is_empty() && !path.contains('\n')).collect();
+            if inside.is_empty() {
+                return Err(from
+                    .problem(&format!("`only` contains `{id}`"))
+                    .expected(format!("expected resources with a path in {folder}")));
+            }
+            kept.extend(inside);
+        }
+        kept.sort();
+        kept.dedup();
+        Ok(Some(ExclusiveFolder { folder: folder.to_owned(), kept }))
+    }
+
+    pub fn request(&self) -> FactRequest {
+        FactRequest::new(STRAYS_FACT, [self.folder.as_str(), &self.kept.join("\n")])
+    }
+
+    /// True if the folder loses `path`.
+    pub fn removes(&self, path: &str) -> bool {
+        let inside = path.strip_prefix(&self.folder).and_then(|rest| rest.strip_prefix('/'));
+        inside.is_some_and(|inside| !self.kept.iter().any(|kept| is_below(inside, kept) || is_below(kept, inside)))
+    }
+
+    /// The change that removes everything else.
+    ///
+    /// # Errors
+    /// The content is unknown, is too much to be listed, or is on another mount.
+    pub fn compare(
+        &self,
+        resource: &dyn Resource,
+        facts: &Facts,
+        effects: &PlannedEffects,
+    ) -> Result<Option<ResourceChange>, Problem> {
+        let known = facts.known_fields(&self.request()).map_err(|words| unknown_state_problem(resource, &words))?;
+        let found = PathList::read(known).map_err(|words| unknown_state_problem(resource, &words))?;
+        let lost = found.paths.iter().map(|path| format!("{}/{path}", self.folder));
+        let loses_files = |point: &str| lost.clone().any(|path| is_below(&path, point) && self.removes(&path));
+        let request = mounts_below::request_inner_mounts(&self.folder);
+        let mounts = mounts_below::MountsBelow::read(resource, &self.folder, &request, facts, effects)?;
+        mounts.reject(|point| point != self.folder && loses_files(point))?;
+        mounts.reject_removal(|path| self.removes(path) && loses_files(path))?;
+        if found.count > found.paths.len() {
+            let what = format!("{} `{}`: `only` would remove {} paths", resource.kind(), resource.name(), found.count);
+            return Err(add_place(resource, Problem::new(what)).help("remove them on the node, or check the folder"));
+        }
+        let is_needed = |path: &&String| self.removes(&format!("{}/{path}", self.folder));
+        let strays: Vec<String> = found.paths.iter().filter(is_needed).cloned().collect();
+        let strays = PathList { count: strays.len(), paths: strays };
+        if strays.count == 0 {
+            let script =
+                format!("remove_strays {} {}\n", shell::quote(&self.folder), shell::quote(&self.kept.join("\n")));
+            return Ok(effects.may_bring_file(&format!("{}/", self.folder)).then(|| ResourceChange {
+                verb: OperationVerb::Remove,
+                title: format!("remove what a package adds to {}", self.folder),
+                action: OperationAction::script(script),
+                judged_then: Some(AFTER_INSTALL.to_owned()),
+                guards_access: file_access::contains_access_path(&self.folder),
+                ..ResourceChange::default()
+            }));
+        }
+        // A folder goes with its content.
+        let all: BTreeSet<&str> = strays.paths.iter().map(String::as_str).collect();
+        let is_inner = |path: &&String| {
+            path.match_indices('/').any(|(end, _)| path.get(..end).is_some_and(|above| all.contains(above)))
+        };
+        let outer = strays.paths.iter().filter(|path| !is_inner(path));
+        let remove = |path: &String| format!("at_path {} rm -rf\n", shell::quote(&format!("{}/{path}", self.folder)));
+        let script: String = outer.map(remove).collect();
+        let count = if strays.count == 1 { "1 path".to_owned() } else { format!("{} paths", strays.count) };
+        Ok(Some(ResourceChange {
+            verb: OperationVerb::Remove,
+            title: format!("remove {count} from {}", self.folder),
+            diff: ResourceDiff {
+                attributes: strays.to_attributes(&self.folder, Some("present"), Some("absent")),
+                text: None,
+            },
+            action: OperationAction::script(script),
+            guards_access: file_access::contains_access_path(&self.folder),
+            ..ResourceChange::default()
+        }))
+    }
+
+    pub fn simulate(&self, facts: &mut Facts) {
+        facts.insert(self.request(), FactAnswer::Known(FactFields::from_pairs([("count", "0"), ("list", "")])));
+    }
+}

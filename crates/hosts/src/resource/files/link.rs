@@ -1,0 +1,128 @@
+//! `link`: a symlink and its target.
+
+use super::file_access;
+use super::path::{self, ContentDetail, PathState, PathType};
+use crate::common_methods;
+use crate::resource::*;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "link",
+    attributes: &["target", "ensure"],
+    build,
+    join: None,
+    footprint: Footprint::of_path,
+    rollback: FileRollback::Link,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Links, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
+};
+
+#[derive(Debug)]
+struct LinkResource {
+    common: CommonAttributes,
+    /// `None`: absent.
+    target: Option<String>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let path = from.absolute_path("path", from.name)?;
+    let target = match from.present()? {
+        true => Some(from.required("target")?),
+        false => None,
+    };
+    if target.as_deref() == Some("") || path == "/" {
+        return Err(from.problem("the path or `target` is empty").expected("expected a path"));
+    }
+    Ok(Arc::new(LinkResource { target, common: from.common(path)? }))
+}
+
+impl Resource for LinkResource {
+    common_methods!("link");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let parent = path::request_path(path::parent_folder(self.name()), ContentDetail::Nothing);
+        // The target decides whether files may be created through the link.
+        let target = self.absolute_target().map(|real| path::request_path(&real, ContentDetail::Nothing));
+        [self.request(), parent].into_iter().chain(target).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = PlainValue::map();
+        wanted.set("path", self.name());
+        wanted.set("ensure", if self.target.is_some() { "present" } else { "absent" });
+        if let Some(target) = &self.target {
+            wanted.set("target", target);
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let found =
+            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        if !matches!(found.kind, PathType::Missing | PathType::Link) {
+            return Err(path::wrong_type_problem(self, &found.kind, &found.kind));
+        }
+        let Some(target) = &self.target else {
+            return Ok(match found.kind {
+                PathType::Link => vec![path::build_removal(self.name(), &found, "rm -f")],
+                _ => path::build_expected_removal(self.name(), effects, "rm -f"),
+            });
+        };
+        if found.target.as_ref() == Some(target) && !force {
+            return Ok(Vec::new());
+        }
+        Ok(vec![ResourceChange {
+            verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
+            title: format!("link {} to {target}", self.name()),
+            diff: ResourceDiff::default().attribute("target", found.target.clone(), Some(target.clone())),
+            action: OperationAction::call("put_link", [target.as_str(), self.name()]),
+            judged_then: path::check_parent(self, self.name(), facts, effects)?,
+            brings: vec![Effect::Path(self.name().to_owned())],
+            guards_access: file_access::is_access_path(self.name()),
+            ..ResourceChange::default()
+        }])
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        Some((self.name(), PathClaim::Whole))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let Some(target) = &self.target else {
+            path::simulate_path(facts, self.name(), &self.request(), |fields| {
+                *fields = path::build_missing_fields(fields)
+            });
+            return;
+        };
+        let real = self.absolute_target().unwrap_or_default();
+        let there =
+            facts.iter().find(|(request, _)| request.kind == path::PATH_FACT && request.args.first() == Some(&real));
+        let there = match there {
+            Some((_, FactAnswer::Known(fields))) => fields.clone(),
+            _ => FactFields::from_pairs([("type", "missing")]),
+        };
+        path::simulate_path(facts, self.name(), &self.request(), |fields| {
+            *fields = path::build_missing_fields(fields);
+            fields.set("type", "link");
+            fields.set("target", target.as_str());
+            fields.set("real", real.as_str());
+            for name in ["type", "mode", "uid", "gid", "owner", "group", "size"] {
+                if let Some(value) = there.bytes(name) {
+                    fields.set(&format!("to_{name}"), value);
+                }
+            }
+        });
+    }
+}
+
+impl LinkResource {
+    /// The absolute path of the target.
+    fn absolute_target(&self) -> Option<String> {
+        let target = self.target.as_ref()?;
+        let folder = path::parent_folder(self.name()).trim_end_matches('/');
+        Some(if target.starts_with('/') { target.clone() } else { format!("{folder}/{target}") })
+    }
+
+    fn request(&self) -> FactRequest {
+        path::request_path(&self.common.name, ContentDetail::Nothing)
+    }
+}

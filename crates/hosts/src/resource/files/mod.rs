@@ -1,0 +1,18 @@
+//! Files, folders, symlinks, and parts of files.
+
+pub(super) mod block;
+mod copied_file;
+pub(super) mod directory;
+pub(super) mod file;
+pub mod file_access;
+pub(super) mod file_edit;
+pub(super) mod folder_content;
+pub(super) mod line;
+pub(super) mod link;
+pub(super) mod other_writer;
+pub mod path;
+pub(super) mod path_conflict;
+pub(super) mod replace;
+pub(super) mod setting;
+pub mod shared_content;
+pub mod written_file;

@@ -1,0 +1,121 @@
+//! Checks whether the desired state of a path can be reached, and explains why not.
+
+use super::{ContentDetail, PathState, PathType, parent_folder, request_path};
+use crate::resource::files::file_access::is_access_path;
+use crate::resource::{
+    Effect, Facts, OperationAction, OperationVerb, PlannedEffects, Resource, ResourceChange, ResourceDiff,
+};
+use suil_base::core::{Problem, shell};
+
+/// Adds the place of `resource` to a problem.
+pub fn add_place(resource: &dyn Resource, problem: Problem) -> Problem {
+    match resource.place() {
+        Some(place) => problem.at(place),
+        None => problem,
+    }
+}
+
+/// A fact is unknown, so no decision is possible.
+pub fn unknown_state_problem(resource: &dyn Resource, words: &str) -> Problem {
+    add_place(resource, Problem::new(format!("{} `{}`: its state is unknown", resource.kind(), resource.name())))
+        .note(format!("the node reported: {words}"))
+}
+
+/// The path has another type. suil never removes it to make room.
+pub fn wrong_type_problem(resource: &dyn Resource, here: &PathType, there: &PathType) -> Problem {
+    let what = match here {
+        PathType::Link => format!("is a symlink to {}", there.noun()),
+        here => format!("is {}", here.noun()),
+    };
+    let wanted = if resource.kind() == "download" { "file" } else { resource.kind() };
+    add_place(resource, Problem::new(format!("{} `{}`: the path {what}", resource.kind(), resource.name())))
+        .expected(format!("expected a {wanted}, or nothing at this path"))
+        .help("suil does not replace a path of another type: move it away on the node, or use another path")
+}
+
+/// # Errors
+/// Another user can change the symlink at the path, and its target belongs to a third user.
+pub fn reject_stray_link(resource: &dyn Resource, found: &PathState) -> Result<(), Problem> {
+    let Some(why) = &found.stray else { return Ok(()) };
+    Err(add_place(resource, Problem::new(format!("{} `{}`: {why}", resource.kind(), resource.name())))
+        .help("remove the symlink on the node, or use the path that it points to"))
+}
+
+/// The path that a write to `path` changes, with all symlinks followed.
+///
+/// # Errors
+/// A symlink is broken, leads into a missing folder, or is part of a loop.
+pub fn resolve_links<'a>(resource: &dyn Resource, path: &'a str, found: &'a PathState) -> Result<&'a str, Problem> {
+    match (&found.kind, &found.real) {
+        (_, Some(real)) => Ok(real),
+        (PathType::Link, None) => {
+            let target = found.target.as_deref().unwrap_or_default();
+            let what = format!("{} `{}`: the path is a broken symlink", resource.kind(), resource.name());
+            Err(add_place(resource, Problem::new(what)).note(format!("it points to `{target}`")))
+        }
+        _ => Ok(path),
+    }
+}
+
+/// Checks that the folder of a path exists, or that an earlier operation creates it. Returns a note if that is known
+/// only when the operation runs.
+///
+/// # Errors
+/// The folder is missing, or the path is not a folder.
+pub fn check_parent(
+    resource: &dyn Resource,
+    path: &str,
+    facts: &Facts,
+    effects: &PlannedEffects,
+) -> Result<Option<String>, Problem> {
+    let folder = parent_folder(path);
+    let found = PathState::read(facts, &request_path(folder, ContentDetail::Nothing))
+        .map_err(|words| unknown_state_problem(resource, &words))?;
+    reject_stray_link(resource, &found)?;
+    match found.follow_links().0 {
+        PathType::Directory => Ok(None),
+        _ if effects.has(&Effect::Path(folder.to_owned())) => Ok(None),
+        PathType::Missing if effects.any_package() => Ok(Some(format!("{folder} must come with a package"))),
+        PathType::Missing => {
+            let what = format!("{} `{}`: `{folder}` does not exist", resource.kind(), resource.name());
+            Err(add_place(resource, Problem::new(what)).help(format!("declare directory(\"{folder}\") before it")))
+        }
+        other => {
+            let what = format!("{} `{}`: `{folder}` is {}", resource.kind(), resource.name(), other.noun());
+            Err(add_place(resource, Problem::new(what)).expected("expected a directory at this path"))
+        }
+    }
+}
+
+/// The change for a path that should be and is absent, if a package of this plan may create it. Otherwise there is no
+/// change.
+pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: &str) -> Vec<ResourceChange> {
+    if !effects.may_bring_file(path) {
+        return Vec::new();
+    }
+    vec![ResourceChange {
+        verb: OperationVerb::Remove,
+        title: format!("remove {path} if a package brings it"),
+        action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
+        judged_then: Some(AFTER_INSTALL.to_owned()),
+        guards_access: is_access_path(path),
+        ..ResourceChange::default()
+    }]
+}
+
+/// Why it is not known yet whether there is something to do.
+pub const AFTER_INSTALL: &str = "known only after the packages are installed";
+
+/// The change that removes a path with `command`, such as `rm -f`.
+pub fn build_removal(path: &str, found: &PathState, command: &str) -> ResourceChange {
+    // A symlink itself is removed, not its target.
+    let through = if found.kind == PathType::Link { String::new() } else { found.format_through(path) };
+    ResourceChange {
+        verb: OperationVerb::Remove,
+        title: format!("remove {path}{through}"),
+        diff: ResourceDiff::default().attribute("ensure", Some(found.kind.noun()), Some("absent".to_owned())),
+        action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
+        guards_access: found.is_access_path(path),
+        ..ResourceChange::default()
+    }
+}

@@ -1,0 +1,347 @@
+//! `setting`: one setting in a configuration file that others edit as well.
+
+use super::file_edit::{ContentRewrite, FileEdit, join_lines, split_lines, trim_line_end};
+use crate::common_methods;
+use crate::resource::*;
+use std::borrow::Cow;
+use suil_base::core::shell;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "setting",
+    attributes: &["key", "value", "section", "separator", "comment", "ensure", "validate", "create"],
+    build,
+    join: None,
+    footprint: Footprint::of_part,
+    rollback: FileRollback::File,
+    // Others write the rest of the file.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
+
+/// The last line that sets the key is changed. Without such a line, a commented default is replaced, or else the setting
+/// is added at the end of its section. `with_setting` in `files/edit.sh` has the same rules.
+#[derive(Debug)]
+struct SettingResource {
+    common: CommonAttributes,
+    edit: FileEdit,
+    key: String,
+    value: String,
+    section: Option<String>,
+    separator: String,
+    comment: String,
+    form: SettingForm,
+    present: bool,
+}
+
+/// The form of the sections in the file.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum SettingForm {
+    /// `[name]`.
+    Sections,
+    /// `Match …` or `Host …`, as in the files of SSH. The separator is blank, and each key occurs once, since sshd uses
+    /// the first value and others the last.
+    Blocks,
+    /// `[name]` has no meaning for a setting, as in the files of PHP.
+    Flat,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let present = from.present()?;
+    let edit = FileEdit::read(from)?;
+    let text = |key: &str| from.line(key).map(|text| text.map(|text| text.trim().to_owned()));
+    let key = text("key")?.filter(|key| !key.is_empty());
+    let key = key.ok_or_else(|| from.problem("`key` is missing").expected("expected the name of the setting"))?;
+    let separator = from.line("separator")?.unwrap_or_else(|| " = ".to_owned());
+    let comment = text("comment")?.unwrap_or_else(|| "#".to_owned());
+    if separator.is_empty() || comment.is_empty() {
+        let which = if separator.is_empty() { "separator" } else { "comment" };
+        return Err(from.problem(&format!("`{which}` is empty")).expected("expected a text such as `=` or `#`"));
+    }
+    let form = match separator.trim() {
+        "" => SettingForm::Blocks,
+        _ if edit.path.starts_with("/etc/php") || edit.path.ends_with("/php.ini") => SettingForm::Flat,
+        _ => SettingForm::Sections,
+    };
+    let value = match from.value("value") {
+        Some(PlainValue::Int(number)) => Some(number.to_string()),
+        _ => text("value")?,
+    };
+    if value.is_none() && present {
+        return Err(from.problem("`value` is missing").expected("expected the value of the setting"));
+    }
+    let section = text("section")?.filter(|section| !section.is_empty());
+    let name = match &section {
+        Some(section) => format!("{}: [{section}] {key}", edit.path),
+        None => format!("{}: {key}", edit.path),
+    };
+    let setting = SettingResource {
+        common: from.common(name)?,
+        edit,
+        key,
+        value: value.unwrap_or_default(),
+        section,
+        separator,
+        comment,
+        form,
+        present,
+    };
+    let line = setting.build_line();
+    let is_read_back = setting.find_value(line.as_bytes()) == Some(setting.value.as_bytes());
+    if !is_read_back || setting.read_header(line.as_bytes()).is_some() || line.starts_with(&setting.comment) {
+        return Err(from
+            .problem("its line would not be read as this setting")
+            .expected("expected a `key` that begins neither a section nor a comment"));
+    }
+    if let Some(section) = &setting.section
+        && setting.read_header(setting.build_header(section).as_bytes()).is_none()
+    {
+        return Err(from
+            .problem(&format!("`section` is `{section}`"))
+            .expected("expected a block such as `Match User git`, since the separator is blank"));
+    }
+    Ok(Arc::new(setting))
+}
+
+impl Resource for SettingResource {
+    common_methods!("setting");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        self.edit.requests()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = PlainValue::map();
+        wanted.set("path", &self.edit.path);
+        wanted.set("ensure", if self.present { "present" } else { "absent" });
+        wanted.set("key", &self.key);
+        if let Some(section) = &self.section {
+            wanted.set("section", section);
+        }
+        if self.present {
+            wanted.set("value", &self.value);
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        self.edit.compare(self, facts, effects, force)
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        Some((&self.edit.path, PathClaim::Part))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        self.edit.simulate(self, facts);
+    }
+}
+
+impl SettingResource {
+    fn build_line(&self) -> String {
+        let line = format!("{}{}{}", self.key, self.separator, self.value);
+        if self.value.is_empty() { line.trim_end().to_owned() } else { line }
+    }
+
+    fn build_header(&self, section: &str) -> String {
+        if self.form == SettingForm::Blocks { section.to_owned() } else { format!("[{section}]") }
+    }
+
+    /// The name of the section that begins on this line.
+    fn read_header(&self, line: &[u8]) -> Option<Vec<u8>> {
+        let line = line.trim_ascii();
+        if self.form != SettingForm::Blocks {
+            let name = line.strip_prefix(b"[")?.strip_suffix(b"]")?.trim_ascii();
+            return (!name.is_empty()).then(|| name.to_vec());
+        }
+        let words: Vec<_> = line.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).collect();
+        let words = words.join(&b' ').to_ascii_lowercase();
+        (words.starts_with(b"match ") || words.starts_with(b"host ")).then_some(words)
+    }
+
+    /// The value, if the line sets the key.
+    fn find_value<'a>(&self, line: &'a [u8]) -> Option<&'a [u8]> {
+        let (key, rest) = line.trim_ascii().split_at_checked(self.key.len())?;
+        let own = self.key.as_bytes();
+        if self.form == SettingForm::Blocks {
+            let ends = rest.first().is_none_or(|byte| matches!(byte, b' ' | b'\t'));
+            return (ends && key.eq_ignore_ascii_case(own)).then(|| rest.trim_ascii());
+        }
+        let value = rest.trim_ascii_start().strip_prefix(self.separator.trim().as_bytes())?;
+        (key == own).then(|| value.trim_ascii())
+    }
+
+    /// True for a setting behind the start of a comment. Sentences have a blank there.
+    fn is_commented_default(&self, line: &[u8]) -> bool {
+        let line = line.trim_ascii();
+        let mut rest = line;
+        while let Some(inner) = rest.strip_prefix(self.comment.as_bytes()) {
+            rest = inner;
+        }
+        let is_sentence =
+            self.form == SettingForm::Blocks && rest.first().is_some_and(|byte| matches!(byte, b' ' | b'\t'));
+        rest.len() < line.len() && !is_sentence && self.find_value(rest).is_some()
+    }
+
+    /// True if the value is the wanted one, with or without a comment after it.
+    fn is_wanted(&self, value: &[u8]) -> bool {
+        let rest = value.strip_prefix(self.value.as_bytes());
+        rest.is_some_and(|rest| {
+            let is_apart = rest.first().is_some_and(|byte| matches!(byte, b' ' | b'\t'));
+            rest.is_empty() || is_apart && rest.trim_ascii().starts_with(self.comment.as_bytes())
+        })
+    }
+
+    /// The lines that belong to the section, headers included, and whether each is one.
+    fn find_scope(&self, lines: &[Cow<'_, [u8]>]) -> Vec<(usize, bool)> {
+        let wanted = self.section.as_ref().and_then(|section| self.read_header(self.build_header(section).as_bytes()));
+        let mut below: Option<Vec<u8>> = None;
+        let mut scope = Vec::new();
+        for (at, line) in lines.iter().enumerate() {
+            let header = self.read_header(trim_line_end(line));
+            let is_header = header.is_some();
+            below = header.or(below);
+            let is_inside = match &wanted {
+                Some(_) => below == wanted,
+                None => self.form == SettingForm::Flat || below.is_none(),
+            };
+            if is_inside {
+                scope.push((at, is_header));
+            }
+        }
+        scope
+    }
+}
+
+impl ContentRewrite for SettingResource {
+    fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
+        let (mut lines, end) = split_lines(before);
+        let scope = self.find_scope(&lines);
+        let line_at = |at: usize| lines.get(at).map(|line| trim_line_end(line)).unwrap_or_default();
+        let candidates = || scope.iter().filter(|(_, is_header)| !is_header).map(|(at, _)| *at);
+        let active: Vec<usize> = candidates().filter(|at| self.find_value(line_at(*at)).is_some()).collect();
+        let place = active.last().copied().filter(|_| self.present);
+        let spare = || candidates().rfind(|at| self.is_commented_default(line_at(*at)));
+        let place = place.or_else(|| if self.present { spare() } else { None });
+        let is_same = place.is_some_and(|at| self.find_value(line_at(at)).is_some_and(|value| self.is_wanted(value)));
+        let others: Vec<usize> = match (self.present, self.form) {
+            (true, SettingForm::Sections | SettingForm::Flat) => Vec::new(),
+            _ => active.into_iter().filter(|at| Some(*at) != place).collect(),
+        };
+        if (is_same || !self.present) && others.is_empty() {
+            return Ok(before.to_vec());
+        }
+        let wanted = |indent: &[u8]| Cow::Owned([indent, self.build_line().as_bytes(), end].concat());
+        let last = scope.iter().rev().find(|(at, _)| !line_at(*at).trim_ascii().is_empty()).map(|(at, _)| at + 1);
+        match (place, &self.section) {
+            _ if !self.present || is_same => {}
+            (Some(at), _) => {
+                if let Some(line) = lines.get_mut(at) {
+                    let indent = line.iter().take_while(|byte| matches!(byte, b' ' | b'\t')).count();
+                    *line = wanted(line.get(..indent).unwrap_or_default());
+                }
+            }
+            (None, Some(section)) if scope.is_empty() => {
+                if lines.last().is_some_and(|line| !line.trim_ascii().is_empty()) {
+                    lines.push(Cow::Borrowed(end));
+                }
+                lines.push(Cow::Owned([self.build_header(section).as_bytes(), end].concat()));
+                lines.push(wanted(b""));
+            }
+            (None, _) => lines.insert(last.unwrap_or(0), wanted(b"")),
+        }
+        let mut at = 0;
+        lines.retain(|_| {
+            at += 1;
+            !others.contains(&(at - 1))
+        });
+        Ok(join_lines(&lines, end))
+    }
+
+    fn title(&self) -> String {
+        let (path, key) = (&self.edit.path, &self.key);
+        if self.present { format!("set {key} in {path}") } else { format!("remove {key} from {path}") }
+    }
+
+    fn present(&self) -> bool {
+        self.present
+    }
+
+    fn deferred(&self) -> String {
+        let form = match self.form {
+            SettingForm::Sections => "sections",
+            SettingForm::Blocks => "blocks",
+            SettingForm::Flat => "flat",
+        };
+        let section = self.section.as_deref().unwrap_or_default();
+        let ensure = if self.present { "present" } else { "absent" };
+        let words = [self.key.as_str(), &self.value, section, &self.separator, &self.comment, ensure, form];
+        format!("with_setting {{path}} {}", shell::join(words))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::resource::files::path::{ContentDetail, request_path};
+
+    /// The content of a file after the setting is applied; `None` if nothing changes.
+    fn edit(path: &str, yaml: &str, before: &str) -> Option<String> {
+        let yaml = PlainValue::from_yaml(yaml).expect("yaml");
+        let setting = build_resource("setting", path, &yaml, None, None).expect("built");
+        let mut facts = Facts::default();
+        let fields = [("type", "file"), ("mode", "0644"), ("sha256", "00"), ("content", before)];
+        facts.insert(request_path(path, ContentDetail::Content), FactAnswer::Known(FactFields::from_pairs(fields)));
+        let changes = setting.compare(&facts, &PlannedEffects::default(), false).expect("planned");
+        let after = changes.first().map(|change| change.diff.text.as_ref().expect("a text").after.clone());
+        setting.simulate(&mut facts);
+        assert_eq!(setting.compare(&facts, &PlannedEffects::default(), false).expect("planned").len(), 0, "{after:?}");
+        after
+    }
+
+    #[test]
+    fn the_last_line_that_counts_is_changed_and_a_commented_default_is_replaced() {
+        for (yaml, before, after) in [
+            ("{key: a, value: 2}", "a = 1\nb = 1\n", Some("a = 2\nb = 1\n")),
+            ("{key: a, value: 2}", "a=1\na=2 # it is two\n", None),
+            ("{key: a, value: 2}", "a=2\na=1\n", Some("a=2\na = 2\n")),
+            ("{key: a, value: 2}", "# a = b or c\n#a = 1\t# one\nab = 3\n", Some("# a = b or c\na = 2\nab = 3\n")),
+            ("{key: a, value: 2}", "b = 1\n\n[s]\na = 1\n", Some("b = 1\na = 2\n\n[s]\na = 1\n")),
+            ("{key: a, value: 2, section: s}", "a = 1\n[s]\n  a = 1\n", Some("a = 1\n[s]\n  a = 2\n")),
+            ("{key: a, value: 2, section: s}", "[s]\nb = 1\n\n[t]\n", Some("[s]\nb = 1\na = 2\n\n[t]\n")),
+            ("{key: a, value: 2, section: s}", "a = 1", Some("a = 1\n\n[s]\na = 2\n")),
+            ("{key: a, value: 2, section: s}", "", Some("[s]\na = 2\n")),
+            ("{key: a, value: ''}", "", Some("a =\n")),
+            ("{key: a, ensure: absent}", "a = 1\n#a = 1\na = 2\n[s]\na = 3\n", Some("#a = 1\n[s]\na = 3\n")),
+            ("{key: a, ensure: absent, section: s}", "a = 1\n", None),
+        ] {
+            assert_eq!(edit("/f", yaml, before).as_deref(), after, "{yaml} {before:?}");
+        }
+    }
+
+    #[test]
+    fn a_setting_of_sshd_is_set_once_and_outside_of_conditional_blocks() {
+        for (yaml, before, after) in [
+            ("{key: Port, value: 22, separator: ' '}", "port 1\nPort 2\n", Some("Port 22\n")),
+            (
+                "{key: Port, value: 22, separator: ' '}",
+                "# Port 1 is odd\n#Port 22\nMatch User x\n  Port 1\n",
+                Some("# Port 1 is odd\nPort 22\nMatch User x\n  Port 1\n"),
+            ),
+            (
+                "{key: X11Forwarding, value: 'no', separator: ' ', section: Match User x}",
+                "Port 1\nmatch  user x\n  X11Forwarding yes\n",
+                Some("Port 1\nmatch  user x\n  X11Forwarding no\n"),
+            ),
+        ] {
+            assert_eq!(edit("/f", yaml, before).as_deref(), after, "{yaml} {before:?}");
+        }
+    }
+
+    /// PHP reads the settings of all sections alike.
+    #[test]
+    fn a_setting_of_php_is_found_in_any_section() {
+        let yaml = "{key: memory_limit, value: 256M, comment: ';'}";
+        let after = edit("/etc/php/8.2/fpm/php.ini", yaml, "[PHP]\n;memory_limit = 1M\n[Date]\n");
+        assert_eq!(after.as_deref(), Some("[PHP]\nmemory_limit = 256M\n[Date]\n"));
+    }
+}

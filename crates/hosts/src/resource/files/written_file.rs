@@ -1,0 +1,104 @@
+//! Files that a node writes together: an operation for each would cost it ten programs and a round trip.
+
+use crate::resource::{ActionCode, FileContent, FileUpload, OperationAction, OperationVerb};
+use suil_base::core::{digest, shell};
+
+/// Longer texts are sent as an upload.
+const LONGEST: usize = 32 * 1024;
+
+/// A file that an operation creates or replaces, and the operation does nothing else.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct WrittenFile<'a> {
+    pub folder: &'a str,
+    name: &'a str,
+    /// `OWNER GROUP MODE`, quoted for sh.
+    pub access: &'a str,
+    pub text: &'a str,
+    /// The file exists already.
+    is_changed: bool,
+}
+
+impl<'a> WrittenFile<'a> {
+    /// Returns the file that `action` writes; `None` if the action does more, or if the file is not a short text with a
+    /// plain name.
+    pub fn read(verb: OperationVerb, action: &'a OperationAction) -> Option<WrittenFile<'a>> {
+        let is_changed = match verb {
+            OperationVerb::Create => false,
+            OperationVerb::Change => true,
+            _ => return None,
+        };
+        let [FileUpload { content: FileContent::Bytes(bytes), beside: Some(path) }] = action.uploads.as_slice() else {
+            return None;
+        };
+        let ActionCode::WriteFile { access, .. } = &action.code else { return None };
+        let (folder, name) = path.rsplit_once('/')?;
+        let text = std::str::from_utf8(bytes).ok().filter(|text| text.len() <= LONGEST && !text.contains('\0'))?;
+        let is_plain = !access.contains('\n') && !name.starts_with('-') && shell::quote(name) == name;
+        let folder = if folder.is_empty() { "/" } else { folder };
+        is_plain.then_some(WrittenFile { folder, name, access, text, is_changed })
+    }
+}
+
+/// The script that writes these files, which have the same folder and access. `staging` is the name of a folder that does
+/// not exist yet. If the script fails, it has created no file, but may have replaced some.
+pub fn build_writing_script(files: &[WrittenFile<'_>], staging: &str) -> String {
+    let Some(first) = files.first() else { return String::new() };
+    let folder = first.folder.trim_end_matches('/');
+    let staged = shell::quote(&shell::quote(&format!("{folder}/{staging}")));
+    let mut script = format!("write_files_in {} {staging} {staged}\n", shell::quote(first.folder));
+    for file in files {
+        let function = if file.is_changed { "changed_file" } else { "new_file" };
+        script.push_str(&format!("{function} {} {}\n", file.name, shell::quote(file.text)));
+    }
+    let sums: Vec<String> =
+        files.iter().map(|file| format!("{}  {}", digest::sha256(file.text.as_bytes()), file.name)).collect();
+    let names: Vec<&str> = files.iter().map(|file| file.name).collect();
+    script.push_str(&format!("put_files '{}' {} {}\n", sums.join("\n"), first.access, names.join(" ")));
+    script
+}
+
+/// The action that writes a new file.
+#[cfg(test)]
+pub fn build_test_action(path: &str, text: &str) -> OperationAction {
+    let content = FileContent::Bytes(std::sync::Arc::from(text.as_bytes()));
+    let code = ActionCode::WriteFile { path: path.to_owned(), access: "root root 0644".to_owned() };
+    OperationAction::from(code).with_upload(content, Some(path))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn action(path: &str, text: &str, after: &str) -> OperationAction {
+        let mut action = build_test_action(path, text);
+        if !after.is_empty() {
+            action.surround("", after);
+        }
+        action
+    }
+
+    #[test]
+    fn only_an_operation_that_just_writes_a_short_text_can_be_joined() {
+        let plain = action("/srv/a b/x.conf", "it's\n", "");
+        let read = |action| WrittenFile::read(OperationVerb::Create, action);
+        let file = read(&plain).expect("a file");
+        let (folder, name, access) = ("/srv/a b", "x.conf", "root root 0644");
+        assert_eq!(file, WrittenFile { folder, name, access, text: "it's\n", is_changed: false });
+        assert_eq!(WrittenFile::read(OperationVerb::Change, &plain).map(|file| file.is_changed), Some(true));
+        assert_eq!(WrittenFile::read(OperationVerb::Remove, &plain), None);
+        let root = action("/x", "", "");
+        assert_eq!(read(&root).map(|file| file.folder), Some("/"));
+        let mut checked = plain.clone();
+        checked.surround("check\n", "");
+        let others = [
+            action("/srv/x", "a", "systemctl daemon-reload\n"),
+            action("/srv/-x", "a", ""),
+            action("/srv/x y", "a", ""),
+            action("/srv/x", "a\0", ""),
+            action("/srv/x", &"a".repeat(LONGEST + 1), ""),
+            checked,
+            OperationAction::script("true\n"),
+        ];
+        assert_eq!(others.iter().filter_map(read).collect::<Vec<_>>(), []);
+    }
+}

@@ -1,0 +1,9 @@
+//! Settings of the machine and its kernel, and its restart.
+
+pub(super) mod hostname;
+pub(super) mod kernel_module;
+pub(super) mod locale;
+pub(super) mod reboot;
+pub(super) mod sysctl;
+mod sysctl_value;
+pub(super) mod timezone;

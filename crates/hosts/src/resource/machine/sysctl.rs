@@ -1,0 +1,262 @@
+//! `sysctl`: a value in the running kernel, and its line in a file of /etc/sysctl.d.
+
+use super::sysctl_value::{
+    LaterLine, find_interface, find_later_line, find_saved_value, has_value, is_same_value, is_word_for_number,
+    normalize_value, read_key, swap_separators,
+};
+use crate::common_methods;
+use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::files::{file_access, path};
+use crate::resource::*;
+use suil_base::core::shell;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "sysctl",
+    attributes: &["value", "ensure", "file", "now"],
+    build,
+    join: None,
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        creation: Creation::Stated,
+        build: build_removal,
+        ..RemovalRule::by_ensure(RemovalTurn::Kernel, RemovalGuard::Never)
+    }),
+    mount_order: MountOrder::ByPath,
+};
+
+/// The default file for keys.
+pub const FILE: &str = "/etc/sysctl.d/90-suil.conf";
+
+/// Read after the files of others, for keys that one of those sets as well.
+const LAST_FILE: &str = "/etc/sysctl.d/zz-suil.conf";
+
+#[derive(Debug)]
+struct SysctlResource {
+    common: CommonAttributes,
+    /// `None`: the line is removed, and the running kernel keeps its value.
+    value: Option<String>,
+    file: String,
+    /// True if the running kernel gets the value, too.
+    now: bool,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let good = |c: char| c.is_ascii_alphanumeric() || "._-/:@".contains(c);
+    if !from.name.chars().all(good) || from.name.split(['.', '/']).any(str::is_empty) {
+        return Err(from
+            .problem("this is not a valid sysctl key")
+            .expected("expected a key such as `net.ipv4.ip_forward`"));
+    }
+    let value = from.text_or_number("value")?;
+    if value.as_ref().is_some_and(|value| value.trim().is_empty() || value.contains(['\n', '\r'])) {
+        return Err(from.problem("`value` is empty or contains a line break").expected("expected one line"));
+    }
+    let value = match (from.present()?, value) {
+        (true, Some(value)) => Some(normalize_value(&value)),
+        (true, None) => return Err(from.problem("`value` is missing").expected("expected `value = …`")),
+        (false, _) => None,
+    };
+    let file = from.text("file")?.unwrap_or_else(|| FILE.to_owned());
+    let file = from.absolute_path("`file`", &file)?;
+    Ok(Arc::new(SysctlResource {
+        common: from.common(from.name)?,
+        value,
+        file,
+        now: from.boolean("now")?.unwrap_or(true),
+    }))
+}
+
+/// Separates a key from its file in an entry of the node's list, if the file is not the usual one.
+const IN_FILE: &str = " in ";
+
+fn build_removal(id: &ResourceId) -> BuiltResource {
+    let (key, file) = id.name().split_once(IN_FILE).unwrap_or((id.name(), FILE));
+    build_absent(KIND.name, key, [("file", file)])
+}
+
+impl Resource for SysctlResource {
+    common_methods!("sysctl");
+
+    fn list_entry(&self) -> ResourceId {
+        match self.file == FILE {
+            true => self.id(),
+            false => ResourceId::new(KIND.name, &format!("{}{IN_FILE}{}", self.name(), self.file)),
+        }
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![self.request()]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted =
+            PlainValue::from_iter([("key", PlainValue::from(self.key())), ("file", PlainValue::from(&self.file))]);
+        match &self.value {
+            Some(value) => wanted.set("value", value),
+            None => wanted.set("ensure", "absent"),
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let (key, file) = (self.key(), shell::quote(&self.file));
+        let saved = find_saved_value(&fields.text("lines").unwrap_or_default(), &key);
+        let later = self.find_later_line(fields);
+        let last_file = last_file(facts);
+        let Some(value) = &self.value else {
+            let own_last = later.filter(|line| line.path == LAST_FILE);
+            let now = fields.text("value").map(|value| normalize_value(&value));
+            return Ok(self.remove(saved, own_last, now).into_iter().collect());
+        };
+        let creates = saved.is_none();
+        let mut diff = ResourceDiff::default();
+        let mut script = String::new();
+        let there = fields.text("state").as_deref() == Some("present");
+        let found = fields.text("value").map(|value| normalize_value(&value));
+        if let Some(found) = found.as_ref().filter(|found| is_word_for_number(found, value)) {
+            return Err(path::add_place(
+                self,
+                Problem::new(format!("sysctl `{}`: `{value}` is not a number", self.name())),
+            )
+            .expected(format!("expected a number: the current value is {found}"))
+            .help("write 1 for on and 0 for off"));
+        }
+        let mut judged_then = None;
+        let is_set = found.as_ref().is_some_and(|found| has_value(found, value));
+        let set_now = self.now && (!is_set || force);
+        // The kernel comes first, so that a value that it refuses is not saved for the next boot.
+        if set_now {
+            if !there && effects.changed.is_empty() {
+                return Err(self.missing_key_problem());
+            }
+            judged_then = (!there).then(|| format!("{} must come with what this plan loads", self.proc_path()));
+            script.push_str(&format!("sysctl_now {} {}\n", shell::quote(&self.proc_path()), shell::quote(value)));
+        }
+        if saved.as_ref().is_none_or(|saved| !is_same_value(saved, value)) || force {
+            diff = diff.attribute("saved", saved, Some(value.clone()));
+            script.push_str(&format!("sysctl_save {file} {} {}\n", shell::quote(&key), shell::quote(value)));
+        }
+        if set_now {
+            diff = diff.attribute("now", found, Some(value.clone()));
+        } else if is_set && !script.is_empty() {
+            judged_then = Some("the running kernel has this value already".to_owned());
+        }
+        if let Some(line) = later.filter(|line| !is_same_value(&line.value, value)) {
+            if find_later_line(&format!("{}:1:{key}={value}", line.path), &key, last_file).is_some() {
+                return Err(self.later_line_problem(&line));
+            }
+            let before = format!("{} by {}:{}", line.value, line.path, line.number);
+            diff = diff.attribute("after a boot", Some(before), Some(value.clone()));
+            script.push_str(&format!("sysctl_save {last_file} {} {}\n", shell::quote(&key), shell::quote(value)));
+        }
+        if script.is_empty() {
+            return Ok(Vec::new());
+        }
+        let guards = file_access::is_access_sysctl(&key);
+        let undo = fields.text("value").filter(|_| guards && self.now);
+        Ok(vec![ResourceChange {
+            creates,
+            guards_access: guards,
+            undo: undo.map(|old| {
+                format!("sysctl_now {} {}", shell::quote(&self.proc_path()), shell::quote(&normalize_value(&old)))
+            }),
+            title: format!("set {key} to {value}"),
+            diff,
+            action: OperationAction::script(script),
+            judged_then,
+            brings: vec![Effect::Path(self.file.clone())],
+            ..ResourceChange::default()
+        }])
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        simulate_answer(facts, &self.request(), &[("state", "present")], |fields| {
+            let key = self.key();
+            let lines = fields.text("lines").unwrap_or_default();
+            let others = lines.lines().filter(|line| find_saved_value(line, &key).is_none());
+            let mut lines: String = others.map(|line| format!("{line}\n")).collect();
+            if let Some(value) = &self.value {
+                lines.push_str(&format!("{key} = {value}\n"));
+                if self.now {
+                    fields.set("state", "present");
+                    fields.set("value", value.as_str());
+                }
+            }
+            fields.set("lines", lines);
+            let later = fields.text("later").unwrap_or_default();
+            let own = find_later_line(&later, &key, &self.file);
+            let mut later: String = match &self.value {
+                None => later.lines().filter(|line| !line.starts_with(LAST_FILE)).map(|l| format!("{l}\n")).collect(),
+                Some(_) => later,
+            };
+            if let Some((value, line)) = self.value.as_ref().zip(own).filter(|(v, line)| !is_same_value(&line.value, v))
+            {
+                let last = if line.path == "/etc/sysctl.conf" { &line.path } else { LAST_FILE };
+                later.push_str(&format!("\n{last}:999999:{key} = {value}\n"));
+            }
+            fields.set("later", later);
+        });
+    }
+}
+
+/// The file that is read last at boot. Without systemd, that is /etc/sysctl.conf.
+fn last_file(facts: &Facts) -> &'static str {
+    if facts.family == "alpine" { "/etc/sysctl.conf" } else { LAST_FILE }
+}
+
+impl SysctlResource {
+    fn key(&self) -> String {
+        read_key(&self.common.name)
+    }
+
+    fn proc_path(&self) -> String {
+        format!("/proc/sys/{}", swap_separators(&self.key()))
+    }
+
+    fn request(&self) -> FactRequest {
+        FactRequest::new("sysctl", [self.key().as_str(), &self.proc_path(), &self.file])
+    }
+
+    fn find_later_line(&self, fields: &FactFields) -> Option<LaterLine> {
+        find_later_line(&fields.text("later").unwrap_or_default(), &self.key(), &self.file)
+    }
+
+    /// Removes the lines of the key from suil's files; `None` if no file has one. The kernel's earlier value is not
+    /// known, so it keeps `now`.
+    fn remove(&self, saved: Option<String>, last: Option<LaterLine>, now: Option<String>) -> Option<ResourceChange> {
+        let own = saved.is_some().then_some(self.file.as_str());
+        let files: Vec<&str> = own.into_iter().chain(last.as_ref().map(|_| LAST_FILE)).collect();
+        let script =
+            files.iter().map(|file| format!("sysctl_save {} {}\n", shell::quote(file), shell::quote(&self.key())));
+        Some(ResourceChange {
+            verb: OperationVerb::Remove,
+            title: format!("remove {} from {}", self.key(), files.first()?),
+            diff: ResourceDiff::default().attribute("saved", saved.or(last.map(|line| line.value)), None),
+            action: OperationAction::script(script.collect::<String>()),
+            judged_then: now.map(|now| format!("the running kernel keeps {now} until the next boot")),
+            ..ResourceChange::default()
+        })
+    }
+
+    fn later_line_problem(&self, line: &LaterLine) -> Problem {
+        let what = format!("sysctl `{}`: the next boot resets it to {}", self.name(), line.value);
+        path::add_place(self, Problem::new(what))
+            .note(format!("{}:{} is read after suil's files", line.path, line.number))
+            .help(format!("remove that line, or use a later file, such as `file = \"{}\"`", line.path))
+    }
+
+    fn missing_key_problem(&self) -> Problem {
+        let what = format!("sysctl `{}`: the kernel of the node does not have this key", self.name());
+        path::add_place(self, Problem::new(what)).help(match find_interface(&self.key()) {
+            Some(interface) => format!(
+                "make sure that the node has the interface `{interface}`, or set `now = False` to save the value until the interface exists"
+            ),
+            None => {
+                "load the kernel module that provides it first, or set `now = False` to only save the value for the next boot"
+                    .to_owned()
+            }
+        })
+    }
+}

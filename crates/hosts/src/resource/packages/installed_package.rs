@@ -1,0 +1,178 @@
+//! The state of a package on a node.
+
+use crate::resource::{FactFields, PackageTool};
+
+/// The state of a package on a node.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub enum PackageState {
+    #[default]
+    Absent,
+    /// Removed, but its configuration files still exist (dpkg only).
+    Leftovers,
+    Installed,
+    /// The state in dpkg's words: `half-configured`, `half-installed`, …
+    Broken(String),
+}
+
+/// One package, with all its installed versions and architectures.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct InstalledPackage {
+    pub tool: PackageTool,
+    pub state: PackageState,
+    pub versions: Vec<String>,
+    pub held: bool,
+    /// The packages that provide a virtual name.
+    pub provided_by: Vec<String>,
+    /// True if it was installed as a dependency, so that the tool may remove it with the other package (apt and pacman).
+    pub is_dependency: bool,
+}
+
+impl InstalledPackage {
+    /// Reads an answer to `package NAME`.
+    ///
+    /// # Errors
+    /// The answer names an unknown package tool, or none.
+    pub fn read(fields: &FactFields, family: &str) -> Result<InstalledPackage, String> {
+        let database = fields.text("tool").unwrap_or_default();
+        let tool = PackageTool::for_database(&database, family);
+        let tool = tool.ok_or_else(|| format!("the node answered with the package tool `{database}`"))?;
+        let mut installed = (tool.rules().parse)(&fields.text("lines").unwrap_or_default());
+        installed.tool = tool;
+        installed.held |= fields.text("held").as_deref() == Some("yes") && !installed.versions.is_empty();
+        installed.provided_by =
+            fields.text("provided_by").unwrap_or_default().split_whitespace().map(str::to_owned).collect();
+        installed.is_dependency = fields.text("there").as_deref() == Some("dependency");
+        Ok(installed)
+    }
+
+    pub fn add_version(&mut self, version: &str) {
+        if !version.is_empty() && !self.versions.iter().any(|known| known == version) {
+            self.versions.push(version.to_owned());
+        }
+    }
+
+    /// The versions as a diff shows them.
+    pub fn describe(&self) -> Option<String> {
+        match &self.state {
+            PackageState::Absent => None,
+            PackageState::Leftovers => Some("configuration files only".to_owned()),
+            PackageState::Installed => Some(self.versions.join(", ")),
+            PackageState::Broken(words) => Some(format!("{words}, needs repair")),
+        }
+    }
+}
+
+/// True if `found` is the desired version. A star matches any text.
+pub fn version_fits(tool: PackageTool, wanted: &str, found: &str) -> bool {
+    let bare = found.split_once(':').map_or(found, |(_, rest)| rest);
+    let fits = |candidate: &str| fits_pattern(wanted, candidate);
+    fits(found)
+        || tool.rules().has_short_versions
+            && (fits(bare) || bare.rsplit_once('-').is_some_and(|(version, _)| fits(version)))
+}
+
+fn fits_pattern(pattern: &str, text: &str) -> bool {
+    let mut parts = pattern.split('*');
+    let Some(mut rest) = parts.next().and_then(|first| text.strip_prefix(first)) else { return false };
+    let mut parts = parts.peekable();
+    if parts.peek().is_none() {
+        return rest.is_empty();
+    }
+    while let Some(part) = parts.next() {
+        if parts.peek().is_none() {
+            return rest.ends_with(part);
+        }
+        let Some(at) = rest.find(part) else { return false };
+        rest = rest.get(at + part.len()..).unwrap_or_default();
+    }
+    true
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::tools::{apt::parse_dpkg, dnf::parse_rpm};
+    use super::*;
+    use std::path::PathBuf;
+    use suil_base::core::PlainValue;
+
+    fn case(name: &str) -> String {
+        let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/cases/open/O02-package-queries");
+        std::fs::read_to_string(folder.join(name)).expect("the case is there")
+    }
+
+    /// The lines for a name, as `facts_package` selects them.
+    fn lines_of(text: &str, name: &str) -> String {
+        let picked = text.lines().filter(|line| {
+            let first = line.split('\t').next().unwrap_or_default();
+            line.contains('\t') && (first == name || first.starts_with(&format!("{name}:")))
+        });
+        picked.map(|line| format!("{line}\n")).collect()
+    }
+
+    #[test]
+    fn recorded_answers_of_dpkg_count_as_the_case_says() {
+        let expect = PlainValue::from_json(&case("expect.json")).expect("json");
+        let text = case("input/dpkg-query.txt");
+        let names = expect.get_path(&["installed"]).and_then(PlainValue::as_map).expect("names");
+        assert!(names.len() > 10);
+        let mut held = Vec::new();
+        for (name, want) in names {
+            let found = parse_dpkg(&lines_of(&text, name));
+            let shown = match found.state {
+                PackageState::Installed => PlainValue::Bool(true),
+                PackageState::Broken(_) => PlainValue::from("broken"),
+                PackageState::Absent | PackageState::Leftovers => PlainValue::Bool(false),
+            };
+            assert_eq!(&shown, want, "{name}");
+            if found.held {
+                held.push(PlainValue::from(name));
+            }
+        }
+        assert_eq!(expect.get("held").and_then(PlainValue::as_list), Some(held.as_slice()));
+        assert_eq!(parse_dpkg(&lines_of(&text, "git")).versions, ["1:2.39.2-1.1"]);
+        assert_eq!(parse_dpkg(&lines_of(&text, "nginx")).state, PackageState::Leftovers);
+        assert_eq!(
+            parse_dpkg(&lines_of(&text, "postgresql-15")).describe().as_deref(),
+            Some("half-configured, needs repair")
+        );
+        assert_eq!(parse_dpkg(&lines_of(&text, "libc6")).versions, ["2.36-9"], "both architectures are of one version");
+    }
+
+    #[test]
+    fn recorded_answers_of_rpm_keep_every_version_and_no_words() {
+        let text = case("input/rpm-q.txt");
+        let kernel = parse_rpm(&lines_of(&text, "kernel-core"));
+        assert_eq!(kernel.versions, ["5.14.0-427.13.1.el9_4", "5.14.0-427.20.1.el9_4"]);
+        let perl = lines_of(&text, "perl-libs");
+        assert_eq!(perl.lines().count(), 2);
+        assert_eq!(parse_rpm(&perl).versions, ["4:5.32.1-481.el9"]);
+        assert_eq!(parse_rpm(&lines_of(&text, "gpg-pubkey")).state, PackageState::Absent);
+        let words: String = text.lines().filter(|line| !line.contains('\t')).map(|line| format!("{line}\n")).collect();
+        assert!(words.contains("nosuch") && words.contains("nginx"));
+        assert_eq!(parse_rpm(&words).state, PackageState::Absent);
+    }
+
+    #[test]
+    fn a_wanted_version_fits_by_star_and_for_rpm_without_release() {
+        for (tool, wanted, found, fits) in [
+            ("apt", "1.1", "1.1", true),
+            ("apt", "1.1", "1.1-1", false),
+            ("apt", "1.1*", "1.1-1", true),
+            ("apt", "1:2.*-1", "1:2.39-1", true),
+            ("apt", "1.*.3*5", "1.2.3.4.5", true),
+            ("apt", "1.*.3*5", "1.2.3.4.6", false),
+            ("apt", "*", "1.1", true),
+            ("rpm", "1.1", "1.1-1.el9", true),
+            ("rpm", "1.1-1.el9", "4:1.1-1.el9", true),
+            ("rpm", "1", "1.1-1.el9", false),
+            ("apk", "1.1-r0", "1.1-r0", true),
+            ("pacman", "1.1", "2:1.1-3", true),
+        ] {
+            assert_eq!(
+                version_fits(PackageTool::for_database(tool, "").expect("a tool"), wanted, found),
+                fits,
+                "{tool} {wanted} {found}"
+            );
+        }
+    }
+}

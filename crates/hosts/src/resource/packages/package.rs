@@ -1,0 +1,382 @@
+//! `package`: installed, removed, purged, the latest or a given version, with the node's own package tool.
+
+use super::installed_package::{InstalledPackage, PackageState, version_fits};
+use super::package_source::{PackageFile, PackageSource};
+use super::package_transaction::{PackageAction, PackageStep, PackageTransaction, join_changes};
+use crate::common_methods;
+use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::files::{file_access, path};
+use crate::resource::*;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "package",
+    attributes: &["ensure", "version", "source", "recommends", "allow"],
+    build,
+    join: Some(join_changes),
+    footprint: |_| Footprint::NODE,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(
+        RemovalTurn::Packages,
+        RemovalGuard::Login(|name, _| file_access::PACKAGES.contains(&name)),
+    )),
+    mount_order: MountOrder::Tool,
+};
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum PackageEnsure {
+    Present,
+    Latest,
+    Absent,
+    /// Removed, with its configuration files.
+    Purged,
+}
+
+/// The additional changes that a transaction may make.
+const ALLOW: &[&str] = &["removals", "downgrades", "held", "repair"];
+
+#[derive(Debug)]
+struct PackageResource {
+    common: CommonAttributes,
+    ensure: PackageEnsure,
+    version: Option<String>,
+    source: Option<PackageSource>,
+    /// With [`NO_RECOMMENDS`] if the packages that it recommends are not wanted.
+    allow: Vec<String>,
+}
+
+/// The word for the scripts that leaves out recommended packages.
+const NO_RECOMMENDS: &str = "no-recommends";
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    check_word(from, "the name", from.name)?;
+    let version = from.text("version")?;
+    if let Some(version) = &version {
+        check_word(from, "`version`", version)?;
+    }
+    let ensure = match from.choice("ensure", &["present", "absent", "latest", "purged"])? {
+        "absent" => PackageEnsure::Absent,
+        "purged" => PackageEnsure::Purged,
+        "latest" => PackageEnsure::Latest,
+        _ => PackageEnsure::Present,
+    };
+    if version.is_some() && ensure != PackageEnsure::Present {
+        return Err(from
+            .problem("it has a `version`, but `ensure` is not `present`")
+            .expected("expected one of the two"));
+    }
+    let mut allow = from.list("allow")?.unwrap_or_default();
+    if let Some(unknown) = allow.iter().find(|word| !ALLOW.contains(&word.as_str())) {
+        let problem = from
+            .problem(&format!("`allow` contains `{unknown}`"))
+            .expected(format!("expected some of {}", ALLOW.join(", ")));
+        return Err(attributes::add_suggestion(problem, unknown, ALLOW));
+    }
+    if from.boolean("recommends")? == Some(false) {
+        allow.push(NO_RECOMMENDS.to_owned());
+    }
+    let source = PackageSource::read(from)?;
+    Ok(Arc::new(PackageResource { common: from.common(from.name)?, ensure, version, source, allow }))
+}
+
+/// Names and versions are not quoted in scripts.
+fn check_word(from: &ResourceAttributes<'_>, what: &str, word: &str) -> Result<(), Problem> {
+    let star = what != "the name";
+    let good = |c: char| c.is_ascii_alphanumeric() || "+._:~^/-".contains(c) || (star && c == '*');
+    if !word.is_empty() && !word.starts_with('-') && word.chars().all(good) {
+        return Ok(());
+    }
+    Err(from
+        .problem(&format!("{what} `{}` is not valid for a package", word.escape_debug()))
+        .expected("expected letters, digits and `+._:~^/-`"))
+}
+
+impl Resource for PackageResource {
+    common_methods!("package");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let mut requests = vec![self.request()];
+        if self.ensure == PackageEnsure::Latest {
+            requests.push(self.candidate_request());
+        }
+        requests.extend(self.source.as_ref().and_then(PackageSource::request));
+        requests
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let ensure = match self.ensure {
+            PackageEnsure::Present => "present",
+            PackageEnsure::Latest => "latest",
+            PackageEnsure::Absent => "absent",
+            PackageEnsure::Purged => "purged",
+        };
+        let mut wanted =
+            PlainValue::from_iter([("name", PlainValue::from(self.name())), ("ensure", PlainValue::from(ensure))]);
+        if let Some(version) = &self.version {
+            wanted.set("version", version);
+        }
+        if let Some(source) = &self.source {
+            wanted.set("source", source.text());
+        }
+        if self.allows(NO_RECOMMENDS) {
+            wanted.set("recommends", false);
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let fields = facts.known_fields(&self.request()).map_err(|words| self.unknown_state_problem(&words))?;
+        let found =
+            InstalledPackage::read(fields, &facts.family).map_err(|words| self.unknown_state_problem(&words))?;
+        match self.ensure {
+            PackageEnsure::Present | PackageEnsure::Latest => {
+                let file = match &self.source {
+                    Some(source) => source.read_file(self, facts, effects)?,
+                    None => None,
+                };
+                self.install(facts, &found, file.as_ref(), force)
+            }
+            PackageEnsure::Absent | PackageEnsure::Purged => self.remove(&found, effects),
+        }
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let candidate = facts.known_fields(&self.candidate_request()).ok().and_then(|fields| fields.text("version"));
+        let file = self.source.as_ref().and_then(PackageSource::request);
+        let file = file.and_then(|request| facts.known_fields(&request).ok()?.text("version"));
+        let wanted = self.version.clone().or(file).or(candidate).filter(|version| !version.is_empty());
+        let family = facts.family.clone();
+        let database = PackageTool::for_family(&family).unwrap_or_default().rules().database;
+        simulate_answer(facts, &self.request(), &[("tool", database)], |fields| {
+            let absent = matches!(self.ensure, PackageEnsure::Absent | PackageEnsure::Purged);
+            let found = InstalledPackage::read(fields, &family).unwrap_or_default();
+            let there = found.versions.first().filter(|_| found.state == PackageState::Installed);
+            let version = wanted.as_ref().or(there).map_or("0", String::as_str).replace('*', "");
+            let line =
+                if absent { String::new() } else { (found.tool.rules().format_installed)(self.name(), &version) };
+            fields.set("lines", line);
+            fields.0.remove("there");
+        });
+    }
+}
+
+/// A change of one package, and the arguments of `package_change` on the node.
+struct PackageChange<'a> {
+    verb: OperationVerb,
+    /// The verb of the title, and its object.
+    title: (&'static str, String),
+    /// The new state in the diff.
+    after: Option<String>,
+    action: PackageAction,
+    allow: &'a [String],
+    /// The name, or `NAME=VERSION`.
+    spec: &'a str,
+}
+
+/// The version to install. `None`: any.
+struct VersionChoice {
+    version: Option<String>,
+    /// True if the installed version fits.
+    fits: bool,
+    /// True if `version` is newer than the installed one, for `latest`.
+    newer: bool,
+}
+
+impl PackageResource {
+    fn request(&self) -> FactRequest {
+        FactRequest::new("package", [self.common.name.as_str()])
+    }
+
+    fn candidate_request(&self) -> FactRequest {
+        FactRequest::new("candidate", [self.common.name.as_str()])
+    }
+
+    fn problem(&self, what: &str) -> Problem {
+        let problem = Problem::new(format!("package `{}`: {what}", self.name()));
+        match self.common.place {
+            Some(place) => problem.at(place),
+            None => problem,
+        }
+    }
+
+    fn unknown_state_problem(&self, words: &str) -> Problem {
+        self.problem("it is not known whether it is installed").note(format!("the node reported: {}", words.trim()))
+    }
+
+    fn install(
+        &self,
+        facts: &Facts,
+        found: &InstalledPackage,
+        file: Option<&PackageFile>,
+        force: bool,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        let tool = found.tool.rules();
+        let VersionChoice { version, fits, newer } = self.choose_version(facts, found, file)?;
+        if fits && !newer && !force {
+            let is_dependency = found.is_dependency && found.state == PackageState::Installed;
+            return Ok(is_dependency.then(|| self.keep(found)).into_iter().collect());
+        }
+        let changes = !fits || newer;
+        if found.held && changes && !self.allows("held") {
+            return Err(self.held_problem(found, &format!("cannot become {}", version.as_deref().unwrap_or("present"))));
+        }
+        let mut allow = self.allow.clone();
+        if matches!(found.state, PackageState::Broken(_)) && !self.allows("repair") {
+            allow.push("repair".to_owned());
+        }
+        let star = version.as_deref().and_then(|version| version.split_once('*'));
+        if !tool.has_inner_star && star.is_some_and(|(_, behind)| !behind.is_empty()) {
+            return Err(self
+                .problem(&format!("{} allows `*` only at the end of `version`", tool.name))
+                .help("write it like `1.26*`"));
+        }
+        let spec = match &version {
+            Some(_) if newer && !tool.upgrades_by_version => self.name().to_owned(),
+            Some(version) if newer || self.source.is_none() => format!("{}={version}", self.name()),
+            _ => self.build_source_spec(found, file)?,
+        };
+        let shown = match &self.source {
+            Some(source) if !newer => format!(" from {}", source.text()),
+            _ => version.as_ref().map(|version| format!(" {version}")).unwrap_or_default(),
+        };
+        let (verb, word) = match found.state {
+            PackageState::Absent | PackageState::Leftovers => (OperationVerb::Create, "install"),
+            PackageState::Installed => (OperationVerb::Change, "install"),
+            PackageState::Broken(_) => (OperationVerb::Change, "repair"),
+        };
+        let after = match file {
+            Some(PackageFile::Coming) => "the version in the file".to_owned(),
+            _ => version.unwrap_or_else(|| "installed".to_owned()),
+        };
+        let change = PackageChange {
+            verb,
+            title: (word, format!("{}{shown}", self.name())),
+            after: Some(after),
+            action: if newer && !tool.upgrades_by_version { PackageAction::Latest } else { PackageAction::Install },
+            allow: &allow,
+            spec: &spec,
+        };
+        let judged_then = (file == Some(&PackageFile::Coming)).then(|| "the version is known only then".to_owned());
+        Ok(vec![ResourceChange { judged_then, ..self.change(found, change) }])
+    }
+
+    /// Decides which version is wanted, and whether the installed one fits.
+    fn choose_version(
+        &self,
+        facts: &Facts,
+        found: &InstalledPackage,
+        file: Option<&PackageFile>,
+    ) -> Result<VersionChoice, Problem> {
+        let mut version = match file {
+            Some(PackageFile::Version(version)) => Some(version.clone()),
+            _ => self.version.clone(),
+        };
+        let fits = match (&found.state, &version) {
+            _ if file == Some(&PackageFile::Coming) => false,
+            (PackageState::Installed, Some(wanted)) => {
+                found.versions.iter().any(|there| version_fits(found.tool, wanted, there))
+            }
+            (PackageState::Installed, None) => true,
+            (PackageState::Absent | PackageState::Leftovers, None) => !found.provided_by.is_empty(),
+            _ => false,
+        };
+        let mut newer = false;
+        if self.ensure == PackageEnsure::Latest && found.state == PackageState::Installed {
+            let fields =
+                facts.known_fields(&self.candidate_request()).map_err(|words| self.unknown_state_problem(&words))?;
+            let offered = fields.text("version").filter(|offered| !offered.is_empty());
+            if let Some(offered) = offered.filter(|offered| !found.versions.contains(offered)) {
+                newer = true;
+                version = Some(offered);
+            }
+        }
+        Ok(VersionChoice { version, fits, newer })
+    }
+
+    /// The argument of `package_change` for the newest version of the source, or of any repository.
+    ///
+    /// # Errors
+    /// The package file does not exist, or the tool cannot choose a source.
+    fn build_source_spec(&self, found: &InstalledPackage, file: Option<&PackageFile>) -> Result<String, Problem> {
+        let Some(source) = &self.source else { return Ok(self.name().to_owned()) };
+        if !found.tool.rules().takes_source {
+            let what = format!("`source` is not supported with {}", found.tool.rules().name);
+            return Err(self.problem(&what).expected("expected apt, dnf or zypper on the node"));
+        }
+        if file == Some(&PackageFile::Missing) {
+            return Err(self
+                .problem(&format!("{} does not exist on the node", source.text()))
+                .help("declare a `download` of it before the package"));
+        }
+        Ok(format!("{}@{}", self.name(), source.text()))
+    }
+
+    /// Marks a package that was installed as a dependency as manually installed, so that it stays without the other
+    /// package.
+    fn keep(&self, found: &InstalledPackage) -> ResourceChange {
+        let change = PackageChange { allow: &[], ..self.named_change(OperationVerb::Change, PackageAction::Keep) };
+        let change = self.change(found, change);
+        let before = format!("{}, only as a dependency", found.versions.join(", "));
+        let diff =
+            ResourceDiff::default().attribute(self.name(), Some(before), Some("installed for itself".to_owned()));
+        ResourceChange { diff, brings: Vec::new(), guards_access: false, ..change }
+    }
+
+    fn remove(&self, found: &InstalledPackage, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
+        let purge = self.ensure == PackageEnsure::Purged && found.tool.rules().purges;
+        let is_absent = found.state == PackageState::Absent || (found.state == PackageState::Leftovers && !purge);
+        if is_absent && effects.any_new_package_but(self.name()) {
+            // Another package may depend on it, or recommend it.
+            let after = Some("absent".to_owned());
+            let change = PackageChange { after, ..self.named_change(OperationVerb::Remove, PackageAction::Avoid) };
+            let change = self.change(found, change);
+            let judged_then = Some(path::AFTER_INSTALL.to_owned());
+            return Ok(vec![ResourceChange { brings: Vec::new(), judged_then, ..change }]);
+        }
+        match found.state {
+            PackageState::Absent => return Ok(Vec::new()),
+            PackageState::Leftovers if !purge => return Ok(Vec::new()),
+            _ => {}
+        }
+        if found.held && !self.allows("held") {
+            return Err(self.held_problem(found, "cannot be removed"));
+        }
+        let action = if purge { PackageAction::Purge } else { PackageAction::Remove };
+        let change = self.change(found, self.named_change(OperationVerb::Remove, action));
+        Ok(vec![ResourceChange { brings: Vec::new(), ..change }])
+    }
+
+    /// A change whose action is the first word of its title, for any version of the package.
+    fn named_change(&self, verb: OperationVerb, action: PackageAction) -> PackageChange<'_> {
+        let title = (action.word(), self.name().to_owned());
+        PackageChange { verb, title, after: None, action, allow: &self.allow, spec: self.name() }
+    }
+
+    fn change(&self, found: &InstalledPackage, change: PackageChange<'_>) -> ResourceChange {
+        let PackageChange { verb, title, after, action, allow, spec } = change;
+        let step = PackageStep { action, allow: allow.to_vec(), spec: spec.to_owned(), title };
+        ResourceChange {
+            verb,
+            title: format!("{} {}", step.title.0, step.title.1),
+            diff: ResourceDiff::default().attribute(self.name(), found.describe(), after),
+            action: ActionCode::Packages(PackageTransaction { tool: found.tool, steps: vec![step] }).into(),
+            brings: match verb {
+                OperationVerb::Create => {
+                    vec![Effect::Package(self.name().to_owned()), Effect::NewPackage(self.name().to_owned())]
+                }
+                _ => vec![Effect::Package(self.name().to_owned())],
+            },
+            guards_access: file_access::PACKAGES.contains(&self.name()),
+            ..ResourceChange::default()
+        }
+    }
+
+    fn allows(&self, word: &str) -> bool {
+        self.allow.iter().any(|allowed| allowed == word)
+    }
+
+    fn held_problem(&self, found: &InstalledPackage, what: &str) -> Problem {
+        let release = found.tool.rules().release_hold;
+        self.problem(&format!("it is held at {} on the node and {what}", found.versions.join(", ")))
+            .help(format!("release it on the node ({release}), or set `allow = [\"held\"]`"))
+    }
+}

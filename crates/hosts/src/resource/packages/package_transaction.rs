@@ -1,0 +1,149 @@
+//! The changes of several packages as one transaction.
+
+use crate::resource::{ActionCode, OperationVerb, PackageTool, ResourceChange};
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct PackageTransaction {
+    pub tool: PackageTool,
+    pub steps: Vec<PackageStep>,
+}
+
+/// The change of one package. Its texts consist of checked characters, and are not quoted.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct PackageStep {
+    pub action: PackageAction,
+    pub allow: Vec<String>,
+    /// The name, `NAME=VERSION` or `NAME@SOURCE`.
+    pub spec: String,
+    /// The verb of its title, and the object.
+    pub title: (&'static str, String),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum PackageAction {
+    Install,
+    Latest,
+    /// Marks a dependency as installed for itself.
+    Keep,
+    Remove,
+    Purge,
+    /// Keeps away a package that another one may recommend.
+    Avoid,
+}
+
+impl PackageAction {
+    pub fn word(self) -> &'static str {
+        match self {
+            PackageAction::Install => "install",
+            PackageAction::Latest => "latest",
+            PackageAction::Keep => "keep",
+            PackageAction::Remove => "remove",
+            PackageAction::Purge => "purge",
+            PackageAction::Avoid => "avoid",
+        }
+    }
+
+    fn removes(self) -> bool {
+        matches!(self, PackageAction::Remove | PackageAction::Purge | PackageAction::Avoid)
+    }
+}
+
+impl PackageTransaction {
+    /// One call for each group of like steps, or one for all if some packages are removed and others installed: after a
+    /// failed download, the node must not lack both.
+    pub fn to_script(&self) -> String {
+        let removes = |step: &PackageStep| step.action.removes();
+        if !self.steps.iter().any(removes) || self.steps.iter().all(removes) {
+            return self.format_calls(|_| true);
+        }
+        format!("package_together {} {}\n", self.tool.rules().name, self.format_groups(|_| true).join(" -- "))
+    }
+
+    /// The script as saved plans of format version 1 have it.
+    pub fn to_format_1_script(&self) -> String {
+        let only_removes = self.steps.iter().all(|step| step.action.removes());
+        self.format_calls(|step| only_removes || step.action != PackageAction::Avoid)
+    }
+
+    fn format_calls(&self, keep: impl Fn(&&PackageStep) -> bool) -> String {
+        self.format_groups(keep)
+            .iter()
+            .map(|group| format!("package_change {} {group}\n", self.tool.rules().name))
+            .collect()
+    }
+
+    fn format_groups(&self, keep: impl Fn(&&PackageStep) -> bool) -> Vec<String> {
+        let head = |step: &PackageStep| {
+            format!(
+                "{} {}",
+                step.action.word(),
+                if step.allow.is_empty() { "-".to_owned() } else { step.allow.join(",") }
+            )
+        };
+        join_groups(self.steps.iter().filter(keep).map(|step| (head(step), step.spec.as_str())), " ")
+    }
+}
+
+/// Joins the changes of several packages.
+pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
+    fn list_steps(change: &ResourceChange) -> impl Iterator<Item = (PackageTool, &PackageStep)> {
+        let own = if let ActionCode::Packages(own) = &change.action.code { Some(own) } else { None };
+        own.into_iter().flat_map(|own| own.steps.iter().map(|step| (own.tool, step)))
+    }
+    // The transaction itself keeps such a package away. Nothing changes, so there is nothing to show.
+    let is_shown = |change: &&ResourceChange| list_steps(change).any(|(_, step)| step.action != PackageAction::Avoid);
+    let shown: Vec<&ResourceChange> = changes.iter().filter(is_shown).collect();
+    let shown = if shown.is_empty() { changes.iter().collect() } else { shown };
+    let titles = shown.iter().flat_map(|change| list_steps(change)).map(|(_, step)| &step.title);
+    let verb = shown.first().map(|first| first.verb).filter(|verb| shown.iter().all(|change| change.verb == *verb));
+    let all = || changes.iter().flat_map(list_steps);
+    let tool = all().next().map(|(tool, _)| tool).unwrap_or_default();
+    let mut joined = ResourceChange {
+        verb: verb.unwrap_or(OperationVerb::Change),
+        title: join_groups(titles.map(|(word, object)| ((*word).to_owned(), object.as_str())), ", ").join("; "),
+        action: ActionCode::Packages(PackageTransaction { tool, steps: all().map(|(_, step)| step.clone()).collect() })
+            .into(),
+        guards_access: shown.iter().any(|change| change.guards_access),
+        judged_then: shown.iter().find_map(|change| change.judged_then.clone()),
+        brings: shown.iter().flat_map(|change| change.brings.clone()).collect(),
+        ..ResourceChange::default()
+    };
+    joined.diff.attributes = shown.iter().flat_map(|change| change.diff.attributes.clone()).collect();
+    joined
+}
+
+/// Each head with its items, in the order in which the heads first occur.
+fn join_groups<'a>(items: impl Iterator<Item = (String, &'a str)>, separator: &str) -> Vec<String> {
+    let mut groups: indexmap::IndexMap<String, Vec<&str>> = indexmap::IndexMap::new();
+    items.for_each(|(head, item)| groups.entry(head).or_default().push(item));
+    groups.iter().map(|(head, items)| format!("{head} {}", items.join(separator))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_first_format_has_one_call_for_each_group() {
+        let step = |action, allow: &[&str], spec: &str| PackageStep {
+            action,
+            allow: allow.iter().map(|word| (*word).to_owned()).collect(),
+            spec: spec.to_owned(),
+            title: ("", String::new()),
+        };
+        let steps = vec![
+            step(PackageAction::Remove, &[], "docker.io"),
+            step(PackageAction::Install, &["held"], "docker-ce=5"),
+            step(PackageAction::Install, &["held"], "containerd.io"),
+        ];
+        let both = PackageTransaction { tool: PackageTool::Apt, steps };
+        assert_eq!(
+            both.to_script(),
+            "package_together apt remove - docker.io -- install held docker-ce=5 containerd.io\n"
+        );
+        assert_eq!(
+            both.to_format_1_script(),
+            "package_change apt remove - docker.io\npackage_change apt install held docker-ce=5 containerd.io\n"
+        );
+    }
+}

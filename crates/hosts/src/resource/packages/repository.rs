@@ -1,0 +1,253 @@
+//! `repository`: a package repository, as a file or a section in the format of the node's package tool, with its key. The
+//! package lists are updated as well.
+
+use super::repository_key::{RepositoryKey, build_downloaded_key};
+use super::repository_settings::{RepositoryLack, RepositorySettings};
+use crate::common_methods;
+use crate::resource::files::path;
+use crate::resource::services::unit::{build_root_file, stage_on_node};
+use crate::resource::*;
+use suil_base::core::{digest, shell};
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "repository",
+    attributes: &[
+        "ensure",
+        "uris",
+        "suites",
+        "components",
+        "types",
+        "architectures",
+        "key",
+        "fingerprint",
+        "key_name",
+        "trusted",
+        "description",
+        "metalink",
+        "mirrorlist",
+        "enabled",
+    ],
+    build,
+    join: None,
+    footprint: |name| Footprint { paths: list_repository_paths(name), ..Footprint::NODE },
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Repositories, RemovalGuard::Never)),
+    mount_order: MountOrder::Tool,
+};
+
+#[derive(Debug)]
+struct RepositoryResource {
+    common: CommonAttributes,
+    present: bool,
+    enabled: bool,
+    /// For each package tool.
+    sides: Vec<RepositoryFiles>,
+}
+
+/// The files of one tool, the key first.
+#[derive(Debug)]
+struct RepositoryFiles {
+    tool: PackageTool,
+    files: Vec<Arc<dyn Resource>>,
+    source: String,
+    lacking: Option<RepositoryLack>,
+}
+
+/// The files that a repository may have of its own, with any tool.
+fn list_repository_paths(name: &str) -> Vec<String> {
+    let tools = PackageTool::ALL.map(PackageTool::rules).into_iter();
+    let sources = tools.clone().filter(|tool| !tool.shares_source_file).map(|tool| (tool.source_path)(name));
+    tools.map(|tool| (tool.key_path)(name, None)).chain(sources).collect()
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let good = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    if from.name.starts_with(['.', '-']) || !from.name.chars().all(good) {
+        return Err(from
+            .problem("this is not a valid repository name")
+            .expected("expected letters, digits, `.`, `_` and `-`: it is used as a file name"));
+    }
+    let present = from.present()?;
+    let words = RepositorySettings::read(from)?;
+    if present && words.uris.is_empty() && words.metalink.is_none() && words.mirrorlist.is_none() {
+        return Err(from.problem("`uris` is missing").expected("expected `uris = \"https://…\"`"));
+    }
+    let name = from.name;
+    let content = |text: &str| present.then(|| FileContent::Bytes(text.as_bytes().into()));
+    let values = PlainValue::from_iter([("ensure", PlainValue::from(if present { "present" } else { "absent" }))]);
+    let key_file = |path: &str| match &words.key {
+        None if present => Ok(None),
+        Some(RepositoryKey::Address(source)) if present => build_downloaded_key(from, path, source).map(Some),
+        Some(RepositoryKey::Text(text)) => build_root_file(from, path, content(text), &values).map(Some),
+        _ => build_root_file(from, path, None, &values).map(Some),
+    };
+    let side = |tool: PackageTool| {
+        let rules = tool.rules();
+        let (key, source) = ((rules.key_path)(name, words.key_name.as_deref()), (rules.source_path)(name));
+        let text = (rules.format_source)(&words, name, &key);
+        let source_file = match rules.shares_source_file {
+            true => build_section(from, &source, &text, &values)?,
+            false => build_root_file(from, &source, content(&text), &values)?,
+        };
+        let files = key_file(&key)?.into_iter().chain([source_file]).collect();
+        Ok(RepositoryFiles { tool, files, source, lacking: (rules.find_lack)(&words) })
+    };
+    let sides = PackageTool::ALL.into_iter().map(side).collect::<Result<_, Problem>>()?;
+    Ok(Arc::new(RepositoryResource { common: from.common(name)?, enabled: words.enabled, present, sides }))
+}
+
+/// The block that is a repository, for a tool without a folder for them.
+fn build_section(
+    from: &ResourceAttributes<'_>,
+    path: &str,
+    text: &str,
+    values: &PlainValue,
+) -> Result<Arc<dyn Resource>, Problem> {
+    let mut inner = values.clone();
+    inner.set("marker", format!("repository {}", from.name));
+    inner.set("content", text);
+    build_resource::build_resource("block", path, &inner, None, from.place)
+}
+
+impl Resource for RepositoryResource {
+    common_methods!("repository");
+
+    fn is_wanted(&self) -> bool {
+        self.present
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        self.files().flat_map(|file| file.requests()).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        self.files().map(|file| (file.name().to_owned(), file.wanted())).collect()
+    }
+
+    fn texts(&self) -> Vec<(String, String)> {
+        self.files().flat_map(|file| file.texts()).collect()
+    }
+
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        self.files().flat_map(|file| file.hashed_contents()).collect()
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let Some(side) = self.find_side(facts) else {
+            return Err(self.problem(&format!("repositories are not supported on family `{}`", facts.family)));
+        };
+        if let Some(lacking) = side.lacking.filter(|_| self.present) {
+            return Err(self.problem(lacking.what).expected(lacking.expected));
+        }
+        let mut effects = effects.clone();
+        for file in &side.files {
+            // The script creates the folder of a key.
+            effects.brought.insert(Effect::Path(path::parent_folder(file.name()).to_owned()));
+        }
+        let (mut changes, mut verb) = (Vec::new(), None);
+        for file in &side.files {
+            // The name of a block is more than its path.
+            let path = file.claim().map_or(file.name(), |(path, _)| path);
+            for change in file.compare(facts, &effects, force)? {
+                let is_section = side.tool.rules().shares_source_file && path == side.source;
+                verb = Some(if is_section { self.find_section_verb(&**file, facts) } else { change.verb });
+                changes.push((path, change));
+            }
+        }
+        Ok(verb.map(|verb| self.merge_changes(changes, side, verb)).into_iter().collect())
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        for file in self.find_side(facts).iter().flat_map(|side| &side.files) {
+            file.simulate(facts);
+        }
+    }
+}
+
+impl RepositoryResource {
+    fn files(&self) -> impl Iterator<Item = &Arc<dyn Resource>> {
+        self.sides.iter().flat_map(|side| &side.files)
+    }
+
+    fn find_side(&self, facts: &Facts) -> Option<&RepositoryFiles> {
+        self.sides.iter().find(|side| side.tool.rules().family == facts.family)
+    }
+
+    /// A section is added or removed, while its file only changes.
+    fn find_section_verb(&self, section: &dyn Resource, facts: &Facts) -> OperationVerb {
+        let begin = format!("# BEGIN repository {}\n", self.name());
+        let mut contents =
+            section.requests().into_iter().filter_map(|request| facts.known_fields(&request).ok()?.text("content"));
+        match self.present {
+            false => OperationVerb::Remove,
+            true if contents.any(|content| content.contains(&begin)) => OperationVerb::Change,
+            true => OperationVerb::Create,
+        }
+    }
+
+    /// Key and source are one operation. It downloads the package lists, and restores everything if that fails:
+    /// otherwise the next run would find nothing to do.
+    fn merge_changes(
+        &self,
+        changes: Vec<(&str, ResourceChange)>,
+        side: &RepositoryFiles,
+        verb: OperationVerb,
+    ) -> ResourceChange {
+        let mut out = ResourceChange {
+            verb,
+            brings: vec![Effect::Repository(self.name().to_owned())],
+            ..ResourceChange::default()
+        };
+        let word = match verb {
+            OperationVerb::Create => "add",
+            OperationVerb::Remove => "remove",
+            _ => "change",
+        };
+        out.title = format!("{word} repository {}", self.name());
+        let paths: Vec<&str> = side.files.iter().filter_map(|file| file.claim()).map(|(path, _)| path).collect();
+        let mut script = format!("repository_keep {}\n", shell::join(paths));
+        for (path, change) in changes {
+            let first = out.action.uploads.len();
+            let told = change.diff.attributes.into_iter().filter(|attribute| attribute.before.is_some());
+            let told = told.map(|attribute| AttributeDiff { name: format!("{path} {}", attribute.name), ..attribute });
+            out.diff.attributes.extend(told);
+            match change.diff.text {
+                // The text of a key is not useful in a diff.
+                Some(text) if path != side.source => {
+                    let digest = |text: &str| {
+                        format!("sha256 {}", digest::sha256(text.as_bytes()).chars().take(12).collect::<String>())
+                    };
+                    let before = Some(&text.before).filter(|before| !before.is_empty());
+                    out.diff = out.diff.attribute(path, before.map(|text| digest(text)), Some(digest(&text.after)));
+                }
+                Some(text) => out.diff.text = Some(text),
+                None => {}
+            }
+            let action = stage_on_node(change.action);
+            let part = action.to_script();
+            out.action.uploads.extend(action.uploads);
+            // Each part runs as its own script, with its own upload as `$1`.
+            let own: String = (first..out.action.uploads.len()).map(|i| format!(" \"${{{}}}\"", i + 1)).collect();
+            script.push_str(&format!("part() (\n{part})\npart{own}\n"));
+        }
+        if self.present && self.enabled {
+            script.push_str(&format!(
+                "repository_lists {} {} {}\n",
+                side.tool.rules().name,
+                shell::quote(&side.source),
+                self.name()
+            ));
+        }
+        script.push_str("repository_done\n");
+        out.action.code = ActionCode::Script(script);
+        out
+    }
+
+    fn problem(&self, what: &str) -> Problem {
+        let problem = Problem::new(format!("repository `{}`: {what}", self.name()));
+        match self.common.place {
+            Some(place) => problem.at(place),
+            None => problem,
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! apk of Alpine.
+
+use crate::resource::packages::installed_package::{InstalledPackage, PackageState};
+use crate::resource::packages::package_tool::ToolRules;
+use crate::resource::packages::repository_settings::{RepositoryLack, RepositorySettings};
+
+pub const RULES: ToolRules = ToolRules {
+    name: "apk",
+    family: "alpine",
+    database: "apk",
+    parse: parse_apk,
+    format_installed: |name, version| format!("{name}\t{version}\tnoarch\n"),
+    has_short_versions: false,
+    has_inner_star: false,
+    upgrades_by_version: false,
+    takes_source: false,
+    purges: false,
+    release_hold: "`/etc/apk/world`",
+    settings: &["/etc/apk/"],
+    key_path: |name, file| format!("/etc/apk/keys/{}", file.map_or(format!("{name}.rsa.pub"), str::to_owned)),
+    source_path: |name| format!("/etc/apk/repositories.d/{name}.list"),
+    shares_source_file: false,
+    format_source,
+    find_lack,
+};
+
+/// Reads lines of `name version arch`, separated by tabs, and a fourth field if a part of the package is broken.
+fn parse_apk(lines: &str) -> InstalledPackage {
+    let mut out = InstalledPackage::default();
+    for line in lines.lines() {
+        let fields: Vec<&str> = line.split('\t').collect();
+        let [_, version, _, rest @ ..] = fields.as_slice() else { continue };
+        out.state = match rest.first() {
+            Some(broken) => PackageState::Broken((*broken).to_owned()),
+            None => PackageState::Installed,
+        };
+        out.add_version(version);
+    }
+    out
+}
+
+/// One address a line. apk has no other way to disable a repository than a comment.
+fn format_source(settings: &RepositorySettings, _name: &str, _key: &str) -> String {
+    let start = if settings.enabled { "" } else { "#" };
+    settings.uris.iter().map(|uri| format!("{start}{uri}\n")).collect()
+}
+
+fn find_lack(settings: &RepositorySettings) -> Option<RepositoryLack> {
+    if settings.uris.is_empty() {
+        let expected = "expected an address such as `https://dl-cdn.alpinelinux.org/alpine/v3.22/community`";
+        return Some(RepositoryLack { what: "`uris` is missing", expected });
+    }
+    if settings.trusted {
+        return Some(RepositoryLack {
+            what: "`trusted` is not possible on Alpine: apk accepts unsigned packages from every repository or from none",
+            expected: "expected a signed repository and its `key`",
+        });
+    }
+    let is_other = settings.key.as_ref().is_some_and(|key| !key.is_rsa());
+    is_other.then_some(RepositoryLack {
+        what: "`key` is a PGP key, which apk cannot use",
+        expected: "expected the text of an RSA key, which begins with `-----BEGIN PUBLIC KEY-----`",
+    })
+}

@@ -1,0 +1,69 @@
+//! dnf, with the database of rpm.
+
+use crate::resource::packages::installed_package::{InstalledPackage, PackageState};
+use crate::resource::packages::package_tool::ToolRules;
+use crate::resource::packages::repository_settings::RepositorySettings;
+
+pub const RULES: ToolRules = ToolRules {
+    name: "dnf",
+    family: "redhat",
+    database: "rpm",
+    parse: parse_rpm,
+    format_installed,
+    has_short_versions: true,
+    has_inner_star: true,
+    upgrades_by_version: true,
+    takes_source: true,
+    purges: false,
+    release_hold: "`dnf versionlock delete`",
+    settings: &["/etc/yum", "/etc/dnf/", "/etc/pki/"],
+    key_path: |name, _| format!("/etc/pki/rpm-gpg/RPM-GPG-KEY-{name}"),
+    source_path: |name| format!("/etc/yum.repos.d/{name}.repo"),
+    shares_source_file: false,
+    format_source,
+    find_lack: RepositorySettings::find_key_lack,
+};
+
+/// Reads lines of `name epoch version release arch`, separated by tabs, with a sign in front. Messages have no tabs and
+/// are ignored.
+pub fn parse_rpm(lines: &str) -> InstalledPackage {
+    let mut out = InstalledPackage::default();
+    for line in lines.lines() {
+        let fields: Vec<&str> = line.strip_prefix("=\t").unwrap_or(line).split('\t').collect();
+        let [name, epoch, version, release, _] = fields.as_slice() else { continue };
+        // The database contains imported keys as packages with this name.
+        if *name == "gpg-pubkey" {
+            continue;
+        }
+        out.state = PackageState::Installed;
+        match *epoch {
+            "0" => out.add_version(&format!("{version}-{release}")),
+            epoch => out.add_version(&format!("{epoch}:{version}-{release}")),
+        }
+    }
+    out
+}
+
+fn format_installed(name: &str, version: &str) -> String {
+    let (epoch, rest) = version.split_once(':').unwrap_or(("0", version));
+    let (version, release) = rest.split_once('-').unwrap_or((rest, "1"));
+    format!("=\t{name}\t{epoch}\t{version}\t{release}\tnoarch\n")
+}
+
+fn format_source(settings: &RepositorySettings, name: &str, key: &str) -> String {
+    let mut text = format!("[{name}]\nname={}\n", settings.description.as_deref().unwrap_or(name));
+    if !settings.uris.is_empty() {
+        text.push_str(&format!("baseurl={}\n", settings.uris.join("\n        ")));
+    }
+    for (word, value) in [("metalink", &settings.metalink), ("mirrorlist", &settings.mirrorlist)] {
+        if let Some(value) = value {
+            text.push_str(&format!("{word}={value}\n"));
+        }
+    }
+    text.push_str(&format!("enabled={}\n", u8::from(settings.enabled)));
+    text.push_str(&format!("gpgcheck={}\n", u8::from(!settings.trusted)));
+    if settings.key.is_some() {
+        text.push_str(&format!("gpgkey=file://{key}\n"));
+    }
+    text
+}

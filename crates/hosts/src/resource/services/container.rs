@@ -1,0 +1,359 @@
+//! `container`: a container of Podman or Docker that runs as a service of systemd.
+//!
+//! It consists of a file with its secrets, a unit file or a quadlet, and the service. A label of the container has the
+//! digest of what was asked for, so a container that another person replaced is found.
+
+use super::container_spec::{ContainerSpec, UnitForm, read_spec};
+use super::unit;
+use crate::common_methods;
+use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::files::path;
+use crate::resource::*;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "container",
+    attributes: &[
+        "ensure",
+        "image",
+        "ports",
+        "volumes",
+        "environment",
+        "secrets",
+        "networks",
+        "command",
+        "user",
+        "memory",
+        "labels",
+        "restart",
+        "pull",
+        "engine",
+    ],
+    build,
+    join: None,
+    footprint: find_footprint,
+    rollback: FileRollback::File,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Containers, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
+};
+
+/// The request for the facts of a container. Its answer also says in which form systemd starts containers there.
+const CONTAINER_FACT: &str = "container";
+
+#[derive(Debug)]
+struct ContainerResource {
+    common: CommonAttributes,
+    /// `None`: the container is absent.
+    spec: Option<ContainerSpec>,
+    /// Empty if it is absent and the data does not say which program runs it. Then the node's unit file says it.
+    engine: String,
+    secrets: Arc<dyn Resource>,
+    unit: ContainerUnit,
+    quadlet: ContainerUnit,
+}
+
+/// The file that makes systemd start the container, and its service.
+#[derive(Debug)]
+struct ContainerUnit {
+    file: Arc<dyn Resource>,
+    /// `None`: the container is absent.
+    service: Option<Arc<dyn Resource>>,
+    /// Removes the file if the node uses the other form now.
+    removal: Arc<dyn Resource>,
+}
+
+/// Its paths are its secrets, its unit file and its quadlet.
+fn find_footprint(name: &str) -> Footprint {
+    let units = Vec::from([UnitForm::Service, UnitForm::Quadlet].map(|form| form.file_name(name)));
+    let paths = [secrets_path(name)].into_iter().chain(units.iter().map(|unit| unit::find_unit_path(unit))).collect();
+    Footprint { paths, units, reach: Reach::Node }
+}
+
+fn secrets_path(name: &str) -> String {
+    format!("/etc/containers/env/{name}.env")
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let mut chars = from.name.chars();
+    let starts_well = chars.next().is_some_and(|c| c.is_ascii_alphanumeric());
+    if !starts_well || !chars.all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c)) {
+        return Err(from
+            .problem("this is not a valid name of a container")
+            .expected("expected letters, digits and `_.-`, such as `web`"));
+    }
+    let engine = from.choice("engine", &["podman", "docker"])?;
+    let named_engine = if from.value("engine").is_some() { engine } else { "" };
+    let spec = if from.present()? { Some(read_spec(from, engine, &secrets_path(from.name))?) } else { None };
+    let make = |kind: &str, name: &str, values: PlainValue| {
+        build_resource::build_resource(kind, name, &values, None, from.place)
+    };
+    let absent = || PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
+    let secrets = match spec.as_ref().and_then(ContainerSpec::format_secrets) {
+        Some(text) => {
+            let mode = PlainValue::from("0600");
+            let values = [("content", text.into()), ("mode", mode), ("diff", PlainValue::Bool(false))];
+            make("file", &secrets_path(from.name), PlainValue::from_iter(values))?
+        }
+        None => make("file", &secrets_path(from.name), absent())?,
+    };
+    let make_unit = |form: UnitForm| -> Result<ContainerUnit, Problem> {
+        let file_name = form.file_name(from.name);
+        let removal = make("unit", &file_name, absent())?;
+        let Some(spec) = &spec else { return Ok(ContainerUnit { file: removal.clone(), service: None, removal }) };
+        let content = PlainValue::from(spec.format_unit(form));
+        let file = make("unit", &file_name, PlainValue::from_iter([("content", content)]))?;
+        let triggers = [secrets.id(), file.id()].map(|id| PlainValue::from(id.as_str())).to_vec();
+        let mut state =
+            PlainValue::from_iter([("running", PlainValue::Bool(true)), ("restart_on", PlainValue::List(triggers))]);
+        if form == UnitForm::Service {
+            // The generator of Podman enables the services of quadlets itself.
+            state.set("enabled", true);
+        }
+        let service = make("service", &format!("{}.service", from.name), state)?;
+        Ok(ContainerUnit { file, service: Some(service), removal })
+    };
+    Ok(Arc::new(ContainerResource {
+        unit: make_unit(UnitForm::Service)?,
+        quadlet: make_unit(UnitForm::Quadlet)?,
+        secrets,
+        engine: if spec.is_some() { engine } else { named_engine }.to_owned(),
+        spec,
+        common: from.common(from.name)?,
+    }))
+}
+
+/// The answer of a node.
+struct ContainerState {
+    engine: String,
+    has_engine: bool,
+    form: UnitForm,
+    /// The forms of which the node has a file that suil wrote for this container.
+    files: Vec<UnitForm>,
+    /// The state in the words of the program; `missing`, or `unreachable` if its daemon does not run.
+    state: String,
+    digest: String,
+    has_image: bool,
+}
+
+impl ContainerState {
+    fn read(facts: &Facts, request: &FactRequest) -> Result<ContainerState, String> {
+        let fields = facts.known_fields(request)?;
+        let text = |name: &str| fields.text(name).unwrap_or_default();
+        let parse = |word: &str| match word {
+            "quadlet" => UnitForm::Quadlet,
+            _ => UnitForm::Service,
+        };
+        // Only Podman reads quadlets.
+        let form = if text("engine") == "docker" { UnitForm::Service } else { parse(&text("form")) };
+        let state = Some(text("state")).filter(|state| !state.is_empty() && state != "absent");
+        Ok(ContainerState {
+            engine: text("engine"),
+            has_engine: text("tool") != "no",
+            form,
+            files: text("files").split_whitespace().map(parse).collect(),
+            state: state.unwrap_or_else(|| "missing".to_owned()),
+            digest: text("digest"),
+            has_image: text("image") == "yes",
+        })
+    }
+}
+
+impl Resource for ContainerResource {
+    common_methods!("container");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let parts = [&self.secrets, &self.unit.file, &self.quadlet.file].into_iter();
+        let services = [&self.unit, &self.quadlet].into_iter().filter_map(|unit| unit.service.as_ref());
+        let removals = [&self.unit.removal, &self.quadlet.removal];
+        let mut requests = vec![self.request()];
+        for request in parts.chain(services).chain(removals).flat_map(|part| part.requests()) {
+            if !requests.contains(&request) {
+                requests.push(request);
+            }
+        }
+        requests
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let Some(spec) = &self.spec else {
+            return PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
+        };
+        let mut wanted = spec.to_plain_value();
+        wanted.set("ensure", "present");
+        if !spec.secrets.is_empty() {
+            wanted.set("secrets_sha256", self.secrets.wanted().get("sha256").cloned().unwrap_or_default());
+        }
+        wanted
+    }
+
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        self.secrets.hashed_contents()
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let found =
+            ContainerState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let Some(spec) = &self.spec else { return self.remove(&found, facts, effects) };
+        if !found.has_engine && !effects.any_package() {
+            let what = format!("container `{}`: {} is not installed on the node", self.name(), self.engine);
+            let help = match self.engine.as_str() {
+                "docker" => "add the module `docker` to the node, or declare a package of Docker before the container",
+                _ => "declare package(\"podman\") before the container",
+            };
+            return Err(path::add_place(self, Problem::new(what)).help(help));
+        }
+        let (mut facts, mut effects) = (facts.clone(), effects.clone());
+        // The operation creates the folder.
+        effects.brought.insert(Effect::Path(path::parent_folder(self.secrets.name()).to_owned()));
+        let own = self.unit_of(found.form);
+        let other = self.unit_of(found.form.other());
+        let is_moved = found.files.contains(&found.form.other());
+        let mut all: Vec<ResourceChange> = Vec::new();
+        let old = is_moved.then_some(&other.removal);
+        for part in old.into_iter().chain([&self.secrets, &own.file]) {
+            let mut changes = part.compare(&facts, &effects, force)?;
+            if part.kind() == "file" && part.wanted().get("ensure").and_then(PlainValue::as_str) == Some("present") {
+                for change in &mut changes {
+                    change.action = unit::stage_on_node(std::mem::take(&mut change.action));
+                }
+            }
+            if !changes.is_empty() {
+                effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
+                part.simulate(&mut facts);
+            }
+            all.extend(changes);
+        }
+        if found.form == UnitForm::Quadlet && !found.has_engine {
+            // Which form the package reads was known from the release of the system only.
+            if let Some(change) = all.last_mut() {
+                change.action.surround("", "container_reads_quadlets\n");
+            }
+        }
+        let is_other = found.state != "running" || found.digest != spec.digest;
+        if let Some(service) = &own.service {
+            let mut changes = service.compare(&facts, &effects, force)?;
+            if !all.is_empty() || is_other {
+                changes.extend(service.fire(TriggerAction::Restart, &facts, &changes));
+            }
+            if is_other && let Some(change) = changes.last_mut() {
+                let diff = std::mem::take(&mut change.diff);
+                change.diff = diff.attribute("container", Some(found.describe(spec)), Some("as declared".to_owned()));
+            }
+            // The service depends on the files that its own operations write.
+            for guard in changes.iter_mut().filter_map(|change| change.service.as_mut()) {
+                guard.reacts_to.push(self.id());
+            }
+            all.extend(changes);
+        }
+        // The old container runs until the new image is on the node.
+        if !all.is_empty() && (!found.has_image || spec.pull == "always") {
+            all.insert(0, self.fetch(spec));
+        }
+        Ok(all)
+    }
+
+    fn triggers(&self) -> Vec<ResourceTrigger> {
+        self.unit.service.as_ref().map(|service| service.triggers()).unwrap_or_default()
+    }
+
+    fn pending_trigger(&self, facts: &Facts) -> Option<(TriggerAction, String)> {
+        self.find_service(facts)?.pending_trigger(facts)
+    }
+
+    fn fire(&self, what: TriggerAction, facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
+        self.find_service(facts)?.fire(what, facts, own_changes)
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let form = ContainerState::read(facts, &self.request()).map_or(UnitForm::Service, |found| found.form);
+        let (own, other) = (self.unit_of(form), self.unit_of(form.other()));
+        other.removal.simulate(facts);
+        self.secrets.simulate(facts);
+        own.file.simulate(facts);
+        if let Some(service) = &own.service {
+            service.simulate(facts);
+        }
+        simulate_answer(facts, &self.request(), &[], |fields| match &self.spec {
+            Some(spec) => {
+                fields.set("tool", "yes");
+                fields.set("engine", self.engine.as_str());
+                fields.set("files", form.word());
+                fields.set("state", "running");
+                fields.set("digest", spec.digest.as_str());
+                fields.set("image", "yes");
+            }
+            None => {
+                fields.set("files", "");
+                fields.set("state", "missing");
+            }
+        });
+    }
+}
+
+impl ContainerState {
+    /// Describes the difference from the declaration.
+    fn describe(&self, spec: &ContainerSpec) -> String {
+        match self.state.as_str() {
+            "running" if self.digest.is_empty() => "not started by suil".to_owned(),
+            "running" if self.digest != spec.digest => "started from an older declaration".to_owned(),
+            "unreachable" => format!("unknown, because {} does not run", self.engine),
+            state => state.to_owned(),
+        }
+    }
+}
+
+impl ContainerResource {
+    fn request(&self) -> FactRequest {
+        let (digest, image) = self.spec.as_ref().map_or(("", ""), |spec| (&spec.digest, &spec.image));
+        let engine = if self.engine.is_empty() { "-" } else { &self.engine };
+        FactRequest::new(CONTAINER_FACT, [self.name(), engine, digest, image])
+    }
+
+    fn unit_of(&self, form: UnitForm) -> &ContainerUnit {
+        match form {
+            UnitForm::Service => &self.unit,
+            UnitForm::Quadlet => &self.quadlet,
+        }
+    }
+
+    fn find_service(&self, facts: &Facts) -> Option<&Arc<dyn Resource>> {
+        let found = ContainerState::read(facts, &self.request()).ok()?;
+        self.unit_of(found.form).service.as_ref()
+    }
+
+    fn fetch(&self, spec: &ContainerSpec) -> ResourceChange {
+        let title = match spec.pull {
+            "never" => format!("look for the image {}", spec.image),
+            _ => format!("fetch the image {}", spec.image),
+        };
+        ResourceChange {
+            verb: OperationVerb::Run,
+            title,
+            action: OperationAction::call("container_fetch", [self.engine.as_str(), spec.pull, &spec.image]),
+            ..ResourceChange::default()
+        }
+    }
+
+    /// Images and volumes stay.
+    fn remove(
+        &self,
+        found: &ContainerState,
+        facts: &Facts,
+        effects: &PlannedEffects,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        let mut all = Vec::new();
+        for form in &found.files {
+            all.extend(self.unit_of(*form).removal.compare(facts, effects, false)?);
+        }
+        all.extend(self.secrets.compare(facts, effects, false)?);
+        if found.has_engine && !["missing", "unreachable"].contains(&found.state.as_str()) {
+            all.push(ResourceChange {
+                verb: OperationVerb::Remove,
+                title: format!("remove the container {}", self.name()),
+                diff: ResourceDiff::default().attribute("container", Some(found.state.clone()), None),
+                action: OperationAction::call("container_remove", [found.engine.as_str(), self.name()]),
+                ..ResourceChange::default()
+            });
+        }
+        Ok(all)
+    }
+}

@@ -1,0 +1,190 @@
+//! `cron`: one job, as a file of its own in `/etc/cron.d`, or under BusyBox as a line in the file of its user.
+
+use super::cron_schedule::check_schedule;
+use super::crontab_job::{CrontabJob, compare_crontab_job, request_crontab_job, simulate_crontab_job};
+use super::job_user::{check_job_user, list_crontab_users, request_account};
+use crate::resource::files::file::FileResource;
+use crate::resource::files::file_access::DesiredAccess;
+use crate::resource::files::path::{self, ContentDetail, PathState};
+use crate::resource::*;
+use crate::{file_content_methods, file_methods};
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "cron",
+    attributes: &["schedule", "command", "user", "environment", "content", "source", "template", "ensure"],
+    build,
+    join: None,
+    footprint: |name| Footprint::of_path(&format!("/etc/cron.d/{name}")),
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Jobs, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
+};
+
+/// The daemon on systems that call it `crond`.
+const CROND: &str = "/usr/sbin/crond";
+
+#[derive(Debug)]
+struct CronResource {
+    file: FileResource,
+    /// The users of the jobs, except root.
+    users: Vec<String>,
+    /// The same job for the cron of BusyBox, or why that cannot run it. `None` if it should be absent.
+    crontab_job: Option<Result<CrontabJob, String>>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    if !from.name.chars().all(plain) {
+        return Err(from
+            .problem("cron does not read a file of this name")
+            .expected("expected letters, digits, `-` and `_`"));
+    }
+    let present = from.present()?;
+    let content = match &from.content {
+        _ if !present => None,
+        // cron ignores a file without a line end after the last line.
+        Some(FileContent::Bytes(bytes)) if !bytes.ends_with(b"\n") => {
+            Some(FileContent::Bytes([bytes.as_ref(), b"\n"].concat().into()))
+        }
+        Some(content) => Some(content.clone()),
+        None => Some(FileContent::Bytes(build_crontab(from)?.into_bytes().into())),
+    };
+    let crontab_job = match &from.content {
+        _ if !present => None,
+        Some(_) => {
+            Some(Err("it has no files for several users: declare each job with `schedule` and `command`".to_owned()))
+        }
+        None => Some(build_crontab_job(from)?),
+    };
+    let users = match &content {
+        Some(FileContent::Bytes(bytes)) => list_crontab_users(&String::from_utf8_lossy(bytes)),
+        _ => Vec::new(),
+    };
+    let path = format!("/etc/cron.d/{}", from.name);
+    let file = FileResource {
+        sha256: content.as_ref().map(FileContent::sha256),
+        content,
+        present,
+        // cron ignores files that others can write.
+        ..FileResource::new("cron", from.common(from.name)?, path, DesiredAccess::root(0o644))
+    };
+    Ok(Arc::new(CronResource { file, users, crontab_job }))
+}
+
+impl Resource for CronResource {
+    file_methods!("cron");
+    file_content_methods!();
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let program = self.file.present.then(request_any_daemon);
+        let users = self.users.iter().map(|user| request_account(user));
+        let job = request_crontab_job(self.name());
+        self.file.requests().into_iter().chain([request_daemon(), job]).chain(program).chain(users).collect()
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        // This package replaces the daemon.
+        let cronie = Effect::Package("cronie".to_owned());
+        if has_busybox_daemon(facts) && !effects.has(&cronie) && !effects.coming.contains(&cronie) {
+            self.users.iter().try_for_each(|user| check_job_user(self, user, facts, effects))?;
+            let job = self.crontab_job.as_ref().map(|job| job.as_ref().map_err(|why| self.build_busybox_problem(why)));
+            return compare_crontab_job(self, job.transpose()?, facts);
+        }
+        let daemon = facts.known_fields(&request_any_daemon()).ok().and_then(|fields| fields.text("daemon"));
+        let comes = effects.any_package()
+            || effects.coming.iter().any(|coming| matches!(coming, Effect::Package(name) if name.contains("cron")));
+        if self.file.present && daemon.as_deref() == Some("missing") && !comes {
+            let what = format!("cron `{}`: the node has no cron daemon, so the job would never run", self.name());
+            let package = if facts.family == "debian" { "cron" } else { "cronie" };
+            return Err(path::add_place(self, Problem::new(what)).help(format!(
+                "install one, for example with `packages.install: [{package}]`, or declare a timer instead"
+            )));
+        }
+        self.users.iter().try_for_each(|user| check_job_user(self, user, facts, effects))?;
+        self.file.compare(facts, effects, force)
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        self.file.claim()
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        self.file.simulate(facts);
+        let job = self.crontab_job.as_ref().and_then(|job| job.as_ref().ok());
+        simulate_crontab_job(self.name(), job, facts);
+    }
+}
+
+impl CronResource {
+    fn build_busybox_problem(&self, why: &str) -> Problem {
+        let what = format!("cron `{}`: the node has the cron of BusyBox, and {why}", self.name());
+        path::add_place(self, Problem::new(what))
+            .help("install the package `cronie` before the job, and start its service")
+    }
+}
+
+/// The job for the cron of BusyBox. [`build_crontab`] has checked the attributes.
+fn build_crontab_job(from: &ResourceAttributes<'_>) -> Result<Result<CrontabJob, String>, Problem> {
+    let user = from.account("user")?.unwrap_or_else(|| "root".to_owned());
+    let (schedule, command) = (from.line("schedule")?.unwrap_or_default(), from.line("command")?.unwrap_or_default());
+    Ok(CrontabJob::new(&schedule, &user, &command, &from.lines("environment")?))
+}
+
+/// Asks whether a program on the node reads /etc/cron.d.
+fn request_any_daemon() -> FactRequest {
+    FactRequest::new("cron_daemon", ["-"])
+}
+
+fn request_daemon() -> FactRequest {
+    path::request_path(CROND, ContentDetail::Nothing)
+}
+
+fn has_busybox_daemon(facts: &Facts) -> bool {
+    let found = PathState::read(facts, &request_daemon()).ok();
+    found.and_then(|found| found.real).is_some_and(|real| real.ends_with("/busybox"))
+}
+
+fn build_crontab(from: &ResourceAttributes<'_>) -> Result<String, Problem> {
+    let missing = |key: &str| from.problem(&format!("`{key}` is missing"));
+    let schedule = from.line("schedule")?.ok_or_else(|| {
+        missing("schedule").expected("expected five fields such as `30 3 * * *`, or a word such as `@daily`")
+    })?;
+    check_schedule(&schedule)
+        .map_err(|expected| from.problem(&format!("`schedule` is `{schedule}`")).expected(expected))?;
+    let command =
+        from.line("command")?.ok_or_else(|| missing("command").expected("expected a shell command on one line"))?;
+    let user = from.account("user")?.unwrap_or_else(|| "root".to_owned());
+    // cron would take the first word as the user, and run the others.
+    if user.contains(char::is_whitespace) {
+        return Err(from.problem(&format!("`user` is `{user}`")).expected("expected a name without spaces"));
+    }
+    // With other characters, the line could be a job.
+    let is_name = |name: &str| !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c));
+    let mut text = String::new();
+    for setting in from.lines("environment")? {
+        if setting.split_once('=').is_none_or(|(name, _)| !is_name(name.trim())) {
+            return Err(from
+                .problem(&format!("`environment` contains `{}`", setting.escape_debug()))
+                .expected("expected NAME=value"));
+        }
+        // cron ignores a line that ends with an equals sign.
+        text.push_str(&setting);
+        text.push_str(if setting.ends_with('=') { "\"\"\n" } else { "\n" });
+    }
+    text.push_str(&format!("{} {user} {}\n", schedule.trim(), escape_percent(&command)));
+    Ok(text)
+}
+
+/// cron ends a command at a `%` that is not escaped, which would shorten `date +%F`.
+fn escape_percent(command: &str) -> String {
+    let mut out = String::with_capacity(command.len());
+    let mut escaped = false;
+    for c in command.chars() {
+        if c == '%' && !escaped {
+            out.push('\\');
+        }
+        escaped = c == '\\' && !escaped;
+        out.push(c);
+    }
+    out
+}

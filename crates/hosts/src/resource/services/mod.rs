@@ -1,0 +1,14 @@
+//! Services, units, scheduled jobs and containers.
+
+pub(super) mod container;
+mod container_spec;
+pub(super) mod cron;
+mod cron_schedule;
+mod crontab_job;
+pub(super) mod job_user;
+pub(super) mod service;
+pub(super) mod service_guard;
+pub(super) mod timer;
+mod timestamp;
+pub(super) mod unit;
+mod unit_text;

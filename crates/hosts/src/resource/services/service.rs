@@ -1,0 +1,580 @@
+//! `service`: the state of a systemd unit (running, enabled, masked), or of a service of OpenRC. It is restarted or
+//! reloaded if something that it depends on changes.
+
+use super::timestamp::FactTimestamp;
+use super::unit;
+use crate::common_methods;
+use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::files::{file_access, path};
+use crate::resource::*;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "service",
+    attributes: &["running", "enabled", "masked", "restart_on", "reload_on", "check"],
+    build,
+    join: None,
+    footprint: find_footprint,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule {
+        creation: Creation::Stated,
+        build: build_stopped,
+        ..RemovalRule::by_ensure(RemovalTurn::Services, RemovalGuard::Login(|name, _| is_access_unit(name)))
+    }),
+    mount_order: MountOrder::ByPath,
+};
+
+#[derive(Debug)]
+pub struct ServiceResource {
+    common: CommonAttributes,
+    /// The name with its suffix.
+    unit: String,
+    running: Option<bool>,
+    enabled: Option<bool>,
+    masked: Option<bool>,
+    triggers: Vec<ResourceTrigger>,
+    /// The command that checks the configuration before the service reads it. `None`: suil uses the service's own tool
+    /// if it knows one.
+    check: Option<String>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let of = |key: &str, action: TriggerAction| {
+        Ok::<_, Problem>(from.ids(key)?.into_iter().map(move |on| ResourceTrigger { on, action }))
+    };
+    let mut triggers: Vec<ResourceTrigger> = of("restart_on", TriggerAction::Restart)?.collect();
+    triggers.extend(of("reload_on", TriggerAction::Reload)?);
+    let mut common = from.common(from.name)?;
+    // A service comes after the resources that trigger it, so that it starts with the new files.
+    for trigger in &triggers {
+        if !common.needs.contains(&trigger.on) {
+            common.needs.push(trigger.on.clone());
+        }
+    }
+    let (running, masked) = (from.boolean("running")?, from.boolean("masked")?);
+    if masked == Some(true) && (running == Some(true) || from.boolean("enabled")? == Some(true)) {
+        return Err(from.problem("it is masked, but should run or be enabled").expected("expected one of the two"));
+    }
+    let unit = read_unit_name(from)?;
+    if is_template(&unit) {
+        let (name, _) = unit.split_once('@').unwrap_or((&unit, ""));
+        return Err(from.problem("this is a template, which has no state of its own").expected(format!(
+            "expected an instance, such as `{name}@{}`",
+            if name == "getty" { "tty1" } else { "1" }
+        )));
+    }
+    Ok(Arc::new(ServiceResource {
+        unit,
+        common,
+        running,
+        enabled: from.boolean("enabled")?,
+        masked,
+        triggers,
+        check: from.text("check")?,
+    }))
+}
+
+fn find_footprint(name: &str) -> Footprint {
+    Footprint { units: vec![add_suffix(name)], ..Footprint::without_paths(Reach::Unit(add_suffix(name))) }
+}
+
+fn build_stopped(id: &ResourceId) -> BuiltResource {
+    let off = PlainValue::from_iter([("running", PlainValue::Bool(false)), ("enabled", PlainValue::Bool(false))]);
+    build_resource(KIND.name, id.name(), &off, None, None)
+}
+
+/// True for a unit that suil may need to log in.
+pub fn is_access_unit(unit: &str) -> bool {
+    file_access::UNITS.contains(&unit.rsplit_once('.').map_or(unit, |(name, _)| name))
+}
+
+/// Adds `.service` to the name of a unit without a suffix.
+pub fn add_suffix(name: &str) -> String {
+    const SUFFIXES: &[&str] =
+        &["service", "socket", "timer", "path", "mount", "automount", "target", "swap", "slice", "scope"];
+    let has_suffix = name.rsplit_once('.').is_some_and(|(_, suffix)| SUFFIXES.contains(&suffix));
+    if has_suffix { name.to_owned() } else { format!("{name}.service") }
+}
+
+/// The name of a unit; `.service` is added if it has no suffix.
+pub fn read_unit_name(from: &ResourceAttributes<'_>) -> Result<String, Problem> {
+    let good = |c: char| c.is_ascii_alphanumeric() || ":-_.\\@".contains(c);
+    if from.name.starts_with('-') || !from.name.chars().all(good) {
+        return Err(from.problem("this is not a valid unit name").expected("expected letters, digits and `:-_.\\@`"));
+    }
+    Ok(add_suffix(from.name))
+}
+
+/// True for `worker@.service`: for systemd, a template is a file without a state.
+pub fn is_template(unit: &str) -> bool {
+    unit.contains("@.")
+}
+
+impl Resource for ServiceResource {
+    common_methods!("service");
+
+    fn is_wanted(&self) -> bool {
+        self.running == Some(true) || self.enabled == Some(true)
+    }
+
+    fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
+        let (name, is_started_again) = (self.name(), is_done && rest.action.has_service_step(&[ServiceStep::Stop]));
+        let help = format!(
+            "`suil run --node {node} -- systemctl show -p TriggeredBy {name}` shows the socket or timer that starts it again: stop that as well"
+        );
+        is_started_again.then_some(DriftAdvice { note: None, help })
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let files = self.triggers.iter().filter_map(|trigger| find_watched_file(&trigger.on));
+        let mut requests = vec![request_unit(&self.unit)];
+        requests.extend(files.map(|path| request_mtime(&path)));
+        if self.running == Some(true) {
+            requests.extend(self.unit_files().iter().map(|path| request_mtime(path)));
+        }
+        requests
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = PlainValue::from_iter([("unit", PlainValue::from(&self.unit))]);
+        for (name, value) in [("running", self.running), ("enabled", self.enabled), ("masked", self.masked)] {
+            if let Some(value) = value {
+                wanted.set(name, value);
+            }
+        }
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let found = UnitState::read(facts, &self.unit).map_err(|words| path::unknown_state_problem(self, &words))?;
+        if found.is_openrc && self.masked == Some(true) {
+            return Err(self
+                .problem("it cannot be masked: the node uses OpenRC, which has no such state")
+                .help("set `running = False` and `enabled = False` instead"));
+        }
+        if found.load == "not-found" {
+            return self.compare_missing(effects);
+        }
+        if !["loaded", "masked"].contains(&found.load.as_str()) && effects.has(&Effect::Unit(self.unit.clone())) {
+            return self.compare_missing(effects);
+        }
+        if !["loaded", "masked"].contains(&found.load.as_str()) {
+            return Err(self.problem(&format!("systemd cannot load its unit (`{}`)", found.load)));
+        }
+        if found.is_masked() && self.masked.is_none() && (self.running == Some(true) || self.enabled == Some(true)) {
+            return Err(self
+                .problem("it is masked on the node, so it cannot start")
+                .help("set `masked = False` if it should run"));
+        }
+        if self.enabled == Some(true) && found.lacks_install() && !self.is_brought(effects) {
+            return Err(self
+                .problem(&format!("{} has no [Install] section, so nothing starts it at boot", self.unit))
+                .help("add `[Install]` and `WantedBy=multi-user.target` to the unit, or remove `enabled`"));
+        }
+        let steps = self.steps(&found);
+        let mut changes = Vec::new();
+        if found.need_reload || self.unit_changes(effects) {
+            changes.push(self.change(
+                &[ServiceStep::ReloadUnits],
+                OperationVerb::Run,
+                "reload systemd's unit files for",
+                ResourceDiff::default(),
+            ));
+        }
+        if !steps.verbs.is_empty() {
+            let words = steps.title();
+            changes.push(ResourceChange {
+                creates: steps.turns_on,
+                guards_access: is_access_unit(&self.unit),
+                ..self.change(&steps.verbs, OperationVerb::Change, &words, steps.diff)
+            });
+        }
+        Ok(changes)
+    }
+
+    fn triggers(&self) -> Vec<ResourceTrigger> {
+        self.triggers.clone()
+    }
+
+    fn fire(&self, what: TriggerAction, facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
+        use ServiceStep::*;
+        // A start in this plan comes after the resources that trigger it, and `StartAnew` never keeps an old process.
+        if own_changes.iter().any(|change| change.action.has_service_step(&[Start, StartAnew, Restart, Stop, Mask])) {
+            return None;
+        }
+        let found = UnitState::read(facts, &self.unit).unwrap_or_default();
+        if self.running == Some(false) || (!found.is_up() && self.running != Some(true)) {
+            return None;
+        }
+        let try_only = self.running != Some(true);
+        let (verb, word) = match (what, try_only) {
+            (TriggerAction::Reload, false) => (Reload, "reload"),
+            (TriggerAction::Reload, true) => (TryReload, "reload"),
+            (_, false) => (Restart, "restart"),
+            (_, true) => (TryRestart, "restart"),
+        };
+        Some(ResourceChange {
+            guards_access: is_access_unit(&self.unit),
+            ..self.change(&[verb], OperationVerb::Run, word, ResourceDiff::default())
+        })
+    }
+
+    fn pending_trigger(&self, facts: &Facts) -> Option<(TriggerAction, String)> {
+        let found = UnitState::read(facts, &self.unit).ok().filter(UnitState::is_up)?;
+        if self.running == Some(false) {
+            return None;
+        }
+        let newer = |trigger: &ResourceTrigger, since: Option<FactTimestamp>| {
+            let path = find_watched_file(&trigger.on)?;
+            read_mtime(facts, &path)?.is_after(since?).then_some(path)
+        };
+        let mut owed: Vec<(TriggerAction, String)> = self
+            .triggers
+            .iter()
+            .filter_map(|trigger| match trigger.action {
+                TriggerAction::Reload => newer(trigger, found.changed_at).map(|path| {
+                    (TriggerAction::Reload, format!("{} was last loaded before {path} was written", self.name()))
+                }),
+                action => newer(trigger, found.started_at)
+                    .map(|path| (action, format!("{} has run since before {path} was written", self.name()))),
+            })
+            .collect();
+        owed.sort_by_key(|(action, _)| std::cmp::Reverse(*action));
+        owed.into_iter().next()
+    }
+
+    fn changed_unit_file(&self, facts: &Facts) -> Option<(String, String)> {
+        let found = UnitState::read(facts, &self.unit).ok().filter(|found| found.is_up() && !found.is_masked())?;
+        let since = found.started_at.filter(|_| self.running == Some(true))?;
+        let path =
+            self.unit_files().into_iter().find(|path| read_mtime(facts, path).is_some_and(|at| at.is_after(since)))?;
+        let why = format!("{} has run since before {path} was changed", self.name());
+        Some((path, why))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        simulate_answer(facts, &request_unit(&self.unit), &[("load", "loaded"), ("active", "inactive")], |fields| {
+            fields.set("need_reload", "no");
+            fields.set("load", if self.masked == Some(true) { "masked" } else { "loaded" });
+            match self.running {
+                Some(true) => {
+                    fields.set("active", "active");
+                    fields.set("sub", "running");
+                    fields.set("restarts", "");
+                    // A time after everything that this run writes.
+                    fields.set("started_at", "253402300799");
+                    fields.set("changed_at", "253402300799");
+                }
+                Some(false) => fields.set("active", "inactive"),
+                None => {}
+            }
+            let was_masked = fields.text("enabled").as_deref() == Some("masked");
+            match (self.masked, self.enabled) {
+                (Some(true), _) => fields.set("enabled", "masked"),
+                (_, Some(true)) => fields.set("enabled", "enabled"),
+                (_, Some(false)) => fields.set("enabled", "disabled"),
+                (Some(false), None) if was_masked => fields.set("enabled", "disabled"),
+                _ => {}
+            }
+        });
+    }
+}
+
+/// The steps that are needed, as verbs of `service_change`, as words of a title, and as a diff.
+#[derive(Default)]
+struct ServiceSteps {
+    verbs: Vec<ServiceStep>,
+    words: Vec<&'static str>,
+    diff: ResourceDiff,
+    /// True if it was plainly off, and is enabled or started.
+    turns_on: bool,
+}
+
+impl ServiceSteps {
+    /// `enable and start`
+    fn title(&self) -> String {
+        match self.words.split_last() {
+            Some((last, [])) => (*last).to_owned(),
+            Some((last, first)) => format!("{} and {last}", first.join(", ")),
+            None => String::new(),
+        }
+    }
+
+    fn add(&mut self, verb: ServiceStep, word: &'static str, attribute: &str, before: &str, after: &str) {
+        self.verbs.push(verb);
+        self.turns_on |= (before, after) == ("no", "yes") && verb != ServiceStep::Mask;
+        self.words.push(word);
+        let diff = std::mem::take(&mut self.diff);
+        self.diff = diff.attribute(attribute, Some(before.to_owned()), Some(after.to_owned()));
+    }
+}
+
+impl ServiceResource {
+    fn steps(&self, found: &UnitState) -> ServiceSteps {
+        let mut steps = ServiceSteps::default();
+        let yes_no = |yes: bool| if yes { "yes" } else { "no" };
+        if self.masked == Some(false) && found.is_masked() {
+            steps.add(ServiceStep::Unmask, "unmask", "masked", "yes", "no");
+        }
+        match self.enabled {
+            Some(true) if !found.is_enabled() => {
+                steps.add(ServiceStep::Enable, "enable", "enabled", found.enabled_word(), "yes")
+            }
+            Some(false) if found.can_be_disabled() => {
+                steps.add(ServiceStep::Disable, "disable", "enabled", found.enabled_word(), "no");
+            }
+            _ => {}
+        }
+        let running = if found.active == "failed" { "failed" } else { yes_no(found.is_up()) };
+        match self.running {
+            Some(true) if !found.is_up() && !found.has_done_its_work(self.enabled == Some(true)) => {
+                steps.add(self.start_verb(), "start", "running", running, "yes")
+            }
+            Some(true) if found.is_up() && found.restarts.is_some() => {
+                let count = found.restarts.as_deref().unwrap_or_default();
+                steps.add(
+                    ServiceStep::Restart,
+                    "restart",
+                    "running",
+                    &format!("ended again and again, {count} times"),
+                    "yes",
+                );
+            }
+            Some(false) if found.is_up() || found.active == "activating" => {
+                steps.add(ServiceStep::Stop, "stop", "running", running, "no");
+            }
+            _ => {}
+        }
+        if self.masked == Some(true) && !found.is_masked() {
+            steps.add(ServiceStep::Mask, "mask", "masked", "no", "yes");
+        }
+        steps
+    }
+
+    /// A package may have started it with the package's own files, before those of this plan existed.
+    fn start_verb(&self) -> ServiceStep {
+        if self.triggers.is_empty() { ServiceStep::Start } else { ServiceStep::StartAnew }
+    }
+
+    /// The unit does not exist. That is no problem if it should neither run nor be enabled, or if this plan may install
+    /// it.
+    fn compare_missing(&self, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
+        let wants = self.running == Some(true) || self.enabled == Some(true);
+        if !wants && self.masked != Some(true) {
+            // A service from a package of this plan may start by itself.
+            if !self.may_be_installed(effects) || (self.running.is_none() && self.enabled.is_none()) {
+                return Ok(Vec::new());
+            }
+        } else if !self.may_be_installed(effects) && self.masked != Some(true) {
+            return Err(self
+                .problem("the unit does not exist on the node")
+                .help("declare the package or the unit that provides it before the service"));
+        }
+        let steps = self.steps(&UnitState::after_install(self.running == Some(false), self.enabled == Some(false)));
+        let after = if self.is_brought(effects) { "its unit file is written" } else { "the package is installed" };
+        let judged = (self.masked != Some(true)).then(|| format!("known only after {after}"));
+        let words = steps.title();
+        Ok(vec![ResourceChange {
+            guards_access: is_access_unit(&self.unit),
+            judged_then: judged,
+            // A package starts its services by itself.
+            creates: steps.turns_on && effects.declared_paths.contains(&unit::find_unit_path(&self.unit)),
+            ..self.change(&steps.verbs, OperationVerb::Create, &words, steps.diff)
+        }])
+    }
+
+    fn may_be_installed(&self, effects: &PlannedEffects) -> bool {
+        effects.any_package() || self.is_brought(effects)
+    }
+
+    /// True if this plan writes the unit, the template of this instance, or the script of OpenRC.
+    fn is_brought(&self, effects: &PlannedEffects) -> bool {
+        let script = format!("/etc/init.d/{}", self.unit.trim_end_matches(".service"));
+        effects.has(&Effect::Unit(self.unit.clone()))
+            || effects.has(&Effect::Path(script))
+            || self.template().is_some_and(|template| effects.has(&Effect::Unit(template)))
+    }
+
+    /// True if this plan writes a file of the unit, which systemd must read again.
+    fn unit_changes(&self, effects: &PlannedEffects) -> bool {
+        let drop_ins = format!("/{}.d/", self.unit);
+        let own = format!("/{}", self.unit);
+        effects.brought.iter().any(|brought| match brought {
+            Effect::Path(path) => {
+                path.contains("/systemd/system/") && (path.contains(&drop_ins) || path.ends_with(&own))
+            }
+            _ => false,
+        })
+    }
+
+    fn change(&self, verbs: &[ServiceStep], verb: OperationVerb, words: &str, diff: ResourceDiff) -> ResourceChange {
+        ResourceChange {
+            verb,
+            title: format!("{words} {}", self.name()),
+            diff,
+            action: ActionCode::Service { unit: self.unit.clone(), steps: verbs.to_vec() }.into(),
+            service: verbs.iter().any(|verb| verb.loads_files()).then(|| ServiceGuard {
+                unit: self.unit.clone(),
+                checks: self.check.iter().cloned().collect(),
+                reacts_to: self.proven_resources(),
+                is_new: verb == OperationVerb::Create,
+                is_reload: verbs.iter().all(|verb| matches!(verb, ServiceStep::Reload | ServiceStep::TryReload)),
+            }),
+            ..ResourceChange::default()
+        }
+    }
+
+    /// The ids of the resources that a start proves: those that trigger the service, and always its own unit file.
+    fn proven_resources(&self) -> Vec<ResourceId> {
+        let mut ids: Vec<ResourceId> = self.triggers.iter().map(|trigger| trigger.on.clone()).collect();
+        for unit in std::iter::once(self.unit.clone()).chain(self.template()) {
+            let id = ResourceId::new(unit::KIND.name, &unit);
+            if !ids.contains(&id) {
+                ids.push(id);
+            }
+        }
+        ids
+    }
+
+    /// The template of the unit: `worker@.service` for `worker@1.service`.
+    fn template(&self) -> Option<String> {
+        let (name, rest) = self.unit.split_once('@')?;
+        Some(format!("{name}@.{}", rest.rsplit_once('.').map_or("service", |(_, suffix)| suffix)))
+    }
+
+    /// The paths of the unit file and the drop-ins that administrators write.
+    fn unit_files(&self) -> [String; 2] {
+        [format!("/etc/systemd/system/{}", self.unit), format!("/etc/systemd/system/{}.d", self.unit)]
+    }
+
+    fn problem(&self, what: &str) -> Problem {
+        let problem = Problem::new(format!("service `{}`: {what}", self.name()));
+        match self.common.place {
+            Some(place) => problem.at(place),
+            None => problem,
+        }
+    }
+}
+
+/// The request for the state of a unit.
+pub fn request_unit(unit: &str) -> FactRequest {
+    FactRequest::new("service", [unit])
+}
+
+fn request_mtime(path: &str) -> FactRequest {
+    FactRequest::new("mtime", [path])
+}
+
+fn read_mtime(facts: &Facts, path: &str) -> Option<FactTimestamp> {
+    FactTimestamp::parse(&facts.known_fields(&request_mtime(path)).ok()?.text("at")?)
+}
+
+/// The file whose age shows whether a trigger is still pending.
+fn find_watched_file(id: &ResourceId) -> Option<String> {
+    let paths = id.footprint().paths;
+    // Which files of a repository or a container the node has is not known here.
+    <[String; 1]>::try_from(paths).ok().map(|[path]| path)
+}
+
+/// The current state of a unit.
+#[derive(Clone, Debug, Default)]
+pub struct UnitState {
+    /// True if it ends when its work is done, and no process stays.
+    is_oneshot: bool,
+    pub load: String,
+    pub active: String,
+    sub: String,
+    enabled: String,
+    pub need_reload: bool,
+    /// The units that start this one; `None` if the node was not asked.
+    pulled_by: Option<String>,
+    started_at: Option<FactTimestamp>,
+    changed_at: Option<FactTimestamp>,
+    /// How often systemd has restarted it, if it still does.
+    restarts: Option<String>,
+    /// True if OpenRC manages the services of the node.
+    pub is_openrc: bool,
+}
+
+impl UnitState {
+    /// Reads the answer to [`request_unit`].
+    ///
+    /// # Errors
+    /// The state is unknown; the message is the node's.
+    pub fn read(facts: &Facts, unit: &str) -> Result<UnitState, String> {
+        let fields = facts.known_fields(&request_unit(unit))?;
+        let text = |name: &str| fields.text(name).unwrap_or_default();
+        Ok(UnitState {
+            is_oneshot: text("type") == "oneshot" && text("remains") != "yes",
+            load: text("load"),
+            active: text("active"),
+            sub: text("sub"),
+            enabled: text("enabled"),
+            need_reload: text("need_reload") == "yes",
+            pulled_by: fields.text("pulled_by"),
+            started_at: FactTimestamp::parse(&text("started_at")),
+            changed_at: FactTimestamp::parse(&text("changed_at")),
+            restarts: fields.text("restarts").filter(|count| !count.is_empty()),
+            is_openrc: text("manager") == "openrc",
+        })
+    }
+
+    /// A unit that a package will install. It may or may not be started and enabled by the package, so the worst case
+    /// is assumed.
+    fn after_install(runs: bool, enabled: bool) -> UnitState {
+        let word =
+            |yes: bool, yes_word: &str, no_word: &str| if yes { yes_word.to_owned() } else { no_word.to_owned() };
+        UnitState {
+            load: "loaded".to_owned(),
+            active: word(runs, "active", "inactive"),
+            enabled: word(enabled, "enabled", "disabled"),
+            ..UnitState::default()
+        }
+    }
+
+    fn is_masked(&self) -> bool {
+        self.load == "masked" || self.enabled.starts_with("masked")
+    }
+
+    /// A service that systemd restarts again and again is not up.
+    pub fn is_up(&self) -> bool {
+        match self.active.as_str() {
+            "active" | "reloading" | "refreshing" => true,
+            "activating" => self.sub != "auto-restart",
+            _ => false,
+        }
+    }
+
+    /// True for a service that ends when its work is done, and has done it. systemd remembers that only for units that
+    /// others need. For the rest it is unknown, and they must not run in every apply. `enables`: it will be needed by
+    /// others after this plan.
+    fn has_done_its_work(&self, enables: bool) -> bool {
+        let is_needed = self.enabled == "enabled" || (enables && !self.is_enabled());
+        self.is_oneshot && self.active == "inactive" && (self.changed_at.is_some() || !is_needed)
+    }
+
+    /// True if it starts at boot: because it is enabled, or because another unit starts it.
+    pub fn is_enabled(&self) -> bool {
+        match self.enabled.as_str() {
+            "enabled" => true,
+            "static" | "alias" | "generated" | "indirect" => self.pulled_by.as_deref() != Some(""),
+            _ => false,
+        }
+    }
+
+    /// True if `systemctl enable` has no effect and no other unit starts this one.
+    fn lacks_install(&self) -> bool {
+        self.enabled == "static" && !self.is_enabled()
+    }
+
+    fn can_be_disabled(&self) -> bool {
+        matches!(self.enabled.as_str(), "enabled" | "enabled-runtime" | "linked" | "linked-runtime" | "alias")
+    }
+
+    fn enabled_word(&self) -> &str {
+        match self.enabled.as_str() {
+            "enabled" => "yes",
+            "disabled" | "" => "no",
+            other => other,
+        }
+    }
+}

@@ -1,0 +1,229 @@
+//! `timer`: a command that systemd runs at given times. It consists of a timer unit and the service that the timer
+//! starts.
+
+use super::job_user::{check_job_user, request_account};
+use super::unit_text::{format_unit_value, quote_text};
+use super::{service, unit};
+use crate::common_methods;
+use crate::resource::*;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "timer",
+    attributes: &[
+        "ensure",
+        "command",
+        "on_calendar",
+        "on_boot",
+        "every",
+        "user",
+        "description",
+        "persistent",
+        "random_delay",
+        "enabled",
+    ],
+    build,
+    join: None,
+    footprint: find_footprint,
+    rollback: FileRollback::File,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Timers, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
+};
+
+#[derive(Debug)]
+struct TimerResource {
+    common: CommonAttributes,
+    /// In the order in which they are handled.
+    parts: Vec<Arc<dyn Resource>>,
+    /// The default is root.
+    user: Option<String>,
+}
+
+fn find_footprint(name: &str) -> Footprint {
+    let units = vec![format!("{name}.service"), format!("{name}.timer")];
+    let paths = units.iter().map(|unit| unit::find_unit_path(unit)).collect();
+    Footprint { paths, units, reach: Reach::Unit(service::add_suffix(name)) }
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let name = from.name.strip_suffix(".timer").unwrap_or(from.name);
+    let (service, timer) = (format!("{name}.service"), format!("{name}.timer"));
+    let make = |kind: &str, name: &str, values: PlainValue| {
+        build_resource::build_resource(kind, name, &values, None, from.place)
+    };
+    let present = from.present()?;
+    let user = from.account("user")?.filter(|user| present && !user.bytes().all(|b| b.is_ascii_digit()));
+    let parts = if present {
+        let unit = |content: String| PlainValue::from_iter([("content", PlainValue::from(content))]);
+        let enabled = from.boolean("enabled")?.unwrap_or(true);
+        let states =
+            PlainValue::from_iter([("running", PlainValue::from(enabled)), ("enabled", PlainValue::from(enabled))]);
+        vec![
+            make("unit", &service, unit(format_service_unit(from, name)?))?,
+            make("unit", &timer, unit(format_timer_unit(from, name)?))?,
+            make("service", &timer, states)?,
+        ]
+    } else {
+        let absent = || PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
+        vec![make("unit", &timer, absent())?, make("unit", &service, absent())?]
+    };
+    Ok(Arc::new(TimerResource { common: from.common(name)?, parts, user }))
+}
+
+fn format_service_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
+    let command = from.line("command")?.filter(|command| !command.trim().is_empty());
+    let Some(command) = command else {
+        return Err(from.problem("`command` is missing").expected("expected `command = \"…\"`"));
+    };
+    let description = format_description(from, name)?;
+    let user = from.account("user")?.map(|user| format_unit_value(from, "user", &user)).transpose()?;
+    let user = user.map(|user| format!("User={user}\n")).unwrap_or_default();
+    // systemd has no pipes, so a shell gets the command unchanged.
+    let quoted = quote_text(&command);
+    Ok(format!("[Unit]\nDescription={description}\n\n[Service]\nType=oneshot\n{user}ExecStart=/bin/sh -c {quoted}\n"))
+}
+
+fn format_description(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
+    format_unit_value(from, "description", from.text("description")?.as_deref().unwrap_or(name))
+}
+
+/// The units of systemd.time(7), longest names first.
+const TIME_UNITS: &[&str] = &[
+    "seconds", "second", "sec", "minutes", "minute", "min", "months", "month", "msec", "usec", "hours", "hour", "hr",
+    "days", "day", "weeks", "week", "years", "year", "us", "µs", "μs", "ms", "s", "m", "h", "d", "w", "M", "y",
+];
+
+/// True if systemd accepts a time span such as `1h 30min`. It ignores an invalid one, and the timer would run once or
+/// never.
+fn is_time_span(text: &str) -> bool {
+    let mut rest = text.trim();
+    if rest.is_empty() {
+        return false;
+    }
+    while !rest.is_empty() {
+        let after = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
+        if after.len() == rest.len() {
+            return false;
+        }
+        let after = after.trim_start();
+        let word = after.split(|c: char| c.is_ascii_digit() || c.is_whitespace()).next().unwrap_or_default();
+        if !word.is_empty() && !TIME_UNITS.contains(&word) {
+            return false;
+        }
+        rest = after.get(word.len()..).unwrap_or_default().trim_start();
+    }
+    true
+}
+
+fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
+    for key in ["every", "on_boot", "random_delay"] {
+        if let Some(span) = from.line(key)?.filter(|span| !is_time_span(span)) {
+            return Err(from
+                .problem(&format!("`{key}` is `{}`", span.escape_debug()))
+                .expected("expected a time span such as `90s`, `5min` or `1h 30min`"));
+        }
+    }
+    let mut times = String::new();
+    for when in from.list("on_calendar")?.unwrap_or_default() {
+        times.push_str(&format!("OnCalendar={}\n", format_unit_value(from, "on_calendar", &when)?));
+    }
+    if let Some(after) = from.line("on_boot")? {
+        times.push_str(&format!("OnBootSec={after}\n"));
+    }
+    if let Some(every) = from.line("every")? {
+        times.push_str(&format!("OnUnitActiveSec={every}\n"));
+        if from.value("on_boot").is_none() {
+            // Without a first run there would be no second one.
+            times.push_str("OnActiveSec=0\n");
+        }
+    }
+    if times.is_empty() {
+        return Err(from
+            .problem("it has no schedule")
+            .expected("expected one of `on_calendar = \"daily\"`, `every = \"1h\"` and `on_boot = \"5min\"`"));
+    }
+    if from.boolean("persistent")?.unwrap_or(false) {
+        times.push_str("Persistent=true\n");
+    }
+    if let Some(delay) = from.line("random_delay")? {
+        times.push_str(&format!("RandomizedDelaySec={delay}\n"));
+    }
+    let description = format_description(from, name)?;
+    Ok(format!("[Unit]\nDescription={description}\n\n[Timer]\n{times}\n[Install]\nWantedBy=timers.target\n"))
+}
+
+impl Resource for TimerResource {
+    common_methods!("timer");
+
+    fn is_wanted(&self) -> bool {
+        self.parts.iter().any(|part| part.is_wanted())
+    }
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let account = self.user.as_deref().filter(|user| *user != "root").map(request_account);
+        self.parts.iter().flat_map(|part| part.requests()).chain(account).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let parts = self.parts.iter().map(|part| (part.id().to_string(), part.wanted()));
+        parts.collect()
+    }
+
+    fn texts(&self) -> Vec<(String, String)> {
+        self.parts.iter().flat_map(|part| part.texts()).collect()
+    }
+
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        self.parts.iter().flat_map(|part| part.hashed_contents()).collect()
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let found = service::UnitState::read(facts, &format!("{}.timer", self.name()));
+        if found.is_ok_and(|found| found.is_openrc) && !self.texts().is_empty() {
+            return Err(unit::build_openrc_problem(self, "a `cron` job"));
+        }
+        if let Some(user) = &self.user {
+            check_job_user(self, user, facts, effects)?;
+        }
+        let (mut facts, mut effects) = (facts.clone(), effects.clone());
+        let mut all: Vec<ResourceChange> = Vec::new();
+        for part in &self.parts {
+            let changes = part.compare(&facts, &effects, force)?;
+            let timer = part.id() == ResourceId::new("service", &format!("{}.timer", self.name()));
+            if timer && changes.is_empty() && all.iter().any(|change| change.verb != OperationVerb::Run) {
+                // An active timer keeps its old times until it is restarted.
+                all.extend(part.fire(TriggerAction::Restart, &facts, &changes));
+            }
+            if !changes.is_empty() {
+                effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
+                part.simulate(&mut facts);
+            }
+            all.extend(changes);
+        }
+        // The timer depends on the units that its own operations write.
+        for service in all.iter_mut().filter_map(|change| change.service.as_mut()) {
+            service.reacts_to.push(self.id());
+        }
+        Ok(all)
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        for part in &self.parts {
+            part.simulate(facts);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_time_span;
+
+    #[test]
+    fn a_time_span_that_systemd_would_ignore_is_refused() {
+        for good in ["1h", "90", "1h 30min", "1h30min", "2 h", "0", "1.5h", "5M", "3 weeks 2 days", "55s500ms"] {
+            assert!(is_time_span(good), "{good}");
+        }
+        for bad in ["", "5x", "h", "1 hourly", "daily", "-5min", "1h,5m", "5 Min", "1h and"] {
+            assert!(!is_time_span(bad), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,232 @@
+//! `unit`: a systemd unit file in /etc/systemd/system, or a quadlet in /etc/containers/systemd, from which Podman
+//! generates a unit. systemd reloads its units after a change.
+
+use super::service;
+use crate::resource::files::path;
+use crate::resource::*;
+use crate::{common_methods, file_content_methods};
+use suil_base::core::shell;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "unit",
+    attributes: &["content", "source", "template", "ensure", "mode"],
+    build,
+    join: None,
+    footprint: |name| Footprint::of_path(&find_unit_path(name)),
+    rollback: FileRollback::File,
+    removal: Some(RemovalRule::by_ensure(
+        RemovalTurn::Units,
+        RemovalGuard::Login(|name, _| service::is_access_unit(name)),
+    )),
+    mount_order: MountOrder::ByPath,
+};
+
+const FOLDER: &str = "/etc/systemd/system";
+const QUADLET_FOLDER: &str = "/etc/containers/systemd";
+
+/// The suffixes of quadlets, each with what its service has after the name.
+const QUADLETS: &[(&str, &str)] = &[
+    ("container", ""),
+    ("kube", ""),
+    ("pod", "-pod"),
+    ("volume", "-volume"),
+    ("network", "-network"),
+    ("image", "-image"),
+    ("build", "-build"),
+];
+
+/// The path of a unit file, a drop-in or a quadlet.
+pub fn find_unit_path(name: &str) -> String {
+    let unit = name.split_once(".d/").map_or(name, |(unit, _)| unit);
+    let folder = if find_quadlet_service(unit).is_some() { QUADLET_FOLDER } else { FOLDER };
+    format!("{folder}/{name}")
+}
+
+/// The service that Podman generates from the quadlet of this name.
+fn find_quadlet_service(unit: &str) -> Option<String> {
+    let (name, suffix) = unit.rsplit_once('.')?;
+    let (_, end) = QUADLETS.iter().find(|(known, _)| *known == suffix)?;
+    Some(format!("{name}{end}.service"))
+}
+
+#[derive(Debug)]
+struct UnitResource {
+    common: CommonAttributes,
+    /// The unit of the file: its own name, for a drop-in the name before `.d/`, or the service of a quadlet.
+    unit: String,
+    is_quadlet: bool,
+    /// The folder that the operation creates, as no other resource owns it.
+    folder: Option<String>,
+    present: bool,
+    file: Arc<dyn Resource>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let (unit, drop_in) = match from.name.split_once(".d/") {
+        Some((unit, file)) => (unit, Some(file)),
+        None => (from.name, None),
+    };
+    let quadlet = find_quadlet_service(unit);
+    let system_name = quadlet.as_deref().unwrap_or(unit);
+    let named =
+        ResourceAttributes { kind: "unit", name: system_name, values: from.values, content: None, place: from.place };
+    if service::read_unit_name(&named)? != system_name {
+        return Err(from.problem("this unit has no suffix").expected("expected a name such as `app.service`"));
+    }
+    if drop_in.is_some_and(|file| !file.ends_with(".conf") || file.contains('/') || file.starts_with('.')) {
+        return Err(from
+            .problem("this is not a valid name of a drop-in")
+            .expected("expected a name such as `app.service.d/limits.conf`"));
+    }
+    let present = from.present()?;
+    if present && from.content.is_none() && from.value("content").is_none() {
+        return Err(from.problem("it has no content").expected("expected one of `content`, `source` and `template`"));
+    }
+    let path = find_unit_path(from.name);
+    let is_quadlet = quadlet.is_some();
+    Ok(Arc::new(UnitResource {
+        file: build_root_file(from, &path, from.content.clone(), from.values)?,
+        unit: system_name.to_owned(),
+        is_quadlet,
+        folder: (is_quadlet || drop_in.is_some()).then(|| path::parent_folder(&path).to_owned()),
+        present,
+        common: from.common(from.name)?,
+    }))
+}
+
+/// Builds the `file` that another kind of resource consists of, owned by root.
+///
+/// # Errors
+/// As for [`crate::resource::files::file`].
+pub fn build_root_file(
+    from: &ResourceAttributes<'_>,
+    path: &str,
+    content: Option<FileContent>,
+    values: &PlainValue,
+) -> Result<Arc<dyn Resource>, Problem> {
+    let mut inner = PlainValue::from_iter([("owner", PlainValue::from("root")), ("group", PlainValue::from("root"))]);
+    for key in ["content", "source", "template", "ensure", "mode"] {
+        if let Some(value) = values.get(key) {
+            inner.set(key, value.clone());
+        }
+    }
+    build_resource::build_resource("file", path, &inner, content, from.place)
+}
+
+/// Stages the upload of an action beside its target when the action runs, since the action may create the folder.
+pub fn stage_on_node(mut action: OperationAction) -> OperationAction {
+    if let [upload] = action.uploads.as_mut_slice()
+        && let Some(target) = upload.beside.take()
+    {
+        let staged = shell::quote(&format!("{target}.suil-new"));
+        let folder = shell::quote(path::parent_folder(&target));
+        action.surround(&format!("mkdir -p -- {folder}\ncp -- \"$1\" {staged}\nset -- {staged}\n"), "");
+    }
+    action
+}
+
+/// The error for a resource that only systemd has, on a node with OpenRC.
+pub fn build_openrc_problem(resource: &dyn Resource, instead: &str) -> Problem {
+    let what = format!("{} `{}`: the node uses OpenRC, which has no units", resource.kind(), resource.name());
+    path::add_place(resource, Problem::new(what)).help(format!("use {instead}, or leave it out on this system"))
+}
+
+impl Resource for UnitResource {
+    common_methods!("unit");
+    file_content_methods!();
+
+    fn requests(&self) -> Vec<FactRequest> {
+        let mut requests = self.file.requests();
+        requests.extend((!service::is_template(&self.unit)).then(|| service::request_unit(&self.unit)));
+        requests
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let found = if service::is_template(&self.unit) {
+            service::UnitState::default()
+        } else {
+            service::UnitState::read(facts, &self.unit).map_err(|words| path::unknown_state_problem(self, &words))?
+        };
+        if found.is_openrc || (facts.family == "alpine" && service::is_template(&self.unit)) {
+            return if self.present {
+                Err(build_openrc_problem(self, "a script in `/etc/init.d`"))
+            } else {
+                Ok(Vec::new())
+            };
+        }
+        let mut effects = effects.clone();
+        effects.brought.extend(self.folder.clone().map(Effect::Path));
+        let is_drop_in = self.name().contains(".d/");
+        let mut changes = self.file.compare(facts, &effects, force)?;
+        for change in &mut changes {
+            let mut action = std::mem::take(&mut change.action);
+            if self.folder.is_some() {
+                action = stage_on_node(action);
+            }
+            if is_drop_in {
+                // The unit itself stays.
+            } else if !self.present && service::is_template(&self.unit) {
+                let (unit, instances) = (shell::quote(&self.unit), shell::quote(&self.unit.replacen("@.", "@*.", 1)));
+                let stop = format!(
+                    "systemctl disable -- {unit} 2>/dev/null || :\nsystemctl stop -- {instances} 2>/dev/null || :\n"
+                );
+                action.surround(&stop, "");
+            } else if !self.present {
+                let unit = shell::quote(&self.unit);
+                if found.is_up() {
+                    change.title = format!("stop {} and {}", self.unit, change.title);
+                    let diff = std::mem::take(&mut change.diff);
+                    change.diff = diff.attribute("running", Some("yes".to_owned()), Some("no".to_owned()));
+                }
+                // systemd refuses to disable a generated unit, and does not stop it then.
+                let verb = if self.is_quadlet { "stop" } else { "disable --now" };
+                action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
+            }
+            action.surround("", "systemctl daemon-reload\n");
+            change.action = action;
+            // Without the path: it would make a later operation reload systemd, which this one already does.
+            change.brings.clear();
+            if self.present {
+                change.brings.push(Effect::Unit(self.unit.clone()));
+                change.brings.extend(self.folder.clone().map(Effect::Path));
+            }
+        }
+        if changes.is_empty() && found.need_reload {
+            changes.push(ResourceChange {
+                verb: OperationVerb::Run,
+                title: format!("reload systemd's unit files for {}", self.unit),
+                action: OperationAction::script("systemctl daemon-reload\n"),
+                ..ResourceChange::default()
+            });
+        }
+        Ok(changes)
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        self.file.claim()
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        self.file.simulate(facts);
+        if service::is_template(&self.unit) {
+            return;
+        }
+        let fresh = [("active", "inactive"), ("enabled", "disabled")];
+        fact_simulation::simulate_answer(facts, &service::request_unit(&self.unit), &fresh, |fields| {
+            fields.set("need_reload", "no");
+            if !self.name().contains(".d/") {
+                let missing = fields.text("load").is_none_or(|load| load == "not-found");
+                match self.present {
+                    true if missing => {
+                        fields.set("load", "loaded");
+                        if self.is_quadlet {
+                            fields.set("enabled", "generated");
+                        }
+                    }
+                    true => {}
+                    false => *fields = FactFields::from_pairs([("load", "not-found"), ("active", "inactive")]),
+                }
+            }
+        });
+    }
+}

@@ -1,0 +1,38 @@
+//! Values in unit files of systemd. A value never ends its line, and systemd replaces nothing in it.
+
+use crate::resource::ResourceAttributes;
+use suil_base::core::Problem;
+
+/// Returns a text of the attribute `key` as the value of a setting that takes no quotes.
+///
+/// # Errors
+/// It would add a line to the unit, or join the next line to its own.
+pub fn format_unit_value(from: &ResourceAttributes<'_>, key: &str, text: &str) -> Result<String, Problem> {
+    let line = from.check_line(key, text)?;
+    if line.trim_end().ends_with('\\') {
+        let problem = from.problem(&format!("`{key}` ends with a backslash"));
+        return Err(problem.expected("expected none: systemd would join the next line to it"));
+    }
+    Ok(line.replace('%', "%%"))
+}
+
+/// Text of a command line in which systemd replaces nothing.
+pub fn escape_text(text: &str) -> String {
+    text.replace('%', "%%").replace('$', "$$")
+}
+
+/// One word of a command line, in quotes.
+pub fn quote_text(text: &str) -> String {
+    let escaped = text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', "\\r");
+    format!("\"{}\"", escape_text(&escaped))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::quote_text;
+
+    #[test]
+    fn a_quoted_text_stays_on_its_line() {
+        assert_eq!(quote_text("a\rUser=0\n%u\\"), r#""a\rUser=0\n%%u\\""#);
+    }
+}

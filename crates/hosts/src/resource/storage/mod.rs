@@ -1,0 +1,9 @@
+//! Volumes, filesystems, mounts and swap.
+
+pub(super) mod filesystem;
+pub(super) mod mount;
+mod mount_source;
+pub mod mounts_below;
+mod swap;
+pub(super) mod swap_area;
+pub(super) mod volume;

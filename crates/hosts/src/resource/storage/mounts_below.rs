@@ -1,0 +1,131 @@
+//! The points and sources of mounts in a folder, which forbid its removal. `remove_folder` on the node checks again.
+
+use super::mount_source::MountWords;
+use crate::resource::files::path::{add_place, is_below, unknown_state_problem};
+use crate::resource::{FactRequest, Facts, PlannedEffects, Resource};
+use std::collections::BTreeSet;
+use suil_base::core::{PlainValue, Problem};
+
+pub const FACT: &str = "mounts_below";
+pub const HOME_FACT: &str = "leaving_home";
+
+const UNMOUNT: &str = "unmount it on the node, or declare its mount() with `ensure = \"absent\"` before this";
+
+/// The request for a folder. A symlink at `path` is followed only if `path` ends with a slash.
+pub fn request_mounts(path: &str) -> FactRequest {
+    FactRequest::new(FACT, [path])
+}
+
+/// The request for the home of a user, if it is not `new_home` already.
+pub fn request_home_mounts(user: &str, new_home: Option<&str>) -> FactRequest {
+    FactRequest::new(HOME_FACT, [user, new_home.unwrap_or("-")])
+}
+
+/// The mount points of one folder after the earlier operations of a plan.
+pub struct MountsBelow<'a> {
+    resource: &'a dyn Resource,
+    /// They begin with the folder as the data names it.
+    points: BTreeSet<String>,
+    /// The paths in the folder that a mount shows, each with the mount point.
+    sources: Vec<(String, String)>,
+}
+
+impl<'a> MountsBelow<'a> {
+    /// Reads the answer to `request`, which is about `folder`.
+    ///
+    /// # Errors
+    /// The answer is unknown.
+    pub fn read(
+        resource: &'a dyn Resource,
+        folder: &str,
+        request: &FactRequest,
+        facts: &Facts,
+        effects: &PlannedEffects,
+    ) -> Result<MountsBelow<'a>, Problem> {
+        let fields = facts.known_fields(request).map_err(|words| unknown_state_problem(resource, &words))?;
+        let real = fields.text("real").unwrap_or_else(|| folder.to_owned());
+        let rename = |point: &str| match point.strip_prefix(&real).filter(|_| is_below(point, &real)) {
+            Some(rest) => format!("{folder}{rest}"),
+            None => point.to_owned(),
+        };
+        let mut points: BTreeSet<String> = fields.text("mounts").unwrap_or_default().lines().map(rename).collect();
+        let lines: Vec<String> = fields.text("sources").unwrap_or_default().lines().map(rename).collect();
+        let mut sources: Vec<_> = lines.iter().cloned().zip(lines.iter().skip(1).cloned()).step_by(2).collect();
+        for mount in effects.settled.iter().filter(|earlier| earlier.kind() == "mount") {
+            let point = rename(mount.name());
+            let wanted = mount.wanted();
+            let ensure = wanted.get("ensure").and_then(PlainValue::as_str);
+            sources.retain(|(_, other)| *other != point || ensure == Some("present"));
+            let line = wanted.get("fstab").and_then(PlainValue::as_str).unwrap_or_default();
+            let needed = MountWords::parse(line).list_source_paths().into_iter().map(|path| rename(&path));
+            sources.extend(needed.filter(|path| is_below(path, folder)).map(|path| (path, point.clone())));
+            match ensure {
+                Some("absent") => points.remove(&point),
+                Some("mounted") if is_below(&point, folder) => points.insert(point),
+                _ => false,
+            };
+        }
+        Ok(MountsBelow { resource, points, sources })
+    }
+
+    /// # Errors
+    /// The folder has a mount point for which `is_affected` is true.
+    pub fn reject(&self, is_affected: impl Fn(&str) -> bool) -> Result<(), Problem> {
+        let Some(point) = self.points.iter().find(|point| is_affected(point)) else { return Ok(()) };
+        let what = format!("{} `{}`: {point} is a mount point", self.resource.kind(), self.resource.name());
+        Err(add_place(self.resource, Problem::new(what))
+            .expected("expected a folder without mount points, since their files would be changed or removed, too")
+            .help(UNMOUNT))
+    }
+
+    /// # Errors
+    /// A path for which `is_removed` is true is a mount point or the source of a mount.
+    pub fn reject_removal(&self, is_removed: impl Fn(&str) -> bool) -> Result<(), Problem> {
+        self.reject(&is_removed)?;
+        let Some((source, point)) = self.sources.iter().find(|(source, _)| is_removed(source)) else { return Ok(()) };
+        let what = format!("{} `{}`: {source} is mounted on {point}", self.resource.kind(), self.resource.name());
+        Err(add_place(self.resource, Problem::new(what))
+            .expected("expected a folder that no mount uses, since the mount would lose its files")
+            .help(UNMOUNT))
+    }
+}
+
+/// # Errors
+/// The point or the source of a mount is at or below the folder that `resource` is named after.
+pub fn reject_mounts(resource: &dyn Resource, facts: &Facts, effects: &PlannedEffects) -> Result<(), Problem> {
+    let folder = resource.name();
+    MountsBelow::read(resource, folder, &request_mounts(folder), facts, effects)?.reject_removal(|_| true)
+}
+
+/// The request for [`reject_inner_mounts`].
+pub fn request_inner_mounts(folder: &str) -> FactRequest {
+    request_mounts(&format!("{folder}/"))
+}
+
+/// # Errors
+/// A mount point is in the folder of `resource`. The folder itself may be one.
+pub fn reject_inner_mounts(resource: &dyn Resource, facts: &Facts, effects: &PlannedEffects) -> Result<(), Problem> {
+    let folder = resource.name();
+    let mounts = MountsBelow::read(resource, folder, &request_inner_mounts(folder), facts, effects)?;
+    mounts.reject(|point| point != folder)
+}
+
+/// Checks that `home` can be moved to `new_home`, or else be removed.
+///
+/// # Errors
+/// It has a mount point, or it would be removed and is not that of this user alone.
+pub fn check_leaving_home(
+    user: &dyn Resource,
+    home: &str,
+    new_home: Option<&str>,
+    facts: &Facts,
+    effects: &PlannedEffects,
+) -> Result<(), Problem> {
+    let request = request_home_mounts(user.name(), new_home);
+    let shared = facts.known_fields(&request).ok().and_then(|fields| fields.text("shared"));
+    if let Some(why) = shared.filter(|why| new_home.is_none() && !why.is_empty()) {
+        let problem = Problem::new(format!("user `{}`: {why}", user.name()));
+        return Err(add_place(user, problem).help("leave out `remove_home`"));
+    }
+    MountsBelow::read(user, home.trim_end_matches('/'), &request, facts, effects)?.reject_removal(|_| true)
+}

@@ -1,0 +1,151 @@
+//! `swap`: a swap file of a given size, or a device, which the kernel uses now and after each boot.
+
+use super::filesystem;
+use super::filesystem::{full_device_problem, missing_device_problem};
+use super::mount_source::{USE_STABLE_NAME, is_unstable_name};
+use super::volume::{format_size, parse_size};
+use crate::common_methods;
+use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::files::path;
+use crate::resource::*;
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "swap",
+    attributes: &["ensure", "size", "options"],
+    build,
+    join: None,
+    footprint: Footprint::of_tool,
+    rollback: FileRollback::Never,
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Swap, RemovalGuard::Never)),
+    mount_order: MountOrder::ByPath,
+};
+
+#[derive(Debug)]
+struct SwapAreaResource {
+    common: CommonAttributes,
+    present: bool,
+    /// `None` for a device.
+    size: Option<u64>,
+    /// The line of /etc/fstab, and its use by the kernel.
+    mount: Arc<dyn Resource>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let name = from.absolute_path("path", from.name)?;
+    let present = from.present()?;
+    let is_device = name.starts_with("/dev/");
+    let size = match from.text("size")? {
+        Some(text) => Some(parse_size(&text).filter(|size| size.is_multiple_of(1 << 20)).ok_or_else(|| {
+            from.problem(&format!("`size` is `{}`", text.escape_debug()))
+                .expected("expected whole MiB or GiB, such as `2G`")
+        })?),
+        None => None,
+    };
+    if present && size.is_some() == is_device {
+        return Err(match is_device {
+            true => from.problem("a device has a size of its own").expected("expected no `size`"),
+            false => {
+                from.problem("`size` is missing").expected("expected the size of the file, such as `size = \"2G\"`")
+            }
+        });
+    }
+    let mut values = PlainValue::from_iter([("type", PlainValue::from("swap")), ("source", PlainValue::from(&name))]);
+    values.set("ensure", if present { "mounted" } else { "absent" });
+    values.set("options", from.value("options").cloned());
+    let mount = build_resource::build_resource("mount", "none", &values, None, from.place)?;
+    Ok(Arc::new(SwapAreaResource { common: from.common(name)?, present, size, mount }))
+}
+
+impl Resource for SwapAreaResource {
+    common_methods!("swap");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        std::iter::once(self.request()).chain(self.mount.requests()).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        let ensure = if self.present { "present" } else { "absent" };
+        let mut wanted = PlainValue::from_iter([("ensure", PlainValue::from(ensure))]);
+        wanted.set("size", self.size.map(format_size));
+        wanted
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let text = |name: &str| fields.text(name).filter(|text| !text.is_empty());
+        let is_swap = text("type").as_deref() == Some("swap");
+        let found: Option<u64> = text("size").and_then(|size| size.parse().ok());
+        let holds = text("holds").filter(|_| !is_swap);
+        if !self.present {
+            let mut changes = self.mount.compare(facts, effects, false)?;
+            if is_swap && !self.name().starts_with("/dev/") {
+                changes.push(ResourceChange {
+                    verb: OperationVerb::Remove,
+                    title: format!("remove the swap file {}", self.name()),
+                    diff: ResourceDiff::default().attribute("size", found.map(format_size), None),
+                    action: OperationAction::call("swap_remove", [self.name()]),
+                    ..ResourceChange::default()
+                });
+            }
+            return Ok(changes);
+        }
+        if let Some(holds) = holds {
+            return Err(full_device_problem(self, self.name(), &holds));
+        }
+        if is_swap && (self.size.is_none() || self.size == found) {
+            return self.mount.compare(facts, effects, force);
+        }
+        let is_missing = ["missing", ""].contains(&text("device").unwrap_or_default().as_str());
+        if self.size.is_none() && is_missing && !effects.has(&Effect::Path(self.name().to_owned())) {
+            return Err(missing_device_problem(self));
+        }
+        self.check_same_disk(facts)?;
+        let size = self.size.map(|size| size.to_string()).unwrap_or_default();
+        let what = if self.size.is_some() { "create the swap file" } else { "format the swap device" };
+        let mut changes = vec![ResourceChange {
+            verb: if is_swap { OperationVerb::Change } else { OperationVerb::Create },
+            title: format!("{what} {}", self.name()),
+            diff: ResourceDiff::default().attribute("size", found.map(format_size), self.size.map(format_size)),
+            action: OperationAction::call("swap_make", [self.name(), &size]),
+            ..ResourceChange::default()
+        }];
+        // A new area is not in use yet.
+        let mut facts = facts.clone();
+        for request in self.mount.requests() {
+            simulate_answer(&mut facts, &request, &[], |fields| fields.set("now", "no"));
+        }
+        changes.extend(self.mount.compare(&facts, effects, force)?);
+        Ok(changes)
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        self.mount.simulate(facts);
+        simulate_answer(facts, &self.request(), &[], |fields| {
+            if self.present {
+                fields.set("device", "file");
+                fields.set("type", "swap");
+                fields.set("holds", "swap");
+                fields.set("size", self.size.map(|size| size.to_string()).unwrap_or_default());
+            } else {
+                *fields = FactFields::from_pairs([("device", "missing")]);
+            }
+        });
+    }
+}
+
+impl SwapAreaResource {
+    /// # Errors
+    /// The empty device was swap before, so its name may have passed to another disk.
+    fn check_same_disk(&self, facts: &Facts) -> Result<(), Problem> {
+        let saved = self.mount.requests().iter().find_map(|request| facts.known_fields(request).ok()?.text("saved"));
+        if !is_unstable_name(self.name()) || saved.is_none_or(|line| line.is_empty()) {
+            return Ok(());
+        }
+        let what = format!("swap `{}`: /etc/fstab has it as swap, but the device of this name is empty", self.name());
+        Err(path::add_place(self, Problem::new(what)).help(USE_STABLE_NAME))
+    }
+
+    fn request(&self) -> FactRequest {
+        filesystem::request_device(self.name(), "swap")
+    }
+}

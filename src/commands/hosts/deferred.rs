@@ -1,0 +1,312 @@
+//! Defers nodes whose data reads outputs of layers that are not applied yet, and layers whose templates read facts that
+//! may still change.
+
+mod deferred_layers;
+
+pub use deferred_layers::{BlockedLayer, DeferralCheck};
+
+use super::host_run::HostRun;
+use crate::commands::SelectionArgs;
+use crate::commands::workspace::loaded_workspace::LoadedWorkspace;
+use crate::commands::workspace::workspace_comparison::find_layer_modules;
+use deferred_layers::{DeferredLayers, LayerDependency, LayerSelection};
+use std::collections::BTreeSet;
+use suil_base::core::{PlainValue, Problem, Problems, problem};
+use suil_hosts::catalogue::{self, Catalogue, FactDependency, Workspace, fact_dependency};
+use suil_hosts::run::{self, PlannedRun, PreparedNode, layer_runner};
+
+/// The nodes and the layers that are not planned yet.
+#[derive(Default)]
+pub struct DeferredWork {
+    needs: Vec<FactDependency>,
+    nodes: BTreeSet<String>,
+    deferred_layers: DeferredLayers,
+}
+
+impl DeferredWork {
+    /// Separates the selected nodes: those that can be planned at once, as a selection, and the deferred ones. Layers
+    /// that earlier rounds `blocked` stay blocked.
+    ///
+    /// # Errors
+    /// The selection matches nothing, or nodes and layers wait for each other.
+    pub fn split(
+        loaded: &LoadedWorkspace,
+        asked: &SelectionArgs,
+        selection: catalogue::NodeSelection,
+        blocked: &[BlockedLayer],
+    ) -> Result<(catalogue::NodeSelection, DeferredWork), Problems> {
+        let workspace = &loaded.workspace;
+        let needs =
+            fact_dependency::find_fact_dependencies(workspace, &selection, &find_layer_modules(&loaded.modules))?;
+        if let Some(problem) = fact_dependency::find_cycle(&needs) {
+            return Err(problem.into());
+        }
+        let all = catalogue::select_node_names(workspace, &selection)?;
+        let deferred_layers = find_deferred_layers(loaded, asked, &all, &needs, blocked)?;
+        if needs.is_empty() {
+            return Ok((selection, DeferredWork { deferred_layers, ..DeferredWork::default() }));
+        }
+        let nodes: BTreeSet<String> = needs.iter().map(|need| need.reader.clone()).collect();
+        let first = catalogue::NodeSelection::names(all.difference(&nodes).map(String::as_str));
+        Ok((first, DeferredWork { needs, nodes, deferred_layers }))
+    }
+
+    /// The same, with every node planned at once and only layers deferred.
+    ///
+    /// # Errors
+    /// As [`DeferredWork::split`].
+    pub fn only_layers(
+        loaded: &LoadedWorkspace,
+        asked: &SelectionArgs,
+        selection: &catalogue::NodeSelection,
+    ) -> Result<DeferredWork, Problems> {
+        let all = catalogue::select_node_names(&loaded.workspace, selection)?;
+        Ok(DeferredWork {
+            deferred_layers: find_deferred_layers(loaded, asked, &all, &[], &[])?,
+            ..DeferredWork::default()
+        })
+    }
+
+    /// Returns the check that tells whether a layer is deferred, and why.
+    pub fn deferral_check(&self) -> DeferralCheck {
+        self.deferred_layers.deferral_check()
+    }
+
+    /// True if no node is deferred.
+    pub fn is_empty(&self) -> bool {
+        self.nodes.is_empty()
+    }
+
+    /// True if the node is deferred.
+    pub fn has_node(&self, node: &str) -> bool {
+        self.nodes.contains(node)
+    }
+
+    /// The problems in the data of deferred nodes that do not depend on what they wait for.
+    pub fn problems(&self, workspace: &Workspace) -> (Catalogue, Problems) {
+        if self.nodes.is_empty() {
+            return Default::default();
+        }
+        let selection = catalogue::NodeSelection::names(self.nodes.iter().map(String::as_str));
+        let (catalogue, problems) =
+            Catalogue::build_valid(workspace, &selection).unwrap_or_else(|p| (Catalogue::default(), p));
+        let waits = |problem: &Problem| self.needs.iter().any(|need| Some(need.place) == problem.place);
+        (catalogue, problems.into_iter().filter(|problem| !waits(problem)).collect())
+    }
+
+    /// Removes and returns the nodes whose dependencies will not change any more.
+    fn take_ready(&mut self, planned_run: &PlannedRun) -> BTreeSet<String> {
+        let waiting: BTreeSet<String> = self.pending(planned_run).map(|need| need.reader.clone()).collect();
+        let ready = self.nodes.difference(&waiting).cloned().collect();
+        self.nodes = waiting;
+        ready
+    }
+
+    /// The open dependencies, by the name of the waiting node.
+    pub fn pending<'a>(&'a self, planned_run: &'a PlannedRun) -> impl Iterator<Item = &'a FactDependency> {
+        let waiting = self.needs.iter().filter(|need| self.nodes.contains(&need.reader));
+        waiting.filter(|need| layer_runner::is_fact_pending(planned_run, &need.provider, &need.field))
+    }
+}
+
+/// A node that is still deferred at the end, with its dependencies.
+#[derive(Clone, Debug)]
+pub struct DeferredNode {
+    pub node: String,
+    /// The facts that it waits for, with their nodes.
+    pub needs: Vec<FactDependency>,
+}
+
+impl DeferredNode {
+    /// `{node, for: [{node, field}]}`.
+    pub fn to_plain_value(&self) -> PlainValue {
+        let need = |need: &FactDependency| {
+            PlainValue::from_iter([
+                ("node", PlainValue::from(&need.provider)),
+                ("field", PlainValue::from(&need.field)),
+            ])
+        };
+        PlainValue::from_iter([("node", PlainValue::from(&self.node)), ("for", self.needs.iter().map(need).collect())])
+    }
+
+    /// Why it cannot be planned, in one line.
+    pub fn why(&self) -> String {
+        let needs: Vec<String> =
+            self.needs.iter().map(|need| format!("`{}` of `{}`", need.field, need.provider)).collect();
+        format!("its data reads {}, which must be applied first", needs.join(", "))
+    }
+
+    /// The result of the node if a dependency is `gone`, or if the run was `halted` and starts nothing more.
+    fn blocked_outcome(&self, gone: impl Fn(&FactDependency) -> bool, halted: bool) -> Option<run::NodeOutcome> {
+        let need = self.needs.iter().find(|need| halted || gone(need))?;
+        let problem = Problem::new(format!("node `{}` was not started: it waits for `{}`", self.node, need.provider))
+            .at(need.place)
+            .note(format!("its data reads `{}`", need.field))
+            .help("fix this, then run `suil apply --failed` to continue");
+        Some(run::NodeOutcome::NotReached { problems: vec![problem] })
+    }
+}
+
+/// The warning of a node whose layers could not all be planned when the saved plan was made.
+pub fn unplanned_layers_warning(node: &str) -> Problem {
+    Problem::warning(format!("node `{node}`: a layer that waited for others can be planned now"))
+        .note("the applied plan does not contain this layer")
+        .help(format!("`suil apply --node {node}` plans it"))
+}
+
+/// How the deferred nodes and layers continue after a round.
+#[derive(Default)]
+pub struct NextRound {
+    /// The nodes of the next round.
+    pub nodes: Vec<String>,
+    /// The results of the nodes that are never planned.
+    pub left: Vec<(String, run::NodeOutcome)>,
+    /// Layers that will not be applied because a dependency failed.
+    pub blocked: Vec<BlockedLayer>,
+}
+
+/// Finds the nodes of the next round, and the results of the others. `holds` are the dependencies of layers.
+pub fn find_next_round(
+    mut waiting: Vec<DeferredNode>,
+    holds: &[LayerDependency],
+    outcomes: &[(String, run::NodeOutcome)],
+    halted: bool,
+) -> NextRound {
+    let mut next = NextRound::default();
+    let ended = |node: &str| outcomes.iter().find(|(name, _)| name == node).map(|(_, end)| !end.is_failure());
+    loop {
+        let NextRound { left, blocked, .. } = &next;
+        let fails = |node: &str| !ended(node).unwrap_or_else(|| !left.iter().any(|(name, _)| name == node));
+        let gone = |need: &FactDependency| fails(&need.provider) || blocked.iter().any(|one| one.has_output(need));
+        let found: Vec<(String, run::NodeOutcome)> =
+            waiting.iter().filter_map(|one| Some((one.node.clone(), one.blocked_outcome(gone, halted)?))).collect();
+        let new = |hold: &&LayerDependency| blocked.iter().all(|one| one.layer != hold.layer);
+        let mut lost: Vec<BlockedLayer> = Vec::new();
+        for hold in holds.iter().filter(new).filter(|hold| halted || hold.fails(fails, blocked)) {
+            if lost.iter().all(|one| one.layer != hold.layer) {
+                lost.push(hold.to_blocked());
+            }
+        }
+        if found.is_empty() && lost.is_empty() {
+            break;
+        }
+        waiting.retain(|one| !found.iter().any(|(node, _)| *node == one.node));
+        next.left.extend(found);
+        next.blocked.extend(lost);
+    }
+    let mut nodes: BTreeSet<String> = waiting.into_iter().map(|one| one.node).collect();
+    let open = holds.iter().filter(|hold| next.blocked.iter().all(|one| one.layer != hold.layer));
+    // A failed node is not continued.
+    nodes.extend(open.map(|hold| hold.layer.node.clone()).filter(|node| ended(node) == Some(true)));
+    next.nodes = nodes.into_iter().collect();
+    next
+}
+
+/// The dependencies of the selected nodes' layers.
+fn find_deferred_layers(
+    loaded: &LoadedWorkspace,
+    asked: &SelectionArgs,
+    selected: &BTreeSet<String>,
+    needs: &[FactDependency],
+    blocked: &[BlockedLayer],
+) -> Result<DeferredLayers, Problems> {
+    let modules = find_layer_modules(&loaded.modules);
+    let selection = LayerSelection { loaded, nodes: selected, modules: &modules, arguments: asked };
+    DeferredLayers::find(&selection, needs, blocked)
+}
+
+impl HostRun {
+    /// The dependencies of layers that are not part of the plan because they wait for other nodes.
+    pub fn layer_dependencies(&self) -> &[LayerDependency] {
+        self.deferred.deferred_layers.dependencies()
+    }
+
+    /// The nodes whose layers were applied successfully, and which have other layers that waited for them.
+    pub fn nodes_with_deferred_layers(
+        &self,
+        nodes: &[String],
+        outcomes: &[(String, run::NodeOutcome)],
+        blocked: &[BlockedLayer],
+    ) -> Vec<String> {
+        let modules = find_layer_modules(&self.context().modules);
+        let well = |node: &&String| {
+            outcomes.iter().any(|(name, outcome)| name == *node && matches!(outcome, run::NodeOutcome::Done { .. }))
+        };
+        let unfinished = nodes.iter().filter(well);
+        let stays = |node: &str, name: &str| {
+            let blocked = blocked.iter().map(|one| &one.layer);
+            let held = self.layer_dependencies().iter().map(|hold| &hold.layer);
+            blocked.chain(held).any(|layer| layer.node == node && layer.name == name)
+        };
+        let has = |node: &&String| {
+            layer_runner::has_unfinished_layers(self.root(), node, &modules, &|name| stays(node, name))
+        };
+        unfinished.filter(has).cloned().collect()
+    }
+
+    /// Prepares every node that can be planned at once. A node with a problem does not stop the others.
+    ///
+    /// # Errors
+    /// All nodes have problems, or a deferred one has.
+    pub fn prepare(&self) -> Result<Vec<PreparedNode>, Problems> {
+        let (rest, mut problems) = self.deferred.problems(self.workspace());
+        problems.extend(run::prepare_nodes(self.context(), &rest, &self.options).err().unwrap_or_default());
+        match run::prepare_usable_nodes(self.context(), &self.catalogue, &self.options) {
+            Ok((prepared, broken)) if problems.is_empty() && (!prepared.is_empty() || broken.is_empty()) => {
+                self.add_broken_nodes(broken);
+                Ok(prepared)
+            }
+            Ok((_, broken)) => {
+                problems.extend(broken.into_iter().flat_map(|node| node.problems));
+                problem::sort(&mut problems);
+                Err(problems)
+            }
+            Err(found) => {
+                problems.extend(found);
+                problem::sort(&mut problems);
+                Err(problems)
+            }
+        }
+    }
+
+    /// Plans deferred nodes and layers whose dependencies will not change. `tell` is called with the prepared nodes of
+    /// each step. Returns the nodes that are still deferred.
+    ///
+    /// # Errors
+    /// As [`HostRun::prepare`] and [`HostRun::plan_nodes`].
+    pub fn plan_deferred(
+        &mut self,
+        planned_run: &mut PlannedRun,
+        mut tell: impl FnMut(&HostRun, &Catalogue, &[PreparedNode]) -> Result<(), Problem>,
+    ) -> Result<Vec<DeferredNode>, Problems> {
+        while !self.cancellation.is_requested() {
+            let ready = self.deferred.take_ready(planned_run);
+            if !ready.is_empty() {
+                let selection = catalogue::NodeSelection::names(ready.iter().map(String::as_str));
+                let more = Catalogue::build(self.workspace(), &selection)?;
+                let prepared = run::prepare_nodes(self.context(), &more, &self.options)?;
+                tell(self, &more, &prepared)?;
+                let found = self.plan_nodes(prepared, "reading facts")?;
+                planned_run.join(found);
+                self.catalogue.join(more);
+            }
+            let free = self.deferred.deferred_layers.release(planned_run);
+            if ready.is_empty() && free.is_empty() {
+                break;
+            }
+            self.plan_deferred_layers(planned_run, &free);
+        }
+        let rest = self.deferred.deferred_layers.defer_rest(planned_run);
+        if !self.cancellation.is_requested() {
+            self.plan_deferred_layers(planned_run, &rest);
+        }
+        let mut waiting: Vec<DeferredNode> = Vec::new();
+        for need in self.deferred.pending(planned_run) {
+            match waiting.last_mut() {
+                Some(last) if last.node == need.reader => last.needs.push(need.clone()),
+                _ => waiting.push(DeferredNode { node: need.reader.clone(), needs: vec![need.clone()] }),
+            }
+        }
+        Ok(waiting)
+    }
+}

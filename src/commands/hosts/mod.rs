@@ -1,0 +1,28 @@
+//! Commands that connect to nodes, or show their past runs.
+
+pub mod adopt_nodes;
+pub mod apply_nodes;
+mod change_by_command;
+pub mod collect_facts;
+pub mod compare_host_runs;
+pub(super) mod confirm_apply;
+pub mod deferred;
+pub mod failed_nodes;
+pub mod host_run;
+pub mod list_host_runs;
+pub mod loaded_plan;
+pub mod login_args;
+pub mod login_prompts;
+pub mod node_layers;
+pub mod open_session;
+mod outdated_outputs;
+pub mod pick_roles;
+pub mod plan_args;
+pub mod plan_file;
+pub mod print_outcomes;
+pub mod prune_host_runs;
+pub mod release_node_locks;
+pub mod report_file;
+pub mod rollout_args;
+pub mod run_command;
+pub mod show_host_run;

@@ -1,0 +1,46 @@
+//! An interactive SSH session with one node.
+
+use crate::commands::{CliContext, CliResult, settings::read_variable};
+use crate::ui::{self, ExitKind};
+use suil_base::core::{Problem, shell};
+use suil_hosts::catalogue::{Catalogue, NodeSelection};
+use suil_hosts::node::{InteractiveCommand, SshDestination, SystemSsh, Transport};
+use suil_hosts::run;
+
+/// Replaces suil with an ssh process that runs `command` on `node`, or a shell if it is empty. If `print` is set, only
+/// prints the command line.
+pub fn open_session(node: &str, command: &[String], print: bool, context: &CliContext) -> CliResult {
+    let loaded = context.load_workspace()?;
+    let (catalogue, _) = Catalogue::build_connections(&loaded.workspace, &NodeSelection::node(node))?;
+    let [entry] = catalogue.entries.as_slice() else {
+        let names = ui::node_names::fold_names(catalogue.entries.iter().map(|entry| &*entry.name)).join(", ");
+        let what = format!("`{node}` matches {} nodes", catalogue.entries.len());
+        let problem = Problem::usage(what).expected("expected one node").note(format!("the nodes are {names}"));
+        let all = format!("`suil run --node {} -- COMMAND` runs a command on all of them", shell::quote(node));
+        return Err(problem.help(all).into());
+    };
+    let mut target = run::build_target(&loaded.vault, entry, context.login_user.as_deref())?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| Problem::new(format!("cannot start ssh: {error}")))?;
+    if target.uses_ssh() {
+        // If ssh is missing or refuses its configuration, the session reports that.
+        target.destination = runtime.block_on(SshDestination::resolve(&target)).ok().map(Into::into);
+    }
+    let own = read_variable("SHELL").unwrap_or_else(|| "/bin/sh".to_owned());
+    let terminal = ui::prompt::require_terminal("", "").is_ok() && ui::terminal_width().is_some();
+    let hand = InteractiveCommand::to_target(&target, command, &own, terminal)?;
+    if print {
+        ui::print_stdout(&format!("{}\n", loaded.mask.apply(&hand.line())))?;
+        if runtime.block_on(SystemSsh::default().choose_transport(target.transport)) == Transport::Russh {
+            ui::print_stderr("note: runs on this node use the built-in ssh client\n");
+        }
+        return Ok(ExitKind::Done);
+    }
+    let problem = hand.exec();
+    Err(match target.transport {
+        Transport::Auto | Transport::Russh => problem
+            .help("the built-in ssh client is only for runs; an interactive session needs the system's ssh")
+            .into(),
+        _ => problem.into(),
+    })
+}

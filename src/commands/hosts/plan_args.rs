@@ -1,0 +1,31 @@
+//! The options that `suil plan` and `suil apply` share.
+
+use super::login_args::LoginArgs;
+use super::report_file::{self, ReportFile};
+use super::rollout_args::RolloutArgs;
+use crate::commands::SelectionArgs;
+
+#[derive(clap::Args, Debug, Default)]
+pub struct PlanArgs {
+    #[command(flatten)]
+    pub selection: SelectionArgs,
+    #[command(flatten)]
+    pub login: LoginArgs,
+    #[command(flatten)]
+    pub rolling: RolloutArgs,
+    /// Show the whole plan of each node, with every attribute
+    #[arg(long)]
+    pub full: bool,
+    /// Assert every resource, and pass this on to `deploy()`, even if nothing differs
+    #[arg(long)]
+    pub force: bool,
+    /// Remove resources that are no longer in the data, if suil created them. The plan lists them at its end
+    #[arg(long)]
+    pub prune: bool,
+    /// Work on this many nodes at once
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..))]
+    pub parallel: u16,
+    /// Write a report: `junit=FILE` or `markdown=FILE`; may be given several times
+    #[arg(long = "report", value_name = "FORM=FILE", value_parser = report_file::parse)]
+    pub reports: Vec<ReportFile>,
+}

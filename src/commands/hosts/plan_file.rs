@@ -1,0 +1,133 @@
+//! Writes the plan of a dry run to a file, for `suil apply --plan FILE`.
+
+use super::{
+    apply_nodes::{ApplyOptions, ApplyRound, RoundPlan},
+    host_run::{self, HostRun},
+};
+use crate::commands::SelectionArgs;
+use crate::ui::{self, ExitKind};
+use std::collections::BTreeSet;
+use std::path::Path;
+use suil_base::core::{
+    Mask, PlainValue, Problem, Problems, clock, file,
+    problem::ProblemKind,
+    secret_digest::{self, DigestForm},
+    shell,
+};
+use suil_hosts::plan::saved_plan::{OWN, PlanDigestKey, PlanOrigin, PlanSelection, SavedPlan};
+
+/// Checks that a plan can be written to `path`.
+///
+/// # Errors
+/// Its folder does not exist, or `path` is not a regular file.
+pub fn check_plan_path(path: &Path) -> Result<(), Problem> {
+    if path.file_name().is_none() {
+        return Err(Problem::usage(format!(
+            "cannot write the plan to `{}`: this is not the name of a file",
+            path.display()
+        )));
+    }
+    let parent = find_parent_folder(path);
+    if !parent.is_dir() {
+        let what =
+            format!("cannot write the plan to `{}`: the folder `{}` does not exist", path.display(), parent.display());
+        return Err(Problem::usage(what));
+    }
+    match std::fs::metadata(path) {
+        Ok(found) if !found.is_file() => {
+            let what = format!("cannot write the plan to `{}`: it exists and is not a regular file", path.display());
+            Err(Problem::usage(what).help("name a file, such as `plan.json`"))
+        }
+        _ => Ok(()),
+    }
+}
+
+fn find_parent_folder(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// Writes an empty plan if no node is affected, so that a later `suil apply --plan` finds a file. Returns the problems.
+pub fn write_empty_plan(options: &ApplyOptions, mut problems: Problems) -> Problems {
+    let Some(out) =
+        options.out.as_deref().filter(|_| problems.iter().all(|problem| problem.kind == ProblemKind::Warning))
+    else {
+        return problems;
+    };
+    let made = PlanOrigin {
+        at: clock::format_timestamp(clock::now()),
+        by: host_run::describe_invocation(options.reason.as_deref()),
+    };
+    let saved = SavedPlan { suil: OWN.to_owned(), made, ..SavedPlan::default() };
+    problems.extend(write_plan_file(out, &saved.to_plain_value(&Mask::new())).err());
+    problems
+}
+
+fn write_plan_file(path: &Path, plan: &PlainValue) -> Result<(), Problem> {
+    let text = plan.to_json() + "\n";
+    let real = match path.is_symlink() {
+        // A symlink is not replaced; its target is written.
+        true => std::fs::canonicalize(path).ok(),
+        false => None,
+    };
+    file::write(real.as_deref().unwrap_or(path), text.as_bytes(), 0o600)
+}
+
+/// Writes a plan to `path` atomically.
+///
+/// # Errors
+/// No node could be planned, or the file cannot be written.
+pub fn write_plan(path: &Path, round: &ApplyRound<'_>, planned: &RoundPlan) -> Result<(), Problem> {
+    let (host_run, RoundPlan { planned_run, connections, waiting }) = (&*round.host_run, planned);
+    let (mask, digest_key) = match secret_digest::key().sealed() {
+        Some(marker) => (host_run.mask(), PlanDigestKey::Sealed(marker.to_owned())),
+        None => (host_run.mask().with_digests(DigestForm::Hidden), PlanDigestKey::None),
+    };
+    let nodes = planned_run.to_saved_nodes(connections, &host_run.options, &mask);
+    if nodes.is_empty() {
+        return Err(Problem::new(format!("no node could be planned, and `{}` was not written", path.display())));
+    }
+    let names: BTreeSet<&str> = nodes.iter().flat_map(|node| node.modules.iter().map(|m| m.name.as_str())).collect();
+    let saved = SavedPlan {
+        suil: OWN.to_owned(),
+        made: PlanOrigin { at: clock::format_timestamp(clock::now()), by: host_run.options.purpose.clone() },
+        chosen: build_plan_selection(round.options, host_run),
+        modules: host_run.context().read_module_code(names)?,
+        nodes,
+        digest_key,
+        left_out: planned_run
+            .unplanned_nodes()
+            .into_iter()
+            .chain(waiting.iter().map(|one| (one.node.clone(), one.why())))
+            .collect(),
+    };
+    write_plan_file(path, &saved.to_plain_value(&mask))
+}
+
+/// Returns the selection to save with the plan. The nodes of `--failed` and `--affected` are saved by name.
+fn build_plan_selection(options: &ApplyOptions, host_run: &HostRun) -> PlanSelection {
+    let SelectionArgs { roles, nodes, modules, .. } = options.planning.selection.clone();
+    let (roles, nodes) = match options.planning.selection.failed || options.planning.selection.affected.is_some() {
+        true => (Vec::new(), host_run.catalogue.entries.iter().map(|entry| entry.name.to_string()).collect()),
+        false => (roles, nodes),
+    };
+    PlanSelection { roles, nodes, modules, force: options.planning.force, prune: options.planning.prune }
+}
+
+/// Prints whether the plan was written, after the rest of the dry run's output.
+pub fn report_plan_file(
+    out: Option<&Path>,
+    written: Result<(), Problem>,
+    exit: ExitKind,
+    round: &ApplyRound<'_>,
+) -> Result<ExitKind, Problem> {
+    if let Err(problem) = written {
+        let failed = ui::print_problems(&[problem], &round.host_run.mask());
+        return Ok(if matches!(exit, ExitKind::Done | ExitKind::Differences) { failed } else { exit });
+    }
+    if let Some(out) = out.filter(|_| round.is_text()) {
+        let name = out.display().to_string();
+        let command = shell::join(["suil", "apply", "--plan", name.as_str()]);
+        ui::print_stdout(&format!("\nThe plan is in {name}: `{command}` applies it.\n"))?;
+    }
+    Ok(exit)
+}

@@ -1,0 +1,40 @@
+//! The removal of old records of runs over hosts.
+
+use crate::commands::{CliContext, CliResult};
+use crate::ui::{self, ExitKind, terminal_text::format_count};
+use suil_base::core::{PlainValue, clock};
+use suil_hosts::catalogue::RunRetention;
+use suil_hosts::run::prune_records::prune_records;
+
+/// Removes old records. The newest `count` and those of the last `days` are kept; without either, the rules of the
+/// workspace apply. If `dry_run` is set, only prints what would be removed.
+pub fn prune_host_runs(count: Option<usize>, days: Option<u32>, dry_run: bool, context: &CliContext) -> CliResult {
+    let (root, retention) = match (count, days) {
+        (None, None) => {
+            let workspace = context.open_workspace()?;
+            (workspace.root().to_owned(), workspace.run_retention())
+        }
+        (count, days) => (context.find_workspace_root()?, RunRetention { count, days }),
+    };
+    let pruned = prune_records(&root, retention, clock::now(), dry_run)?;
+    let text = || {
+        let verb = if dry_run { "would remove" } else { "removed" };
+        let which = match (pruned.removed.as_slice(), dry_run) {
+            ([], _) => "nothing to remove".to_owned(),
+            ([one], _) => format!("{verb} 1 run, `{one}`"),
+            ([newest, .., oldest], _) => {
+                format!("{verb} {} from `{oldest}` to `{newest}`", format_count(pruned.removed.len(), "run"))
+            }
+        };
+        format!("{which}; {} kept\n", pruned.kept)
+    };
+    let value = || {
+        PlainValue::from_iter([
+            ("dry_run", PlainValue::from(dry_run)),
+            ("removed", pruned.removed.iter().map(PlainValue::from).collect()),
+            ("kept", PlainValue::from(pruned.kept)),
+        ])
+    };
+    ui::print_result(context.output, text, value)?;
+    Ok(ExitKind::Done)
+}

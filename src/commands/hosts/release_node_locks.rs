@@ -1,0 +1,77 @@
+//! Shows and removes the locks of nodes.
+
+use super::host_run::HostRun;
+use crate::commands::{CliContext, CliResult, SelectionArgs};
+use crate::ui::{self, ExitKind, OutputFormat, Paint, terminal_text::format_count};
+use suil_base::core::{Problem, Problems};
+use suil_hosts::run::{LockStatus, UnlockResult};
+
+const QUESTION: &str = "Release these locks?";
+
+/// Which locks to release, and how.
+#[derive(Debug)]
+pub struct LockReleaseOptions {
+    pub selection: SelectionArgs,
+    /// Release without a question.
+    pub confirm: bool,
+    /// Show the locks and release none.
+    pub dry_run: bool,
+    /// The largest number of nodes at once.
+    pub parallel: u16,
+}
+
+/// Prints the locks of the selected nodes, and removes those that are held.
+pub fn release_node_locks(options: &LockReleaseOptions, context: &CliContext) -> CliResult {
+    if options.selection.is_empty() {
+        return Err(Problem::usage("no node is selected")
+            .help("name a node: `suil unlock NODE`, or list all locks with `suil unlock '*' --dry-run`")
+            .into());
+    }
+    let host_run = HostRun::without_modules(context, &options.selection, options.parallel)?;
+    let mask = host_run.mask();
+    host_run
+        .run_then_shutdown(|host_run| release_locks(options, context, host_run))
+        .or_else(|problems| Ok(ui::print_problems(&problems, &mask)))
+}
+
+fn release_locks(options: &LockReleaseOptions, context: &CliContext, host_run: &mut HostRun) -> CliResult {
+    let text = context.output == OutputFormat::Text;
+    let targets = host_run.targets()?;
+    let looks = host_run.read_locks(targets)?;
+    let held = looks.iter().filter(|look| matches!(look.answer, Ok((_, Some(_))))).count();
+    let mut agreed = options.confirm;
+    if held > 0 && !options.confirm && !options.dry_run && !host_run.cancellation.is_requested() {
+        let shown: Vec<ui::lock_table::NodeLockRow> = looks.iter().map(to_lock_row).collect();
+        ui::print_stderr(&ui::lock_table::render(&shown, None, Paint::ON));
+        ui::prompt::require_terminal(QUESTION, "release them without asking with `--confirm`")?;
+        agreed = host_run.confirm(QUESTION)?;
+    }
+    let rows = host_run.unlock(looks, agreed && !host_run.cancellation.is_requested());
+    match text {
+        true => ui::print_stdout(&ui::lock_table::render(&rows, ui::terminal_width(), Paint::ON))?,
+        false => {
+            ui::print_result(context.output, String::new, || ui::lock_table::to_plain_value(&rows, &host_run.mask()))?
+        }
+    }
+    let mut problems: Problems =
+        rows.iter().filter_map(|(_, lock)| Some((*lock.as_ref().err()?.problem).clone())).collect();
+    let changed = rows.iter().filter(|(_, lock)| matches!(lock, Ok(UnlockResult::Changed(_)))).count();
+    if changed > 0 {
+        let what = format!("the locks of {} have new holders, and were not released", format_count(changed, "node"));
+        problems.push(Problem::new(what).help("list the locks again with `suil unlock --dry-run`"));
+    }
+    if host_run.cancellation.is_requested() {
+        ui::print_problems(&problems, &host_run.mask());
+        return Ok(ExitKind::Interrupted);
+    }
+    Ok(if problems.is_empty() { ExitKind::Done } else { ui::print_problems(&problems, &host_run.mask()) })
+}
+
+fn to_lock_row(look: &LockStatus) -> ui::lock_table::NodeLockRow {
+    let lock = match &look.answer {
+        Ok((_, Some(held))) => Ok(UnlockResult::Held(held.clone())),
+        Ok((_, None)) => Ok(UnlockResult::Free),
+        Err(failure) => Err(failure.clone()),
+    };
+    (look.node.clone(), lock)
+}

@@ -1,0 +1,138 @@
+//! Runs one command on many nodes.
+
+use super::{change_by_command::change_by_command, host_run::HostRun, rollout_args::RolloutArgs};
+use crate::commands::{CliContext, CliResult, SelectionArgs};
+use crate::ui::{self, ExitKind, OutputFormat, Paint, node_problems::combine_problems, own_names::NodeAddresses};
+use std::path::PathBuf;
+use std::time::Duration;
+use suil_base::core::{Problem, Problems, file, problem::ProblemKind, shell};
+use suil_hosts::node::{NodeTarget, PrivilegeEscalation, UserScript};
+use suil_hosts::run::{CommandReply, CommandSteps, RemoteCommand};
+
+/// The command to run, its nodes, and its options.
+#[derive(Debug)]
+pub struct CommandRunOptions {
+    pub selection: SelectionArgs,
+    /// A command and its arguments. A single word is a line for sh.
+    pub command: Vec<String>,
+    /// The script file to run instead of `command`.
+    pub script: Option<PathBuf>,
+    /// Install all updates instead of a command.
+    pub updates: bool,
+    /// Restart the machines whose system requires that.
+    pub reboot: bool,
+    /// Run as the login user instead of root.
+    pub no_sudo: bool,
+    /// The timeout for each node, in seconds.
+    pub timeout: Option<u32>,
+    /// The largest number of nodes at once.
+    pub parallel: u16,
+    pub rolling: RolloutArgs,
+    /// Run the hooks of each batch.
+    pub hooks: bool,
+    /// The command changes something: lock each node while it runs, and record the run.
+    pub changes: bool,
+}
+
+/// The default timeouts, in seconds.
+const COMMAND_TIMEOUT: u32 = 300;
+const UPDATE_TIMEOUT: u32 = 1800;
+
+/// Runs the command on every selected node. Exits with 0 if it succeeded on all.
+pub fn run_command(options: &CommandRunOptions, context: &CliContext) -> CliResult {
+    if options.selection.is_empty() {
+        return Err(Problem::usage("no node is selected")
+            .help("select nodes with `--role ROLE` or `--node NODE`, or all with `--node '*'`")
+            .into());
+    }
+    let script = match &options.script {
+        Some(path) => Some((path.display().to_string(), UserScript::from_file_text(read_script(path)?))),
+        None if options.command.is_empty() => None,
+        None => Some((format_command(&options.command), UserScript::from_words(&options.command))),
+    };
+    if script.as_ref().is_some_and(|(_, script)| script.text.trim().is_empty()) {
+        return Err(Problem::usage("the command is empty").into());
+    }
+    let steps = CommandSteps { script, updates: options.updates, reboot: options.reboot };
+    let host_run = HostRun::without_modules(context, &options.selection, options.parallel)?;
+    let mask = host_run.mask();
+    host_run
+        .run_then_shutdown(|host_run| run_on_nodes(options, context, host_run, steps))
+        .or_else(|problems| Ok(ui::print_problems(&problems, &mask)))
+}
+
+/// The command as the user typed it, in one line.
+fn format_command(words: &[String]) -> String {
+    match words {
+        [line] => line.trim().lines().next().unwrap_or_default().to_owned(),
+        words => shell::join(words.iter().map(String::as_str)),
+    }
+}
+
+fn read_script(path: &std::path::Path) -> Result<String, Problem> {
+    let bytes = file::read_file_or_pipe(path).map_err(|error| Problem::io("read", path, &error))?;
+    String::from_utf8(bytes).map_err(|_| Problem::new(format!("`{}` is not text", path.display())))
+}
+
+fn run_on_nodes(
+    options: &CommandRunOptions,
+    context: &CliContext,
+    host_run: &mut HostRun,
+    steps: CommandSteps,
+) -> CliResult {
+    ui::print_warnings(&host_run.catalogue.warnings, &host_run.mask());
+    let timeout = options.timeout.unwrap_or(if options.updates { UPDATE_TIMEOUT } else { COMMAND_TIMEOUT });
+    let limit = Duration::from_secs(timeout.into());
+    host_run.set_operation_limit(limit);
+    let mut targets = host_run.targets()?;
+    if options.no_sudo {
+        targets.iter_mut().for_each(|target| target.escalation = PrivilegeEscalation::No);
+    }
+    match steps.script {
+        Some((_, script)) if !options.changes => {
+            look_at_nodes(context, host_run, targets, RemoteCommand { script, limit })
+        }
+        _ => change_by_command(options, context, host_run, targets, &steps),
+    }
+}
+
+/// Prints the output of all nodes.
+pub fn print_replies(replies: &[CommandReply], context: &CliContext, host_run: &HostRun) -> Result<(), Problem> {
+    match context.output {
+        OutputFormat::Text => ui::print_stdout(&ui::command_replies::render(replies, ui::terminal_width(), Paint::ON)),
+        form => ui::print_result(form, String::new, || ui::command_replies::to_plain_value(replies, &host_run.mask())),
+    }
+}
+
+/// The address of each node, for problems that several nodes share.
+pub fn list_addresses(targets: &[NodeTarget]) -> NodeAddresses {
+    targets.iter().map(|target| (target.node.clone(), target.host.clone())).collect()
+}
+
+/// Runs a command that changes nothing: without a lock, a record and batches.
+fn look_at_nodes(
+    context: &CliContext,
+    host_run: &HostRun,
+    targets: Vec<NodeTarget>,
+    errand: RemoteCommand,
+) -> CliResult {
+    let mask = host_run.mask();
+    let addresses = list_addresses(&targets);
+    let replies = host_run.run_command(targets, errand, "running")?;
+    print_replies(&replies, context, host_run)?;
+    let mut problems: Problems = replies.iter().filter_map(|reply| reply.problem().cloned()).collect();
+    if host_run.cancellation.is_requested() {
+        if problems.is_empty() {
+            problems.push(Problem::new("interrupted, but every command had ended").kind(ProblemKind::Interrupted));
+        }
+        ui::print_problems(&problems, &mask);
+        return Ok(ExitKind::Interrupted);
+    }
+    let failed = replies.iter().any(|reply| reply.outcome() != "done");
+    if !problems.is_empty() {
+        let by_node = replies.iter().filter_map(|reply| Some((reply.node.as_str(), reply.problem()?)));
+        let combined = combine_problems(by_node, &addresses, false);
+        return Ok(ui::problem_view::print_combined_problems(&combined, &problems, &mask));
+    }
+    Ok(if failed { ExitKind::Failed } else { ExitKind::Done })
+}

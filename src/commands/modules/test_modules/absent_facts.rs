@@ -1,0 +1,59 @@
+//! Facts of a node on which nothing exists yet.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use suil_hosts::resource::files::path::parent_folder;
+use suil_hosts::resource::{FactAnswer, FactFields, FactRequest, Facts, PackageTool, Resource};
+
+/// Adds the facts of a node on which none of the resources exists yet. Their parent folders exist, unless they are
+/// resources themselves.
+pub fn add_absent_facts(facts: &mut Facts, resources: &[Arc<dyn Resource>]) {
+    // The first request of a resource is about its own path.
+    let own: BTreeSet<String> =
+        resources.iter().filter_map(|resource| find_requested_path(resource.requests().first()?)).collect();
+    let requests: Vec<FactRequest> = resources.iter().flat_map(|resource| resource.requests()).collect();
+    let around: BTreeSet<String> =
+        requests.iter().filter_map(find_requested_path).map(|path| parent_folder(&path).to_owned()).collect();
+    for request in requests {
+        if facts.get(&request).is_none() {
+            let stands =
+                find_requested_path(&request).is_some_and(|path| around.contains(&path) && !own.contains(&path));
+            let fields = if stands { build_folder_fields() } else { build_absent_fields(&request, &facts.family) };
+            facts.insert(request, FactAnswer::Known(fields));
+        }
+    }
+}
+
+fn find_requested_path(request: &FactRequest) -> Option<String> {
+    request.args.first().filter(|_| request.kind == "path").cloned()
+}
+
+fn build_folder_fields() -> FactFields {
+    let access = [("mode", "0755"), ("uid", "0"), ("gid", "0"), ("owner", "root"), ("group", "root")];
+    let mut fields = FactFields::from_pairs(access);
+    for (name, value) in [("type", "directory"), ("me_uid", "0"), ("me_gid", "0")] {
+        fields.set(name, value);
+    }
+    fields
+}
+
+fn build_absent_fields(request: &FactRequest, family: &str) -> FactFields {
+    let tool = PackageTool::for_family(family).unwrap_or_default().rules().database;
+    match request.kind {
+        "path" => FactFields::from_pairs([("type", "missing"), ("me_uid", "0"), ("me_gid", "0")]),
+        "package" => FactFields::from_pairs([("tool", tool), ("lines", "")]),
+        "service" => {
+            FactFields::from_pairs([("load", "not-found"), ("active", "inactive"), ("sub", "dead"), ("enabled", "")])
+        }
+        "access_below" | "archive_additions" | "strays" => FactFields::from_pairs([("count", "0"), ("list", "")]),
+        "timezone" => FactFields::from_pairs([("zone", "yes")]),
+        // The server runs, and has nothing but its own database.
+        "sql" if request.args.get(1).is_some_and(|database| ["postgres", "mysql"].contains(&database.as_str())) => {
+            FactFields::default()
+        }
+        "sql" => FactFields::from_pairs([("database", "missing")]),
+        "test" => FactFields::from_pairs([("status", "1")]),
+        "sysctl" => FactFields::from_pairs([("state", "present"), ("value", ""), ("lines", "")]),
+        _ => FactFields::from_pairs([("state", "absent")]),
+    }
+}

@@ -1,0 +1,128 @@
+//! The user's age key, and its entries in a workspace.
+
+mod recipient_list;
+
+use super::encrypt_value::read_settings_and_workspace;
+use super::secret_update::begin_secret_update;
+use crate::commands::settings::{expand_home, read_variable};
+use crate::commands::{CliContext, CliResult};
+use crate::ui::{self, ExitKind};
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use suil_base::core::{Mask, PlainValue, Problem, Problems, atomic_update::FileUpdate, file, shell};
+use suil_base::data::secret::SecretKeys;
+
+const COMMON: &str = "data/common.yaml";
+const DOTENV: &str = ".env";
+
+/// Creates the user's key unless it exists. In a workspace, makes it a recipient and names its file in `.env`.
+pub fn generate_key(name: Option<&str>, context: &CliContext) -> CliResult {
+    let (mut settings, workspace) = read_settings_and_workspace(context)?;
+    let listed = workspace.as_ref().map(|workspace| settings.list_recipients(workspace)).transpose()?;
+    let listed = listed.unwrap_or_default();
+    let is_set = settings.age_key.is_some() || settings.age_key_file.is_some();
+    if !is_set {
+        settings.age_key_file = Some(find_default_key_file()?);
+    }
+    let key_file = settings.age_key_file.as_deref().filter(|_| settings.age_key.is_none());
+    let is_created = key_file.map_or(Ok(false), create_key_file)?;
+    let own = settings.keys()?.map(|keys| keys.recipients().names()).unwrap_or_default();
+    let recipient = own.iter().find(|key| listed.contains(key)).or(own.first());
+    let recipient = recipient.ok_or_else(|| Problem::new("no key is set"))?;
+    ui::print_warnings(key_file.and_then(check_key_mode).as_slice(), &Mask::new());
+
+    let origin = key_file.map_or("SUIL_AGE_KEY".to_owned(), shorten_home);
+    let mut lines = vec![match is_created {
+        true => format!("created your key in {origin}; keep a copy in a safe place"),
+        false => format!("found your key in {origin}"),
+    }];
+    lines.push(format!("public key: {recipient}"));
+    let mut changed = Vec::new();
+    let mut next = "run `suil keygen` in a workspace to use the key there";
+    if let Some(workspace) = &workspace {
+        next = "suil encrypt";
+        if workspace.recipients().is_some() && listed.contains(recipient) {
+            lines.push(format!("it is among the `recipients` in {COMMON} already"));
+        } else {
+            // A new list hides SUIL_AGE_RECIPIENT, whose keys must stay recipients.
+            let kept = listed.iter().filter(|key| workspace.recipients().is_none() && *key != recipient);
+            let items: Vec<_> = kept.map(|key| (key.as_str(), None)).chain([(recipient.as_str(), name)]).collect();
+            add_recipients(workspace.root(), &items)?;
+            lines.push(format!("added it to `recipients` in {COMMON}"));
+            changed.push(COMMON);
+        }
+        if !listed.is_empty() && !listed.contains(recipient) {
+            next = "commit data/common.yaml, and ask another recipient to run `suil rekey`";
+        }
+        if !is_set {
+            add_to_dotenv(workspace.root(), &origin)?;
+            lines.push(format!("set SUIL_AGE_KEY_FILE in {DOTENV}"));
+            changed.push(DOTENV);
+        }
+    }
+    let value = || {
+        PlainValue::from_iter([
+            ("recipient", PlainValue::from(recipient)),
+            ("key_file", PlainValue::from(key_file.map(|path| path.display().to_string()))),
+            ("created", PlainValue::from(is_created)),
+            ("changed", changed.iter().map(|path| PlainValue::from(*path)).collect()),
+        ])
+    };
+    ui::print_result(context.output, || format!("{}\nnext: {next}\n", lines.join("\n")), value)?;
+    Ok(ExitKind::Done)
+}
+
+/// A file outside of the workspace, so that it is not committed with it.
+fn find_default_key_file() -> Result<PathBuf, Problem> {
+    let folders = read_variable("XDG_CONFIG_HOME").map(PathBuf::from).into_iter();
+    let folder = folders.chain([expand_home("~/.config")]).find(|folder| folder.is_absolute());
+    folder.map(|folder| folder.join("suil/age.key")).ok_or_else(|| {
+        Problem::new("cannot choose a file for the key: HOME is not set").help("name one with SUIL_AGE_KEY_FILE")
+    })
+}
+
+/// Returns false if the file exists.
+fn create_key_file(path: &Path) -> Result<bool, Problem> {
+    if path.symlink_metadata().is_ok() {
+        return Ok(false);
+    }
+    path.parent().map_or(Ok(()), file::create_private_folder)?;
+    match file::create_new(path, SecretKeys::generate_file_text().as_bytes(), 0o600) {
+        Ok(()) => Ok(true),
+        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => Ok(false),
+        Err(error) => Err(Problem::io("write", path, &error)),
+    }
+}
+
+fn shorten_home(path: &Path) -> String {
+    let below = read_variable("HOME").and_then(|home| path.strip_prefix(home).ok());
+    below.map_or_else(|| path.display().to_string(), |below| format!("~/{}", below.display()))
+}
+
+/// Adds public keys, some with a name, to `data/common.yaml`.
+fn add_recipients(root: &Path, items: &[(&str, Option<&str>)]) -> Result<(), Problems> {
+    let update = begin_secret_update(root)?;
+    let failed = |error| Problem::io("read", Path::new(COMMON), &error);
+    let path = root.join(COMMON).canonicalize().map_err(failed)?;
+    let old = file::read_text(&path).map_err(failed)?;
+    let new = items.iter().try_fold(old.clone(), |text, (key, name)| {
+        recipient_list::add_recipient(&text, key, *name).ok_or_else(|| {
+            Problem::new(format!("cannot add to `recipients` without other changes to {COMMON}"))
+                .help("write `recipients` as a list, with one item on each line, then run `suil keygen` again")
+        })
+    })?;
+    update.write(&[FileUpdate { shown: COMMON.into(), path, old: old.into_bytes(), new: new.into_bytes() }])
+}
+
+fn add_to_dotenv(root: &Path, key_file: &str) -> Result<(), Problem> {
+    let below_home = key_file.trim_start_matches("~/");
+    let quote = if shell::quote(below_home) == below_home { "" } else { "\"" };
+    file::append_lines(&root.join(DOTENV), &[&format!("SUIL_AGE_KEY_FILE={quote}{key_file}{quote}")], 0o600)
+}
+
+/// A warning if other users may read the key file.
+fn check_key_mode(path: &Path) -> Option<Problem> {
+    let is_open = path.metadata().is_ok_and(|file| file.is_file() && file.mode() & 0o077 != 0);
+    let what = format!("other users may read your key in {}", shorten_home(path));
+    is_open.then(|| Problem::warning(what).help(format!("chmod 600 {}", shell::quote(&path.to_string_lossy()))))
+}

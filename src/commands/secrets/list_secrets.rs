@@ -1,0 +1,187 @@
+//! The list of secrets in the data files.
+
+use crate::commands::workspace::loaded_workspace::LoadedWorkspace;
+use crate::commands::{CliContext, CliResult, SelectionArgs};
+use crate::ui::{self, ExitKind, Paint, TextTable, terminal_text::format_count};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+use suil_base::core::{PlainValue, Problem, Problems, problem};
+use suil_base::data::{
+    secret::{self, Recipients, SecretKeys},
+    yaml::{
+        find_secrets,
+        secret_span::{SecretContent, SecretSpan},
+    },
+};
+use suil_hosts::catalogue::{Catalogue, Workspace};
+
+/// One secret, without its content.
+struct SecretRow {
+    span: SecretSpan,
+    /// The number of recipients; `None` if it cannot be read.
+    audience: Option<usize>,
+    /// The user's keys that decrypt it; `None` if no key is set.
+    readers: Option<Vec<String>>,
+    /// False if it is certainly not encrypted for the current recipients.
+    present: bool,
+    nodes: Vec<String>,
+}
+
+/// File, line and column, which are the same in the catalogue and in the scan of the files.
+type SecretPosition = (PathBuf, u32, u32);
+
+/// Prints the secrets of the selected nodes, or all, and who can read them. `nodes_too` adds the nodes that have each
+/// secret.
+pub fn list_secrets(selection: &SelectionArgs, nodes_too: bool, context: &CliContext) -> CliResult {
+    let loaded = context.load_workspace()?;
+    let LoadedWorkspace { workspace, settings, .. } = &loaded;
+    let keys = settings.keys()?;
+    let recipients = match (workspace.recipients().is_some(), &settings.age_recipient) {
+        (false, None) => None,
+        _ => Some(settings.recipients(Some(workspace))?),
+    };
+    let chosen = !selection.is_empty() || !selection.modules.is_empty();
+    let nodes = if chosen || nodes_too { Some(find_secret_nodes(&loaded, selection)?) } else { None };
+    let mut rows = Vec::new();
+    for span in find_workspace_secrets(workspace)? {
+        let nodes = nodes.as_ref().and_then(|nodes| nodes.get(&to_position(&span)).cloned());
+        if chosen && nodes.is_none() {
+            continue;
+        }
+        rows.extend(build_row(span, keys.as_ref(), recipients.as_ref(), nodes.unwrap_or_default()));
+    }
+    print_secrets(&rows, nodes_too, keys.as_ref(), recipients.as_ref(), context)?;
+    Ok(ExitKind::Done)
+}
+
+/// Returns the secrets of all data files.
+fn find_workspace_secrets(workspace: &Workspace) -> Result<Vec<SecretSpan>, Problems> {
+    let mut found = Vec::new();
+    let mut problems = Problems::new();
+    for (source, bytes) in workspace.secret_sources(&mut problems)? {
+        match find_secrets(&source.shown, &bytes) {
+            Ok(spots) => found.extend(spots),
+            Err(more) => problems.extend(more),
+        }
+    }
+    problem::sort(&mut problems);
+    if problems.is_empty() { Ok(found) } else { Err(problems) }
+}
+
+/// Returns the selected nodes that have each secret.
+fn find_secret_nodes(
+    loaded: &LoadedWorkspace,
+    selection: &SelectionArgs,
+) -> Result<BTreeMap<SecretPosition, Vec<String>>, Problems> {
+    let catalogue = Catalogue::build(&loaded.workspace, &selection.select_nodes(loaded)?)?;
+    selection.check_modules(catalogue.entries.iter().flat_map(|e| e.modules.iter().map(|m| &**m)))?;
+    let mut nodes: BTreeMap<SecretPosition, Vec<String>> = BTreeMap::new();
+    for entry in &catalogue.entries {
+        let secrets = entry.secrets().into_iter().filter(|(key, _)| selection.has_module(key));
+        let mut places: Vec<SecretPosition> = secrets.map(|(_, at)| (at.path(), at.line, at.column)).collect();
+        places.sort();
+        places.dedup();
+        for place in places {
+            nodes.entry(place).or_default().push(entry.name.to_string());
+        }
+    }
+    Ok(nodes)
+}
+
+fn to_position(span: &SecretSpan) -> SecretPosition {
+    (span.place.path(), span.place.line, span.place.column)
+}
+
+fn build_row(
+    span: SecretSpan,
+    keys: Option<&SecretKeys>,
+    recipients: Option<&Recipients>,
+    nodes: Vec<String>,
+) -> Option<SecretRow> {
+    let SecretContent::Sealed(cipher) = &span.secret else { return None };
+    let audience = secret::count_recipients(cipher);
+    let readers = keys.map(|keys| secret::list_matching_keys(cipher, keys).unwrap_or_default());
+    // If the key of a current recipient does not decrypt the secret, it is encrypted for others.
+    let closed = |name: &String| recipients.is_some_and(|all| all.names().contains(name));
+    let mine = keys.map(|keys| keys.recipients().names()).unwrap_or_default();
+    let opens = readers.iter().flatten().all(closed) && {
+        let readers = readers.as_deref().unwrap_or_default();
+        mine.iter().filter(|name| closed(name)).all(|name| readers.contains(name))
+    };
+    let present = recipients.is_none_or(|all| audience == Some(all.len()) && opens);
+    Some(SecretRow { span, audience, readers, present, nodes })
+}
+
+fn print_secrets(
+    rows: &[SecretRow],
+    nodes_too: bool,
+    keys: Option<&SecretKeys>,
+    recipients: Option<&Recipients>,
+    context: &CliContext,
+) -> Result<(), Problem> {
+    let name = |key: &String| recipients.and_then(|all| all.name_of(key)).map_or_else(|| key.clone(), str::to_owned);
+    let due = rows.iter().filter(|row| !row.present).count();
+    let text = || {
+        let mut headings = vec!["SECRET", "WHERE", "FOR", "OPENED BY"];
+        headings.extend(nodes_too.then_some("NODES"));
+        let mut table = TextTable::new(headings);
+        for row in rows {
+            let readers = match &row.readers {
+                None => "no key is set".to_owned(),
+                Some(readers) if readers.is_empty() => "none of your keys".to_owned(),
+                Some(readers) => readers.iter().map(name).map(|name| shorten_key(&name)).collect::<Vec<_>>().join(", "),
+            };
+            let audience = row.audience.map_or_else(|| "damaged".to_owned(), |n| n.to_string());
+            let mark = if row.present { "" } else { " *" };
+            let place = row.span.place.to_string();
+            let mut cells = vec![row.span.key.clone(), place, audience + mark, readers];
+            cells.extend(nodes_too.then(|| row.nodes.join(", ")));
+            table.row(cells);
+        }
+        let mut out = if table.is_empty() { String::new() } else { table.render(ui::terminal_width(), Paint::ON) };
+        out.push_str(&format!("{}\n", format_count(rows.len(), "secret")));
+        if due > 0 {
+            let all = recipients.map_or(0, Recipients::len);
+            let (secrets, are) = (format_count(due, "secret"), if due == 1 { "is" } else { "are" });
+            let whom = format_count(all, "current recipient");
+            out.push_str(&format!("* {secrets} {are} not encrypted for the {whom}: run `suil rekey`\n"));
+        }
+        out
+    };
+    let value = || {
+        let person = |key: String| {
+            let name = recipients.and_then(|all| all.name_of(&key)).map(str::to_owned);
+            PlainValue::from_iter([("key", PlainValue::from(key)), ("name", PlainValue::from(name))])
+        };
+        let keys_of = |keys: Vec<String>| keys.into_iter().map(person).collect::<PlainValue>();
+        let row = |row: &SecretRow| {
+            let mut value = PlainValue::from_iter([
+                ("key", PlainValue::from(&row.span.key)),
+                ("file", PlainValue::from(row.span.place.path().display().to_string())),
+                ("line", PlainValue::Int(row.span.place.line.into())),
+                ("column", PlainValue::Int(row.span.place.column.into())),
+                ("recipients", row.audience.map_or(PlainValue::Null, |n| PlainValue::Int(n as i64))),
+                ("opened_by", row.readers.clone().map_or(PlainValue::Null, keys_of)),
+                ("rekey_due", PlainValue::from(!row.present)),
+            ]);
+            if nodes_too {
+                value.set("nodes", row.nodes.iter().map(PlainValue::from).collect::<PlainValue>());
+            }
+            value
+        };
+        PlainValue::from_iter([
+            ("recipients", recipients.map_or(PlainValue::Null, |all| keys_of(all.names()))),
+            ("keys", keys.map_or(PlainValue::Null, |keys| keys_of(keys.recipients().names()))),
+            ("secrets", rows.iter().map(row).collect()),
+        ])
+    };
+    ui::print_result(context.output, text, value)
+}
+
+/// Returns the beginning of a public key, which is enough to distinguish keys.
+fn shorten_key(name: &str) -> String {
+    match name.strip_prefix("age1").and_then(|rest| rest.get(..8)) {
+        Some(start) => format!("age1{start}…"),
+        None => name.to_owned(),
+    }
+}

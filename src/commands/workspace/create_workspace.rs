@@ -1,0 +1,125 @@
+//! Creates a small workspace that works without changes, with explaining comments.
+
+mod host_address;
+
+pub use host_address::HostAddress;
+
+use crate::commands::secrets::digest_key;
+use crate::commands::{CliContext, CliResult};
+use crate::ui::{self, ExitKind};
+use std::fs;
+use std::path::Path;
+use suil_base::core::{PlainValue, Problem, Problems, file, shell};
+
+/// The path and text of the file that every new workspace has.
+const COMMON: (&str, &str) = ("data/common.yaml", include_str!("create_workspace/common.yaml"));
+
+/// The files of a workspace for a host, besides that of its node.
+const SERVER_FILES: [(&str, &str); 2] =
+    [COMMON, ("data/roles/server.yaml", include_str!("create_workspace/server_role.yaml"))];
+
+/// The files of a workspace that needs no server.
+const EXAMPLE_FILES: [(&str, &str); 7] = [
+    COMMON,
+    ("data/roles/example.yaml", include_str!("create_workspace/role.yaml")),
+    ("data/nodes/here.yaml", include_str!("create_workspace/node.yaml")),
+    ("modules/greeting/code/config.star", include_str!("create_workspace/config.star")),
+    ("modules/greeting/code/main.star", include_str!("create_workspace/main.star")),
+    ("modules/greeting/templates/greeting.txt.j2", include_str!("create_workspace/greeting.txt.j2")),
+    ("modules/greeting/tests/greeting.yaml", include_str!("create_workspace/test.yaml")),
+];
+
+/// The only file that may already exist. It gets the patterns that it lacks.
+const IGNORED: (&str, &str) = (".gitignore", include_str!("create_workspace/gitignore"));
+
+/// A file of a new workspace.
+pub struct CreatedFile {
+    /// From the workspace.
+    pub path: String,
+    pub text: String,
+}
+
+impl From<(&str, &str)> for CreatedFile {
+    fn from((path, text): (&str, &str)) -> CreatedFile {
+        CreatedFile { path: path.to_owned(), text: text.to_owned() }
+    }
+}
+
+/// Creates a workspace in the folder `root`, for `host` or else for this machine, and prints its files.
+pub fn create_workspace(root: &Path, host: Option<&HostAddress>, context: &CliContext) -> CliResult {
+    let (files, options) = match host {
+        Some(_) => (&SERVER_FILES[..], "--role server"),
+        None => (&EXAMPLE_FILES[..], "--role example --dry-run"),
+    };
+    let node = host.map(|host| CreatedFile {
+        path: format!("data/nodes/{}.yaml", host.node_name()),
+        text: format!("{}{}", include_str!("create_workspace/server_node.yaml"), host.format_deployment()),
+    });
+    let paths = create_files(root, files.iter().copied().map(CreatedFile::from).chain(node).collect(), context)?;
+    let mut text = format!("created a workspace in {}:\n", root.display());
+    for path in &paths {
+        text.push_str(&format!("  {path}\n"));
+    }
+    let enter = match root == Path::new(".") {
+        true => String::new(),
+        false => format!("cd {} && ", shell::quote(&root.to_string_lossy())),
+    };
+    text.push_str(&format!("next: {enter}suil apply {options}\n"));
+    let value = || {
+        let files = paths.iter().map(PlainValue::from).collect();
+        PlainValue::from_iter([("folder", PlainValue::from(root.display().to_string())), ("files", files)])
+    };
+    ui::print_result(context.output, || text, value)?;
+    Ok(ExitKind::Done)
+}
+
+/// Writes the files of a new workspace, with `.gitignore` and the key of the digests. Returns their paths.
+///
+/// # Errors
+/// One of the files exists, or `root` is a workspace already. Then nothing is written.
+pub fn create_files(root: &Path, files: Vec<CreatedFile>, context: &CliContext) -> Result<Vec<String>, Problems> {
+    if root.join("data/common.yaml").symlink_metadata().is_ok() {
+        let what = format!("`{}` is already a workspace: it has data/common.yaml", root.display());
+        return Err(Problem::new(what).help("choose another folder").into());
+    }
+    let exists = |path: &str| root.join(path).symlink_metadata().is_ok();
+    // Nothing is overwritten, so all files are checked before the first is written.
+    let taken = files.iter().filter(|file| exists(&file.path));
+    let taken: Problems =
+        taken.map(|file| Problem::new(format!("`{}` already exists", root.join(&file.path).display()))).collect();
+    if !taken.is_empty() {
+        return Err(taken);
+    }
+    let mut paths = Vec::new();
+    if add_ignored_patterns(root)? {
+        paths.push(IGNORED.0.to_owned());
+    }
+    for file in files {
+        write_file(&root.join(&file.path), &file.text)?;
+        paths.push(file.path);
+    }
+    paths.extend(digest_key::create_in(root, &context.settings(root)?)?);
+    Ok(paths)
+}
+
+/// Returns false if `.gitignore` has all patterns already.
+fn add_ignored_patterns(root: &Path) -> Result<bool, Problem> {
+    let (path, wanted) = (root.join(IGNORED.0), IGNORED.1);
+    if path.symlink_metadata().is_err() {
+        return write_file(&path, wanted).map(|()| true);
+    }
+    let old = file::read(&path).map_err(|e| Problem::io("read", &path, &e))?;
+    let old = String::from_utf8_lossy(&old);
+    let missing: Vec<&str> = wanted.lines().filter(|line| !old.lines().any(|own| own.trim() == *line)).collect();
+    if missing.iter().all(|line| line.starts_with('#')) {
+        return Ok(false);
+    }
+    file::append_lines(&path, &missing, 0o644).map(|()| true)
+}
+
+fn write_file(path: &Path, text: &str) -> Result<(), Problem> {
+    if let Some(folder) = path.parent() {
+        fs::create_dir_all(folder).map_err(|e| Problem::io("make folder", folder, &e))?;
+    }
+    file::write(path, text.as_bytes(), 0o644)
+}

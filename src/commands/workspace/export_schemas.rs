@@ -1,0 +1,75 @@
+//! JSON Schemas of the files of a workspace, and the editor settings that use them.
+
+mod editor_settings;
+mod file_schemas;
+
+pub use editor_settings::EditorKind;
+pub use file_schemas::WorkspaceFileKind;
+
+use super::loaded_workspace::unknown_module_problem;
+use crate::commands::{CliContext, CliResult};
+use crate::ui::{self, ExitKind, OutputFormat};
+use suil_base::core::{PlainValue, Problem, Problems, file};
+
+/// The folder for written schemas, relative to the workspace.
+const FOLDER: &str = ".suil/schema";
+
+#[derive(clap::Args, Debug)]
+pub struct SchemaExportOptions {
+    /// Print the schema of this module's config, with defaults, instead
+    #[arg(value_name = "MODULE", conflicts_with_all = ["file", "editor", "write"])]
+    pub module: Option<String>,
+    /// The kind of file to print the schema of
+    #[arg(long = "for", value_name = "FILES", value_enum, default_value_t)]
+    pub file: WorkspaceFileKind,
+    /// Print the settings of this editor
+    #[arg(long, value_name = "EDITOR", value_enum, conflicts_with_all = ["file", "write"])]
+    pub editor: Option<EditorKind>,
+    /// Write the schemas of all files into .suil/schema/
+    #[arg(long, conflicts_with = "file")]
+    pub write: bool,
+}
+
+/// Prints or writes schemas, or prints the settings of an editor.
+pub fn export_schemas(options: &SchemaExportOptions, context: &CliContext) -> CliResult {
+    let loaded = context.load_workspace()?;
+    if let Some(editor) = options.editor {
+        match (editor, context.output) {
+            (EditorKind::Vscode, output) => {
+                ui::print_document(output, &editor_settings::build_settings(&loaded.workspace))?
+            }
+            (editor, OutputFormat::Text) => ui::print_stdout(&editor.text(&loaded.workspace))?,
+            (_, output) => ui::print_document(output, &editor_settings::build_settings(&loaded.workspace))?,
+        }
+        return Ok(ExitKind::Done);
+    }
+    if options.write {
+        let folder = loaded.workspace.root().join(FOLDER);
+        let schemas: Vec<(WorkspaceFileKind, PlainValue)> = WorkspaceFileKind::ALL
+            .into_iter()
+            .map(|file| Ok((file, file.schema(&loaded)?)))
+            .collect::<Result<_, Problems>>()?;
+        file::ensure_private_folder(&folder)?;
+        let mut written = Vec::new();
+        for (file, schema) in schemas {
+            let name = format!("{}.json", file.name());
+            file::write(&folder.join(&name), (schema.to_json() + "\n").as_bytes(), 0o600)?;
+            written.push(format!("{FOLDER}/{name}"));
+        }
+        let text = || written.iter().map(|path| format!("{path}\n")).collect();
+        let value = || PlainValue::from_iter([("files", written.iter().map(PlainValue::from).collect::<PlainValue>())]);
+        ui::print_result(context.output, text, value)?;
+        return Ok(ExitKind::Done);
+    }
+    let schema = match &options.module {
+        Some(name) => {
+            let module = loaded.modules.get(name).ok_or_else(|| unknown_module_problem(name, &loaded.modules))?;
+            module.json_schema()?.map(file_schemas::add_title(&format!("the config of module {name}"))).ok_or_else(
+                || Problem::new(format!("module `{name}` has no schema")).help("declare one in its code/config.star"),
+            )?
+        }
+        None => options.file.schema(&loaded)?,
+    };
+    ui::print_document(context.output, &schema).map_err(Problems::from)?;
+    Ok(ExitKind::Done)
+}

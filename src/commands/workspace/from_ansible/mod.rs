@@ -1,0 +1,147 @@
+//! `suil init --from-ansible`: makes a workspace from an Ansible inventory.
+//!
+//! Groups become roles, connection variables become `deployment`, and all other variables the data of a small module of
+//! the workspace. Nothing is evaluated or decrypted: expressions and secrets are listed instead.
+
+mod ansible_inventory;
+mod ansible_value;
+mod ansible_yaml;
+mod connection_variables;
+mod host_range;
+mod inventory_reader;
+mod inventory_search;
+mod playbook_roles;
+mod workspace_layers;
+
+use super::create_workspace::{CreatedFile, create_files};
+use super::untaken::{UntakenItem, UntakenItems, render_untaken_items};
+use crate::commands::{CliContext, CliResult};
+use crate::ui::{self, ExitKind, terminal_text::format_count};
+use ansible_inventory::{AnsibleInventory, AnsibleVariables};
+use inventory_reader::{InventoryReader, VariableFiles};
+use playbook_roles::PlaybookRole;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use suil_base::core::{PlainValue, Problem, shell};
+use workspace_layers::WorkspaceLayers;
+
+/// The file with the whole list of what was not taken over.
+const LIST: &str = "from-ansible.md";
+
+/// The number of items that are printed; the rest is in the file.
+const SHOWN: usize = 20;
+
+/// Makes a workspace in `root` from the inventory in `source`, and prints what it could not take over.
+pub fn create_from_ansible(source: &Path, root: &Path, context: &CliContext) -> CliResult {
+    let found = inventory_search::find_inventory(source)?;
+    let mut untaken = UntakenItems::default();
+    let mut reader =
+        InventoryReader { root: &found.playbooks, inventory: AnsibleInventory::default(), untaken: &mut untaken };
+    for path in &found.paths {
+        reader.read(path)?;
+    }
+    if reader.inventory.hosts.is_empty() {
+        return Err(Problem::new(format!("`{}` has no hosts", format_paths(&found.paths)))
+            .help("name the file with the hosts: `suil init --from-ansible FILE NEW-FOLDER`")
+            .into());
+    }
+    // Ansible reads variables beside the inventory, then beside the playbooks.
+    let mut files: [VariableFiles; 2] = Default::default();
+    let mut folders: Vec<PathBuf> = found.paths.iter().map(|path| folder_of(path)).collect();
+    folders.dedup();
+    for folder in &folders {
+        let more = reader.read_variable_files(folder)?;
+        extend_all(&mut files[0].groups, &more.groups);
+        extend_all(&mut files[0].hosts, &more.hosts);
+    }
+    if !folders.iter().any(|folder| is_same_folder(folder, &found.playbooks)) {
+        files[1] = reader.read_variable_files(&found.playbooks)?;
+    }
+    let layers = WorkspaceLayers::new(reader.inventory, files);
+    let written = layers.write(&mut untaken);
+    let roles = playbook_roles::find_playbook_roles(&found.playbooks, &mut untaken);
+    let untaken = untaken.into_sorted();
+    let list = write_list(&format_paths(&found.paths), &untaken, &roles);
+    let mut new: Vec<CreatedFile> = written.into_iter().map(|(path, text)| CreatedFile { path, text }).collect();
+    new.push(CreatedFile { path: LIST.to_owned(), text: list });
+    let paths = create_files(root, new, context)?;
+    let counts =
+        format!("{} and {}", format_count(layers.count_nodes(), "node"), format_count(layers.count_roles(), "role"));
+    let text = || {
+        let folder = shell::quote(&root.to_string_lossy());
+        let mut text = format!("created a workspace in {} with {counts}\n", root.display());
+        text.push_str(&render_items(&untaken));
+        let known: Vec<&PlaybookRole> = roles.iter().filter(|role| role.module.is_some()).collect();
+        if !known.is_empty() {
+            text.push_str("stock modules for roles of the playbooks:\n");
+        }
+        for role in known {
+            let module = role.module.unwrap_or_default();
+            text.push_str(&format!("  {}: {} -> {module}\n", role.hosts, role.role));
+        }
+        text + &format!("next: cd {folder} && suil validate, then read {LIST}\n")
+    };
+    let value = || {
+        PlainValue::from_iter([
+            ("folder", PlainValue::from(root.display().to_string())),
+            ("files", paths.iter().map(PlainValue::from).collect()),
+            ("nodes", PlainValue::from(layers.count_nodes())),
+            ("roles", PlainValue::from(layers.count_roles())),
+            ("not_taken", untaken.iter().map(UntakenItem::to_plain_value).collect()),
+            ("playbook_roles", roles.iter().map(PlaybookRole::to_plain_value).collect()),
+        ])
+    };
+    ui::print_result(context.output, text, value)?;
+    Ok(ExitKind::Done)
+}
+
+fn format_paths(paths: &[PathBuf]) -> String {
+    paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ")
+}
+
+fn folder_of(path: &Path) -> PathBuf {
+    if path.is_dir() { path.to_owned() } else { path.parent().unwrap_or(Path::new("")).to_owned() }
+}
+
+fn is_same_folder(a: &Path, b: &Path) -> bool {
+    let real = |path: &Path| if path.as_os_str().is_empty() { Path::new(".") } else { path }.canonicalize().ok();
+    real(a) == real(b)
+}
+
+fn extend_all(all: &mut BTreeMap<String, AnsibleVariables>, more: &BTreeMap<String, AnsibleVariables>) {
+    for (name, variables) in more {
+        all.entry(name.clone()).or_default().extend(variables);
+    }
+}
+
+fn render_items(untaken: &[UntakenItem]) -> String {
+    match untaken {
+        [] => "everything in the inventory was taken over\n".to_owned(),
+        _ => render_untaken_items(untaken, SHOWN, &format!("in {LIST}")),
+    }
+}
+
+/// The list as a page, for a checklist.
+fn write_list(source: &str, untaken: &[UntakenItem], roles: &[PlaybookRole]) -> String {
+    let cell = |text: &str| text.replace('|', "\\|").replace('\n', " ");
+    let mut text =
+        format!("# From Ansible\n\nThis workspace was made from `{source}`. Remove this file when you are done.\n");
+    let (secrets, others): (Vec<_>, Vec<_>) = untaken.iter().partition(|item| item.is_secret);
+    for (title, items) in [("Not taken over", others), ("Secrets", secrets)] {
+        if items.is_empty() {
+            continue;
+        }
+        text.push_str(&format!("\n## {title}\n\n| place | name | why |\n| --- | --- | --- |\n"));
+        for item in items {
+            text.push_str(&format!("| {} | `{}` | {} |\n", cell(&item.place()), cell(&item.name), cell(&item.why)));
+        }
+    }
+    if !roles.is_empty() {
+        text.push_str("\n## Roles of the playbooks\n\n| hosts | Ansible role | stock module | place |\n| --- | --- | --- | --- |\n");
+    }
+    for PlaybookRole { file, line, hosts, role, module } in roles {
+        let module = module.map_or("none: write a module".to_owned(), |module| format!("`{module}`"));
+        text.push_str(&format!("| {} | {} | {module} | {file}:{line} |\n", cell(hosts), cell(role)));
+    }
+    text
+}

@@ -1,0 +1,173 @@
+//! The check of the whole workspace, without a connection.
+
+use super::{
+    loaded_workspace::{LoadedWorkspace, MissingKeyPolicy},
+    workspace_comparison::find_layer_modules,
+};
+use crate::commands::hosts::{
+    deferred::{DeferralCheck, DeferredWork},
+    node_layers::NodeLayers,
+};
+use crate::commands::{CliContext, CliResult, SelectionArgs};
+use crate::ui::{self, ExitKind, impact_view::format_missing_os_layers, terminal_text::format_count};
+use std::sync::{Arc, OnceLock};
+use suil_base::core::{Cancellation, PlainValue, Problems, parallel_map::parallel_map};
+use suil_hosts::catalogue::{self, Catalogue, NodeEntry, NodeSystem};
+use suil_hosts::library::ModuleOrigin;
+use suil_hosts::plan::{CollectorKind, module_conflicts, module_input::ModuleInput};
+use suil_hosts::run::layer_runner;
+
+/// Prints every problem of the workspace. Without a problem, prints its size.
+pub fn validate_workspace(context: &CliContext) -> CliResult {
+    let mut loaded = None;
+    let (problems, unprobed) = match context.load_workspace() {
+        Ok(found) => check_workspace(context, loaded.insert(found)),
+        Err(problems) => (problems, 0),
+    };
+    let mask = loaded.as_ref().map(|l| l.mask.clone()).unwrap_or_default();
+    let exit = if problems.is_empty() { ExitKind::Done } else { ui::problem_view::to_exit_kind(&problems) };
+    ui::print_warnings(&problems, &mask);
+    let text = || match exit {
+        ExitKind::Done => {
+            let size = loaded.as_ref().map(describe_size).unwrap_or_default();
+            format!("{size}: no problem{}\n", format_missing_os_layers(unprobed))
+        }
+        _ => String::new(),
+    };
+    let count = |count: fn(&LoadedWorkspace) -> usize| PlainValue::from(loaded.as_ref().map(count));
+    let value = || {
+        let mut value = PlainValue::from_iter([("nodes", count(count_nodes)), ("roles", count(count_roles))]);
+        if unprobed > 0 {
+            value.set("unprobed", unprobed);
+        }
+        value
+    };
+    ui::print_result(context.output, text, value).map_err(Problems::from)?;
+    Ok(exit)
+}
+
+fn count_nodes(loaded: &LoadedWorkspace) -> usize {
+    loaded.workspace.node_names().count()
+}
+
+fn count_roles(loaded: &LoadedWorkspace) -> usize {
+    loaded.workspace.role_names().map(Iterator::count).unwrap_or_default()
+}
+
+fn describe_size(loaded: &LoadedWorkspace) -> String {
+    format!("{}, {}", format_count(count_nodes(loaded), "node"), format_count(count_roles(loaded), "role"))
+}
+
+/// Returns all problems that can be found without a connection, and the number of nodes that could not be checked as a
+/// whole, because they were never probed. Each stage works on the results of the one before.
+fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems, usize) {
+    let mut problems = Problems::new();
+    let workspace = &loaded.workspace;
+    if workspace.recipients().is_some() {
+        problems.extend(loaded.settings.list_recipients(workspace).err());
+    }
+    // Stock modules are only compiled if a node has them, because users cannot fix them here.
+    let own = workspace.library().iter().filter(|dir| dir.origin != ModuleOrigin::Stock);
+    for module in own.filter_map(|dir| loaded.modules.get(&dir.name)) {
+        problems.extend(module.compile().err().unwrap_or_default());
+    }
+    let (catalogue, found) = catalogue::validate_workspace(workspace);
+    problems.extend(found);
+    let layers =
+        NodeLayers::new(context, workspace.root(), &loaded.mask, Cancellation::default(), DeferralCheck::default());
+    problems.extend(check_nodes(loaded, &catalogue.entries));
+    let unprobed = workspace.count_without_os_layers(&catalogue.entries);
+    // Not in parallel, because the order of nodes decides which of two gets the problem of a shared layer.
+    let with_layers = find_layer_modules(&loaded.modules);
+    let has_layers = |entry: &&NodeEntry| entry.modules.iter().any(|name| with_layers.contains(name));
+    let holders = catalogue.entries.iter().filter(has_layers);
+    problems.extend(holders.flat_map(|entry| check_node_layers(loaded, &layers, entry)));
+    let all = DeferredWork::split(loaded, &SelectionArgs::default(), catalogue::NodeSelection::default(), &[]);
+    problems.extend(all.err().unwrap_or_default());
+    (problems, unprobed)
+}
+
+/// Returns the problems of all entries. They are checked in parallel, because module code only depends on its config.
+fn check_nodes(loaded: &LoadedWorkspace, entries: &[NodeEntry]) -> Problems {
+    let systems = OnceLock::new();
+    let check = |entry: &NodeEntry| {
+        let mut problems = check_probed_or_not(loaded, entry, &systems);
+        catalogue::add_replaced_values(&loaded.workspace, &entry.name, &mut problems);
+        problems
+    };
+    parallel_map(entries, check).into_iter().flatten().collect()
+}
+
+/// Returns the problems of one node. If it was never probed, an OS layer may contain what is missing, and module code
+/// may not work without a family: then only problems on all systems count.
+pub fn check_probed_or_not(
+    loaded: &LoadedWorkspace,
+    entry: &NodeEntry,
+    systems: &OnceLock<Vec<NodeSystem>>,
+) -> Problems {
+    let mut problems = check_node(loaded, entry);
+    if !entry.provisional {
+        // A module may need facts that are missing or out of date.
+        if let Some(entry) = entry.with_example_facts().filter(|_| !problems.is_empty()) {
+            let found = check_node(loaded, &entry);
+            problems.retain(|problem| found.iter().any(|other| other.what == problem.what));
+        }
+        return problems;
+    }
+    for system in systems.get_or_init(|| loaded.workspace.systems_of_layers()) {
+        if problems.is_empty() {
+            break;
+        }
+        let mut alone = Catalogue::default();
+        let found: Problems = match alone.rebuild(&loaded.workspace, &entry.name, system.clone()) {
+            Ok(()) => alone.entries.iter().flat_map(|entry| check_node(loaded, entry)).collect(),
+            // A layer is broken, which the check of all files reports. Other problems are unknown until that is solved.
+            Err(_) => Problems::new(),
+        };
+        // An OS layer may change the place of a problem, but not its text.
+        problems.retain(|problem| found.iter().any(|other| other.what == problem.what));
+    }
+    problems
+}
+
+/// Returns the problems of one node: those of its configs, and of the resources that its modules declare.
+pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
+    let mut problems = Problems::new();
+    let mut inputs = Vec::new();
+    let short = entry.without_found_texts();
+    for module in entry.modules.iter().filter_map(|name| loaded.modules.get(name)) {
+        let entry = if module.accepts_any_data() { &short } else { entry };
+        if module.accepts_unchecked(|| entry.slice(module.name())) {
+            continue;
+        }
+        let config = match loaded.config(entry, module, MissingKeyPolicy::Pretend) {
+            Ok(config) => Arc::new(config),
+            Err(found) => {
+                problems.extend(found);
+                continue;
+            }
+        };
+        problems.extend(module.expected(&config).err().unwrap_or_default());
+        match module.resources(&config) {
+            Ok(resources) => {
+                inputs.push(ModuleInput { module: module.name().to_owned(), resources, ..ModuleInput::default() })
+            }
+            Err(found) => problems.extend(found),
+        }
+    }
+    problems.extend(module_conflicts::resolve_conflicts(&entry.name, &mut inputs).err().unwrap_or_default());
+    problems
+}
+
+/// Returns the problems of the layers that a node holds. Broken configs are skipped, because they are reported already.
+fn check_node_layers(loaded: &LoadedWorkspace, layers: &NodeLayers, entry: &NodeEntry) -> Problems {
+    let modules = entry.modules.iter().filter_map(|name| loaded.modules.get(name));
+    let with_layers = modules.filter(
+        |module| matches!(module.collector(), Ok(Some(collector)) if collector.language == CollectorKind::Layers),
+    );
+    let configs =
+        with_layers.filter_map(|module| Some((module, loaded.config(entry, module, MissingKeyPolicy::Pretend).ok()?)));
+    configs
+        .flat_map(|(module, config)| layer_runner::check_layers(layers, entry, module.name(), &config.public))
+        .collect()
+}
