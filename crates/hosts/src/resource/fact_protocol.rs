@@ -57,12 +57,30 @@ pub fn parse_facts(requests: &[FactRequest], output: &[u8]) -> Facts {
             Some(FactAnswer::Known(fields)) if request.kind == super::files::path::PATH_FACT => {
                 super::files::path::parse_path_answer(fields)
             }
-            Some(answer) => answer,
+            Some(answer) => check_fields(request.kind, answer),
             None => FactAnswer::Unknown(describe_missing_answer(request, &noise)),
         };
         facts.insert(request.clone(), answer);
     }
     facts
+}
+
+/// Refuses an answer that lacks a field, which would otherwise read as "no".
+fn check_fields(kind: &str, answer: FactAnswer) -> FactAnswer {
+    let FactAnswer::Known(fields) = &answer else { return answer };
+    let Some((_, forms)) = super::kinds::TABLE.iter().flat_map(|own| own.facts).find(|(name, _)| *name == kind) else {
+        return answer;
+    };
+    let is_missing = |word: &&str| match word.split_once('=') {
+        Some((name, value)) => fields.bytes(name) != Some(value.as_bytes()),
+        None => fields.bytes(word).is_none(),
+    };
+    let missing = forms.iter().map(|form| form.split(' ').filter(is_missing).collect::<Vec<_>>());
+    // The form that the answer has chosen comes first.
+    match missing.min_by_key(|words| (words.iter().any(|word| word.contains('=')), words.len())) {
+        Some(words) if !words.is_empty() => FactAnswer::Unknown(format!("the answer lacks `{}`", words.join("`, `"))),
+        _ => answer,
+    }
 }
 
 /// The start of the message about a missing answer.
@@ -201,12 +219,20 @@ mod tests {
     #[test]
     fn after_a_time_limit_the_request_that_took_too_long_is_named() {
         let requests = [ask("service", "nginx"), ask("package", "vim"), ask("user", "anna")];
-        let mut facts = parse_facts(&requests, b">1\0.\0");
+        let mut facts = parse_facts(&requests, b">1\0tool=apt\0lines=\0provided_by=\0.\0");
         facts.explain_late_answers("timed out after 120 s");
         let words = |at: usize| facts.known_fields(&requests[at]).expect_err("unknown");
         assert!(facts.known_fields(&requests[1]).is_ok());
         assert_eq!(words(0), "timed out after 120 s: the node gave no answer about service `nginx`");
         assert_eq!(words(2), "not read, because the node timed out after 120 s at service `nginx`");
+    }
+
+    #[test]
+    fn an_answer_without_one_of_its_fields_is_unknown() {
+        let read = |output: &[u8]| parse_facts(&[ask("group", "g")], output).known_fields(&ask("group", "g")).map(drop);
+        assert_eq!(read(b">0\0state=absent\0.\0"), Ok(()));
+        assert_eq!(read(b">0\0state=present\0source=files\0gid=7\0members=\0.\0"), Ok(()));
+        assert_eq!(read(b">0\0state=present\0source=files\0.\0"), Err("the answer lacks `gid`, `members`".to_owned()));
     }
 
     #[test]

@@ -17,6 +17,9 @@ pub struct ResourceKind {
     pub build: fn(&ResourceAttributes<'_>) -> BuiltResource,
     /// Joins the changes of several resources of a module into one transaction, in the given order.
     pub join: Option<fn(&[ResourceChange]) -> ResourceChange>,
+    /// The facts that it brings to `collector/`, each with the forms of a complete answer. A form has the names of fields,
+    /// and `name=value` for those that choose it. Another answer is an error. Paths and SQL have readers of their own.
+    pub facts: &'static [(&'static str, &'static [&'static str])],
     /// The parts of a node that the resource of this name touches.
     pub footprint: fn(&str) -> Footprint,
     pub rollback: FileRollback,

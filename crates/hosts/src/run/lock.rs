@@ -38,7 +38,7 @@ pub async fn lock_node(runner: &HostRunner, session: &mut NodeSession) -> Result
             }
             Err(failure) => failure,
         };
-        let is_own = own_holders().iter().any(|holder| failure.problem.what.contains(holder));
+        let is_own = own_holders().iter().any(|holder| session.last_lock_holder().starts_with(holder));
         *if is_own { &mut own_tries } else { &mut tries } += 1;
         let gives_up = tries == TRIES || own_tries == TRIES_WITHIN_RUN || runner.cancellation.is_requested();
         if failure.reason != NodeFailureReason::Locked || gives_up {

@@ -68,6 +68,7 @@ impl NodeSession {
         if raw.status == "0" {
             return Ok(raw.stdout.starts_with(b"others") || self.greeting.changed_by.is_some());
         }
+        self.lock_holder = String::from_utf8_lossy(&raw.stdout).trim().to_owned();
         let node = self.node();
         let holder = add_lock_age(self.masked(&raw.stdout).trim());
         let problem = Problem::new(format!("node `{node}` is locked by {holder}"))
@@ -76,6 +77,11 @@ impl NodeSession {
             ))
             .kind(ProblemKind::Refused);
         Err(NodeFailure::new(&self.target, NodeFailureReason::Locked, problem))
+    }
+
+    /// The `who` of the run that had the lock when this session was last refused. It is not masked.
+    pub fn last_lock_holder(&self) -> &str {
+        &self.lock_holder
     }
 
     /// The run that was changing the node when the session began, with its age.

@@ -27,6 +27,7 @@ pub struct NodeSession {
     nonces: SessionNonces,
     count: u64,
     pub(crate) greeting: SessionGreeting,
+    pub(super) lock_holder: String,
     /// The answer to a request was not read to its end.
     unread: bool,
     /// The memory that is reserved for the facts.
@@ -83,6 +84,7 @@ impl NodeSession {
             nonces,
             count: asked.into(),
             greeting,
+            lock_holder: String::new(),
             unread: asked,
             facts_memory: ResponseMemoryShare::default(),
             functions: Some(functions),

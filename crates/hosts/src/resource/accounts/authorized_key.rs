@@ -9,6 +9,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["key", "ensure"],
     build,
     join: None,
+    facts: &[("authorized_keys", &["account=missing", "account=present home"])],
     footprint: |name| Footprint::without_paths(Reach::Keys(find_key_user(name).to_owned())),
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {

@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["ensure", "gid", "system", "members"],
     build,
     join: None,
+    facts: &[("group", &["state=absent", "state=present source gid members"])],
     footprint: |_| Footprint::without_paths(Reach::Accounts),
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Groups, RemovalGuard::Never)),

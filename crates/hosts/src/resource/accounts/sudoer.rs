@@ -12,6 +12,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["rule", "content", "source", "template", "ensure"],
     build,
     join: None,
+    facts: &[("sudoers_after", &["rules tool"])],
     footprint: |name| Footprint::of_path(&format!("/etc/sudoers.d/{name}")),
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Login(user::is_login_user))),

@@ -36,6 +36,15 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    facts: &[(
+        "user",
+        &[
+            "state=absent shell_file old_home",
+            "state=present source=directory uid gid group id comment home shell password shell_file",
+            "state=present source=files uid gid group groups comment home shell password \
+                 home_folder new_home shell_file locked expires password_days ssh_key keys_refused",
+        ],
+    )],
     footprint: |_| Footprint::without_paths(Reach::Accounts),
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Users, RemovalGuard::Login(is_login_user))),

@@ -26,6 +26,7 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    facts: &[("test", &["status"])],
     footprint: |_| Footprint::without_paths(Reach::Program),
     rollback: FileRollback::Never,
     // It leaves nothing that suil knows.

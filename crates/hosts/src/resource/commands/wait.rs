@@ -11,6 +11,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["port", "path", "url", "run", "status", "timeout"],
     build,
     join: None,
+    facts: &[],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     // It leaves nothing that suil knows.

@@ -13,6 +13,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["server", "owner", "encoding", "extensions", "ensure", "purge"],
     build,
     join: None,
+    facts: &[],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     // Programs keep data in it.

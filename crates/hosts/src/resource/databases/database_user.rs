@@ -17,6 +17,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["server", "password", "host", "options", "ensure"],
     build,
     join: None,
+    facts: &[],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {

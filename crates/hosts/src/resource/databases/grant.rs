@@ -13,6 +13,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["server", "on", "to", "rights", "ensure"],
     build,
     join: None,
+    facts: &[],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {

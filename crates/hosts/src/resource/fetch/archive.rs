@@ -14,6 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["url", "source", "sha256", "strip", "only", "owner", "group"],
     build,
     join: None,
+    facts: &[("archive", &["state mark accounts"])],
     footprint: Footprint::of_tool,
     rollback: FileRollback::Never,
     // Programs keep data in it.

@@ -12,6 +12,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["repo", "revision", "owner", "key", "depth", "submodules"],
     build,
     join: None,
+    facts: &[("checkout", &["state owner git=missing", "state owner refs"])],
     footprint: Footprint::of_tool,
     rollback: FileRollback::Never,
     // Programs keep data in it.

@@ -13,6 +13,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["url", "sha256", "trusted", "owner", "group", "mode", "headers", "via", "ensure"],
     build,
     join: None,
+    facts: &[("downloader", &["tool"])],
     footprint: Footprint::of_path,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),

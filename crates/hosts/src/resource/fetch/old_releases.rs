@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["current", "repo"],
     build,
     join: None,
+    facts: &[("old_releases", &["releases"])],
     footprint: Footprint::of_tool,
     rollback: FileRollback::Never,
     // It leaves nothing that suil knows.

@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["marker", "content", "comment", "at", "ensure", "validate", "create"],
     build,
     join: None,
+    facts: &[],
     footprint: Footprint::of_part,
     rollback: FileRollback::File,
     // Others write the rest of the file.

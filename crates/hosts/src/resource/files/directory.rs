@@ -14,6 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["owner", "group", "mode", "recursive", "only", "ensure", "purge"],
     build,
     join: None,
+    facts: &[("access_below", &["missing", "count list"]), ("strays", &["count list"])],
     footprint: Footprint::of_path,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Folders, RemovalGuard::Entries)),

@@ -26,6 +26,7 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    facts: &[],
     footprint: Footprint::of_path,
     rollback: FileRollback::File,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),

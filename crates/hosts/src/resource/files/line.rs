@@ -11,6 +11,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["line", "match", "after", "at", "ensure", "validate", "create"],
     build,
     join: None,
+    facts: &[],
     footprint: Footprint::of_part,
     rollback: FileRollback::File,
     // Others write the rest of the file.

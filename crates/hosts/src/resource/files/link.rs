@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["target", "ensure"],
     build,
     join: None,
+    facts: &[],
     footprint: Footprint::of_path,
     rollback: FileRollback::Link,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Links, RemovalGuard::Never)),

@@ -11,6 +11,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["match", "text", "with", "count", "validate"],
     build,
     join: None,
+    facts: &[],
     footprint: Footprint::of_part,
     rollback: FileRollback::File,
     // Others write the rest of the file.

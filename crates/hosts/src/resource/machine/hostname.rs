@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &[],
     build,
     join: None,
+    facts: &[("hostname", &["now saved hosts"])],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     // Each node has such a setting.

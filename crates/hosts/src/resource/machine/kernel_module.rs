@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["ensure", "now"],
     build,
     join: None,
+    facts: &[("kernel_module", &["loaded saved"])],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {

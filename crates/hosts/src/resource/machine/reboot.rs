@@ -11,6 +11,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["triggered_by", "where_required", "timeout", "test"],
     build,
     join: None,
+    facts: &[("reboot_required", &["required why"])],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     // It leaves nothing that suil knows.

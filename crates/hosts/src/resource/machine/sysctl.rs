@@ -15,6 +15,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["value", "ensure", "file", "now"],
     build,
     join: None,
+    facts: &[("sysctl", &["state=absent lines later", "state=present value lines later"])],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {

@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &[],
     build,
     join: None,
+    facts: &[("timezone", &["link has_text text zone"])],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     // Each node has such a setting.

@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["path", "link", "priority"],
     build,
     join: None,
+    facts: &[("alternative", &["path known"])],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     // Each node has such a setting.

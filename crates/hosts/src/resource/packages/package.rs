@@ -13,6 +13,11 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["ensure", "version", "source", "recommends", "allow"],
     build,
     join: Some(join_changes),
+    facts: &[
+        ("package", &["tool lines provided_by"]),
+        ("candidate", &["version"]),
+        ("package_file", &["state=missing", "state=file name version"]),
+    ],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(

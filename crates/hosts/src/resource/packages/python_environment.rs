@@ -10,6 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["packages", "owner"],
     build,
     join: None,
+    facts: &[("python_environment", &["state packages python"])],
     footprint: Footprint::of_tool,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {

@@ -29,6 +29,7 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    facts: &[],
     footprint: |name| Footprint { paths: list_repository_paths(name), ..Footprint::NODE },
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Repositories, RemovalGuard::Never)),

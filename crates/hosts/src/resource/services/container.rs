@@ -30,6 +30,7 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    facts: &[("container", &["tool=no engine form files state", "tool=yes engine form files state digest image"])],
     footprint: find_footprint,
     rollback: FileRollback::File,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Containers, RemovalGuard::Never)),

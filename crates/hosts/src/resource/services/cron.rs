@@ -14,6 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["schedule", "command", "user", "environment", "content", "source", "template", "ensure"],
     build,
     join: None,
+    facts: &[("cron_daemon", &["daemon"]), ("crontab_job", &["lines"]), ("account", &["account"])],
     footprint: |name| Footprint::of_path(&format!("/etc/cron.d/{name}")),
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Jobs, RemovalGuard::Never)),

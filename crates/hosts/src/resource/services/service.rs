@@ -13,6 +13,10 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["running", "enabled", "masked", "restart_on", "reload_on", "check"],
     build,
     join: None,
+    facts: &[
+        ("service", &["load=not-found active", "load active enabled need_reload started_at changed_at"]),
+        ("mtime", &["state=absent", "state=present at"]),
+    ],
     footprint: find_footprint,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {

@@ -23,6 +23,7 @@ pub const KIND: ResourceKind = ResourceKind {
     ],
     build,
     join: None,
+    facts: &[],
     footprint: find_footprint,
     rollback: FileRollback::File,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Timers, RemovalGuard::Never)),

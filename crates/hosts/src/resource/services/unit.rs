@@ -12,6 +12,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["content", "source", "template", "ensure", "mode"],
     build,
     join: None,
+    facts: &[],
     footprint: |name| Footprint::of_path(&find_unit_path(name)),
     rollback: FileRollback::File,
     removal: Some(RemovalRule::by_ensure(

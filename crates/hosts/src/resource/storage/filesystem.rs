@@ -11,6 +11,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["type", "label", "options"],
     build,
     join: None,
+    facts: &[("filesystem", &["device=missing tool", "device type label uuid holds size tool other_labels"])],
     footprint: Footprint::of_tool,
     rollback: FileRollback::Never,
     // Programs keep data in it.

@@ -16,6 +16,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["ensure", "source", "type", "options", "dump", "pass", "by_uuid", "replaces", "hide_files"],
     build,
     join: None,
+    facts: &[("mount", &["now root same saved hides login refused"]), ("swap", &["now saved"])],
     footprint: Footprint::of_tool,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {

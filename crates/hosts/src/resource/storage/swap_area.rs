@@ -14,6 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["ensure", "size", "options"],
     build,
     join: None,
+    facts: &[],
     footprint: Footprint::of_tool,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Swap, RemovalGuard::Never)),

@@ -11,6 +11,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["group", "size", "grow", "devices"],
     build,
     join: None,
+    facts: &[("volume", &["tool group=no", "tool group=yes total free extent size"])],
     footprint: |_| Footprint::NODE,
     rollback: FileRollback::Never,
     // Programs keep data in it.
