@@ -64,7 +64,7 @@ BEGIN {
     seen = 1
     if (trim($0) != "") last = NR
     if (head != "") next
-    if (sets($0)) { active[NR] = 1; place = NR; same = is_same() }
+    if (sets($0) || !present && trim($0) == key) { active[NR] = 1; place = NR; same = is_same() }
     else if (is_default($0)) spare = NR
 }
 END {

@@ -12,11 +12,12 @@ set_access_below() {
         find_access "$1" "$2" "$3" "$4" ! -path "*$fact_newline*" -print | set_access_of_each "$@"
         return
     fi
-    below_owner=$2 below_group=$3
+    # With `OWNER:`, chown would set the group of that user.
+    below_owner=$2 below_group=:$3
     if [ "$2" = - ]; then below_owner=''; fi
     if [ "$3" = - ]; then below_group=''; fi
     if [ "$2$3" != -- ]; then
-        find_access "$1" "$2" "$3" - -type f -exec chown -- "$below_owner:$below_group" '{}' +
+        find_access "$1" "$2" "$3" - -type f -exec chown -- "$below_owner$below_group" '{}' +
     fi
     if [ "$4" != - ]; then
         find_access "$1" - - "$4" -type f '(' -perm -100 -o -perm -10 -o -perm -1 ')' \
@@ -25,7 +26,7 @@ set_access_below() {
         find_access "$1" - - "$4" -type d -exec chmod -- "0$4" '{}' +
     fi
     if [ "$2$3" != -- ]; then
-        find_access "$1" "$2" "$3" - -type d -exec chown -- "$below_owner:$below_group" '{}' +
+        find_access "$1" "$2" "$3" - -type d -exec chown -- "$below_owner$below_group" '{}' +
     fi
 }
 

@@ -90,6 +90,7 @@ fn a_setting_on_the_node_is_the_setting_of_the_plan() {
             "[t]\na = 1\n\n[s]\nb = 1\n\n[t]\n#a=3\n\n",
             "#a 1\n# a 2\nA 3\na 4\nMatch  User x\n a 5\n",
             "match user x\n  b 1",
+            "a\n[s]\n a\nab\n",
         ] {
             for (section, separator, form) in [
                 ("", " = ", "sections"),
@@ -314,5 +315,18 @@ fn a_long_upload_is_taken_to_the_byte_and_keeps_the_session_alive() {
         let output = shell.run(&text, &[&folder.path().display().to_string()]);
         let words = String::from_utf8_lossy(&output.stdout).split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(words, "5 3000000 alive", "{}: {}", shell.name, String::from_utf8_lossy(&output.stderr));
+    }
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_new_owner_of_all_that_is_below_a_folder_changes_no_group() {
+    for shell in shells() {
+        let root = tempfile::tempdir().expect("a folder");
+        let script = format!(
+            "cd {}; touch f; chown 1:7 f; set_access_below \"$PWD\" root - -; stat -c %u:%g f",
+            shell::quote(root.path().to_str().expect("text"))
+        );
+        assert_eq!(printed(&shell, &script), "0:7\n", "{}", shell.name);
     }
 }

@@ -219,7 +219,10 @@ impl ContentRewrite for SettingResource {
         let scope = self.find_scope(&lines);
         let line_at = |at: usize| lines.get(at).map(|line| trim_line_end(line)).unwrap_or_default();
         let candidates = || scope.iter().filter(|(_, is_header)| !is_header).map(|(at, _)| *at);
-        let active: Vec<usize> = candidates().filter(|at| self.find_value(line_at(*at)).is_some()).collect();
+        // A switch such as `skip-networking` has no separator.
+        let is_switch = |line: &[u8]| !self.present && line.trim_ascii() == self.key.as_bytes();
+        let is_active = |line: &[u8]| self.find_value(line).is_some() || is_switch(line);
+        let active: Vec<usize> = candidates().filter(|at| is_active(line_at(*at))).collect();
         let place = active.last().copied().filter(|_| self.present);
         let spare = || candidates().rfind(|at| self.is_commented_default(line_at(*at)));
         let place = place.or_else(|| if self.present { spare() } else { None });
@@ -314,6 +317,7 @@ mod tests {
             ("{key: a, value: ''}", "", Some("a =\n")),
             ("{key: a, ensure: absent}", "a = 1\n#a = 1\na = 2\n[s]\na = 3\n", Some("#a = 1\n[s]\na = 3\n")),
             ("{key: a, ensure: absent, section: s}", "a = 1\n", None),
+            ("{key: a, ensure: absent, section: s}", "a\n[s]\n a\nab\n", Some("a\n[s]\nab\n")),
         ] {
             assert_eq!(edit("/f", yaml, before).as_deref(), after, "{yaml} {before:?}");
         }
