@@ -7,6 +7,7 @@ use std::sync::Arc;
 /// All resources that the data of a node declares, in any module.
 #[derive(Default)]
 pub struct DeclaredResources {
+    pub(super) resources: BTreeSet<ResourceId>,
     /// Their entries in the node's list.
     ids: BTreeSet<ResourceId>,
     /// Their paths and units, whatever their kinds.
@@ -23,6 +24,7 @@ impl DeclaredResources {
         let mut declared = DeclaredResources::default();
         for resource in resources {
             let footprint = resource.id().footprint();
+            declared.resources.insert(resource.id());
             declared.ids.extend(find_managed_id(&**resource));
             declared.paths.extend(footprint.paths);
             declared.units.extend(footprint.units);

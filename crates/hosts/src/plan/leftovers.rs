@@ -27,8 +27,7 @@ struct Leftover {
     origin: ManagedOrigin,
     removal: Arc<dyn Resource>,
     rank: (RemovalTurn, usize),
-    /// True for a folder that stays if it has other entries.
-    must_be_empty: bool,
+    guard: RemovalGuard,
     /// The module that removes it without `--prune`, because the resource that it is a part of is still in the data.
     part_of: Option<String>,
     /// Why it stays on the node although suil created it.
@@ -80,17 +79,17 @@ impl Leftovers {
             if part_of.is_none() && (parts_only || whole.is_some()) {
                 continue;
             }
-            let (mut kept, mut own_digests, mut must_be_empty) = (None, Vec::new(), false);
-            match rule.guard {
-                RemovalGuard::Never => {}
-                RemovalGuard::Login(is_needed) => {
-                    kept = is_needed(id.name(), ssh_user).then_some("suil may need it to log in")
+            let (guard, mut kept, mut own_digests) = (rule.guard, None, Vec::new());
+            match guard {
+                RemovalGuard::Login(is_needed) if is_needed(id.name(), ssh_user) => {
+                    kept = Some("suil may need it to log in")
                 }
                 RemovalGuard::ForeignContent => own_digests = list_own_digests(list, id.name()),
-                RemovalGuard::Entries => must_be_empty = true,
                 RemovalGuard::Always(reason) => kept = Some(reason),
+                // The facts decide about the others.
+                RemovalGuard::Never | RemovalGuard::Login(_) | RemovalGuard::Entries | RemovalGuard::Refusal(_) => {}
             }
-            found.push(Leftover { id: id.clone(), origin, removal, rank, must_be_empty, part_of, kept, own_digests });
+            found.push(Leftover { id: id.clone(), origin, removal, rank, guard, part_of, kept, own_digests });
         }
         // The content of a folder is removed before the folder.
         found.sort_by(|one, other| match (one.rank.0, other.rank.0) {
@@ -101,7 +100,8 @@ impl Leftovers {
         Leftovers { found, prune: false, wholes: wholes.map(|(_, one)| Arc::clone(one)).collect(), declared }
     }
 
-    /// Keeps files that others have changed, mount points, and folders that contain more than this run removes.
+    /// Keeps files that others have changed, mount points, folders that contain more than this run removes, and the owners of
+    /// data that stays.
     pub fn keep_data_of_others(&mut self, facts: &Facts) {
         let paths = self.removed_paths();
         let mut earlier = PlannedEffects::default();
@@ -116,9 +116,10 @@ impl Leftovers {
                     || staying.iter().any(|path| is_below(path, name))
             };
             let is_own = || read(request_digest(name), "sha256").is_some_and(|now| leftover.own_digests.contains(&now));
-            let reason = match leftover.must_be_empty {
-                true if is_full() => "not empty",
-                true if reject_mounts(removal, facts, &earlier).is_err() => "a mount point",
+            let reason = match leftover.guard {
+                RemovalGuard::Refusal(reason) if is_refused(removal, facts, &self.declared) => reason,
+                RemovalGuard::Entries if is_full() => "not empty",
+                RemovalGuard::Entries if reject_mounts(removal, facts, &earlier).is_err() => "a mount point",
                 _ if !leftover.own_digests.is_empty() && !is_own() => "it may have content of others",
                 _ => {
                     earlier.settled.extend((leftover.origin == ManagedOrigin::Made).then(|| leftover.removal.clone()));
@@ -141,7 +142,7 @@ impl Leftovers {
 
     /// The facts that show whether the leftovers still exist.
     pub fn requests(&self) -> Vec<FactRequest> {
-        let folders = self.found.iter().filter(|leftover| leftover.must_be_empty);
+        let folders = self.found.iter().filter(|leftover| matches!(leftover.guard, RemovalGuard::Entries));
         let paths = self.removed_paths();
         let content = folders.map(|folder| request_other_content(folder.removal.name(), &paths));
         let shared = self.found.iter().filter(|leftover| !leftover.own_digests.is_empty());
@@ -231,6 +232,14 @@ fn request_other_content(folder: &str, removed: &[String]) -> FactRequest {
         shell::quote(folder)
     );
     FactRequest::new("test", [script.as_str()])
+}
+
+/// True if a removal cannot be planned, whatever the run does with the resources in the data.
+fn is_refused(removal: &dyn Resource, facts: &Facts, declared: &DeclaredResources) -> bool {
+    let mut effects = PlannedEffects::default();
+    effects.changed.clone_from(&declared.resources);
+    removal.requests().iter().all(|request| facts.known_fields(request).is_ok())
+        && removal.compare(facts, &effects, false).is_err()
 }
 
 /// True if the resource that `removal` removes still exists. If that cannot be read, it counts as existing.

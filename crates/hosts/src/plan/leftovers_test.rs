@@ -130,3 +130,19 @@ fn a_python_environment_is_named_and_stays() {
     let named = LeftoverReport { resource: "python_environment /opt/a/venv".to_owned(), made: false, kept };
     assert_eq!((leftovers.report(&Facts::default()), leftovers.inputs().iter().flatten().count()), (vec![named], 0));
 }
+
+#[test]
+fn the_owner_of_a_database_that_stays_is_not_removed() {
+    let kept = |declared: &[Arc<dyn Resource>]| {
+        let (mut leftovers, mut facts) = (find("database_user\tshop\tmade\n", declared, false), Facts::default());
+        for request in leftovers.requests() {
+            facts
+                .insert(request, FactAnswer::Known(FactFields::from_pairs([("state", "present"), ("owns", "orders")])));
+        }
+        leftovers.keep_data_of_others(&facts);
+        leftovers.report(&facts).first().expect("a line").kept
+    };
+    assert_eq!(kept(&[]), Some("a database that stays belongs to it"));
+    // The run gives it to another user first.
+    assert_eq!(kept(&[resource("database", "orders", "{server: postgresql, owner: other}")]), None);
+}

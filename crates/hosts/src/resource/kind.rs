@@ -169,7 +169,7 @@ impl RemovalTurn {
 }
 
 /// The condition under which a resource stays although suil made it.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub enum RemovalGuard {
     Never,
     /// suil may need the resource of this name to log in as this user.
@@ -178,6 +178,8 @@ pub enum RemovalGuard {
     ForeignContent,
     /// The folder is a mount point, or contains more than the run removes.
     Entries,
+    /// Its removal refuses, with this reason, because of something that is not in the data.
+    Refusal(&'static str),
     /// It is only named, with this reason.
     Always(&'static str),
 }

@@ -22,7 +22,7 @@ pub const KIND: ResourceKind = ResourceKind {
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         build: build_removal,
-        ..RemovalRule::by_ensure(RemovalTurn::Logins, RemovalGuard::Never)
+        ..RemovalRule::by_ensure(RemovalTurn::Logins, RemovalGuard::Refusal("a database that stays belongs to it"))
     }),
     mount_order: MountOrder::ByPath,
 };
