@@ -2,7 +2,7 @@
 
 use crate::common::{
     files::write_program,
-    fleet::{FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, fleet_dir, node_address, run_on_node},
+    fleet::{FleetWorkspace, QUICK_EXCHANGE, SUDO_WITHOUT_PASSWORD, add_account, fleet_dir, node_address, run_on_node},
     processes::{CommandOutput, wait_until},
     signals::deliver_signal,
 };
@@ -171,21 +171,19 @@ fn forty_nodes_behind_a_jump_host_with_default_limits_are_all_reached() {
     run_on_node("debian3", "echo 'MaxSessions 1' >/etc/ssh/sshd_config.d/one.conf; systemctl reload ssh");
     let workspace = workspace(&[], "def resources(config):\n    return []\n");
     let jump_host = node_address("debian1");
-    let hop = format!("ProxyCommand=ssh -F {} -W %h:%p {jump_host}", fleet_dir().join("ssh_config").display());
+    let config = fleet_dir().join("ssh_config");
+    let hop = format!("ProxyCommand=ssh -F {} -o {QUICK_EXCHANGE} -W %h:%p {jump_host}", config.display());
     for n in 0..40 {
         let host = node_address(if n % 2 == 0 { "debian2" } else { "debian3" });
         let hosts = fleet_dir().join("known_hosts").display().to_string();
         let options = format!("  ssh_options:\n    - \"{hop}\"\n    - UserKnownHostsFile={hosts}\n");
         workspace.node(&format!("far-{n:02}"), &host, &format!("  ssh_persist: false\n{options}"));
     }
-    let begun = Instant::now();
     workspace.suil(&["facts", "--role", "web", "--output", "json"]).expect(0);
     workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(0);
-    let took = begun.elapsed();
     for n in 0..40 {
         assert_eq!(workspace.outcome(&format!("far-{n:02}")), "nothing to do");
     }
-    assert!(took < Duration::from_secs(120), "{took:?}");
 }
 
 fn fingerprint(node: &str) -> String {

@@ -15,6 +15,8 @@ pub struct NodeFailure {
 pub enum NodeFailureReason {
     /// No answer, connection refused, or unknown host name.
     Unreachable,
+    /// The server, or its jump host, took the connection and did not greet in time.
+    Late,
     /// The login was refused.
     Login,
     /// The host key is in no known-hosts file; see `host_key.rs`.

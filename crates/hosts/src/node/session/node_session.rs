@@ -111,8 +111,11 @@ impl NodeSession {
     ) -> Result<NodeSession, NodeFailure> {
         let mut attempt = 0;
         let mut target = target.clone();
+        let (mut quiet_turn, mut was_late) = (None, false);
         loop {
-            let mut turn = context.pace.acquire().await;
+            let is_quiet = quiet_turn.is_some();
+            let mut turn = if is_quiet { quiet_turn.take() } else { context.pace.acquire().await };
+            let ended = context.pace.count_ended();
             target = resolve_target(&target, context).await?;
             let opened = {
                 let start = |target: NodeTarget| async move { start_session(&target, context, early).await };
@@ -125,7 +128,20 @@ impl NodeSession {
                     }
                 }
             };
+            if is_quiet {
+                context.pace.end_quiet(opened.as_ref().is_err_and(|failure| failure.reason == NodeFailureReason::Late));
+                turn = None;
+            }
             match opened {
+                Err(failure) if failure.reason == NodeFailureReason::Late => {
+                    drop(turn);
+                    if !std::mem::replace(&mut was_late, true) {
+                        quiet_turn = context.pace.acquire_quiet(ended).await;
+                    }
+                    if quiet_turn.is_none() {
+                        return Err(NodeFailure { reason: NodeFailureReason::Unreachable, ..failure });
+                    }
+                }
                 Err(failure) if failure.reason == NodeFailureReason::Silent => {
                     build_connector(target.transport).forget(&target).await;
                     target.spent = target.kept_connection_limit();

@@ -11,6 +11,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 pub struct LoginLimiter {
     gate: Arc<Semaphore>,
     width: Arc<AtomicUsize>,
+    /// The number of logins that have begun.
+    begun: Arc<AtomicUsize>,
+    /// The number of late logins, one after another, that were late again in a quiet turn.
+    late_again: Arc<AtomicUsize>,
 }
 
 const WIDTH: usize = 32;
@@ -28,12 +32,39 @@ impl Default for LoginLimiter {
 impl LoginLimiter {
     pub fn new(width: usize) -> LoginLimiter {
         let width = width.max(1);
-        LoginLimiter { gate: Arc::new(Semaphore::new(width)), width: Arc::new(AtomicUsize::new(width)) }
+        let (gate, width) = (Arc::new(Semaphore::new(width)), Arc::new(AtomicUsize::new(width)));
+        LoginLimiter { gate, width, begun: Arc::default(), late_again: Arc::default() }
     }
 
     /// Waits until a login may begin. It counts until the permit is dropped.
     pub(crate) async fn acquire(&self) -> Option<OwnedSemaphorePermit> {
-        self.gate.clone().acquire_owned().await.ok()
+        let permit = self.gate.clone().acquire_owned().await.ok();
+        self.begun.fetch_add(1, Ordering::Relaxed);
+        permit
+    }
+
+    /// The number of logins that have ended, for [`LoginLimiter::acquire_quiet`].
+    pub(crate) fn count_ended(&self) -> usize {
+        let running = self.width.load(Ordering::Relaxed).saturating_sub(self.gate.available_permits());
+        self.begun.load(Ordering::Relaxed).saturating_sub(running)
+    }
+
+    /// Waits for a turn beside few other logins, to repeat a late one that began after `ended` others had ended. Many
+    /// logins together can take all the time of a small jump host. `None` if this one ran beside few others, or if quiet
+    /// turns do not help.
+    pub(crate) async fn acquire_quiet(&self, ended: usize) -> Option<OwnedSemaphorePermit> {
+        if self.begun.load(Ordering::Relaxed).saturating_sub(ended) <= 2 * FLOOR {
+            return None;
+        }
+        let share = self.width.load(Ordering::Relaxed).min(FLOOR);
+        let permit = self.gate.clone().acquire_many_owned(u32::try_from(share).ok()?).await.ok();
+        permit.filter(|_| self.late_again.load(Ordering::Relaxed) < FLOOR)
+    }
+
+    /// Records the result of a quiet turn.
+    pub(crate) fn end_quiet(&self, is_late: bool) {
+        let count = |before| Some(if is_late { before + 1 } else { 0 });
+        let _ = self.late_again.fetch_update(Ordering::Relaxed, Ordering::Relaxed, count);
     }
 
     /// Records a refusal: reduces the limit by a quarter, and drops the permit of the refused login.
@@ -71,6 +102,28 @@ mod tests {
         }
         assert_eq!(pace.width.load(Ordering::Relaxed), FLOOR);
         assert_eq!(pace.gate.available_permits(), FLOOR);
+    }
+
+    #[tokio::test]
+    async fn only_a_login_in_a_crowd_gets_a_quiet_turn_and_only_while_that_helps() {
+        let pace = LoginLimiter::new(32);
+        for _ in 0..40 {
+            let permit = pace.acquire().await;
+            let ended = pace.count_ended();
+            drop(permit);
+            assert!(pace.acquire_quiet(ended).await.is_none());
+        }
+        let first = pace.acquire().await;
+        let ended = pace.count_ended();
+        for _ in 0..20 {
+            pace.acquire().await;
+        }
+        drop(first);
+        for is_late in [true, false].into_iter().chain([true; FLOOR]) {
+            assert_eq!(pace.acquire_quiet(ended).await.map(|turn| turn.num_permits()), Some(FLOOR));
+            pace.end_quiet(is_late);
+        }
+        assert!(pace.acquire_quiet(ended).await.is_none());
     }
 
     #[test]

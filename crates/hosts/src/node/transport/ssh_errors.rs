@@ -27,9 +27,11 @@ const SSH_ERRORS: [SshError; 10] = [
     (&["Could not resolve hostname", "Name or service not known"], |target, _| {
         explain_unreachable_node(target, &format!("the host name `{}` cannot be resolved", target.resolved_host()))
     }),
-    (&["Connection timed out", "Operation timed out", "timed out during banner exchange"], |target, _| {
+    (&["Connection timed out", "Operation timed out", "timed out during banner exchange"], |target, words| {
         let seconds = target.connect_timeout.as_secs();
-        explain_unreachable_node(target, &format!("no answer from {} in {seconds} s", target.address()))
+        let failure = explain_unreachable_node(target, &format!("no answer from {} in {seconds} s", target.address()));
+        let reason = if words.contains("banner exchange") { NodeFailureReason::Late } else { failure.reason };
+        NodeFailure { reason, ..failure }
     }),
     (&["Connection refused"], |target, _| {
         explain_unreachable_node(target, &format!("{} refuses connections", target.address()))
@@ -181,7 +183,7 @@ mod tests {
             ),
             (
                 "Connection timed out during banner exchange",
-                NodeFailureReason::Unreachable,
+                NodeFailureReason::Late,
                 "no answer from 192.0.2.7:22 in 10 s",
             ),
             (
