@@ -167,10 +167,10 @@ suil_below() {
 	done
 }
 
-# suil_stop: terminates the job and its child processes.
+# suil_stop: terminates the job and its child processes. The job comes first, or it would report their end as a result.
 suil_stop() {
 	suil_below "$suil_job"
-	suil_terminate "$suil_found $suil_job"
+	suil_terminate "$suil_job $suil_found"
 }
 
 # suil_skip: terminates the current step of the job. The job's inner shell continues with the next step. It is paused
@@ -433,6 +433,9 @@ suil_hold() {
 			return 1
 		fi
 		! suil_claim "$1" || return 0
+		# No run holds a file.
+		# shellcheck disable=SC3067 # dash, bash and busybox know -O
+		if [ -f "$suil_place" ] && [ ! -L "$suil_place" ] && [ -O "$suil_place" ]; then rm -f -- "$suil_place"; fi
 		suil_mine_alone "$suil_place" || continue
 		suil_pid='' suil_then='' suil_who='an unknown run' suil_at=
 		{ read -r suil_pid suil_then && IFS= read -r suil_who && IFS= read -r suil_at; } 2>/dev/null <"$suil_place/owner"
@@ -454,9 +457,9 @@ suil_hold() {
 # suil_break OWNER: removes the lock of OWNER. If another session has taken it in the meantime, the lock is restored.
 suil_break() {
 	mv "$suil_place" "$suil_folder/lock" 2>/dev/null || return 0
-	suil_line=' '
-	{ IFS= read -r suil_line; } 2>/dev/null <"$suil_folder/lock/owner"
-	if [ "${suil_line:- }" != "${1:- }" ] && mv "$suil_folder/lock" "$suil_place" 2>/dev/null; then
+	suil_pid='' suil_then=''
+	{ read -r suil_pid suil_then; } 2>/dev/null <"$suil_folder/lock/owner"
+	if [ "$suil_pid $suil_then" != "$1" ] && mv "$suil_folder/lock" "$suil_place" 2>/dev/null; then
 		return 1
 	fi
 	rm -rf -- "$suil_folder/lock"

@@ -3,6 +3,7 @@
 //!
 //! `FLEET_DIR` names the folder in which the fleet keeps its files (default `/var/tmp/fleet`).
 
+mod access_lists;
 mod adopted_node;
 mod apply_on_nodes;
 mod batches_on_nodes;
@@ -16,6 +17,7 @@ mod effects_on_nodes;
 mod first_server;
 mod guarded_host;
 mod homes_on_nodes;
+mod idle_operations;
 mod independent_reader;
 mod kept_access;
 mod keys_without_pam;

@@ -225,6 +225,12 @@ colon_drop() {
 
 # group_set NAME GID SYSTEM [MEMBERS]: GID may be empty; MEMBERS, separated by commas, replace the current ones.
 group_set() {
+    # gpasswd would refuse an unknown member only after the other changes.
+    group_rest=${4:+$4,}
+    while [ -n "$group_rest" ] && need gpasswd; do
+        passwd_of "${group_rest%%,*}" >/dev/null || fail "the group $1 was not changed: the user ${group_rest%%,*} does not exist"
+        group_rest=${group_rest#*,}
+    done
     if ! local_group "$1"; then
         if command -v groupadd >/dev/null 2>&1; then
             group_options=

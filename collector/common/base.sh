@@ -284,7 +284,10 @@ put_file() {
         if [ -n "$put_like" ]; then keep_capabilities "$put_like"; fi
     fi
     sync -- /proc/self/fd/9 2>/dev/null || sync
-    rename_path "$put_staged" "$entry" || fail "cannot replace $2"
+    rename_path "$put_staged" "$entry" || {
+        rm -f -- "$put_staged"
+        fail "cannot replace $2"
+    }
     if [ -n "$put_label" ] && [ -z "$keep_copied" ]; then label "$2"; fi
     exec 8<&- 9<&-
     cd /
@@ -368,8 +371,13 @@ unchanged() {
 # has its mode.
 make_directory() {
     go_beside "$1" make || exit 1
-    [ -d "$entry" ] || mkdir -m 0700 -- "$entry"
-    set_access "$1" "$2" "$3" "$4"
+    make_is_new=''
+    [ -d "$entry" ] || { mkdir -m 0700 -- "$entry" && make_is_new=yes; } || exit 1
+    (set_access "$1" "$2" "$3" "$4") || {
+        [ -z "$make_is_new" ] || rmdir -- "$entry"
+        exit 1
+    }
+    cd /
     label "$1"
 }
 

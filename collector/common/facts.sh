@@ -53,7 +53,7 @@ fact_newline='
 '
 fact_tab='	'
 facts_newline=$fact_newline facts_tab=$fact_tab
-fact_stat='%f:%u:%g:%s:%Y:%U:%G'
+fact_stat='%f:%u:%g:%s:%Y.%h:%U:%G'
 
 # facts_path ID PATH WANT…
 #
@@ -376,6 +376,14 @@ facts_test() {
         while [ "${#fact_said}" -gt 2000 ]; do fact_said=${fact_said#??????????????????????????????????????????}; done
         if test_is_unsure "$fact_status" "$fact_said" "$2"; then fact_unsure=yes; else fact_unsure=no; fi
         fact "$1" "status=$fact_status" "said=$fact_said" "unsure=$fact_unsure"
+        shift 2
+    done
+}
+
+# facts_tool ID NAME…: whether the node has this program.
+facts_tool() {
+    while [ $# -ge 2 ]; do
+        if need "$2"; then fact "$1" found=yes; else fact "$1" found=no; fi
         shift 2
     done
 }

@@ -109,10 +109,8 @@ managed_keep_packages() {
 }
 
 managed_write() {
-    { [ -d "${managed_file%/*}" ] || { mkdir -p -- "${managed_file%/*}" && chmod 700 -- "${managed_file%/*}"; }; } && (
-        umask 077
-        printf %s "$1" >|"$managed_file.new"
-    ) && mv -f -- "$managed_file.new" "$managed_file"
+    { [ -d "${managed_file%/*}" ] || { mkdir -p -- "${managed_file%/*}" && chmod 700 -- "${managed_file%/*}"; }; } &&
+        write_private_file "$managed_file.new" "$1" && mv -f -- "$managed_file.new" "$managed_file"
 }
 
 # managed_of NODE: the lines of the list with this name, without the name.
@@ -141,7 +139,9 @@ facts_managed() {
         if [ -z "$managed_file" ]; then
             fact "$1" state=nowhere
         elif [ ! -e "$managed_file" ]; then
-            fact "$1" state=nothing
+            managed_above=$managed_file
+            while [ ! -e "$managed_above/" ] && [ ! -f "$managed_above" ]; do managed_above=${managed_above%/*}; done
+            if [ -d "$managed_above/" ] && [ -w "$managed_above/" ]; then fact "$1" state=nothing; else fact "$1" state=nowhere; fi
         else
             fact_open "$1"
             fact_field state=something

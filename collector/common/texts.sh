@@ -40,6 +40,17 @@ EOF
     tail -n "+$((with_at + 1))" -- "$1"
 }
 
+# without_line PATH LINE MATCH: prints the file without the line, and without those that match.
+without_line() {
+    if [ -n "$3" ]; then grep -vE -e "$3" -- "$1" || [ $? = 1 ]; else cat -- "$1"; fi | {
+        # With a pattern, an empty LINE stands for none.
+        if [ -z "$2" ] && [ -n "$3" ]; then exec cat; fi
+        grep -vxF -f /dev/fd/3 || [ $? = 1 ]
+    } 3<<EOF
+$2
+EOF
+}
+
 # with_block PATH BEGIN END CONTENT present|absent start|end: prints the file with or without the block.
 with_block() {
     with_from=$(grep -nxF -e "$2" -- "$1") || :
@@ -103,9 +114,16 @@ owe() {
     fi
     mkdir -p -- "${owed_file%/*}"
     chmod 700 -- "${owed_file%/*}"
-    (
-        umask 077
-        printf %s "$owe_left$owe_new" >|"$owed_file.new"
-    )
+    write_private_file "$owed_file.new" "$owe_left$owe_new" || exit 1
     mv -f -- "$owed_file.new" "$owed_file"
 }
+
+# write_private_file PATH TEXT: only the owner can read it.
+write_private_file() (
+    umask 077
+    printf %s "$2" 2>/dev/null >|"$1" && exit 0
+    # The printf of dash does not name the reason.
+    private_said=$(printf %s "$2" | cat 2>&1 >|"$1") && exit 0
+    rm -f -- "$1"
+    fail "cannot write $1: ${private_said##*: }"
+)

@@ -153,6 +153,7 @@ unpack_archive() {
     chmod -R go-w,ug-s tree
     unpack_mode=$(find "../$unpack_name" -maxdepth 0 -type d -exec stat -c %a '{}' + 2>/dev/null) || :
     chmod "0${unpack_mode:-755}" tree
+    keep_folder_acl "../$unpack_name" tree
     chown -hR -- "$unpack_access" tree
     (printf '%s\n' "$unpack_mark" && cd tree && archive_listing) >mark
     refuse_mounts "$unpack_above/$unpack_name" || exit 1
@@ -163,6 +164,17 @@ unpack_archive() {
     fi
     rename_path mark "../.$unpack_name.archive"
     if need selinuxenabled && need restorecon && selinuxenabled; then restorecon -R -- "$unpack_above/$unpack_name" || :; fi
+}
+
+# keep_folder_acl OLD NEW: without the ACL, the group would get the rights of its mask, which the mode shows.
+keep_folder_acl() {
+    if [ -L "$1" ] || [ ! -d "$1" ]; then return 0; fi
+    if need getfacl && need setfacl; then
+        unpack_acl=$(getfacl -cnps -- "$1") || exit 1
+        [ -z "$unpack_acl" ] || printf '%s\n' "$unpack_acl" | setfacl --set-file=- -- "$2"
+    else
+        case $(ls -ld -- "$1") in ??????????+*) fail "${1#../} has an ACL, and the node has no setfacl to keep it" ;; esac
+    fi
 }
 
 # archive_access OWNER GROUP: prints them for chown, with those of the session for `-`.
@@ -223,6 +235,7 @@ unpack_matches() {
 # check_out FOLDER OWNER REPO COMMIT DEPTH SUBMODULES [KEY]: KEY is a file with the private key.
 check_out() {
     need git || fail 'a checkout needs git on the node'
+    checkout_found=$(fact_folder "$1")
     enter_folder_of "$1" "$2"
     refuse_git_as "$2" "$PWD" || fail "git was not run as root in $1"
     suil_key=''
@@ -235,7 +248,13 @@ check_out() {
     fi
     export suil_checkout="$PWD" suil_repo="$3" suil_commit="$4" suil_depth="$5" suil_submodules="$6" suil_key
     cd /
-    git_as "$2" "$check_out_script" || fail "git could not check out $3"
+    git_as "$2" "$check_out_script" && return 0
+    # A first checkout without files leaves no repository.
+    if [ "$checkout_found" != full ] && [ "$(ls -A -- "$suil_checkout")" = .git ]; then
+        remove_folder "$suil_checkout/.git"
+        [ "$checkout_found" = empty ] || at_path "$suil_checkout" rmdir
+    fi
+    fail "git could not check out $3"
 }
 
 # shellcheck disable=SC2016
@@ -251,6 +270,7 @@ if [ "$earlier" != "$suil_repo" ] && [ "$suil_submodules" = yes ]; then git subm
 git config remote.origin.fetch "+refs/heads/*:refs/remotes/origin/*"
 depth=
 [ "$suil_depth" = 0 ] || depth=--depth=$suil_depth
+if [ "$suil_depth" = 0 ] && [ -s .git/shallow ]; then git fetch -q --unshallow origin; fi
 if ! git cat-file -e "$suil_commit^{commit}" 2>/dev/null; then
     # Some servers give commits only by the names of branches and tags.
     if git fetch -q $depth origin "$suil_commit" 2>/dev/null; then

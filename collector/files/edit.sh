@@ -94,6 +94,13 @@ with_replacement() {
     printf '%s\n' "$2" | sed -E -f - -- "$1"
 }
 
+# edit_differs PATH COMMAND…: true unless COMMAND succeeds and prints the content of the file.
+edit_differs() {
+    edit_before=$(sha256sum <"$1") || return 0
+    shift
+    [ "$({ ("$@") 2>/dev/null || echo failed; } | sha256sum)" != "$edit_before" ]
+}
+
 # back_up_file PATH BACKUP [MODE]: copies a file with its owner and mode to BACKUP in the same folder, unless that exists.
 back_up_file() {
     if [ -e "$2" ]; then return 0; fi

@@ -56,6 +56,17 @@ below_access() {
     set_access "$1" "$below_owner" "$below_group" "$below_mode"
 }
 
+# set_given_access PATH OWNER GROUP MODE: as set_access, but `-` changes nothing.
+set_given_access() {
+    given_now=$(stat -c '%u %g %a' -- "$1") || exit 1
+    given_owner=$2 given_group=$3 given_mode=$4
+    [ "$2" != - ] || given_owner=${given_now%% *}
+    [ "$4" != - ] || given_mode=${given_now##* }
+    given_now=${given_now#* }
+    [ "$3" != - ] || given_group=${given_now%% *}
+    set_access "$1" "$given_owner" "$given_group" "$given_mode"
+}
+
 # enter_folder_of FOLDER OWNER: changes to the folder. If it is missing, it is made for OWNER.
 enter_folder_of() {
     if [ ! -d "$1" ]; then make_directory "$1" "$2" "$(id -gn -- "$2")" 0755; fi
@@ -84,4 +95,12 @@ remove_strays() {
             "$stray_step" "$stray_top/$stray_path" || exit 1
         done || exit 1
     done
+}
+
+# has_strays PATH KEEP: true if remove_strays may remove something, or if that is not known.
+has_strays() {
+    stray_list=$(find_strays "$1" "$2" 2>&1) || return 0
+    printf '%s\n' "$stray_list" | while IFS= read -r stray_path; do
+        case $fact_newline$2 in *"$fact_newline${stray_path#./}/"*) ;; *) printf %s "$stray_path" ;; esac
+    done | grep -q .
 }

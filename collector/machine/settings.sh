@@ -54,6 +54,11 @@ hostname_set() {
     fi
 }
 
+# hostname_back NAME: gives the running kernel its earlier name.
+hostname_back() {
+    printf %s "$1" 2>/dev/null >/proc/sys/kernel/hostname || hostname "$1"
+}
+
 # hostname_lines NAME OLD: prints /etc/hosts with the node's name in the line of 127.0.1.1, because programs such as
 # sudo look it up. If another line has the name, nothing changes.
 hostname_lines() {
@@ -79,16 +84,21 @@ hostname_lines() {
 # timezone_set ZONE
 timezone_set() {
     [ -f "/usr/share/zoneinfo/$1" ] || fail "/usr/share/zoneinfo/$1 does not exist: install the package tzdata" || return 1
-    ln -s "/usr/share/zoneinfo/$1" /etc/localtime.suil-new 2>/dev/null || ln -sf "/usr/share/zoneinfo/$1" /etc/localtime.suil-new
-    mv -f /etc/localtime.suil-new /etc/localtime
-    [ ! -e /etc/timezone ] || printf '%s\n' "$1" >/etc/timezone
+    [ ! -e /etc/timezone ] || rewrite /etc/timezone printf '%s\n' "$1"
+    rm -f /etc/localtime.suil-new
+    ln -s "/usr/share/zoneinfo/$1" /etc/localtime.suil-new
+    rename_path /etc/localtime.suil-new /etc/localtime || {
+        rm -f /etc/localtime.suil-new
+        fail 'cannot replace /etc/localtime'
+    }
 }
 
 # kernel_module_load NAME now|later
 kernel_module_load() {
-    mkdir -p /etc/modules-load.d
-    rewrite "/etc/modules-load.d/$1.conf" printf '%s\n' "$1"
     [ "$2" = later ] || kernel_has "$1" || modprobe "$1"
+    mkdir -p /etc/modules-load.d
+    # The file of another person may name more modules.
+    [ -e "/etc/modules-load.d/$1.conf" ] || rewrite "/etc/modules-load.d/$1.conf" printf '%s\n' "$1"
 }
 
 # kernel_module_unload NAME now|later

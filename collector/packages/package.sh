@@ -146,6 +146,16 @@ package_is_there() {
     esac
 }
 
+# has_any_package TOOL NAME…
+has_any_package() {
+    package_tool=$1
+    shift
+    for package_name; do
+        ! package_is_there "$package_name" || return 0
+    done
+    return 1
+}
+
 package_allows() {
     case ",$package_allow," in *",$1,"*) return 0 ;; esac
     return 1

@@ -83,8 +83,6 @@ service_up() {
 }
 
 service_failed() {
-    # It starts at the next boot, even if it fails now.
-    [ -z "$service_later" ] || systemctl enable -- "$service_unit" >/dev/null 2>&1 || :
     printf '%s\n' "systemctl $1 $service_unit failed: $2" >&2
     service_words
     return 1

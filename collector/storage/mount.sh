@@ -207,6 +207,8 @@ swap_save() {
             fail "/etc/fstab was not changed: $mount_source does not exist, and the next boot would wait for it. The option nofail allows that"
     fi
     fstab_rewrite swap_lines "$@"
+    # swapon reads the options from the line, which did not exist when swap_on ran.
+    case ${swap_begun:+${2:-}} in *pri=* | *discard*) swapoff "$swap_begun" && swapon "$swap_begun" ;; esac
 }
 
 # swap_has_tag SOURCE: true for `UUID=…` and the like, unless it is known that no device has it.
@@ -223,15 +225,10 @@ swap_lines() {
 
 # swap_on PATH
 swap_on() {
-    while read -r swap_file _; do
-        [ ! "$1" -ef "$swap_file" ] || return 0
-    done </proc/swaps
-    swapon "$1"
+    swap_is_used "$1" || { swapon "$1" && swap_begun=$1; }
 }
 
 # swap_off PATH
 swap_off() {
-    while read -r swap_file _; do
-        [ ! "$1" -ef "$swap_file" ] || swapoff "$1"
-    done </proc/swaps
+    ! swap_is_used "$1" || swapoff "$1"
 }

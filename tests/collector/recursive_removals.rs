@@ -13,6 +13,7 @@ const ALLOWED: &[(&str, &str)] = &[
     // Temporary folders of suil.
     ("session.sh", "rm -rf -- \"$suil_"),
     ("services/container.sh", "rm -rf -- \"$container_folder\""),
+    ("files/originals.sh", "rm -rf -- \"$original_new\""),
     ("files/written-files.sh", "staged\""),
 ];
 

@@ -79,7 +79,7 @@ fn a_service_starts_before_it_is_enabled_if_systemd_knows_all_about_it() {
     for shell in shells() {
         for (state, start, calls) in [
             (known.to_owned(), "true", "start\nenable\n"),
-            (known.to_owned(), "false", "start\nenable\nfailed\n"),
+            (known.to_owned(), "false", "start\nfailed\n"),
             (known.replace("simple", "oneshot"), "true", "enable\nstart\n"),
             (known.replace("=loaded", "=not-found"), "true", "enable\nstart\n"),
             (known.replace("=no", "=yes"), "true", "enable\nstart\n"),

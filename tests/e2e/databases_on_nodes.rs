@@ -71,7 +71,30 @@ fn database_servers_serve_their_users_and_a_second_run_finds_nothing_to_do() {
     let as_root =
         "MYSQL_PWD=\"a 'secret' one\" runuser -u nobody -- mariadb -u root -Ne 'SELECT 1'; mariadb -Ne 'SELECT 2'";
     assert_eq!(run_on_node("debian8", as_root), "1\n2\n");
+    check_that_a_grant_shrinks(&workspace);
     check_that_valkey_keeps_its_keys(&workspace, &password);
+}
+
+/// `report` may read all of `shop`, and then only the table `later`.
+fn check_that_a_grant_shrinks(workspace: &FleetWorkspace) {
+    run_on_node("debian7", "runuser -u postgres -- psql -q shop -c 'CREATE TABLE private (a int)'");
+    run_on_node("debian8", "mariadb shop -e 'CREATE TABLE private (a int)'");
+    let data = workspace.read("data/roles/web.yaml");
+    workspace.role(&data.replace("to: report,", "to: report, table: later,"));
+    let plan = suil(workspace, &["plan", "--role", "web"]).expect(0);
+    assert_eq!(plan.stdout.matches(" on shop.*  · created by suil, removed by --prune").count(), 2, "{}", plan.stdout);
+    assert!(plan.stderr.contains("its owner `shop` cannot alter the tables of postgres"), "{}", plan.stderr);
+    suil(workspace, &["apply", "--role", "web", "--confirm", "--prune"]).expect(0);
+    for (node, client) in [
+        ("debian7", "PGPASSWORD=\"a 'secret' one\" psql -h 10.20.0.5 -U report -XAtq shop -c"),
+        ("debian8", "MYSQL_PWD=\"a 'secret' one\" mariadb -u report -N shop -e"),
+    ] {
+        let said =
+            run_on_node(node, &format!("{client} 'SELECT a FROM later'; {client} 'SELECT a FROM private' 2>&1; true"));
+        assert!(said.starts_with("7\n") && said.contains("denied"), "{said}");
+    }
+    let again = suil(workspace, &["plan", "--role", "web", "--prune"]).expect(0).stdout;
+    assert!(again.contains("plan: nothing to do on ") && !again.contains("not in the data"), "{again}");
 }
 
 /// Adds a key before each change of the settings that say where the server loads its keys from.

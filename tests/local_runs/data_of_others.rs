@@ -30,6 +30,24 @@ fn a_folder_with_a_mount_point_is_not_removed() {
 
 #[test]
 #[ignore = "needs root"]
+fn the_originals_of_files_of_others_are_kept_once() {
+    play_story("originals", ALL_TOOLS);
+}
+
+#[test]
+#[ignore = "needs root"]
+fn files_in_a_folder_that_is_filled_or_replaced_are_right_after_one_run() {
+    play_story("filled", ALL_TOOLS);
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_node_that_lacks_something_gets_a_message_that_names_it() {
+    play_story("lacks", &["system"]);
+}
+
+#[test]
+#[ignore = "needs root"]
 fn recursive_access_leaves_out_mounts() {
     play_story("recursive", ALL_TOOLS);
 }

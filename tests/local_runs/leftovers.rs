@@ -20,7 +20,10 @@ fn prune_removes_what_suil_made_and_leaves_what_it_found() {
     let sandbox = sandbox("demo: {files: [made, changed, stays]}\n");
     sandbox.write_node_file("changed", "by hand");
     sandbox.apply(&["--confirm"]).expect(0);
-    assert_eq!(sandbox.managed_list(), "file @/changed found\nfile @/made made\nfile @/stays made\n");
+    assert_eq!(
+        sandbox.managed_list(),
+        "file @/changed found\nfile @/made made\nfile @/stays made\noriginal @/changed made\n"
+    );
 
     sandbox.data("demo: {files: [stays]}\n");
     let plan = sandbox.apply(&["--dry-run"]).expect(0);
@@ -36,7 +39,7 @@ fn prune_removes_what_suil_made_and_leaves_what_it_found() {
     sandbox.apply(&["--prune", "--confirm"]).expect(0);
     assert_eq!(sandbox.performed().len(), 1);
     assert_eq!(["made", "changed", "stays"].map(|name| sandbox.read_node_file(name)), ["none", "x", "x"]);
-    assert_eq!(sandbox.managed_list(), "file @/stays made\n");
+    assert_eq!(sandbox.managed_list(), "file @/stays made\noriginal @/changed made\n");
     let again = sandbox.apply(&["--prune", "--confirm"]).expect(0);
     assert!(!again.stdout.contains("not in the data"), "what stays is named once: {}", again.stdout);
     assert_eq!(sandbox.outcome(), "nothing to do");

@@ -270,6 +270,7 @@ a package file that is not there is refused, except where its package is install
 pip installs what an environment lacks:
   facts:
     python_environment /opt/a/venv: {state: present, python: "yes", packages: "flask-3.0.3\nzope_interface-7.0\npip-23.0\n"}
+    python_extras /opt/a/venv: {lines: ""}
     python_environment /opt/b/venv: {state: absent, python: "yes"}
     python_environment /opt/c/venv: {state: broken, python: "yes", packages: "flask-3.0.3\n"}
   resources:
@@ -280,7 +281,7 @@ pip installs what an environment lacks:
     Change: install gunicorn, pip==24.1 in /opt/a/venv
       gunicorn: - -> installed
       pip: 23.0 -> 24.1
-      $ python_install /opt/a/venv app gunicorn pip==24.1
+      $ python_install /opt/a/venv app 'Flask[async]==3.0.3' zope.interface==7 gunicorn pip==24.1
     Create: make the Python environment /opt/b/venv
       $ python_install /opt/b/venv root
     Change: make the Python environment /opt/c/venv

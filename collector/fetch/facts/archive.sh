@@ -22,7 +22,7 @@ facts_archive() {
 # facts_archive_additions ID FOLDER: the output of archive_additions, as a list.
 facts_archive_additions() {
     while [ $# -ge 2 ]; do
-        fact_list "$1" 100 archive_additions "$2"
+        if [ -d "$2" ]; then fact_list "$1" 100 archive_additions "$2"; else fact "$1" count=0 list=; fi
         shift 2
     done
 }

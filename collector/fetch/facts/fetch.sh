@@ -50,10 +50,11 @@ refuse_git_as() {
 # git_as USER SCRIPT: runs SCRIPT in sh as USER: git runs programs that the settings of a repository name. The script
 # finds its values in exported variables.
 git_as() {
+    # shellcheck disable=SC2016
     if [ "$1" = "$(id -un)" ]; then
-        (eval "$2")
+        # In a subshell before `||`, `set -e` would have no effect.
+        suil_script=$2 /bin/sh -c 'eval "$suil_script"'
     else
-        # shellcheck disable=SC2016
         suil_script=$2 su -s /bin/sh "$1" -c 'eval "$suil_script"'
     fi
 }
@@ -61,7 +62,7 @@ git_as() {
 # facts_checkout ID FOLDER REPO REVISION OWNER: the state of the folder and its owner. For a clone, `said` has a line each for its commit, the
 # commit that suil checked out last, the URL, and a branch of the server that contains the commit; then the first changed
 # files. For a REPO that is a path on this node, `refs` has the lines of `git ls-remote` for REVISION.
-# `writer` names a user who could make git run a program as root.
+# `lacks` is the output of list_clone_lacks. `writer` names a user who could make git run a program as root.
 facts_checkout() {
     while [ $# -ge 5 ]; do
         if fact_real=$(real_path "$2/" 2>&1); then
@@ -75,7 +76,7 @@ facts_checkout() {
 
 # fact_checkout ID REAL REPO REVISION OWNER
 fact_checkout() {
-    fact_state=$(fact_folder "$2") fact_user='' fact_refs='' fact_said='' fact_runner=$5
+    fact_state=$(fact_folder "$2") fact_user='' fact_refs='' fact_said='' fact_runner=$5 fact_lacks=''
     if [ "$fact_state" != absent ]; then fact_user=$(stat -L -c %U -- "$2" 2>/dev/null) || :; fi
     if ! need git; then
         fact "$1" "state=$fact_state" "owner=$fact_user" git=missing
@@ -93,13 +94,25 @@ fact_checkout() {
         if [ "$fact_user" = root ]; then fact_runner=root; fi
     fi
     if fact_writer=$(refuse_git_as "$fact_runner" "$2" 2>&1); then
-        if [ "$fact_state" = clone ]; then fact_said=$(describe_clone "$fact_user" "$2" 2>&1) || :; fi
+        if [ "$fact_state" = clone ]; then
+            fact_said=$(describe_clone "$fact_user" "$2" 2>&1) || :
+            fact_lacks=$(list_clone_lacks "$fact_user" "$2")
+        fi
     elif [ "$fact_runner" != "$5" ] && [ "$5" != 0 ]; then
         # The clone of root gets another owner, who can read it without that risk.
         fact_writer=''
         fact_said=$(describe_clone "$5" "$2" 2>&1) || :
     fi
-    fact "$1" "state=$fact_state" "owner=$fact_user" "refs=$fact_refs" ${fact_said:+"said=$fact_said"} ${fact_writer:+"writer=$fact_writer"}
+    fact "$1" "state=$fact_state" "owner=$fact_user" "refs=$fact_refs" ${fact_lacks:+"lacks=$fact_lacks"} \
+        ${fact_said:+"said=$fact_said"} ${fact_writer:+"writer=$fact_writer"}
+}
+
+# list_clone_lacks USER REAL: prints `history` for a shallow clone, and `submodules` if one is not checked out.
+list_clone_lacks() {
+    [ ! -s "$2/.git/shallow" ] || echo history
+    export suil_checkout="$2"
+    # shellcheck disable=SC2016
+    [ ! -f "$2/.gitmodules" ] || ! git_as "$1" 'git -C "$suil_checkout" submodule status' 2>/dev/null | grep -q '^-' || echo submodules
 }
 
 # describe_clone USER REAL: a login in an address for HTTP is hidden, since it may be a token.

@@ -49,6 +49,11 @@ find_strays() (
 fact_list() {
     fact_id=$1 fact_most=$2
     shift 2
+    for fact_tool in awk find; do
+        need "$fact_tool" && continue
+        fact_unknown "$fact_id" "it has no $fact_tool: install that program"
+        return
+    done
     fact_lines=$("$@" 2>&1 | awk -v most="$fact_most" '
         /^\.\// { if (++count <= most) print; next }
         /^find: / && !/No such file/ { error = $0 }
@@ -64,12 +69,14 @@ fact_list() {
 }
 
 # facts_access_below ID PATH OWNER GROUP MODE…: the paths below a folder with another owner, group or mode. `missing` is an
-# account that the node does not have yet.
+# account or a program that the node does not have yet.
 facts_access_below() {
     while [ $# -ge 5 ]; do
         fact_missing=''
         case $3 in - | *[!0-9]*) [ "$3" = - ] || passwd_of "$3" >/dev/null || fact_missing=$3 ;; esac
         case $4 in - | *[!0-9]*) [ "$4" = - ] || has_group "$4" || fact_missing=$4 ;; esac
+        need find || fact_missing='find'
+        need awk || fact_missing='awk'
         if [ -n "$fact_missing" ]; then
             fact "$1" "missing=$fact_missing"
         elif [ -d "$2" ]; then

@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154
 # The facts of package files and alternatives.
 
 # facts_package_file ID PATH: the name and the version in a .deb or .rpm file.
@@ -30,9 +30,26 @@ facts_alternative() {
             shift 3
             continue
         fi
-        facts_value=no
-        if update-alternatives --display "$2" 2>/dev/null | grep -q -F -e "$3 - priority "; then facts_value=yes; fi
-        fact "$1" "path=$(readlink "/etc/alternatives/$2" 2>/dev/null)" "known=$facts_value"
+        read_alternative "$2" "$3"
+        fact "$1" "path=$(readlink "/etc/alternatives/$2" 2>/dev/null)" "known=$alternative_known" \
+            "priority=$alternative_priority" "link=$alternative_link"
         shift 3
     done
+}
+
+# read_alternative NAME PATH: sets alternative_known, alternative_priority and alternative_link; empty if the tool does not
+# print them.
+read_alternative() {
+    alternative_text=$fact_newline$(update-alternatives --display "$1" 2>/dev/null) || :
+    alternative_known=no alternative_priority='' alternative_link=''
+    case $alternative_text in *"$2 - priority "*)
+        alternative_known=yes alternative_priority=${alternative_text#*"$fact_newline$2 - priority "}
+        alternative_priority=${alternative_priority%%[!0-9-]*}
+        ;;
+    esac
+    case $alternative_text in *"  link $1 is "*)
+        alternative_link=${alternative_text#*"  link $1 is "}
+        alternative_link=${alternative_link%%"$fact_newline"*}
+        ;;
+    esac
 }

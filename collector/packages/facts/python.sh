@@ -32,8 +32,17 @@ facts_python_environment() {
             facts_value=other
         fi
         facts_writer=$(refuse_python_writers "$3" "$facts_real" 2>&1) || :
-        fact "$1" "state=$facts_value" "packages=$facts_lines" "python=$facts_there" ${facts_writer:+"writer=$facts_writer"}
+        fact "$1" "state=$facts_value" "packages=$facts_lines" "python=$facts_there" \
+            "owner=$(stat -L -c %U:%u -- "$2" 2>/dev/null)" ${facts_writer:+"writer=$facts_writer"}
         shift 3
+    done
+}
+
+# facts_python_extras ID FOLDER: the requirements of its packages that depend on an extra.
+facts_python_extras() {
+    while [ $# -ge 2 ]; do
+        fact "$1" "lines=$(grep -H '^Requires-Dist:.*extra' "$2"/lib/python*/site-packages/*.dist-info/METADATA 2>/dev/null)"
+        shift 2
     done
 }
 

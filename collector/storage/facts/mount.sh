@@ -148,7 +148,7 @@ mount_check_saved() {
 
 # mount_text WORD: the reverse of mount_word.
 mount_text() {
-    printf %s "$1" | sed 's/\\040/ /g; s/\\011/	/g; s/\\134/\\/g'
+    printf %s "$1" | sed 's/^\\043/#/; s/\\040/ /g; s/\\011/	/g; s/\\134/\\/g'
 }
 
 # mount_word PATH: prints PATH in the notation of the kernel and /etc/fstab.
@@ -193,9 +193,7 @@ facts_swap() {
         facts_id=$1 facts_name=$2 facts_file=$3
         shift 3
         facts_value=no facts_found=
-        while read -r facts_word _; do
-            [ ! "$facts_file" -ef "$facts_word" ] || facts_value=yes
-        done </proc/swaps
+        if swap_is_used "$facts_file"; then facts_value=yes; fi
         if [ -r /etc/fstab ]; then
             while read -r facts_source facts_word facts_type facts_rest || [ -n "$facts_source" ]; do
                 if [ "$facts_type" = swap ] && [ "$facts_source" = "$facts_name" ]; then
@@ -205,4 +203,13 @@ facts_swap() {
         fi
         fact "$facts_id" "now=$facts_value" "saved=$facts_found"
     done
+}
+
+# swap_is_used PATH
+swap_is_used() {
+    while read -r swap_file _; do
+        case $swap_file in *\\*) swap_file=$(mount_text "$swap_file") ;; esac
+        [ ! "$1" -ef "$swap_file" ] || return 0
+    done </proc/swaps
+    return 1
 }

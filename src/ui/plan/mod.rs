@@ -218,7 +218,9 @@ fn list_notes(op: &Operation, mask: &Mask) -> Vec<(&'static str, String)> {
         Some(op.triggered_by.iter().map(|id| id.as_str()).collect::<Vec<_>>().join(", ")).filter(|ids| !ids.is_empty());
     let notes = [("note", op.change.judged_then.clone()), ("triggered by", triggers), ("owed", op.owed.clone())];
     let show = |text: String| terminal_text::clean_line(&mask.apply(&text));
-    notes.into_iter().filter_map(|(label, text)| Some((label, show(text?)))).collect()
+    let remarks = op.change.remarks.iter().cloned().chain(op.describe_originals().map(|text| ("keeps", text)));
+    let notes = notes.into_iter().chain(remarks.map(|(label, text)| (label, Some(text))));
+    notes.filter_map(|(label, text)| Some((label, show(text?)))).collect()
 }
 
 /// `mode  0600 → 0644`.

@@ -3,8 +3,9 @@
 set -eu
 suil=$1 story=$PWD/$2.sh top=$4 node=$4/node
 mount -t tmpfs -o mode=755 tmpfs "$top"
-# The lock of the node is there.
+# The lock of the node and its pending triggers are there.
 mount -t tmpfs -o mode=755 tmpfs /run
+mount -t tmpfs -o mode=755 tmpfs /var/lib
 if [ "$3" = busybox ]; then
     mount -t tmpfs -o mode=755 tmpfs /usr/local/sbin
     busybox --install -s /usr/local/sbin

@@ -195,6 +195,7 @@ pub(super) fn finish_node_entry(
         roles: node_file.roles.clone(),
         groups: node_file.groups.clone(),
         provisional: !system.is_known(),
+        lacks_os_layer: workspace.lacks_os_layer(&system),
         system,
         modules,
         place: node_file.layer.whole.place,

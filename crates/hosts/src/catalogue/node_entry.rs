@@ -18,6 +18,8 @@ pub struct NodeEntry {
     pub system: NodeSystem,
     /// True for a node that was never probed: its OS layers are missing.
     pub provisional: bool,
+    /// True if other systems have an OS layer in `data/`, and that of the node has none or is not known.
+    pub lacks_os_layer: bool,
     /// In run order.
     pub modules: Arc<[String]>,
     /// The start of the node's file.

@@ -21,11 +21,25 @@ impl Workspace {
         files
     }
 
+    fn list_own_systems(&self) -> &[(String, Option<String>)] {
+        self.layer_systems.get_or_init(|| {
+            let files = self.os_layer_files();
+            let patterns = self.hierarchy().patterns.iter().filter(|pattern| pattern.is_os());
+            patterns.flat_map(|pattern| files.iter().filter_map(|path| read_system(&pattern.text, path))).collect()
+        })
+    }
+
+    /// True if `data/` has OS layers, and none for this system.
+    pub(super) fn lacks_os_layer(&self, system: &NodeSystem) -> bool {
+        let fits = |(family, release): &(String, Option<String>)| {
+            Some(family) == system.family.as_ref() && (release.is_none() || *release == system.release())
+        };
+        !self.list_own_systems().is_empty() && !self.list_own_systems().iter().any(fits)
+    }
+
     /// The operating systems for which the workspace or a module has a layer.
     pub fn systems_of_layers(&self) -> Vec<NodeSystem> {
-        let files = self.os_layer_files();
-        let patterns = self.hierarchy().patterns.iter().filter(|pattern| pattern.is_os());
-        let own = patterns.flat_map(|pattern| files.iter().filter_map(|path| read_system(&pattern.text, path)));
+        let own = self.list_own_systems().iter().cloned();
         let of_modules = self.library().iter().flat_map(|module| {
             let files = list_os_files(module);
             files.iter().filter_map(|path| read_system(MODULE_OS_LAYER, path)).collect::<Vec<_>>()

@@ -46,6 +46,8 @@ pub struct Workspace {
     stacks: LayerSets,
     warnings: Problems,
     unread: OnceLock<Problems>,
+    /// The family and the release of each OS layer in `data/`.
+    pub(super) layer_systems: OnceLock<Vec<(String, Option<String>)>>,
     /// The keys of node files that the hierarchy names.
     groups: Vec<Arc<str>>,
     schemas: Option<SchemaDefaultsSource>,
@@ -120,6 +122,7 @@ impl Workspace {
             groups,
             schemas: beside.and_then(|other| other.schemas),
             defaults: OnceLock::new(),
+            layer_systems: OnceLock::new(),
             deployment: common.deployment(),
             recipients: common.value("recipients"),
             hooks,

@@ -87,6 +87,8 @@ impl ModuleConfig {
 pub struct ModuleConfigHeader {
     pub node: String,
     pub role: String,
+    /// Why the node has no OS layer, for the error about a missing field. It is not a part of the config.
+    pub os_layer_note: Option<String>,
     /// `None` if the node was never probed.
     pub family: Option<String>,
     /// A number (`12`), a word (`rolling`), or null if the node was never probed.

@@ -102,6 +102,7 @@ pub fn module(files: Arc<Memory>) -> Module {
 
 pub fn header() -> ModuleConfigHeader {
     ModuleConfigHeader {
+        os_layer_note: None,
         node: "n1.example.net".to_owned(),
         role: "solo".to_owned(),
         family: Some("debian".to_owned()),

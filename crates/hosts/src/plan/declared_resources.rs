@@ -1,6 +1,9 @@
 //! The resources that the data of a node declares, to find those that were removed from it.
 
-use crate::resource::{Resource, ResourceId, removal::find_managed_id};
+use crate::resource::{
+    Resource, ResourceId,
+    removal::{find_managed_id, to_normal_entry},
+};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -13,8 +16,8 @@ pub struct DeclaredResources {
     /// Their paths and units, whatever their kinds.
     paths: BTreeSet<String>,
     units: BTreeSet<String>,
-    /// The users and groups that they belong to.
-    accounts: BTreeSet<ResourceId>,
+    /// The resources that they belong to.
+    dependencies: BTreeSet<ResourceId>,
     /// The resources that must exist, and have parts or may have.
     pub(super) wholes: BTreeSet<ResourceId>,
 }
@@ -25,10 +28,11 @@ impl DeclaredResources {
         for resource in resources {
             let footprint = resource.id().footprint();
             declared.resources.insert(resource.id());
-            declared.ids.extend(find_managed_id(&**resource));
+            declared.ids.extend(find_managed_id(&**resource).into_iter().chain(resource.scope_entry()));
+            declared.ids.extend(find_managed_id(&**resource).map(|_| to_normal_entry(&**resource)));
             declared.paths.extend(footprint.paths);
             declared.units.extend(footprint.units);
-            declared.accounts.extend(resource.accounts());
+            declared.dependencies.extend(resource.list_dependencies());
             declared.wholes.extend(resource.part_of().filter(|_| resource.is_wanted()));
             declared.wholes.extend((!resource.part_requests().is_empty()).then(|| resource.id()));
         }
@@ -48,7 +52,7 @@ impl DeclaredResources {
         };
         let footprint = id.footprint();
         self.ids.contains(id)
-            || self.accounts.contains(id)
+            || self.dependencies.contains(id)
             || footprint.paths.iter().any(is_used)
             || footprint.units.iter().any(|unit| self.units.contains(unit))
     }

@@ -12,7 +12,7 @@ use crate::resource::files::path::PATH_FACT;
 use crate::resource::redact::MADE_FROM_SECRET;
 use crate::resource::{
     FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,
-    is_reported_file,
+    is_reported_file, node_tools,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -183,6 +183,7 @@ impl DesiredState {
         let mut requests: BTreeSet<FactRequest> = collect_requests(self.parts.iter()).into_iter().collect();
         requests.extend(self.resources().flat_map(|resource| resource.part_requests()));
         requests.extend(self.leftovers.requests());
+        requests.insert(node_tools::request_tool(node_tools::LIST_TOOL));
         requests.into_iter().collect()
     }
 
@@ -233,11 +234,24 @@ impl DesiredState {
         self.parts.iter().for_each(|module_state| module_state.cover_secret_lines(&mut plan, facts));
         plan.has_unknown_facts = !warnings.is_empty();
         plan.warnings = warnings;
+        plan.warnings.extend(self.list_warnings(&plan, facts));
+        super::kept_originals::choose_originals(&mut plan, facts);
         if !problems.is_empty() {
             plan.problems.extend(problems);
             plan.operations.clear();
         }
         plan
+    }
+
+    /// The warnings of the resources, and that about a node that cannot write its list.
+    fn list_warnings(&self, plan: &NodePlan, facts: &Facts) -> Problems {
+        let lacks_tool = !plan.operations.is_empty() && node_tools::lacks_tool(facts, node_tools::LIST_TOOL);
+        let unlisted = lacks_tool.then(|| {
+            Problem::warning(format!("it has no {}, so suil cannot record what it makes there", node_tools::LIST_TOOL))
+                .help("install it; until then, `--prune` does not know the new resources")
+        });
+        let all = self.resources().filter_map(|resource| resource.warn(facts)).chain(unlisted);
+        all.map(|warning| Problem { what: format!("node `{}`: {}", self.node, warning.what), ..warning }).collect()
     }
 
     /// Plans the modules that had operations again, with the facts after a run: the remaining operations are
@@ -440,7 +454,9 @@ impl ModuleState {
 /// The facts that these modules need, each once.
 fn collect_requests<'a>(parts: impl Iterator<Item = &'a ModuleState>) -> Vec<FactRequest> {
     let resources = parts.flat_map(|module_state| module_state.resources.iter().chain(&module_state.triggering));
-    resources.flat_map(|resource| resource.requests()).collect::<BTreeSet<_>>().into_iter().collect()
+    let all =
+        resources.flat_map(|resource| resource.requests().into_iter().chain(node_tools::request_tools(&**resource)));
+    all.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// Decrypts the secrets of a config with the keys of the run.
@@ -471,6 +487,12 @@ pub fn build_header(entry: &NodeEntry, ssh_user: &str) -> ModuleConfigHeader {
     ModuleConfigHeader {
         node: entry.name.to_string(),
         role: entry.roles.first().unwrap_or_default().to_owned(),
+        os_layer_note: entry.lacks_os_layer.then(|| match entry.family() {
+            Some(family) => {
+                format!("`data/` has OS layers, but none for {family} {}", entry.release().unwrap_or_default())
+            }
+            None => "the node was never probed, so it has no OS layer yet: `suil facts` reads its system".to_owned(),
+        }),
         family: entry.family().map(str::to_owned),
         release: entry.system.release.clone().unwrap_or_default(),
         id: entry.system.id.clone(),

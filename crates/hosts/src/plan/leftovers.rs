@@ -4,6 +4,7 @@
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
 use crate::resource::files::{
+    folder_content::PathList,
     path::is_below,
     shared_content::{list_own_digests, request_digest},
 };
@@ -11,7 +12,8 @@ use crate::resource::storage::mounts_below::reject_mounts;
 use crate::resource::{
     FactRequest, Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
     managed_list::{ManagedList, ManagedOrigin},
-    removal::{Removal, build_removal},
+    node_tools::request_tools,
+    removal::{Removal, build_removal, to_normal_entry},
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -34,6 +36,8 @@ struct Leftover {
     kept: Option<&'static str>,
     /// For a file that others may write, too: the digests of what suil wrote.
     own_digests: Vec<String>,
+    /// True if it is neither named nor removed, because another leftover includes it.
+    is_covered: bool,
 }
 
 /// The leftovers of a node.
@@ -71,6 +75,14 @@ impl Leftovers {
         let mut found = Vec::new();
         for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
             let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
+            let spared = removal.spare_declared(modules);
+            let is_declared = removal.kind() == id.kind() && declared.contains(&to_normal_entry(&*removal));
+            // The data has another spelling of the name.
+            if is_declared && spared.is_none() {
+                continue;
+            }
+            let is_covered = spared.is_some() && !is_declared;
+            let removal = spared.unwrap_or(removal);
             let whole = removal.part_of().filter(|whole| declared.wholes.contains(whole));
             let part_of = whole.as_ref().and_then(|whole| {
                 let owner = modules.iter().find(|(_, one)| one.id() == *whole || one.part_of().as_ref() == Some(whole));
@@ -89,7 +101,17 @@ impl Leftovers {
                 // The facts decide about the others.
                 RemovalGuard::Never | RemovalGuard::Login(_) | RemovalGuard::Entries | RemovalGuard::Refusal(_) => {}
             }
-            found.push(Leftover { id: id.clone(), origin, removal, rank, guard, part_of, kept, own_digests });
+            found.push(Leftover {
+                id: id.clone(),
+                origin,
+                removal,
+                rank,
+                guard,
+                part_of,
+                kept,
+                own_digests,
+                is_covered,
+            });
         }
         // The content of a folder is removed before the folder.
         found.sort_by(|one, other| match (one.rank.0, other.rank.0) {
@@ -120,6 +142,7 @@ impl Leftovers {
                 RemovalGuard::Refusal(reason) if is_refused(removal, facts, &self.declared) => reason,
                 RemovalGuard::Entries if is_full() => "not empty",
                 RemovalGuard::Entries if reject_mounts(removal, facts, &earlier).is_err() => "a mount point",
+                _ if removal.claim().is_some() && is_refused(removal, facts, &self.declared) => "the path has changed",
                 _ if !leftover.own_digests.is_empty() && !is_own() => "it may have content of others",
                 _ => {
                     earlier.settled.extend((leftover.origin == ManagedOrigin::Made).then(|| leftover.removal.clone()));
@@ -128,6 +151,15 @@ impl Leftovers {
             };
             staying.extend(exists(removal, facts).then(|| name.to_owned()));
             leftover.kept = Some(reason);
+        }
+        let removed = self.removed_paths();
+        for leftover in self.found.iter_mut().filter(|leftover| leftover.kept.is_none()) {
+            let Some(request) = leftover.removal.request_owned_data() else { continue };
+            let stays = |owned: PathList| owned.paths.iter().any(|path| !removed.contains(&format!("/{path}")));
+            leftover.kept = match facts.known_fields(&request).and_then(PathList::read) {
+                Ok(owned) => stays(owned).then_some("it owns data that stays"),
+                Err(_) => Some("the node needs find and awk to look for its data"),
+            };
         }
     }
 
@@ -147,7 +179,10 @@ impl Leftovers {
         let content = folders.map(|folder| request_other_content(folder.removal.name(), &paths));
         let shared = self.found.iter().filter(|leftover| !leftover.own_digests.is_empty());
         let digests = shared.map(|file| request_digest(file.removal.name()));
-        self.found.iter().flat_map(|leftover| leftover.removal.requests()).chain(content).chain(digests).collect()
+        let own = self.found.iter().map(|leftover| &*leftover.removal).flat_map(|removal| {
+            removal.requests().into_iter().chain(removal.request_owned_data()).chain(request_tools(removal))
+        });
+        own.chain(content).chain(digests).collect()
     }
 
     /// The same for the leftovers that modules of a run remove.
@@ -161,7 +196,7 @@ impl Leftovers {
     fn removing_module<'a>(&self, leftover: &'a Leftover) -> Option<&'a str> {
         match (&leftover.part_of, leftover.origin) {
             (_, ManagedOrigin::Found) => None,
-            _ if leftover.kept.is_some() => None,
+            _ if leftover.kept.is_some() || leftover.is_covered => None,
             (Some(module), _) => Some(module),
             (None, _) => self.prune.then_some(PRUNE_MODULE),
         }
@@ -190,7 +225,7 @@ impl Leftovers {
     pub fn report(&self, facts: &Facts) -> Vec<LeftoverReport> {
         let stays = self.found.iter().filter(|leftover| self.removing_module(leftover).is_none());
         let mut lines: Vec<LeftoverReport> = stays
-            .filter(|leftover| exists(&*leftover.removal, facts))
+            .filter(|leftover| !leftover.is_covered && exists(&*leftover.removal, facts))
             .map(|leftover| LeftoverReport {
                 resource: leftover.id.to_string(),
                 made: leftover.origin == ManagedOrigin::Made && leftover.kept.is_none(),

@@ -6,6 +6,7 @@
 pub mod declared_resources;
 pub mod desired_state;
 pub mod drift_problems;
+mod kept_originals;
 pub mod leftovers;
 pub mod module_conflicts;
 pub mod module_input;
@@ -21,10 +22,10 @@ pub mod service_reports;
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::files::{shared_content, written_file};
 pub use crate::resource::{
-    ActionCode, CommandGuard, FactAnswer, FactFields, FactRequest, Facts, FileRollback, LEFT_AS_IT_WAS, MachineRestart,
-    OperationAction, OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, Reach, RemoteRevision, Resource,
-    ResourceChange, ResourceDiff, ResourceId, SavedLayerPlan, ServiceGuard, ServiceStep, managed_list, removal,
-    secret_content, to_user_id, trigger_list,
+    ActionCode, CommandGuard, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileRollback, MachineRestart,
+    OperationAction, OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile,
+    Resource, ResourceChange, ResourceDiff, ResourceId, SavedLayerPlan, ServiceGuard, ServiceStep, managed_list,
+    removal, secret_content, to_user_id, trigger_list,
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{
@@ -72,6 +73,8 @@ pub struct Operation {
     /// Those of them that count as made by suil afterwards.
     pub created: Vec<ResourceId>,
     pub change: ResourceChange,
+    /// The files of `change.replaces` whose originals the node keeps first.
+    pub originals: Vec<ReplacedFile>,
     /// The resources whose change triggered it.
     pub triggered_by: Vec<ResourceId>,
     /// Why it is pending from an earlier run although nothing in this plan triggers it.
@@ -94,6 +97,24 @@ impl Plan {
 }
 
 impl Operation {
+    /// The state after it has failed. A step without a kind may have done anything.
+    pub fn failure(&self) -> FailedChange {
+        self.resources.first().and_then(ResourceId::rules).map_or(FailedChange::Partial, |kind| kind.failure)
+    }
+
+    /// The lines of the plan about originals.
+    pub fn describe_originals(&self) -> impl Iterator<Item = String> {
+        self.originals.iter().filter_map(ReplacedFile::describe)
+    }
+
+    /// True if it makes a resource whose entry in the node's list stands for the files that it writes.
+    fn makes_listed_resource(&self) -> bool {
+        let is_listed = |id: &ResourceId| id.rules().is_some_and(|kind| kind.removal.is_some());
+        let has_file =
+            |id: &ResourceId| self.change.replaces.iter().all(|file| id.footprint().paths.contains(&file.path));
+        self.created.iter().any(|id| is_listed(id) && has_file(id))
+    }
+
     /// Its resources in one line, for plans and records.
     pub fn resource(&self) -> String {
         self.resources.iter().map(ResourceId::as_str).collect::<Vec<_>>().join(", ")

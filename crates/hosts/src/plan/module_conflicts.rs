@@ -21,7 +21,7 @@ pub fn resolve_conflicts(node: &str, inputs: &mut [ModuleInput]) -> Result<(), P
     let mut declared: BTreeMap<ResourceId, Vec<DeclarationPosition>> = BTreeMap::new();
     for (m, want) in inputs.iter().enumerate() {
         for (position, resource) in want.resources.iter().enumerate() {
-            declared.entry(resource.id()).or_default().push((m, position));
+            declared.entry(to_normal_id(&**resource)).or_default().push((m, position));
         }
     }
     declared.retain(|_, positions| positions.len() > 1);
@@ -40,13 +40,17 @@ pub fn resolve_conflicts(node: &str, inputs: &mut [ModuleInput]) -> Result<(), P
     }
     for (m, want) in inputs.iter_mut().enumerate() {
         for (position, resource) in std::mem::take(&mut want.resources).into_iter().enumerate() {
-            match owners.get(&resource.id()) {
+            match owners.get(&to_normal_id(&*resource)) {
                 Some(owner) if *owner != (m, position) => want.triggering.push(resource),
                 _ => want.resources.push(resource),
             }
         }
     }
     if problems.is_empty() { Ok(()) } else { Err(problems) }
+}
+
+fn to_normal_id(resource: &dyn Resource) -> ResourceId {
+    ResourceId::new(resource.kind(), &resource.normal_name())
 }
 
 fn get_resource(inputs: &[ModuleInput], (m, position): DeclarationPosition) -> Option<&Arc<dyn Resource>> {

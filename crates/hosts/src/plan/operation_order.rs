@@ -42,6 +42,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     };
     let inputs = &super::mount_order::move_mounts_first(inputs.iter().map(in_order).collect(), facts);
     effects.coming = find_coming_packages(inputs.iter().flat_map(|want| &want.resources), facts);
+    effects.declared = inputs.iter().flat_map(|want| &want.resources).cloned().collect();
     effects.declared_paths = OwnedPaths::new(inputs).0;
     for (m, want) in inputs.iter().enumerate() {
         match plan_changes(&want.resources, facts, &mut effects, want.force) {
@@ -322,6 +323,7 @@ fn build_operation(id: usize, step: OperationDraft, inputs: &[ModuleInput]) -> O
         resources: step.ids,
         created: step.created,
         change: step.change,
+        originals: Vec::new(),
         triggered_by: step.triggered_by,
         owed: step.owed,
         is_pending: step.is_pending,

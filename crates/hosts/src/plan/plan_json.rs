@@ -68,6 +68,12 @@ impl Operation {
             ("uploads", self.change.action.uploads.iter().map(|upload| upload_to_plain_value(upload, mask)).collect()),
             ("triggered_by", self.triggered_by.iter().map(|id| masked(id.as_str())).collect()),
             ("judged_then", PlainValue::from(self.change.judged_then.as_deref().map(&masked))),
+            (
+                "keeps",
+                PlainValue::from(
+                    self.describe_originals().reduce(|all, more| format!("{all}; {more}")).as_deref().map(&masked),
+                ),
+            ),
             ("owed", PlainValue::from(self.owed.as_deref().map(&masked))),
             ("place", PlainValue::from(self.place.map(|place| place.to_string()))),
         ])

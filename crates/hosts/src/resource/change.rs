@@ -1,8 +1,9 @@
 //! A change of a resource, and the differences that it shows.
 
-use super::{Effect, MachineRestart, OperationAction, ResourceId, ServiceGuard};
+use super::{Effect, MachineRestart, OperationAction, ReplacedFile, ResourceId, ServiceGuard};
 use std::collections::BTreeMap;
 use std::time::Duration;
+use suil_base::core::shell;
 
 /// One step that removes a difference.
 #[derive(Clone, Debug, Default)]
@@ -14,8 +15,14 @@ pub struct ResourceChange {
     pub action: OperationAction,
     /// A check that is only possible when the operation runs, such as `validate`.
     pub judged_then: Option<String>,
+    /// More lines of the plan, each with a label. Saved plans do not cover them.
+    pub remarks: Vec<(&'static str, String)>,
     /// The effects that later comparisons of the same plan can rely on.
     pub brings: Vec<Effect>,
+    /// The files whose content it replaces, edits or removes. The node keeps their originals.
+    pub replaces: Vec<ReplacedFile>,
+    /// The script that runs if the change fails, for state that is in no file of `replaces`.
+    pub revert: Option<String>,
     /// True if the operation could cut suil's own access to the node.
     pub guards_access: bool,
     /// The script that undoes the change if it cuts the access, in addition to the saved state of files, accounts,
@@ -46,16 +53,21 @@ pub struct OperationAttempts {
     pub delay: Duration,
 }
 
-/// The guards of a command, which run again right before it. Plans and the digests of saved plans use
-/// [`OperationAction::to_script`]; these two texts run in its place.
+/// The guards of a change that may not be needed, which run right before it. If it is not, it triggers nothing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CommandGuard {
     /// Ends the operation if the command is no longer needed, or if a guard gives no answer.
     pub questions: String,
-    pub run: String,
+    /// Runs in place of an action whose script contains the guards, too.
+    pub run: Option<String>,
 }
 
 impl CommandGuard {
+    /// A guard that ends the operation for the reason `why`, unless the shell command `test` succeeds.
+    pub fn only_if(test: &str, why: &str) -> CommandGuard {
+        CommandGuard { questions: format!("{test} || no_longer_needed {}\n", shell::quote(why)), run: None }
+    }
+
     /// A part of the node's message if a guard gave no answer.
     pub const NOT_RUN: &str = "so the command was not run";
 

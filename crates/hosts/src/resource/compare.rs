@@ -1,10 +1,12 @@
 //! Compares all resources of a module with the facts, in order.
 
+use super::files::path;
+use super::node_tools::check_tools;
 use super::packages::package_source;
 use super::private_lines::cover_private_lines;
 use super::{
-    Creation, Effect, Facts, OperationVerb, PackageTool, PlannedEffects, Resource, ResourceChange, ResourceId,
-    find_kind,
+    Creation, Effect, Facts, FoundFile, OperationVerb, PackageTool, PathClaim, PlannedEffects, Reach, ReplacedFile,
+    Resource, ResourceChange, ResourceId, find_kind,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,7 +41,7 @@ pub fn plan_changes(
     let mut planned = ChangeList::default();
     for index in order {
         let Some(resource) = resources.get(index) else { continue };
-        let mut changes = match resource.compare(expected.as_ref().unwrap_or(found), effects, force) {
+        let mut changes = match compare_resource(&**resource, expected.as_ref().unwrap_or(found), effects, force) {
             Ok(changes) => changes,
             Err(problem) => {
                 problems.push(problem);
@@ -53,11 +55,41 @@ pub fn plan_changes(
         effects.changed.insert(resource.id());
         effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
         effects.settled.push(resource.clone());
-        resource.simulate(expected.get_or_insert_with(|| found.clone()));
+        let after = expected.get_or_insert_with(|| found.clone());
+        for effect in changes.iter().flat_map(|change| &change.brings) {
+            if let Effect::Replaced(folder) = effect {
+                path::simulate_emptied_folder(after, folder);
+            }
+        }
+        resource.simulate(after);
         planned.add(index, resource.as_ref(), changes);
     }
     effects.expected = expected;
     if problems.is_empty() { Ok(planned.changes) } else { Err(problems) }
+}
+
+/// Compares one resource, with the rules that hold for all kinds.
+fn compare_resource(
+    resource: &dyn Resource,
+    facts: &Facts,
+    effects: &PlannedEffects,
+    force: bool,
+) -> Result<Vec<ResourceChange>, Problem> {
+    // Its facts are about a folder that is gone by then, or about a file that may be exchanged for another.
+    let is_lost = match resource.claim() {
+        Some((path, PathClaim::Access)) => effects.is_filled(path),
+        Some((path, _)) => effects.is_replaced(path),
+        None => {
+            let is_of_files =
+                find_kind(resource.kind()).is_some_and(|kind| (kind.footprint)(resource.name()).reach == Reach::Paths);
+            effects.list_filled().any(|folder| is_of_files && resource.uses_path(folder))
+        }
+    };
+    let mut changes = resource.compare(facts, effects, force || is_lost)?;
+    if let Some(first) = changes.first_mut() {
+        first.judged_then = check_tools(resource, facts, effects)?.or(first.judged_then.take());
+    }
+    Ok(changes)
 }
 
 /// Returns the packages that a plan of these resources installs.
@@ -84,10 +116,15 @@ impl ChangeList {
         let planned = &mut self.changes;
         let kind = find_kind(resource.kind());
         let is_stated = kind.and_then(|kind| kind.removal).is_some_and(|rule| rule.creation == Creation::Stated);
+        // A resource of several files is not suil's if one of them existed.
+        let is_own_file = |file: &ReplacedFile| {
+            matches!(file.found, FoundFile::Size(_)) && resource.id().footprint().paths.contains(&file.path)
+        };
+        let is_found = changes.iter().flat_map(|change| &change.replaces).any(is_own_file);
         let list_created = |changes: &[ResourceChange]| -> Vec<ResourceId> {
             let creates =
                 |change: &ResourceChange| if is_stated { change.creates } else { change.verb == OperationVerb::Create };
-            changes.iter().any(creates).then(|| resource.id()).into_iter().collect()
+            (!is_found && changes.iter().any(creates)).then(|| resource.id()).into_iter().collect()
         };
         let (batch, Some(join)) = (resource.kind(), kind.and_then(|kind| kind.join)) else {
             for change in changes {

@@ -1,5 +1,6 @@
 //! The effects of the earlier operations of a plan.
 
+use super::files::path::is_below;
 use super::{Facts, Resource, ResourceId};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,6 +10,12 @@ use std::sync::Arc;
 pub enum Effect {
     /// A file or folder will exist.
     Path(String),
+    /// A folder gets files whose names are not known yet.
+    Filled(String),
+    /// The same, and the folder loses all that it has.
+    Replaced(String),
+    /// A file gets a content that is not known yet.
+    Unread(String),
     User(String),
     Group(String),
     /// A package will be installed or upgraded; it may provide files, units, users and commands with any name.
@@ -35,6 +42,8 @@ pub struct PlannedEffects {
     pub coming: BTreeSet<Effect>,
     /// The paths of all resources of the plan, whether they change or not.
     pub declared_paths: BTreeSet<String>,
+    /// Those resources.
+    pub declared: Arc<[Arc<dyn Resource>]>,
 }
 
 impl PlannedEffects {
@@ -52,10 +61,40 @@ impl PlannedEffects {
         self.brought.iter().any(|b| matches!(b, Effect::NewPackage(new) if new != name))
     }
 
-    /// True if a new package may contain a file at `path`.
+    /// True if an earlier operation fills or replaces a folder above `path`.
+    pub fn is_filled(&self, path: &str) -> bool {
+        self.is_replaced(path) || list_folders(path).any(|folder| self.has(&Effect::Filled(folder.to_owned())))
+    }
+
+    /// The folders that earlier operations fill or replace.
+    pub fn list_filled(&self) -> impl Iterator<Item = &str> {
+        self.brought.range(Effect::Filled(String::new())..).map_while(|effect| match effect {
+            Effect::Filled(folder) | Effect::Replaced(folder) => Some(folder.as_str()),
+            _ => None,
+        })
+    }
+
+    /// True if a resource of the plan sets the mode of `path`.
+    pub fn has_declared_mode(&self, path: &str) -> bool {
+        self.declared.iter().any(|resource| {
+            let Some((own, _)) = resource.claim().filter(|(own, _)| is_below(path, own)) else { return false };
+            let wanted = resource.wanted();
+            let is_set = |key| wanted.get(key).is_some_and(|value| !value.is_null());
+            is_set("mode") && (own == path || is_set("recursive"))
+        })
+    }
+
+    /// True if an earlier operation replaces a folder above `path`.
+    pub fn is_replaced(&self, path: &str) -> bool {
+        list_folders(path).any(|folder| self.has(&Effect::Replaced(folder.to_owned())))
+    }
+
+    /// True if a new package, or the new content of a folder, may have a file at `path`.
     pub fn may_bring_file(&self, path: &str) -> bool {
         // Folders in which packages do not install files.
         const NOT_OF_PACKAGES: &[&str] = &[
+            "/etc/containers/env/",
+            "/etc/containers/systemd/",
             "/etc/sudoers.d/",
             "/etc/systemd/system/",
             "/home/",
@@ -69,6 +108,13 @@ impl PlannedEffects {
             "/tmp/",
             "/usr/local/",
         ];
-        self.any_new_package_but("") && !NOT_OF_PACKAGES.iter().any(|folder| path.starts_with(folder))
+        let is_own = path.rsplit('/').next().is_some_and(|name| name.split(['-', '.', '_']).any(|word| word == "suil"));
+        let is_of_packages = !is_own && !NOT_OF_PACKAGES.iter().any(|folder| path.starts_with(folder));
+        self.is_filled(path) || is_of_packages && self.any_new_package_but("")
     }
+}
+
+/// The folders above a path.
+fn list_folders(path: &str) -> impl Iterator<Item = &str> {
+    path.match_indices('/').filter_map(|(end, _)| path.get(..end))
 }

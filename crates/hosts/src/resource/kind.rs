@@ -22,6 +22,9 @@ pub struct ResourceKind {
     pub facts: &'static [(&'static str, &'static [&'static str])],
     /// The parts of a node that the resource of this name touches.
     pub footprint: fn(&str) -> Footprint,
+    /// The programs besides sh, coreutils, grep and sed that its changes run on a node, and that its facts do not cover.
+    pub tools: &'static [&'static str],
+    pub failure: FailedChange,
     pub rollback: FileRollback,
     /// `None` if it is not in the node's list, and so is neither named nor removed after it has left the data.
     pub removal: Option<RemovalRule>,
@@ -76,6 +79,17 @@ impl Footprint {
     pub fn of_tool(name: &str) -> Footprint {
         Footprint { paths: name.starts_with('/').then(|| name.to_owned()).into_iter().collect(), ..Footprint::NODE }
     }
+}
+
+/// The state after a change has failed. Unless it is partial, the change triggers nothing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum FailedChange {
+    /// The earlier one, because a single last step makes the change, or the change restores it by itself.
+    Unchanged,
+    /// The earlier one, because the node restores [`ResourceChange::replaces`].
+    Restored,
+    /// A part of the change may be done.
+    Partial,
 }
 
 /// How the paths of a resource are restored if a service fails with them.

@@ -20,6 +20,7 @@ pub const TABLE: &[ResourceKind] = &[
     block::KIND,
     setting::KIND,
     replace::KIND,
+    files::acl::KIND,
     download::KIND,
     archive::KIND,
     checkout::KIND,

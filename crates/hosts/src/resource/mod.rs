@@ -24,6 +24,8 @@ pub mod machine;
 pub mod managed_list;
 pub mod merge_declarations;
 mod named_secrets;
+pub mod node_tools;
+pub mod originals;
 pub mod packages;
 mod private_lines;
 pub mod redact;
@@ -48,15 +50,16 @@ pub use effects::{Effect, PlannedEffects};
 pub use fact::{FactAnswer, FactFields, FactRequest, Facts};
 pub use fetch::checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRevision};
 pub use fetch::web_source::ControlDownload;
-pub use files::file::{LEFT_AS_IT_WAS, is_reported_file};
+pub use files::file::is_reported_file;
 pub use files::path_conflict::find_conflicts;
 pub use kind::{
-    BuiltResource, Creation, FileRollback, Footprint, MountOrder, Reach, RemovalGuard, RemovalRule, RemovalTurn,
-    ResourceKind, build_absent,
+    BuiltResource, Creation, FailedChange, FileRollback, Footprint, MountOrder, Reach, RemovalGuard, RemovalRule,
+    RemovalTurn, ResourceKind, build_absent,
 };
 pub use kinds::{KINDS, find_kind};
 pub use machine::reboot::MachineRestart;
 pub use named_secrets::cover_named_secrets;
+pub use originals::{FoundFile, ReplacedFile};
 pub use packages::openpgp_key::PublicKeys;
 pub use packages::package_tool::PackageTool;
 pub use private_lines::list_wanted_lines;
@@ -78,6 +81,11 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
 
     /// Identifies the resource among those of its kind: a path, the name of a package, …
     fn name(&self) -> &str;
+
+    /// The one form of a name that has several spellings.
+    fn normal_name(&self) -> String {
+        self.name().to_owned()
+    }
 
     /// The place of the declaration in the module's code.
     fn place(&self) -> Option<Place>;
@@ -159,6 +167,16 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
     /// which must need no changes.
     fn simulate(&self, facts: &mut Facts);
 
+    /// The programs that its changes run on a node; see [`ResourceKind::tools`].
+    fn tools(&self) -> Vec<&'static str> {
+        find_kind(self.kind()).map(|kind| kind.tools.to_vec()).unwrap_or_default()
+    }
+
+    /// A warning about the node that no change of it removes.
+    fn warn(&self, _facts: &Facts) -> Option<Problem> {
+        None
+    }
+
     /// True if it should exist, not be absent or off.
     fn is_wanted(&self) -> bool {
         !matches!(self.wanted().get("ensure").and_then(PlainValue::as_str), Some("absent" | "purged"))
@@ -169,8 +187,24 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
         self.id()
     }
 
-    /// The users and groups that it belongs to. They are not removed while it is in the data.
-    fn accounts(&self) -> Vec<ResourceId> {
+    /// A second entry in the list, for an attribute whose change the node itself cannot show.
+    fn scope_entry(&self) -> Option<ResourceId> {
+        None
+    }
+
+    /// For the removal of such an entry: the same removal, but without what the resources in the data need. `None` for the
+    /// removal of a first entry.
+    fn spare_declared(&self, _declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
+        None
+    }
+
+    /// For an account: the request for the data that it owns. The answer is a list of paths.
+    fn request_owned_data(&self) -> Option<FactRequest> {
+        None
+    }
+
+    /// The resources that it belongs to, such as its owner. They are not removed while it is in the data.
+    fn list_dependencies(&self) -> Vec<ResourceId> {
         let wanted = self.wanted();
         let find = |kind, key| Some(ResourceId::new(kind, wanted.get(key)?.as_str()?));
         find(user::KIND.name, "owner").into_iter().chain(find(group::KIND.name, "group")).collect()

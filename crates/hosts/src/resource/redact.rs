@@ -3,6 +3,7 @@
 use super::named_secrets::cover_named_secrets;
 use super::{AttributeDiff, ResourceDiff, TextDiff};
 use similar::ChangeTag;
+use std::collections::BTreeSet;
 use suil_base::core::Mask;
 
 /// Replaces a line of the node's own text.
@@ -52,6 +53,22 @@ impl TextDiff {
 }
 
 impl ResourceDiff {
+    /// Returns the output of a program that has read the old file, without the lines that the diff does not show.
+    pub fn redact_output(&self, output: &str, mask: &Mask) -> String {
+        let mut output = output.to_owned();
+        if let Some(text) = &self.text {
+            let (shown, _) = text.redacted(mask);
+            let shown: BTreeSet<&str> = shown.lines().collect();
+            let hidden = text.before.lines().filter(|line| !shown.contains(mask.apply(line).as_str())).map(str::trim);
+            // A short line, such as a bracket, is a part of many other texts.
+            for line in hidden.filter(|line| line.len() > 3) {
+                output = output.replace(line, HIDDEN);
+            }
+        }
+        let cover = |value: &str| if value.contains('‹') { value.to_owned() } else { HIDDEN.to_owned() };
+        cover_named_secrets(&output, &cover).into_owned()
+    }
+
     /// Returns the attributes without values of the node that may be an earlier secret: those of diffs with a secret,
     /// and those with the name of a secret, such as `password=…`. The mask handles the secrets of this run.
     pub fn redacted_attributes(&self, mask: &Mask) -> Vec<AttributeDiff> {

@@ -8,6 +8,15 @@ pub fn find_managed_id(resource: &dyn Resource) -> Option<ResourceId> {
     find_kind(resource.kind())?.removal.map(|_| resource.list_entry())
 }
 
+/// The entry of a resource with the normal form of its name.
+pub fn to_normal_entry(resource: &dyn Resource) -> ResourceId {
+    let entry = resource.list_entry();
+    match entry.name().strip_prefix(resource.name()) {
+        Some(rest) => ResourceId::new(entry.kind(), &format!("{}{rest}", resource.normal_name())),
+        None => entry,
+    }
+}
+
 /// The resource that removes an entry of the list, and the rule of the entry's kind.
 #[derive(Clone)]
 pub struct Removal {
@@ -36,6 +45,7 @@ mod tests {
             ("download", "/srv/tool", "{url: 'https://example.com/tool', trusted: true}"),
             ("directory", "/srv/a", "{}"),
             ("link", "/srv/l", "target: /srv/a"),
+            ("acl", "/srv/a: b", "{group: devs, rights: rx, default: true}"),
             ("package", "curl", "{}"),
             ("repository", "extra", "{uris: ['http://repo.example.com'], suites: [stable], trusted: true}"),
             ("service", "app", "running: true"),

@@ -6,6 +6,7 @@ use super::apply_plan::QueuedNode;
 use super::fact_requests;
 use super::facts_folder::FactsFolder;
 use super::failed_operation::explain_failed_operation;
+use super::file_copies;
 use super::full_file_system::add_full_file_system;
 use super::layer_runner;
 use super::managed_updates;
@@ -17,9 +18,7 @@ use super::restart_machine::restart_machine;
 use super::service_rollback::{self, ServiceRollback};
 use super::write_files::WrittenFiles;
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{
-    ActionCode, CommandGuard, LEFT_AS_IT_WAS, NodePlan, Operation, ServiceReports, trigger_list::TriggerListUpdate,
-};
+use crate::plan::{ActionCode, CommandGuard, NodePlan, Operation, ServiceReports, trigger_list::TriggerListUpdate};
 use std::borrow::Cow;
 use std::time::Duration;
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
@@ -181,6 +180,8 @@ impl NodeRun<'_> {
     /// Records the facts of a node that failed, and ends its session.
     async fn end_failed(mut self, problem: Problem, performed: usize, pending: &PendingTriggers) -> NodeOutcome {
         let mut problems = vec![problem];
+        // The failure of the operation is more important.
+        let _ = self.sync_disks().await;
         problems.extend(self.record_failed_node(pending).await);
         self.planned_node.session.close().await;
         NodeOutcome::Failed { performed, planned: self.plan.operations.len(), problems }
@@ -193,11 +194,21 @@ impl NodeRun<'_> {
         if self.plan.operations.is_empty() {
             problems.extend(managed_updates::update_idle_node(&mut self).await);
         }
+        if !self.plan.operations.is_empty() && self.runner.options.mode != super::RunMode::Command {
+            problems.extend(self.sync_disks().await.err());
+        }
         if problems.is_empty() {
             problems.extend(self.check_usual_login().await);
         }
         self.planned_node.session.close().await;
         problems
+    }
+
+    /// Waits until the changes are on the disks, so that a power cut does not take them back.
+    async fn sync_disks(&mut self) -> Result<(), Problem> {
+        let limit = self.runner.options.operation_limit;
+        self.planned_node.session.run("writing to the disks", "sync_disks\n", limit).await?;
+        Ok(())
     }
 
     fn explain_interruption(&self, performed: usize) -> Problem {
@@ -258,21 +269,20 @@ impl NodeRun<'_> {
             }
             Some(OperationEnd { result: Ok(outcome), shut, rollback }) => {
                 let mut problem = explain_failed_operation(self, operation, &outcome);
-                let mut undone = Vec::new();
-                if outcome.stderr.contains(LEFT_AS_IT_WAS) {
-                    undone.push(operation.id);
-                }
+                let mut undone = file_copies::list_unchanged(operation);
                 if let Some(rollback) = rollback {
-                    undone = rollback.taken_back();
+                    undone.extend(rollback.taken_back());
                     problem = rollback.explain(problem, node);
                 }
                 report(Some(&problem.what), &join_output(&outcome));
                 Err(add_lost_access(problem, shut, undone))
             }
             Some(OperationEnd { result: Err(NodeFailure { reason, mut problem }), shut, rollback }) => {
-                let mut undone = Vec::new();
+                // An upload has failed, so the script did not run.
+                let is_local = reason == NodeFailureReason::Local;
+                let mut undone = if is_local { file_copies::list_unchanged(operation) } else { Vec::new() };
                 if let Some(rollback) = rollback {
-                    undone = rollback.taken_back();
+                    undone.extend(rollback.taken_back());
                     *problem = rollback.explain(*problem, node);
                 }
                 if matches!(reason, NodeFailureReason::Local | NodeFailureReason::Limit) {
@@ -345,6 +355,11 @@ impl NodeRun<'_> {
             Err(failure) => return unguarded(Err(failure)),
         };
         let mut result = self.run_script(operation, triggers, &guard).await;
+        if let (Ok(outcome), false) = (&mut result, operation.change.action.uploads.is_empty()) {
+            for text in [&mut outcome.stdout, &mut outcome.stderr].into_iter().filter(|text| !text.is_empty()) {
+                *text = operation.change.diff.redact_output(text, self.runner.context.vault.mask());
+            }
+        }
         let is_skipped = result.as_ref().is_ok_and(|outcome| is_no_longer_needed(operation, outcome));
         if is_skipped && operation.change.guards_access {
             result = self.planned_node.session.discard_last_backup().await.and(result);
@@ -384,14 +399,15 @@ impl NodeRun<'_> {
     ) -> Result<ScriptOutput, NodeFailure> {
         let mut between = triggers.each_ref().map(TriggerListUpdate::script);
         let mut action = Cow::Borrowed(&operation.change.action);
-        if let Some(guard) = &operation.change.guard {
-            action.to_mut().code = ActionCode::Script(guard.run.clone());
+        if let Some(run) = operation.change.guard.as_ref().and_then(|guard| guard.run.clone()) {
+            action.to_mut().code = ActionCode::Script(run);
         }
         let mask = self.runner.context.vault.mask();
         let managed = managed_updates::build_update(&self.planned_node, operation, mask);
         let managed = managed.scripts(&self.planned_node.node);
-        between[0].push_str(&around[0]);
-        between[1].insert_str(0, &around[1]);
+        let [copy, release] = file_copies::build_scripts(operation);
+        between[0].push_str(&format!("{}{copy}", around[0]));
+        between[1].insert_str(0, &format!("{}{release}", around[1]));
         between.iter_mut().zip(&managed).for_each(|(text, more)| text.push_str(more));
         let limit = operation.change.attempts.timeout.unwrap_or(self.runner.options.operation_limit);
         // They come first: a command that is no longer needed triggers nothing.

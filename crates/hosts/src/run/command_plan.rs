@@ -53,10 +53,7 @@ impl CommandSteps {
         let updates = self.updates.then(|| step("updates", "install all updates", updates));
         let reboot = ResourceChange {
             restart: Some(MachineRestart { timeout: RESTART_LIMIT, test: None }),
-            guard: Some(CommandGuard {
-                questions: "reboot_why || no_longer_needed 'no restart is required'\n".to_owned(),
-                run: "restart_machine\n".to_owned(),
-            }),
+            guard: Some(CommandGuard::only_if("reboot_why", "no restart is required")),
             ..run(OperationAction::script("restart_machine\n"))
         };
         let reboot = self.reboot.then(|| step("reboot", "restart the machine if its system requires that", reboot));

@@ -5,7 +5,7 @@ use super::lock;
 use super::plan_nodes::PlannedNode;
 use crate::node::NodeFailureReason;
 use crate::plan::managed_list::{ManagedList, ManagedListUpdate};
-use crate::plan::{Operation, OperationVerb, Resource, ResourceId, removal, shared_content};
+use crate::plan::{Operation, OperationVerb, ReplacedFile, Resource, ResourceId, removal, shared_content};
 use std::sync::Arc;
 use suil_base::core::{Mask, Problems};
 
@@ -13,6 +13,14 @@ use suil_base::core::{Mask, Problems};
 /// does not have yet.
 pub(super) fn build_update(planned_node: &PlannedNode, operation: &Operation, mask: &Mask) -> ManagedListUpdate {
     let mut update = if operation.id == 1 { build_missing_entries(planned_node, mask) } else { Default::default() };
+    let originals = operation.originals.iter().filter_map(ReplacedFile::list_entry);
+    originals.filter(|id| is_public(id, mask)).for_each(|id| update.add_made(id, None));
+    // The next file at the path of a removed one is that of another person again.
+    let is_removed =
+        |file: &&ReplacedFile| operation.resources.iter().any(|id| id.footprint().paths.contains(&file.path));
+    let removed =
+        operation.change.replaces.iter().filter(|_| operation.change.verb == OperationVerb::Remove).filter(is_removed);
+    removed.filter_map(ReplacedFile::list_entry).filter(|id| is_public(id, mask)).for_each(|id| update.remove(id));
     let leftovers = planned_node.desired.leftovers.removals();
     for id in &operation.resources {
         let mut resources = planned_node.desired.resources().chain(leftovers.iter());
@@ -36,16 +44,18 @@ fn add_resource(update: &mut ManagedListUpdate, operation: &Operation, resource:
     change.removed_parts.iter().for_each(|part| update.remove(part.clone()));
     if !resource.is_wanted() {
         if change.verb != OperationVerb::Run {
-            update.remove(id);
+            update.remove(resource.scope_entry().unwrap_or(id));
         }
         return;
     }
     if change.verb == OperationVerb::Create && shared_content::is_open_download(resource) {
         update.add_content(resource.name());
     }
-    match operation.created.contains(&resource.id()) {
-        true => update.add_made(id, resource.claim().map(|(path, _)| path)),
-        false => update.add_found(id),
+    for id in [id].into_iter().chain(resource.scope_entry()) {
+        match operation.created.contains(&resource.id()) {
+            true => update.add_made(id, resource.claim().map(|(path, _)| path)),
+            false => update.add_found(id),
+        }
     }
 }
 
@@ -54,7 +64,8 @@ fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask) -> ManagedList
     let mut update = build_content_entries(planned_node, mask);
     let Ok(Some(list)) = ManagedList::read(&planned_node.facts) else { return update };
     let wanted = planned_node.desired.resources().filter(|resource| resource.is_wanted());
-    let ids = wanted.filter_map(|resource| removal::find_managed_id(&**resource));
+    let ids =
+        wanted.flat_map(|resource| removal::find_managed_id(&**resource).into_iter().chain(resource.scope_entry()));
     ids.filter(|id| !list.contains(id) && is_public(id, mask)).for_each(|id| update.add_found(id));
     planned_node.desired.leftovers.list_settled(&planned_node.facts).into_iter().for_each(|id| update.remove(id));
     update

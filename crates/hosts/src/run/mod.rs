@@ -10,6 +10,7 @@ pub mod command_replies;
 mod fact_requests;
 pub mod facts_folder;
 mod failed_operation;
+mod file_copies;
 mod find_leftovers;
 mod for_each_node;
 mod full_file_system;

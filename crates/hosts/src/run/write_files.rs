@@ -64,7 +64,8 @@ impl NodeRun<'_> {
         for (operation, _) in &found {
             managed.join(managed_updates::build_update(&self.planned_node, operation, runner.context.vault.mask()));
         }
-        let [before, after] = managed.scripts(node);
+        let [mut before, after] = managed.scripts(node);
+        before.extend(found.iter().map(|(operation, _)| super::file_copies::build_originals_script(operation)));
         let files: Vec<WrittenFile<'_>> = found.iter().map(|(_, file)| *file).collect();
         let staging = format!(".suil-{}-{}", self.planned_node.session.name(), first.id);
         let action = OperationAction::script(build_writing_script(&files, &staging));

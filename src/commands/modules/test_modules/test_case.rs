@@ -97,6 +97,7 @@ impl ModuleTestReader<'_> {
         let usual = NodeHardware::example();
         let family = text("family", "debian");
         ModuleConfigHeader {
+            os_layer_note: None,
             node: text("name", "test.example.com"),
             role: text("role", "test"),
             release: field("release").unwrap_or(PlainValue::Int(12)),

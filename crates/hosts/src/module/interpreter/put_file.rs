@@ -6,7 +6,9 @@ use super::deploy::{QueuedOperation, require_deploy_context};
 use super::resource_value::add_call_place;
 use super::value_conversion::type_name;
 use crate::module::schema::text_formats;
-use crate::resource::{Effect, FileContent, OperationAction, OperationVerb, ResourceChange, ResourceDiff, TextDiff};
+use crate::resource::{
+    Effect, FileContent, OperationAction, OperationVerb, ReplacedFile, ResourceChange, ResourceDiff, TextDiff,
+};
 use starlark::values::Value;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, Problems, shell};
@@ -51,6 +53,7 @@ pub fn queue_file<'v>(
         },
         action: OperationAction::script(script).with_upload(content, Some(path)),
         brings: vec![Effect::Path(path.to_owned())],
+        replaces: vec![ReplacedFile::unseen(path)],
         ..ResourceChange::default()
     };
     context.queued.borrow_mut().push(QueuedOperation { change, place: args.place });

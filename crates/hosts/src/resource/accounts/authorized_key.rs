@@ -11,6 +11,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("authorized_keys", &["account=missing", "account=present home"])],
     footprint: |name| Footprint::without_paths(Reach::Keys(find_key_user(name).to_owned())),
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         build: |id| Ok(key_removal::build_key_removal(id.name())),
@@ -125,6 +127,9 @@ impl Resource for AuthorizedKeyResource {
             (false, _) => OperationVerb::Remove,
         };
         let wanted = if self.present { self.line.as_str() } else { "" };
+        let found = fields.bytes("content").map_or(FoundFile::Missing, |text| FoundFile::Size(text.len() as u64));
+        let file = fields.text("home").map(|home| format!("{}/.ssh/authorized_keys", home.trim_end_matches('/')));
+        let file = file.map(|path| ReplacedFile::new(&path, found));
         let before = (!there.is_empty()).then(|| there.join("\n"));
         let after = self.present.then(|| self.line.clone());
         Ok(vec![ResourceChange {
@@ -132,6 +137,7 @@ impl Resource for AuthorizedKeyResource {
             title: format!("{} a key of {}", if self.present { "set" } else { "remove" }, self.user),
             diff: ResourceDiff::default().attribute("key", before, after),
             action: OperationAction::call("authorize", [self.user.as_str(), &self.body, wanted]),
+            replaces: file.into_iter().collect(),
             guards_access: !self.present || facts.ssh_user == self.user,
             judged_then: (!exists).then(|| format!("`{}` must come with an earlier operation", self.user)),
             ..ResourceChange::default()

@@ -10,8 +10,10 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["ensure", "gid", "system", "members"],
     build,
     join: None,
-    facts: &[("group", &["state=absent", "state=present source gid members"])],
+    facts: &[("group", &["state=absent", "state=present source gid members"]), ("owned_data", &["count list"])],
     footprint: |_| Footprint::without_paths(Reach::Accounts),
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Groups, RemovalGuard::Never)),
     mount_order: MountOrder::Owner,
@@ -73,6 +75,10 @@ pub fn read_account_id(from: &ResourceAttributes<'_>, key: &str) -> Result<Optio
 
 impl Resource for GroupResource {
     common_methods!("group");
+
+    fn request_owned_data(&self) -> Option<FactRequest> {
+        Some(FactRequest::new("owned_data", ["group", self.name()]))
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]

@@ -14,6 +14,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("sudoers_after", &["rules tool"])],
     footprint: |name| Footprint::of_path(&format!("/etc/sudoers.d/{name}")),
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Login(user::is_login_user))),
     mount_order: MountOrder::ByPath,

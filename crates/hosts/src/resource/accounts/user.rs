@@ -46,6 +46,8 @@ pub const KIND: ResourceKind = ResourceKind {
         ],
     )],
     footprint: |_| Footprint::without_paths(Reach::Accounts),
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Users, RemovalGuard::Login(is_login_user))),
     mount_order: MountOrder::Owner,
@@ -155,9 +157,17 @@ pub fn is_login_user(name: &str, ssh_user: &str) -> bool {
 impl Resource for UserResource {
     common_methods!("user");
 
-    fn accounts(&self) -> Vec<ResourceId> {
+    fn list_dependencies(&self) -> Vec<ResourceId> {
         let groups = self.group.iter().chain(self.groups.iter().flatten()).filter(|_| self.present);
         groups.map(|name| ResourceId::new(group::KIND.name, name)).collect()
+    }
+
+    fn tools(&self) -> Vec<&'static str> {
+        if self.present { Vec::new() } else { vec!["awk"] }
+    }
+
+    fn request_owned_data(&self) -> Option<FactRequest> {
+        Some(FactRequest::new("owned_data", ["user", self.name()]))
     }
 
     fn part_requests(&self) -> Vec<FactRequest> {

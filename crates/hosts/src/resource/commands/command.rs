@@ -28,6 +28,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("test", &["status"])],
     footprint: |_| Footprint::without_paths(Reach::Program),
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     // It leaves nothing that suil knows.
     removal: None,
@@ -266,7 +268,7 @@ impl CommandResource {
             let (short, test) = (shell::quote(&shorten_test(test)), shell::quote(&self.build_test(test)));
             questions.push_str(&format!("ask_again {word} {short} {test}\n"));
         }
-        (!questions.is_empty()).then_some(CommandGuard { questions, run })
+        (!questions.is_empty()).then_some(CommandGuard { questions, run: Some(run) })
     }
 
     fn change(&self, verdict: GuardVerdict) -> Option<ResourceChange> {

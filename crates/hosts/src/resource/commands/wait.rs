@@ -13,6 +13,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Never,
     // It leaves nothing that suil knows.
     removal: None,

@@ -15,6 +15,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     // Programs keep data in it.
     removal: None,
@@ -23,6 +25,11 @@ pub const KIND: ResourceKind = ResourceKind {
 
 const POSTGRESQL: &str = include_str!("sql/postgresql-database.sql");
 const MARIADB: &str = include_str!("sql/mariadb-database.sql");
+
+/// The owners of the tables in the current database, without those of the system and of extensions.
+const OTHER_OWNERS: &str = "FROM pg_class c JOIN pg_roles r ON r.oid = relowner JOIN pg_namespace n ON n.oid = relnamespace, pg_database \
+    WHERE datname = current_database() AND relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_schema' \
+    AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid AND d.deptype = 'e')";
 
 #[derive(Debug)]
 struct DatabaseResource {
@@ -173,6 +180,16 @@ impl Resource for DatabaseResource {
         }])
     }
 
+    /// A restore leaves tables of a superuser, and a new owner does not get those of the old one.
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        let owner = self.owner.as_ref().filter(|_| self.present)?;
+        let others =
+            facts.known_fields(&self.request_inside()).ok()?.text("others").filter(|names| !names.is_empty())?;
+        let what = format!("database `{}`: its owner `{owner}` cannot alter the tables of {others}", self.name());
+        let help = format!("pass each on in psql: `ALTER TABLE … OWNER TO \"{owner}\";`");
+        Some(path::add_place(self, Problem::warning(what).help(help)))
+    }
+
     fn simulate(&self, facts: &mut Facts) {
         let unchanged = [("state", "present")];
         simulate_answer(facts, &self.request(), &unchanged, |fields| {
@@ -240,8 +257,10 @@ UNION ALL SELECT unnest(ARRAY[
         }
         let query = format!(
             "{}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
-'content=' || (SELECT coalesce(string_agg(number || ' ' || kind, ', ' ORDER BY kind DESC), '') FROM content WHERE number > 0)",
-            self.query()
+'content=' || (SELECT coalesce(string_agg(number || ' ' || kind, ', ' ORDER BY kind DESC), '') FROM content WHERE number > 0),
+'others=' || (SELECT coalesce(string_agg(DISTINCT rolname, ', '), '') {OTHER_OWNERS} AND (rolsuper OR r.oid = datdba) AND rolname <> '{}')",
+            self.query(),
+            self.owner.as_deref().unwrap_or_default()
         );
         self.server.request(self.name(), &query)
     }

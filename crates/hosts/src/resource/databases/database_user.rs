@@ -19,6 +19,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         build: build_removal,

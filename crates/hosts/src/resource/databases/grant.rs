@@ -2,11 +2,13 @@
 //! in MariaDB are in [`super::mariadb_grant`].
 
 use super::database_server::{DatabaseServer, SqlAnswer, check_sql_name, expect_creation, fill_query, read_sql_answer};
+use super::grant_entries::{GrantScope, ON, SPARING, WHOLE, find_spared_grants, to_grant_entry, to_scope_entry};
 use super::mariadb_grant;
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::*;
+use std::collections::BTreeSet;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "grant",
@@ -15,6 +17,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         build: build_removal,
@@ -67,7 +71,7 @@ const ALL: Privileges = &[
 const RIGHTS: &[(&str, Privileges)] =
     &[("connect", CONNECT), ("read", READ), ("write", WRITE), ("create", CREATE), ("all", ALL)];
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct GrantResource {
     common: CommonAttributes,
     server: DatabaseServer,
@@ -79,6 +83,8 @@ struct GrantResource {
     to: String,
     /// The words of the data. Empty with `ensure = "absent"`: all rights.
     rights: Vec<String>,
+    /// For the removal of one scope: the grants of the data, whose rights stay.
+    spared: Option<Vec<GrantScope>>,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -110,6 +116,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         table,
         to,
         rights,
+        spared: None,
     }))
 }
 
@@ -140,16 +147,9 @@ pub fn describe_grant(present: bool, rights: &[String], on: &str, to: &str) -> S
     }
 }
 
-/// Separates the user from the database in an entry of the node's list.
-const ON: &str = " on ";
-
-/// All grants of a user in a database are one entry: its removal revokes all rights there.
-pub fn to_grant_entry(user: &str, on: &str) -> ResourceId {
-    ResourceId::new(KIND.name, &format!("{user}{ON}{}", on.split_once('.').map_or(on, |(database, _)| database)))
-}
-
 fn build_removal(id: &ResourceId) -> BuiltResource {
     let (to, on) = id.name().split_once(ON).unwrap_or_default();
+    let on = on.strip_suffix(WHOLE).unwrap_or(on);
     // Only users of MariaDB have a host.
     let server = if id.name().contains('@') { "mariadb" } else { "postgresql" };
     build_absent(KIND.name, id.name(), [("server", server), ("to", to), ("on", on)])
@@ -160,6 +160,14 @@ impl Resource for GrantResource {
 
     fn list_entry(&self) -> ResourceId {
         to_grant_entry(&self.to, &self.on())
+    }
+
+    fn scope_entry(&self) -> Option<ResourceId> {
+        (self.present || self.spared.is_some()).then(|| to_scope_entry(&self.to, &self.on()))
+    }
+
+    fn spare_declared(&self, declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
+        Some(Arc::new(GrantResource { spared: Some(find_spared_grants(self, declared)?), ..self.clone() }))
     }
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -214,7 +222,7 @@ impl Resource for GrantResource {
             format!("BEGIN;\n{}SELECT step FROM steps ORDER BY rank, step \\gexec\nCOMMIT;\n", self.query());
         Ok(vec![ResourceChange {
             verb: if self.present { verb } else { OperationVerb::Remove },
-            title: describe_grant(self.present, &self.rights, &on, to),
+            title: describe_grant(self.present, &self.rights, &on, to) + self.spared.as_ref().map_or("", |_| SPARING),
             diff,
             action: self.server.run(&self.database, &statements),
             judged_then: later,
@@ -227,6 +235,34 @@ impl Resource for GrantResource {
             let granted = if self.present { "true" } else { "false" };
             *fields = FactFields::from_pairs([("steps", ""), ("granted", granted)]);
         });
+    }
+}
+
+/// The privileges of some words of `rights`, as rows of SQL.
+fn format_privileges(rights: &[String]) -> String {
+    let given = RIGHTS.iter().filter(|(word, _)| rights.iter().any(|right| right == word)).flat_map(|(_, list)| *list);
+    let rows: BTreeSet<String> = given.map(|(kind, privilege)| format!("('{kind}', '{privilege}')")).collect();
+    Vec::from_iter(rows).join(", ")
+}
+
+/// The condition of the query that leaves the privileges of `scope`, also those on its schema and its database.
+fn spare_rights(scope: &GrantScope) -> String {
+    let place = match scope.inside.as_slice() {
+        [] => "true".to_owned(),
+        [schema] => format!("g.kind = 'd' OR starts_with(g.name || '.', quote_ident('{schema}') || '.')"),
+        [schema, table, ..] => {
+            format!("g.kind = 'd' OR g.name IN (quote_ident('{schema}'), format('%I.%I', '{schema}', '{table}'))")
+        }
+    };
+    format!(" AND NOT ((g.kind, g.privilege) IN ({}) AND ({place}))", format_privileges(&scope.rights))
+}
+
+/// The same for the privileges on what is added later.
+fn spare_later_rights(scope: &GrantScope) -> String {
+    match scope.inside.as_slice() {
+        [] => " AND g.place <> ''".to_owned(),
+        [schema] => format!(" AND g.place <> ' IN SCHEMA ' || quote_ident('{schema}')"),
+        _ => String::new(),
     }
 }
 
@@ -253,13 +289,7 @@ impl GrantResource {
     }
 
     fn query(&self) -> String {
-        let mut privileges: Vec<String> = Vec::new();
-        for (_, list) in RIGHTS.iter().filter(|(word, _)| self.rights.iter().any(|right| right == word)) {
-            privileges.extend(list.iter().map(|(kind, privilege)| format!("('{kind}', '{privilege}')")));
-        }
-        privileges.sort();
-        privileges.dedup();
-        let privileges = privileges.join(", ");
+        let privileges = format_privileges(&self.rights);
         let nothing = "(NULL::text, NULL::text)".to_owned();
         let (wanted, excess) = match (self.present, self.rights.is_empty()) {
             // MAINTAIN came with version 17, and belongs to `all`.
@@ -272,6 +302,9 @@ impl GrantResource {
             (false, false) => (nothing, format!("(g.kind, g.privilege) IN ({privileges})")),
         };
         let [role, schema, table] = [&self.to, &self.schema, &self.table].map(|name| format!("'{name}'"));
+        let spared = self.spared.iter().flatten();
+        let later_excess = spared.clone().fold(excess.clone(), |all, scope| all + &spare_later_rights(scope));
+        let excess = spared.fold(excess, |all, scope| all + &spare_rights(scope));
         let rank = self.rank().to_string();
         let values = [
             ("role", &role),
@@ -280,6 +313,7 @@ impl GrantResource {
             ("wanted", &wanted),
             ("rank", &rank),
             ("excess", &excess),
+            ("later_excess", &later_excess),
         ];
         fill_query(QUERY, &values.map(|(name, value)| (name, value.as_str())))
     }

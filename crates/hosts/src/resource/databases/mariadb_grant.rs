@@ -4,8 +4,8 @@
 use super::database_server::{
     DatabaseServer, SqlAnswer, check_host, check_sql_name, expect_creation, fill_query, read_sql_answer,
 };
-use super::grant;
 use super::grant::{describe_grant, read_rights};
+use super::grant_entries::{GrantScope, SPARING, find_spared_grants, to_grant_entry, to_scope_entry};
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
@@ -46,7 +46,7 @@ const NOT_OF_TABLES: &[&str] =
 /// The words of `rights`.
 const RIGHTS: &[(&str, &[&str])] = &[("read", READ), ("write", WRITE), ("all", ALL)];
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct MariaDbGrant {
     common: CommonAttributes,
     present: bool,
@@ -56,6 +56,8 @@ struct MariaDbGrant {
     user: String,
     host: String,
     rights: Vec<String>,
+    /// For the removal of one scope: the grants of the data, whose rights stay.
+    spared: Option<Vec<GrantScope>>,
 }
 
 /// Builds a `grant` whose server is MariaDB.
@@ -84,6 +86,7 @@ pub fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem
         user: user.to_owned(),
         host: host.to_owned(),
         rights: read_rights(from, present, &known)?,
+        spared: None,
     }))
 }
 
@@ -91,7 +94,15 @@ impl Resource for MariaDbGrant {
     common_methods!("grant");
 
     fn list_entry(&self) -> ResourceId {
-        grant::to_grant_entry(&self.to(), &self.on())
+        to_grant_entry(&self.to(), &self.on())
+    }
+
+    fn scope_entry(&self) -> Option<ResourceId> {
+        (self.present || self.spared.is_some()).then(|| to_scope_entry(&self.to(), &self.on()))
+    }
+
+    fn spare_declared(&self, declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
+        Some(Arc::new(MariaDbGrant { spared: Some(find_spared_grants(self, declared)?), ..self.clone() }))
     }
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -147,7 +158,8 @@ impl Resource for MariaDbGrant {
         );
         Ok(vec![ResourceChange {
             verb,
-            title: describe_grant(self.present, &self.rights, &self.on(), &self.to()),
+            title: describe_grant(self.present, &self.rights, &self.on(), &self.to())
+                + self.spared.as_ref().map_or("", |_| SPARING),
             diff,
             action: SERVER.run(SERVER.main_database(), &statements),
             judged_then: later,
@@ -202,6 +214,8 @@ CONCAT('role=', IF(EXISTS (SELECT User FROM mysql.global_priv WHERE User = '{}' 
             (false, true) => "TRUE".to_owned(),
             (false, false) => format!("privilege IN ({list})"),
         };
+        let spare = |all, scope: &GrantScope| format!("{all} AND place <> '{}'", scope.inside.concat());
+        let excess = self.spared.iter().flatten().fold(excess, spare);
         // In a grant on a whole database, `_` matches any character.
         let escape = if self.table.is_empty() { "\\\\_" } else { "_" };
         let pattern = self.database.replace('_', escape);

@@ -4,6 +4,7 @@ pub(super) mod database;
 mod database_server;
 pub(super) mod database_user;
 pub(super) mod grant;
+mod grant_entries;
 mod mariadb_grant;
 mod mariadb_user;
 mod password_verifier;

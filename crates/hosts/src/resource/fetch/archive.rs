@@ -1,6 +1,7 @@
 //! `archive`: a folder with the content of an archive, from a web server, the module or the node. A new archive replaces
 //! the whole folder. A file beside the folder says which archive it is from, and which files it had.
 
+use super::known_address::{to_address_entry, warn_of_new_address};
 use super::web_source;
 use crate::common_methods;
 use crate::resource::files::folder_content::PathList;
@@ -16,6 +17,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("archive", &["state mark accounts"])],
     footprint: Footprint::of_tool,
+    tools: &["awk", "find"],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Never,
     // Programs keep data in it.
     removal: None,
@@ -177,6 +180,7 @@ impl Resource for ArchiveResource {
         let lost = facts.known_fields(&self.request_additions()).and_then(PathList::read);
         let lost = lost.map_err(|words| path::unknown_state_problem(self, &words))?;
         diff.attributes.extend(lost.to_attributes(self.name(), Some("added or changed on the node"), Some("removed")));
+        let lost: Vec<String> = lost.paths.iter().map(|path| format!("{}/{path}", self.name())).collect();
         Ok(vec![ResourceChange {
             verb: if state == "full" { OperationVerb::Change } else { OperationVerb::Create },
             title: match state.as_str() {
@@ -186,9 +190,27 @@ impl Resource for ArchiveResource {
             diff,
             action: OperationAction { uploads, ..OperationAction::script(script) },
             judged_then,
-            brings: vec![Effect::Path(self.name().to_owned())],
+            remarks: self.describe_settings().map(|text| ("with", text)).into_iter().collect(),
+            brings: vec![Effect::Path(self.name().to_owned()), Effect::Replaced(self.name().to_owned())],
+            replaces: (!lost.is_empty())
+                .then(|| ReplacedFile::new(self.name(), FoundFile::Folder(lost)))
+                .into_iter()
+                .collect(),
             ..ResourceChange::default()
         }])
+    }
+
+    fn tools(&self) -> Vec<&'static str> {
+        KIND.tools.iter().chain(self.list_unpackers()).copied().collect()
+    }
+
+    fn scope_entry(&self) -> Option<ResourceId> {
+        let ArchiveSource::Url(url) = &self.source else { return None };
+        Some(to_address_entry(self, url, &self.sha256))
+    }
+
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        warn_of_new_address(self, facts)
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {
@@ -204,6 +226,33 @@ impl Resource for ArchiveResource {
 impl ArchiveResource {
     fn request(&self) -> FactRequest {
         FactRequest::new(FACT, [self.name()])
+    }
+
+    /// The programs for the format that the name shows. The node decides by the content, and checks again.
+    fn list_unpackers(&self) -> &'static [&'static str] {
+        let name = match &self.source {
+            ArchiveSource::Url(url) => url.split(['?', '#']).next().unwrap_or_default(),
+            ArchiveSource::Path(path) => path,
+            ArchiveSource::File(FileContent::File { path, .. }) => path.to_str().unwrap_or_default(),
+            ArchiveSource::File(FileContent::Bytes(bytes)) => match **bytes {
+                [b'P', b'K', ..] => "zip",
+                [0x1f, 0x8b, ..] => "gz",
+                [b'B', b'Z', b'h', ..] => "bz2",
+                [0xfd, b'7', ..] => "xz",
+                [0x28, 0xb5, ..] => "zst",
+                _ => "tar",
+            },
+            ArchiveSource::File(FileContent::Download(_)) => "",
+        };
+        match name.rsplit('.').next() {
+            Some("zip" | "jar" | "war") => &["unzip"],
+            Some("tar") => &["tar"],
+            Some("gz" | "tgz") => &["tar", "gzip"],
+            Some("bz2" | "tbz2") => &["tar", "bzip2"],
+            Some("xz" | "txz") => &["tar", "xz"],
+            Some("zst") => &["tar", "zstd"],
+            _ => &[],
+        }
     }
 
     fn request_additions(&self) -> FactRequest {
@@ -249,6 +298,12 @@ impl ArchiveResource {
     fn format_mark(&self, [owner, group]: [&str; 2]) -> String {
         let rest = format!("{} {owner}:{group} {:?}", self.strip, self.only);
         format!("{} {}", self.sha256, digest::sha256(rest.as_bytes()).get(..12).unwrap_or_default())
+    }
+
+    fn describe_settings(&self) -> Option<String> {
+        let strip = (self.strip > 0).then(|| format!("strip {}", self.strip));
+        let only = (!self.only.is_empty()).then(|| format!("only {}", self.only.join(" ")));
+        [strip, only].into_iter().flatten().reduce(|all, more| format!("{all}, {more}"))
     }
 
     fn describe(&self) -> String {

@@ -14,6 +14,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("checkout", &["state owner git=missing", "state owner refs"])],
     footprint: Footprint::of_tool,
+    tools: &["awk", "find"],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     // Programs keep data in it.
     removal: None,
@@ -167,7 +169,19 @@ impl Resource for CheckoutResource {
         let mut diff = ResourceDiff::default();
         if state == "clone" {
             let is_current = clone.head == commit;
-            if is_current && clone.url == self.repo && owner.as_deref() == Some(&self.owner) && !force {
+            let lacks = fields.text("lacks").unwrap_or_default();
+            if self.depth == 0 && lacks.contains("history") {
+                diff = diff.attribute("depth", Some("some commits".to_owned()), Some("all commits".to_owned()));
+            }
+            if self.submodules && lacks.contains("submodules") {
+                diff = diff.attribute("submodules", Some("no".to_owned()), Some("yes".to_owned()));
+            }
+            if is_current
+                && diff.attributes.is_empty()
+                && clone.url == self.repo
+                && owner.as_deref() == Some(&self.owner)
+                && !force
+            {
                 return Ok(Vec::new());
             }
             if !is_current && !clone.changes.is_empty() {
@@ -208,7 +222,7 @@ impl Resource for CheckoutResource {
             diff,
             action: OperationAction { uploads: uploads.collect(), ..OperationAction::script(script) },
             judged_then,
-            brings: vec![Effect::Path(self.name().to_owned())],
+            brings: vec![Effect::Path(self.name().to_owned()), Effect::Filled(self.name().to_owned())],
             ..ResourceChange::default()
         }])
     }

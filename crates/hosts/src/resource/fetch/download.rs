@@ -1,5 +1,6 @@
 //! `download`: a file from a web server.
 
+use super::known_address::{to_address_entry, warn_of_new_address};
 use super::web_source::{self, ControlDownload};
 use crate::file_methods;
 use crate::resource::files::file::FileResource;
@@ -15,6 +16,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("downloader", &["tool"])],
     footprint: Footprint::of_path,
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
     mount_order: MountOrder::ByPath,
@@ -95,6 +98,15 @@ impl Resource for DownloadResource {
             }
         }
         Ok(changes)
+    }
+
+    fn scope_entry(&self) -> Option<ResourceId> {
+        let source = self.source.as_ref()?;
+        Some(to_address_entry(self, &source.url, source.sha256.as_ref()?))
+    }
+
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        warn_of_new_address(self, facts)
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {

@@ -3,5 +3,6 @@
 pub(super) mod archive;
 pub(super) mod checkout;
 pub(super) mod download;
+mod known_address;
 pub(super) mod old_releases;
 pub(super) mod web_source;

@@ -12,6 +12,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("old_releases", &["releases"])],
     footprint: Footprint::of_tool,
+    tools: &["awk"],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     // It leaves nothing that suil knows.
     removal: None,

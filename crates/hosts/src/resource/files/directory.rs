@@ -16,6 +16,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("access_below", &["missing", "count list"]), ("strays", &["count list"])],
     footprint: Footprint::of_path,
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Folders, RemovalGuard::Entries)),
     mount_order: MountOrder::ByPath,
@@ -113,13 +115,19 @@ impl Resource for DirectoryResource {
         let mut changes = Vec::new();
         let mut change = match kind {
             // A broken symlink is in the way.
-            PathType::Missing if found.kind == PathType::Missing => ResourceChange {
-                verb: OperationVerb::Create,
-                title: format!("make directory {}{through}", self.name()),
-                diff: ResourceDiff { attributes: self.access.new_attributes(&found), text: None },
-                action: OperationAction::script(format!("make_directory {path} {words}\n")),
-                ..ResourceChange::default()
-            },
+            PathType::Missing if found.kind == PathType::Missing => {
+                if effects.is_filled(self.name()) {
+                    changes.extend(self.compare_below(facts, true)?);
+                    changes.extend(self.only.as_ref().map(|only| only.build_expected_removal(effects)));
+                }
+                ResourceChange {
+                    verb: OperationVerb::Create,
+                    title: format!("make directory {}{through}", self.name()),
+                    diff: ResourceDiff { attributes: self.access.new_attributes(&found), text: None },
+                    action: OperationAction::script(format!("make_directory {path} {words}\n")),
+                    ..ResourceChange::default()
+                }
+            }
             PathType::Directory => {
                 let attributes = self.access.differs(&found, there);
                 changes.extend(self.compare_below(facts, force)?);
@@ -145,6 +153,14 @@ impl Resource for DirectoryResource {
         change.guards_access = found.is_access_path(self.name());
         changes.insert(0, change);
         Ok(changes)
+    }
+
+    fn tools(&self) -> Vec<&'static str> {
+        match (self.purge || self.below.is_some() || self.only.is_some(), self.present) {
+            (true, _) => vec!["awk", "find"],
+            (false, false) => vec!["awk"],
+            (false, true) => Vec::new(),
+        }
     }
 
     fn exclusive_folder(&self) -> Option<&ExclusiveFolder> {
@@ -241,6 +257,8 @@ impl DirectoryResource {
             change.title.push_str(" and all that is in it");
             let entries = facts.known_fields(&self.request_entries()).and_then(PathList::read);
             let entries = entries.map_err(|words| path::unknown_state_problem(self, &words))?;
+            let lost = FoundFile::Folder(vec![self.name().to_owned()]);
+            change.replaces.extend((entries.count > 0).then(|| ReplacedFile::new(self.name(), lost)));
             change.diff.attributes.extend(entries.to_attributes(self.name(), Some("present"), Some("absent")));
         } else {
             change.judged_then = Some("it is removed only if it is empty".to_owned());

@@ -28,6 +28,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: Footprint::of_path,
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::File,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
     mount_order: MountOrder::ByPath,
@@ -35,9 +37,6 @@ pub const KIND: ResourceKind = ResourceKind {
 
 /// Longer texts are not shown as a diff. `common/facts.sh` has the same limit.
 const SHOWN: u64 = 64 * 1024;
-
-/// A part of the node's message if the new content of a file was refused. Then nothing has changed.
-pub const LEFT_AS_IT_WAS: &str = "is left as it was";
 
 /// A file that suil owns as a whole. `cron` and `sudoer` are such files with a fixed path and format.
 #[derive(Clone, Debug)]
@@ -56,8 +55,8 @@ pub struct FileResource {
     pub shown: bool,
     /// Write the file only if it does not exist.
     pub keep: bool,
-    /// Keep a copy of a file that is replaced or removed.
-    pub backup: bool,
+    /// True: a copy beside each file that is replaced or removed. False: not even the original is kept.
+    pub backup: Option<bool>,
     /// True if a content with the same values as JSON counts as equal, in any order and layout.
     pub is_json: bool,
     /// The words before the path in the title of a change of the content.
@@ -104,7 +103,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         unchanged_if: from.text("unchanged_if")?,
         shown: from.boolean("diff")?.unwrap_or(true),
         keep,
-        backup: from.boolean("backup")?.unwrap_or(false),
+        backup: from.boolean("backup")?,
         is_json: from.choice("compare", &["bytes", "json"])? == "json",
         common: from.common(path.clone())?,
         kind: "file",
@@ -228,7 +227,7 @@ impl FileResource {
             unchanged_if: None,
             shown: true,
             keep: false,
-            backup: false,
+            backup: None,
             is_json: false,
             write_words: "write".to_owned(),
         }
@@ -268,7 +267,8 @@ impl FileResource {
         let change = if fresh || content || (force && self.content.is_some()) {
             judged = judged.or_else(|| self.find_same_effect(facts));
             judged = judged.or_else(|| self.validate.as_ref().map(|command| format!("validated by `{command}`")));
-            self.write(found, real, content, attributes)
+            let change = self.write(found, real, content, attributes);
+            if fresh && effects.may_bring_file(&self.path) { self.spare_brought_file(change, real) } else { change }
         } else {
             ResourceChange {
                 verb: OperationVerb::Change,
@@ -361,8 +361,33 @@ impl FileResource {
             title: format!("{} {}{}", self.write_words, self.path, found.format_through(&self.path)),
             diff: ResourceDiff { attributes, text },
             action: OperationAction::from(code).with_upload(content.clone(), Some(real)),
+            remarks: found.describe_hard_links(),
+            replaces: differs.then(|| self.to_replaced_file(found)).into_iter().collect(),
             ..ResourceChange::default()
         }
+    }
+
+    fn to_replaced_file(&self, found: &PathState) -> ReplacedFile {
+        match self.backup {
+            Some(false) => ReplacedFile::new(&self.path, FoundFile::Unwanted),
+            _ => ReplacedFile::with_state(&self.path, found),
+        }
+    }
+
+    /// Leaves the content of a file that an earlier operation brings, unless suil owns the content.
+    fn spare_brought_file(&self, mut change: ResourceChange, real: &str) -> ResourceChange {
+        let path = shell::quote(real);
+        if self.keep {
+            change.guard = Some(CommandGuard::only_if(&format!("[ ! -e {path} ]"), "the file exists"));
+        } else if self.content.is_none() {
+            let mode = self.access.mode.map(path::format_mode);
+            let given = [&self.access.owner, &self.access.group, &mode].map(|word| word.as_deref().unwrap_or("-"));
+            let set = format!("set_given_access {path} {}", shell::join(given));
+            change.action.surround(&format!("if [ -e {path} ]; then\n{set}\nexit\nfi\n"), "");
+        } else {
+            return change;
+        }
+        ResourceChange { replaces: Vec::new(), ..change }
     }
 
     fn remove(&self, found: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
@@ -377,6 +402,7 @@ impl FileResource {
             change.action.surround(&script, "");
             change.diff.attributes.push(attribute);
         }
+        change.replaces.iter_mut().for_each(|file| *file = self.to_replaced_file(found));
         Ok(vec![change])
     }
 
@@ -391,7 +417,7 @@ impl FileResource {
         let mode = closed.map(|(new, old)| format!(" {:o}", old & (new | 0o700))).unwrap_or_default();
         let script = format!("(back_up_file {} {}{mode})\n", shell::quote(real), shell::quote(&copy));
         let attribute = AttributeDiff { name: "backup".to_owned(), before: None, after: Some(copy) };
-        self.backup.then_some((script, attribute))
+        (self.backup == Some(true)).then_some((script, attribute))
     }
 
     fn effects(&self) -> Vec<Effect> {
@@ -430,7 +456,7 @@ pub fn build_staging_script() -> String {
 /// Runs `command` on the staged upload, and ends the script if the command fails.
 pub fn build_validation_script(target: &str, command: &str) -> String {
     let staged = command.replace("'%s'", "%s").replace("\"%s\"", "%s").replace("%s", "\"$1\"");
-    let words = format!("{target} {LEFT_AS_IT_WAS}: `{command}` refused the new content");
+    let words = format!("{target} is left as it was: `{command}` refused the new content");
     // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of
     // processes.
     format!("(\nset +eu\n{staged}\n) >&2 || fail {}\n", shell::quote(&words))

@@ -73,10 +73,14 @@ impl FileEdit {
             PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(resource, &words))?;
         path::reject_stray_link(resource, &found)?;
         let before = match found.follow_links().0 {
+            _ if effects.has(&Effect::Unread(self.path.clone())) => return Ok(vec![self.deferred(resource, effects)]),
+            PathType::Missing if effects.is_filled(&self.path) => return Ok(vec![self.deferred(resource, effects)]),
             PathType::File => match (&found.content, &found.sha256) {
                 (Some(content), Some(_)) => content.as_slice(),
                 // An earlier operation writes a content that is too large to be read here.
-                _ if effects.has(&Effect::Path(self.path.clone())) => return Ok(vec![self.deferred(resource)]),
+                _ if effects.has(&Effect::Path(self.path.clone())) => {
+                    return Ok(vec![self.deferred(resource, effects)]);
+                }
                 _ => {
                     let what = format!("a file of {} bytes is too large to edit", found.size);
                     return Err(path::unknown_state_problem(resource, &what));
@@ -84,7 +88,7 @@ impl FileEdit {
             },
             PathType::Missing if !resource.present() => return Ok(Vec::new()),
             PathType::Missing if self.create => &[],
-            PathType::Missing if effects.any_package() => return Ok(vec![self.deferred(resource)]),
+            PathType::Missing if effects.any_package() => return Ok(vec![self.deferred(resource, effects)]),
             PathType::Missing => {
                 let what = format!("{} `{}`: `{}` does not exist", resource.kind(), resource.name(), self.path);
                 return Err(path::add_place(resource, Problem::new(what)).help(match resource.kind() {
@@ -136,6 +140,8 @@ impl FileEdit {
             verb: if fresh { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("{}{}", resource.title(), found.format_through(&self.path)),
             diff: ResourceDiff { attributes: Vec::new(), text },
+            remarks: found.describe_hard_links(),
+            replaces: vec![ReplacedFile::with_state(&self.path, found)],
             action: OperationAction::script(script).with_upload(FileContent::Bytes(after.into()), Some(real)),
             brings: vec![Effect::Path(self.path.clone())],
             guards_access: found.is_access_path(&self.path),
@@ -144,26 +150,37 @@ impl FileEdit {
     }
 
     /// The edit of a file that an earlier operation creates.
-    fn deferred(&self, resource: &impl ContentRewrite) -> ResourceChange {
+    fn deferred(&self, resource: &impl ContentRewrite, effects: &PlannedEffects) -> ResourceChange {
         let path = shell::quote(&self.path);
+        let (bringer, _) = path::name_bringer(&self.path, effects);
         let mut script = format!(
             "[ -f {path} ] || fail {}\ntarget=$(end_of_links {path}) || exit 1\nset -- \"$target.suil-$$\"\n{}\
              go_beside \"$target\"\nopen_entry\nstage_file \"$entry.suil-$$\"\n",
-            shell::quote(&format!("{} did not come with a package", self.path)),
+            shell::quote(&format!("{} did not come with {bringer}", self.path)),
             build_staging_script()
         );
-        script.push_str(&format!("{} >&9\ncd /\n", resource.deferred().replace("{path}", "\"$entry_at\"")));
+        script.push_str(&format!("{} >&9\ncd /\n", resource.deferred().replacen("{path}", "\"$entry_at\"", 1)));
         if let Some(command) = &self.validate {
             script.push_str(&build_validation_script(&self.path, command));
         }
         script.push_str("put_file \"$1\" \"$target\" - - -\n");
+        if self.create && resource.present() && effects.is_filled(&self.path) {
+            script.insert_str(0, &format!("[ -e {path} ] || rewrite {path} :\n"));
+        }
+        let differs = format!("edit_differs {path} {}", resource.deferred().replacen("{path}", &path, 1));
+        let is_needed = match resource.present() {
+            true => format!("[ ! -f {path} ] || {differs}"),
+            false => format!("[ -f {path} ] && {differs}"),
+        };
         ResourceChange {
             verb: OperationVerb::Change,
             title: resource.title(),
             diff: ResourceDiff::default().attribute("content", None, Some(resource.title())),
             action: OperationAction::script(script),
             judged_then: Some(format!("{} must come with an earlier operation", self.path)),
-            brings: vec![Effect::Path(self.path.clone())],
+            guard: Some(CommandGuard::only_if(&is_needed, "the file needs no change")),
+            brings: vec![Effect::Path(self.path.clone()), Effect::Unread(self.path.clone())],
+            replaces: vec![ReplacedFile::new(&self.path, FoundFile::Missing)],
             guards_access: file_access::is_access_path(&self.path),
             ..ResourceChange::default()
         }

@@ -1,7 +1,7 @@
 //! The content of a folder, for `directory`: the access of everything below it (`recursive`), and the paths that may be in it
 //! (`only`).
 
-use super::path::{AFTER_INSTALL, add_place, is_below, unknown_state_problem};
+use super::path::{add_place, is_below, unknown_state_problem};
 use super::{file_access, path};
 use crate::resource::attributes::ResourceAttributes;
 use crate::resource::storage::mounts_below;
@@ -165,16 +165,9 @@ impl ExclusiveFolder {
         let strays: Vec<String> = found.paths.iter().filter(is_needed).cloned().collect();
         let strays = PathList { count: strays.len(), paths: strays };
         if strays.count == 0 {
-            let script =
-                format!("remove_strays {} {}\n", shell::quote(&self.folder), shell::quote(&self.kept.join("\n")));
-            return Ok(effects.may_bring_file(&format!("{}/", self.folder)).then(|| ResourceChange {
-                verb: OperationVerb::Remove,
-                title: format!("remove what a package adds to {}", self.folder),
-                action: OperationAction::script(script),
-                judged_then: Some(AFTER_INSTALL.to_owned()),
-                guards_access: file_access::contains_access_path(&self.folder),
-                ..ResourceChange::default()
-            }));
+            return Ok(effects
+                .may_bring_file(&format!("{}/", self.folder))
+                .then(|| self.build_expected_removal(effects)));
         }
         // A folder goes with its content.
         let all: BTreeSet<&str> = strays.paths.iter().map(String::as_str).collect();
@@ -182,8 +175,8 @@ impl ExclusiveFolder {
             path.match_indices('/').any(|(end, _)| path.get(..end).is_some_and(|above| all.contains(above)))
         };
         let outer = strays.paths.iter().filter(|path| !is_inner(path));
-        let remove = |path: &String| format!("at_path {} rm -rf\n", shell::quote(&format!("{}/{path}", self.folder)));
-        let script: String = outer.map(remove).collect();
+        let outer: Vec<String> = outer.map(|path| format!("{}/{path}", self.folder)).collect();
+        let script: String = outer.iter().map(|path| format!("at_path {} rm -rf\n", shell::quote(path))).collect();
         let count = if strays.count == 1 { "1 path".to_owned() } else { format!("{} paths", strays.count) };
         Ok(Some(ResourceChange {
             verb: OperationVerb::Remove,
@@ -193,9 +186,25 @@ impl ExclusiveFolder {
                 text: None,
             },
             action: OperationAction::script(script),
+            replaces: vec![ReplacedFile::new(&self.folder, FoundFile::Folder(outer))],
             guards_access: file_access::contains_access_path(&self.folder),
             ..ResourceChange::default()
         }))
+    }
+
+    /// The change that removes what an earlier operation adds to the folder.
+    pub fn build_expected_removal(&self, effects: &PlannedEffects) -> ResourceChange {
+        let (bringer, judged) = path::name_bringer(&format!("{}/", self.folder), effects);
+        let words = shell::join([self.folder.as_str(), &self.kept.join("\n")]);
+        ResourceChange {
+            verb: OperationVerb::Remove,
+            title: format!("remove what {bringer} adds to {}", self.folder),
+            action: OperationAction::script(format!("remove_strays {words}\n")),
+            guard: Some(CommandGuard::only_if(&format!("has_strays {words}"), "nothing was added")),
+            judged_then: Some(judged.to_owned()),
+            guards_access: file_access::contains_access_path(&self.folder),
+            ..ResourceChange::default()
+        }
     }
 
     pub fn simulate(&self, facts: &mut Facts) {

@@ -13,6 +13,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: Footprint::of_part,
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::File,
     // Others write the rest of the file.
     removal: None,
@@ -159,6 +161,9 @@ impl ContentRewrite for LineResource {
 
     fn deferred(&self) -> String {
         let pattern = |regex: &Option<Regex>| regex.as_ref().map(|regex| regex.as_str().to_owned()).unwrap_or_default();
+        if !self.present {
+            return format!("without_line {{path}} {}", shell::join([self.line.as_str(), &pattern(&self.pattern)]));
+        }
         let at = if self.start { "start" } else { "end" };
         let words = [self.line.as_str(), &pattern(&self.pattern), &pattern(&self.after), at];
         format!("with_line {{path}} {}", shell::join(words))

@@ -12,6 +12,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: Footprint::of_path,
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Link,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Links, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
@@ -71,13 +73,15 @@ impl Resource for LinkResource {
         if found.target.as_ref() == Some(target) && !force {
             return Ok(Vec::new());
         }
+        // The facts about the paths below it are those of the old target, or of none.
+        let moves = (found.target.as_ref() != Some(target)).then(|| Effect::Replaced(self.name().to_owned()));
         Ok(vec![ResourceChange {
             verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("link {} to {target}", self.name()),
             diff: ResourceDiff::default().attribute("target", found.target.clone(), Some(target.clone())),
             action: OperationAction::call("put_link", [target.as_str(), self.name()]),
             judged_then: path::check_parent(self, self.name(), facts, effects)?,
-            brings: vec![Effect::Path(self.name().to_owned())],
+            brings: [Effect::Path(self.name().to_owned())].into_iter().chain(moves).collect(),
             guards_access: file_access::is_access_path(self.name()),
             ..ResourceChange::default()
         }])

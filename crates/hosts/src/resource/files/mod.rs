@@ -1,12 +1,13 @@
 //! Files, folders, symlinks, and parts of files.
 
+pub(super) mod acl;
 pub(super) mod block;
 mod copied_file;
 pub(super) mod directory;
 pub(super) mod file;
 pub mod file_access;
 pub(super) mod file_edit;
-pub(super) mod folder_content;
+pub mod folder_content;
 pub(super) mod line;
 pub(super) mod link;
 pub(super) mod other_writer;

@@ -6,10 +6,12 @@ mod simulate;
 
 pub use path_state::{PathAccess, PathState, PathType};
 pub use preconditions::{
-    AFTER_INSTALL, add_place, build_expected_removal, build_removal, check_parent, reject_stray_link, resolve_links,
-    unknown_state_problem, wrong_type_problem,
+    AFTER_INSTALL, add_place, build_expected_removal, build_removal, check_parent, name_bringer, reject_stray_link,
+    resolve_links, unknown_state_problem, wrong_type_problem,
 };
-pub use simulate::{build_missing_fields, is_missing, simulate_content, simulate_path, simulate_type};
+pub use simulate::{
+    build_missing_fields, is_missing, simulate_content, simulate_emptied_folder, simulate_path, simulate_type,
+};
 
 use crate::resource::fact::{FactAnswer, FactFields, FactRequest};
 use std::fmt::Write;
@@ -73,7 +75,8 @@ pub fn parse_path_answer(raw: FactFields) -> FactAnswer {
     }
 }
 
-/// `81a4:0:0:1234:1796016608:root:root`, where the first is the raw mode in hexadecimal.
+/// `81a4:0:0:1234:1796016608.1:root:root`, where the first is the raw mode in hexadecimal, and the number of links follows
+/// the time.
 fn parse_stat(fields: &mut FactFields, prefix: &str, line: &[u8]) -> Result<(), String> {
     let line = String::from_utf8_lossy(line);
     let garbled = || format!("stat printed a line that suil cannot read: {line}");
@@ -82,6 +85,10 @@ fn parse_stat(fields: &mut FactFields, prefix: &str, line: &[u8]) -> Result<(), 
     let raw = u32::from_str_radix(raw, 16).map_err(|_| garbled())?;
     for number in [uid, gid, size] {
         number.parse::<u64>().map_err(|_| garbled())?;
+    }
+    let (mtime, links) = &mtime.split_once('.').unwrap_or((mtime, "1"));
+    if let (0o100_000, Ok(links @ 2..)) = (raw & 0o170_000, links.parse::<u64>()) {
+        fields.set("other_links", (links - 1).to_string());
     }
     mtime.parse::<i64>().map_err(|_| garbled())?;
     let kind = match raw & 0o170_000 {

@@ -13,6 +13,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: Footprint::of_part,
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::File,
     // Others write the rest of the file.
     removal: None,

@@ -4,6 +4,7 @@ use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::*;
+use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "hostname",
@@ -12,6 +13,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("hostname", &["now saved hosts"])],
     footprint: |_| Footprint::NODE,
+    tools: &["awk"],
+    failure: FailedChange::Restored,
     rollback: FileRollback::Never,
     // Each node has such a setting.
     removal: None,
@@ -70,6 +73,8 @@ impl Resource for HostnameResource {
             title: format!("set the hostname to {}", self.name()),
             diff,
             action: OperationAction::call("hostname_set", [self.name()]),
+            replaces: ["/etc/hostname", "/etc/hosts"].map(ReplacedFile::unseen).into(),
+            revert: fields.text("now").map(|old| format!("hostname_back {}", shell::quote(&old))),
             brings: vec![Effect::Path("/etc/hostname".to_owned())],
             ..ResourceChange::default()
         }])

@@ -12,6 +12,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("kernel_module", &["loaded saved"])],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Restored,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         creation: Creation::Stated,
@@ -43,6 +45,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
 
 impl Resource for KernelModuleResource {
     common_methods!("kernel_module");
+
+    fn normal_name(&self) -> String {
+        self.name().replace('-', "_")
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
@@ -78,10 +84,13 @@ impl Resource for KernelModuleResource {
             true => (OperationVerb::Change, "load", "kernel_module_load"),
             false => (OperationVerb::Remove, "unload", "kernel_module_unload"),
         };
+        let creates = fields.text("saved").as_deref() != Some("yes");
+        let file = format!("/etc/modules-load.d/{}.conf", self.name());
         let now = if self.now { "now" } else { "later" };
         Ok(vec![ResourceChange {
             verb,
-            creates: fields.text("saved").as_deref() != Some("yes"),
+            creates,
+            replaces: vec![ReplacedFile::new(&file, if creates { FoundFile::Missing } else { FoundFile::Size(0) })],
             title: format!("{word} the kernel module {}", self.name()),
             diff,
             action: OperationAction::call(function, [self.name(), now]),

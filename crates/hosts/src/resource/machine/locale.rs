@@ -12,6 +12,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("locale", &["lang file have"])],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Restored,
     rollback: FileRollback::Never,
     // Each node has such a setting.
     removal: None,
@@ -73,6 +75,11 @@ impl Resource for LocaleResource {
             title: format!("set the locale to {}", self.name()),
             diff,
             action: OperationAction::call("locale_set", [&spell_charset(self.name()), file]),
+            replaces: [file]
+                .into_iter()
+                .chain((!there).then_some("/etc/locale.gen"))
+                .map(ReplacedFile::unseen)
+                .collect(),
             brings: vec![Effect::Path(file.to_owned())],
             ..ResourceChange::default()
         }])

@@ -13,6 +13,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("reboot_required", &["required why"])],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Never,
     // It leaves nothing that suil knows.
     removal: None,
@@ -89,10 +91,7 @@ impl Resource for RebootResource {
         let change = self.change(None);
         Ok(vec![ResourceChange {
             judged_then: Some("only if the system requires it after the packages have changed".to_owned()),
-            guard: Some(CommandGuard {
-                questions: "reboot_why || no_longer_needed 'no restart is required'\n".to_owned(),
-                run: change.action.to_script(),
-            }),
+            guard: Some(CommandGuard::only_if("reboot_why", "no restart is required")),
             ..change
         }])
     }

@@ -17,6 +17,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("sysctl", &["state=absent lines later", "state=present value lines later"])],
     footprint: |_| Footprint::NODE,
+    tools: &["awk"],
+    failure: FailedChange::Restored,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         creation: Creation::Stated,
@@ -79,6 +81,10 @@ fn build_removal(id: &ResourceId) -> BuiltResource {
 impl Resource for SysctlResource {
     common_methods!("sysctl");
 
+    fn normal_name(&self) -> String {
+        self.key()
+    }
+
     fn list_entry(&self) -> ResourceId {
         match self.file == FILE {
             true => self.id(),
@@ -113,7 +119,7 @@ impl Resource for SysctlResource {
         };
         let creates = saved.is_none();
         let mut diff = ResourceDiff::default();
-        let mut script = String::new();
+        let (mut script, mut replaces) = (String::new(), Vec::new());
         let there = fields.text("state").as_deref() == Some("present");
         let found = fields.text("value").map(|value| normalize_value(&value));
         if let Some(found) = found.as_ref().filter(|found| is_word_for_number(found, value)) {
@@ -137,6 +143,7 @@ impl Resource for SysctlResource {
         }
         if saved.as_ref().is_none_or(|saved| !is_same_value(saved, value)) || force {
             diff = diff.attribute("saved", saved, Some(value.clone()));
+            replaces.push(to_replaced_file(&self.file));
             script.push_str(&format!("sysctl_save {file} {} {}\n", shell::quote(&key), shell::quote(value)));
         }
         if set_now {
@@ -150,19 +157,22 @@ impl Resource for SysctlResource {
             }
             let before = format!("{} by {}:{}", line.value, line.path, line.number);
             diff = diff.attribute("after a boot", Some(before), Some(value.clone()));
+            replaces.push(to_replaced_file(last_file));
             script.push_str(&format!("sysctl_save {last_file} {} {}\n", shell::quote(&key), shell::quote(value)));
         }
         if script.is_empty() {
             return Ok(Vec::new());
         }
         let guards = file_access::is_access_sysctl(&key);
-        let undo = fields.text("value").filter(|_| guards && self.now);
+        let revert = fields.text("value").filter(|_| self.now);
+        let revert = revert
+            .map(|old| format!("sysctl_now {}", shell::join([self.proc_path().as_str(), &normalize_value(&old)])));
         Ok(vec![ResourceChange {
             creates,
             guards_access: guards,
-            undo: undo.map(|old| {
-                format!("sysctl_now {} {}", shell::quote(&self.proc_path()), shell::quote(&normalize_value(&old)))
-            }),
+            undo: revert.clone().filter(|_| guards),
+            revert,
+            replaces,
             title: format!("set {key} to {value}"),
             diff,
             action: OperationAction::script(script),
@@ -202,6 +212,10 @@ impl Resource for SysctlResource {
     }
 }
 
+fn to_replaced_file(path: &str) -> ReplacedFile {
+    ReplacedFile::new(path, if [FILE, LAST_FILE].contains(&path) { FoundFile::Missing } else { FoundFile::Unknown })
+}
+
 /// The file that is read last at boot. Without systemd, that is /etc/sysctl.conf.
 fn last_file(facts: &Facts) -> &'static str {
     if facts.family == "alpine" { "/etc/sysctl.conf" } else { LAST_FILE }
@@ -236,6 +250,7 @@ impl SysctlResource {
             title: format!("remove {} from {}", self.key(), files.first()?),
             diff: ResourceDiff::default().attribute("saved", saved.or(last.map(|line| line.value)), None),
             action: OperationAction::script(script.collect::<String>()),
+            replaces: files.iter().map(|file| to_replaced_file(file)).collect(),
             judged_then: now.map(|now| format!("the running kernel keeps {now} until the next boot")),
             ..ResourceChange::default()
         })

@@ -12,6 +12,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("timezone", &["link has_text text zone"])],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Restored,
     rollback: FileRollback::Never,
     // Each node has such a setting.
     removal: None,
@@ -62,6 +64,8 @@ impl Resource for TimezoneResource {
         if diff.attributes.is_empty() && !force {
             return Ok(Vec::new());
         }
+        let has_text = fields.text("has_text").as_deref() == Some("yes");
+        let files = [has_text.then_some("/etc/timezone"), link.is_empty().then_some("/etc/localtime")];
         let mut judged_then = None;
         if fields.text("zone").as_deref() != Some("yes") {
             if !effects.any_package() {
@@ -74,6 +78,7 @@ impl Resource for TimezoneResource {
             diff,
             action: OperationAction::call("timezone_set", [self.name()]),
             judged_then,
+            replaces: files.into_iter().flatten().map(ReplacedFile::unseen).collect(),
             ..ResourceChange::default()
         }])
     }

@@ -10,20 +10,24 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["path", "link", "priority"],
     build,
     join: None,
-    facts: &[("alternative", &["path known"])],
+    facts: &[("alternative", &["path known priority link"])],
     footprint: |_| Footprint::NODE,
+    tools: &["update-alternatives"],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     // Each node has such a setting.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
 
+const PRIORITY: i64 = 50;
+
 #[derive(Debug)]
 struct AlternativeResource {
     common: CommonAttributes,
     path: String,
     /// The path of the common name, and the priority, for a program that no package has registered.
-    registration: Option<(String, i64)>,
+    registration: Option<(String, Option<i64>)>,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -39,7 +43,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
             .problem("`priority` is set without `link`")
             .expected("expected the path of the common name, such as `link = \"/usr/bin/editor\"`"));
     }
-    let registration = link.map(|link| (link, priority.unwrap_or(50)));
+    let registration = link.map(|link| (link, priority));
     Ok(Arc::new(AlternativeResource { common: from.common(from.name)?, path, registration }))
 }
 
@@ -54,7 +58,7 @@ impl Resource for AlternativeResource {
         let mut wanted = PlainValue::from_iter([("path", PlainValue::from(&self.path))]);
         if let Some((link, priority)) = &self.registration {
             wanted.set("link", link);
-            wanted.set("priority", *priority);
+            wanted.set("priority", priority.unwrap_or(PRIORITY));
         }
         wanted
     }
@@ -62,7 +66,19 @@ impl Resource for AlternativeResource {
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
         let found = fields.text("path").filter(|path| !path.is_empty());
-        if found.as_ref() == Some(&self.path) && !force {
+        let read = |name: &str| fields.text(name).filter(|text| !text.is_empty());
+        let mut diff = ResourceDiff::default().attribute("path", found.clone(), Some(self.path.clone()));
+        if let Some((link, priority)) = &self.registration {
+            for (name, wanted) in
+                [("link", Some(link.clone())), ("priority", priority.map(|number| number.to_string()))]
+            {
+                if wanted.is_some() && read(name).is_some() && read(name) != wanted {
+                    diff = diff.attribute(name, read(name), wanted);
+                }
+            }
+        }
+        let registers_again = diff.attributes.len() > 1;
+        if found.as_ref() == Some(&self.path) && !registers_again && !force {
             return Ok(Vec::new());
         }
         let is_known = fields.text("known").as_deref() == Some("yes") || self.registration.is_some();
@@ -74,11 +90,15 @@ impl Resource for AlternativeResource {
         }
         let mut words = vec![self.name().to_owned(), self.path.clone()];
         if let Some((link, priority)) = &self.registration {
-            words.extend([link.clone(), priority.to_string()]);
+            words.extend([
+                link.clone(),
+                priority.map(|number| number.to_string()).or(read("priority")).unwrap_or(PRIORITY.to_string()),
+            ]);
+            words.extend(registers_again.then(|| "again".to_owned()));
         }
         Ok(vec![ResourceChange {
             title: format!("use {} as {}", self.path, self.name()),
-            diff: ResourceDiff::default().attribute("path", found, Some(self.path.clone())),
+            diff,
             action: OperationAction::call("alternative_set", words),
             judged_then: (!is_known).then(|| format!("a package must register {}", self.path)),
             ..ResourceChange::default()
@@ -86,7 +106,9 @@ impl Resource for AlternativeResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &self.request(), &[], |fields| fields.set("path", self.path.as_str()));
+        simulate_answer(facts, &self.request(), &[], |fields| {
+            *fields = FactFields::from_pairs([("path", self.path.as_str()), ("known", "yes")])
+        });
     }
 }
 

@@ -19,6 +19,8 @@ pub const KIND: ResourceKind = ResourceKind {
         ("package_file", &["state=missing", "state=file name version"]),
     ],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(
         RemovalTurn::Packages,
@@ -335,7 +337,8 @@ impl PackageResource {
             let change = PackageChange { after, ..self.named_change(OperationVerb::Remove, PackageAction::Avoid) };
             let change = self.change(found, change);
             let judged_then = Some(path::AFTER_INSTALL.to_owned());
-            return Ok(vec![ResourceChange { brings: Vec::new(), judged_then, ..change }]);
+            let guard = Some(super::package_transaction::build_avoid_guard(found.tool, [self.name()]));
+            return Ok(vec![ResourceChange { brings: Vec::new(), judged_then, guard, ..change }]);
         }
         match found.state {
             PackageState::Absent => return Ok(Vec::new()),

@@ -1,6 +1,7 @@
 //! The changes of several packages as one transaction.
 
-use crate::resource::{ActionCode, OperationVerb, PackageTool, ResourceChange};
+use crate::resource::{ActionCode, CommandGuard, OperationVerb, PackageTool, ResourceChange};
+use suil_base::core::shell;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PackageTransaction {
@@ -84,6 +85,12 @@ impl PackageTransaction {
     }
 }
 
+/// The guard of a transaction that only keeps these packages away.
+pub fn build_avoid_guard<'a>(tool: PackageTool, names: impl IntoIterator<Item = &'a str>) -> CommandGuard {
+    let words = shell::join([tool.rules().name].into_iter().chain(names));
+    CommandGuard::only_if(&format!("has_any_package {words}"), "no package has brought it")
+}
+
 /// Joins the changes of several packages.
 pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
     fn list_steps(change: &ResourceChange) -> impl Iterator<Item = (PackageTool, &PackageStep)> {
@@ -98,7 +105,11 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
     let verb = shown.first().map(|first| first.verb).filter(|verb| shown.iter().all(|change| change.verb == *verb));
     let all = || changes.iter().flat_map(list_steps);
     let tool = all().next().map(|(tool, _)| tool).unwrap_or_default();
+    let guard = all()
+        .all(|(_, step)| step.action == PackageAction::Avoid)
+        .then(|| build_avoid_guard(tool, all().map(|(_, step)| step.spec.as_str())));
     let mut joined = ResourceChange {
+        guard,
         verb: verb.unwrap_or(OperationVerb::Change),
         title: join_groups(titles.map(|(word, object)| ((*word).to_owned(), object.as_str())), ", ").join("; "),
         action: ActionCode::Packages(PackageTransaction { tool, steps: all().map(|(_, step)| step.clone()).collect() })

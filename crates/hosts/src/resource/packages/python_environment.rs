@@ -4,14 +4,17 @@ use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{directory, other_writer, path};
 use crate::resource::*;
+use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "python_environment",
     attributes: &["packages", "owner"],
     build,
     join: None,
-    facts: &[("python_environment", &["state packages python"])],
+    facts: &[("python_environment", &["state packages python owner"]), ("python_extras", &["lines"])],
     footprint: Footprint::of_tool,
+    tools: &["awk", "find"],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         build: |id| build_absent(directory::KIND.name, id.name(), []),
@@ -34,6 +37,7 @@ struct PythonPackage {
     /// In the form in which pip compares names.
     name: String,
     version: Option<String>,
+    extras: Vec<String>,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -61,13 +65,13 @@ fn parse_package(text: &str) -> Option<PythonPackage> {
         word.starts_with(|c: char| c.is_ascii_alphanumeric())
             && word.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c))
     };
-    let plain = match name.split_once('[') {
-        Some((plain, extras)) if is_word(extras.strip_suffix(']')?, "._-,") => plain,
-        Some(_) => return None,
-        None => name,
+    let (plain, extras) = match name.split_once('[') {
+        Some((plain, extras)) => (plain, extras.strip_suffix(']').filter(|extras| is_word(extras, "._-,"))?),
+        None => (name, ""),
     };
+    let extras = extras.split(',').filter(|extra| !extra.is_empty()).map(normalize_name).collect();
     let is_valid = is_word(plain, "._-") && version.as_ref().is_none_or(|version| is_word(version, ".+!_-"));
-    is_valid.then(|| PythonPackage { text: text.to_owned(), name: normalize_name(plain), version })
+    is_valid.then(|| PythonPackage { text: text.to_owned(), name: normalize_name(plain), version, extras })
 }
 
 /// `Zope.Interface` and `zope_interface` are the same package.
@@ -89,7 +93,8 @@ impl Resource for PythonEnvironment {
     common_methods!("python_environment");
 
     fn requests(&self) -> Vec<FactRequest> {
-        vec![self.request()]
+        let has_extras = self.packages.iter().any(|package| !package.extras.is_empty());
+        [self.request()].into_iter().chain(has_extras.then(|| self.request_extras())).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -113,12 +118,24 @@ impl Resource for PythonEnvironment {
             (Some(found), Some(wanted)) => normalize_version(&found) != normalize_version(wanted),
             (found, _) => found.is_none(),
         };
+        let extras = facts.known_fields(&self.request_extras()).ok().and_then(|fields| fields.text("lines"));
+        let lacks_extra = |package: &PythonPackage| {
+            list_extra_packages(extras.as_deref().unwrap_or_default(), package).any(|name| find(&name).is_none())
+        };
         let missing: Vec<&PythonPackage> =
-            self.packages.iter().filter(|package| force || is_missing(package)).collect();
-        if !is_new && missing.is_empty() {
+            self.packages.iter().filter(|package| force || is_missing(package) || lacks_extra(package)).collect();
+        // The node prints the name and the number.
+        let owner =
+            fields.text("owner").filter(|found| !found.is_empty() && found.split(':').all(|word| word != self.owner));
+        let owner =
+            owner.filter(|_| state != "absent").map(|found| found.split(':').next().unwrap_or_default().to_owned());
+        if !is_new && missing.is_empty() && owner.is_none() {
             return Ok(Vec::new());
         }
-        let writer = other_writer::reject_other_writer(self, &self.owner, fields, effects)?;
+        // Root never takes over the programs of a user. For another owner, the node looks for writers after the change.
+        let is_given = owner.is_some() && !["root", "0"].contains(&self.owner.as_str());
+        let writer =
+            if is_given { None } else { other_writer::reject_other_writer(self, &self.owner, fields, effects)? };
         let has_python = fields.text("python").as_deref() == Some("yes");
         if !has_python && !effects.any_package() {
             let what = format!("python_environment `{}`: the node has no python3", self.name());
@@ -127,20 +144,29 @@ impl Resource for PythonEnvironment {
         let mut diff = ResourceDiff::default();
         for package in &missing {
             let after = package.version.clone().unwrap_or_else(|| "installed".to_owned());
+            let after =
+                if lacks_extra(package) { format!("{after}, with {}", package.extras.join(", ")) } else { after };
             diff = diff.attribute(&package.name, find(&package.name), Some(after));
         }
         let names: Vec<&str> = missing.iter().map(|package| package.text.as_str()).collect();
-        let words = [self.name(), &self.owner].into_iter().chain(names.iter().copied());
+        // With only the missing packages, pip could change the version of another one.
+        let all = self.packages.iter().map(|package| package.text.as_str());
+        let mut action = OperationAction::call("python_install", [self.name(), &self.owner].into_iter().chain(all));
+        if owner.is_some() {
+            diff = diff.attribute("owner", owner, Some(self.owner.clone()));
+            action.surround(&format!("give_folder {}\n", shell::join([self.owner.as_str(), self.name()])), "");
+        }
         Ok(vec![ResourceChange {
             verb: if state == "absent" { OperationVerb::Create } else { OperationVerb::Change },
             title: match is_new {
                 true => format!("make the Python environment {}", self.name()),
+                false if names.is_empty() => format!("set owner of the Python environment {}", self.name()),
                 false => format!("install {} in {}", names.join(", "), self.name()),
             },
             diff,
-            action: OperationAction::call("python_install", words),
+            action,
             judged_then: (!has_python).then(|| "python3 must come with a package".to_owned()).or(writer),
-            brings: vec![Effect::Path(self.name().to_owned())],
+            brings: vec![Effect::Path(self.name().to_owned()), Effect::Filled(self.name().to_owned())],
             ..ResourceChange::default()
         }])
     }
@@ -165,7 +191,9 @@ impl Resource for PythonEnvironment {
                 packages.iter().map(|(name, version)| format!("{}-{version}", name.replace('-', "_"))).collect();
             fields.set("state", "present");
             fields.set("packages", lines.join("\n"));
+            fields.set("owner", self.owner.as_str());
         });
+        facts.answers.remove(&self.request_extras());
     }
 }
 
@@ -173,6 +201,24 @@ impl PythonEnvironment {
     fn request(&self) -> FactRequest {
         FactRequest::new("python_environment", [self.name(), &self.owner])
     }
+
+    fn request_extras(&self) -> FactRequest {
+        FactRequest::new("python_extras", [self.name()])
+    }
+}
+
+/// The packages that the extras of `package` need on every system. A line is the folder of a package and its requirement:
+/// `web-1.0.dist-info/METADATA:Requires-Dist: psycopg>=3; extra == "pg"`.
+fn list_extra_packages<'a>(lines: &'a str, package: &'a PythonPackage) -> impl Iterator<Item = String> + 'a {
+    lines.lines().filter_map(move |line| {
+        let (folder, rest) = line.split_once(".dist-info/METADATA:Requires-Dist:")?;
+        let (name, _) = folder.rsplit('/').next()?.rsplit_once('-')?;
+        let (needed, condition) = rest.split_once(';')?;
+        let extra = condition.trim().strip_prefix("extra")?.trim_matches([' ', '=', '"', '\'']);
+        let needed = needed.trim().split(|c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c)).next()?;
+        (normalize_name(name) == package.name && package.extras.contains(&normalize_name(extra)))
+            .then(|| normalize_name(needed))
+    })
 }
 
 /// The name and the version of each installed package, from lines such as `zope_interface-7.2`.

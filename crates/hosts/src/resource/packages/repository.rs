@@ -31,6 +31,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: |name| Footprint { paths: list_repository_paths(name), ..Footprint::NODE },
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Repositories, RemovalGuard::Never)),
     mount_order: MountOrder::Tool,
@@ -206,9 +208,14 @@ impl RepositoryResource {
         };
         out.title = format!("{word} repository {}", self.name());
         let paths: Vec<&str> = side.files.iter().filter_map(|file| file.claim()).map(|(path, _)| path).collect();
+        if changes.iter().all(|(_, change)| change.guard.is_some()) && !self.present {
+            let tests: Vec<String> = changes.iter().map(|(path, _)| format!("[ -e {} ]", shell::quote(path))).collect();
+            out.guard = Some(CommandGuard::only_if(&tests.join(" || "), "it does not exist"));
+        }
         let mut script = format!("repository_keep {}\n", shell::join(paths));
         for (path, change) in changes {
             let first = out.action.uploads.len();
+            out.replaces.extend(change.replaces);
             let told = change.diff.attributes.into_iter().filter(|attribute| attribute.before.is_some());
             let told = told.map(|attribute| AttributeDiff { name: format!("{path} {}", attribute.name), ..attribute });
             out.diff.attributes.extend(told);

@@ -32,6 +32,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("container", &["tool=no engine form files state", "tool=yes engine form files state digest image"])],
     footprint: find_footprint,
+    tools: &[],
+    failure: FailedChange::Restored,
     rollback: FileRollback::File,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Containers, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,

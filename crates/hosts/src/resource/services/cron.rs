@@ -16,6 +16,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("cron_daemon", &["daemon"]), ("crontab_job", &["lines"]), ("account", &["account"])],
     footprint: |name| Footprint::of_path(&format!("/etc/cron.d/{name}")),
+    tools: &[],
+    failure: FailedChange::Unchanged,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Jobs, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,

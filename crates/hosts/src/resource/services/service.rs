@@ -7,6 +7,7 @@ use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{file_access, path};
 use crate::resource::*;
+use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "service",
@@ -18,6 +19,8 @@ pub const KIND: ResourceKind = ResourceKind {
         ("mtime", &["state=absent", "state=present at"]),
     ],
     footprint: find_footprint,
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         creation: Creation::Stated,
@@ -116,6 +119,10 @@ pub fn is_template(unit: &str) -> bool {
 impl Resource for ServiceResource {
     common_methods!("service");
 
+    fn normal_name(&self) -> String {
+        self.unit.strip_suffix(".service").unwrap_or(&self.unit).to_owned()
+    }
+
     fn is_wanted(&self) -> bool {
         self.running == Some(true) || self.enabled == Some(true)
     }
@@ -187,7 +194,8 @@ impl Resource for ServiceResource {
         if !steps.verbs.is_empty() {
             let words = steps.title();
             changes.push(ResourceChange {
-                creates: steps.turns_on,
+                // `--prune` stops and disables it, so another person must have done neither.
+                creates: steps.turns_on && !found.is_up() && !found.can_be_disabled(),
                 guards_access: is_access_unit(&self.unit),
                 ..self.change(&steps.verbs, OperationVerb::Change, &words, steps.diff)
             });
@@ -416,6 +424,7 @@ impl ServiceResource {
             title: format!("{words} {}", self.name()),
             diff,
             action: ActionCode::Service { unit: self.unit.clone(), steps: verbs.to_vec() }.into(),
+            revert: self.build_revert(verbs),
             service: verbs.iter().any(|verb| verb.loads_files()).then(|| ServiceGuard {
                 unit: self.unit.clone(),
                 checks: self.check.iter().cloned().collect(),
@@ -425,6 +434,19 @@ impl ServiceResource {
             }),
             ..ResourceChange::default()
         }
+    }
+
+    /// The script that undoes the steps that last beyond the next boot.
+    fn build_revert(&self, verbs: &[ServiceStep]) -> Option<String> {
+        let opposite = |step: &ServiceStep| match step {
+            ServiceStep::Enable => Some("disable"),
+            ServiceStep::Disable => Some("enable"),
+            ServiceStep::Mask => Some("unmask"),
+            ServiceStep::Unmask => Some("mask"),
+            _ => None,
+        };
+        let undo = |verb| format!("systemctl {verb} -- {}\n", shell::quote(&self.unit));
+        Some(verbs.iter().rev().filter_map(opposite).map(undo).collect::<String>()).filter(|script| !script.is_empty())
     }
 
     /// The ids of the resources that a start proves: those that trigger the service, and always its own unit file.

@@ -25,6 +25,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: find_footprint,
+    tools: &[],
+    failure: FailedChange::Restored,
     rollback: FileRollback::File,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Timers, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,

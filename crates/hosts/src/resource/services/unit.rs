@@ -14,6 +14,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: |name| Footprint::of_path(&find_unit_path(name)),
+    tools: &[],
+    failure: FailedChange::Restored,
     rollback: FileRollback::File,
     removal: Some(RemovalRule::by_ensure(
         RemovalTurn::Units,
@@ -185,6 +187,9 @@ impl Resource for UnitResource {
             }
             action.surround("", "systemctl daemon-reload\n");
             change.action = action;
+            let enable = format!("systemctl enable -- {}\n", shell::quote(&self.unit));
+            let was_enabled = !self.present && !is_drop_in && found.is_enabled();
+            change.revert = Some(format!("systemctl daemon-reload\n{}", if was_enabled { &enable } else { "" }));
             // Without the path: it would make a later operation reload systemd, which this one already does.
             change.brings.clear();
             if self.present {

@@ -13,6 +13,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("filesystem", &["device=missing tool", "device type label uuid holds size tool other_labels"])],
     footprint: Footprint::of_tool,
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     // Programs keep data in it.
     removal: None,
@@ -132,6 +134,7 @@ impl Resource for FilesystemResource {
             title: format!("format {} with {}", self.name(), self.kind),
             diff: ResourceDiff::default().attribute("type", Some("empty".to_owned()), Some(self.kind.clone())),
             action: OperationAction::call("filesystem_make", words),
+            remarks: (!self.options.is_empty()).then(|| ("with", self.options.join(" "))).into_iter().collect(),
             judged_then: is_planned.then(|| "known only after the device exists".to_owned()),
             ..ResourceChange::default()
         }])

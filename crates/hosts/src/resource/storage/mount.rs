@@ -18,6 +18,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("mount", &["now root same saved hides login refused"]), ("swap", &["now saved"])],
     footprint: Footprint::of_tool,
+    tools: &["awk", "mount"],
+    failure: FailedChange::Restored,
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         build: build_removal,
@@ -25,6 +27,9 @@ pub const KIND: ResourceKind = ResourceKind {
     }),
     mount_order: MountOrder::ByPath,
 };
+
+/// For example `mode` of a tmpfs, and quotas of XFS.
+const REMOUNT_NOTE: &str = "those that a remount ignores count from the next mount on";
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum MountEnsure {
@@ -78,6 +83,8 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         let kind = word("type")?.ok_or_else(|| missing("type"))?;
         let options = word("options")?.unwrap_or_else(|| "defaults".to_owned());
         let (dump, pass) = (from.number("dump")?.unwrap_or(0), from.number("pass")?.unwrap_or(0));
+        // It would begin a comment.
+        let source = source.strip_prefix('#').map_or(source.clone(), |rest| format!("\\043{rest}"));
         format!("{source} {} {kind} {options} {dump} {pass}", escape_fstab(&name))
     };
     // An overlay shows the files of its lower folder.
@@ -161,6 +168,7 @@ impl Resource for MountResource {
         if hidden.is_some() {
             diff = diff.attribute("hides", None, hidden);
         }
+        let is_remounted = shall && mounted && !is_other && saved != wanted;
         let (verb, title, script) = self.build_script(is_other);
         Ok(vec![ResourceChange {
             verb: if saved.is_none() && !shall_not { OperationVerb::Create } else { verb },
@@ -169,6 +177,8 @@ impl Resource for MountResource {
             action: OperationAction::script(script),
             brings: if shall_not { Vec::new() } else { vec![Effect::Path(self.name().to_owned())] },
             judged_then: self.describe_boot_risks(fields).filter(|_| saved != wanted),
+            remarks: is_remounted.then(|| ("options", REMOUNT_NOTE.to_owned())).into_iter().collect(),
+            replaces: vec![ReplacedFile::unseen("/etc/fstab")],
             guards_access,
             undo: guards_access.then(|| self.build_undo_script(fields)),
             ..ResourceChange::default()

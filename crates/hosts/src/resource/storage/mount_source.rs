@@ -77,8 +77,8 @@ impl<'a> MountWords<'a> {
         if is_shared(self.kind) {
             return !is_shared(now.kind) || self.source.trim_end_matches('/') != now.source.trim_end_matches('/');
         }
-        if self.kind == "tmpfs" {
-            return now.kind != "tmpfs";
+        if ["tmpfs", "ramfs"].contains(&self.kind) {
+            return now.kind != self.kind;
         }
         // For other file systems, the kernel may show the same source in another way. So it counts as different only if
         // the earlier line of /etc/fstab had another one, too.

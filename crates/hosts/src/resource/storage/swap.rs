@@ -107,6 +107,11 @@ impl Resource for SwapResource {
             title: format!("{title} {}", unescape_fstab(&self.source)),
             diff,
             action: OperationAction::script(script),
+            remarks: (is_used && shall)
+                .then(|| ("options", "they count from the next boot on".to_owned()))
+                .into_iter()
+                .collect(),
+            replaces: vec![ReplacedFile::unseen("/etc/fstab")],
             ..ResourceChange::default()
         }])
     }

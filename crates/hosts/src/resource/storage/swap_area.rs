@@ -16,8 +16,13 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[],
     footprint: Footprint::of_tool,
+    tools: &["awk", "mkswap"],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
-    removal: Some(RemovalRule::by_ensure(RemovalTurn::Swap, RemovalGuard::Never)),
+    removal: Some(RemovalRule {
+        creation: Creation::Stated,
+        ..RemovalRule::by_ensure(RemovalTurn::Swap, RemovalGuard::Never)
+    }),
     mount_order: MountOrder::ByPath,
 };
 
@@ -94,7 +99,12 @@ impl Resource for SwapAreaResource {
             return Err(full_device_problem(self, self.name(), &holds));
         }
         if is_swap && (self.size.is_none() || self.size == found) {
-            return self.mount.compare(facts, effects, force);
+            let mut changes = self.mount.compare(facts, effects, force)?;
+            // Of a device, `--prune` removes only the line.
+            changes
+                .iter_mut()
+                .for_each(|change| change.creates = self.size.is_none() && change.verb == OperationVerb::Create);
+            return Ok(changes);
         }
         let is_missing = ["missing", ""].contains(&text("device").unwrap_or_default().as_str());
         if self.size.is_none() && is_missing && !effects.has(&Effect::Path(self.name().to_owned())) {
@@ -105,6 +115,7 @@ impl Resource for SwapAreaResource {
         let what = if self.size.is_some() { "create the swap file" } else { "format the swap device" };
         let mut changes = vec![ResourceChange {
             verb: if is_swap { OperationVerb::Change } else { OperationVerb::Create },
+            creates: !is_swap,
             title: format!("{what} {}", self.name()),
             diff: ResourceDiff::default().attribute("size", found.map(format_size), self.size.map(format_size)),
             action: OperationAction::call("swap_make", [self.name(), &size]),

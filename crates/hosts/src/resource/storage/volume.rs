@@ -13,6 +13,8 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("volume", &["tool group=no", "tool group=yes total free extent size"])],
     footprint: |_| Footprint::NODE,
+    tools: &[],
+    failure: FailedChange::Partial,
     rollback: FileRollback::Never,
     // Programs keep data in it.
     removal: None,

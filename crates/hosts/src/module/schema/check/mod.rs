@@ -74,6 +74,8 @@ struct SchemaValidator<'a, 'r> {
     lenient: bool,
     /// Another layer will be added, so missing keys are no problem.
     partial: bool,
+    /// A note for each missing key.
+    os_layer_note: Option<String>,
     revealed: bool,
     mask: Mask,
     path: Vec<ConfigPathStep>,
@@ -97,6 +99,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             reveal,
             lenient,
             partial: false,
+            os_layer_note: None,
             revealed: true,
             mask: Mask::new(),
             path: Vec::new(),
@@ -110,6 +113,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
         slice: Option<&YamlValue>,
         header: &ModuleConfigHeader,
     ) -> Result<ModuleConfig> {
+        self.os_layer_note.clone_from(&header.os_layer_note);
         let body = match (schema, slice) {
             (Some(schema), None) => {
                 let both = self.fields(&schema.fields, None, None);
@@ -220,7 +224,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             Some(place) => problem.at(place),
             None => problem,
         };
-        self.problems.push(add_rule_note(problem, field));
+        self.problems.push(self.os_layer_note.iter().fold(add_rule_note(problem, field), Problem::note));
         None
     }
 

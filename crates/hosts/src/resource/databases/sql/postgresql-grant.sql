@@ -75,6 +75,6 @@ steps (rank, step) AS (
     UNION ALL
     SELECT 4, format('ALTER DEFAULT PRIVILEGES FOR ROLE %I%s REVOKE %s ON %s FROM %s', pg_get_userbyid(g.creator), g.place,
         string_agg(g.privilege, ', ' ORDER BY g.privilege), g.word, who.name)
-    FROM granted_later g, who WHERE :excess
+    FROM granted_later g, who WHERE :later_excess
     GROUP BY g.creator, g.place, g.word, who.name
 )

@@ -74,6 +74,8 @@ pub struct PathState {
     pub sha256: Option<String>,
     pub content: Option<Vec<u8>>,
     pub size: u64,
+    /// The number of other names of a file.
+    pub other_links: u64,
     /// The time of the last change, in seconds since 1970.
     pub changed_at: Option<i64>,
     /// The user and the group of the session.
@@ -102,6 +104,7 @@ impl PathState {
             sha256: fields.text("sha256"),
             content: fields.bytes("content").map(<[u8]>::to_vec),
             size: size.and_then(|size| size.parse().ok()).unwrap_or(0),
+            other_links: fields.text("other_links").and_then(|count| count.parse().ok()).unwrap_or(0),
             changed_at: changed_at.and_then(|time| time.parse().ok()),
             me: (me("me_uid"), me("me_gid")),
         })
@@ -113,6 +116,12 @@ impl PathState {
             Some(real) if real != path => format!(" through the symlink to {real}"),
             _ => String::new(),
         }
+    }
+
+    /// The line of a plan about the other names of a file that is replaced.
+    pub fn describe_hard_links(&self) -> Vec<(&'static str, String)> {
+        let text = format!("{} cut off, with the old content", self.other_links);
+        (self.other_links > 0).then_some(("hard links", text)).into_iter().collect()
     }
 
     /// True if a change of `path`, or of its target, may cut suil's own access.

@@ -3,7 +3,8 @@
 use super::{ContentDetail, PathState, PathType, parent_folder, request_path};
 use crate::resource::files::file_access::is_access_path;
 use crate::resource::{
-    Effect, Facts, OperationAction, OperationVerb, PlannedEffects, Resource, ResourceChange, ResourceDiff,
+    CommandGuard, Effect, Facts, OperationAction, OperationVerb, PlannedEffects, ReplacedFile, Resource,
+    ResourceChange, ResourceDiff,
 };
 use suil_base::core::{Problem, shell};
 
@@ -75,6 +76,9 @@ pub fn check_parent(
     match found.follow_links().0 {
         PathType::Directory => Ok(None),
         _ if effects.has(&Effect::Path(folder.to_owned())) => Ok(None),
+        PathType::Missing if effects.is_filled(folder) => {
+            Ok(Some(format!("{folder} must come with an earlier operation")))
+        }
         PathType::Missing if effects.any_package() => Ok(Some(format!("{folder} must come with a package"))),
         PathType::Missing => {
             let what = format!("{} `{}`: `{folder}` does not exist", resource.kind(), resource.name());
@@ -87,20 +91,31 @@ pub fn check_parent(
     }
 }
 
-/// The change for a path that should be and is absent, if a package of this plan may create it. Otherwise there is no
+/// The change for a path that should be and is absent, if an earlier operation may create it. Otherwise there is no
 /// change.
 pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: &str) -> Vec<ResourceChange> {
     if !effects.may_bring_file(path) {
         return Vec::new();
     }
+    let (bringer, judged) = name_bringer(path, effects);
+    let exists = format!("[ -e {0} ] || [ -L {0} ]", shell::quote(path));
     vec![ResourceChange {
         verb: OperationVerb::Remove,
-        title: format!("remove {path} if a package brings it"),
+        title: format!("remove {path} if {bringer} brings it"),
+        guard: Some(CommandGuard::only_if(&exists, "it does not exist")),
         action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
-        judged_then: Some(AFTER_INSTALL.to_owned()),
+        judged_then: Some(judged.to_owned()),
         guards_access: is_access_path(path),
         ..ResourceChange::default()
     }]
+}
+
+/// Names the operation that may bring a file at `path`, and the time at which that is known.
+pub fn name_bringer(path: &str, effects: &PlannedEffects) -> (&'static str, &'static str) {
+    match effects.is_filled(path) {
+        true => ("an earlier operation", "known only after its folder is filled"),
+        false => ("a package", AFTER_INSTALL),
+    }
 }
 
 /// Why it is not known yet whether there is something to do.
@@ -115,6 +130,7 @@ pub fn build_removal(path: &str, found: &PathState, command: &str) -> ResourceCh
         title: format!("remove {path}{through}"),
         diff: ResourceDiff::default().attribute("ensure", Some(found.kind.noun()), Some("absent".to_owned())),
         action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
+        replaces: (found.kind == PathType::File).then(|| ReplacedFile::with_state(path, found)).into_iter().collect(),
         guards_access: found.is_access_path(path),
         ..ResourceChange::default()
     }

@@ -1,6 +1,6 @@
 //! Changes the facts about a path to the expected result of a run.
 
-use super::PATH_FACT;
+use super::{PATH_FACT, is_below};
 use crate::resource::{FactAnswer, FactFields, FactRequest, Facts, FileContent};
 
 /// Applies `change` to all answers about `path`, whichever details were requested.
@@ -16,6 +16,18 @@ pub fn simulate_path(facts: &mut Facts, path: &str, asked: &FactRequest, change:
         change(&mut fields);
         *answer = FactAnswer::Known(fields);
     });
+}
+
+/// Makes all paths in `folder` missing.
+pub fn simulate_emptied_folder(facts: &mut Facts, folder: &str) {
+    let is_inside = |path: &String| path != folder && is_below(path, folder);
+    for (request, answer) in &mut facts.answers {
+        if let (PATH_FACT, true, FactAnswer::Known(fields)) =
+            (request.kind, request.args.first().is_some_and(is_inside), answer)
+        {
+            *fields = build_missing_fields(fields);
+        }
+    }
 }
 
 /// The fields of a path that was removed.
@@ -46,6 +58,7 @@ pub fn simulate_type(fields: &mut FactFields, kind: &str) -> &'static str {
 pub fn simulate_content(fields: &mut FactFields, prefix: &str, content: &FileContent) {
     fields.set(&format!("{prefix}size"), content.size().to_string());
     fields.set("sha256", content.sha256());
+    fields.0.remove("other_links");
     match content {
         FileContent::Bytes(bytes) => fields.set("content", bytes.as_ref()),
         FileContent::File { .. } | FileContent::Download(_) => {

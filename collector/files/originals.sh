@@ -1,0 +1,115 @@
+# shellcheck shell=sh disable=SC2154,SC2030,SC2031
+# (common/managed-list.sh sets managed_file, and the session suil_folder. Subshells keep their own variables.)
+# Keeps the originals of files that suil did not make, restores the files of a failed operation, and writes to the disks.
+
+# keep_original PATH: copies the file, or the target of the symlink, unless it is larger than 10 MiB, or this session
+# has changed it.
+keep_original() {
+    [ -f "$1" ] || return 0
+    if [ -f "$suil_folder/originals" ] && grep -qxF -e "${1##*"$lib_newline"}" "$suil_folder/originals"; then return 0; fi
+    original_path=$(readlink -f -- "$1" && printf .) || return 0
+    [ "$(stat -c %s -- "${original_path%?.}")" -gt 10485760 ] || store_original "${original_path%?.}" || exit 1
+    printf '%s\n' "${1##*"$lib_newline"}" >>"$suil_folder/originals"
+}
+
+# keep_originals PATH…: the same for up to 100 files at or below the paths, of 10 MiB in all, that suil has not written.
+keep_originals() {
+    managed_place
+    original_own=$(cat -- "$managed_file" 2>/dev/null) || :
+    for original_path; do
+        find "$original_path" -xdev -type f ! -path "*$lib_newline*" -exec stat -c '%s %n' '{}' + 2>/dev/null || :
+    done | {
+        original_count=100 original_room=10485760 original_last=$lib_newline
+        while [ "$original_count" -gt 0 ] && IFS= read -r original_line; do
+            original_path=${original_line#* }
+            case $original_own in *"$fact_tab$original_path${fact_tab}made"*) continue ;; esac
+            case $original_last in *"$lib_newline$original_path$lib_newline"*) continue ;; esac
+            [ "${original_line%% *}" -le "$original_room" ] || continue
+            original_count=$((original_count - 1)) original_room=$((original_room - ${original_line%% *}))
+            original_last=$original_last$original_path$lib_newline
+            store_original "$original_path"
+        done
+    }
+}
+
+# store_original PATH: copies a file below `originals`, which no other user can enter and which has no symlinks. A copy is
+# never replaced: another content of the same path gets a number.
+store_original() (
+    managed_place
+    [ -n "$managed_file" ] && [ -r "$1" ] || exit 0
+    umask 077
+    original_top=${managed_file%/*}/originals
+    original_copy=$original_top$1 original_sum=$(sha256sum <"$1")
+    # An earlier file may have had the name of a folder of this one.
+    original_above=${original_copy%/*}
+    while [ ! -e "$original_above/" ] && [ ! -f "$original_above" ]; do original_above=${original_above%/*}; done
+    case $original_above in "$original_top"/*) [ -d "$original_above" ] || mv -- "$original_above" "$original_above.~0~" ;; esac
+    for original_end in '' .~1~ .~2~ .~3~ .~4~ .~5~ .~6~ .~7~ .~8~ .~9~; do
+        [ -e "$original_copy$original_end" ] || break
+        [ "$original_end" != .~9~ ] || exit 0
+        if [ -f "$original_copy$original_end" ] && [ "$(sha256sum <"$original_copy$original_end")" = "$original_sum" ]; then exit 0; fi
+    done
+    original_new=$original_top.new
+    rm -rf -- "$original_new"
+    # Another user can exchange the file meanwhile. `cp -a` then copies the new path itself, and reads nothing.
+    mkdir -p -- "${original_copy%/*}" "$original_new" && chmod 700 -- "$original_top" && cp -a -- "$1" "$original_new/file" &&
+        [ -f "$original_new/file" ] && [ ! -L "$original_new/file" ] && { sync -- "$original_new/file" 2>/dev/null || :; } &&
+        mv -- "$original_new/file" "$original_copy$original_end" && original_status=0 || original_status=1
+    rm -rf -- "$original_new"
+    [ "$original_status" = 0 ] || fail "$1 was not changed: its original cannot be kept in $original_top"
+)
+
+# hold_files REVERT PATH…: if the operation ends before release_files, restores the files and runs the code REVERT.
+hold_files() {
+    hold_revert=$1 hold_count=0
+    shift
+    for hold_path; do
+        hold_path=$(end_of_links "$hold_path" 2>/dev/null) || continue
+        hold_count=$((hold_count + 1))
+        eval "hold_path_$hold_count=\$hold_path"
+        rm -f -- "$suil_folder/held-$hold_count"
+        [ ! -f "$hold_path" ] || cp -a -- "$hold_path" "$suil_folder/held-$hold_count"
+    done
+    trap restore_held_files EXIT
+    trap 'exit 1' HUP INT TERM
+}
+
+release_files() {
+    trap - EXIT HUP INT TERM
+}
+
+restore_held_files() {
+    hold_status=$?
+    set +e
+    while [ "$hold_count" -gt 0 ]; do
+        eval "hold_path=\$hold_path_$hold_count"
+        (restore_held_file "$suil_folder/held-$hold_count" "$hold_path") || echo "$hold_path was not restored" >&2
+        hold_count=$((hold_count - 1))
+    done
+    (eval "$hold_revert") >/dev/null 2>&1
+    exit "$hold_status"
+}
+
+# restore_held_file COPY PATH
+restore_held_file() {
+    if [ ! -f "$1" ]; then
+        [ ! -f "$2" ] || at_path "$2" rm -f
+    elif [ ! -f "$2" ] || [ "$(sha256sum <"$1")" != "$(sha256sum <"$2")" ]; then
+        rewrite "$2" cat -- "$1"
+        # shellcheck disable=SC2046 # three words
+        set_access "$2" $(stat -c '%u %g %a' -- "$1")
+    fi
+}
+
+# sync_disks: waits until the changes are on the local disks. A plain `sync` would also wait for a share that is down.
+sync_disks() {
+    set -- /
+    while read -r sync_source sync_point sync_type sync_options _; do
+        case $sync_type:$sync_options in fuse*:* | *:ro | *:ro,*) continue ;; esac
+        case $sync_source:$sync_type in /dev/* | *:zfs) ;; *) continue ;; esac
+        # The table has octal escapes, which printf reads after a zero.
+        case $sync_point in *\\*) sync_point=$(printf %b "$(printf %s "$sync_point" | sed 's/\\/\\0/g')") ;; esac
+        if [ "$sync_point" != / ] && [ -d "$sync_point" ] && [ -r "$sync_point" ]; then set -- "$@" "$sync_point"; fi
+    done </proc/self/mounts
+    sync -f -- "$@" 2>/dev/null || sync
+}

@@ -1,0 +1,62 @@
+//! Operations that change nothing, and files that a package of the same run brings.
+
+use crate::common::fleet::{FleetWorkspace, file_exists, run_on_node};
+
+const NODE: &str = "debian1";
+
+fn apply(workspace: &FleetWorkspace, resources: &str) -> crate::common::processes::CommandOutput {
+    workspace.role("modules: [app]\n");
+    workspace.module("app", "Config = schema()\n", &format!("def resources(config):\n    return [{resources}]\n"));
+    workspace.apply(NODE, 0)
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_change_that_finds_nothing_to_do_triggers_nothing() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    run_on_node(NODE, "mkdir /etc/parts");
+    let ids = "'file /etc/none', 'repository none', 'directory /etc/parts', 'line /etc/fleet-lib.conf: option=1.0'";
+    let ran = apply(
+        &workspace,
+        &format!(
+            "package('fleet-app', 'fleet-tool'), file('/etc/none', ensure = 'absent'), repository('none', ensure = 'absent'), \
+             directory('/etc/parts', only = []), line('/etc/fleet-lib.conf', line = 'option=1.0'), \
+             line('/etc/fleet-lib.conf', line = 'more'), file('/etc/fleet-app.conf', mode = '0600'), \
+             file('/etc/fleet-tool.conf', content = 'x', keep = True), \
+             command('react', run = 'touch /reacted', triggered_by = [{ids}])"
+        ),
+    );
+    assert!(ran.stdout.contains("run react") && !file_exists(NODE, "/reacted"), "{}", ran.stdout);
+    assert!(!file_exists(NODE, "/var/lib/suil/owed"));
+    let read = "cd /etc; cat fleet-lib.conf fleet-app.conf fleet-tool.conf /var/lib/suil/originals/etc/fleet-lib.conf; stat -c %a fleet-app.conf";
+    assert_eq!(run_on_node(NODE, read), "option=1.0\nmore\noption=1.0\noption=1.1\noption=1.0\n600\n");
+
+    // The list has the first address, and the node the content of its digest.
+    let sha256 = run_on_node(NODE, "echo 1 >/srv/tool; sha256sum </srv/tool | cut -c 1-64");
+    let download = |version| {
+        format!(
+            "download('/srv/tool', url = 'http://127.0.0.1/{version}', sha256 = '{}', mode = '0755')",
+            sha256.trim()
+        )
+    };
+    assert!(!apply(&workspace, &download(1)).stderr.contains("`url` has changed"));
+    assert!(apply(&workspace, &download(2)).stderr.contains("`url` has changed, but `sha256` has not"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_system_user_stays_while_its_data_stays() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    apply(
+        &workspace,
+        "user('bot', system = True), user('idle', system = True), user('anna'), user('deep', system = True), directory('/srv/x/a/b', owner = 'deep')",
+    );
+    run_on_node(
+        NODE,
+        "install -d -o bot /var/lib/bot && install -d -o idle /var/lib/idle && touch /var/lib/bot/data /srv/x/a/b/data",
+    );
+    apply(&workspace, "");
+    let ran = workspace.suil(&["apply", "--node", NODE, "--confirm", "--prune"]).expect(0);
+    assert!(ran.stdout.contains("stays: it owns data that stays"), "{}", ran.stdout);
+    assert_eq!(run_on_node(NODE, "getent passwd bot idle anna deep | cut -d : -f 1"), "bot\ndeep\n");
+}
