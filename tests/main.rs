@@ -40,6 +40,7 @@ mod shell_completions; // what a shell is offered
 // Nodes
 mod affected_nodes; // `suil diff` and `--affected`
 mod collector; // the shell code that runs on nodes, under each shell
+mod kind_contract; // the promises of every kind of resource, with the real tools
 mod local_runs; // whole runs on a node that is this machine
 mod node_sessions; // sessions with this machine, under each shell
 mod node_text_limits; // nodes that print for ever

@@ -3,6 +3,7 @@
 //!
 //! `VM_NAME` names the machine (default `vm1`), and `VM_DIR` its folder. The tests overwrite its disks.
 
+mod kinds;
 mod mounts;
 mod undone_files;
 mod undone_firewall;

@@ -1,0 +1,16 @@
+node: files
+attributes: {name: /srv/c/d, mode: "0750"}
+holds: is 'directory 750' stat -c '%F %a' /srv/c/d
+changes:
+  mode: {to: "0711", holds: is 711 stat -c %a /srv/c/d}
+  owner: {to: anna, holds: is anna stat -c %U /srv/c/d}
+  group: {to: devs, holds: is devs stat -c %G /srv/c/d}
+  recursive: {to: true, before: touch /srv/c/d/x, shown: /srv/c/d/x, holds: "is anna:devs stat -c %U:%G /srv/c/d/x"}
+  only: {to: [], shown: /srv/c/d/x, holds: is '' ls /srv/c/d}
+  ensure: {to: absent, with: {only: null, recursive: null}, holds: "[ ! -e /srv/c/d ]"}
+  purge: {to: true, before: mkdir -p /srv/c/d/y, shown: /srv/c/d/y, holds: "[ ! -e /srv/c/d ]"}
+texts:
+  name: {to: "/srv/c/{text}", holds: is 750 stat -c %a "/srv/c/$TEXT"}
+in_the_way: {path: /srv/c/d}
+failure: {with: {name: /srv/c/e, owner: nobody-at-all}, state: ls /srv/c}
+gone: "[ ! -e /srv/c/d ]"

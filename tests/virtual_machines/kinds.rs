@@ -1,0 +1,41 @@
+//! The contract of the kinds that need a kernel of their own, and a power cut after a run.
+
+use super::Machine;
+use crate::common::fleet::FleetWorkspace;
+use crate::common::processes::CommandOutput;
+use crate::kind_contract::{TrialNode, find_faults};
+
+impl TrialNode for Machine {
+    fn workspace(&self) -> &FleetWorkspace {
+        &self.workspace
+    }
+
+    fn run(&self, script: &str) -> String {
+        Machine::run(self, script)
+    }
+
+    fn run_suil(&self, args: &[&str]) -> CommandOutput {
+        self.control("net", &[&[env!("CARGO_BIN_EXE_suil")], args].concat())
+    }
+}
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn every_kind_keeps_the_contract() {
+    let faults = find_faults(&Machine::fresh(), "machine");
+    assert!(faults.is_empty(), "{} faults:\n\n{}", faults.len(), faults.join("\n\n"));
+}
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn a_power_cut_right_after_a_run_loses_nothing() {
+    let machine = Machine::fresh();
+    // Without a sync, the journal is written only after ten minutes.
+    machine.run("echo one >/etc/old.conf && sync && mount -o remount,commit=600 /");
+    let code = "def resources(config):\n    return [line('/etc/old.conf', line = 'two'), link('/etc/new', target = 'old.conf')]\n";
+    machine.workspace.module("app", "Config = schema()\n", code);
+    machine.apply("modules: [app]\n", 0);
+    machine.control("kill", &[]).expect(0);
+    machine.control("up", &[]).expect(0);
+    assert_eq!(machine.run("cat /etc/new /var/lib/suil/originals/etc/old.conf"), "one\ntwo\none\n");
+}
