@@ -207,8 +207,20 @@ swap_save() {
             fail "/etc/fstab was not changed: $mount_source does not exist, and the next boot would wait for it. The option nofail allows that"
     fi
     fstab_rewrite swap_lines "$@"
-    # swapon reads the options from the line, which did not exist when swap_on ran.
-    case ${swap_begun:+${2:-}} in *pri=* | *discard*) swapoff "$swap_begun" && swapon "$swap_begun" ;; esac
+    [ -z "${swap_begun:+${2:-}}" ] || swap_use_options "$swap_begun" "$2"
+}
+
+# swap_use_options PATH LINE: starts a new swap again with the options of its line. Only `swapon -a` reads them itself.
+swap_use_options() {
+    mount_split "$2"
+    swap_path=$1 swap_options=,$mount_options,
+    set --
+    case $swap_options in *,pri=*) swap_value=${swap_options##*,pri=} && set -- -p "${swap_value%%,*}" ;; esac
+    case $swap_options in
+        *,discard,*) set -- "$@" -d ;;
+        *,discard=*) swap_value=${swap_options##*,discard=} && set -- "$@" "-d${swap_value%%,*}" ;;
+    esac
+    [ $# = 0 ] || { swapoff "$swap_path" && swapon "$@" "$swap_path"; }
 }
 
 # swap_has_tag SOURCE: true for `UUID=…` and the like, unless it is known that no device has it.
