@@ -101,9 +101,10 @@ impl<'a> LoginDialogue<'a> {
             let result = result.map_err(|failure| dialogue.find_cause(failure));
             let reason = result.as_ref().err().map(|failure| failure.reason);
             // The timeouts of ssh and of the server go on while the user types. The next attempt has the answers at once.
-            use NodeFailureReason::{Busy, Limit, Unreachable};
+            use NodeFailureReason::{Busy, Late, Limit, Unreachable};
+            let may_be_timeout = matches!(reason, Some(Unreachable | Late | Limit | Busy));
             attempts += 1;
-            if waited < SHORT_WAIT || attempts == MAX_ATTEMPTS || !matches!(reason, Some(Unreachable | Limit | Busy)) {
+            if waited < SHORT_WAIT || attempts == MAX_ATTEMPTS || !may_be_timeout {
                 dialogue.remember_answers(reason == Some(NodeFailureReason::Login));
                 return result;
             }
