@@ -68,6 +68,11 @@ impl CommandGuard {
         CommandGuard { questions: format!("{test} || no_longer_needed {}\n", shell::quote(why)), run: None }
     }
 
+    /// The guard of a reboot that the system may not need.
+    pub fn only_if_restart_is_required() -> CommandGuard {
+        CommandGuard::only_if("reboot_why", "no restart is required")
+    }
+
     /// A part of the node's message if a guard gave no answer.
     pub const NOT_RUN: &str = "so the command was not run";
 

@@ -53,7 +53,7 @@ impl CommandSteps {
         let updates = self.updates.then(|| step("updates", "install all updates", updates));
         let reboot = ResourceChange {
             restart: Some(MachineRestart { timeout: RESTART_LIMIT, test: None }),
-            guard: Some(CommandGuard::only_if("reboot_why", "no restart is required")),
+            guard: Some(CommandGuard::only_if_restart_is_required()),
             ..run(OperationAction::script("restart_machine\n"))
         };
         let reboot = self.reboot.then(|| step("reboot", "restart the machine if its system requires that", reboot));

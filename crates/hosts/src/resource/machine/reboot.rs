@@ -91,7 +91,7 @@ impl Resource for RebootResource {
         let change = self.change(None);
         Ok(vec![ResourceChange {
             judged_then: Some("only if the system requires it after the packages have changed".to_owned()),
-            guard: Some(CommandGuard::only_if("reboot_why", "no restart is required")),
+            guard: Some(CommandGuard::only_if_restart_is_required()),
             ..change
         }])
     }
