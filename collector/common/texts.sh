@@ -43,7 +43,7 @@ EOF
 # without_line PATH LINE MATCH: prints the file without the line, and without those that match.
 without_line() {
     if [ -n "$3" ]; then grep -vE -e "$3" -- "$1" || [ $? = 1 ]; else cat -- "$1"; fi | {
-        # With a pattern, an empty LINE stands for none.
+        # If LINE is empty, only the pattern removes lines.
         if [ -z "$2" ] && [ -n "$3" ]; then exec cat; fi
         grep -vxF -f /dev/fd/3 || [ $? = 1 ]
     } 3<<EOF

@@ -63,7 +63,7 @@ acl_remove() {
     esac
 }
 
-# acl_read START: prints the rights of this entry of acl_entries as a digit; nothing if there is none.
+# acl_read START: prints the rights of this entry of acl_entries as a digit. Prints nothing if the entry is missing.
 acl_read() {
     case $acl_entries in *"$lib_newline$1"*) ;; *) return 0 ;; esac
     acl_letters=${acl_entries#*"$lib_newline$1"} acl_digit=0

@@ -107,7 +107,7 @@ impl Operation {
         self.originals.iter().filter_map(ReplacedFile::describe)
     }
 
-    /// True if it makes a resource whose entry in the node's list stands for the files that it writes.
+    /// True if the operation creates a resource, and its entry in the node's list covers all written files.
     fn makes_listed_resource(&self) -> bool {
         let is_listed = |id: &ResourceId| id.rules().is_some_and(|kind| kind.removal.is_some());
         let has_file =
