@@ -6,10 +6,10 @@
 # job, or nothing).
 # A request is a line `VERB SIZE TOKEN` and SIZE bytes of text. The text's last line is `#TOKEN`, so that a text that was
 # cut off never runs.
-#   job  runs the text as `sh` would, as an operation: set -eu, stdout kept in a file so that a daemon it starts
-#        does not hold the channel
+#   job  runs the steps of operations, each with an answer of its own (see operations/steps.sh)
 #   ask  runs the text, stdout straight into the answer
 #   do   evaluates the text in the session's own shell: uploads, the lock
+#   halt lets the running job start no further step
 #   skip ends what the running job has started, but not the job; kill ends the job; quit ends the session
 #   ping tells the session that the control side is still there; TOKEN names the answer that it waits for, `-` for none
 # An answer is `@@BEGIN TOKEN`, stdout, `@@ERR TOKEN`, stderr, `@@END TOKEN STATUS`. The nonce in every token
@@ -39,6 +39,7 @@ suil_asked=
 suil_watch=
 suil_failed=
 suil_armed=
+suil_quit=
 suil_taken=
 suil_unfinished=
 suil_ended=
@@ -51,9 +52,9 @@ suil_leave() {
 	! suil_lives "$suil_folder/work" || true >"$suil_folder/left"
 	! suil_runs || suil_stop
 	[ -z "$suil_watch" ] || kill "$suil_watch" 2>/dev/null
+	! need suil_end_watches || suil_end_watches </dev/null >/dev/null 2>&1
 	suil_finish_work
 	# The connection was lost before operations that may have cut it were proven.
-	if [ "$suil_armed" = net ] && suil_net_same </dev/null >/dev/null 2>&1; then suil_armed=; fi
 	if [ -n "$suil_armed" ]; then
 		if (suil_undo) </dev/null >/dev/null 2>&1; then suil_line=back; else suil_line=not; fi
 		# The next session reports this, and removes the folder.
@@ -61,6 +62,7 @@ suil_leave() {
 		[ "$suil_own" != 0 ] || ! printf '%s\n' "$suil_line" >"$suil_folder/taken" || suil_ended=$suil_folder
 	fi
 	suil_unstage
+	[ ! -s "$suil_folder/managed" ] || managed_flush "$suil_folder" 2>/dev/null
 	! suil_owns || rm -rf -- "$suil_locked"
 	[ ! -d "$suil_folder" ] || [ "$suil_folder" = "$suil_ended" ] || rm -rf -- "$suil_folder"
 	exit 0
@@ -167,8 +169,10 @@ suil_below() {
 	done
 }
 
-# suil_stop: terminates the job and its child processes. The job comes first, or it would report their end as a result.
+# suil_stop: terminates the job and its child processes. The job comes first, or it would report their end as a result. A
+# step that begins too late to be found sees the file `stop`.
 suil_stop() {
+	true 2>/dev/null >|"$suil_folder/stop"
 	suil_below "$suil_job"
 	suil_terminate "$suil_job $suil_found"
 }
@@ -210,45 +214,22 @@ suil_terminate() {
 
 # suil_start VERB TOKEN TEXT: runs a job in the background, so that the end of input is noticed at once.
 suil_start() {
+	[ ! -e "$suil_folder/stop" ] || rm -f -- "$suil_folder/stop"
 	suil_errors=$suil_folder/err
 	[ "$suil_folder" != "$suil_none" ] || suil_errors=/dev/null
 	(
 		printf '@@BEGIN %s\n' "$2"
-		if [ -n "$suil_failed" ]; then
-			eval "$suil_staged"
-			printf '@@ERR %s\n%s\n@@END %s upload\n' "$2" "$suil_failed" "$2"
-			exit 0
-		fi
 		suil_token=$2 suil_text=$3
-		if [ "$1" = job ] && [ -n "$suil_locked" ] && ! suil_owns; then
-			eval "$suil_staged"
-			suil_by='an unknown run'
-			{ IFS= read -r suil_by; } 2>/dev/null <"$suil_folder/unlocked"
-			printf '@@ERR %s\n%s\n@@END %s unlocked\n' "$2" "$suil_by" "$2"
-			exit 0
-		fi
 		if [ "$1" = job ]; then
-			(
-				unset suil_nonce suil_token
-				set -eu
-				eval "$suil_text"
-			) </dev/null >"$suil_folder/out" 2>"$suil_folder/err"
-			suil_status=$?
-			eval "$suil_staged"
-			[ ! -s "$suil_folder/out" ] || cat "$suil_folder/out"
+			suil_run_steps
 		else
 			(
 				unset suil_nonce suil_token
 				eval "$suil_text"
 			) </dev/null 2>"$suil_errors"
 			suil_status=$?
+			suil_print_errors "$suil_token"
 		fi
-		printf '@@ERR %s\n' "$suil_token"
-		[ ! -s "$suil_folder/err" ] || tail -c 65536 "$suil_folder/err"
-		# The shell itself empties the files, which are removed with the folder.
-		for suil_file in "$suil_folder/out" "$suil_folder/err"; do
-			[ ! -s "$suil_file" ] || : >|"$suil_file"
-		done
 		printf '@@END %s %s\n' "$suil_token" "$suil_status"
 	) &
 	suil_job=$! suil_asked=$2
@@ -261,6 +242,14 @@ suil_start() {
 	suil_begun=$suil_since
 }
 
+# suil_print_errors TOKEN: the second part of an answer. The shell itself empties the file, which is removed with the folder.
+suil_print_errors() {
+	printf '@@ERR %s\n' "$1"
+	[ -s "$suil_folder/err" ] || return 0
+	tail -c 65536 "$suil_folder/err"
+	: >|"$suil_folder/err"
+}
+
 # Clears the uploads of the last job, which has removed their remains.
 suil_fresh() {
 	suil_staged=
@@ -268,8 +257,9 @@ suil_fresh() {
 	[ ! -s "$suil_folder/staged" ] || : >|"$suil_folder/staged"
 }
 
-# suil_receive SIZE SHA256 PATH QUOTED: reads an upload from stdin. The next job reports errors. QUOTED is PATH, quoted
-# for sh.
+# suil_receive SIZE SHA256 PATH QUOTED [FORMAT]: reads an upload from stdin, or takes what printf makes of FORMAT. The next
+# step reports errors. QUOTED is PATH, quoted for sh.
+# shellcheck disable=SC2059
 suil_receive() {
 	suil_staged="$suil_staged
 [ ! -e $4 ] || rm -f -- $4"
@@ -277,27 +267,27 @@ suil_receive() {
 	"$suil_folder"/*) ;;
 	*) printf 'rm -f -- %s\n' "$4" >>"$suil_folder/staged" ;;
 	esac
-	# The second cat reads the rest if the disk is full, so that the next request is found.
-	if { go_beside "$3" && stage_file "$entry"; } 2>|"$suil_folder/said"; then
+	if ! { go_beside "$3" && stage_file "$entry"; } 2>|"$suil_folder/said"; then
+		[ $# = 5 ] || suil_take "$1" >/dev/null
+		suil_failed="cannot store an upload: $(cat "$suil_folder/said")"
+	elif [ $# = 4 ]; then
+		# The second cat reads the rest if the disk is full, so that the next request is found.
 		suil_words=$( (
 			suil_take "$1" | { cat >&9 || {
 				cat >/dev/null
 				exit 1
 			}; }
 		) 2>&1) || suil_failed="cannot store an upload: $suil_words"
-	else
-		suil_take "$1" >/dev/null
-		suil_failed="cannot store an upload: $(cat "$suil_folder/said")"
+	elif ! printf -- "$5" >&9 2>/dev/null; then
+		# The printf of dash does not name the reason.
+		suil_failed="cannot store an upload: $({ printf -- "$5" 2>/dev/null | cat >&9; } 2>&1)"
 	fi
 	cd /
 	[ -z "$suil_failed" ] || return 0
 	echo yes >|"$suil_folder/busy"
-	suil_sum=$(sha256sum </proc/self/fd/9 2>&1)
-	suil_status=$?
+	suil_sum=$(sha256sum </proc/self/fd/9 2>&1) || suil_failed="needs sha256sum: $suil_sum"
 	: >|"$suil_folder/busy"
-	if [ "$suil_status" != 0 ]; then
-		suil_failed="needs sha256sum: $suil_sum"
-	elif [ "${suil_sum%% *}" != "$2" ]; then
+	if [ -z "$suil_failed" ] && [ "${suil_sum%% *}" != "$2" ]; then
 		suil_failed="an upload of $1 bytes arrived damaged: expected sha256 $2, found ${suil_sum%% *}"
 	fi
 }
@@ -466,20 +456,24 @@ suil_break() {
 }
 
 # suil_guard SECONDS: ends a session that changes its node and has received nothing for this time: the connection is
-# lost, and sshd may not notice that for hours.
+# lost, and sshd may not notice that for hours. While the network is watched (guards/watch.sh), 30 seconds are enough.
 suil_guard() {
 	[ -z "$suil_watch" ] || [ "$suil_patience" != "$1" ] || return 0
 	[ -z "$suil_watch" ] || kill "$suil_watch" 2>/dev/null
 	suil_patience=$1
 	: >"$suil_folder/alive"
 	(
-		suil_nap=
+		suil_nap='' suil_silent=0 suil_wait=$((suil_patience < 10 ? suil_patience : 10))
 		trap 'kill $suil_nap 2>/dev/null; exit 0' TERM
-		while [ -e "$suil_folder/alive" ] || [ -s "$suil_folder/busy" ]; do
+		while [ -d "$suil_folder" ]; do
+			if [ -e "$suil_folder/alive" ] || [ -s "$suil_folder/busy" ]; then suil_silent=0; fi
+			[ "$suil_silent" -lt "$suil_patience" ] || break
+			if [ "$suil_silent" -ge 30 ] && suil_watches_net; then break; fi
 			rm -f -- "$suil_folder/alive"
-			sleep "$suil_patience" &
+			sleep "$suil_wait" &
 			suil_nap=$!
 			wait "$suil_nap"
+			suil_silent=$((suil_silent + suil_wait))
 		done
 		suil_process $$ && [ "$suil_since" = "$suil_mine" ] || exit 0
 		kill -TERM $$
@@ -490,6 +484,12 @@ suil_guard() {
 		done
 	) </dev/null >/dev/null 2>&1 &
 	suil_watch=$!
+}
+
+# suil_watches_net: true if an operation may have changed the network, and no login has shown that it is harmless.
+suil_watches_net() {
+	set -- "$suil_folder"/kept-watch-*
+	[ -e "$1" ]
 }
 
 # suil_lives FILE: true if the process is running whose number and start time are in the first line of FILE.
@@ -531,6 +531,7 @@ suil_sweep() {
 		fi
 		# shellcheck disable=SC1091
 		[ ! -f "$suil_old/staged" ] || . "$suil_old/staged"
+		[ ! -s "$suil_old/managed" ] || managed_flush "$suil_old" 2>/dev/null
 		rm -rf -- "$suil_old"
 	done
 }
@@ -632,6 +633,7 @@ while read -r suil_verb suil_size suil_token; do
 	case $suil_verb in
 	job | ask) suil_start "$suil_verb" "$suil_token" "$suil_text" ;;
 	do) eval "$suil_text" ;;
+	halt) true >|"$suil_folder/halt" ;;
 	skip) ! suil_runs || suil_skip ;;
 	kill)
 		if [ -n "$suil_job" ]; then
@@ -651,7 +653,7 @@ while read -r suil_verb suil_size suil_token; do
 		fi
 		;;
 	quit)
-		suil_armed=
+		suil_armed='' suil_quit=yes
 		exit 0
 		;;
 	*)

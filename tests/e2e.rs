@@ -47,3 +47,4 @@ mod storage_on_nodes;
 mod sudo_rules;
 mod undone_changes;
 mod unfinished_packages;
+mod watched_services;

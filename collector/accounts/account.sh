@@ -77,7 +77,7 @@ user_set_shadow() {
     [ -z "$user_uid" ] || set -- "$@" -u "$user_uid"
     [ -z "$user_shell" ] || set -- "$@" -s "$user_shell"
     case $user_has in *' comment '*) set -- "$@" -c "$user_comment" ;; esac
-    if local_user "$user_name"; then
+    if [ "$user_is_there" = yes ]; then
         [ -z "$user_group" ] || set -- "$@" -g "$user_group"
         [ -z "$user_home" ] || set -- "$@" -d "$user_home"
         case $user_has in

@@ -34,14 +34,33 @@ managed_content() {
     managed_new="${managed_new}content$managed_tab${managed_sum%% *} $2${managed_tab}made$managed_end"
 }
 
+# managed_later: as managed_after, but only notes the changes in the session's private folder. So the list is written
+# once for many quick operations.
+managed_later() {
+    { printf '%s\n' "$managed_node" >|"$suil_folder/managed-node" && printf %s "$managed_new" >>"$suil_folder/managed"; } 2>/dev/null ||
+        managed_after
+}
+
+# managed_flush FOLDER: writes the changes that were noted in the private folder of a session.
+managed_flush() (
+    [ -s "$1/managed" ] && IFS= read -r managed_node <"$1/managed-node" || exit 0
+    # A full disk may have left a part of the last line.
+    managed_new=$(grep -E '	(made|found|gone)$' -- "$1/managed")$lib_newline || exit 0
+    managed_store
+    true >|"$1/managed"
+)
+
 # managed_after: writes the list. An entry with `made` does not change if the resource is found again.
 managed_after() {
+    managed_flush "${suil_folder:-/dev/null}"
+    managed_store
+}
+
+managed_store() {
     managed_place
     if [ -z "$managed_file" ]; then return 0; fi
-    # The dot protects the last line end.
-    managed_all=$(managed_merge && printf .) || managed_all=''
     # The operation has succeeded. Without an entry, its resource counts as found, and suil never removes it.
-    if [ -z "$managed_all" ] || ! managed_write "${managed_all%.}"; then
+    if ! managed_write; then
         rm -f -- "$managed_file.new"
         printf '%s\n' "cannot write $managed_file" >&2
     fi
@@ -63,8 +82,10 @@ BEGIN {
 }
 is_new {
     key = key_of($0)
-    keys[++news] = key
-    origin[key] = substr($0, length(key) + 1)
+    word = substr($0, length(key) + 1)
+    if (!(key in origin)) keys[++news] = key
+    if (word != "found") replaced[key] = 1
+    if (word != "found" || origin[key] != "made") origin[key] = word
     next
 }
 length($0) < size || substr($0, length($0) - size + 1) != end {
@@ -73,7 +94,7 @@ length($0) < size || substr($0, length($0) - size + 1) != end {
 }
 {
     key = key_of(substr($0, 1, length($0) - size))
-    if (origin[key] == "made" || origin[key] == "gone") next
+    if (key in replaced) next
     known[key] = 1
     own[++olds] = $0
 }
@@ -109,8 +130,8 @@ managed_keep_packages() {
 }
 
 managed_write() {
-    { [ -d "${managed_file%/*}" ] || { mkdir -p -- "${managed_file%/*}" && chmod 700 -- "${managed_file%/*}"; }; } &&
-        write_private_file "$managed_file.new" "$1" && mv -f -- "$managed_file.new" "$managed_file"
+    make_state_folder "${managed_file%/*}" && (umask 077 && managed_merge >|"$managed_file.new") &&
+        mv -f -- "$managed_file.new" "$managed_file"
 }
 
 # managed_of NODE: the lines of the list with this name, without the name.

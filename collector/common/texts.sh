@@ -112,10 +112,14 @@ owe() {
         rmdir -- "${owed_file%/*}" 2>/dev/null || :
         return 0
     fi
-    mkdir -p -- "${owed_file%/*}"
-    chmod 700 -- "${owed_file%/*}"
+    make_state_folder "${owed_file%/*}" || exit 1
     write_private_file "$owed_file.new" "$owe_left$owe_new" || exit 1
     mv -f -- "$owed_file.new" "$owed_file"
+}
+
+# make_state_folder PATH: creates the folder of suil's lists, if it is missing.
+make_state_folder() {
+    [ -d "$1" ] || { mkdir -p -- "$1" && chmod 700 -- "$1"; }
 }
 
 # write_private_file PATH TEXT: only the owner can read it.

@@ -84,14 +84,13 @@ give_folder() {
     cd /
 }
 
-# remove_strays PATH KEEP: removes what find_strays prints, except the folders that contain one of KEEP.
+# remove_strays PATH KEEP: removes what find_strays prints.
 remove_strays() {
     stray_top=$(real_path "$1/") && stray_list=$(find_strays "$1" "$2") || exit 1
     [ -n "$stray_list" ] || return 0
     for stray_step in refuse_mounts remove_folder; do
         printf '%s\n' "$stray_list" | while IFS= read -r stray_path; do
             case $stray_path in ./*) stray_path=${stray_path#./} ;; *) fail "$stray_path" ;; esac
-            case $fact_newline$2 in *"$fact_newline$stray_path/"*) continue ;; esac
             "$stray_step" "$stray_top/$stray_path" || exit 1
         done || exit 1
     done
@@ -100,7 +99,5 @@ remove_strays() {
 # has_strays PATH KEEP: true if remove_strays may remove something, or if that is not known.
 has_strays() {
     stray_list=$(find_strays "$1" "$2" 2>&1) || return 0
-    printf '%s\n' "$stray_list" | while IFS= read -r stray_path; do
-        case $fact_newline$2 in *"$fact_newline${stray_path#./}/"*) ;; *) printf %s "$stray_path" ;; esac
-    done | grep -q .
+    [ -n "$stray_list" ]
 }

@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh disable=SC2154,SC2059
 # Writes the files of several operations together, with the same few programs for 1 file as for 200. The files are
 # complete, and have their owner and mode, in a private folder beside their final paths. Then they are renamed.
 
@@ -14,24 +14,25 @@ write_files_in() {
     # The owner of FOLDER can exchange the new folder, but not for one of root, and cannot move it out of FOLDER.
     # shellcheck disable=SC3067 # dash, bash and busybox know -O
     [ -O . ] || fail "$write_staged was replaced"
+    umask 077
 }
 
-# new_file NAME TEXT: the text of a file that does not exist yet. No program sees it.
+# new_file NAME FORMAT: the content of a file that does not exist yet, as a format of printf. No program sees it.
 new_file() {
     if [ -e "../$1" ] || [ -L "../$1" ]; then fail "$1 was created after the plan was made"; fi
     write_new="$write_new$1 "
-    (umask 077 && printf %s "$2" >"$1") || exit 1
+    printf -- "$2" >"./$1" || exit 1
 }
 
-# changed_file NAME TEXT: the text of a file that exists.
+# changed_file NAME FORMAT: the same for a file that exists.
 changed_file() {
     if [ ! -f "../$1" ] || [ -L "../$1" ]; then fail "$1 is no longer a file"; fi
     write_old="$write_old ../$1"
-    (umask 077 && printf %s "$2" >"$1") || exit 1
+    printf -- "$2" >"./$1" || exit 1
 }
 
 # put_files SUMS OWNER GROUP MODE NAME…: checks the files by what sha256sum prints, and gives them their final paths. If
-# that fails for one of them, all new ones are removed.
+# that fails for one of them, all new ones are removed, and the status is 3.
 put_files() {
     write_sums=$1 write_owner=$2:$3 write_mode=$4
     shift 4
@@ -42,10 +43,11 @@ put_files() {
     # The kernel removes the capabilities of a file when its owner is set.
     # shellcheck disable=SC2086 # plain names
     [ -z "$write_old" ] || cp --attributes-only --preserve=xattr -- $write_old . 2>/dev/null || :
-    sync -- "$@" 2>/dev/null || sync
+    # One wait for the whole file system is shorter than many for single files.
+    if [ $# -gt 20 ]; then sync -f .; else sync -- "$@"; fi 2>/dev/null || sync
     if ! mv -f -- "$@" ..; then
         for write_name in $write_new; do [ -e "$write_name" ] || rm -f -- "../$write_name"; done
-        exit 1
+        exit 3
     fi
     cd ..
     # shellcheck disable=SC2086

@@ -17,7 +17,7 @@ $suil_restore"
 # suil_quote TEXT: prints TEXT, quoted for sh.
 suil_quote() {
 	printf "'"
-	printf %s "$1" | sed "s/'/'\\\\''/g"
+	case $1 in *"'"*) printf %s "$1" | sed "s/'/'\\\\''/g" ;; *) printf %s "$1" ;; esac
 	printf "'"
 }
 
@@ -139,12 +139,14 @@ suil_keep_unit() {
 	suil_units="$suil_units$1 "
 	suil_keep_conflicts "$1"
 	suil_line="systemctl daemon-reload"
-	case $(systemctl is-enabled -- "$1" 2>/dev/null) in
+	service_get UnitFileState
+	case $service_value in
 	masked*) suil_line="$suil_line && systemctl mask -- $1" ;;
 	enabled*) suil_line="$suil_line && systemctl unmask -- $1 && systemctl enable -- $1" ;;
 	disabled) suil_line="$suil_line && systemctl unmask -- $1 && systemctl disable -- $1" ;;
 	esac
-	case $(systemctl is-active -- "$1" 2>/dev/null) in
+	service_get ActiveState
+	case $service_value in
 	active | activating | reloading)
 		suil_line="$suil_line
 systemctl reset-failed -- $1
@@ -155,12 +157,15 @@ systemctl reload-or-restart -- $1"
 systemctl stop -- $1 || ! systemctl is-active -q -- $1" ;;
 	esac
 	suil_keep_script "$suil_line"
+	# In the session's own shell, it would be out of date at the next operation.
+	service_known=''
 }
 
 # suil_keep_conflicts UNIT: saves the running services that systemd stops when UNIT starts, as firewalld for nftables.
 suil_keep_conflicts() {
-	for suil_other in $(systemctl show -p Conflicts -p ConflictedBy -- "$1" 2>/dev/null); do
-		suil_other=${suil_other#*=}
+	service_know "$1"
+	service_get Conflicts && suil_other=$service_value && service_get ConflictedBy
+	for suil_other in $suil_other $service_value; do
 		case $suil_other in *.service) ;; *) continue ;; esac
 		! systemctl is-active -q -- "$suil_other" || suil_keep_script "systemctl start -- '$suil_other'"
 	done
@@ -171,12 +176,6 @@ suil_arm() {
 	case $suil_sshd$suil_restore in /*) ;; */etc/ssh*) suil_judge_sshd && suil_sshd=/sound || suil_sshd=/broken ;; esac
 	case $suil_sudo$suil_restore in /*) ;; *"/etc/sudoers"*) suil_judge_sudo && suil_sudo=/sound || suil_sudo=/broken ;; esac
 	suil_armed=yes suil_job_steps=$suil_folder/kept-steps-$suil_step
-	suil_guard 30
-}
-
-# suil_arm_net: the same, but only if the network has changed by then.
-suil_arm_net() {
-	[ -n "$suil_armed" ] || suil_armed=net
 	suil_guard 30
 }
 

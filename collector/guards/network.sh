@@ -15,12 +15,6 @@ suil_keep_net() {
 	[ -f "$suil_file" ] || [ ! -f "$suil_at-nft" ] || cp -- "$suil_at-nft" "$suil_file"
 }
 
-# suil_watch_net: saves the network before another program runs, unless it is saved already.
-suil_watch_net() {
-	[ -n "$suil_net" ] || suil_keep_net
-	suil_links_of=''
-}
-
 # suil_save_net NAME
 suil_save_net() {
 	suil_at=$suil_folder/kept-net-$1
@@ -43,12 +37,23 @@ suil_snap() {
 	"$@" >"$suil_file" 2>/dev/null || rm -f -- "$suil_file"
 }
 
-# suil_net_same: fails if the network differs from its first saved state.
-suil_net_same() (
+# suil_net_state: prints the rules, links, addresses and routes, without counters and ages.
+suil_net_state() (
 	set +eu
-	suil_save_net now
-	suil_parts_same "${suil_net%% *}" nft iptables ip6tables links addresses routes-4 routes-6
+	{
+		! need nft || nft list ruleset
+		for suil_tool in iptables ip6tables; do
+			echo "$suil_tool"
+			! need "$suil_tool-save" || "$suil_tool-save"
+		done
+		! need ip || { ip -o link show up; ip -o addr show; ip -o -4 route show; ip -o -6 route show; }
+	} 2>/dev/null | sed -e "$suil_no_counters" -e "$suil_no_comments" -e "$suil_lasting_routes"
 )
+
+# Scripts of sed that remove what changes by itself.
+suil_no_counters='s/packets [0-9]* bytes [0-9]*//; s/ valid_lft .*//'
+suil_no_comments='/^#/d; s/\[[0-9:]*\]//g'
+suil_lasting_routes='s/\\/ /g; s/ linkdown//g; s/ dead//g; s/[[:blank:]]*$//; /^[0-9a-f].* expires /d; / proto ra /d; /^fe80::\/64 /d'
 
 # suil_parts_same NAME PART…: compares a saved state with the one named `now`. Counters and the ages of addresses do not
 # matter.
@@ -61,13 +66,13 @@ suil_net_text() {
 	shift
 	for suil_part; do
 		[ ! -f "$suil_at-$suil_part" ] ||
-			sed -e "s|^|$suil_part |; s/packets [0-9]* bytes [0-9]*//; s/ valid_lft .*//" "$suil_at-$suil_part"
+			sed -e "s|^|$suil_part |; $suil_no_counters" "$suil_at-$suil_part"
 	done
 }
 
 # suil_rules TOOL: the rules of iptables, without counters.
 suil_rules() {
-	"$1-save" | sed -e '/^#/d; s/\[[0-9:]*\]//g'
+	"$1-save" | sed -e "$suil_no_comments"
 }
 
 # suil_devices: prints name, MTU and master of each link.
@@ -139,7 +144,7 @@ suil_firewall_back() {
 # suil_routes FAMILY: the routes, one per line in the format of `ip route`. Routes that the kernel adds by itself are
 # left out.
 suil_routes() {
-	ip -o "-$1" route show | sed -e 's/\\/ /g; s/ linkdown//g; s/ dead//g; s/[[:blank:]]*$//; / expires /d; / proto ra /d; /^fe80::\/64 /d'
+	ip -o "-$1" route show | sed -e "$suil_lasting_routes" -e '/ expires /d'
 }
 
 suil_ways_back() {

@@ -6,18 +6,21 @@
 # shellcheck disable=SC2154,SC2030,SC2031,SC2034 # of the session program and guards/access.sh; subshells keep their own
 : "$suil_folder"
 
+# suil sets them for each operation: the beginning of the paths of its files, and the seconds of its watch.
+suil_service=$suil_folder/service suil_watch_time=3
+
 # suil_keep_change ID PATH [through]: saves the state of PATH before operation ID changes it; with `through`, also the
 # target of a symlink there. If that is not possible, the operation still runs, but cannot be undone later.
 suil_keep_change() (
 	set +eu
 	suil_folder=$suil_folder/change-$1 suil_restore='' suil_kept=0 suil_step=0
-	mkdir -- "$suil_folder" || exit 0
+	# An earlier attempt to write several files together has saved it.
+	[ ! -e "$suil_folder-why" ] || exit 0
 	{
-		suil_keep_entry "$2" &&
+		{ { [ ! -e "$2" ] && [ ! -L "$2" ]; } || mkdir -- "$suil_folder"; } && suil_keep_entry "$2" &&
 			if [ "${3:-}" = through ] && [ -L "$2" ]; then suil_end=$(end_of_links "$2") && suil_keep_entry "$suil_end"; fi &&
-			printf '%s\n' "$suil_restore" >"$suil_folder/restore.new" &&
-			mv -- "$suil_folder/restore.new" "$suil_folder/restore"
-	} 2>"$suil_folder/why" || rm -f -- "$suil_folder"/kept-*
+			printf '%s\n' "$suil_restore" >"$suil_folder-restore"
+	} 2>"$suil_folder-why" || rm -f -- "$suil_folder"/kept-* "$suil_folder-restore"
 	exit 0
 )
 
@@ -34,10 +37,9 @@ suil_keep_entry() {
 # not exist before this run.
 suil_keep_service() (
 	set +eu
-	rm -f -- "$suil_folder/service-told" "$suil_folder/service-new"
 	suil_again='' suil_units=' ' suil_step=0
 	if [ "$2" = new ]; then
-		printf '%s\n' "$1" >"$suil_folder/service-new"
+		printf '%s\n' "$1" >"$suil_service-new"
 		suil_keep_conflicts "$1"
 	else
 		suil_keep_unit "$1"
@@ -47,13 +49,14 @@ suil_keep_service() (
 	restart*reload-or-restart*) suil_again=${suil_again%%reload-or-restart*}restart${suil_again#*reload-or-restart} ;;
 	restart*stop*) suil_again="${suil_again}systemctl reset-failed -- $1 2>/dev/null" ;;
 	esac
-	printf '%s\n' "$suil_again" >"$suil_folder/service-before"
+	printf '%s\n' "$suil_again" >"$suil_service-before"
 )
 
 # suil_check_service UNIT: checks the whole configuration with the service's own tool. Without a running service, a
 # start cannot break anything, and requirements of the check may be missing: host keys, a folder in /run.
 suil_check_service() {
-	systemctl is-active -q -- "$1" 2>/dev/null || return 0
+	service_know "$1"
+	service_is_active || return 0
 	suil_unit=${1%.service}
 	case $suil_unit in
 	ssh | sshd) suil_judge sshd -t ;;
@@ -82,51 +85,51 @@ $suil_words"
 
 # suil_service_told UNIT reload|restart|new: records that the service may have read the new files.
 suil_service_told() {
-	printf '%s\n' "$1" >"$suil_folder/service-told"
-	: >"$suil_folder/service-started"
-	service_unit=$1 service_begun=$(service_clock) suil_restarts=0 suil_told=started
-	# A manual start resets the counter.
-	[ "$2" != reload ] || { suil_restarts=$(suil_count_restarts) suil_told=reloaded; }
-	suil_was_up=no suil_watched=3 suil_workers=''
-	! systemctl is-active -q -- "$1" 2>/dev/null || suil_was_up=yes
+	printf '%s\n' "$1" >"$suil_service-told"
+	: >"$suil_service-started"
+	service_unit=$1 service_begun=$(service_clock) suil_told=started
+	service_know "$1"
+	service_get NRestarts
+	suil_restarts=${service_value:-0} suil_was_up=no suil_watched=$suil_watch_time suil_workers=''
+	! service_is_active || suil_was_up=yes
 	case $2$suil_was_up in
 	reloadyes) suil_see_workers ;;
 	reload*) ;;
-	*yes) [ "$(suil_count_restarts)" -lt 2 ] || suil_see_loop ;;
+	*yes) [ "$suil_restarts" -lt 2 ] || suil_see_loop ;;
 	*) suil_see_last_life ;;
 	esac
+	# A manual start resets the counter.
+	if [ "$2" = reload ]; then suil_told=reloaded; else suil_restarts=0; fi
 }
 
 # suil_see_last_life: a service that ended by itself is watched for longer than its last run took, up to 30 seconds.
 suil_see_last_life() {
-	suil_lines=$(systemctl show -p Result -p SubState -p ActiveEnterTimestampMonotonic -p ActiveExitTimestampMonotonic -- "$service_unit" 2>/dev/null) || return 0
-	case $suil_lines in
-	*SubState=auto-restart*) ;;
-	*Result=success*) return 0 ;;
-	esac
-	suil_from=$(suil_second ActiveEnterTimestampMonotonic) suil_until=$(suil_second ActiveExitTimestampMonotonic)
-	suil_watched=$((suil_until - suil_from + 2))
-	if [ "$suil_watched" -lt 3 ] || [ "$suil_watched" -gt 30 ]; then suil_watched=3; fi
+	service_has SubState=auto-restart || ! service_has Result=success || return 0
+	suil_get_second ActiveEnterTimestampMonotonic
+	suil_from=$suil_second
+	suil_get_second ActiveExitTimestampMonotonic
+	suil_watched=$((suil_second - suil_from + 2))
+	if [ "$suil_watched" -lt "$suil_watch_time" ] || [ "$suil_watched" -gt 30 ]; then suil_watched=$suil_watch_time; fi
 }
 
 # suil_see_loop: detects a service that ended several times, the last time less than a minute ago.
 suil_see_loop() {
-	suil_lines=$(systemctl show -p ActiveEnterTimestampMonotonic -- "$service_unit" 2>/dev/null) || return 0
 	read -r suil_until _ </proc/uptime || return 0
-	[ "$((${suil_until%%.*} - $(suil_second ActiveEnterTimestampMonotonic)))" -ge 60 ] || suil_watched=30
+	suil_get_second ActiveEnterTimestampMonotonic
+	[ "$((${suil_until%%.*} - suil_second))" -ge 60 ] || [ "$suil_watched" -gt 30 ] || suil_watched=30
 }
 
-# suil_second PROPERTY: prints this property from suil_lines in full seconds.
-suil_second() {
-	suil_line=$(printf '%s\n' "$suil_lines" | sed -n "s/^$1=\([0-9]*\)[0-9]\{6\}\$/\1/p")
-	echo "${suil_line:-0}"
+# suil_get_second PROPERTY: sets suil_second to this time of the unit in full seconds.
+suil_get_second() {
+	service_get "$1"
+	case $service_value in '' | *[!0-9]*) suil_second=0 ;; *) suil_second=$((service_value / 1000000)) ;; esac
 }
 
 # suil_see_workers: records the processes of nginx and its last fatal error. They show whether it accepts the new
 # configuration: `nginx -t` opens no port, and `systemctl reload` succeeds even if nginx then refuses it.
 suil_see_workers() {
-	suil_main=$(systemctl show -p MainPID -- "$service_unit" 2>/dev/null) || return 0
-	suil_main=${suil_main#MainPID=}
+	service_get MainPID
+	suil_main=${service_value:-0}
 	read -r suil_name 2>/dev/null <"/proc/$suil_main/comm" || return 0
 	case $suil_name in nginx | angie) ;; *) return 0 ;; esac
 	suil_workers=$(suil_list_workers) suil_log=$(suil_fatal_errors)
@@ -148,6 +151,8 @@ suil_reads_again() {
 	[ -n "$suil_workers" ] || return 0
 	for suil_wait in 0 2 4 8 15; do
 		sleep "$suil_wait"
+		# A later operation, such as a package, has restarted it.
+		[ -d "/proc/$suil_main" ] || return 0
 		for suil_worker in $(suil_list_workers); do
 			case " $suil_workers " in *" $suil_worker "*) ;; *) return 0 ;; esac
 		done
@@ -158,17 +163,9 @@ suil_reads_again() {
 $suil_words"
 }
 
-suil_count_restarts() {
-	suil_line=$(systemctl show -p NRestarts -- "$service_unit" 2>/dev/null) || :
-	case ${suil_line#NRestarts=} in
-	'' | *[!0-9]*) echo 0 ;;
-	*) echo "${suil_line#NRestarts=}" ;;
-	esac
-}
-
 # suil_time_since_start: prints how long ago the service was started, in hundredths of a second; 0 after a reload.
 suil_time_since_start() {
-	if read -r suil_from _ <"$suil_folder/service-started"; then
+	if read -r suil_from _ <"$suil_service-started"; then
 		read -r suil_until _ </proc/uptime
 		echo $(((${suil_until%.*} - ${suil_from%.*}) * 100 + 1${suil_until#*.} - 1${suil_from#*.}))
 	else
@@ -176,7 +173,7 @@ suil_time_since_start() {
 	fi
 }
 
-# suil_stays_up: fails if the service exits, or systemd restarts it, within three seconds after a start or reload. If it had
+# suil_stays_up: fails if the service exits, or systemd restarts it, within its watch time after a start or reload. If it had
 # ended by itself before, it is watched for longer.
 suil_stays_up() {
 	need systemctl || return 0
@@ -189,8 +186,9 @@ suil_stays_up() {
 		[ "$suil_left" -ge 100 ] || suil_wait=0.$((suil_left / 10))9
 		[ "$suil_left" -gt 0 ] || suil_wait=''
 		suil_left=$((suil_left - 100))
-		suil_state=$(systemctl show -p Type -p ActiveState -p SubState -- "$service_unit" 2>/dev/null) || return 0
-		case $suil_state in
+		service_known=''
+		service_know "$service_unit"
+		case $service_shown in
 		*ActiveState=failed* | *SubState=auto-restart*) suil_why='' ;;
 		*ActiveState=inactive*)
 			suil_why=$(service_condition) || :
@@ -201,11 +199,12 @@ suil_stays_up() {
 				return 1
 			fi
 			# The service has finished its work.
-			case $suil_state in *Type=oneshot*) return 0 ;; esac
+			! service_has Type=oneshot || return 0
 			suil_why=', without an error; if it exits after its work, its unit needs Type=oneshot'
 			;;
 		*)
-			[ "$(suil_count_restarts)" -gt "$suil_restarts" ] || continue
+			service_get NRestarts
+			[ "${service_value:-0}" -gt "$suil_restarts" ] || continue
 			suil_why=', and systemd restarted it'
 			! openrc_is_here || suil_why=', and OpenRC restarted it'
 			;;
@@ -219,10 +218,11 @@ suil_stays_up() {
 
 # suil_runs_again: restores the earlier state of the service. Fails if it ran before and does not stay up now.
 suil_runs_again() {
-	suil_lines=$(cat -- "$suil_folder/service-before")
-	read -r suil_unit <"$suil_folder/service-told"
+	suil_lines=$(cat -- "$suil_service-before")
+	read -r suil_unit <"$suil_service-told"
 	eval "$suil_lines"
 	case $suil_lines in *restart*) ;; *) return 0 ;; esac
+	service_known=''
 	suil_service_told "$suil_unit" restart
 	suil_stays_up || refuse "$suil_unit does not keep running with its earlier files either"
 }
@@ -232,13 +232,13 @@ suil_runs_again() {
 suil_take_back() (
 	set +eu
 	for suil_id; do
-		[ ! -f "$suil_folder/change-$suil_id/restore" ] || continue
-		cat -- "$suil_folder/change-$suil_id/why" >&2
+		[ ! -f "$suil_folder/change-$suil_id-restore" ] || continue
+		cat -- "$suil_folder/change-$suil_id-why" >&2
 		exit 2
 	done
 	suil_bad=0
 	# Before its unit file is removed, since the symlinks that enable it would stay otherwise.
-	if read -r suil_unit 2>/dev/null <"$suil_folder/service-new"; then
+	if read -r suil_unit 2>/dev/null <"$suil_service-new"; then
 		echo told
 		# systemd cannot stop a unit whose file it refused.
 		systemctl stop -- "$suil_unit" || ! systemctl is-active -q -- "$suil_unit" || suil_bad=1
@@ -252,15 +252,15 @@ suil_take_back() (
 		(
 			suil_folder=$suil_folder/change-$suil_id
 			# shellcheck disable=SC1091
-			. "$suil_folder/restore"
+			. "$suil_folder-restore"
 			exit "$suil_bad"
 		) || suil_bad=1
 	done
 	! need systemctl || systemctl daemon-reload || suil_bad=1
-	if [ -f "$suil_folder/service-new" ]; then
+	if [ -f "$suil_service-new" ]; then
 		# shellcheck disable=SC1091
-		. "$suil_folder/service-before"
-	elif [ -f "$suil_folder/service-told" ]; then
+		. "$suil_service-before"
+	elif [ -f "$suil_service-told" ]; then
 		echo told
 		suil_runs_again || suil_bad=1
 	fi

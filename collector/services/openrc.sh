@@ -101,6 +101,7 @@ openrc_show() {
             # The state is checked a moment after the start.
             Type) echo Type=simple ;;
             LoadState) if openrc_has "$openrc_name"; then echo LoadState=loaded; else echo LoadState=not-found; fi ;;
+            UnitFileState) if [ -n "$(openrc_levels "$openrc_name")" ]; then echo UnitFileState=enabled; else echo UnitFileState=disabled; fi ;;
             NeedDaemonReload) echo NeedDaemonReload=no ;;
             NRestarts) echo "NRestarts=$(openrc_restarts "$openrc_name")" ;;
             MainPID) openrc_main ;;

@@ -1,4 +1,5 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154
+# (common/base.sh sets lib_newline.)
 # Changes services, and reports why they do not run.
 
 # service_change UNIT VERB…: reload-units, unmask, mask, enable, disable, stop, start, start-anew, restart, reload,
@@ -8,6 +9,7 @@ service_change() {
     service_unit=$1
     shift
     service_later=''
+    service_know "$service_unit"
     if [ "$1" = enable ] && service_starts_first "${2:-}"; then
         service_later=enable
         shift
@@ -16,36 +18,72 @@ service_change() {
         case $service_verb in
             reload-units)
                 systemctl daemon-reload
+                service_known=''
                 continue
                 ;;
             start-anew)
                 service_verb=start
-                ! systemctl is-active -q -- "$service_unit" || service_verb=restart
+                service_know "$service_unit"
+                ! service_is_active || service_verb=restart
                 ;;
             reload) service_verb=reload-or-restart ;;
             try-reload) service_verb=try-reload-or-restart ;;
         esac
         case $service_verb in
             start | *restart)
-                [ "$(systemctl show -p NeedDaemonReload -- "$service_unit")" != NeedDaemonReload=yes ] || systemctl daemon-reload
-                # systemd refuses to start a unit that failed too often, until its failures are reset.
-                systemctl reset-failed -- "$service_unit" 2>/dev/null || :
+                service_know "$service_unit"
+                ! service_has NeedDaemonReload=yes || systemctl daemon-reload
+                # systemd refuses to start a unit that was started too often, until its failures are reset.
+                service_has ActiveState=inactive InactiveExitTimestampMonotonic=0 ||
+                    systemctl reset-failed -- "$service_unit" 2>/dev/null || :
                 ;;
+            *) service_known='' ;;
         esac
-        service_begun=$(service_clock)
+        [ -n "${service_is_watched:-}" ] || service_begun=$(service_clock)
         service_say=$(systemctl "$service_verb" -- "$service_unit" 2>&1) || {
             service_failed "$service_verb" "$service_say"
             return 1
         }
         case $service_verb in
             start | restart)
-                # For suil_stays_up.
-                [ ! -d "${suil_folder:-}" ] || cat /proc/uptime >"$suil_folder/service-started"
-                service_up "$service_verb"
+                if [ -n "${service_is_watched:-}" ]; then
+                    read -r service_now _ </proc/uptime
+                    echo "$service_now $service_verb" >"${suil_service:?}-started"
+                else
+                    service_up "$service_verb"
+                fi
                 ;;
             enable) service_enabled ;;
         esac
     done
+}
+
+# service_know UNIT: reads the state of the unit before an operation, with one call for all who need it.
+service_known=''
+service_know() {
+    [ "$service_known" != "$1" ] || return 0
+    service_known=$1
+    service_shown=$lib_newline$(systemctl show -p Type -p LoadState -p ActiveState -p SubState -p Result -p UnitFileState \
+        -p NeedDaemonReload -p NRestarts -p MainPID -p Conflicts -p ConflictedBy -p InactiveExitTimestampMonotonic \
+        -p ActiveEnterTimestampMonotonic -p ActiveExitTimestampMonotonic -- "$1" 2>/dev/null) || :
+    service_shown=$service_shown$lib_newline
+}
+
+# service_has PROPERTY=VALUE…: true if that state has all of them.
+service_has() {
+    for service_word; do
+        case $service_shown in *"$lib_newline$service_word$lib_newline"*) ;; *) return 1 ;; esac
+    done
+}
+
+# service_get PROPERTY: sets service_value to its value in that state; empty if it has none.
+service_get() {
+    service_value=${service_shown#*"$lib_newline$1="}
+    service_value=${service_value%%"$lib_newline"*}
+}
+
+service_is_active() {
+    service_has ActiveState=active || service_has ActiveState=reloading || service_has ActiveState=refreshing
 }
 
 # service_starts_first VERB: true if VERB is a start that can come before `enable`. That takes a while, in which the
@@ -53,11 +91,7 @@ service_change() {
 # systemd then forgets that a oneshot service has done its work.
 service_starts_first() {
     case $1 in start*) ;; *) return 1 ;; esac
-    case $(systemctl show -p Type -p LoadState -p UnitFileState -p NeedDaemonReload -- "$service_unit") in
-        *Type=oneshot* | *LoadState=[!l]* | *NeedDaemonReload=yes*) return 1 ;;
-        *UnitFileState=disabled*) ;;
-        *) return 1 ;;
-    esac
+    ! service_has Type=oneshot && service_has LoadState=loaded NeedDaemonReload=no UnitFileState=disabled
 }
 
 # `systemctl enable` reports success even for a unit that cannot be enabled, so the result is checked.
@@ -75,11 +109,17 @@ service_enabled() {
 
 # systemd reports a simple service as started before it has run any code, so the state is checked again a moment later.
 service_up() {
-    case $(systemctl show -p Type -- "$service_unit") in Type=simple | Type=idle | Type=exec) sleep 0.3 ;; esac
+    sleep 0.3 2>/dev/null || sleep 1
     service_state=$(systemctl show -p ActiveState -p SubState -- "$service_unit")
     case $service_state in
         *ActiveState=failed* | *SubState=auto-restart*) service_failed "$1" "$service_state" ;;
     esac
+}
+
+# service_was_started: the same for a service that is watched. It runs beside the later steps.
+service_was_started() {
+    read -r _ service_verb <"$suil_service-started" || return 0
+    service_up "$service_verb"
 }
 
 service_failed() {

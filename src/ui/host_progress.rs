@@ -98,6 +98,7 @@ impl HostRunObserver for HostProgressView {
                 progress.phase(node, &format!("{}/{of} {}", operation.id, operation.change.title));
             }
             HostRunEvent::Ended { .. }
+            | HostRunEvent::Sent { .. }
             | HostRunEvent::Printed { .. }
             | HostRunEvent::Applying { .. }
             | HostRunEvent::RecordFailed { .. } => {}

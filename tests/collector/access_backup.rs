@@ -7,8 +7,11 @@ use std::path::Path;
 
 /// Runs `text` with the functions of the guard; `$R` is the folder of the test.
 fn guarded(shell: &Shell, root: &Path, text: &str) -> String {
-    let program =
-        concat!(include_str!("../../collector/guards/access.sh"), include_str!("../../collector/guards/network.sh"));
+    let program = concat!(
+        include_str!("../../collector/guards/access.sh"),
+        include_str!("../../collector/guards/network.sh"),
+        include_str!("../../collector/guards/watch.sh")
+    );
     let folder = root.join("private");
     fs::create_dir_all(&folder).expect("a folder");
     let head =
@@ -138,7 +141,8 @@ fn counters_are_no_change_of_the_network() {
 need() { [ "$1" = nft ]; }
 rules='counter packets 1 bytes 40 drop'
 nft() { echo "$rules"; }
-suil_keep_net
+suil_watches_net() { false; }
+suil_watch_net 1 ''
 rules='counter packets 2 bytes 80 drop'
 suil_net_same && echo same
 rules='counter packets 2 bytes 80 accept'

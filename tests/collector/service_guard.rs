@@ -15,9 +15,13 @@ fn guarded(shell: &Shell, root: &Path, text: &str) -> (String, String) {
     let systemctl = r#"
 systemctl() {
     case $1 in
-        is-active) [ "$2" = -q ] || echo active; return "${down:-0}" ;;
+        is-active) return "${down:-0}" ;;
         is-enabled) echo enabled ;;
-        show) case $* in *NRestarts*) echo "NRestarts=${restarts:-0}" ;; *) echo "${state:-ActiveState=active}" ;; esac ;;
+        show)
+            active=ActiveState=active
+            [ -z "${down:-}" ] || active=ActiveState=inactive
+            printf '%s\n' "NRestarts=${restarts:-0}" UnitFileState=enabled ${state:-$active}
+            ;;
         *) echo "systemctl $*" ;;
     esac
 }
@@ -27,7 +31,8 @@ sleep() { :; }
 need() { case $1 in systemctl | nginx) ;; *) return 1 ;; esac; }
 set -eu
 "#;
-    let program = format!("{head}{}{}{systemctl}{text}\n", code("guards/access.sh"), code("guards/service.sh"));
+    let functions = ["services/service.sh", "guards/access.sh", "guards/service.sh"].map(code).concat();
+    let program = format!("{head}{functions}{systemctl}{text}\n");
     let output = shell.run(&program, &[]);
     (String::from_utf8(output.stdout).expect("text"), String::from_utf8(output.stderr).expect("text"))
 }
@@ -180,7 +185,7 @@ fn a_reload_after_which_nginx_has_no_new_workers_has_failed() {
         for (after, why) in cases {
             let root = tempfile::tempdir().expect("a folder");
             let text = format!(
-                "sleep() {{ :; }}\nsuil_service_told nginx.service reload\nsuil_workers='11 12' suil_log=old {after}\n\
+                "sleep() {{ :; }}\nsuil_service_told nginx.service reload\nsuil_main=$$ suil_workers='11 12' suil_log=old {after}\n\
                  suil_list_workers() {{ echo \"$now\"; }}\nsuil_fatal_errors() {{ echo \"$log\"; }}\n\
                  if suil_stays_up; then echo up; fi"
             );

@@ -88,7 +88,7 @@ fn a_service_starts_before_it_is_enabled_if_systemd_knows_all_about_it() {
         ] {
             let text = format!(
                 "exec 3>&1\nservice_clock() {{ :; }}\nservice_words() {{ :; }}\nsleep() {{ :; }}\n\
-                 systemctl() {{\ncase $1 in show) echo '{state}' ;; is-enabled) echo enabled ;;\n\
+                 systemctl() {{\ncase $1 in show) printf '%s\\n' {state} ;; is-enabled) echo enabled ;;\n\
                  enable) echo enable >&3 ;; start) echo start >&3; {start} ;; esac; }}\n\
                  (service_change app.service enable start) 2>/dev/null || echo failed"
             );

@@ -75,6 +75,12 @@ impl NodeSandbox {
         self.folder.path().join("run")
     }
 
+    /// Waits until a request to stop has reached a session. Until then, the node starts the operations that were sent ahead.
+    pub fn wait_for_halt(&self) {
+        let folders = || fs::read_dir(self.runtime_folder()).expect("a folder").flatten();
+        super::processes::wait_until("the node halts", || folders().any(|folder| folder.path().join("halt").exists()));
+    }
+
     pub fn read(&self, path: &str) -> String {
         let path = self.path().join(path);
         fs::read_to_string(&path).unwrap_or_else(|e| panic!("{}: {e}", path.display()))

@@ -32,6 +32,7 @@ fn the_first_one_finishes_the_operation_in_flight_and_exits_130() {
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
     deliver_signal(&child, Signal::INT);
+    sandbox.wait_for_halt();
     sandbox.remove_node_file("hold");
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(sandbox.node().join("ended").exists(), "what was in flight is finished");
@@ -69,6 +70,7 @@ fn a_sigterm_finishes_the_operation_in_flight_too() {
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
     deliver_signal(&child, Signal::TERM);
+    sandbox.wait_for_halt();
     sandbox.remove_node_file("hold");
     CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert!(sandbox.node().join("ended").exists() && sandbox.read_node_file("after") == "none");
@@ -102,6 +104,9 @@ fn a_closed_terminal_stops_a_run_unless_it_was_started_by_nohup() {
         let child = sandbox.command_of("env", &words).spawn().expect("suil starts");
         wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
         deliver_signal(&child, Signal::HUP);
+        if status != 0 {
+            sandbox.wait_for_halt();
+        }
         sandbox.remove_node_file("hold");
         CommandOutput::from(child.wait_with_output().expect("an end")).expect(status);
         assert_eq!(sandbox.read_node_file("after"), after);

@@ -372,6 +372,7 @@ fn ctrl_c_ends_the_batch_with_its_hook_and_begins_no_other() {
     let child = sandbox.start(&["apply", "--node", "*", "--confirm", "--batch", "1"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun-a").exists());
     deliver_signal(&child, Signal::INT);
+    sandbox.wait_for_halt();
     sandbox.remove_node_file("busy");
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
     assert_eq!(outcomes(&sandbox), "a: failed, b: not reached, c: not reached");

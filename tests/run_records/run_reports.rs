@@ -113,6 +113,7 @@ fn a_run_that_is_stopped_and_one_that_never_began_are_reported() {
     let child = sandbox.start(&[&["apply", "--role", "demo", "--confirm"], &BOTH[..]].concat());
     wait_until("the operation runs", || sandbox.node().join("begun").exists());
     deliver_signal(&child, Signal::INT);
+    sandbox.wait_for_halt();
     sandbox.remove_node_file("hold");
     assert_eq!(child.wait_with_output().expect("an end").status.code(), Some(130));
     let cases = junit(&sandbox)[0]["cases"].clone();

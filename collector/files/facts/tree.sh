@@ -29,19 +29,27 @@ find_access() (
     find . -depth ! -name . '(' -type d -o -type f ')' "$@"
 )
 
-# find_strays PATH KEEP: prints everything in a folder, except the paths KEEP, one a line, and what is in them.
+# find_strays PATH KEEP: prints everything in a folder, except the paths KEEP, one a line, what is in them, and the folders
+# that contain them.
 find_strays() (
     go_to "$1" || exit 1
-    find_keep=$2
-    set --
-    while [ -n "$find_keep" ]; do
-        find_name=${find_keep%%"$fact_newline"*}
-        case $find_keep in *"$fact_newline"*) find_keep=${find_keep#*"$fact_newline"} ;; *) find_keep='' ;; esac
+    find_keep=$2 IFS=$fact_newline
+    set -f --
+    # Only folders are arguments of find, which compares each path with all of them.
+    for find_name in $find_keep; do
+        [ -d "./$find_name" ] || continue
         case $find_name in *[][*?\\]*) find_name=$(printf '%s\n' "$find_name" | sed 's/[][*?\\]/\\&/g') ;; esac
-        set -- -path "./$find_name" -prune -o "$@"
+        set -- "$@" -path "./$find_name" -prune -o
     done
-    # The lines of such a name would be taken for other paths.
-    find . "$@" -name "*$fact_newline*" -prune -exec echo "find: a name in $PWD contains a newline" ';' -o ! -name . -print
+    {
+        printf '%s\n/\n' "$find_keep"
+        # The lines of such a name would be taken for other paths.
+        find . "$@" -name "*$fact_newline*" -prune -exec echo "find: a name in $PWD contains a newline" ';' -o ! -name . -print ||
+            echo /
+    } | awk '
+        $0 == "/" { if (is_found++) exit 1; next }
+        is_found { if (!($0 in kept)) print; next }
+        { for (path = "./" $0; path != "." && !(path in kept); sub(/\/[^\/]*$/, "", path)) kept[path] = 1 }'
 )
 
 # fact_list ID MOST COMMAND…: the answer is `count`, the number of paths that COMMAND prints, and `list`, the first MOST. A path that

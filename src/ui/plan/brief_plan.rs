@@ -1,6 +1,7 @@
 //! The short form of a plan: each operation once, with the nodes that have it. The operations of a node are in their
 //! order, from top to bottom.
 
+use super::folder_summary::summarize_trees;
 use super::operation_sequence::merge_sequences;
 use super::shared_operation::SharedOperation;
 use super::wrap_node_names;
@@ -8,13 +9,15 @@ use crate::ui::{
     Paint,
     own_names::{NodeAddresses, OwnNames},
 };
-use std::collections::{BTreeSet, HashMap};
+use std::borrow::Cow;
+use std::collections::{BTreeSet, HashMap, HashSet};
 use suil_base::core::Mask;
-use suil_hosts::plan::Plan;
+use suil_hosts::plan::{Operation, Plan};
 
 /// Renders the operations with at most `limit` lines of each content.
 pub fn render(limit: usize, plan: &Plan, addresses: &NodeAddresses, mask: &Mask, paint: Paint) -> String {
-    let found = find_shared_operations(plan, addresses, mask);
+    let shown: Vec<_> = plan.nodes.iter().map(|node| (node.node.as_str(), summarize_trees(&node.operations))).collect();
+    let found = find_shared_operations(&shown, addresses, mask);
     let sequences: Vec<Vec<usize>> = found.groups.iter().map(|(sequence, _)| sequence.clone()).collect();
     let steps = merge_sequences(&sequences);
     let mut out = String::new();
@@ -41,25 +44,31 @@ struct FoundOperations<'a> {
     groups: Vec<(Vec<usize>, Vec<usize>)>,
 }
 
-fn find_shared_operations<'a>(plan: &'a Plan, addresses: &NodeAddresses, mask: &Mask) -> FoundOperations<'a> {
+fn find_shared_operations<'a>(
+    nodes: &'a [(&str, Vec<Cow<'_, Operation>>)],
+    addresses: &NodeAddresses,
+    mask: &Mask,
+) -> FoundOperations<'a> {
     let mut operations: Vec<SharedOperation<'a>> = Vec::new();
     let mut by_key: HashMap<_, Vec<usize>> = HashMap::new();
     let mut groups: Vec<(Vec<usize>, Vec<usize>)> = Vec::new();
     let mut known_groups: HashMap<Vec<usize>, usize> = HashMap::new();
-    for (n, node) in plan.nodes.iter().enumerate().filter(|(_, node)| !node.operations.is_empty()) {
-        let names = OwnNames::new(&node.node, addresses);
+    for (n, (node, own)) in nodes.iter().enumerate().filter(|(_, (_, own))| !own.is_empty()) {
+        let names = OwnNames::new(node, addresses);
         let mut sequence: Vec<usize> = Vec::new();
-        for operation in &node.operations {
+        let mut taken: HashSet<usize> = HashSet::new();
+        for operation in own {
             let operation = SharedOperation::new(operation, &names, mask);
             let alike = by_key.entry(operation.key()).or_default();
             // A node may have two equal operations, and both are shown.
-            let mut others = alike.iter().copied().filter(|known| !sequence.contains(known));
+            let mut others = alike.iter().copied().filter(|known| !taken.contains(known));
             let known = others.find(|known| operations.get_mut(*known).is_some_and(|known| known.merge(&operation)));
             sequence.push(known.unwrap_or_else(|| {
                 alike.push(operations.len());
                 operations.push(operation);
                 operations.len() - 1
             }));
+            taken.extend(sequence.last());
         }
         let group = *known_groups.entry(sequence.clone()).or_insert_with(|| {
             groups.push((sequence, Vec::new()));

@@ -3,6 +3,7 @@
 
 mod batches;
 mod brief_plan;
+mod folder_summary;
 mod leftovers;
 mod operation_sequence;
 mod shared_operation;

@@ -9,6 +9,24 @@ pub fn quote(word: &str) -> String {
     format!("'{}'", word.replace('\'', r"'\''"))
 }
 
+/// Returns a quoted format from which `printf` makes these bytes. It contains only ASCII, and no NUL.
+pub fn quote_for_printf(bytes: &[u8]) -> String {
+    let mut format = String::with_capacity(bytes.len() + 2);
+    format.push('\'');
+    for &byte in bytes {
+        match byte {
+            b'%' => format.push_str("%%"),
+            b'\n' | b'\t' | b' '..=b'~' if !matches!(byte, b'\'' | b'\\') => format.push(char::from(byte)),
+            _ => {
+                format.push('\\');
+                format.extend([byte >> 6, byte >> 3 & 7, byte & 7].map(|digit| char::from(b'0' + digit)));
+            }
+        }
+    }
+    format.push('\'');
+    format
+}
+
 /// Quotes each word and joins them with spaces.
 pub fn join<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
     words.into_iter().map(quote).collect::<Vec<_>>().join(" ")

@@ -21,7 +21,7 @@ enum ConnectionSettingKind {
 }
 
 /// Each key, its type, and its description.
-const KEYS: [(&str, ConnectionSettingKind, &str); 11] = [
+const KEYS: [(&str, ConnectionSettingKind, &str); 12] = [
     ("ssh_host", ConnectionSettingKind::Text, "name or address; default: the node's name"),
     ("ssh_port", ConnectionSettingKind::Port, "port of its SSH server"),
     ("ssh_user", ConnectionSettingKind::Text, "login user"),
@@ -45,6 +45,11 @@ const KEYS: [(&str, ConnectionSettingKind, &str); 11] = [
     ("exec", ConnectionSettingKind::Command, "command that starts a shell, for `transport: exec`"),
     ("sudo", ConnectionSettingKind::Sudo, "become root if the login user is not root: `yes`, `no`, or `doas`"),
     ("connect_timeout", ConnectionSettingKind::Time, "time limit for connecting, such as `10s`"),
+    (
+        "service_watch_time",
+        ConnectionSettingKind::Time,
+        "how long a service must stay up after its start, such as `10s`",
+    ),
 ];
 
 const TRANSPORTS: [&str; 5] = ["auto", "openssh", "russh", "local", "exec"];

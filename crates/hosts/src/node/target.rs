@@ -2,6 +2,7 @@
 
 use super::SshDestination;
 use super::transport::prompts::AskpassSettings;
+use crate::resource::ServiceGuard;
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem, duration::parse_seconds};
@@ -31,6 +32,8 @@ pub struct NodeTarget {
     /// The command that starts a shell, for [`Transport::Exec`].
     pub exec: Vec<String>,
     pub escalation: PrivilegeEscalation,
+    /// How long a service must stay up after its start, unless it has a time of its own.
+    pub service_watch_time: Duration,
     pub connect_timeout: Duration,
     /// The part of it that was already spent on a kept connection that did not answer.
     pub spent: Duration,
@@ -101,6 +104,7 @@ impl NodeTarget {
             transport: Transport::default(),
             exec: Vec::new(),
             escalation: PrivilegeEscalation::default(),
+            service_watch_time: ServiceGuard::DEFAULT_WATCH_TIME,
             connect_timeout: CONNECT,
             spent: Duration::ZERO,
             sudo_refused: false,
@@ -153,6 +157,10 @@ impl NodeTarget {
             "ssh_persist" => self.persist = to_duration(value).ok_or("a duration such as `10m`, or false")?,
             "connect_timeout" => {
                 self.connect_timeout = to_duration(value).filter(|d| !d.is_zero()).ok_or("a duration such as `10s`")?;
+            }
+            "service_watch_time" => {
+                let time = to_duration(value).filter(|time| *time <= ServiceGuard::LONGEST_WATCH_TIME);
+                self.service_watch_time = time.ok_or("a duration such as `10s`, up to `1h`")?;
             }
             "transport" => {
                 self.transport = match value.as_str() {

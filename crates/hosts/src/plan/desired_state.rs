@@ -319,15 +319,7 @@ impl DesiredState {
         facts: &'a Facts,
         collected: &'a CollectedFacts,
     ) -> impl Iterator<Item = (&'a ModuleState, PlainValue)> {
-        self.parts.iter().map(move |module_state| {
-            let found = collected.get(&module_state.name).and_then(|f| f.as_ref().ok());
-            let mut report = module_state.facts(facts, found);
-            let rest = module_state.resource_facts(facts);
-            if rest.as_map().is_some_and(|map| !map.is_empty()) {
-                report.set("resources", rest);
-            }
-            (module_state, report)
-        })
+        self.parts.iter().map(move |module_state| (module_state, module_state.report(facts, collected)))
     }
 }
 
@@ -373,6 +365,21 @@ impl ModuleState {
             module: module.clone(),
             config,
         })
+    }
+
+    /// The value of `facts` in `facts/<node>/<module>.yaml`.
+    pub fn report(&self, facts: &Facts, collected: &CollectedFacts) -> PlainValue {
+        let mut report = self.facts(facts, collected.get(&self.name).and_then(|f| f.as_ref().ok()));
+        let rest = self.resource_facts(facts);
+        if rest.as_map().is_some_and(|map| !map.is_empty()) {
+            report.set("resources", rest);
+        }
+        report
+    }
+
+    /// True if the module declares this resource, also if another one compares it.
+    pub fn declares(&self, id: &ResourceId) -> bool {
+        self.resources.iter().chain(&self.triggering).any(|own| own.kind() == id.kind() && own.id() == *id)
     }
 
     fn to_input(&self, force: bool) -> ModuleInput {

@@ -81,6 +81,8 @@ pub struct Operation {
     pub owed: Option<String>,
     /// True if it is needed even if nothing in `triggered_by` changes, because an earlier run did not perform it.
     pub is_pending: bool,
+    /// True if a `tree` declares its resource.
+    pub is_of_tree: bool,
     /// The place of the resource in the module's code.
     pub place: Option<Place>,
 }

@@ -5,9 +5,9 @@ use crate::resource::{
     Facts, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction,
     find_coming_packages, plan_changes, sort_resources,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
-use suil_base::core::{Problem, problem};
+use suil_base::core::{Place, Problem, problem};
 
 /// The position of an operation: the index of the module, the index of the resource, then the order of creation.
 type OperationPosition = (usize, usize, usize);
@@ -74,8 +74,20 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     if problems.is_empty() {
         plan.operations = steps.into_iter().enumerate().map(|(n, step)| build_operation(n + 1, step, inputs)).collect();
     }
+    mark_trees(&mut plan, &effects.declared);
     plan.problems = problems;
     plan
+}
+
+/// Marks the operations of `tree`, the only call that declares both folders and files.
+fn mark_trees(plan: &mut NodePlan, resources: &[Arc<dyn Resource>]) {
+    let list_places = |kind: &str| -> HashSet<Place> {
+        resources.iter().filter(|resource| resource.kind() == kind).filter_map(|resource| resource.place()).collect()
+    };
+    let (folders, files) = (list_places("directory"), list_places("file"));
+    for operation in &mut plan.operations {
+        operation.is_of_tree = operation.place.is_some_and(|place| folders.contains(&place) && files.contains(&place));
+    }
 }
 
 /// The resource of an operation of `deploy()`: the layer that it applies, or else the module.
@@ -320,6 +332,7 @@ fn build_operation(id: usize, step: OperationDraft, inputs: &[ModuleInput]) -> O
     Operation {
         id,
         module,
+        is_of_tree: false,
         resources: step.ids,
         created: step.created,
         change: step.change,

@@ -105,6 +105,9 @@ pub struct ManagedListUpdate {
 }
 
 impl ManagedListUpdate {
+    /// The script that writes the deferred changes.
+    pub const FLUSH: &str = "managed_flush \"$suil_folder\"\n";
+
     /// Adds a resource that the operation creates. If `path` exists before, the resource counts as found.
     pub fn add_made(&mut self, id: ResourceId, path: Option<&str>) {
         self.changes.insert(id, (Some(ManagedOrigin::Made), path.map(str::to_owned)));
@@ -137,6 +140,15 @@ impl ManagedListUpdate {
 
     /// The scripts for `node` before and after the operation; empty if nothing changes.
     pub fn scripts(&self, node: &str) -> [String; 2] {
+        self.build_scripts(node, "managed_after\n")
+    }
+
+    /// The same, but the node writes its list only with a later change, or at [`ManagedListUpdate::FLUSH`].
+    pub fn deferred_scripts(&self, node: &str) -> [String; 2] {
+        self.build_scripts(node, "managed_later\n")
+    }
+
+    fn build_scripts(&self, node: &str, end: &str) -> [String; 2] {
         if self.is_empty() {
             return Default::default();
         }
@@ -151,7 +163,7 @@ impl ManagedListUpdate {
         let words = [escape_word(node), lines].map(|word| shell::quote(&word));
         let content = |path: &String| format!("managed_content {}\n", shell::join([path.as_str(), &escape_word(path)]));
         let contents: String = self.contents.iter().map(content).collect();
-        [format!("managed_before {}\n", words.join(" ")), contents + "managed_after\n"]
+        [format!("managed_before {}\n", words.join(" ")), contents + end]
     }
 }
 

@@ -4,7 +4,6 @@
 
 use super::apply_node::NodeRun;
 use super::next_boot;
-use super::observer::HostRunEvent;
 use super::plan_nodes::PlannedNode;
 use super::unapplied_changes::UnappliedChanges;
 use crate::node::{AccessBackup, NodeFailure, NodeFailureReason, RollbackStatus, ScriptOutput};
@@ -13,6 +12,7 @@ use std::time::Duration;
 use suil_base::core::{Problem, clock};
 
 /// An operation that cut suil's access.
+#[derive(Clone)]
 pub struct AccessLost {
     pub problem: Problem,
     /// True if it is not known whether the state was restored.
@@ -31,18 +31,6 @@ pub async fn back_up_access(planned_node: &mut PlannedNode, operation: &Operatio
 pub fn may_change_network(operation: &Operation) -> bool {
     let runs = |id: &ResourceId| matches!(id.footprint().reach, Reach::Unit(_) | Reach::Program);
     operation.change.service.is_some() || operation.resources.iter().any(runs)
-}
-
-/// Saves the firewall and the routes before such an operation. The node restores them by itself if the session ends and
-/// they have changed.
-pub async fn watch_network(planned_node: &mut PlannedNode, undo: Option<String>) -> Result<(), NodeFailure> {
-    let script = undo.map(|undo| format!("suil_net_same || (\n{undo})"));
-    let backup = AccessBackup { net: true, script, if_network_changes: true, ..AccessBackup::default() };
-    match planned_node.session.back_up_access(&backup).await {
-        // If the state cannot be saved, it is not guarded.
-        Err(failure) if failure.reason == NodeFailureReason::Local => Ok(()),
-        kept => kept,
-    }
 }
 
 /// The state that the operation could change and that affects the access.
@@ -215,15 +203,19 @@ fn explain_failed_undo(problem: Problem, node: &str, outcome: &ScriptOutput) -> 
 const TAKEN: &str = "the changes of this run to the access were undone";
 
 /// Waits until the node has restored the saved state by itself, after the connection was lost before the access was
-/// proven.
+/// proven. `None` if the operation was not the cause.
 pub async fn recover_lost_access(
     node_run: &mut NodeRun<'_>,
     operation: &Operation,
     failure: &NodeFailure,
-) -> AccessLost {
-    let planned = node_run.plan.operations.len();
+) -> Option<AccessLost> {
+    let (planned, was_armed) = (node_run.plan.operations.len(), node_run.planned_node.session.is_rollback_armed());
     let problem = explain_lost_access(&node_run.planned_node.node, operation, planned, failure);
-    wait_for_rollback(node_run, operation, problem).await
+    match regain_node(node_run).await {
+        // The network had not changed, so the node had nothing to undo.
+        Ok(RollbackStatus::Silent) if !was_armed => None,
+        regained => Some(explain_rollback(node_run, operation, problem, regained)),
+    }
 }
 
 fn explain_lost_access(node: &str, operation: &Operation, planned: usize, failure: &NodeFailure) -> Problem {
@@ -261,12 +253,22 @@ fn explain_silent_node(node: &str, operation: &Operation, planned: usize, last_t
 }
 
 async fn wait_for_rollback(node_run: &mut NodeRun<'_>, operation: &Operation, problem: Problem) -> AccessLost {
-    let NodeRun { runner, planned_node, plan } = node_run;
-    runner.observer.event(&HostRunEvent::Phase {
-        node: &planned_node.node,
-        phase: "connection lost: waiting for the node to undo the changes",
-    });
-    let (node, regained) = (planned_node.node.clone(), planned_node.session.wait_for_rollback().await);
+    let regained = regain_node(node_run).await;
+    explain_rollback(node_run, operation, problem, regained)
+}
+
+async fn regain_node(node_run: &mut NodeRun<'_>) -> Result<RollbackStatus, NodeFailure> {
+    node_run.report_phase("connection lost: waiting for the node to undo the changes");
+    node_run.planned_node.session.wait_for_rollback().await
+}
+
+fn explain_rollback(
+    node_run: &NodeRun<'_>,
+    operation: &Operation,
+    problem: Problem,
+    regained: Result<RollbackStatus, NodeFailure>,
+) -> AccessLost {
+    let (node, plan) = (&node_run.planned_node.node, node_run.plan);
     let (note, in_doubt) = match regained {
         Ok(RollbackStatus::Taken) => (format!("{TAKEN}, by the node itself"), false),
         Ok(RollbackStatus::Partly) => (format!("not all changes could be undone: check `{node}` now"), true),
@@ -274,7 +276,7 @@ async fn wait_for_rollback(node_run: &mut NodeRun<'_>, operation: &Operation, pr
             (format!("`{node}` is reachable again, but did not report whether it undid the changes"), true)
         }
         Err(failure) if failure.reason == NodeFailureReason::Unreachable => {
-            let problem = explain_silent_node(&node, operation, plan.operations.len(), failure.problem.what);
+            let problem = explain_silent_node(node, operation, plan.operations.len(), failure.problem.what);
             return AccessLost { problem, in_doubt: true };
         }
         Err(failure) => {

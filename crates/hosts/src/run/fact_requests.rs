@@ -43,7 +43,7 @@ pub fn add_catalogue_facts(mut survey: NodeFacts, desired: &DesiredState) -> Nod
 
 /// Reads the facts of the modules with operations again, and updates those of the node.
 pub async fn refresh_facts(node_run: &mut NodeRun<'_>) -> Result<(), Problems> {
-    let NodeRun { runner, plan, planned_node } = node_run;
+    let NodeRun { runner, plan, planned_node, .. } = node_run;
     let changed = plan.modules();
     let requests = planned_node.desired.requests_for(&changed);
     let collectors = build_collector_jobs(

@@ -12,7 +12,7 @@ pub(super) fn explain_failed_operation(
     operation: &Operation,
     outcome: &ScriptOutput,
 ) -> Problem {
-    let NodeRun { runner, plan, planned_node } = node_run;
+    let NodeRun { runner, plan, planned_node, .. } = node_run;
     let (node, planned) = (&planned_node.node, plan.operations.len());
     let what = format!("node `{node}`: operation {} of {planned}, `{}`, failed", operation.id, operation.change.title);
     let mut problem = Problem::new(what);

@@ -15,6 +15,12 @@ pub(super) fn build_scripts(operation: &Operation) -> [String; 2] {
     [format!("{keep}hold_files {words}\n"), "release_files\n".to_owned()]
 }
 
+/// The same for a later step of the operation, which changes no file.
+pub(super) fn build_revert_scripts(operation: &Operation) -> [String; 2] {
+    let scripts = |revert: &String| [format!("hold_files {}\n", shell::quote(revert)), "release_files\n".to_owned()];
+    operation.change.revert.as_ref().map(scripts).unwrap_or_default()
+}
+
 pub(super) fn build_originals_script(operation: &Operation) -> String {
     operation.originals.iter().map(ReplacedFile::to_script).collect()
 }

@@ -57,7 +57,7 @@ impl NodeRun<'_> {
 /// Reads the whole node again.
 async fn recheck_plan(node_run: &mut NodeRun<'_>) -> Result<(), Problem> {
     node_run.report_phase("reading facts again");
-    let NodeRun { runner, plan, planned_node } = node_run;
+    let NodeRun { runner, plan, planned_node, .. } = node_run;
     let (options, mask) = (&runner.options, runner.context.vault.mask());
     let none = BTreeMap::new();
     // As in a saved plan, which covers contents that no diff shows.

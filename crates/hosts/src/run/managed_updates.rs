@@ -11,7 +11,8 @@ use suil_base::core::{Mask, Problems};
 
 /// The change of the list for `operation`. The first operation of a run also adds resources in the data that the list
 /// does not have yet.
-pub(super) fn build_update(planned_node: &PlannedNode, operation: &Operation, mask: &Mask) -> ManagedListUpdate {
+pub(super) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> ManagedListUpdate {
+    let (planned_node, mask) = (&node_run.planned_node, node_run.runner.context.vault.mask());
     let mut update = if operation.id == 1 { build_missing_entries(planned_node, mask) } else { Default::default() };
     let originals = operation.originals.iter().filter_map(ReplacedFile::list_entry);
     originals.filter(|id| is_public(id, mask)).for_each(|id| update.add_made(id, None));
@@ -21,14 +22,12 @@ pub(super) fn build_update(planned_node: &PlannedNode, operation: &Operation, ma
     let removed =
         operation.change.replaces.iter().filter(|_| operation.change.verb == OperationVerb::Remove).filter(is_removed);
     removed.filter_map(ReplacedFile::list_entry).filter(|id| is_public(id, mask)).for_each(|id| update.remove(id));
-    let leftovers = planned_node.desired.leftovers.removals();
-    for id in &operation.resources {
-        let mut resources = planned_node.desired.resources().chain(leftovers.iter());
-        // Without a copy of each id: a plan may have thousands of operations.
-        let resource = resources.find(|resource| resource.name() == id.name() && resource.kind() == id.kind());
-        if let Some(resource) = resource.filter(|_| is_public(id, mask)) {
-            add_resource(&mut update, operation, &**resource);
-        }
+    for id in operation.resources.iter().filter(|id| is_public(id, mask)) {
+        node_run
+            .index
+            .find_resource(id)
+            .into_iter()
+            .for_each(|resource| add_resource(&mut update, operation, resource));
     }
     update
 }

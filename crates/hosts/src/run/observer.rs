@@ -14,6 +14,8 @@ pub enum HostRunEvent<'a> {
     Phase { node: &'a str, phase: &'a str },
     /// The plan of a node is complete, or has failed.
     Planned { node: &'a str, well: bool },
+    /// The node may now start the operations up to `last` by itself, and no later one.
+    Sent { node: &'a str, last: usize },
     /// An operation starts.
     Starting { node: &'a str, operation: &'a Operation, of: usize },
     /// An operation ended. `problem` is set if it failed; `output` is the masked output of the node.

@@ -6,13 +6,13 @@ use super::facts_folder::{FactsFolder, ModuleRecord};
 use super::lock;
 use super::observer::HostRunEvent;
 use super::plan_nodes::PlannedNode;
-use super::unselected_listener;
+use super::unselected_listener::{self, ListenerTrigger};
 use crate::node::NodeFailureReason;
 use crate::plan::{
     Facts, NodePlan, Operation, ResourceId,
     trigger_list::{self, TriggerListUpdate, TriggersByModule},
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, HashSet};
 use suil_base::core::{Problem, Problems};
 
 /// Replaces the recorded triggers by those that the node reports. Returns a warning if they cannot be read.
@@ -37,13 +37,17 @@ pub(super) fn update_from_node(
 }
 
 /// The pending triggers, updated with each operation.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct PendingTriggers {
     debts: TriggersByModule,
     /// The triggers that the last operation added, as module and resource.
     added: Vec<(String, String)>,
+    /// The triggers for modules that are not part of the run.
+    unselected: Vec<ListenerTrigger>,
+    /// The number of them before the last operation.
+    unselected_before: usize,
     /// The resources that this run has changed.
-    changed: BTreeSet<ResourceId>,
+    changed: HashSet<ResourceId>,
 }
 
 impl PendingTriggers {
@@ -57,10 +61,9 @@ impl PendingTriggers {
         PendingTriggers::default()
     }
 
-    /// Adds to the failure of `operation` the restarts and reloads that are still pending.
-    pub fn announce(&self, problem: Problem, operation: &Operation) -> Problem {
-        let failed = operation.resource();
-        let others = self.debts.values().flatten().filter(|(id, _)| **id != failed);
+    /// Adds to a failure the restarts and reloads that are still pending, except those of the `failed` resources.
+    pub fn announce(&self, problem: Problem, failed: &[String]) -> Problem {
+        let others = self.debts.values().flatten().filter(|(id, _)| !failed.contains(id));
         others.fold(problem, |problem, (id, why)| {
             problem.note(format!("`{id}` is still pending, and the next run completes it: {why}"))
         })
@@ -76,61 +79,84 @@ impl PendingTriggers {
         self.debts.get(&operation.module).is_some_and(|debts| debts.contains_key(&operation.resource()))
     }
 
-    /// Adds the triggers of `operation`, and records them in `facts/` before it is performed, so that they are not lost
-    /// if the run is killed right after it. Returns the scripts with which the node records them before the operation
-    /// and after it.
-    ///
-    /// # Errors
-    /// They cannot be recorded.
-    pub fn add(
-        &mut self,
-        node_run: &mut NodeRun<'_>,
-        operation: &Operation,
-    ) -> Result<[TriggerListUpdate; 2], Problem> {
-        let NodeRun { runner, plan, planned_node } = node_run;
-        let context = &runner.context;
-        let mask = context.vault.mask();
-        let changes: BTreeSet<&str> = operation.resources.iter().map(ResourceId::as_str).collect();
-        let mut before = TriggerListUpdate::default();
-        for told in unselected_listener::record_listener_triggers(context, planned_node, operation)? {
-            before.add(&told.module, &told.id, &mask.apply(&told.why));
+    /// Adds the triggers that `operation` requests. Returns the update with which the node records them before it.
+    pub fn add(&mut self, node_run: &NodeRun<'_>, operation: &Operation) -> TriggerListUpdate {
+        let mask = node_run.runner.context.vault.mask();
+        let mut update = TriggerListUpdate::default();
+        self.unselected_before = self.unselected.len();
+        for told in self.find_unselected(node_run, operation) {
+            update.add(&told.module, &told.id, &mask.apply(&told.why));
+            self.unselected.push(told);
         }
-        let mut modules = BTreeSet::new();
         self.added.clear();
-        for later in plan.operations.iter().filter(|later| later.id > operation.id) {
-            if later.triggered_by.iter().any(|id| changes.contains(id.as_str())) {
-                let why = mask.apply(&trigger_list::explain_trigger(&operation.change.title, &later.change.title));
-                let (debts, id) = (self.debts.entry(later.module.clone()).or_default(), later.resource());
-                let known = debts.get(&id);
-                // A restart includes a reload.
-                if known
-                    .is_some_and(|known| !trigger_list::asks_for_reload(known) || trigger_list::asks_for_reload(&why))
-                {
-                    continue;
-                }
-                if known.is_none() {
-                    self.added.push((later.module.clone(), id.clone()));
-                }
-                before.add(&later.module, &id, &why);
-                debts.insert(id, why);
-                modules.insert(later.module.as_str());
+        for later in node_run.index.list_reactions(operation) {
+            let Some(why) = self.explain_new_trigger(operation, later).map(|why| mask.apply(&why)) else { continue };
+            update.add(&later.module, &later.resource(), &why);
+            if self.debts.entry(later.module.clone()).or_default().insert(later.resource(), why).is_none() {
+                self.added.push((later.module.clone(), later.resource()));
             }
         }
-        let mut after = TriggerListUpdate::default();
-        let own = operation.resource();
+        update
+    }
+
+    /// True if `operation` requests a trigger that is not pending yet.
+    pub fn gains_from(&self, node_run: &NodeRun<'_>, operation: &Operation) -> bool {
+        let reactions = node_run.index.list_reactions(operation);
+        reactions.iter().any(|later| self.explain_new_trigger(operation, later).is_some())
+            || !self.find_unselected(node_run, operation).is_empty()
+    }
+
+    /// The reason for the trigger of `later`; `None` if it is pending already. A restart includes a reload.
+    fn explain_new_trigger(&self, operation: &Operation, later: &Operation) -> Option<String> {
+        let why = trigger_list::explain_trigger(&operation.change.title, &later.change.title);
+        let known = self.debts.get(&later.module).and_then(|debts| debts.get(&later.resource()));
+        known
+            .is_none_or(|known| trigger_list::asks_for_reload(known) && !trigger_list::asks_for_reload(&why))
+            .then_some(why)
+    }
+
+    fn find_unselected(&self, node_run: &NodeRun<'_>, operation: &Operation) -> Vec<ListenerTrigger> {
+        let mut all = unselected_listener::list_triggers(&node_run.planned_node.bystanders, operation);
+        all.retain(|new| !self.unselected.iter().any(|old| (&old.module, &old.id) == (&new.module, &new.id)));
+        all
+    }
+
+    /// The update with which the node removes the trigger of `operation` after its success.
+    pub fn build_completion(&self, operation: &Operation) -> TriggerListUpdate {
+        let mut update = TriggerListUpdate::default();
         if self.has(operation) {
-            after.complete(&operation.module, &own);
+            update.complete(&operation.module, &operation.resource());
         }
-        let folder = FactsFolder::new(context.workspace.root(), &planned_node.node);
-        let reports = planned_node.desired.reports(&planned_node.facts, &planned_node.collected);
-        for (module_state, report) in reports.filter(|(part, _)| modules.contains(part.name.as_str())) {
+        update
+    }
+
+    /// The updates before and after an operation that is no step on the node.
+    pub fn build_updates(&self, node_run: &NodeRun<'_>, operation: &Operation) -> [TriggerListUpdate; 2] {
+        [self.clone().add(node_run, operation), self.build_completion(operation)]
+    }
+
+    /// Writes the triggers that were added since `earlier` to `facts/`. That happens before their operations are sent, so
+    /// that they are not lost if the run is killed.
+    ///
+    /// # Errors
+    /// Those of a module that is not part of the run cannot be recorded.
+    pub fn record_since(&self, earlier: &PendingTriggers, node_run: &NodeRun<'_>) -> Result<(), Problem> {
+        let NodeRun { runner, planned_node, .. } = node_run;
+        let mask = runner.context.vault.mask();
+        let folder = FactsFolder::new(runner.context.workspace.root(), &planned_node.node);
+        for told in self.unselected.iter().skip(earlier.unselected.len()) {
+            folder.add_pending_trigger(&told.module, &told.id, &told.why, mask)?;
+        }
+        let parts = planned_node.desired.parts.iter();
+        for module_state in parts.filter(|part| self.debts.get(&part.name) != earlier.debts.get(&part.name)) {
+            let report = module_state.report(&planned_node.facts, &planned_node.collected);
             let record = self.to_module_record(planned_node, &module_state.name, None);
             if let Err(problem) = folder.write_module(module_state, report, &record, mask) {
                 // The node stores them as well.
                 runner.observer.event(&HostRunEvent::RecordFailed { problem: &problem });
             }
         }
-        Ok([before, after])
+        Ok(())
     }
 
     /// False if the operation only reacts to changes, and none of these were made.
@@ -142,15 +168,17 @@ impl PendingTriggers {
 
     /// The operation of the last [`PendingTriggers::add`] changed nothing, so its triggers are removed.
     pub fn withdraw(&mut self) {
+        self.unselected.truncate(self.unselected_before);
         for (module, id) in self.added.drain(..) {
             self.debts.get_mut(&module).and_then(|debts| debts.remove(&id));
         }
     }
 
-    /// The operations `undone` were undone when `failed` failed. Triggers that only they requested are removed.
-    pub async fn forget_undone(&mut self, node_run: &mut NodeRun<'_>, failed: &Operation, undone: &[usize]) {
+    /// The operations `undone` were undone, and no operation after `last` has begun. Triggers that only they requested are
+    /// removed.
+    pub async fn forget_undone(&mut self, node_run: &mut NodeRun<'_>, failed: usize, last: usize, undone: &[usize]) {
         let mut update = TriggerListUpdate::default();
-        for (module, id) in find_undone_triggers(node_run.plan, failed.id, undone) {
+        for (module, id) in find_undone_triggers(node_run.plan, failed, last, undone) {
             if self.debts.get_mut(&module).and_then(|debts| debts.remove(&id)).is_some() {
                 update.complete(&module, &id);
             }
@@ -174,7 +202,7 @@ impl PendingTriggers {
     /// All operations were performed, so nothing is pending, not even for resources that are no longer declared. The
     /// node is only contacted if its list is not empty.
     pub async fn clear(self, node_run: &mut NodeRun<'_>) -> Problems {
-        let NodeRun { runner, plan, planned_node } = node_run;
+        let NodeRun { runner, plan, planned_node, .. } = node_run;
         let mut rest = TriggerListUpdate::default();
         for (module, debts) in &self.debts {
             debts.keys().for_each(|id| rest.complete(module, id));
@@ -205,9 +233,13 @@ impl PendingTriggers {
 }
 
 /// The triggers, as module and resource, that only operations of `undone` had requested up to the operation `last`.
-fn find_undone_triggers(plan: &NodePlan, last: usize, undone: &[usize]) -> Vec<(String, String)> {
+/// Those of the operations before `failed` have run.
+fn find_undone_triggers(plan: &NodePlan, failed: usize, last: usize, undone: &[usize]) -> Vec<(String, String)> {
     let asks = |by: &Operation, later: &Operation| by.resources.iter().any(|id| later.triggered_by.contains(id));
-    let reactions = plan.operations.iter().filter(|later| later.id >= last && !later.is_pending);
+    let reactions = plan
+        .operations
+        .iter()
+        .filter(|later| later.id >= failed && !later.is_pending && !later.triggered_by.is_empty());
     let only_undone = reactions.filter(|later| {
         let mut by =
             plan.operations.iter().filter(|by| by.id <= last && by.id < later.id && asks(by, later)).peekable();
@@ -247,7 +279,7 @@ mod tests {
             ..NodePlan::default()
         };
         let undone = |ids: &[usize]| -> Vec<String> {
-            find_undone_triggers(&plan, 3, ids).into_iter().map(|(_, id)| id).collect()
+            find_undone_triggers(&plan, 3, 3, ids).into_iter().map(|(_, id)| id).collect()
         };
         // The file /b stays changed, and /c was never written.
         assert_eq!(undone(&[1]), ["service web", "service mail"]);

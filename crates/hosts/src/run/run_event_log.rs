@@ -49,6 +49,11 @@ pub(super) fn describe_event(event: &HostRunEvent<'_>) -> PlainValue {
             line.set("node", *node);
             line.set("well", *well);
         }
+        HostRunEvent::Sent { node, last } => {
+            line.set("event", "sent");
+            line.set("node", *node);
+            line.set("operation", *last);
+        }
         HostRunEvent::Starting { node, operation, .. } => {
             line.set("event", "starting");
             line.set("node", *node);

@@ -3,10 +3,10 @@
 //! files and the service are restored.
 
 use super::apply_node::NodeRun;
-use super::observer::HostRunEvent;
-use super::plan_nodes::PlannedNode;
-use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{FileRollback, NodePlan, Operation, ServiceGuard};
+use super::plan_index::PlanIndex;
+use crate::plan::{FileRollback, NodePlan, Operation, ResourceId, ServiceGuard};
+use std::collections::HashSet;
+use std::time::Duration;
 use suil_base::core::{Problem, shell};
 
 /// The result of undoing changes after a service failed.
@@ -64,28 +64,25 @@ impl ServiceRollback {
     }
 }
 
-/// Returns the scripts that run on the node before the operation and after it. They save the files that trigger a
-/// service; or they check the configuration of the operation's service, and that it stays up.
-///
-/// # Errors
-/// The connection was lost.
-pub async fn prepare_rollback(
-    planned_node: &mut PlannedNode,
-    operation: &Operation,
-    plan: &NodePlan,
-) -> Result<[String; 2], NodeFailure> {
-    let before = match &operation.change.service {
-        Some(service) => build_check_script(service),
-        None => build_backup_script(operation, plan),
-    };
-    if !before.is_empty() {
-        planned_node.session.load_guard().await?;
+/// Returns the script before an operation. It saves the files that trigger a service, or it checks the configuration of
+/// the operation's own service.
+pub fn build_preparation(node_run: &NodeRun<'_>, operation: &Operation) -> String {
+    match &operation.change.service {
+        Some(service) => select_service(node_run, operation) + &build_check_script(service),
+        None => build_backup_script(operation, &node_run.index),
     }
-    // A process that continues with known files needs no proof.
-    let waits =
-        |service: &ServiceGuard| !service.is_reload || !find_unproven_changes(operation, service, plan).is_empty();
-    let after = if operation.change.service.as_ref().is_some_and(waits) { "suil_stays_up\n" } else { "" };
-    Ok([before, after.to_owned()])
+}
+
+/// Returns the line after which the functions of `collector/guards/service.sh` are about the service of this operation.
+pub fn select_service(node_run: &NodeRun<'_>, operation: &Operation) -> String {
+    let seconds = find_watch_time(node_run, operation).as_secs();
+    format!("suil_service=$suil_folder/service-{} suil_watch_time={seconds}\n", operation.id)
+}
+
+/// How long the service of an operation must stay up.
+pub fn find_watch_time(node_run: &NodeRun<'_>, operation: &Operation) -> Duration {
+    let own = operation.change.service.as_ref().and_then(|service| service.watch_time);
+    own.unwrap_or(node_run.planned_node.session.target().service_watch_time)
 }
 
 fn build_check_script(service: &ServiceGuard) -> String {
@@ -95,7 +92,7 @@ fn build_check_script(service: &ServiceGuard) -> String {
         (_, true) => "reload",
         (_, false) => "restart",
     };
-    let mut script = format!("suil_keep_service {unit} {step}\n");
+    let mut script = format!("service_know {unit}\nsuil_keep_service {unit} {step}\n");
     for check in service.checks.iter().filter(|check| !check.trim().is_empty()) {
         let words = format!("`{check}` refuses the configuration");
         // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of
@@ -109,9 +106,8 @@ fn build_check_script(service: &ServiceGuard) -> String {
     script
 }
 
-fn build_backup_script(operation: &Operation, plan: &NodePlan) -> String {
-    let later = plan.operations.iter().filter(|later| later.id > operation.id);
-    if !later.filter_map(|later| later.change.service.as_ref()).any(|service| reacts_to(service, operation)) {
+fn build_backup_script(operation: &Operation, index: &PlanIndex<'_>) -> String {
+    if !index.is_read_later(operation) {
         return String::new();
     }
     let steps = find_changed_paths(operation).into_iter().enumerate().map(|(index, (path, through))| {
@@ -142,43 +138,46 @@ fn reacts_to(service: &ServiceGuard, operation: &Operation) -> bool {
 
 /// The operations of this run whose changes the service has just read for the first time, the last one first. Changes
 /// that it read before and continued with are good.
-fn find_unproven_changes<'a>(operation: &Operation, service: &ServiceGuard, plan: &'a NodePlan) -> Vec<&'a Operation> {
+pub fn find_unproven_changes<'a>(
+    operation: &Operation,
+    service: &ServiceGuard,
+    plan: &'a NodePlan,
+) -> Vec<&'a Operation> {
+    let read: HashSet<&ResourceId> = service.reacts_to.iter().collect();
     let earlier = plan.operations.iter().rev().filter(|earlier| earlier.id < operation.id);
     let unproven =
         earlier.take_while(|earlier| earlier.change.service.as_ref().is_none_or(|other| other.unit != service.unit));
     unproven
-        .filter(|earlier| reacts_to(service, earlier))
+        .filter(|earlier| earlier.resources.iter().any(|id| read.contains(id)))
         .filter(|earlier| earlier.change.service.is_none() && !find_changed_paths(earlier).is_empty())
         .collect()
 }
 
 /// Returns the script that undoes this run's changes of the files that trigger a service, for a service that cuts
 /// suil's access.
-pub fn build_undo_script(operation: &Operation, plan: &NodePlan) -> Option<String> {
-    let service = operation.change.service.as_ref()?;
-    let changes = find_unproven_changes(operation, service, plan);
-    Some(build_rollback_script(operation, service, &changes, plan))
+pub fn build_undo_script(node_run: &NodeRun<'_>, operation: &Operation) -> String {
+    let Some(service) = &operation.change.service else { return String::new() };
+    let changes = find_unproven_changes(operation, service, node_run.plan);
+    let earlier = node_run.plan.operations.iter().filter(|earlier| earlier.id < operation.id);
+    select_service(node_run, operation) + &build_rollback_script(service, &changes, earlier)
 }
 
-/// Undoes this run's changes of the files that trigger a service, if `result` says that the service failed.
+/// Undoes this run's changes of the files that trigger the service of a failed operation. `good` are the operations that
+/// have succeeded.
 pub async fn take_back_changes(
     node_run: &mut NodeRun<'_>,
     operation: &Operation,
-    result: &Result<ScriptOutput, NodeFailure>,
+    good: &[&Operation],
 ) -> Option<ServiceRollback> {
-    let NodeRun { runner, plan, planned_node } = node_run;
     let service = operation.change.service.as_ref()?;
-    let failed = match result {
-        Ok(outcome) => outcome.status != 0,
-        Err(failure) => failure.reason == NodeFailureReason::Limit,
-    };
-    let changes = find_unproven_changes(operation, service, plan);
-    if !failed || (changes.is_empty() && !service.is_new) {
+    let changes = find_unproven_changes(operation, service, node_run.plan);
+    if changes.is_empty() && !service.is_new {
         return None;
     }
-    runner.observer.event(&HostRunEvent::Phase { node: &planned_node.node, phase: "undoing the changes" });
-    let script = build_rollback_script(operation, service, &changes, plan);
-    let end = match planned_node.session.run("undoing the changes", &script, runner.options.operation_limit).await {
+    node_run.report_phase("undoing the changes");
+    let script = select_service(node_run, operation) + &build_rollback_script(service, &changes, good.iter().copied());
+    let limit = node_run.runner.options.operation_limit + find_watch_time(node_run, operation);
+    let end = match node_run.planned_node.session.run("undoing the changes", &script, limit).await {
         Ok(outcome) => {
             let words = || outcome.stderr.trim().lines().last().unwrap_or("it printed nothing").to_owned();
             match outcome.status {
@@ -197,19 +196,18 @@ pub async fn take_back_changes(
     Some(ServiceRollback { unit: service.unit.clone(), is_new: service.is_new, paths, operations, end })
 }
 
-fn build_rollback_script(
-    operation: &Operation,
+fn build_rollback_script<'a>(
     service: &ServiceGuard,
     changes: &[&Operation],
-    plan: &NodePlan,
+    good: impl Iterator<Item = &'a Operation>,
 ) -> String {
     let names = changes.iter().flat_map(|change| {
         (0..find_changed_paths(change).len()).rev().map(|index| format!(" {}", format_backup_name(change, index)))
     });
     let ids: String = names.collect();
     let mut script = format!("suil_take_back{ids} || exit\n");
-    // Services that read the same files earlier in this run, and continued with them.
-    for earlier in plan.operations.iter().filter(|earlier| earlier.id < operation.id) {
+    // Other services that have read the same files in this run, and continued with them.
+    for earlier in good {
         let shares = |other: &ServiceGuard| {
             other.unit != service.unit
                 && changes.iter().any(|change| change.id < earlier.id && reacts_to(other, change))
@@ -233,6 +231,7 @@ mod tests {
             reacts_to: reacts_to.iter().map(|on| (*on).into()).collect(),
             is_new: false,
             is_reload: true,
+            watch_time: None,
         };
         let action = OperationAction::script(format!("do {id}\n"));
         let change = ResourceChange { action, service: service.map(guard), ..ResourceChange::default() };
@@ -254,14 +253,15 @@ mod tests {
             ],
             ..NodePlan::default()
         };
-        let kept: Vec<String> = plan.operations.iter().map(|one| build_backup_script(one, &plan)).collect();
+        let kept: Vec<String> =
+            plan.operations.iter().map(|one| build_backup_script(one, &PlanIndex::new(&plan))).collect();
         assert_eq!(kept, ["suil_keep_change 1 /a through\n", "", "suil_keep_change 3 /b through\n", "", "", "", ""]);
         let failed = plan.operations.last().expect("one");
         let service = failed.change.service.as_ref().expect("a service");
         let changes = find_unproven_changes(failed, service, &plan);
         assert_eq!(changes.iter().map(|change| change.id).collect::<Vec<_>>(), [3]);
         // The other service is running with the file that is restored.
-        let script = build_rollback_script(failed, service, &changes, &plan);
+        let script = build_rollback_script(service, &changes, plan.operations.iter());
         assert_eq!(script, "suil_take_back 3 || exit\n(\nset -eu\ndo 5\n) || exit 1\n");
     }
 
@@ -272,7 +272,10 @@ mod tests {
             service.checks = checks.iter().map(|check| (*check).to_owned()).collect();
             build_check_script(&service)
         };
-        let (before, after) = ("suil_keep_service web.service reload\n", "suil_service_told web.service reload\n");
+        let (before, after) = (
+            "service_know web.service\nsuil_keep_service web.service reload\n",
+            "suil_service_told web.service reload\n",
+        );
         assert_eq!(script(&[]), format!("{before}suil_check_service web.service\n{after}"));
         assert_eq!(script(&[""]), format!("{before}{after}"));
         let judged = "(\nset +eu\nweb -t\n) >&2 || fail '`web -t` refuses the configuration'\n";
@@ -287,10 +290,12 @@ mod tests {
         };
         let [write, start] = plan.operations.as_slice() else { panic!("two operations") };
         assert_eq!(
-            build_backup_script(write, &plan),
+            build_backup_script(write, &PlanIndex::new(&plan)),
             "suil_keep_change 1 /etc/systemd/system/tidy.service through\n\
              suil_keep_change 1-1 /etc/systemd/system/tidy.timer through\n"
         );
-        assert_eq!(build_undo_script(start, &plan).as_deref(), Some("suil_take_back 1-1 1 || exit\n"));
+        let service = start.change.service.as_ref().expect("a service");
+        let changes = find_unproven_changes(start, service, &plan);
+        assert_eq!(build_rollback_script(service, &changes, [].into_iter()), "suil_take_back 1-1 1 || exit\n");
     }
 }

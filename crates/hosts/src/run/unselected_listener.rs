@@ -1,12 +1,10 @@
 //! Finds resources that react to this run but are not part of it. `--module` leaves the other modules of a node alone,
 //! but their triggers must not be lost.
 
-use super::facts_folder::FactsFolder;
+use super::HostRunner;
 use super::plan_nodes::PlannedNode;
-use super::{HostRunContext, HostRunner};
 use crate::plan::{DesiredState, ModuleFilter, Operation, ResourceId};
 use std::collections::BTreeSet;
-use suil_base::core::Problem;
 
 /// A resource of a module that was not selected, and the resources that trigger it.
 pub struct UnselectedListener {
@@ -41,31 +39,19 @@ pub fn find_unselected_listeners(runner: &HostRunner, planned_node: &PlannedNode
 }
 
 /// A trigger for an unselected listener.
+#[derive(Clone)]
 pub struct ListenerTrigger {
     pub module: String,
     pub id: String,
     pub why: String,
 }
 
-/// Records which unselected resources `operation` triggers, before it is performed. Each is recorded once.
-///
-/// # Errors
-/// Their records cannot be read or written.
-pub fn record_listener_triggers(
-    context: &HostRunContext,
-    planned_node: &mut PlannedNode,
-    operation: &Operation,
-) -> Result<Vec<ListenerTrigger>, Problem> {
-    let PlannedNode { node, bystanders, .. } = planned_node;
-    let folder = FactsFolder::new(context.workspace.root(), node);
-    let asked = |bystander: &UnselectedListener| operation.resources.iter().any(|id| bystander.on.contains(id));
-    let mut told = Vec::new();
-    for bystander in bystanders.iter().filter(|bystander| asked(bystander)) {
-        let why =
-            format!("`{}` was performed by a run that left module `{}` out", operation.change.title, bystander.module);
-        folder.add_pending_trigger(&bystander.module, &bystander.id, &why, context.vault.mask())?;
-        told.push(ListenerTrigger { module: bystander.module.clone(), id: bystander.id.clone(), why });
-    }
-    bystanders.retain(|bystander| !asked(bystander));
-    Ok(told)
+/// The triggers that `operation` requests from unselected resources.
+pub fn list_triggers(listeners: &[UnselectedListener], operation: &Operation) -> Vec<ListenerTrigger> {
+    let asked = listeners.iter().filter(|listener| operation.resources.iter().any(|id| listener.on.contains(id)));
+    let trigger = |UnselectedListener { module, id, .. }: &UnselectedListener| {
+        let why = format!("`{}` was performed by a run that left module `{module}` out", operation.change.title);
+        ListenerTrigger { module: module.clone(), id: id.clone(), why }
+    };
+    asked.map(trigger).collect()
 }

@@ -14,11 +14,12 @@ const PROGRAM: &[&str] = &[
     include_str!("../../../collector/guards/paths.sh"),
     include_str!("../../../collector/guards/network.sh"),
     include_str!("../../../collector/guards/service.sh"),
+    include_str!("../../../collector/guards/watch.sh"),
 ];
 const STEP: Duration = Duration::from_secs(60);
 /// The time in which daemons apply their earlier settings. A DHCP client alone may wait for a minute.
 const UNDO: Duration = Duration::from_secs(180);
-/// The time in which a node notices that its connection is gone (twice `suil_arm`) and restores the saved state.
+/// The time in which a node notices that its connection is gone (see `suil_arm`) and restores the saved state.
 const REGAIN: Duration = Duration::from_secs(180);
 const PAUSE: Duration = Duration::from_secs(2);
 
@@ -39,8 +40,6 @@ pub struct AccessBackup {
     pub net: bool,
     /// A script that undoes the rest.
     pub script: Option<String>,
-    /// The state is restored only if the firewall, the addresses or the routes have changed.
-    pub if_network_changes: bool,
 }
 
 impl AccessBackup {
@@ -52,13 +51,12 @@ impl AccessBackup {
         }
         steps.extend(self.keys_of.as_ref().map(|user| format!("suil_keep_keys {}", session_program::quote_word(user))));
         steps.extend(self.accounts.then(|| "suil_keep_accounts".to_owned()));
-        let keep_net = if self.if_network_changes { "suil_watch_net" } else { "suil_keep_net" };
-        steps.extend(self.net.then(|| keep_net.to_owned()));
+        steps.extend(self.net.then(|| "suil_keep_net".to_owned()));
         steps.extend(self.unit.as_ref().map(|unit| format!("suil_keep_unit {}", session_program::quote_word(unit))));
         steps.extend(
             self.script.as_ref().map(|script| format!("suil_keep_script {}", session_program::quote_word(script))),
         );
-        steps.push(if self.if_network_changes { "suil_arm_net" } else { "suil_arm" }.to_owned());
+        steps.push("suil_arm".to_owned());
         steps.join(" && ")
     }
 }
@@ -81,10 +79,11 @@ impl NodeSession {
     /// # Errors
     /// The state cannot be saved: then the operation must not run.
     pub async fn back_up_access(&mut self, backup: &AccessBackup) -> Result<(), NodeFailure> {
-        if self.target.purpose == LoginPurpose::AfterKeptConnection && !backup.if_network_changes {
+        if self.target.purpose == LoginPurpose::AfterKeptConnection {
             self.test_new_login().await?;
         }
-        self.evaluate_with_guard(&backup.render()).await?;
+        self.load_guard().await;
+        self.evaluate(&backup.render()).await?;
         self.armed = true;
         Ok(())
     }
@@ -102,38 +101,24 @@ impl NodeSession {
         Ok(())
     }
 
-    /// Sends the functions that save and restore files.
-    ///
-    /// # Errors
-    /// The connection was lost.
-    pub async fn load_guard(&mut self) -> Result<(), NodeFailure> {
-        if self.guarded { Ok(()) } else { self.evaluate_with_guard("true").await }
-    }
-
-    async fn evaluate_with_guard(&mut self, text: &str) -> Result<(), NodeFailure> {
-        let load = match self.guarded {
-            true => String::new(),
-            false => PROGRAM.iter().map(|part| session_program::strip_comments(part)).collect(),
-        };
-        self.evaluate(&format!("{load}\n{text}")).await?;
-        self.guarded = true;
-        Ok(())
-    }
-
-    /// True if the firewall, the addresses and the routes are as they were saved. With `disarm`, the guard ends in that
-    /// case.
-    ///
-    /// # Errors
-    /// The connection was lost.
-    pub async fn is_network_same(&mut self, disarm: bool) -> Result<bool, NodeFailure> {
-        match self.evaluate(if disarm { "suil_net_same && suil_settled" } else { "suil_net_same" }).await {
-            Ok(()) => {
-                self.armed &= !disarm;
-                Ok(true)
-            }
-            Err(failure) if failure.reason == NodeFailureReason::Local => Ok(false),
-            Err(failure) => Err(failure),
+    /// Sends the functions that save and restore files, without waiting for an answer.
+    pub async fn load_guard(&mut self) {
+        if !std::mem::replace(&mut self.guarded, true) {
+            self.load_change_library().await;
+            self.load_text(&PROGRAM.iter().map(|part| session_program::strip_comments(part)).collect::<String>()).await;
         }
+    }
+
+    /// Ends the watches of the network, and lets a halted node start steps again. If the firewall, the addresses or the
+    /// routes have changed, returns the ids of the operations that may have done it; then the guard is armed.
+    ///
+    /// # Errors
+    /// The connection was lost.
+    pub async fn end_network_watches(&mut self) -> Result<Vec<usize>, NodeFailure> {
+        let ids = self.evaluate_for_output("suil_arm_watches && { [ -z \"$suil_armed\" ] || suil_guard 30; }").await?;
+        let ids: Vec<usize> = ids.lines().filter_map(|id| id.parse().ok()).collect();
+        self.armed |= !ids.is_empty();
+        Ok(ids)
     }
 
     /// True if the connection to the node uses its network.
@@ -215,12 +200,16 @@ impl NodeSession {
         target.persist = Duration::ZERO;
         // A login that hangs would use up all of the time.
         target.connect_timeout = target.connect_timeout.min(Duration::from_secs(5));
+        // A session that has just ended reports to the second login after it, at the latest.
+        let mut was_unlocked = false;
         loop {
             let late = begun.elapsed() >= REGAIN;
             match NodeSession::open(&target, &self.context).await {
                 Ok(mut fresh) => {
                     let word = self.regained.or_else(|| fresh.find_rollback(self.name()));
-                    if word.is_some() || late {
+                    let is_unlocked = fresh.greeting.changed_by.is_none();
+                    let has_ended = std::mem::replace(&mut was_unlocked, is_unlocked) && is_unlocked;
+                    if word.is_some() || late || has_ended {
                         fresh.target = self.target.clone();
                         *self = fresh;
                         return Ok(word.unwrap_or(RollbackStatus::Silent));
@@ -236,6 +225,10 @@ impl NodeSession {
 
     /// Evaluates a text in the session program itself.
     async fn evaluate(&mut self, text: &str) -> Result<(), NodeFailure> {
+        self.evaluate_for_output(text).await.map(drop)
+    }
+
+    async fn evaluate_for_output(&mut self, text: &str) -> Result<String, NodeFailure> {
         let title = "backing up the access settings";
         self.check_ready(title)?;
         let request = |token: &str| {
@@ -247,7 +240,7 @@ impl NodeSession {
         self.send_job("do", request).await;
         let (raw, _) = self.read_response(title, STEP, &[]).await?;
         if raw.status == "0" {
-            return Ok(());
+            return Ok(String::from_utf8_lossy(&raw.stdout).into_owned());
         }
         let words = self.masked(&raw.stderr);
         let what = format!("node `{}`: {title}: {}", self.target.node, words.trim());

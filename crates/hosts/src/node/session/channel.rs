@@ -70,6 +70,19 @@ impl SessionChannel {
         self.input.lock().await.write(bytes, more).await
     }
 
+    /// Returns a future that sends a short request, unless another one is sent in part.
+    pub fn prepare_request(&self, request: &'static [u8]) -> impl Future<Output = ()> + Send + use<> {
+        let input = Arc::downgrade(&self.input);
+        async move {
+            let Some(input) = input.upgrade() else { return };
+            let mut input = input.lock().await;
+            if !input.open {
+                // Reading the answer reports a lost connection.
+                let _ = input.write(request, false).await;
+            }
+        }
+    }
+
     /// Sends bytes while the channel is read, because a node that prints without end reads nothing.
     pub fn start_sending(&mut self, bytes: Vec<u8>) {
         let input = self.input.clone();

@@ -2,34 +2,29 @@
 
 use super::channel::SessionChannel;
 use super::login::{build_connector, resolve_target, start_session};
-use super::response_parser::{ResponseParser, StepLimit};
 use super::session_program::{self, SessionNonces};
 use super::session_response::SessionResponse;
 use super::shell_library::LibrarySelection;
-use super::text_limit::{self, ResponseMemoryShare};
-use super::upload;
+use super::text_limit::ResponseMemoryShare;
 use crate::node::system_probe::{SessionGreeting, SystemProbe};
 use crate::node::transport::login_limiter;
 use crate::node::transport::prompts::LoginDialogue;
-use crate::node::{
-    LoginLimiter, NodeFailure, NodeFailureReason, NodeTarget, RollbackStatus, SessionContext, node_failure,
-};
-use crate::resource::OperationAction;
+use crate::node::{LoginLimiter, NodeFailure, NodeFailureReason, NodeTarget, RollbackStatus, SessionContext};
 use std::time::Duration;
-use suil_base::core::{LoggedStep, Problem};
-use tokio::time::{Instant, timeout, timeout_at};
+use suil_base::core::Problem;
+use tokio::time::timeout;
 
 /// An open channel to the session program on a node. Dropping it ends the session, and the node cleans up by itself.
 pub struct NodeSession {
     pub(crate) target: NodeTarget,
     pub(crate) context: SessionContext,
     pub(crate) channel: SessionChannel,
-    nonces: SessionNonces,
-    count: u64,
+    pub(super) nonces: SessionNonces,
+    pub(super) count: u64,
     pub(crate) greeting: SessionGreeting,
     pub(super) lock_holder: String,
     /// The answer to a request was not read to its end.
-    unread: bool,
+    pub(super) unread: bool,
     /// The memory that is reserved for the facts.
     pub(crate) facts_memory: ResponseMemoryShare,
     /// The functions of the session program that have been sent; `None` if the node has all of them.
@@ -60,10 +55,6 @@ pub struct ScriptOutput {
 
 /// If a login holds its permit for longer and others wait, they may go first, because a slow login causes no load.
 const TURN: Duration = Duration::from_secs(15);
-/// A node that is asked this many times to skip a step, and sends nothing, no longer answers.
-const SILENT_SKIPS: usize = 2;
-/// How much longer than its limit an answer may take if text arrives without a pause.
-const STREAM: Duration = Duration::from_secs(1);
 
 impl NodeSession {
     /// `asked`: the answer to a first job is expected.
@@ -204,56 +195,6 @@ impl NodeSession {
         &self.greeting.user
     }
 
-    /// Performs one action. Its uploads are complete and verified before its script starts.
-    ///
-    /// # Errors
-    /// The connection was lost (the result is unknown), the timeout passed (the child processes were terminated), or an
-    /// upload could not be stored. If the script fails, the result is still an [`ScriptOutput`].
-    pub async fn perform(
-        &mut self,
-        title: &str,
-        action: &OperationAction,
-        limit: Duration,
-    ) -> Result<ScriptOutput, NodeFailure> {
-        self.perform_between(title, ["", ""], action, limit).await
-    }
-
-    /// The same in one round trip, with a text that runs before the script, and one that runs after it if it succeeded.
-    ///
-    /// # Errors
-    /// As [`NodeSession::perform`].
-    pub async fn perform_between(
-        &mut self,
-        title: &str,
-        [before, after]: [&str; 2],
-        action: &OperationAction,
-        limit: Duration,
-    ) -> Result<ScriptOutput, NodeFailure> {
-        self.check_ready(title)?;
-        let names = upload::build_upload_paths(action, &self.nonces.name, self.count);
-        self.unread = true;
-        if let Err(failure) = upload::send_uploads(self, action, &names, title).await {
-            self.unread = failure.reason != NodeFailureReason::Local;
-            return Err(failure);
-        }
-        let script = action.to_script();
-        let text = match before.is_empty() && after.is_empty() {
-            true => format!("{}{script}", upload::format_upload_arguments(&names)),
-            // In a subshell, because the script may call `exit`.
-            false => format!("{before}{}(\n{script}\n)\n{after}", upload::format_upload_arguments(&names)),
-        };
-        let raw = self.run_job("job", &text, title, limit).await?;
-        if raw.status == "unlocked" {
-            return Err(self.explain_lost_lock(title, &self.masked(&raw.stderr)));
-        }
-        if raw.status == "upload" {
-            let words = self.masked(&raw.stderr);
-            let what = format!("node `{}`: {title}: {}", self.target.node, words.trim());
-            return Err(NodeFailure::new(&self.target, NodeFailureReason::Local, Problem::new(what)));
-        }
-        Ok(self.to_output(raw))
-    }
-
     /// Runs a script that changes no resource: `suil run`, a health check. The node sends its output while it runs, and
     /// its status may be anything.
     ///
@@ -261,7 +202,9 @@ impl NodeSession {
     /// As [`NodeSession::perform`].
     pub async fn run(&mut self, title: &str, script: &str, limit: Duration) -> Result<ScriptOutput, NodeFailure> {
         self.check_ready(title)?;
-        let raw = self.run_job("ask", script, title, limit).await?;
+        self.load_change_library().await;
+        self.send_job("ask", |_| script.to_owned()).await;
+        let (raw, _) = self.read_response(title, limit, &[]).await?;
         Ok(self.to_output(raw))
     }
 
@@ -333,7 +276,7 @@ impl NodeSession {
         self.context.mask.apply(&String::from_utf8_lossy(bytes))
     }
 
-    fn to_output(&self, raw: SessionResponse) -> ScriptOutput {
+    pub(super) fn to_output(&self, raw: SessionResponse) -> ScriptOutput {
         let status = raw.status.parse().unwrap_or(1);
         // A long answer is copied only if it may contain something to mask.
         let masked = |bytes: Vec<u8>| match String::from_utf8(bytes) {
@@ -357,19 +300,6 @@ impl NodeSession {
         format!("{}.{}", self.nonces.answer, self.count)
     }
 
-    async fn run_job(
-        &mut self,
-        verb: &str,
-        text: &str,
-        title: &str,
-        limit: Duration,
-    ) -> Result<SessionResponse, NodeFailure> {
-        self.load_change_library().await;
-        self.send_job(verb, |_| text.to_owned()).await;
-        let (whole, _) = self.read_response(title, limit, &[]).await?;
-        Ok(whole)
-    }
-
     /// Sends the functions that change a node, without waiting for an answer.
     pub(crate) async fn load_change_library(&mut self) {
         self.load_missing_functions().await;
@@ -385,7 +315,7 @@ impl NodeSession {
         }
     }
 
-    async fn load_text(&mut self, text: &str) {
+    pub(super) async fn load_text(&mut self, text: &str) {
         let request = session_program::format_request("do", &self.token(), text);
         let _ = timeout(self.context.limits.stall, self.channel.send(&request)).await;
     }
@@ -400,114 +330,6 @@ impl NodeSession {
         session_program::log_script(self.node(), &self.nonces, &script);
         let request = session_program::format_request(verb, &token, &script);
         let _ = timeout(self.context.limits.stall, self.channel.send(&request)).await;
-    }
-
-    /// Reads the answer to the last request. `steps` are the limits of its inner answers. A step that exceeds one of
-    /// them is skipped; if the whole exceeds its limit, it is terminated.
-    pub(crate) async fn read_response(
-        &mut self,
-        title: &str,
-        limit: Duration,
-        steps: &[StepLimit],
-    ) -> Result<(SessionResponse, Vec<SessionResponse>), NodeFailure> {
-        let token = self.token();
-        let logged = LoggedStep::start(format_args!("{}: {title}", self.node()));
-        let whole_until = Instant::now() + limit;
-        let mut reading = ResponseParser::new(&token, steps);
-        let memory = self.context.memory.start_share();
-        let grace = self.context.limits.grace;
-        let mut step_until: Option<Instant> = None;
-        let mut killed = false;
-        let begun = Instant::now();
-        // How many bytes had arrived when a step was last skipped, and how often nothing arrived after that.
-        let mut skipped = (0, 0);
-        let _awaited = self.channel.keep_alive(&token, self.context.limits.ping).await;
-        while !reading.whole.ended {
-            let until = step_until.map_or(whole_until, |until| until.min(whole_until));
-            let until = if killed { Instant::now() + grace } else { until };
-            // A piece that has arrived is read before the limit is checked, but a continuous stream must not delay the
-            // check forever.
-            let next = match Instant::now() > until + STREAM {
-                true => Err(()),
-                false => timeout_at(until, self.channel.next_piece()).await.map_err(drop),
-            };
-            match next {
-                Ok(Some(piece)) => {
-                    let before = reading.current;
-                    let was_too_long = reading.exceeded_step_limit().is_some();
-                    if let Some(fatal) = reading.push_piece(piece) {
-                        let what = format!("node `{}`: the session ended: {fatal}", self.target.node);
-                        return Err(NodeFailure::new(&self.target, NodeFailureReason::Local, Problem::new(what)));
-                    }
-                    if reading.current != before {
-                        step_until =
-                            reading.current.and_then(|i| steps.get(i)).map(|limit| Instant::now() + limit.time);
-                    } else if !was_too_long && reading.exceeded_step_limit().is_some() {
-                        step_until = Some(Instant::now() + grace);
-                        let _ = self.channel.send(b"skip 0 -\n").await;
-                    }
-                    if reading.received > text_limit::RESPONSE {
-                        let subject = format!("the output of {title}");
-                        return Err(text_limit::explain_long_text(&self.target, &subject, text_limit::RESPONSE, ""));
-                    }
-                    if !memory.grow_to(reading.kept) {
-                        return Err(self.context.memory.explain_shortage(&self.target, title));
-                    }
-                }
-                Ok(None) => {
-                    if let Some(failure) = self.channel.explain_long_stderr(&self.target) {
-                        return Err(failure);
-                    }
-                    return Err(NodeFailure::lost(&self.target, title, &self.channel.stderr_text()));
-                }
-                Err(()) if killed => {
-                    return Err(NodeFailure::silent(&self.target, title, begun.elapsed().as_secs()));
-                }
-                // The step was asked to end, and continues.
-                Err(()) if reading.exceeded_step_limit().is_some() => {
-                    let limit = reading.exceeded_step_limit().unwrap_or_default();
-                    let subject = format!("the output of {title}");
-                    return Err(text_limit::explain_long_text(&self.target, &subject, limit, ""));
-                }
-                Err(()) if Instant::now() < whole_until => {
-                    // One step hangs: its processes are ended, and the job continues with the next step.
-                    if let Some(step) = reading.current.and_then(|i| reading.inner.get_mut(i)) {
-                        step.late = true;
-                    }
-                    skipped = (reading.received, if skipped.0 == reading.received { skipped.1 + 1 } else { 1 });
-                    if skipped.1 > SILENT_SKIPS {
-                        return Err(NodeFailure::silent(&self.target, title, begun.elapsed().as_secs()));
-                    }
-                    step_until = Some(Instant::now() + grace);
-                    let _ = timeout(grace, self.channel.send(b"skip 0 -\n")).await;
-                }
-                Err(()) => {
-                    killed = true;
-                    let _ = timeout(grace, self.channel.send(format!("kill 0 {token}\n").as_bytes())).await;
-                }
-            }
-        }
-        if reading.whole.status == "gone" {
-            return Err(NodeFailure::shell_killed(&self.target, title));
-        }
-        self.unread = false;
-        if killed {
-            let what = format!("node `{}`: {title} took longer than {} s", self.target.node, limit.as_secs());
-            let ending = match reading.whole.status.as_str() {
-                "left" => {
-                    "the package tool keeps running, because stopping it would leave packages half installed; the next run waits for it"
-                }
-                _ => "its processes on the node were terminated",
-            };
-            let said = [&reading.whole.stderr, &reading.whole.stdout];
-            let words = said.into_iter().find_map(|bytes| node_failure::last_line(&self.masked(bytes)));
-            let problem = Problem::new(what).note(ending);
-            let problem = words.into_iter().fold(problem, |problem, line| problem.note(format!("it printed: {line}")));
-            return Err(NodeFailure::new(&self.target, NodeFailureReason::Limit, problem));
-        }
-        logged.finish(format_args!("status {}", reading.whole.status));
-        reading.whole.memory = memory;
-        Ok((reading.whole, reading.inner))
     }
 }
 
@@ -529,13 +351,13 @@ mod tests {
         let mark = folder.path().join("mark");
         for text in [format!("touch {}\nsleep 0\n", mark.display()), format!("touch {}\n#other", mark.display())] {
             let mut session = open().await;
-            let request = format!("job {} t\n{text}", text.len() + 20);
+            let request = format!("ask {} t\n{text}", text.len() + 20);
             session.channel.send_part(request.as_bytes(), true).await.expect("sent");
             session.close().await;
             assert!(!mark.exists());
         }
         let mut session = open().await;
-        let request = session_program::format_request("job", "t", &format!("touch {}", mark.display()));
+        let request = session_program::format_request("ask", "t", &format!("touch {}", mark.display()));
         session.channel.send(&request).await.expect("sent");
         for _ in 0..500 {
             if mark.exists() {

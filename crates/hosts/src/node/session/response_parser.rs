@@ -14,6 +14,9 @@ pub(crate) struct StepLimit {
 /// An answer that is being read.
 pub(crate) struct ResponseParser<'a> {
     token: &'a str,
+    /// The token of the job that gives this answer. Its end also ends the answer.
+    job: &'a str,
+    pub has_job_ended: bool,
     pub whole: SessionResponse,
     pub inner: Vec<SessionResponse>,
     /// The index of the inner answer that is being read.
@@ -29,9 +32,11 @@ pub(crate) struct ResponseParser<'a> {
 }
 
 impl<'a> ResponseParser<'a> {
-    pub fn new(token: &'a str, steps: &'a [StepLimit]) -> ResponseParser<'a> {
+    pub fn new(token: &'a str, job: &'a str, steps: &'a [StepLimit]) -> ResponseParser<'a> {
         ResponseParser {
             token,
+            job,
+            has_job_ended: false,
             whole: SessionResponse::default(),
             inner: vec![SessionResponse::default(); steps.len()],
             current: None,
@@ -76,7 +81,13 @@ impl<'a> ResponseParser<'a> {
                     self.current = None;
                     self.errors = false;
                 }
-                None if token == self.token && self.begun => (self.whole.status, self.whole.ended) = (status, true),
+                None if token == self.token && self.begun => {
+                    (self.whole.status, self.whole.ended) = (status, true);
+                    self.has_job_ended = token == self.job;
+                }
+                None if token == self.job && token != self.token => {
+                    (self.whole.status, self.has_job_ended) = (status, true)
+                }
                 None => {}
             },
             _ => {}

@@ -4,6 +4,7 @@ use super::node_session::NodeSession;
 use super::session_program;
 use crate::node::{NodeFailure, NodeFailureReason, control_download};
 use crate::resource::{FileContent, FileUpload, OperationAction};
+use std::fmt::Write;
 use suil_base::core::{LoggedStep, Problem, shell};
 use tokio::io::AsyncReadExt;
 use tokio::time::timeout;
@@ -15,9 +16,11 @@ pub(crate) struct UploadPath {
 }
 
 const PIECE: usize = 128 * 1024;
+/// The largest upload that is a part of a script.
+const EMBEDDED: usize = 256 * 1024;
 
-/// The paths for the uploads of action number `count`: beside the target, or else in the session's private folder.
-pub(crate) fn build_upload_paths(action: &OperationAction, secret: &str, count: u64) -> Vec<UploadPath> {
+/// The paths for the uploads of the step `count`: beside the target, or else in the session's private folder.
+pub(crate) fn build_upload_paths(action: &OperationAction, secret: &str, count: &str) -> Vec<UploadPath> {
     let name = |(i, upload): (usize, &FileUpload)| match &upload.beside {
         Some(path) => {
             let folder = path.rsplit_once('/').map_or(".", |(folder, _)| folder);
@@ -36,6 +39,28 @@ pub(crate) fn format_upload_arguments(names: &[UploadPath]) -> String {
     }
     let words: Vec<&str> = names.iter().map(|name| name.quoted.as_str()).collect();
     format!("set -- {}\n", words.join(" "))
+}
+
+/// True if the uploads of an action are small enough to travel in its script.
+pub(crate) fn can_embed(action: &OperationAction) -> bool {
+    action.uploads.iter().all(|upload| matches!(&upload.content, FileContent::Bytes(bytes) if bytes.len() <= EMBEDDED))
+}
+
+/// The script that stores and verifies such uploads.
+pub(crate) fn embed_uploads(action: &OperationAction, names: &[UploadPath]) -> String {
+    let mut script = String::new();
+    for (i, (upload, name)) in action.uploads.iter().zip(names).enumerate() {
+        if let FileContent::Bytes(bytes) = &upload.content {
+            let _ = writeln!(script, "{} {}", build_receipt(i, &upload.content, name), shell::quote_for_printf(bytes));
+        }
+    }
+    script
+}
+
+/// The command with which the node receives upload number `i` of an action.
+fn build_receipt(i: usize, content: &FileContent, name: &UploadPath) -> String {
+    let (fresh, quoted) = (if i == 0 { "suil_fresh; " } else { "" }, &name.quoted);
+    format!("{fresh}suil_receive {} {} {quoted} {}", content.size(), content.sha256(), shell::quote(quoted))
 }
 
 /// Sends the uploads of an action without waiting for an answer. The next job reports failures.
@@ -62,7 +87,6 @@ pub(crate) async fn send_uploads(
             content => content.clone(),
         });
     }
-    session.load_missing_functions().await;
     let mut files = Vec::new();
     for content in &contents {
         files.push(match content {
@@ -73,25 +97,29 @@ pub(crate) async fn send_uploads(
         });
     }
     for (i, ((content, name), file)) in contents.iter().zip(names).zip(files).enumerate() {
-        let quoted = &name.quoted;
         let step = LoggedStep::start(format_args!("{}: {title}: upload {}", session.node(), i + 1));
-        let fresh = if i == 0 { "suil_fresh; " } else { "" };
-        let (size, digest) = (content.size(), content.sha256());
-        let text = format!("{fresh}suil_receive {size} {digest} {quoted} {}", session_program::quote_word(quoted));
-        let request = session_program::format_request("do", &session.token(), &text);
+        let size = content.size();
+        let request = session_program::format_request("do", &session.token(), &build_receipt(i, content, name));
         send_chunk(session, &request, size > 0, title).await?;
         match (content, file) {
-            (FileContent::Bytes(bytes), _) => {
-                let mut left = bytes.len();
-                for part in bytes.chunks(PIECE) {
-                    left -= part.len();
-                    send_chunk(session, part, left > 0, title).await?;
-                }
-            }
+            (FileContent::Bytes(bytes), _) => send_bytes(session, bytes, title).await?,
             (_, Some(file)) => send_file(session, file, size, title).await?,
             (FileContent::File { .. } | FileContent::Download(_), None) => {}
         }
         step.finish("sent");
+    }
+    Ok(())
+}
+
+/// Sends bytes that end a request.
+///
+/// # Errors
+/// The connection was lost, or accepts nothing.
+pub(crate) async fn send_bytes(session: &mut NodeSession, bytes: &[u8], title: &str) -> Result<(), NodeFailure> {
+    let mut left = bytes.len();
+    for part in bytes.chunks(PIECE) {
+        left -= part.len();
+        send_chunk(session, part, left > 0, title).await?;
     }
     Ok(())
 }

@@ -136,7 +136,12 @@ impl ExclusiveFolder {
     /// True if the folder loses `path`.
     pub fn removes(&self, path: &str) -> bool {
         let inside = path.strip_prefix(&self.folder).and_then(|rest| rest.strip_prefix('/'));
-        inside.is_some_and(|inside| !self.kept.iter().any(|kept| is_below(inside, kept) || is_below(kept, inside)))
+        let Some(inside) = inside else { return false };
+        let mut above = inside.match_indices('/').filter_map(|(end, _)| inside.get(..end)).chain([inside]);
+        let below = format!("{inside}/");
+        let next = self.kept.get(self.kept.partition_point(|kept| *kept < below));
+        !above.any(|path| self.kept.binary_search_by(|kept| kept.as_str().cmp(path)).is_ok())
+            && !next.is_some_and(|kept| kept.starts_with(&below))
     }
 
     /// The change that removes everything else.

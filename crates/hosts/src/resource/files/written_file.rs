@@ -3,8 +3,8 @@
 use crate::resource::{ActionCode, FileContent, FileUpload, OperationAction, OperationVerb};
 use suil_base::core::{digest, shell};
 
-/// Longer texts are sent as an upload.
-const LONGEST: usize = 32 * 1024;
+/// Longer contents are sent as an upload.
+const LONGEST: usize = 64 * 1024;
 
 /// A file that an operation creates or replaces, and the operation does nothing else.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -13,13 +13,13 @@ pub struct WrittenFile<'a> {
     name: &'a str,
     /// `OWNER GROUP MODE`, quoted for sh.
     pub access: &'a str,
-    pub text: &'a str,
+    pub content: &'a [u8],
     /// The file exists already.
     is_changed: bool,
 }
 
 impl<'a> WrittenFile<'a> {
-    /// Returns the file that `action` writes; `None` if the action does more, or if the file is not a short text with a
+    /// Returns the file that `action` writes; `None` if the action does more, or if the file is not short or has no
     /// plain name.
     pub fn read(verb: OperationVerb, action: &'a OperationAction) -> Option<WrittenFile<'a>> {
         let is_changed = match verb {
@@ -32,10 +32,9 @@ impl<'a> WrittenFile<'a> {
         };
         let ActionCode::WriteFile { access, .. } = &action.code else { return None };
         let (folder, name) = path.rsplit_once('/')?;
-        let text = std::str::from_utf8(bytes).ok().filter(|text| text.len() <= LONGEST && !text.contains('\0'))?;
         let is_plain = !access.contains('\n') && !name.starts_with('-') && shell::quote(name) == name;
         let folder = if folder.is_empty() { "/" } else { folder };
-        is_plain.then_some(WrittenFile { folder, name, access, text, is_changed })
+        (is_plain && bytes.len() <= LONGEST).then_some(WrittenFile { folder, name, access, content: bytes, is_changed })
     }
 }
 
@@ -48,10 +47,10 @@ pub fn build_writing_script(files: &[WrittenFile<'_>], staging: &str) -> String 
     let mut script = format!("write_files_in {} {staging} {staged}\n", shell::quote(first.folder));
     for file in files {
         let function = if file.is_changed { "changed_file" } else { "new_file" };
-        script.push_str(&format!("{function} {} {}\n", file.name, shell::quote(file.text)));
+        script.push_str(&format!("{function} {} {}\n", file.name, shell::quote_for_printf(file.content)));
     }
     let sums: Vec<String> =
-        files.iter().map(|file| format!("{}  {}", digest::sha256(file.text.as_bytes()), file.name)).collect();
+        files.iter().map(|file| format!("{}  {}", digest::sha256(file.content), file.name)).collect();
     let names: Vec<&str> = files.iter().map(|file| file.name).collect();
     script.push_str(&format!("put_files '{}' {} {}\n", sums.join("\n"), first.access, names.join(" ")));
     script
@@ -78,12 +77,12 @@ mod tests {
     }
 
     #[test]
-    fn only_an_operation_that_just_writes_a_short_text_can_be_joined() {
+    fn only_an_operation_that_just_writes_a_short_file_can_be_joined() {
         let plain = action("/srv/a b/x.conf", "it's\n", "");
         let read = |action| WrittenFile::read(OperationVerb::Create, action);
         let file = read(&plain).expect("a file");
         let (folder, name, access) = ("/srv/a b", "x.conf", "root root 0644");
-        assert_eq!(file, WrittenFile { folder, name, access, text: "it's\n", is_changed: false });
+        assert_eq!(file, WrittenFile { folder, name, access, content: b"it's\n", is_changed: false });
         assert_eq!(WrittenFile::read(OperationVerb::Change, &plain).map(|file| file.is_changed), Some(true));
         assert_eq!(WrittenFile::read(OperationVerb::Remove, &plain), None);
         let root = action("/x", "", "");
@@ -94,7 +93,6 @@ mod tests {
             action("/srv/x", "a", "systemctl daemon-reload\n"),
             action("/srv/-x", "a", ""),
             action("/srv/x y", "a", ""),
-            action("/srv/x", "a\0", ""),
             action("/srv/x", &"a".repeat(LONGEST + 1), ""),
             checked,
             OperationAction::script("true\n"),

@@ -7,11 +7,12 @@ use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{file_access, path};
 use crate::resource::*;
+use std::time::Duration;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "service",
-    attributes: &["running", "enabled", "masked", "restart_on", "reload_on", "check"],
+    attributes: &["running", "enabled", "masked", "restart_on", "reload_on", "check", "watch_time"],
     build,
     join: None,
     facts: &[
@@ -42,6 +43,7 @@ pub struct ServiceResource {
     /// The command that checks the configuration before the service reads it. `None`: suil uses the service's own tool
     /// if it knows one.
     check: Option<String>,
+    watch_time: Option<Duration>,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -69,6 +71,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
             if name == "getty" { "tty1" } else { "1" }
         )));
     }
+    let watch_time = from.duration("watch_time")?;
+    if watch_time > Some(ServiceGuard::LONGEST_WATCH_TIME) {
+        return Err(from.problem("`watch_time` is too long").expected("expected up to `1h`"));
+    }
     Ok(Arc::new(ServiceResource {
         unit,
         common,
@@ -77,6 +83,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         masked,
         triggers,
         check: from.text("check")?,
+        watch_time,
     }))
 }
 
@@ -151,6 +158,9 @@ impl Resource for ServiceResource {
             if let Some(value) = value {
                 wanted.set(name, value);
             }
+        }
+        if let Some(time) = self.watch_time {
+            wanted.set("watch_time", time.as_secs());
         }
         wanted
     }
@@ -429,6 +439,7 @@ impl ServiceResource {
                 unit: self.unit.clone(),
                 checks: self.check.iter().cloned().collect(),
                 reacts_to: self.proven_resources(),
+                watch_time: self.watch_time,
                 is_new: verb == OperationVerb::Create,
                 is_reload: verbs.iter().all(|verb| matches!(verb, ServiceStep::Reload | ServiceStep::TryReload)),
             }),

@@ -2,6 +2,7 @@
 //! this run's changes of those resources are undone.
 
 use crate::resource::ResourceId;
+use std::time::Duration;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ServiceGuard {
@@ -16,15 +17,21 @@ pub struct ServiceGuard {
     pub is_new: bool,
     /// True if the process continues and only reads its files again.
     pub is_reload: bool,
+    /// How long it must stay up. `None`: the time of the node.
+    pub watch_time: Option<Duration>,
 }
 
 impl ServiceGuard {
+    pub const DEFAULT_WATCH_TIME: Duration = Duration::from_secs(3);
+    pub const LONGEST_WATCH_TIME: Duration = Duration::from_secs(3600);
+
     /// Adds the values of another declaration of the same service.
     pub fn add(&mut self, other: ServiceGuard) {
         fn join<T: PartialEq>(own: &mut Vec<T>, more: Vec<T>) {
             let more: Vec<T> = more.into_iter().filter(|item| !own.contains(item)).collect();
             own.extend(more);
         }
+        self.watch_time = self.watch_time.max(other.watch_time);
         join(&mut self.checks, other.checks);
         join(&mut self.reacts_to, other.reacts_to);
     }

@@ -105,12 +105,20 @@ fn derive_outcome(name: &str, node: &PlainValue, events: &[PlainValue]) -> Recor
         planned: node.get("operations").and_then(PlainValue::as_list).unwrap_or_default().len(),
         ..RecordedOutcome::default()
     };
-    let (mut open, mut told) = (None, None);
+    // The operations that have begun, with their titles. Watched services end after later operations.
+    let (mut begun, mut told) = (Vec::new(), None);
+    let (mut sent, mut answered) = (0, 0);
     for event in own {
+        let id = event.get("operation").and_then(PlainValue::as_int).unwrap_or(0);
         match event.get("event").and_then(PlainValue::as_str) {
-            Some("starting") => open = event.get("title").and_then(PlainValue::as_str),
+            Some("starting") => begun.push((id, get_text(event, "title"))),
+            Some("sent") => {
+                sent = id;
+                begun.retain(|(own, _)| *own <= id);
+            }
             Some("ended") => {
-                open = None;
+                answered = answered.max(id);
+                begun.retain(|(own, _)| *own != id);
                 match event.get("problem").and_then(PlainValue::as_str) {
                     None => end.operations += 1,
                     Some(problem) => end.problems.push(problem.to_owned()),
@@ -120,7 +128,10 @@ fn derive_outcome(name: &str, node: &PlainValue, events: &[PlainValue]) -> Recor
             _ => {}
         }
     }
-    end.outcome = match (told, open) {
+    let planned = node.get("operations").and_then(PlainValue::as_list).unwrap_or_default();
+    let next = usize::try_from(answered).ok().and_then(|at| planned.get(at)).filter(|_| sent > answered);
+    let open = begun.pop().map(|(_, title)| title).or_else(|| next.map(|operation| get_text(operation, "title")));
+    end.outcome = match (told, &open) {
         (Some(word), _) => word,
         (None, Some(_)) => "in doubt",
         (None, None) if end.operations == 0 && end.problems.is_empty() => "not reached",

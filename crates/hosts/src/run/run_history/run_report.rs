@@ -142,7 +142,8 @@ impl RunRecord {
 /// The events of operations, by node and id.
 struct OperationEvents<'a> {
     ended: HashMap<(&'a str, i64), &'a PlainValue>,
-    begun: HashMap<(&'a str, i64), ()>,
+    /// For each node, the last operation that it may have started.
+    begun: HashMap<&'a str, i64>,
 }
 
 impl<'a> OperationEvents<'a> {
@@ -154,7 +155,10 @@ impl<'a> OperationEvents<'a> {
                 continue;
             };
             match word("event") {
-                Some("starting") => drop(told.begun.insert((node, id), ())),
+                Some("starting") => {
+                    told.begun.entry(node).and_modify(|last| *last = id.max(*last)).or_insert(id);
+                }
+                Some("sent") => drop(told.begun.insert(node, id)),
                 Some("ended") => drop(told.ended.insert((node, id), event)),
                 _ => {}
             }
@@ -166,13 +170,15 @@ impl<'a> OperationEvents<'a> {
         let id = operation.get("id").and_then(PlainValue::as_int).unwrap_or(0);
         let ended = self.ended.get(&(node, id)).copied();
         let problem = ended.and_then(|event| event.get("problem")).and_then(PlainValue::as_str);
+        let may_have_begun = self.begun.get(node).is_some_and(|last| id <= *last);
         let fate = match (ended, problem) {
             (Some(_), None) => OperationStatus::Done,
             (Some(_), Some(_)) if end.outcome == "in doubt" => OperationStatus::InDoubt,
             (Some(_), Some(_)) => OperationStatus::Failed,
+            (None, _) if may_have_begun && end.outcome == "in doubt" => OperationStatus::InDoubt,
             // Its event could not be written.
             (None, _) if usize::try_from(id).is_ok_and(|id| id <= end.operations) => OperationStatus::Done,
-            (None, _) if self.begun.contains_key(&(node, id)) => OperationStatus::InDoubt,
+            (None, _) if may_have_begun => OperationStatus::InDoubt,
             (None, _) if end.outcome == "planned" => OperationStatus::Planned,
             (None, _) => OperationStatus::NotPerformed,
         };

@@ -1,0 +1,91 @@
+//! The scripts around an operation: what the node saves, records and watches.
+
+use super::apply_node::NodeRun;
+use super::pending_triggers::PendingTriggers;
+use super::{access_guard, file_copies, managed_updates, service_rollback};
+use crate::node::SessionStep;
+use crate::plan::{
+    ActionCode, Operation, OperationAction, Reach, managed_list::ManagedListUpdate, trigger_list::TriggerListUpdate,
+};
+use std::borrow::Cow;
+use suil_base::core::shell;
+
+impl<'a> NodeRun<'a> {
+    /// The step of an operation, which begins with the questions of its guard. `triggers` are those that it requests.
+    pub(super) fn build_operation_step(
+        &self,
+        operation: &'a Operation,
+        triggers: &TriggerListUpdate,
+        pending: &PendingTriggers,
+    ) -> SessionStep<'a> {
+        let (change, id) = (&operation.change, operation.id);
+        let mut step = SessionStep::new(&change.title, &change.action);
+        if let Some(guard) = &change.guard {
+            // They come first: a command that is no longer needed triggers nothing.
+            step.before.push_str(&guard.questions);
+            if let Some(run) = &guard.run {
+                step.action.to_mut().code = ActionCode::Script(run.clone());
+            }
+        }
+        step.before.push_str(&triggers.script());
+        if may_take_long(operation) {
+            step.before.push_str(ManagedListUpdate::FLUSH);
+        }
+        let is_watched = self.index.find_service(operation).is_some();
+        if self.watches_network(operation) {
+            let undo = service_rollback::build_undo_script(self, operation);
+            step.before.push_str(&format!("suil_watch_net {id} {}\n", shell::quote(&undo)));
+            step.after = format!("suil_check_net {id} {}\n", if is_watched { "goes-on" } else { "ends" });
+        }
+        step.before.push_str(&service_rollback::build_preparation(self, operation));
+        let [copy, release] = file_copies::build_scripts(operation);
+        step.before.push_str(&copy);
+        step.after.insert_str(0, &release);
+        if is_watched {
+            step.before.push_str("service_is_watched=yes\n");
+            step.after.push_str(&format!("suil_watch_service {id}\n"));
+        } else {
+            self.add_records(&mut step, operation, pending);
+        }
+        step
+    }
+
+    /// The step that completes the operation of a watched service.
+    pub(super) fn build_verdict_step(&self, operation: &'a Operation, pending: &PendingTriggers) -> SessionStep<'a> {
+        let [hold, release] = file_copies::build_revert_scripts(operation);
+        let mut step = SessionStep {
+            title: operation.change.title.as_str().into(),
+            before: service_rollback::select_service(self, operation) + &hold,
+            action: Cow::Owned(OperationAction::script("suil_await_service\n")),
+            after: release,
+            has_contents: false,
+        };
+        self.add_records(&mut step, operation, pending);
+        step
+    }
+
+    /// Adds the changes of the node's lists after a success: its own trigger has run, and suil manages its resources.
+    fn add_records(&self, step: &mut SessionStep<'_>, operation: &Operation, pending: &PendingTriggers) {
+        let [before, after] = managed_updates::build_update(self, operation).deferred_scripts(&self.planned_node.node);
+        step.before.push_str(&before);
+        step.after.push_str(&(pending.build_completion(operation).script() + &after));
+    }
+
+    /// True if the node compares its network before and after the operation.
+    pub(super) fn watches_network(&self, operation: &Operation) -> bool {
+        !operation.change.guards_access
+            && self.planned_node.session.is_remote()
+            && access_guard::may_change_network(operation)
+    }
+
+    /// True if the step of the operation calls functions of `collector/guards/`.
+    pub(super) fn needs_guard_functions(&self, operation: &Operation) -> bool {
+        operation.change.service.is_some() || self.watches_network(operation) || self.index.is_read_later(operation)
+    }
+}
+
+/// True for a package, a command and the like. A power cut meanwhile must not lose the list entries of earlier operations.
+fn may_take_long(operation: &Operation) -> bool {
+    !operation.module.is_empty()
+        && operation.resources.iter().any(|id| matches!(id.footprint().reach, Reach::Node | Reach::Program))
+}

@@ -1,0 +1,103 @@
+//! Tests services that are watched while later operations go on.
+
+use crate::common::fleet::{FleetWorkspace, run_on_node};
+use serde_json::Value;
+
+const NODE: &str = "debian7";
+
+/// `app(name, text, …)` declares a service whose program is its own configuration file.
+const APP: &str = r#"
+def app(name, text, **more):
+    files = [file("/etc/" + name, content = text + "\n"), unit(name + ".service", content = UNIT % name)]
+    return files + [service(name, running = True, enabled = True, restart_on = files, **more)]
+UNIT = "[Service]\nExecStart=/bin/sh /etc/%s\n[Install]\nWantedBy=multi-user.target\n"
+GOOD = "exec sleep infinity"
+"#;
+
+fn write_module(workspace: &FleetWorkspace, name: &str, resources: &str) {
+    workspace.module(name, "Config = schema()\n", &format!("{APP}def resources(config):\n    return {resources}\n"));
+}
+
+/// The starts (`>`) and ends (`<`) of the operations of the last run whose titles end with one of `names`.
+fn read_order(workspace: &FleetWorkspace, names: &[&str]) -> String {
+    let describe = |line: &str| {
+        let event: Value = serde_json::from_str(line).expect("an event");
+        let name = names
+            .iter()
+            .find(|name| event["title"].as_str().is_some_and(|title| title.ends_with(&format!(" {name}"))))?;
+        Some(format!("{}{name}", if event["event"] == "starting" { '>' } else { '<' }))
+    };
+    workspace.read(".runs/latest/events.jsonl").lines().filter_map(describe).collect::<Vec<_>>().join(" ")
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn only_the_operations_that_depend_on_a_service_wait_for_its_verdict() {
+    run_on_node(NODE, "touch /srv/old");
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.node(NODE, &crate::common::fleet::node_address(NODE), "  service_watch_time: 1s\n");
+    workspace.role("modules: [first, free, second]\n");
+    let first = r#"app("a", GOOD) + app("b", GOOD) + [directory("/srv/needs", needs = ["service a"]),
+        command("c", run = "touch /srv/c", creates = "/srv/c")] + app("d", GOOD) + [file("/srv/old", ensure = "absent")] + app("e", GOOD)"#;
+    write_module(&workspace, "first", first);
+    write_module(&workspace, "free", r#"[directory("/srv/free")]"#);
+    write_module(&workspace, "second", r#"[directory("/srv/second")]"#);
+    workspace.write("modules/second/requires.yaml", "requires: [first]\n");
+    workspace.apply(NODE, 0);
+    assert_eq!(read_order(&workspace, &["a", "b", "/srv/needs", "c"]), ">a >b <a >/srv/needs </srv/needs <b >c <c");
+    assert_eq!(read_order(&workspace, &["d", "/srv/old"]), ">d <d >/srv/old </srv/old");
+    let last = read_order(&workspace, &["e", "/srv/free", "/srv/second"]);
+    assert_eq!(last, ">e >/srv/free </srv/free <e >/srv/second </srv/second");
+    assert_eq!(
+        run_on_node(NODE, "systemctl is-active a b d e; systemctl is-enabled a b d e | uniq"),
+        "active\n".repeat(4) + "enabled\n"
+    );
+    assert!(workspace.apply(NODE, 0).stdout.contains("nothing to do"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn services_that_fail_while_later_operations_run_are_rolled_back_and_the_others_stay() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [apps]\n");
+    write_module(&workspace, "apps", r#"app("a", GOOD, watch_time = 0) + app("b", GOOD, watch_time = 0)"#);
+    workspace.apply(NODE, 0);
+    // Both end only after a later operation, and after the default time.
+    let bad = r#""until [ -d /srv/later ]; do sleep 0.1; done; sleep 4; echo gave up; exit 1", watch_time = "5m""#;
+    let resources = format!(
+        r#"app("a", {bad}) + app("b", GOOD + " # new") + app("new", {bad}) + [directory("/srv/later"),
+        command("never", run = "touch /srv/never", creates = "/srv/never")]"#
+    );
+    write_module(&workspace, "apps", &resources);
+    let ran = workspace.apply(NODE, 1);
+    for words in [
+        "`restart a`, failed",
+        "gave up",
+        "a.service is in its earlier state",
+        "new.service is in its earlier state",
+        "performed meanwhile: 3 `write /etc/b`, 4 `restart b`",
+    ] {
+        assert!(ran.stderr.contains(words), "{words} in\n{}", ran.stderr);
+    }
+    let state = "cat /etc/a /etc/b; systemctl is-active a b; ls -d /srv/later /srv/never /etc/new /etc/systemd/system/*/new.service /var/lib/suil/owed 2>/dev/null; true";
+    assert_eq!(
+        run_on_node(NODE, state),
+        "exec sleep infinity\nexec sleep infinity # new\nactive\nactive\n/srv/later\n"
+    );
+    assert_eq!(workspace.outcome(NODE), "failed");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn no_operation_starts_after_a_watch_has_failed() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [apps]\n");
+    // The validation of the file ends only when the node knows the verdict.
+    let resources = r#"app("a", "until [ -e /srv/asked ]; do sleep 0.1; done; exit 1", watch_time = "5m") + [
+        file("/srv/slow", content = "", validate = "touch /srv/asked; until [ -e /run/suil-*/halt ]; do sleep 0.1; done; true %s"),
+        directory("/srv/never")]"#;
+    write_module(&workspace, "apps", resources);
+    let ran = workspace.apply(NODE, 1);
+    assert!(ran.stderr.contains("performed meanwhile: 4 `write /srv/slow`\n"), "{}", ran.stderr);
+    assert_eq!(run_on_node(NODE, "ls -d /srv/slow /srv/never /etc/a 2>/dev/null; true"), "/srv/slow\n");
+}
