@@ -8,24 +8,22 @@ managed_place() {
     managed_file=${owed_file:+${XDG_STATE_HOME:-${owed_file%/suil/owed}}/suil/managed}
 }
 
-# managed_before NODE LINES: stores the changes that managed_after makes to the list, one
-# `KIND<tab>NAME<tab>ORIGIN<tab>PATH` per line. The ORIGIN `gone` removes the entry. If PATH exists before the
-# operation, suil did not create it.
+# managed_before NODE LINES CLAIMS: stores the changes that managed_after makes to the list, one `KIND<tab>NAME<tab>ORIGIN`
+# per line. The ORIGIN `gone` removes the entry. CLAIMS has a PATH in place of the ORIGIN: suil makes it, unless it exists
+# before the operation.
 managed_before() {
     managed_tab='	'
     managed_end='
 '
-    managed_node=$1 managed_new='' managed_rest=$2
-    while [ -n "$managed_rest" ]; do
-        managed_line=${managed_rest%%"$managed_end"*}
-        managed_rest=${managed_rest#*"$managed_end"}
-        managed_path=${managed_line##*"$managed_tab"}
-        managed_line=${managed_line%"$managed_tab"*}
-        if [ -n "$managed_path" ] && { [ -e "$managed_path" ] || [ -L "$managed_path" ]; }; then
-            managed_line=${managed_line%"$managed_tab"*}${managed_tab}found
-        fi
-        managed_new=$managed_new$managed_line$managed_end
+    managed_node=$1 managed_new=$2 managed_ifs=$IFS IFS=$managed_end
+    set -f
+    for managed_line in $3; do
+        managed_path=${managed_line##*"$managed_tab"} managed_origin=made
+        if [ -e "$managed_path" ] || [ -L "$managed_path" ]; then managed_origin=found; fi
+        managed_new=$managed_new${managed_line%"$managed_path"}$managed_origin$managed_end
     done
+    set +f
+    IFS=$managed_ifs
 }
 
 # managed_content PATH ESCAPED: adds an entry with the digest of the file to the changes.
@@ -110,7 +108,7 @@ END {
 # managed_keep_packages: removes packages from managed_new that are not installed. A failed transaction may have
 # installed some of them.
 managed_keep_packages() {
-    managed_rest=$managed_new managed_new=''
+    managed_rest=$(printf %s "$managed_new" | grep "^package$managed_tab")$managed_end managed_new=''
     while [ -n "$managed_rest" ]; do
         managed_line=${managed_rest%%"$managed_end"*}
         managed_rest=${managed_rest#*"$managed_end"}

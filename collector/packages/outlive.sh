@@ -18,7 +18,9 @@ outlive() {
     printf '%s\n' "$suil_changes" "$suil_program" >"$outlive_in/program"
     shift
     # The work itself adds its results to the list of managed resources, since the run may end before it.
-    [ -z "${managed_new:-}" ] || export managed_new managed_node managed_tab managed_end
+    # They can be too many for the environment.
+    printf %s "${managed_new:-}" >"$outlive_in/results"
+    [ -z "${managed_new:-}" ] || export managed_node managed_tab managed_end
     set -- sh "$outlive_in/program" --work "$outlive_in" "$@"
     ! command -v setsid >/dev/null 2>&1 || set -- setsid "$@"
     outlive_status=0
@@ -40,12 +42,13 @@ do_work() {
     # shellcheck disable=SC2154 # the session program sets them
     printf '%s %s\n' "$$" "$suil_mine" >"$suil_folder/work"
     (
-        unset suil_nonce managed_new managed_node managed_tab managed_end
+        unset suil_nonce managed_node managed_tab managed_end
         set -eu
         "$@"
     )
     work_status=$?
-    if [ -n "${managed_new:-}" ]; then
+    if [ -s "$suil_folder/results" ]; then
+        managed_new=$(cat -- "$suil_folder/results")$managed_end
         [ "$work_status" = 0 ] || managed_keep_packages
         [ -z "$managed_new" ] || managed_after
     fi

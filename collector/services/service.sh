@@ -58,6 +58,13 @@ service_change() {
     done
 }
 
+# load_new_unit UNIT PATH: after its file was created. systemd loads a unit when it is first needed, unless it knows an
+# earlier state of it. Reading all units again takes much longer.
+load_new_unit() {
+    service_shown=$lib_newline$(systemctl show -p LoadState -p NeedDaemonReload -p FragmentPath -- "$1")$lib_newline || :
+    service_has LoadState=loaded NeedDaemonReload=no "FragmentPath=$2" || systemctl daemon-reload
+}
+
 # service_know UNIT: reads the state of the unit before an operation, with one call for all who need it.
 service_known=''
 service_know() {

@@ -82,3 +82,27 @@ fn a_package_transaction_that_fails_enters_what_it_brought() {
         assert_eq!(list.iter().map(|(id, _)| id.as_str()).collect::<Vec<_>>(), ["package half"], "{}", shell.name);
     }
 }
+
+#[test]
+fn changes_that_are_written_together_count_in_their_order() {
+    for shell in shells() {
+        let home = tempfile::tempdir().expect("a folder");
+        let ids = ["made", "anew", "gone"].map(|name| ResourceId::new("user", name));
+        let [made, anew, gone] = &ids;
+        let (mut old, mut first, mut second) = <(ManagedListUpdate, ManagedListUpdate, ManagedListUpdate)>::default();
+        old.add_made(anew.clone(), None);
+        first.add_made(made.clone(), None);
+        first.add_made(gone.clone(), None);
+        first.remove(anew.clone());
+        second.add_found(made.clone());
+        second.add_found(anew.clone());
+        second.remove(gone.clone());
+        run(&shell, home.path(), "web", &old, "true");
+        let later: String = [first, second].iter().flat_map(|update| update.deferred_scripts("web")).collect();
+        let steps = format!("suil_folder=$HOME\n{later}{}", ManagedListUpdate::FLUSH);
+        let list = run(&shell, home.path(), "web", &ManagedListUpdate::default(), &steps).expect("a place");
+        let found = ids.each_ref().map(|id| (list.contains(id), list.is_made(id)));
+        assert_eq!(found, [(true, true), (true, false), (false, false)], "{}", shell.name);
+        assert_eq!(list.iter().count(), 2, "{}", shell.name);
+    }
+}

@@ -236,3 +236,46 @@ fn three_hundred_files_need_a_handful_of_processes() {
         assert!(requests.iter().all(|asked| PathState::read(&facts, asked).is_ok_and(|found| found.content.is_none())));
     }
 }
+
+#[test]
+fn the_paths_of_a_large_folder_get_the_same_answers_as_each_by_itself() {
+    let root = root();
+    let path = |name: &str| root.path().join(name);
+    std::fs::create_dir_all(path("in/folder")).expect("a folder");
+    let odd = ["a b", "it's", "back\\slash", "*", "-x", "ž", "#:=", "cr\r", "."].map(|name| format!("in/{name}x"));
+    for name in odd.iter().map(String::as_str).chain(["in/same", "in/other"]) {
+        std::fs::write(path(name), if name == "in/other" { "other" } else { "same" }).expect("a file");
+    }
+    for (target, link) in [("same", "in/link"), ("in", "through"), ("nowhere", "broken")] {
+        symlink(target, path(link)).expect("a link");
+    }
+    assert!(std::process::Command::new("mkfifo").arg(path("in/pipe")).status().expect("mkfifo").success());
+    let names =
+        ["in/same", "in/other", "in/link", "in/pipe", "in/folder", "in/none", "through/same", "broken/x", "in/same/x"];
+    let digest = sha256(b"same");
+    let details = [
+        ContentDetail::Differing(&digest),
+        ContentDetail::Digest(&digest),
+        ContentDetail::Nothing,
+        ContentDetail::Content,
+    ];
+    let names = names.into_iter().chain(odd.iter().map(String::as_str)).chain(["none/deep/x"]);
+    let few: Vec<FactRequest> =
+        names.flat_map(|name| details.map(|want| request_path(&at(root.path(), name), want))).collect();
+    let padding = (0..100).map(|n| request_path(&at(root.path(), &format!("none/{n}")), ContentDetail::Nothing));
+    let many: Vec<FactRequest> = few.iter().cloned().chain(padding).collect();
+    for shell in shells() {
+        let (each, together) = (shell.ask(&few), shell.ask(&many));
+        for request in &few {
+            assert!(each.known_fields(request).is_ok(), "{} {request:?}", shell.name);
+            assert_eq!(together.get(request), each.get(request), "{} {request:?}", shell.name);
+        }
+        let script = format!("facts_each_path() {{ :; }}\n{}", fact::build_request_script(&many));
+        let quick = fact::parse_facts(&many, &shell.run(&script, &[]).stdout);
+        assert!(
+            quick.known_fields(&many[0]).is_ok() && quick.known_fields(&many[many.len() - 1]).is_ok(),
+            "{}",
+            shell.name
+        );
+    }
+}

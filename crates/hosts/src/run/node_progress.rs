@@ -4,7 +4,6 @@ use super::apply_node::NodeRun;
 use super::pending_triggers::PendingTriggers;
 use crate::plan::{NodePlan, Operation};
 use std::collections::BTreeSet;
-use std::time::Instant;
 
 /// A copy of it predicts the state after the steps that are sent ahead.
 #[derive(Clone, Default)]
@@ -23,8 +22,8 @@ pub(super) struct NodeProgress<'a> {
 #[derive(Clone)]
 pub(super) struct StartedService<'a> {
     pub operation: &'a Operation,
-    pub started: Instant,
-    /// The output of its start.
+    /// The duration and the output of its start.
+    pub seconds: f64,
     pub output: String,
 }
 

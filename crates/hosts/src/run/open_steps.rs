@@ -88,12 +88,19 @@ impl<'a> NodeRun<'a> {
                 if let (Ok(output @ ScriptOutput { status: 0, .. }), Some(_)) =
                     (&end.result, self.index.find_service(operation))
                 {
-                    return progress.watched.push(StartedService { operation, started, output: join_output(output) });
+                    return progress.watched.push(StartedService {
+                        operation,
+                        seconds: end.seconds,
+                        output: join_output(output),
+                    });
                 }
             }
             PlanStep::Verdict(_) => {
                 if let Some(service) = progress.take_watched(operation) {
-                    (end.seconds, end.earlier_output) = (service.started.elapsed().as_secs_f64(), service.output);
+                    // The watch may have ended long before its verdict was needed.
+                    let watched = end.seconds.max(service_rollback::find_watch_time(self, operation).as_secs_f64());
+                    end.seconds = service.seconds + if status == Some(0) { watched } else { end.seconds };
+                    end.earlier_output = service.output;
                 }
             }
         }

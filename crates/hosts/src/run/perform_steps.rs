@@ -12,7 +12,7 @@ use super::step_sequence::{PlanStep, StepSequence, runs_alone};
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput, SessionStep};
 use crate::plan::{CommandGuard, Operation};
 use std::collections::BTreeSet;
-use suil_base::core::{Problem, problem::ProblemKind};
+use suil_base::core::{Problem, clock, problem::ProblemKind};
 
 impl<'a> NodeRun<'a> {
     /// Performs the next operations. Returns the failures, in the order of the plan.
@@ -54,7 +54,7 @@ impl<'a> NodeRun<'a> {
             Err(NodeFailure { reason: NodeFailureReason::Lost, problem })
         };
         let waiting =
-            || progress.watched.first().map(|service| (PlanStep::Verdict(service.operation), service.started));
+            || progress.watched.first().map(|service| (PlanStep::Verdict(service.operation), clock::instant()));
         if let Some(running) = open.running.or_else(|| waiting().filter(|_| open.ends.is_empty())) {
             open.running = Some(running);
             let failure = running.0.operations().first().map_or_else(|| Ok(ScriptOutput::default()), explain);

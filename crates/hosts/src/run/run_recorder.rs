@@ -8,6 +8,7 @@ use super::run_event_log::{RunEventLog, describe_event, round_to_milliseconds};
 use super::run_history::{RunRecord, parse_run_id};
 use chrono::{DateTime, Utc};
 use std::fs;
+use std::io::BufWriter;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
@@ -99,7 +100,10 @@ impl NewRunRecord<'_> {
                 write_new_file(&folder.join(format!("{module}.yaml")), &mask.apply_to_plain_value(config).to_yaml())?;
             }
         }
-        write_new_file(&aside.path().join("plan.json"), &(mask.apply_to_plain_value(plan).to_json() + "\n"))?;
+        create_file(&aside.path().join("plan.json"), |out| {
+            serde_json::to_writer_pretty(&mut *out, &mask.serialize(plan))?;
+            out.write_all(b"\n")
+        })?;
         write_new_file(
             &aside.path().join("run.yaml"),
             &mask.apply_to_plain_value(&about.to_plain_value(at, git_commit::read_commit(root))).to_yaml(),
@@ -271,8 +275,15 @@ fn write_first_event(
 }
 
 fn write_new_file(path: &Path, text: &str) -> Result<(), Problem> {
-    let made = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path);
-    made.and_then(|mut file| file.write_all(text.as_bytes())).map_err(|e| Problem::io("write", path, &e))
+    create_file(path, |out| out.write_all(text.as_bytes()))
+}
+
+fn create_file(
+    path: &Path,
+    write: impl FnOnce(&mut BufWriter<fs::File>) -> std::io::Result<()>,
+) -> Result<(), Problem> {
+    let made = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(path).map(BufWriter::new);
+    made.and_then(|mut out| write(&mut out).and_then(|()| out.flush())).map_err(|e| Problem::io("write", path, &e))
 }
 
 /// Writes `summary.yaml` without using more space on the disk.

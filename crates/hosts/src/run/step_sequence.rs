@@ -7,7 +7,6 @@ use super::pending_triggers::PendingTriggers;
 use super::write_files;
 use crate::node::SessionStep;
 use crate::plan::{Operation, managed_list::ManagedListUpdate};
-use suil_base::core::clock;
 
 /// The limits of a sequence. The node's shell has all of its text in memory, and copies that for each process.
 const MOST_STEPS: usize = 500;
@@ -117,11 +116,7 @@ impl<'a> StepSequence<'a> {
             self.bytes += operation.change.action.uploads.iter().map(|one| one.content.size() as usize).sum::<usize>();
             match node_run.index.find_service(operation) {
                 Some(_) => {
-                    self.ahead.watched.push(StartedService {
-                        operation,
-                        started: clock::instant(),
-                        output: String::new(),
-                    });
+                    self.ahead.watched.push(StartedService { operation, seconds: 0.0, output: String::new() });
                 }
                 None => self.ahead.pending.complete(operation),
             }

@@ -72,12 +72,12 @@ impl ModuleContext {
         if let Some(real) = inner.files.real_path(&path)
             && let Ok(meta) = std::fs::metadata(&real)
             && meta.is_file()
-            && meta.len() > HELD as u64
         {
-            let (size, sha256) = inner
-                .digests
-                .get(&real, &meta)
-                .map_err(|e| Problem::io("read", &inner.files.display_path(&path), &e))?;
+            let explain = |error| Problem::io("read", &inner.files.display_path(&path), &error);
+            if meta.len() <= HELD as u64 {
+                return Ok(FileContent::Bytes(suil_base::core::file::read(&real).map_err(explain)?.into()));
+            }
+            let (size, sha256) = inner.digests.get(&real, &meta).map_err(explain)?;
             return Ok(FileContent::File { path: real, size, sha256 });
         }
         match inner.files.read(&path)? {

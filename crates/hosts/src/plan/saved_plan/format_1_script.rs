@@ -34,6 +34,9 @@ fn format_1_script(script: &str) -> Cow<'_, str> {
     if let Some(rest) = script.strip_prefix("give_folder ") {
         return Cow::Owned(format!("chown -hR -- {rest}"));
     }
+    if let Some((written, _)) = script.rsplit_once("\nload_new_unit ") {
+        return Cow::Owned(format!("{written}\nsystemctl daemon-reload\n"));
+    }
     if let Some(script) = format_1_mount(script) {
         return Cow::Owned(script);
     }

@@ -35,7 +35,7 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-/// Longer texts are not shown as a diff. `common/facts.sh` has the same limit.
+/// Longer texts are not shown as a diff. `files/facts/path.sh` has the same limit.
 const SHOWN: u64 = 64 * 1024;
 
 /// A file that suil owns as a whole. `cron` and `sudoer` are such files with a fixed path and format.

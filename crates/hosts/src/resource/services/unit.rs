@@ -185,7 +185,12 @@ impl Resource for UnitResource {
                 let verb = if self.is_quadlet { "stop" } else { "disable --now" };
                 action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
             }
-            action.surround("", "systemctl daemon-reload\n");
+            let load = match change.verb == OperationVerb::Create && self.folder.is_none() && found.load == "not-found"
+            {
+                true => shell::join(["load_new_unit", &self.unit, &find_unit_path(self.name())]),
+                false => "systemctl daemon-reload".to_owned(),
+            };
+            action.surround("", &(load + "\n"));
             change.action = action;
             let enable = format!("systemctl enable -- {}\n", shell::quote(&self.unit));
             let was_enabled = !self.present && !is_drop_in && found.is_enabled();

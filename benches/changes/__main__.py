@@ -1,0 +1,46 @@
+"""Measures runs that change a node, as ratios against other programs in the same rounds.
+
+    cargo build --release
+    python3 benches/changes services     five services with 60 resources: beside one shell script, and other tools
+    python3 benches/changes modules      five stock modules: beside one `apt-get install`
+    python3 benches/changes tree         a folder of 10,000 files: beside tar and rsync
+    python3 benches/changes interrupt    no measurement: kills suil or cuts the link, and checks the node
+
+Needs root on Debian, and Python 3.11 or later. Each part borrows new nodes from `tests/fleet/fleet`. suil and the other
+programs use the system's ssh with its default key exchange; pyinfra has a client of its own.
+"""
+
+import argparse
+import os
+import tempfile
+from pathlib import Path
+
+import interruptions
+import large_tree
+import services
+import stock_modules
+from fleet_node import ROOT
+
+PARTS = {
+    "services": services.measure,
+    "modules": stock_modules.measure,
+    "tree": large_tree.measure,
+    "interrupt": interruptions.check,
+}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("part", choices=PARTS)
+    target = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
+    parser.add_argument("--suil", type=lambda text: Path(text).absolute(), default=target / "release/suil")
+    parser.add_argument("--rounds", type=int, default=5, help="for `interrupt`: the number of moments")
+    parser.add_argument("--seed", type=int, default=1, help="for `interrupt`: the seed of the first moment")
+    parser.add_argument("--tools", type=lambda text: Path(text).absolute(), help="for `services`: "
+                        "a folder for pyinfra, BundleWrap and Ansible, which are then installed there and measured")
+    args = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="changes-") as folder:
+        PARTS[args.part](args, Path(folder))
+
+
+main()

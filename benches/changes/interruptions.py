@@ -1,0 +1,102 @@
+"""Kills suil or cuts its link at seeded moments of a run, and checks the node and the next run.
+
+Each service copies its configuration to /run when it starts, and so does a triggered command. No file may be half
+written. After the next run, each copy must be that of the new file, and a third run must have nothing to do.
+"""
+
+import argparse
+import json
+import os
+import random
+import signal
+import subprocess
+import time
+from collections import Counter
+from pathlib import Path
+
+from five_services import APPS, EACH, RESET
+from fleet_node import FleetNode, Link, borrow_node, write_file
+from timing import expect, time_command
+
+LINES = 2000
+MODULE = r"""
+UNIT = '''[Service]
+ExecStart=/bin/sh -c 'cat /etc/{0}/0 >/run/{0}.read; exec sleep infinity'
+[Install]
+WantedBy=multi-user.target
+'''
+def resources(config):
+    all = []
+    for a in APPS:
+        files = [file("/etc/%s/%d" % (a, n), content = TEXT * (LINES if n < 5 else 10 * LINES)) for n in range(6)]
+        all += [user(a, create_home = False), directory("/etc/" + a)] + files + [unit(a + ".service", content = UNIT.format(a))]
+        all.append(service(a, running = True, enabled = True, restart_on = files, watch_time = 1))
+    return all + [command("note", run = "cat /etc/speed0/1 >/run/note.read", triggered_by = ["file /etc/speed0/1"])]
+"""
+# For each file: its name, and how often each of its lines occurs.
+FILES = 'for f in /etc/speed?/?; do [ ! -e "$f" ] || echo "$f" $(uniq -c <"$f"); done'
+COPIES = f"{EACH} systemctl is-active $a; systemctl is-enabled $a; uniq /run/$a.read; done; uniq /run/note.read"
+REMAINS = "find /etc /run -name '.suil-*' -o -name '*.suil-*' -o -name 'suil-*' -o -name suil.lock; cat /var/lib/suil/owed"
+SESSION_ENDS = "for n in $(seq 100); do [ -e /run/suil.lock ] || break; sleep 0.1; done"
+
+
+def write_version(folder: Path, number: int) -> str:
+    text = f"version-{number}"
+    write_file(folder / "modules/speed/code/main.star", f"APPS = {APPS}\nLINES = {LINES}\nTEXT = '{text}\\n'\n{MODULE}")
+    return text
+
+
+def read_files(node: FleetNode) -> dict[str, str]:
+    """Returns the line of each file. Fails if a file is not whole."""
+    found = {}
+    for path, *words in map(str.split, node.run(f"{SESSION_ENDS}; {FILES}").splitlines()):
+        expect(f"the lines of {path}", words[:-1], [str(10 * LINES if path.endswith("5") else LINES)])
+        found[path] = words[-1]
+    return found
+
+
+def check_record(suil: str, folder: Path, files: dict[str, str], text: str) -> str:
+    """Fails if the record is wrong about a file. Returns the outcome of the node."""
+    shown = subprocess.run([suil, "runs", "show", "--output", "json"], cwd=folder, capture_output=True, text=True)
+    nodes = json.loads(shown.stdout)["nodes"] if shown.returncode == 0 else []
+    for operation in (operation for node in nodes for operation in node["operations"]):
+        kind, _, path = operation["resource"].partition(" ")
+        if kind == "file" and operation["status"] != "in doubt":
+            expect(f"{path}, which is {operation['status']}", files.get(path) == text, operation["status"] == "done")
+    return str(nodes[0]["outcome"]) if nodes else "no record"
+
+
+def check(args: argparse.Namespace, folder: Path) -> None:
+    apply, outcomes = [str(args.suil), "apply", "--node", "n", "--confirm"], Counter[str]()
+    write_file(folder / "modules/speed/code/config.star", "Config = schema()\n")
+    with borrow_node(folder) as node:
+        link = Link(node, 0.02)
+        link.node.write_workspace(folder, {"modules": ["speed"]})
+        seconds = {}
+        for is_first in (True, False):
+            write_version(folder, -1 - is_first)
+            seconds[is_first] = time_command(apply, folder).seconds
+        for seed in range(args.seed, args.seed + args.rounds):
+            chance = random.Random(seed)
+            is_first, how = chance.random() < 0.4, chance.choice(["kill", "cut"])
+            moment = chance.uniform(0.1, 1) * seconds[is_first]
+            print(f"seed {seed}: {how} after {moment:.2f} s of {'a first apply' if is_first else 'restarts'}", flush=True)
+            node.run(f"{RESET}; rm -f /run/*.read" if is_first else "true")
+            text = write_version(folder, seed)
+            subprocess.run(["rm", "-rf", ".runs", "facts"], cwd=folder, check=True)
+            quiet = subprocess.DEVNULL
+            with subprocess.Popen(apply, cwd=folder, stdin=quiet, stdout=quiet, stderr=quiet) as run:
+                time.sleep(moment)
+                if how == "cut":
+                    link.cut()
+                elif run.poll() is None:
+                    os.kill(run.pid, signal.SIGKILL)
+            outcomes[f"{how}: {check_record(apply[0], folder, read_files(node), text)}"] += 1
+            # Only the node may know what is pending.
+            subprocess.run(["rm", "-rf", "facts"], cwd=folder, check=True)
+            time_command(apply, folder)
+            expect("the files", list(read_files(node).values()), [text] * 30)
+            expect("what the programs have read", node.run(COPIES).split(), ["active", "enabled", text] * 5 + [text])
+            expect("a third run is idle", "nothing to do" in time_command(apply, folder).output, True)
+            expect("remains of suil", node.run(REMAINS), "")
+    print(f"interrupt: {args.rounds} moments passed:", ", ".join(f"{count} {name}" for name, count in sorted(outcomes.items())))

@@ -1,0 +1,46 @@
+"""Times a `tree` of 10,000 files of 1 KB in 100 folders, beside tar and rsync."""
+
+import argparse
+import random
+import shlex
+import statistics
+import subprocess
+from pathlib import Path
+
+from fleet_node import borrow_node, write_file
+from timing import Results, expect, time_command
+
+RESET = "rm -rf /srv/site /var/lib/suil; sync"
+DIGEST = "find . -type f | sort | xargs sha256sum | sha256sum"
+MODULE = 'def resources(config):\n    return tree("/srv/site", source = "site", only = True)\n'
+
+
+def measure(args: argparse.Namespace, folder: Path) -> None:
+    source, words = folder / "modules/site/files/site", random.Random(1)
+    for number in range(10_000):
+        lines = (words.randbytes(31).hex() + "\n" for _ in range(16))
+        write_file(source / f"part-{number // 100}/page-{number}.txt", "".join(lines))
+    write_file(folder / "modules/site/code/config.star", "Config = schema()\n")
+    write_file(folder / "modules/site/code/main.star", MODULE)
+    wanted = subprocess.check_output(DIGEST, shell=True, cwd=source, text=True, env={"PATH": "/usr/bin:/bin"})
+    results, plans = Results(), []
+    with borrow_node(folder) as node:
+        node.write_workspace(folder, {"modules": ["site"]})
+        apply = [str(args.suil), "apply", "--node", "n", "--confirm"]
+        unpack = shlex.join(node.ssh("mkdir /srv/site && tar -x -C /srv/site && sync"))
+        rsync = ["rsync", "-rpci", "--delete", "-e", shlex.join(["ssh", *node.ssh_options()]), f"{source}/"]
+        for _ in range(args.rounds):
+            node.run(RESET)
+            results.add("first apply", "tar", time_command(["sh", "-c", f"tar -c -C {source} . | {unpack}"], folder))
+            node.run(RESET)
+            plans.append(time_command([str(args.suil), "plan", "--node", "n"], folder))
+            results.add("first apply", "suil", time_command(apply, folder))
+            expect("the files", node.run(f"cd /srv/site && export LC_ALL=C && {DIGEST}"), wanted)
+            idle = {"suil": time_command(apply, folder), "rsync": time_command([*rsync, f"{node.address}:/srv/site"], folder)}
+            expect("changes", ("nothing to do" in idle["suil"].output, idle["rsync"].output), (True, ""))
+            for program, run in idle.items():
+                results.add("nothing to do", program, run)
+    results.print()
+    seconds = statistics.median(plan.processor_seconds for plan in plans)
+    megabytes, lines_shown = max(plan.megabytes for plan in plans), plans[0].output.count("\n")
+    print(f"plan of the first apply: {seconds:.2f} s of processor time, {megabytes:.0f} MB, {lines_shown} lines")

@@ -1,0 +1,40 @@
+"""Times the first apply of five services, and five restarts, on a near and on a far node."""
+
+import argparse
+import subprocess
+from pathlib import Path
+
+import five_services as five
+from fleet_node import Link, borrow_node
+from timing import Results, expect, time_command
+
+STATE = f"{five.EACH} systemctl is-active $a; systemctl is-enabled $a; cat /srv/$a/etc/0; done"
+STARTS = f"systemctl show --value -p InvocationID {' '.join(five.APPS)}"
+# BundleWrap asks the program `file` whether it may show a difference.
+PREPARE = "apt-get -q update && apt-get -q install -y --no-install-recommends file"
+
+
+def measure(args: argparse.Namespace, folder: Path) -> None:
+    programs = {"script": (five.prepare_script, Path()), "suil": (five.prepare_suil, args.suil)}
+    if args.tools:
+        subprocess.run(["python3", "-m", "venv", args.tools], check=True)
+        subprocess.run([args.tools / "bin/pip", "install", "-q", "--disable-pip-version-check", *five.PACKAGES], check=True)
+        programs["pyinfra"] = (five.prepare_pyinfra, args.tools / "bin/pyinfra")
+        programs["BundleWrap"] = (five.prepare_bundlewrap, args.tools / "bin/bw")
+        programs["Ansible"] = (five.prepare_ansible, args.tools / "bin/ansible-playbook")
+    results = Results()
+    with borrow_node(folder) as near:
+        if args.tools:
+            near.run(PREPARE)
+        for distance, node in {"0 ms": near, "80 ms": Link(near, 0.08).node}.items():
+            for _ in range(args.rounds):
+                for name, (prepare, program) in programs.items():
+                    own = folder / name
+                    own.mkdir(exist_ok=True)
+                    near.run(five.RESET)
+                    for case in (five.FIRST, five.RESTARTS):
+                        earlier = near.run(f"sleep 1; {STARTS}").split()
+                        results.add(f"{case.name}, {distance}", name, time_command(prepare(program, own, node, case), own))
+                        expect(f"{name}, {case.name}", near.run(STATE).split(), ["active", "enabled", case.text] * 5)
+                        expect(f"{name}, {case.name}: old processes", set(earlier) & set(near.run(STARTS).split()), set())
+    results.print(watch=3)

@@ -1,0 +1,44 @@
+"""Times the first apply of five stock modules on a new node, beside one `apt-get install` of the same packages."""
+
+import argparse
+import json
+from pathlib import Path
+
+from fleet_node import borrow_node
+from timing import Results, expect, time_command
+
+DATA: dict[str, object] = {
+    "modules": ["base", "firewall", "nginx", "php", "postgresql"],
+    "ssh": {"allow_users": ["root"]},
+    "firewall": {"allow": [{"port": 80}]},
+    "nginx": {"sites": [{"name": "www.example.com", "root": "/srv/www", "php": "shop"}]},
+    "php": {"pools": [{"name": "shop"}]},
+    "postgresql": {"databases": [{"name": "shop"}]},
+}
+INSTALLED = "dpkg-query -W -f '${db:Status-Status} ${Package}\\n' | sed -n 's/^installed //p' | sort"
+INSTALL = "apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get -q install -y"
+
+
+def measure(args: argparse.Namespace, folder: Path) -> None:
+    """The first round does not count: it fills the package cache of the fleet."""
+    results = Results()
+    for number in range(args.rounds + 1):
+        own = folder / str(number)
+        with borrow_node(own) as node:
+            node.write_workspace(own, DATA)
+            before = node.run(INSTALLED).split()
+            applied = time_command([str(args.suil), "apply", "--node", "n", "--confirm"], own)
+            after = node.run(INSTALLED).split()
+        with borrow_node(own) as node:
+            new = sorted(set(after) - set(before))
+            installed = time_command(node.ssh(f"{INSTALL} --no-install-recommends {' '.join(new)}"), own)
+            expect("the packages of apt-get", node.run(INSTALLED).split(), after)
+        if number > 0:
+            results.add(f"first apply, {len(new)} packages", "suil", applied)
+            results.add(f"first apply, {len(new)} packages", "apt-get", installed)
+    results.print()
+    print("\nthe slowest operations of the last round")
+    events = map(json.loads, (own / ".runs/latest/events.jsonl").read_text().splitlines())
+    ended = sorted((event["seconds"], event["title"]) for event in events if event["event"] == "ended")
+    for seconds, title in ended[:-13:-1]:
+        print(f"  {seconds:6.2f} s  {title}")
