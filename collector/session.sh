@@ -653,6 +653,7 @@ while read -r suil_verb suil_size suil_token; do
 		fi
 		;;
 	quit)
+		# shellcheck disable=SC2034 # for guards/watch.sh
 		suil_armed='' suil_quit=yes
 		exit 0
 		;;

@@ -29,14 +29,15 @@ def resources(config):
     all = []
     for a in APPS:
         files = [file("/etc/%s/%d" % (a, n), content = TEXT * (LINES if n < 5 else 10 * LINES)) for n in range(6)]
-        all += [user(a, create_home = False), directory("/etc/" + a)] + files + [unit(a + ".service", content = UNIT.format(a))]
+        all += [user(a, create_home = False), directory("/etc/" + a)] + files
+        all.append(unit(a + ".service", content = UNIT.format(a)))
         all.append(service(a, running = True, enabled = True, restart_on = files, watch_time = 1))
     return all + [command("note", run = "cat /etc/speed0/1 >/run/note.read", triggered_by = ["file /etc/speed0/1"])]
 """
 # For each file: its name, and how often each of its lines occurs.
 FILES = 'for f in /etc/speed?/?; do [ ! -e "$f" ] || echo "$f" $(uniq -c <"$f"); done'
 COPIES = f"{EACH} systemctl is-active $a; systemctl is-enabled $a; uniq /run/$a.read; done; uniq /run/note.read"
-REMAINS = "find /etc /run -name '.suil-*' -o -name '*.suil-*' -o -name 'suil-*' -o -name suil.lock; cat /var/lib/suil/owed"
+REMAINS = "find /etc /run -name '*suil-*' -o -name suil.lock; cat /var/lib/suil/owed"
 SESSION_ENDS = "for n in $(seq 100); do [ -e /run/suil.lock ] || break; sleep 0.1; done"
 
 
@@ -80,7 +81,8 @@ def check(args: argparse.Namespace, folder: Path) -> None:
             chance = random.Random(seed)
             is_first, how = chance.random() < 0.4, chance.choice(["kill", "cut"])
             moment = chance.uniform(0.1, 1) * seconds[is_first]
-            print(f"seed {seed}: {how} after {moment:.2f} s of {'a first apply' if is_first else 'restarts'}", flush=True)
+            work = "a first apply" if is_first else "restarts"
+            print(f"seed {seed}: {how} after {moment:.2f} s of {work}", flush=True)
             node.run(f"{RESET}; rm -f /run/*.read" if is_first else "true")
             text = write_version(folder, seed)
             subprocess.run(["rm", "-rf", ".runs", "facts"], cwd=folder, check=True)
@@ -99,4 +101,5 @@ def check(args: argparse.Namespace, folder: Path) -> None:
             expect("what the programs have read", node.run(COPIES).split(), ["active", "enabled", text] * 5 + [text])
             expect("a third run is idle", "nothing to do" in time_command(apply, folder).output, True)
             expect("remains of suil", node.run(REMAINS), "")
-    print(f"interrupt: {args.rounds} moments passed:", ", ".join(f"{count} {name}" for name, count in sorted(outcomes.items())))
+    counts = ", ".join(f"{count} {name}" for name, count in sorted(outcomes.items()))
+    print(f"interrupt: {args.rounds} moments passed: {counts}")

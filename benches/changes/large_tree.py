@@ -29,6 +29,7 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
         apply = [str(args.suil), "apply", "--node", "n", "--confirm"]
         unpack = shlex.join(node.ssh("mkdir /srv/site && tar -x -C /srv/site && sync"))
         rsync = ["rsync", "-rpci", "--delete", "-e", shlex.join(["ssh", *node.ssh_options()]), f"{source}/"]
+        rsync.append(f"{node.address}:/srv/site")
         for _ in range(args.rounds):
             node.run(RESET)
             results.add("first apply", "tar", time_command(["sh", "-c", f"tar -c -C {source} . | {unpack}"], folder))
@@ -36,7 +37,7 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
             plans.append(time_command([str(args.suil), "plan", "--node", "n"], folder))
             results.add("first apply", "suil", time_command(apply, folder))
             expect("the files", node.run(f"cd /srv/site && export LC_ALL=C && {DIGEST}"), wanted)
-            idle = {"suil": time_command(apply, folder), "rsync": time_command([*rsync, f"{node.address}:/srv/site"], folder)}
+            idle = {"suil": time_command(apply, folder), "rsync": time_command(rsync, folder)}
             expect("changes", ("nothing to do" in idle["suil"].output, idle["rsync"].output), (True, ""))
             for program, run in idle.items():
                 results.add("nothing to do", program, run)

@@ -18,7 +18,8 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
     programs = {"script": (five.prepare_script, Path()), "suil": (five.prepare_suil, args.suil)}
     if args.tools:
         subprocess.run(["python3", "-m", "venv", args.tools], check=True)
-        subprocess.run([args.tools / "bin/pip", "install", "-q", "--disable-pip-version-check", *five.PACKAGES], check=True)
+        install = [args.tools / "bin/pip", "install", "--quiet", "--disable-pip-version-check"]
+        subprocess.run([*install, *five.PACKAGES], check=True)
         programs["pyinfra"] = (five.prepare_pyinfra, args.tools / "bin/pyinfra")
         programs["BundleWrap"] = (five.prepare_bundlewrap, args.tools / "bin/bw")
         programs["Ansible"] = (five.prepare_ansible, args.tools / "bin/ansible-playbook")
@@ -34,7 +35,9 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
                     near.run(five.RESET)
                     for case in (five.FIRST, five.RESTARTS):
                         earlier = near.run(f"sleep 1; {STARTS}").split()
-                        results.add(f"{case.name}, {distance}", name, time_command(prepare(program, own, node, case), own))
+                        run = time_command(prepare(program, own, node, case), own)
+                        results.add(f"{case.name}, {distance}", name, run)
                         expect(f"{name}, {case.name}", near.run(STATE).split(), ["active", "enabled", case.text] * 5)
-                        expect(f"{name}, {case.name}: old processes", set(earlier) & set(near.run(STARTS).split()), set())
+                        old = set(earlier) & set(near.run(STARTS).split())
+                        expect(f"{name}, {case.name}: services that did not restart", old, set())
     results.print(watch=3)

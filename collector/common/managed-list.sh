@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154
+# shellcheck shell=sh disable=SC2154,SC2030,SC2031
 # The list of resources that suil manages on a node, one `KIND<tab>NAME<tab>ORIGIN<tab>NODE` per line. ORIGIN is `made`
 # or `found`, and NODE is the name of this machine in the data. Needs common/texts.sh, which also sets owed_file.
 

@@ -251,14 +251,14 @@ suil_take_back() (
 	for suil_id; do
 		(
 			suil_folder=$suil_folder/change-$suil_id
-			# shellcheck disable=SC1091
+			# shellcheck disable=SC1090
 			. "$suil_folder-restore"
 			exit "$suil_bad"
 		) || suil_bad=1
 	done
 	! need systemctl || systemctl daemon-reload || suil_bad=1
 	if [ -f "$suil_service-new" ]; then
-		# shellcheck disable=SC1091
+		# shellcheck disable=SC1090
 		. "$suil_service-before"
 	elif [ -f "$suil_service-told" ]; then
 		echo told

@@ -15,9 +15,10 @@ suil_eval_steps() {
 	eval "$suil_text"
 }
 
-# suil_may_start: true if the next step may start.
+# suil_may_start: true if the next step may start. If the session was killed, its lock is void.
 suil_may_start() {
-	[ "$suil_status" = 0 ] && [ ! -e "$suil_folder/halt" ]
+	[ "$suil_status" = 0 ] && [ ! -e "$suil_folder/halt" ] && suil_process "$$" && [ "$suil_since" = "$suil_mine" ] || return 1
+	case $suil_line in Z*) return 1 ;; esac
 }
 
 # suil_perform TOKEN BEFORE SCRIPT AFTER: runs one step under `set -eu`, and answers. The status `halt` is a success after
