@@ -62,7 +62,7 @@ suil_leave() {
 		[ "$suil_own" != 0 ] || ! printf '%s\n' "$suil_line" >"$suil_folder/taken" || suil_ended=$suil_folder
 	fi
 	suil_unstage
-	[ ! -s "$suil_folder/managed" ] || managed_flush "$suil_folder" 2>/dev/null
+	managed_recover "$suil_folder" 2>/dev/null
 	! suil_owns || rm -rf -- "$suil_locked"
 	[ ! -d "$suil_folder" ] || [ "$suil_folder" = "$suil_ended" ] || rm -rf -- "$suil_folder"
 	exit 0
@@ -531,7 +531,7 @@ suil_sweep() {
 		fi
 		# shellcheck disable=SC1091
 		[ ! -f "$suil_old/staged" ] || . "$suil_old/staged"
-		[ ! -s "$suil_old/managed" ] || managed_flush "$suil_old" 2>/dev/null
+		managed_recover "$suil_old" 2>/dev/null
 		rm -rf -- "$suil_old"
 	done
 }

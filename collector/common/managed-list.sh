@@ -15,15 +15,19 @@ managed_before() {
     managed_tab='	'
     managed_end='
 '
-    managed_node=$1 managed_new=$2 managed_ifs=$IFS IFS=$managed_end
+    managed_node=$1 managed_new=$2 managed_claims='' managed_ifs=$IFS IFS=$managed_end
     set -f
     for managed_line in $3; do
         managed_path=${managed_line##*"$managed_tab"} managed_origin=made
         if [ -e "$managed_path" ] || [ -L "$managed_path" ]; then managed_origin=found; fi
         managed_new=$managed_new${managed_line%"$managed_path"}$managed_origin$managed_end
+        [ "$managed_origin" = found ] || managed_claims=$managed_claims$managed_line$managed_end
     done
     set +f
     IFS=$managed_ifs
+    [ -d "${suil_folder:-}" ] || return 0
+    # For managed_recover. The end of the step empties the second file.
+    { printf '%s\n' "$1" >|"$suil_folder/managed-node" && printf %s "$managed_claims" >|"$suil_folder/claims"; } 2>/dev/null || :
 }
 
 # managed_content PATH ESCAPED: adds an entry with the digest of the file to the changes.
@@ -35,8 +39,18 @@ managed_content() {
 # managed_later: as managed_after, but only notes the changes in the session's private folder. So the list is written
 # once for many quick operations.
 managed_later() {
-    { printf '%s\n' "$managed_node" >|"$suil_folder/managed-node" && printf %s "$managed_new" >>"$suil_folder/managed"; } 2>/dev/null ||
-        managed_after
+    { [ -s "$suil_folder/managed-node" ] && printf %s "$managed_new" >>"$suil_folder/managed"; } 2>/dev/null || managed_after
+}
+
+# managed_recover FOLDER: at the end of a session. If a step was killed, the paths that it has made so far count as well.
+managed_recover() {
+    if [ -s "$1/claims" ]; then
+        while IFS= read -r managed_line; do
+            managed_path=${managed_line##*"$fact_tab"}
+            if [ -e "$managed_path" ] || [ -L "$managed_path" ]; then printf '%smade\n' "${managed_line%"$managed_path"}"; fi
+        done <"$1/claims" >>"$1/managed"
+    fi
+    [ ! -s "$1/managed" ] || managed_flush "$1"
 }
 
 # managed_flush FOLDER: writes the changes that were noted in the private folder of a session.

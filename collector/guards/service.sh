@@ -179,7 +179,7 @@ suil_stays_up() {
 	need systemctl || return 0
 	# A new login proves sshd. If systemd listens for it, its own process may end, and the next login starts another one.
 	case ${service_unit%.service} in ssh | sshd) return 0 ;; esac
-	suil_wait=0 suil_left=$((suil_watched * 100 - $(suil_time_since_start)))
+	suil_wait=0 suil_delays=0 suil_left=$((suil_watched * 100 - $(suil_time_since_start)))
 	while [ -n "$suil_wait" ]; do
 		sleep "$suil_wait" 2>/dev/null || sleep 1
 		suil_wait=1
@@ -188,6 +188,11 @@ suil_stays_up() {
 		suil_left=$((suil_left - 100))
 		service_known=''
 		service_know "$service_unit"
+		# A later operation restarts a unit that this one depends on. The watch begins again after that.
+		if suil_is_restarted_with_other && [ "$suil_delays" -lt 300 ]; then
+			suil_delays=$((suil_delays + 1)) suil_wait=1 suil_left=$((suil_watched * 100))
+			continue
+		fi
 		case $service_shown in
 		*ActiveState=failed* | *SubState=auto-restart*) suil_why='' ;;
 		*ActiveState=inactive*)
@@ -215,6 +220,25 @@ suil_stays_up() {
 	done
 	suil_reads_again
 }
+
+# suil_is_restarted_with_other: true if systemd has a job for the service, and not because the service has ended.
+suil_is_restarted_with_other() {
+	service_get NRestarts
+	[ "${service_value:-0}" -le "$suil_restarts" ] && ! service_has SubState=auto-restart || return 1
+	case $service_shown in *"${lib_newline}Job="[1-9]*) ;; *) return 1 ;; esac
+}
+
+# suil_reads_earlier_files UNIT SCRIPT: repeats the operation of a service whose files were restored for another one.
+suil_reads_earlier_files() (
+	service_known='' suil_service=$suil_service-other
+	suil_service_told "$1" restart
+	(
+		set -eu
+		eval "$2"
+	)
+	suil_status=$?
+	{ [ "$suil_status" = 0 ] && suil_stays_up; } || fail "$1 reads the restored files as well, and does not keep running with them"
+)
 
 # suil_runs_again: restores the earlier state of the service. Fails if it ran before and does not stay up now.
 suil_runs_again() {

@@ -54,6 +54,7 @@ suil_perform() {
 			: >|"$suil_folder/out"
 		fi
 		suil_print_errors "$1"
+		[ ! -s "$suil_folder/claims" ] || true >|"$suil_folder/claims"
 	fi
 	eval "$suil_staged"
 	suil_staged=''

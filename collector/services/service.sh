@@ -71,7 +71,7 @@ service_know() {
     [ "$service_known" != "$1" ] || return 0
     service_known=$1
     service_shown=$lib_newline$(systemctl show -p Type -p LoadState -p ActiveState -p SubState -p Result -p UnitFileState \
-        -p NeedDaemonReload -p NRestarts -p MainPID -p Conflicts -p ConflictedBy -p InactiveExitTimestampMonotonic \
+        -p NeedDaemonReload -p Job -p NRestarts -p MainPID -p Conflicts -p ConflictedBy -p InactiveExitTimestampMonotonic \
         -p ActiveEnterTimestampMonotonic -p ActiveExitTimestampMonotonic -- "$1" 2>/dev/null) || :
     service_shown=$service_shown$lib_newline
 }
@@ -117,8 +117,10 @@ service_enabled() {
 # systemd reports a simple service as started before it has run any code, so the state is checked again a moment later.
 service_up() {
     sleep 0.3 2>/dev/null || sleep 1
-    service_state=$(systemctl show -p ActiveState -p SubState -- "$service_unit")
+    service_state=$(systemctl show -p ActiveState -p SubState -p Job -- "$service_unit")
     case $service_state in
+        # systemd restarts it with a unit that it depends on.
+        *Job=[1-9]*) ;;
         *ActiveState=failed* | *SubState=auto-restart*) service_failed "$1" "$service_state" ;;
     esac
 }

@@ -106,3 +106,18 @@ fn changes_that_are_written_together_count_in_their_order() {
         assert_eq!(list.iter().count(), 2, "{}", shell.name);
     }
 }
+
+#[test]
+fn a_path_that_a_killed_step_has_made_counts_as_made() {
+    for shell in shells() {
+        let home = tempfile::tempdir().expect("a folder");
+        let paths = ["written", "not yet", "older"].map(|name| home.path().join(name));
+        fs::write(&paths[2], "").expect("a file");
+        let mut update = ManagedListUpdate::default();
+        paths.iter().for_each(|path| update.add_made(file(path), path.to_str()));
+        let [before, _] = update.deferred_scripts("web");
+        let steps = format!("suil_folder=$HOME\n({before}: >\"$HOME/written\")\nmanaged_recover \"$HOME\"");
+        let list = run(&shell, home.path(), "web", &ManagedListUpdate::default(), &steps).expect("a place");
+        assert_eq!(paths.each_ref().map(|path| list.is_made(&file(path))), [true, false, false], "{}", shell.name);
+    }
+}

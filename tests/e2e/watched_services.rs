@@ -101,3 +101,60 @@ fn no_operation_starts_after_a_watch_has_failed() {
     assert!(ran.stderr.contains("performed meanwhile: 4 `write /srv/slow`\n"), "{}", ran.stderr);
     assert_eq!(run_on_node(NODE, "ls -d /srv/slow /srv/never /etc/a 2>/dev/null; true"), "/srv/slow\n");
 }
+
+/// Services that run with `/etc/shared`, and end if it names them.
+fn start_readers(names: &str) -> FleetWorkspace {
+    let unit = r#"[Service]\nExecStart=/bin/sh -c 'sleep 1; ! grep -q bad-%%N /etc/shared && exec sleep infinity'\n"#;
+    run_on_node(
+        NODE,
+        &format!(
+            "echo old >/etc/shared; for n in {names}; do printf \"{unit}\" >/etc/systemd/system/$n.service; done; systemctl start {names}"
+        ),
+    );
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [apps]\n");
+    workspace
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_second_rollback_does_not_bring_back_what_the_first_has_undone() {
+    let workspace = start_readers("a b");
+    let resources = r#"[line("/etc/shared", line = "bad-a bad-b"), line("/etc/shared", line = "fine"),
+        service("a", running = True, restart_on = ["line /etc/shared: fine"]),
+        service("b", running = True, restart_on = ["line /etc/shared: bad-a bad-b"])]"#;
+    write_module(&workspace, "apps", resources);
+    let ran = workspace.apply(NODE, 1);
+    assert_eq!(
+        run_on_node(NODE, "cat /etc/shared; systemctl is-active a b"),
+        "old\nactive\nactive\n",
+        "{}",
+        ran.stderr
+    );
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_service_that_would_get_mixed_files_waits_for_the_verdict() {
+    let workspace = start_readers("a b");
+    let resources = r#"[file("/etc/shared", content = "bad-a"), file("/etc/own", content = ""),
+        service("a", running = True, restart_on = ["file /etc/shared"]),
+        service("b", running = True, restart_on = ["file /etc/shared", "file /etc/own"])]"#;
+    write_module(&workspace, "apps", resources);
+    workspace.apply(NODE, 1);
+    assert_eq!(read_order(&workspace, &["a", "b"]), ">a <a");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_service_that_restarts_with_its_dependency_has_not_failed() {
+    let workspace = start_readers("web db");
+    let units = r"printf 'ExecStartPre=/bin/sleep 3\n' >>db.service; printf '[Unit]\nRequires=db.service\nAfter=db.service\n' >>web.service";
+    run_on_node(NODE, &format!("cd /etc/systemd/system; {units}; systemctl daemon-reload"));
+    let resources = r#"[
+        file("/etc/web", content = ""), service("web", running = True, restart_on = ["file /etc/web"]),
+        file("/etc/db", content = ""), service("db", running = True, restart_on = ["file /etc/db"])]"#;
+    write_module(&workspace, "apps", resources);
+    workspace.apply(NODE, 0);
+    assert_eq!(read_order(&workspace, &["web", "db"]), ">web >db <web <db");
+}

@@ -155,8 +155,10 @@ impl<'a> NodeRun<'a> {
         };
         let services = self.plan.operations.iter().filter(|operation| operation.change.service.is_some());
         let good: Vec<&Operation> = services.filter(has_succeeded).collect();
+        let failed: Vec<&Operation> =
+            open.ends.iter().filter(|end| end.has_failed_on_node()).map(|end| end.operation).collect();
         for end in open.ends.iter_mut().rev().filter(|end| end.has_failed_on_node()) {
-            end.rollback = service_rollback::take_back_changes(self, end.operation, &good).await;
+            end.rollback = service_rollback::take_back_changes(self, end.operation, [&good, &failed]).await;
         }
     }
 

@@ -162,15 +162,16 @@ pub fn build_undo_script(node_run: &NodeRun<'_>, operation: &Operation) -> Strin
     select_service(node_run, operation) + &build_rollback_script(service, &changes, earlier)
 }
 
-/// Undoes this run's changes of the files that trigger the service of a failed operation. `good` are the operations that
-/// have succeeded.
+/// Undoes this run's changes of the files that trigger the service of a failed operation. `good` and `failed` are all
+/// operations of services that have ended.
 pub async fn take_back_changes(
     node_run: &mut NodeRun<'_>,
     operation: &Operation,
-    good: &[&Operation],
+    [good, failed]: [&[&Operation]; 2],
 ) -> Option<ServiceRollback> {
     let service = operation.change.service.as_ref()?;
-    let changes = find_unproven_changes(operation, service, node_run.plan);
+    let changes =
+        add_changes_of_same_paths(find_unproven_changes(operation, service, node_run.plan), failed, node_run.plan);
     if changes.is_empty() && !service.is_new {
         return None;
     }
@@ -196,6 +197,24 @@ pub async fn take_back_changes(
     Some(ServiceRollback { unit: service.unit.clone(), is_new: service.is_new, paths, operations, end })
 }
 
+/// Adds the changes of other failed services to the same paths, the last one first. The copy that was made before a
+/// change contains all earlier ones, so it would bring them back.
+fn add_changes_of_same_paths<'a>(
+    mut changes: Vec<&'a Operation>,
+    failed: &[&Operation],
+    plan: &'a NodePlan,
+) -> Vec<&'a Operation> {
+    let paths: HashSet<String> =
+        changes.iter().flat_map(|change| find_changed_paths(change)).map(|(path, _)| path).collect();
+    let all =
+        failed.iter().filter_map(|other| Some(find_unproven_changes(other, other.change.service.as_ref()?, plan)));
+    changes
+        .extend(all.flatten().filter(|change| find_changed_paths(change).iter().any(|(path, _)| paths.contains(path))));
+    changes.sort_by_key(|change| std::cmp::Reverse(change.id));
+    changes.dedup_by_key(|change| change.id);
+    changes
+}
+
 fn build_rollback_script<'a>(
     service: &ServiceGuard,
     changes: &[&Operation],
@@ -212,8 +231,9 @@ fn build_rollback_script<'a>(
             other.unit != service.unit
                 && changes.iter().any(|change| change.id < earlier.id && reacts_to(other, change))
         };
-        if earlier.change.service.as_ref().is_some_and(shares) {
-            script.push_str(&format!("(\nset -eu\n{}) || exit 1\n", earlier.change.action.to_script()));
+        if let Some(other) = earlier.change.service.as_ref().filter(|other| shares(other)) {
+            let words = shell::join([other.unit.as_str(), &earlier.change.action.to_script()]);
+            script.push_str(&format!("suil_reads_earlier_files {words}\n[ $? = 0 ] || exit 1\n"));
         }
     }
     script
@@ -262,7 +282,10 @@ mod tests {
         assert_eq!(changes.iter().map(|change| change.id).collect::<Vec<_>>(), [3]);
         // The other service is running with the file that is restored.
         let script = build_rollback_script(service, &changes, plan.operations.iter());
-        assert_eq!(script, "suil_take_back 3 || exit\n(\nset -eu\ndo 5\n) || exit 1\n");
+        assert_eq!(
+            script,
+            "suil_take_back 3 || exit\nsuil_reads_earlier_files mail.service 'do 5\n'\n[ $? = 0 ] || exit 1\n"
+        );
     }
 
     #[test]

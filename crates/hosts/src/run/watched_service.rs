@@ -47,6 +47,11 @@ impl WatchedService {
         plan.operations.iter().filter_map(watch).collect()
     }
 
+    /// True if a rollback of this service would leave the other one with some old files and some new ones.
+    fn would_mix_files_of(&self, other: &WatchedService) -> bool {
+        !other.paths.is_disjoint(&self.paths) && !other.paths.is_subset(&self.paths)
+    }
+
     /// True if `later` must not start before the verdict about the service of `own`.
     pub fn holds_back(&self, own: &Operation, later: &Operation, index: &PlanIndex<'_>) -> bool {
         let is_related = |id: &ResourceId| {
@@ -58,6 +63,7 @@ impl WatchedService {
         waits_for_all_services(later, index)
             || self.modules.contains(&later.module)
             || later.resources.iter().any(is_related)
+            || index.find_service(later).is_some_and(|other| self.would_mix_files_of(other))
             || later.triggered_by.iter().any(|id| own.resources.contains(id))
             // The verdict removes the pending trigger of the service, which this operation would request again.
             || index.list_reactions(later).iter().any(|reaction| reaction.resources == own.resources)
