@@ -161,11 +161,16 @@ systemctl stop -- $1 || ! systemctl is-active -q -- $1" ;;
 	service_known=''
 }
 
-# suil_keep_conflicts UNIT: saves the running services that systemd stops when UNIT starts, as firewalld for nftables.
+# suil_keep_conflicts UNIT: saves the running services that systemd stops when UNIT starts, as firewalld for nftables,
+# or when it fails.
 suil_keep_conflicts() {
 	service_know "$1"
-	service_get Conflicts && suil_other=$service_value && service_get ConflictedBy
-	for suil_other in $suil_other $service_value; do
+	suil_related=''
+	for suil_other in Conflicts ConflictedBy BoundBy RequiredBy; do
+		service_get "$suil_other"
+		suil_related="$suil_related $service_value"
+	done
+	for suil_other in $suil_related; do
 		case $suil_other in *.service) ;; *) continue ;; esac
 		! systemctl is-active -q -- "$suil_other" || suil_keep_script "systemctl start -- '$suil_other'"
 	done

@@ -179,7 +179,7 @@ suil_stays_up() {
 	need systemctl || return 0
 	# A new login proves sshd. If systemd listens for it, its own process may end, and the next login starts another one.
 	case ${service_unit%.service} in ssh | sshd) return 0 ;; esac
-	suil_wait=0 suil_delays=0 suil_left=$((suil_watched * 100 - $(suil_time_since_start)))
+	suil_wait=0 suil_delays=0 suil_entered='' suil_left=$((suil_watched * 100 - $(suil_time_since_start)))
 	while [ -n "$suil_wait" ]; do
 		sleep "$suil_wait" 2>/dev/null || sleep 1
 		suil_wait=1
@@ -221,11 +221,14 @@ suil_stays_up() {
 	suil_reads_again
 }
 
-# suil_is_restarted_with_other: true if systemd has a job for the service, and not because the service has ended.
+# suil_is_restarted_with_other: true if systemd has a job for the service, or has started it again since the last call, and
+# not because the service has ended.
 suil_is_restarted_with_other() {
 	service_get NRestarts
 	[ "${service_value:-0}" -le "$suil_restarts" ] && ! service_has SubState=auto-restart || return 1
-	case $service_shown in *"${lib_newline}Job="[1-9]*) ;; *) return 1 ;; esac
+	service_get ActiveEnterTimestampMonotonic
+	suil_from=${suil_entered:-$service_value} suil_entered=$service_value
+	case $service_shown in *"${lib_newline}Job="[1-9]*) ;; *) [ "$suil_from" != "$suil_entered" ] && service_is_active ;; esac
 }
 
 # suil_reads_earlier_files UNIT SCRIPT: repeats the operation of a service whose files were restored for another one.
@@ -251,15 +254,34 @@ suil_runs_again() {
 	suil_stays_up || refuse "$suil_unit does not keep running with its earlier files either"
 }
 
+# suil_has_saved ID…: fails with the reason if the files of one of these operations were not saved.
+suil_has_saved() {
+	for suil_id; do
+		[ ! -f "$suil_folder/change-$suil_id-restore" ] || continue
+		cat -- "$suil_folder/change-$suil_id-why" >&2
+		return 1
+	done
+}
+
+# suil_restore_files ID…
+suil_restore_files() (
+	suil_bad=0
+	for suil_id; do
+		(
+			suil_folder=$suil_folder/change-$suil_id
+			# shellcheck disable=SC1090
+			. "$suil_folder-restore"
+			exit "$suil_bad"
+		) || suil_bad=1
+	done
+	exit "$suil_bad"
+)
+
 # suil_take_back ID…: undoes the changes of these operations, the last one first, and then restores the service. Prints
 # `told` if the service had read the new files. Status 2: a part was not saved, so nothing was undone.
 suil_take_back() (
 	set +eu
-	for suil_id; do
-		[ ! -f "$suil_folder/change-$suil_id-restore" ] || continue
-		cat -- "$suil_folder/change-$suil_id-why" >&2
-		exit 2
-	done
+	suil_has_saved "$@" || exit 2
 	suil_bad=0
 	# Before its unit file is removed, since the symlinks that enable it would stay otherwise.
 	if read -r suil_unit 2>/dev/null <"$suil_service-new"; then
@@ -272,14 +294,7 @@ suil_take_back() (
 		*) systemctl disable -- "$suil_unit" 2>&1 || suil_bad=1 ;;
 		esac
 	fi
-	for suil_id; do
-		(
-			suil_folder=$suil_folder/change-$suil_id
-			# shellcheck disable=SC1090
-			. "$suil_folder-restore"
-			exit "$suil_bad"
-		) || suil_bad=1
-	done
+	suil_restore_files "$@" || suil_bad=1
 	! need systemctl || systemctl daemon-reload || suil_bad=1
 	if [ -f "$suil_service-new" ]; then
 		# shellcheck disable=SC1090

@@ -71,7 +71,8 @@ service_know() {
     [ "$service_known" != "$1" ] || return 0
     service_known=$1
     service_shown=$lib_newline$(systemctl show -p Type -p LoadState -p ActiveState -p SubState -p Result -p UnitFileState \
-        -p NeedDaemonReload -p Job -p NRestarts -p MainPID -p Conflicts -p ConflictedBy -p InactiveExitTimestampMonotonic \
+        -p NeedDaemonReload -p Job -p NRestarts -p MainPID -p Conflicts -p ConflictedBy -p BoundBy -p RequiredBy \
+        -p InactiveExitTimestampMonotonic \
         -p ActiveEnterTimestampMonotonic -p ActiveExitTimestampMonotonic -- "$1" 2>/dev/null) || :
     service_shown=$service_shown$lib_newline
 }

@@ -56,7 +56,7 @@ impl NodeEnd {
                 }
             }
             NodeOutcome::InDoubt { performed, planned, .. } => {
-                ("in doubt", format!("in operation {} of {planned}", performed + 1))
+                ("in doubt", format!("after {performed} of {planned} operations"))
             }
             NodeOutcome::Done { operations } | NodeOutcome::Planned { operations } => {
                 (outcome.as_str(), format_count(*operations, "operation"))

@@ -158,3 +158,36 @@ fn a_service_that_restarts_with_its_dependency_has_not_failed() {
     workspace.apply(NODE, 0);
     assert_eq!(read_order(&workspace, &["web", "db"]), ">web >db <web <db");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_watch_begins_again_after_a_quick_restart_with_a_dependency() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [apps]\n");
+    write_module(&workspace, "apps", r#"app("db", GOOD, watch_time = 0) + app("web", GOOD, watch_time = 0)"#);
+    workspace.apply(NODE, 0);
+    run_on_node(
+        NODE,
+        r"cd /etc/systemd/system; mkdir web.service.requires; ln -s ../db.service web.service.requires; systemctl daemon-reload",
+    );
+    // Its second life ends after the first watch would have ended.
+    let resources = r#"app("web", "sleep 9; exit 1", watch_time = 10) + [file("/srv/slow", content = "", validate = "sleep 4; true %s")]
+        + app("db", GOOD + " # new", watch_time = 0)"#;
+    write_module(&workspace, "apps", &format!("({resources})"));
+    let ran = workspace.apply(NODE, 1);
+    assert!(ran.stderr.contains("web.service is in its earlier state"), "{}", ran.stderr);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn services_that_ended_with_a_failed_one_run_again_after_its_rollback() {
+    let workspace = start_readers("db web idle");
+    let bind = r"printf '[Unit]\nBindsTo=db.service\n' | tee -a web.service >>idle.service; systemctl daemon-reload";
+    run_on_node(NODE, &format!("cd /etc/systemd/system; {bind}"));
+    let resources = r#"[file("/etc/shared", content = "bad-db"), service("db", running = True, restart_on = ["file /etc/shared"]),
+        file("/etc/web", content = ""), service("web", running = True, restart_on = ["file /etc/web"])]"#;
+    write_module(&workspace, "apps", resources);
+    let ran = workspace.apply(NODE, 1);
+    assert!(!ran.stderr.contains("of this run failed"), "{}", ran.stderr);
+    assert_eq!(run_on_node(NODE, "systemctl is-active db web idle; true"), "active\n".repeat(3), "{}", ran.stderr);
+}

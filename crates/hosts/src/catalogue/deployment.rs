@@ -15,6 +15,8 @@ enum ConnectionSettingKind {
     Flag,
     Options,
     Time,
+    /// A duration of up to an hour.
+    ShortTime,
     Command,
     Sudo,
     Transport,
@@ -47,7 +49,7 @@ const KEYS: [(&str, ConnectionSettingKind, &str); 12] = [
     ("connect_timeout", ConnectionSettingKind::Time, "time limit for connecting, such as `10s`"),
     (
         "service_watch_time",
-        ConnectionSettingKind::Time,
+        ConnectionSettingKind::ShortTime,
         "how long a service must stay up after its start, such as `10s`",
     ),
 ];
@@ -159,7 +161,7 @@ impl ConnectionSettingKind {
                 )]));
                 editor_schema::any_of([words(), mapping, text()])
             }
-            ConnectionSettingKind::Time => editor_schema::of_types(
+            ConnectionSettingKind::Time | ConnectionSettingKind::ShortTime => editor_schema::of_types(
                 &["string", "integer", "boolean"],
                 "^(no|No|NO|off|Off|OFF|false|[0-9]+[smhd]?)?$",
             ),
@@ -195,6 +197,10 @@ impl ConnectionSettingKind {
                 Some(ResolvedScalar::Bool(keep)) => !keep,
                 _ => value.as_str().and_then(parse_seconds).is_some(),
             },
+            ConnectionSettingKind::ShortTime => {
+                let time = value.scalar().and_then(|scalar| parse_seconds(&scalar.text));
+                ConnectionSettingKind::Time.fits(value) && time.is_none_or(|time| time.as_secs() <= 3600)
+            }
             ConnectionSettingKind::Command => {
                 value.list().map_or(text(value), |list| !list.is_empty() && list.iter().all(word))
             }
@@ -213,6 +219,7 @@ impl ConnectionSettingKind {
             ConnectionSettingKind::Flag => "expected true or false",
             ConnectionSettingKind::Options => "expected a list of `Option=value`",
             ConnectionSettingKind::Time => "expected a duration such as `10s` or `10m`",
+            ConnectionSettingKind::ShortTime => "expected a duration such as `10s`, up to `1h`",
             ConnectionSettingKind::Command => "expected a command that starts a shell, such as `docker exec -i web sh`",
             ConnectionSettingKind::Sudo => "expected true, false or `doas`",
             ConnectionSettingKind::Transport => "expected one of `auto`, `openssh`, `russh`, `local`, `exec`",

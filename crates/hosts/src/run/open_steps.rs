@@ -157,6 +157,7 @@ impl<'a> NodeRun<'a> {
         let good: Vec<&Operation> = services.filter(has_succeeded).collect();
         let failed: Vec<&Operation> =
             open.ends.iter().filter(|end| end.has_failed_on_node()).map(|end| end.operation).collect();
+        service_rollback::restore_files_first(self, &failed).await;
         for end in open.ends.iter_mut().rev().filter(|end| end.has_failed_on_node()) {
             end.rollback = service_rollback::take_back_changes(self, end.operation, [&good, &failed]).await;
         }

@@ -215,16 +215,35 @@ fn add_changes_of_same_paths<'a>(
     changes
 }
 
+/// Restores the files of several failed services before any of them starts again, since one may need another. The file of a
+/// new unit stays until that is disabled. [`take_back_changes`] reports what fails.
+pub async fn restore_files_first(node_run: &mut NodeRun<'_>, failed: &[&Operation]) {
+    let restore = |operation: &&Operation| {
+        let service = operation.change.service.as_ref().filter(|service| !service.is_new)?;
+        let names = list_backup_names(&find_unproven_changes(operation, service, node_run.plan));
+        Some(format!("suil_has_saved{names} && suil_restore_files{names}\n"))
+    };
+    let script: String = failed.iter().filter_map(restore).collect();
+    if failed.len() > 1 && !script.is_empty() {
+        let limit = node_run.runner.options.operation_limit;
+        let _ = node_run.planned_node.session.run("undoing the changes", &script, limit).await;
+    }
+}
+
+/// The names under which the node has saved the paths of these changes, each after a space.
+fn list_backup_names(changes: &[&Operation]) -> String {
+    let names = changes.iter().flat_map(|change| {
+        (0..find_changed_paths(change).len()).rev().map(|index| format!(" {}", format_backup_name(change, index)))
+    });
+    names.collect()
+}
+
 fn build_rollback_script<'a>(
     service: &ServiceGuard,
     changes: &[&Operation],
     good: impl Iterator<Item = &'a Operation>,
 ) -> String {
-    let names = changes.iter().flat_map(|change| {
-        (0..find_changed_paths(change).len()).rev().map(|index| format!(" {}", format_backup_name(change, index)))
-    });
-    let ids: String = names.collect();
-    let mut script = format!("suil_take_back{ids} || exit\n");
+    let mut script = format!("suil_take_back{} || exit\n", list_backup_names(changes));
     // Other services that have read the same files in this run, and continued with them.
     for earlier in good {
         let shares = |other: &ServiceGuard| {
