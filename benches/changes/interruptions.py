@@ -59,12 +59,23 @@ def read_files(node: FleetNode) -> dict[str, str]:
 def check_record(suil: str, folder: Path, files: dict[str, str], text: str) -> str:
     """Fails if the record is wrong about a file. Returns the outcome of the node."""
     shown = subprocess.run([suil, "runs", "show", "--output", "json"], cwd=folder, capture_output=True, text=True)
-    nodes = json.loads(shown.stdout)["nodes"] if shown.returncode == 0 else []
-    for operation in (operation for node in nodes for operation in node["operations"]):
+    [node] = json.loads(shown.stdout)["nodes"]
+    for operation in node["operations"]:
         kind, _, path = operation["resource"].partition(" ")
         if kind == "file" and operation["status"] != "in doubt":
             expect(f"{path}, which is {operation['status']}", files.get(path) == text, operation["status"] == "done")
-    return str(nodes[0]["outcome"]) if nodes else "no record"
+    return str(node["outcome"])
+
+
+def start_run(command: list[str], folder: Path) -> subprocess.Popen[bytes]:
+    """Starts a run, and returns when it begins to apply its plan."""
+    subprocess.run(["rm", "-rf", ".runs"], cwd=folder, check=True)
+    quiet, events = subprocess.DEVNULL, folder / ".runs/latest/events.jsonl"
+    run = subprocess.Popen(command, cwd=folder, stdin=quiet, stdout=quiet, stderr=quiet)
+    while not (events.exists() and '"applying"' in events.read_text()):
+        expect("the exit code before the first operation", run.poll(), None)
+        time.sleep(0.01)
+    return run
 
 
 def check(args: argparse.Namespace, folder: Path) -> None:
@@ -76,18 +87,18 @@ def check(args: argparse.Namespace, folder: Path) -> None:
         seconds = {}
         for is_first in (True, False):
             write_version(folder, -1 - is_first)
-            seconds[is_first] = time_command(apply, folder).seconds
+            run, began = start_run(apply, folder), time.monotonic()
+            expect("the exit code", run.wait(), 0)
+            seconds[is_first] = time.monotonic() - began
         for seed in range(args.seed, args.seed + args.rounds):
             chance = random.Random(seed)
             is_first, how = chance.random() < 0.4, chance.choice(["kill", "cut"])
-            moment = chance.uniform(0.1, 1) * seconds[is_first]
+            moment = chance.uniform(0, 0.9) * seconds[is_first]
             work = "a first apply" if is_first else "restarts"
             print(f"seed {seed}: {how} after {moment:.2f} s of {work}", flush=True)
             node.run(f"{RESET}; rm -f /run/*.read" if is_first else "true")
             text = write_version(folder, seed)
-            subprocess.run(["rm", "-rf", ".runs", "facts"], cwd=folder, check=True)
-            quiet = subprocess.DEVNULL
-            with subprocess.Popen(apply, cwd=folder, stdin=quiet, stdout=quiet, stderr=quiet) as run:
+            with start_run(apply, folder) as run:
                 time.sleep(moment)
                 if how == "cut":
                     link.cut()

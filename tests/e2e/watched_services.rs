@@ -63,7 +63,7 @@ fn services_that_fail_while_later_operations_run_are_rolled_back_and_the_others_
     write_module(&workspace, "apps", r#"app("a", GOOD, watch_time = 0) + app("b", GOOD, watch_time = 0)"#);
     workspace.apply(NODE, 0);
     // Both end only after a later operation, and after the default time.
-    let bad = r#""until [ -d /srv/later ]; do sleep 0.1; done; sleep 4; echo gave up; exit 1", watch_time = "5m""#;
+    let bad = r#""until [ -d /srv/later ]; do sleep 0.1; done; sleep 4; echo gave up; exit 1", watch_time = "25s""#;
     let resources = format!(
         r#"app("a", {bad}) + app("b", GOOD + " # new") + app("new", {bad}) + [directory("/srv/later"),
         command("never", run = "touch /srv/never", creates = "/srv/never")]"#
