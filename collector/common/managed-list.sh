@@ -8,26 +8,34 @@ managed_place() {
     managed_file=${owed_file:+${XDG_STATE_HOME:-${owed_file%/suil/owed}}/suil/managed}
 }
 
-# managed_before NODE LINES CLAIMS: stores the changes that managed_after makes to the list, one `KIND<tab>NAME<tab>ORIGIN`
-# per line. The ORIGIN `gone` removes the entry. CLAIMS has a PATH in place of the ORIGIN: suil makes it, unless it exists
-# before the operation.
+# managed_before NODE LINES: stores the changes that managed_after makes to the list, one
+# `KIND<tab>NAME<tab>ORIGIN<tab>PATH` per line. The ORIGIN `gone` removes the entry. If PATH exists before the
+# operation, suil did not create it.
 managed_before() {
     managed_tab='	'
     managed_end='
 '
-    managed_node=$1 managed_new=$2 managed_claims='' managed_ifs=$IFS IFS=$managed_end
+    managed_node=$1 managed_claims=/dev/null
+    if [ -d "${suil_folder:-}" ] && { printf '%s\n' "$1" >|"$suil_folder/managed-node"; } 2>/dev/null; then
+        managed_claims=$suil_folder/claims
+    fi
+    managed_new=$(managed_claim_paths "$2")$managed_end
+}
+
+# managed_claim_paths LINES: prints the lines without PATH. Notes the missing paths for managed_recover, until the step ends.
+managed_claim_paths() {
+    IFS=$managed_end
     set -f
-    for managed_line in $3; do
-        managed_path=${managed_line##*"$managed_tab"} managed_origin=made
-        if [ -e "$managed_path" ] || [ -L "$managed_path" ]; then managed_origin=found; fi
-        managed_new=$managed_new${managed_line%"$managed_path"}$managed_origin$managed_end
-        [ "$managed_origin" = found ] || managed_claims=$managed_claims$managed_line$managed_end
+    for managed_line in $1; do
+        managed_path=${managed_line##*"$managed_tab"}
+        managed_line=${managed_line%"$managed_tab"*}
+        if [ -e "$managed_path" ] || [ -L "$managed_path" ]; then
+            managed_line=${managed_line%"$managed_tab"*}${managed_tab}found
+        elif [ -n "$managed_path" ]; then
+            printf '%s\t%s\n' "${managed_line%"$managed_tab"*}" "$managed_path" 2>/dev/null >>"$managed_claims" || :
+        fi
+        printf '%s\n' "$managed_line"
     done
-    set +f
-    IFS=$managed_ifs
-    [ -d "${suil_folder:-}" ] || return 0
-    # For managed_recover. The end of the step empties the second file.
-    { printf '%s\n' "$1" >|"$suil_folder/managed-node" && printf %s "$managed_claims" >|"$suil_folder/claims"; } 2>/dev/null || :
 }
 
 # managed_content PATH ESCAPED: adds an entry with the digest of the file to the changes.

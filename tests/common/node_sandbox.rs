@@ -77,7 +77,9 @@ impl NodeSandbox {
 
     /// Waits until a request to stop has reached a session. Until then, the node starts the operations that were sent ahead.
     pub fn wait_for_halt(&self) {
-        let folders = || fs::read_dir(self.runtime_folder()).expect("a folder").flatten();
+        // A test with several nodes has a runtime folder for each.
+        let list = |folder: &Path| fs::read_dir(folder).into_iter().flatten().flatten();
+        let folders = || list(self.folder.path()).flat_map(|runtime| list(&runtime.path()));
         super::processes::wait_until("the node halts", || folders().any(|folder| folder.path().join("halt").exists()));
     }
 

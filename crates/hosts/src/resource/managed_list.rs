@@ -152,16 +152,15 @@ impl ManagedListUpdate {
         if self.is_empty() {
             return Default::default();
         }
-        let (mut lines, mut claims) = (String::new(), String::new());
-        for (id, (origin, path)) in &self.changes {
+        let line = |(id, (origin, path)): (&ResourceId, &(Option<ManagedOrigin>, Option<String>))| {
+            let (kind, name) = (id.kind(), id.name());
+            let origin = origin.map_or("gone", ManagedOrigin::word);
             // The script tests the path literally, so a path that needs escapes is left out.
-            let (text, last) = match path.as_deref().filter(|path| escape_word(path) == **path) {
-                Some(path) => (&mut claims, path),
-                None => (&mut lines, origin.map_or("gone", ManagedOrigin::word)),
-            };
-            text.push_str(&format!("{}\t{}\t{last}\n", escape_word(id.kind()), escape_word(id.name())));
-        }
-        let words = [escape_word(node), lines, claims].map(|word| shell::quote(&word));
+            let path = path.as_deref().filter(|path| escape_word(path) == **path).unwrap_or_default();
+            format!("{}\t{}\t{origin}\t{path}\n", escape_word(kind), escape_word(name))
+        };
+        let lines: String = self.changes.iter().map(line).collect();
+        let words = [escape_word(node), lines].map(|word| shell::quote(&word));
         let content = |path: &String| format!("managed_content {}\n", shell::join([path.as_str(), &escape_word(path)]));
         let contents: String = self.contents.iter().map(content).collect();
         [format!("managed_before {}\n", words.join(" ")), contents + end]

@@ -8,7 +8,7 @@ use super::apply_node::NodeRun;
 use super::node_progress::{NodeProgress, StartedService};
 use super::observer::HostRunEvent;
 use super::operation_end::{OperationEnd, join_output};
-use super::step_sequence::PlanStep;
+use super::step_sequence::{PlanStep, runs_alone};
 use super::{service_rollback, write_files};
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
 use crate::plan::Operation;
@@ -99,7 +99,7 @@ impl<'a> NodeRun<'a> {
                 if let Some(service) = progress.take_watched(operation) {
                     // The watch may have ended long before its verdict was needed.
                     let watched = end.seconds.max(service_rollback::find_watch_time(self, operation).as_secs_f64());
-                    end.seconds = service.seconds + if status == Some(0) { watched } else { end.seconds };
+                    end.seconds = service.seconds + if status == Some(0) && !runs_alone(operation) { watched } else { end.seconds };
                     end.earlier_output = service.output;
                 }
             }
