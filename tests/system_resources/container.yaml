@@ -69,7 +69,7 @@ a container of Podman becomes a unit where Podman reads no quadlets:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/web.service root root 0644
-      $ systemctl daemon-reload
+      $ load_new_unit web.service /etc/systemd/system/web.service
       > 963 bytes to /etc/systemd/system/web.service
     Change: enable and start web.service
       enabled: no -> yes
@@ -170,7 +170,7 @@ a container of Docker is kept while Docker restarts:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/web.service root root 0644
-      $ systemctl daemon-reload
+      $ load_new_unit web.service /etc/systemd/system/web.service
       > 752 bytes to /etc/systemd/system/web.service
     Change: enable and start web.service
       enabled: no -> yes
@@ -221,7 +221,7 @@ a container that another person replaced or stopped is started again:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/a.service root root 0644
-      $ systemctl daemon-reload
+      $ load_new_unit a.service /etc/systemd/system/a.service
       > 723 bytes to /etc/systemd/system/a.service
     Change: enable and start a.service
       enabled: no -> yes
@@ -266,7 +266,7 @@ a container that another person replaced or stopped is started again:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/b.service root root 0644
-      $ systemctl daemon-reload
+      $ load_new_unit b.service /etc/systemd/system/b.service
       > 723 bytes to /etc/systemd/system/b.service
     Change: enable and start b.service
       enabled: no -> yes

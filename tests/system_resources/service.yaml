@@ -229,7 +229,7 @@ a new unit is written and read by systemd, then its service starts:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/app.service root root 0644
-      $ systemctl daemon-reload
+      $ load_new_unit app.service /etc/systemd/system/app.service
       > 29 bytes to /etc/systemd/system/app.service
     Change: enable and start app
       enabled: no -> yes
@@ -270,7 +270,7 @@ a timer is a timer, its service and both active:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/backup.service root root 0644
-      $ systemctl daemon-reload
+      $ load_new_unit backup.service /etc/systemd/system/backup.service
       > 125 bytes to /etc/systemd/system/backup.service
     Create: write /etc/systemd/system/backup.timer
       owner: - -> root
@@ -289,7 +289,7 @@ a timer is a timer, its service and both active:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/backup.timer root root 0644
-      $ systemctl daemon-reload
+      $ load_new_unit backup.timer /etc/systemd/system/backup.timer
       > 102 bytes to /etc/systemd/system/backup.timer
     Change: enable and start backup.timer
       enabled: no -> yes

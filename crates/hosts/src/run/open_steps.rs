@@ -99,7 +99,8 @@ impl<'a> NodeRun<'a> {
                 if let Some(service) = progress.take_watched(operation) {
                     // The watch may have ended long before its verdict was needed.
                     let watched = end.seconds.max(service_rollback::find_watch_time(self, operation).as_secs_f64());
-                    end.seconds = service.seconds + if status == Some(0) && !runs_alone(operation) { watched } else { end.seconds };
+                    end.seconds = service.seconds
+                        + if status == Some(0) && !runs_alone(operation) { watched } else { end.seconds };
                     end.earlier_output = service.output;
                 }
             }
