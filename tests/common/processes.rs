@@ -27,10 +27,10 @@ impl From<Output> for CommandOutput {
 }
 
 impl CommandOutput {
-    /// Fails the test and prints the whole output if the exit code differs.
+    /// Fails the test and prints the whole output if the exit code differs. The error comes first, since logs get cut.
     #[track_caller]
     pub fn expect(self, status: i32) -> CommandOutput {
-        assert_eq!(self.status, status, "stdout:\n{}\nstderr:\n{}", self.stdout, self.stderr);
+        assert_eq!(self.status, status, "stderr:\n{}\nstdout:\n{}", self.stderr, self.stdout);
         self
     }
 

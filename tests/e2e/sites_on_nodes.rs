@@ -53,7 +53,8 @@ fn a_site_of_files_serves_no_hidden_ones_except_the_well_known() {
     }
 }
 
-/// An ACME server of Debian, which this node alone trusts. Each name has the address of the node itself.
+/// An ACME server of Debian, which this node alone trusts. Each name has the address of the node itself. By default it
+/// refuses one request in 20 at random, and certbot gives up after two refusals in a row.
 const ACME_SERVER: &str = "\
 DEBIAN_FRONTEND=noninteractive apt-get -qq install -y pebble certbot >/dev/null 2>&1; mkdir -p /root/pebble && cd /root/pebble && \
 openssl req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=localhost -addext subjectAltName=DNS:localhost \
@@ -64,7 +65,7 @@ echo '{\"pebble\": {\"listenAddress\": \"127.0.0.1:14000\", \"managementListenAd
 systemd-run -q --unit pebble-dns pebble-challtestsrv -defaultIPv4 127.0.0.1 -defaultIPv6 '' -dns01 127.0.0.1:8053 \
   -http01 '' -https01 '' -tlsalpn01 '' -management 127.0.0.1:8055 && \
 systemd-run -q --unit pebble --working-directory /root/pebble --setenv PEBBLE_VA_NOSLEEP=1 \
-  pebble -config config.json -dnsserver 127.0.0.1:8053 && \
+  --setenv PEBBLE_WFE_NONCEREJECT=0 pebble -config config.json -dnsserver 127.0.0.1:8053 && \
 until curl -fs -o /dev/null https://localhost:14000/dir; do sleep 0.2; done";
 
 #[test]
