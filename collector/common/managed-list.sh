@@ -67,7 +67,8 @@ managed_flush() (
     # A full disk may have left a part of the last line.
     managed_new=$(grep -E '	(made|found|gone)$' -- "$1/managed")$lib_newline || exit 0
     managed_store
-    true >|"$1/managed"
+    # Otherwise the next attempt has them again.
+    [ -n "$managed_is_lost" ] || true >|"$1/managed"
 )
 
 # managed_after: writes the list. An entry with `made` does not change if the resource is found again.
@@ -78,9 +79,11 @@ managed_after() {
 
 managed_store() {
     managed_place
+    managed_is_lost=''
     if [ -z "$managed_file" ]; then return 0; fi
     # The operation has succeeded. Without an entry, its resource counts as found, and suil never removes it.
     if ! managed_write; then
+        managed_is_lost=yes
         rm -f -- "$managed_file.new"
         printf '%s\n' "cannot write $managed_file" >&2
     fi

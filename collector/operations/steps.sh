@@ -7,7 +7,7 @@
 suil_run_steps() {
 	suil_status=0
 	suil_eval_steps
-	[ ! -s "$suil_folder/managed" ] || managed_flush "$suil_folder" 2>/dev/null
+	[ "$suil_status" = 0 ] || [ ! -s "$suil_folder/managed" ] || managed_flush "$suil_folder" 2>/dev/null
 	eval "$suil_staged"
 }
 

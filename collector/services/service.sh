@@ -40,7 +40,13 @@ service_change() {
             *) service_known='' ;;
         esac
         [ -n "${service_is_watched:-}" ] || service_begun=$(service_clock)
-        service_say=$(systemctl "$service_verb" -- "$service_unit" 2>&1) || {
+        service_option=''
+        # systemd reads all units again only once, while suil waits for the watches anyway.
+        if [ "$service_verb" = "$service_later" ] && [ -n "${service_is_watched:-}" ]; then
+            service_option=--no-reload
+            true >|"$suil_folder/reload-units"
+        fi
+        service_say=$(systemctl "$service_verb" ${service_option:+"$service_option"} -- "$service_unit" 2>&1) || {
             service_failed "$service_verb" "$service_say"
             return 1
         }

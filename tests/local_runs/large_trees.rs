@@ -35,3 +35,26 @@ fn single_differences_are_found_and_shown() {
     assert!(ran.stdout.contains("by hand"), "{}", ran.stdout);
     assert!(sandbox.apply(&["--confirm"]).expect(0).stdout.contains("nothing to do"));
 }
+
+#[test]
+fn a_symlink_among_many_files_is_not_taken_for_its_target() {
+    let sandbox = build_sandbox();
+    sandbox.apply(&["--confirm"]).expect(0);
+    let site = sandbox.node().join("site");
+    for (path, elsewhere) in [("0/300", "file"), ("1", "folder")] {
+        std::fs::rename(site.join(path), sandbox.node().join(elsewhere)).expect("moved");
+        std::os::unix::fs::symlink(sandbox.node().join(elsewhere), site.join(path)).expect("a symlink");
+    }
+    let private = std::os::unix::fs::PermissionsExt::from_mode(0o600);
+    for path in ["file", "folder/1"] {
+        std::fs::set_permissions(sandbox.node().join(path), std::fs::Permissions::clone(&private)).expect("a mode");
+    }
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert_eq!(
+        sandbox.performed(),
+        [
+            "set mode of @/site/0/300 through the symlink to @/file",
+            "set mode of @/site/1/1 through the symlink to @/folder/1"
+        ]
+    );
+}

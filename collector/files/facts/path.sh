@@ -12,11 +12,7 @@
 #
 # One call of stat and one of sha256sum handle all paths. The shell itself checks whether they exist, since the messages
 # and exit codes of these tools differ.
-facts_path() {
-    if [ $# -ge 300 ] && need awk && need tr; then facts_many_paths "$@"; else facts_each_path "$@"; fi
-}
-
-facts_each_path() (
+facts_path() (
     own_ids
     fact_uid=uid=$own_uid fact_gid=gid=$own_gid
     IFS=$fact_newline

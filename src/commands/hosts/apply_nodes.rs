@@ -20,6 +20,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use suil_base::core::{Mask, PlainValue, Problem, Problems, clock, file, problem::ProblemKind};
 use suil_hosts::catalogue::{self, Catalogue};
+use suil_hosts::plan::PlanDocument;
 use suil_hosts::run::{self, NewRunRecord, RunRecorder, layer_runner, run_history::RunReport, saved_nodes};
 use tempfile::TempDir;
 
@@ -162,7 +163,8 @@ pub struct RoundPlan {
 struct RoundRecord {
     recorder: Arc<RunRecorder>,
     _temporary: Option<TempDir>,
-    plan: PlainValue,
+    /// The keys that the command adds to the plan's document.
+    more: Vec<(&'static str, PlainValue)>,
     details: ui::plan::OperationDetails,
     nodes: RunNodes,
 }
@@ -252,16 +254,13 @@ impl ApplyRound<'_> {
     /// Begins the record before anything changes, and prints the plan with its warnings.
     fn record_and_show(&self, planned: &RoundPlan) -> Result<RoundRecord, Problems> {
         let (host_run, RoundPlan { planned_run, waiting, connections }) = (&*self.host_run, planned);
-        let mut plan = planned_run.plan.to_plain_value(&host_run.mask());
-        if let Some(saved) = self.saved {
-            plan.set("saved", saved.to_plain_value());
-        }
+        let mut more = Vec::from_iter(self.saved.map(|saved| ("saved", saved.to_plain_value())));
         if !waiting.is_empty() {
-            plan.set("waiting", waiting.iter().map(DeferredNode::to_plain_value).collect::<PlainValue>());
+            more.push(("waiting", waiting.iter().map(DeferredNode::to_plain_value).collect()));
         }
         let details = report_file::render_details(&self.options.planning.reports, &planned_run.plan, &host_run.mask());
         let older_commit = host_run.newer_commit_warnings(planned_run);
-        let (recorder, _temporary) = self.write_record(planned_run, &plan)?;
+        let (recorder, _temporary) = self.write_record(planned_run, &more)?;
         host_run.watch_record(&recorder);
         let addresses =
             connections.iter().filter_map(|(node, known)| Some((node.clone(), known.get("ssh_host")?.clone())));
@@ -271,7 +270,7 @@ impl ApplyRound<'_> {
         if self.is_text() {
             self.print_plan(planned, &nodes.addresses)?;
         }
-        Ok(RoundRecord { recorder, _temporary, plan, details, nodes })
+        Ok(RoundRecord { recorder, _temporary, more, details, nodes })
     }
 
     /// Prints the warnings of all nodes, and `more`.
@@ -317,11 +316,13 @@ impl ApplyRound<'_> {
     fn end_without_changes(
         mut self,
         planned: RoundPlan,
-        mut record: RoundRecord,
+        record: RoundRecord,
         go: Result<bool, Problems>,
     ) -> Result<RoundResult, Problems> {
         if !self.is_text() && go.is_ok() && !self.before.applied {
-            ui::print_result(self.context.output, String::new, || std::mem::take(&mut record.plan))?;
+            let (plan, mask) = (&planned.planned_run.plan, &self.host_run.mask());
+            let document = PlanDocument { plan, mask, more: &record.more };
+            ui::print_result(self.context.output, String::new, || document.to_plain_value())?;
         }
         let out = self.options.out.as_deref().filter(|_| !self.host_run.cancellation.is_requested());
         let written = out.map_or(Ok(()), |out| plan_file::write_plan(out, &self, &planned));
@@ -397,7 +398,7 @@ impl ApplyRound<'_> {
     fn write_record(
         &self,
         planned_run: &run::PlannedRun,
-        plan: &PlainValue,
+        more: &[(&'static str, PlainValue)],
     ) -> Result<(Arc<RunRecorder>, Option<TempDir>), Problem> {
         let (host_run, mask) = (&*self.host_run, self.host_run.mask());
         let record = NewRunRecord {
@@ -405,8 +406,7 @@ impl ApplyRound<'_> {
             nodes: &host_run.records(planned_run),
             root: host_run.root(),
             started: clock::now(),
-            plan,
-            mask: &mask,
+            plan: PlanDocument { plan: &planned_run.plan, mask: &mask, more },
         };
         let problem = match record.write() {
             Ok(recorder) => return Ok((Arc::new(recorder), None)),

@@ -7,6 +7,7 @@ use crate::ui::{self, ExitKind, node_problems::combine_problems};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
 use suil_hosts::node::NodeTarget;
+use suil_hosts::plan::PlanDocument;
 use suil_hosts::run::{CommandReply, CommandSteps, HostRunResult, NewRunRecord, NodeOutcome};
 
 /// Connects to all nodes, and performs the steps on them. The exit code is that of an apply.
@@ -29,8 +30,7 @@ pub fn change_by_command(
         about: &host_run.describe_run(&options.selection, false),
         // The data of the nodes is not applied.
         nodes: &[],
-        plan: &planned_run.plan.to_plain_value(&mask),
-        mask: &mask,
+        plan: PlanDocument { plan: &planned_run.plan, mask: &mask, more: &[] },
     };
     let recorder = Arc::new(record.write()?);
     host_run.watch_record(&recorder);

@@ -132,11 +132,6 @@ impl Mask {
         }
     }
 
-    /// The same for writing a large value, without a copy of it.
-    pub fn serialize<'a>(&'a self, value: &'a PlainValue) -> impl serde::Serialize + 'a {
-        MaskedValue(self, value)
-    }
-
     /// The placeholders of the secrets in a masked text, in order.
     pub fn placeholder_digests(text: &str) -> impl Iterator<Item = &str> {
         text.split("‹secret ").skip(1).filter_map(|rest| rest.split_once('›')).map(|(digest, _)| digest)
@@ -184,22 +179,6 @@ pub fn mask_url_passwords(text: &str) -> Cow<'_, str> {
     }
     out.push_str(rest);
     Cow::Owned(out)
-}
-
-struct MaskedValue<'a>(&'a Mask, &'a PlainValue);
-
-impl serde::Serialize for MaskedValue<'_> {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let MaskedValue(mask, value) = *self;
-        match value {
-            PlainValue::Str(text) => serializer.serialize_str(&mask.apply(text)),
-            PlainValue::List(items) => serializer.collect_seq(items.iter().map(|item| MaskedValue(mask, item))),
-            PlainValue::Map(map) => {
-                serializer.collect_map(map.iter().map(|(key, value)| (mask.apply(key), MaskedValue(mask, value))))
-            }
-            other => other.serialize(serializer),
-        }
-    }
 }
 
 #[cfg(test)]

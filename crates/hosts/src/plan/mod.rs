@@ -33,6 +33,7 @@ pub use desired_state::{
     find_schema_defaults,
 };
 pub use leftovers::{LeftoverReport, Leftovers};
+pub use plan_json::PlanDocument;
 pub use rollout::{Batch, HookGroup, NodeCount, Rollout};
 pub use service_reports::ServiceReports;
 pub use suil_base::data::Vault;

@@ -4,40 +4,72 @@
 
 use super::{LeftoverReport, NodePlan, Operation, Plan};
 use crate::resource::{FileUpload, OperationVerb, ResourceDiff};
+use serde::ser::{Serialize, SerializeMap, Serializer};
 use std::collections::BTreeSet;
 use suil_base::core::{Mask, PlainValue, digest};
 
 /// The version of this format. It changes only if readers must change.
 pub const VERSION: i64 = 1;
 
-impl Plan {
-    /// `{version, nodes: [{node, operations: […], problems: […]}], batches: [{batch, roles, nodes, hooks}],
-    /// max_failures}`.
-    pub fn to_plain_value(&self, mask: &Mask) -> PlainValue {
-        let nodes: PlainValue = self.nodes.iter().map(|node| node.to_plain_value(mask)).collect();
-        let working: BTreeSet<&str> = self.nodes_with_operations().collect();
-        PlainValue::from_iter([
-            ("version", PlainValue::Int(VERSION)),
-            ("nodes", nodes),
-            ("batches", self.rollout.to_plain_value(mask, &|node| working.contains(node))),
-            ("max_failures", PlainValue::from(self.rollout.most_failures.map(PlainValue::from))),
-        ])
+/// `{version, nodes: [{node, operations: […], problems: […]}], batches: [{batch, roles, nodes, hooks}], max_failures}`. It
+/// is written one operation at a time, since a plan may have many thousands.
+pub struct PlanDocument<'a> {
+    pub plan: &'a Plan,
+    pub mask: &'a Mask,
+    /// Keys of the command, after those of the plan.
+    pub more: &'a [(&'static str, PlainValue)],
+}
+
+impl Serialize for PlanDocument<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let PlanDocument { plan, mask, more } = *self;
+        let working: BTreeSet<&str> = plan.nodes_with_operations().collect();
+        let rollout = [
+            ("batches", plan.rollout.to_plain_value(mask, &|node| working.contains(node))),
+            ("max_failures", PlainValue::from(plan.rollout.most_failures.map(PlainValue::from))),
+        ];
+        let mut map = serializer.serialize_map(None)?;
+        map.serialize_entry("version", &VERSION)?;
+        map.serialize_entry("nodes", &LazyList(|| plan.nodes.iter().map(|node| NodeDocument { node, mask })))?;
+        for (key, value) in rollout.iter().chain(more) {
+            map.serialize_entry(key, &mask.apply_to_plain_value(value))?;
+        }
+        map.end()
     }
 }
 
-impl NodePlan {
-    pub fn to_plain_value(&self, mask: &Mask) -> PlainValue {
-        let operations: PlainValue = self.operations.iter().map(|o| o.to_plain_value(mask)).collect();
-        let problems: PlainValue = self.problems.iter().map(|p| PlainValue::Str(mask.apply(&p.what))).collect();
-        let mut plan = PlainValue::from_iter([
-            ("node", PlainValue::from(&self.node)),
-            ("operations", operations),
-            ("problems", problems),
-        ]);
-        if !self.leftovers.is_empty() {
-            plan.set("leftovers", self.leftovers.iter().map(|one| one.to_plain_value(mask)).collect::<PlainValue>());
+struct NodeDocument<'a> {
+    node: &'a NodePlan,
+    mask: &'a Mask,
+}
+
+impl Serialize for NodeDocument<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let NodeDocument { node, mask } = *self;
+        let describe = |operation: &Operation| mask.apply_to_plain_value(&operation.to_plain_value(mask));
+        let mut map = serializer.serialize_map(None)?;
+        map.serialize_entry("node", &mask.apply(&node.node))?;
+        map.serialize_entry("operations", &LazyList(|| node.operations.iter().map(describe)))?;
+        map.serialize_entry("problems", &LazyList(|| node.problems.iter().map(|problem| mask.apply(&problem.what))))?;
+        if !node.leftovers.is_empty() {
+            map.serialize_entry("leftovers", &LazyList(|| node.leftovers.iter().map(|one| one.to_plain_value(mask))))?;
         }
-        plan
+        map.end()
+    }
+}
+
+/// A list whose items are made while it is written.
+struct LazyList<F>(F);
+
+impl<F: Fn() -> I, I: Iterator<Item: Serialize>> Serialize for LazyList<F> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0())
+    }
+}
+
+impl PlanDocument<'_> {
+    pub fn to_plain_value(&self) -> PlainValue {
+        serde_json::to_string(self).ok().and_then(|text| PlainValue::from_json(&text).ok()).unwrap_or_default()
     }
 }
 

@@ -15,7 +15,7 @@ use super::pending_triggers::PendingTriggers;
 use super::plan_index::PlanIndex;
 use super::plan_nodes::{PlannedNode, PlannedRun};
 use crate::node::NodeFailure;
-use crate::plan::{NodePlan, Operation, ServiceReports};
+use crate::plan::{NodePlan, Operation, ServiceReports, managed_list::ManagedListUpdate};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
@@ -210,7 +210,8 @@ impl<'a> NodeRun<'a> {
     /// Waits until the changes are on the disks, so that a power cut does not take them back.
     async fn sync_disks(&mut self) -> Result<(), Problem> {
         let limit = self.runner.options.operation_limit;
-        self.planned_node.session.run("writing to the disks", "sync_disks\n", limit).await?;
+        let script = format!("{}sync_disks\n", ManagedListUpdate::FLUSH);
+        self.planned_node.session.run("writing to the disks", &script, limit).await?;
         Ok(())
     }
 

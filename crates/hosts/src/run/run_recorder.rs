@@ -6,6 +6,7 @@ use super::node_outcome::{NodeOutcome, OUTCOME_NAMES};
 use super::observer::{HostRunEvent, HostRunObserver};
 use super::run_event_log::{RunEventLog, describe_event, round_to_milliseconds};
 use super::run_history::{RunRecord, parse_run_id};
+use crate::plan::PlanDocument;
 use chrono::{DateTime, Utc};
 use std::fs;
 use std::io::BufWriter;
@@ -69,8 +70,7 @@ pub struct NewRunRecord<'a> {
     pub started: DateTime<Utc>,
     pub about: &'a RunMetadata,
     pub nodes: &'a [NodeRecord],
-    pub plan: &'a PlainValue,
-    pub mask: &'a Mask,
+    pub plan: PlanDocument<'a>,
 }
 
 impl NewRunRecord<'_> {
@@ -88,7 +88,8 @@ impl NewRunRecord<'_> {
     /// # Errors
     /// A part of it cannot be written.
     pub fn write_to(&self, runs: &Path) -> Result<RunRecorder, Problem> {
-        let NewRunRecord { root, started: at, about, nodes, plan, mask } = *self;
+        let NewRunRecord { root, started: at, about, nodes, ref plan } = *self;
+        let mask = plan.mask;
         file::ensure_private_folder(runs)?;
         let aside =
             file::create_temporary_folder(runs, ".new-").map_err(|e| Problem::io("make a folder in", runs, &e))?;
@@ -101,7 +102,7 @@ impl NewRunRecord<'_> {
             }
         }
         create_file(&aside.path().join("plan.json"), |out| {
-            serde_json::to_writer_pretty(&mut *out, &mask.serialize(plan))?;
+            serde_json::to_writer_pretty(&mut *out, plan)?;
             out.write_all(b"\n")
         })?;
         write_new_file(

@@ -58,8 +58,9 @@ impl<'a> StepSequence<'a> {
         let requested = progress.pending.clone();
         let mut sequence = StepSequence { steps: Vec::new(), requested, ahead: progress.clone(), bytes: 0 };
         sequence.add_steps(node_run);
-        // In a step, so that its output says if the list cannot be written.
-        if let Some((_, last)) = sequence.steps.last_mut().filter(|(_, last)| !last.after.is_empty()) {
+        // In a step, so that its output says if the list cannot be written. The next sequence follows a full one at once.
+        let is_last = !sequence.is_full() || sequence.ahead.rest(node_run.plan).is_empty();
+        if let Some((_, last)) = sequence.steps.last_mut().filter(|(_, last)| is_last && !last.after.is_empty()) {
             last.after.push_str(ManagedListUpdate::FLUSH);
         }
         sequence
@@ -69,8 +70,7 @@ impl<'a> StepSequence<'a> {
         while let Some(operation) = self.ahead.rest(node_run.plan).first() {
             self.add_verdicts(node_run, |service| runs_alone(operation) || holds_back(node_run, service, operation));
             let must_be_first = runs_alone(operation) || SessionStep::has_streamed_uploads(&operation.change.action);
-            let is_full = self.steps.len() >= MOST_STEPS || self.bytes >= MOST_BYTES;
-            if is_full || must_be_first && !self.steps.is_empty() || !self.ahead.pending.is_needed(operation) {
+            if self.is_full() || must_be_first && !self.steps.is_empty() || !self.ahead.pending.is_needed(operation) {
                 return;
             }
             self.add_operation(node_run, operation);
@@ -81,6 +81,10 @@ impl<'a> StepSequence<'a> {
             self.add_verdicts(node_run, |_| operation.change.action.changes_packages());
         }
         self.add_verdicts(node_run, |_| true);
+    }
+
+    fn is_full(&self) -> bool {
+        self.steps.len() >= MOST_STEPS || self.bytes >= MOST_BYTES
     }
 
     /// The id of the last operation that may start.

@@ -6,6 +6,7 @@ use super::session_program;
 use super::session_response::{self, SessionResponse};
 use super::text_limit::{self, ResponseMemoryShare};
 use crate::node::{NodeFailure, NodeTarget, SessionContext};
+use crate::resource::files::path::BundledRequests;
 use crate::resource::{FactRequest, Facts, fact};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -44,12 +45,13 @@ impl NodeSession {
         requests: &[FactRequest],
         collectors: &[CollectorJob],
     ) -> Result<(NodeSession, Option<NodeFacts>), NodeFailure> {
-        let early = |token: &str| build_facts_script(token, requests, collectors);
+        let bundled = BundledRequests::new(requests);
+        let early = |token: &str| build_facts_script(token, &bundled.requests, collectors);
         let mut session = NodeSession::open_with_job(target, context, Some(&early)).await?;
         if session.unfinished_work().is_some() {
             return Ok((session, None));
         }
-        let survey = session.read_facts_response(requests, collectors).await?;
+        let survey = session.read_bundled_response(&bundled, collectors).await?;
         Ok((session, Some(survey)))
     }
 
@@ -64,8 +66,24 @@ impl NodeSession {
         collectors: &[CollectorJob],
     ) -> Result<NodeFacts, NodeFailure> {
         self.check_ready("the facts")?;
-        self.send_job("ask", |token| build_facts_script(token, requests, collectors)).await;
-        self.read_facts_response(requests, collectors).await
+        let bundled = BundledRequests::new(requests);
+        self.send_job("ask", |token| build_facts_script(token, &bundled.requests, collectors)).await;
+        self.read_bundled_response(&bundled, collectors).await
+    }
+
+    /// Also requests the files of a large folder that are not as wanted, which takes a second round trip.
+    async fn read_bundled_response(
+        &mut self,
+        bundled: &BundledRequests<'_>,
+        collectors: &[CollectorJob],
+    ) -> Result<NodeFacts, NodeFailure> {
+        let mut survey = self.read_facts_response(&bundled.requests, collectors).await?;
+        let open = bundled.unbundle(&mut survey.facts);
+        if !open.is_empty() {
+            self.send_job("ask", |token| build_request_step(token, &open)).await;
+            survey.facts.answers.extend(self.read_facts_response(&open, &[]).await?.facts.answers);
+        }
+        Ok(survey)
     }
 
     async fn read_facts_response(
@@ -121,12 +139,10 @@ impl NodeSession {
 
 /// The script that reads the facts. The inner answers are numbered: 0 for the facts, then the collectors.
 fn build_facts_script(token: &str, requests: &[FactRequest], collectors: &[CollectorJob]) -> String {
-    let facts = if requests.is_empty() { String::new() } else { fact::build_request_script(requests) };
     // When the node is locked, the time of this file shows whether another run has changed the node since. The first
     // facts of a session are read without a folder.
-    let mut out = format!(
-        "[ ! -d \"$suil_folder\" ] || : >|\"$suil_folder/read\"\nsuil_open {token}.0\n(\n{facts}\n:\n) 2>/dev/null\nsuil_shut {token}.0 $?\n"
-    );
+    let mut out = "[ ! -d \"$suil_folder\" ] || : >|\"$suil_folder/read\"\n".to_owned();
+    out.push_str(&build_request_step(token, requests));
     if collectors.iter().any(is_facter) {
         out.push_str(&format!("suil_keep facter.py {}\n", session_program::quote_word(FACTER)));
     }
@@ -144,6 +160,11 @@ fn build_facts_script(token: &str, requests: &[FactRequest], collectors: &[Colle
         out.push_str(&format!("suil_collect {} {config} {}\n", words.join(" "), command.join(" ")));
     }
     out
+}
+
+fn build_request_step(token: &str, requests: &[FactRequest]) -> String {
+    let facts = fact::build_request_script(requests);
+    format!("suil_open {token}.0\n(\n{facts}\n:\n) 2>/dev/null\nsuil_shut {token}.0 $?\n")
 }
 
 /// True for a `collector.py` without a shebang, or one that imports the Python suil. It runs through the bootstrap.

@@ -1,9 +1,11 @@
 //! The facts about a path, which files, directories, links, lines and blocks share.
 
+mod many_files;
 mod path_state;
 mod preconditions;
 mod simulate;
 
+pub use many_files::BundledRequests;
 pub use path_state::{PathAccess, PathState, PathType};
 pub use preconditions::{
     AFTER_INSTALL, add_place, build_expected_removal, build_removal, check_parent, name_bringer, reject_stray_link,

@@ -63,9 +63,15 @@ fn what_a_record_writes_is_read_back_and_a_run_that_goes_on_is_told() {
         entry: PlainValue::from_iter([("role", PlainValue::from("web"))]),
         configs: vec![("motd".to_owned(), PlainValue::from_iter([("text", PlainValue::from("hi"))]))],
     }];
-    let plan = PlainValue::from_iter([("version", PlainValue::Int(1)), ("nodes", PlainValue::List(vec![]))]);
+    let plan = &crate::plan::Plan::default();
     let (root, started, mask) = (room.path(), clock::now(), &Mask::new());
-    let record = NewRunRecord { root, started, about: &about, nodes: &nodes, plan: &plan, mask };
+    let record = NewRunRecord {
+        root,
+        started,
+        about: &about,
+        nodes: &nodes,
+        plan: crate::plan::PlanDocument { plan, mask, more: &[] },
+    };
     let record = record.write().expect("a record");
     let runs = RunHistory::open(room.path()).expect("runs");
     let run = runs.latest().expect("a run");
@@ -134,9 +140,11 @@ fn a_broken_or_newer_file_is_named() {
 }
 
 fn record(room: &tempfile::TempDir, started: DateTime<Utc>) -> RunRecorder {
-    let plan = PlainValue::from_iter([("version", PlainValue::Int(1)), ("nodes", PlainValue::List(vec![]))]);
+    let plan = &crate::plan::Plan::default();
     let (root, about, mask) = (room.path(), &RunMetadata::default(), &Mask::new());
-    NewRunRecord { root, started, about, nodes: &[], plan: &plan, mask }.write().expect("a record")
+    NewRunRecord { root, started, about, nodes: &[], plan: crate::plan::PlanDocument { plan, mask, more: &[] } }
+        .write()
+        .expect("a record")
 }
 
 #[test]
