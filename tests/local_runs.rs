@@ -25,3 +25,4 @@ mod rolling_runs;
 mod run_command;
 mod shrinking_lookups;
 mod triggers;
+mod values_in_force;

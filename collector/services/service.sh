@@ -60,6 +60,8 @@ service_change() {
                 fi
                 ;;
             enable) service_enabled ;;
+            # Its socket may have started it again. A stop after the mask alone would not run its ExecStop.
+            mask) case " $* " in *' stop '*) systemctl stop -- "$service_unit" 2>/dev/null || : ;; esac ;;
         esac
     done
 }

@@ -90,15 +90,21 @@ facts_machine() {
 }
 
 # postgresql_client OPTION…: runs psql as the user whom the server trusts on its socket. If several servers run, it is the
-# one on port 5432. Settings of the environment do not count, and neither do functions and operators that the users of a
+# one that the module `postgresql` has configured, or else that on port 5432, or else Debian's `main`. Settings of the environment do not count, and neither do functions and operators that the users of a
 # database have made.
 postgresql_client() {
-    sql_client=psql sql_port=5432
+    sql_client=psql sql_port=5432 sql_own=''
     # Debian's psql is a script that looks for the server, which takes much longer.
     for sql_file in /usr/lib/postgresql/*/bin/psql; do if [ -x "$sql_file" ]; then sql_client=$sql_file; fi; done
     if [ ! -S /var/run/postgresql/.s.PGSQL.5432 ]; then
         for sql_file in /var/run/postgresql/.s.PGSQL.*; do if [ -S "$sql_file" ]; then sql_port=${sql_file##*.}; fi; done
+        for sql_file in /etc/postgresql/*/main; do postgresql_find_port "$sql_file" || :; done
     fi
+    for sql_file in /etc/postgresql/*/main/conf.d/suil-start.conf; do
+        # No other server takes the place of one that has stopped. No socket has the number 1.
+        [ ! -f "$sql_file" ] || postgresql_find_port "${sql_file%/conf.d/*}" || sql_port=${sql_own:-1}
+        [ ! -f "$sql_file" ] || sql_own=$sql_port
+    done
     set -- env -u PGHOST -u PGUSER -u PGDATABASE -u PGSERVICE "PGPORT=$sql_port" 'PGOPTIONS=-c search_path=pg_catalog' \
         PGCONNECT_TIMEOUT=10 "$sql_client" -XqAt "$@"
     own_ids
@@ -112,6 +118,18 @@ postgresql_client() {
         for sql_word; do sql_line="$sql_line '$sql_word'"; done
         su -s /bin/sh postgres -c "$sql_line"
     fi
+}
+
+# postgresql_find_port FOLDER: sets sql_port to that of the running server whose settings are in FOLDER, on Debian.
+postgresql_find_port() {
+    sql_word=${1%/main}
+    read -r sql_process 2>/dev/null <"/var/run/postgresql/${sql_word##*/}-main.pid" || return 1
+    for sql_lock in /var/run/postgresql/.s.PGSQL.*.lock; do
+        { read -r sql_word 2>/dev/null <"$sql_lock" && [ "$sql_word" = "$sql_process" ]; } || continue
+        sql_port=${sql_lock%.lock} sql_port=${sql_port##*.}
+        return 0
+    done
+    return 1
 }
 
 # mariadb_client: the server trusts root on its socket.

@@ -322,7 +322,7 @@ impl ApplyRound<'_> {
         if !self.is_text() && go.is_ok() && !self.before.applied {
             let (plan, mask) = (&planned.planned_run.plan, &self.host_run.mask());
             let document = PlanDocument { plan, mask, more: &record.more };
-            ui::print_result(self.context.output, String::new, || document.to_plain_value())?;
+            ui::print_result(self.context.output, String::new, || PlainValue::from_serialize(&document))?;
         }
         let out = self.options.out.as_deref().filter(|_| !self.host_run.cancellation.is_requested());
         let written = out.map_or(Ok(()), |out| plan_file::write_plan(out, &self, &planned));

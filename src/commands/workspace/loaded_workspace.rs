@@ -5,7 +5,7 @@ use suil_base::core::{Mask, Problem, Problems, nearest::find_nearest};
 use suil_base::data::secret::{NO_KEY, Vault};
 use suil_hosts::catalogue::{NodeEntry, Workspace};
 use suil_hosts::module::{Module, ModuleConfig, RevealedSecret};
-use suil_hosts::plan::{ModuleSet, desired_state::build_header, find_schema_defaults};
+use suil_hosts::plan::{ModuleSet, find_schema_defaults};
 use zeroize::Zeroizing;
 
 /// The workspace with its settings and keys.
@@ -70,7 +70,7 @@ impl LoadedWorkspace {
         };
         let deployment = entry.deployment();
         let user = deployment.as_ref().and_then(|d| d.get("ssh_user")).and_then(|v| v.as_str()).unwrap_or_default();
-        module.config(entry.slice(module.name()).as_ref(), &build_header(entry, user), &mut reveal)
+        self.modules.build_config(entry, module, user, &mut reveal)
     }
 }
 

@@ -259,13 +259,15 @@ impl<'a> WorkspaceComparison<'a> {
             || impact.values.iter().any(|value| told(&value.path));
         let (was, is) = (impact.modules_before(), impact.modules_after());
         let gone = was.iter().filter(|name| !is.contains(name));
-        let moved = |name: &&String| {
-            header
-                || !was.contains(name)
-                || code.iter().any(|code| code.module == **name)
-                || impact.values.iter().any(|value| value.path.first() == Some(*name))
+        let differs = |name: &String| {
+            was.contains(name) != is.contains(name)
+                || code.iter().any(|code| code.module == *name)
+                || impact.values.iter().any(|value| value.path.first() == Some(name))
         };
-        is.iter().filter(moved).chain(gone).cloned().collect()
+        let reads_other = |name: &String| {
+            self.after.modules.get(name).is_some_and(|module| module.list_read_modules().iter().any(differs))
+        };
+        is.iter().filter(|name| header || differs(name) || reads_other(name)).chain(gone).cloned().collect()
     }
 }
 

@@ -18,6 +18,7 @@ changes:
   create_ssh_key: {to: true, shown: key, holds: ssh-keygen -lf /home/moved/.ssh/id_ed25519.pub}
   ensure: {to: absent, shown: remove user, holds: "! id kim && [ -d /home/moved ]"}
   remove_home: {to: true, with: {name: lee}, before: useradd -m lee, shown: /home/lee, holds: "[ ! -e /home/lee ]"}
+  initial_shell: it only counts for a new user
   system: it only counts for a new user
   create_home: it only counts for a new user, or with a new `home`
 texts:
@@ -25,6 +26,7 @@ texts:
   home: {to: "/home/{text}", holds: 'has ":/home/$TEXT:" getent passwd kim && [ -d "/home/$TEXT" ]'}
   shell: {to: "/bin/{text}", before: cp /bin/dash "/bin/$TEXT", holds: 'has ":/bin/$TEXT" getent passwd kim'}
   password: {to: "$6${text}", holds: 'has "kim:\$6\$$TEXT:" getent shadow kim'}
+  initial_shell: it becomes `shell` of a new user
   not_groups: they are only compared with the groups of the user
 in_the_way: {path: /home/kim}
 failure: {with: {shell: /bin/bash, uid: 0}}

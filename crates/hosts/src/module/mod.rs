@@ -58,6 +58,7 @@ struct ModuleInner {
     templates: OnceLock<suil_base::template::ModuleTemplates>,
     contents: OnceLock<Result<signature::ModuleFileDigests, Problem>>,
     digests: source_digests::SourceDigests,
+    read_modules: OnceLock<Vec<String>>,
 }
 
 impl Module {
@@ -83,6 +84,7 @@ impl Module {
             templates: OnceLock::new(),
             contents: OnceLock::new(),
             digests: source_digests::SourceDigests::default(),
+            read_modules: OnceLock::new(),
         };
         Module { inner: Arc::new(inner) }
     }
@@ -120,6 +122,14 @@ impl Module {
         Some(match guess {
             Some((name, near)) => problem.help(format!("did you mean `{near}` instead of `{name}`?")),
             None => problem,
+        })
+    }
+
+    /// The modules whose configs its code reads with `module_config`. Empty if the code does not compile.
+    pub fn list_read_modules(&self) -> &[String] {
+        self.inner.read_modules.get_or_init(|| match self.inner.program() {
+            Ok(Some(program)) => program.sources.list_first_arguments("module_config"),
+            _ => Vec::new(),
         })
     }
 

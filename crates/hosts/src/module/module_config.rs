@@ -14,6 +14,8 @@ pub struct ModuleConfig {
     pub public: PlainValue,
     /// False if secrets were replaced by a marker because there is no key. Then the module's code cannot run.
     pub revealed: bool,
+    /// The public configs of the modules that its code reads; null for those that the node does not have.
+    pub others: std::collections::BTreeMap<String, PlainValue>,
     /// The data as written, for the places of its values.
     pub(super) data: Option<YamlValue>,
     /// The secrets in `plain`, to mask messages of the module's code.

@@ -49,7 +49,7 @@ pub fn identify_system(os_release: &str) -> Option<(&'static str, SystemRelease,
     let value = |name: &str| values.get(name).map(String::as_str).unwrap_or_default();
     let id = value("ID");
     let family = find_family(id, value("ID_LIKE"))?;
-    Some((family, parse_release(family, id, value("VERSION_ID")), id.to_owned()))
+    Some((family, find_release(family, &values), id.to_owned()))
 }
 
 /// The names of the families, for messages.
@@ -57,8 +57,31 @@ pub(super) fn list_families() -> String {
     FAMILIES.iter().map(|(family, _)| format!("`{family}`")).collect::<Vec<_>>().join(", ")
 }
 
-/// Returns the release: the major number of `VERSION_ID`. Rolling systems may have a date there.
-pub(super) fn parse_release(family: &str, id: &str, version: &str) -> SystemRelease {
+/// The releases of Debian and Ubuntu by their code names, and those of Debian by the names of Devuan.
+const CODE_NAMES: &[(i64, &[&str])] = &[
+    (11, &["bullseye", "chimaera"]),
+    (12, &["bookworm", "daedalus"]),
+    (13, &["trixie", "excalibur"]),
+    (18, &["bionic"]),
+    (20, &["focal"]),
+    (22, &["jammy"]),
+    (24, &["noble"]),
+    (26, &["resolute"]),
+];
+
+/// Returns the release. A relative of Debian or Ubuntu has that of its base, whatever its own number is.
+pub(super) fn find_release(family: &str, values: &BTreeMap<String, String>) -> SystemRelease {
+    let value = |name: &str| values.get(name).map(String::as_str).unwrap_or_default();
+    let is_relative = family == "debian" && !["debian", "ubuntu"].contains(&value("ID"));
+    let find = |key| CODE_NAMES.iter().find(|(_, names)| is_relative && names.contains(&value(key)));
+    match ["UBUNTU_CODENAME", "DEBIAN_CODENAME", "VERSION_CODENAME"].into_iter().find_map(find) {
+        Some((release, _)) => SystemRelease::Number(*release),
+        None => parse_release(family, value("ID"), value("VERSION_ID")),
+    }
+}
+
+/// Returns the major number of `VERSION_ID`. Rolling systems may have a date there.
+fn parse_release(family: &str, id: &str, version: &str) -> SystemRelease {
     if family == "arch" || id == "opensuse-tumbleweed" {
         return SystemRelease::Rolling;
     }
@@ -101,4 +124,19 @@ fn unquote_value(value: &str) -> String {
         }
     }
     out
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_relative_has_the_release_of_its_base() {
+        for (text, release) in [
+            ("ID=linuxmint\nVERSION_ID=22\nVERSION_CODENAME=wilma\nUBUNTU_CODENAME=noble", 24),
+            ("ID=linuxmint\nVERSION_ID=6\nVERSION_CODENAME=faye\nDEBIAN_CODENAME=bookworm", 12),
+            ("ID=devuan\nVERSION_ID=5\nVERSION_CODENAME=daedalus", 12),
+            ("ID=ubuntu\nVERSION_ID=25.10\nUBUNTU_CODENAME=questing", 25),
+        ] {
+            assert_eq!(super::identify_system(text).expect("a system").1, super::SystemRelease::Number(release));
+        }
+    }
 }

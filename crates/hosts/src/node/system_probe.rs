@@ -1,6 +1,6 @@
 //! The probe: what the first answer of a session says about the node.
 
-use super::os_release::{SystemRelease, find_family, list_families, parse_assignments, parse_release};
+use super::os_release::{SystemRelease, find_family, find_release, list_families, parse_assignments};
 use super::session::unfinished_work::FinishedWork;
 use suil_base::core::{PlainValue, Problem};
 
@@ -149,7 +149,7 @@ impl SessionGreeting {
             return Err(Problem::new(what)
                 .expected(format!("expected one of {}, by `ID` or `ID_LIKE` in `{path}`", list_families())));
         };
-        let release = parse_release(family, id, field("VERSION_ID"));
+        let release = find_release(family, &fields);
         let codename = field("VERSION_CODENAME");
         let warning =
             (release == SystemRelease::Rolling && family != "arch" && id != "opensuse-tumbleweed").then(|| {

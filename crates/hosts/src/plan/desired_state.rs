@@ -3,10 +3,10 @@
 
 use super::drift_problems::{DriftEvidence, drift_problem};
 use super::{
-    Leftovers, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput, operation_order,
+    Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput,
+    operation_order,
 };
-use crate::catalogue::{NodeEntry, SchemaDefaults};
-use crate::library::{self, ModuleDir, ModuleLibrary};
+use crate::catalogue::NodeEntry;
 use crate::module::{Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret, compare_facts};
 use crate::resource::files::path::PATH_FACT;
 use crate::resource::redact::MADE_FROM_SECRET;
@@ -18,66 +18,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem, Problems, Result};
 use suil_base::data::{Ciphertext, Vault, YamlValue};
-use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder};
-
-/// The modules of a run. Each is compiled once for all nodes.
-pub struct ModuleSet {
-    modules: BTreeMap<String, Module>,
-}
-
-impl ModuleSet {
-    /// Takes all modules of the workspace and the binary. Nothing is compiled before it is needed.
-    pub fn open(library: &ModuleLibrary) -> ModuleSet {
-        let by_name = |dir: ModuleDir| (dir.name.clone(), Arc::new(dir) as Arc<dyn ModuleFiles>);
-        let stock: BTreeMap<String, Arc<dyn ModuleFiles>> = library::stock_modules().map(by_name).collect();
-        let used: BTreeMap<String, Arc<dyn ModuleFiles>> = library.iter().cloned().map(by_name).collect();
-        let others: ModuleFinder = Arc::new(move |scope, name| match scope {
-            LoadScope::Stock => stock.get(name).cloned(),
-            LoadScope::Workspace => used.get(name).cloned(),
-        });
-        let modules = library.iter().map(|dir| {
-            let module = Module::load(&dir.name, Arc::new(dir.clone()), Some(others.clone()));
-            (dir.name.clone(), module)
-        });
-        ModuleSet { modules: modules.collect() }
-    }
-
-    pub fn get(&self, name: &str) -> Option<&Module> {
-        self.modules.get(name)
-    }
-
-    pub fn iter(&self) -> impl Iterator<Item = &Module> {
-        self.modules.values()
-    }
-}
-
-impl std::fmt::Debug for ModuleSet {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_set().entries(self.modules.keys()).finish()
-    }
-}
-
-impl SchemaDefaults for ModuleSet {
-    fn add_defaults(&self, module: &str, data: Option<&YamlValue>) -> Result<Option<YamlValue>> {
-        match self.get(module) {
-            Some(module) => module.add_defaults(data),
-            None => Ok(data.cloned()),
-        }
-    }
-
-    fn has_key(&self, module: &str, path: &[&str]) -> Result<bool> {
-        self.get(module).map_or(Ok(false), |module| Ok(module.rule_place(path)?.is_some()))
-    }
-
-    fn keys(&self, module: &str) -> Vec<String> {
-        self.get(module).and_then(|module| module.keys().ok()).unwrap_or_default()
-    }
-}
-
-/// The schemas of these modules, for values that read each other.
-pub fn find_schema_defaults(library: &ModuleLibrary) -> Arc<dyn SchemaDefaults> {
-    Arc::new(ModuleSet::open(library))
-}
 
 /// The desired state of one node.
 pub struct DesiredState {
@@ -124,7 +64,7 @@ impl DesiredState {
         let mut parts = Vec::new();
         for name in entry.modules.iter().filter(|name| only.is_empty() || only.contains(*name)) {
             let Some(module) = modules.get(name) else { continue };
-            match ModuleState::evaluate(entry, module, vault, ssh_user) {
+            match ModuleState::evaluate(entry, module, modules, vault, ssh_user) {
                 Ok(module_state) => parts.push(module_state),
                 Err(found) => problems.extend(found),
             }
@@ -197,6 +137,7 @@ impl DesiredState {
         let mut requests =
             collect_requests(self.parts.iter().filter(|module_state| modules.contains(&module_state.name)));
         requests.extend(self.leftovers.requests_for(modules));
+        requests.extend(self.resources().filter_map(|resource| resource.request_verification()));
         requests.sort();
         requests.dedup();
         requests
@@ -240,6 +181,9 @@ impl DesiredState {
             plan.problems.extend(problems);
             plan.operations.clear();
         }
+        if plan.problems.is_empty() {
+            self.verify_plan(&mut plan, facts);
+        }
         plan
     }
 
@@ -279,6 +223,7 @@ impl DesiredState {
         services: &ServiceReports,
     ) -> Problems {
         let mut problems = remaining.problems.clone();
+        problems.extend(self.verify_run(facts));
         let none = Mask::new();
         problems.extend(remaining.operations.iter().filter(|rest| !is_consequence(rest, remaining)).map(|rest| {
             let module_state = self.parts.iter().find(|module_state| module_state.name == rest.module);
@@ -351,10 +296,14 @@ pub enum ForceReason {
 }
 
 impl ModuleState {
-    fn evaluate(entry: &NodeEntry, module: &Module, vault: &Vault, ssh_user: &str) -> Result<ModuleState> {
-        let header = build_header(entry, ssh_user);
-        let slice = entry.slice(module.name());
-        let config = Arc::new(module.config(slice.as_ref(), &header, &mut make_revealer(vault))?);
+    fn evaluate(
+        entry: &NodeEntry,
+        module: &Module,
+        modules: &ModuleSet,
+        vault: &Vault,
+        ssh_user: &str,
+    ) -> Result<ModuleState> {
+        let config = Arc::new(modules.build_config(entry, module, ssh_user, &mut make_revealer(vault))?);
         Ok(ModuleState {
             name: module.name().to_owned(),
             resources: module.resources(&config)?,

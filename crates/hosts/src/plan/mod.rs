@@ -10,6 +10,7 @@ mod kept_originals;
 pub mod leftovers;
 pub mod module_conflicts;
 pub mod module_input;
+mod module_set;
 mod mount_order;
 pub mod node_impact;
 pub mod operation_order;
@@ -18,6 +19,7 @@ pub mod resource_explanation;
 pub mod rollout;
 pub mod saved_plan;
 pub mod service_reports;
+mod verification;
 
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::files::{shared_content, written_file};
@@ -28,11 +30,9 @@ pub use crate::resource::{
     removal, secret_content, to_user_id, trigger_list,
 };
 pub use declared_resources::DeclaredResources;
-pub use desired_state::{
-    CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleSet, ModuleState,
-    find_schema_defaults,
-};
+pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
 pub use leftovers::{LeftoverReport, Leftovers};
+pub use module_set::{ModuleSet, find_schema_defaults};
 pub use plan_json::PlanDocument;
 pub use rollout::{Batch, HookGroup, NodeCount, Rollout};
 pub use service_reports::ServiceReports;

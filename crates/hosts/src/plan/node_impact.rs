@@ -4,7 +4,6 @@
 mod impact_json;
 
 use super::ModuleSet;
-use super::desired_state::build_header;
 use crate::catalogue::{NodeEntry, NodeRoles, entry_impact::ValueDifference};
 use crate::module::{Module, RevealedSecret};
 use crate::resource::{OperationVerb, Resource, ResourceDiff, ResourceId, TextDiff};
@@ -177,7 +176,7 @@ pub fn compare_resources(
         let Some((side, module)) = side.and_then(|side| Some((side, side.modules.get(module)?))) else {
             return Ok(WantedResources::default());
         };
-        match evaluate_module(side.entry, module, vault) {
+        match evaluate_module(side, module, vault) {
             Ok(Some(resources)) => Ok(resources.into_iter().map(|resource| (resource.id(), resource)).collect()),
             Ok(None) => Err(UnknownImpact::Sealed),
             // The OS layer may contain what is missing.
@@ -216,7 +215,8 @@ impl FromIterator<(ResourceId, Arc<dyn Resource>)> for WantedResources {
 }
 
 /// The resources that a module declares for a node; `None` if a secret of its config is not decrypted.
-fn evaluate_module(entry: &NodeEntry, module: &Module, vault: &Vault) -> Result<Option<Vec<Arc<dyn Resource>>>> {
+fn evaluate_module(side: NodeRevision, module: &Module, vault: &Vault) -> Result<Option<Vec<Arc<dyn Resource>>>> {
+    let NodeRevision { entry, modules } = side;
     let mut reveal = |cipher: &Ciphertext, place: Place, key: &str| -> Result<RevealedSecret, Problem> {
         let Ok(plaintext) = vault.reveal(cipher, key, place) else {
             return Ok(RevealedSecret::Marker(NO_KEY.to_owned()));
@@ -227,8 +227,7 @@ fn evaluate_module(entry: &NodeEntry, module: &Module, vault: &Vault) -> Result<
         Ok(RevealedSecret::Plaintext(Zeroizing::new(text.to_owned())))
     };
     let user = entry.slice("deployment").and_then(|value| Some(value.get("ssh_user")?.as_str()?.to_owned()));
-    let header = build_header(entry, &user.unwrap_or_default());
-    let config = Arc::new(module.config(entry.slice(module.name()).as_ref(), &header, &mut reveal)?);
+    let config = Arc::new(modules.build_config(entry, module, &user.unwrap_or_default(), &mut reveal)?);
     if !config.revealed {
         return if module.has_code()? { Ok(None) } else { Ok(Some(Vec::new())) };
     }

@@ -67,12 +67,6 @@ impl<F: Fn() -> I, I: Iterator<Item: Serialize>> Serialize for LazyList<F> {
     }
 }
 
-impl PlanDocument<'_> {
-    pub fn to_plain_value(&self) -> PlainValue {
-        serde_json::to_string(self).ok().and_then(|text| PlainValue::from_json(&text).ok()).unwrap_or_default()
-    }
-}
-
 impl LeftoverReport {
     fn to_plain_value(&self, mask: &Mask) -> PlainValue {
         PlainValue::from_iter([

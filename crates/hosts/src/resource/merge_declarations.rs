@@ -38,6 +38,8 @@ fn merge_attributes(first: &dyn Resource, second: &dyn Resource) -> Result<Resou
             (Some(a), Some(b)) if is_present(&a) && latest(&b) => attributes.set(key, b),
             (Some(a), Some(b)) if is_present(&b) && latest(&a) => attributes.set(key, a),
             (Some(_), Some(_)) => conflicts.push(key),
+            // One of them wants exactly this package.
+            (Some(_), None) | (None, Some(_)) if key == "instead" => {}
             (Some(value), None) | (None, Some(value)) => attributes.set(key, value),
             (None, None) => {}
         }

@@ -177,6 +177,16 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
         None
     }
 
+    /// A difference that no operation removes. It fails a run after its last operation, or a plan that has none.
+    fn verify(&self, _facts: &Facts) -> Option<Problem> {
+        None
+    }
+
+    /// The fact that [`Resource::verify`] needs. It is read again after any operation, also of another module.
+    fn request_verification(&self) -> Option<FactRequest> {
+        None
+    }
+
     /// True if it should exist, not be absent or off.
     fn is_wanted(&self) -> bool {
         !matches!(self.wanted().get("ensure").and_then(PlainValue::as_str), Some("absent" | "purged"))

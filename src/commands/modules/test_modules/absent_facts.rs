@@ -14,6 +14,10 @@ pub fn add_absent_facts(facts: &mut Facts, resources: &[Arc<dyn Resource>]) {
     let requests: Vec<FactRequest> = resources.iter().flat_map(|resource| resource.requests()).collect();
     let around: BTreeSet<String> =
         requests.iter().filter_map(find_requested_path).map(|path| parent_folder(&path).to_owned()).collect();
+    // A program uses the values of its files.
+    for resource in resources.iter().filter(|resource| resource.kind() == "in_force") {
+        resource.simulate(facts);
+    }
     for request in requests {
         if facts.get(&request).is_none() {
             let stands =

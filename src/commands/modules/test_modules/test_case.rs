@@ -6,8 +6,20 @@ use suil_base::data::{self, YamlValue};
 use suil_hosts::catalogue::NodeHardware;
 use suil_hosts::module::ModuleConfigHeader;
 
-const KEYS: [&str; 11] =
-    ["about", "node", "config", "facts", "collected", "force", "resources", "operations", "after", "check", "fails"];
+const KEYS: [&str; 12] = [
+    "about",
+    "node",
+    "config",
+    "others",
+    "facts",
+    "collected",
+    "force",
+    "resources",
+    "operations",
+    "after",
+    "check",
+    "fails",
+];
 
 /// A test: inputs and expected results. A result that the test does not name is not checked.
 pub struct ModuleTestCase {
@@ -15,6 +27,8 @@ pub struct ModuleTestCase {
     pub test: String,
     pub header: ModuleConfigHeader,
     pub config: Option<YamlValue>,
+    /// The configs of the node's other modules, by name.
+    pub others: PlainValue,
     /// The resources that already exist on the node.
     pub facts: Vec<ModuleTestResource>,
     pub collected: Option<PlainValue>,
@@ -55,6 +69,7 @@ impl ModuleTestCase {
             test: test.to_owned(),
             header: reader.header(),
             config: root.get("config").cloned(),
+            others: root.get("others").map(test_data_to_plain_value).unwrap_or_default(),
             facts: reader.resources("facts").unwrap_or_default(),
             collected: root.get("collected").map(test_data_to_plain_value),
             force: root.get("force").map(test_data_to_plain_value).and_then(|v| v.as_bool()).unwrap_or(false),

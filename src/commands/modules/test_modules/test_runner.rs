@@ -31,7 +31,10 @@ fn has_text(problem: &Problem, words: &str) -> bool {
 
 /// Runs all stages. Returns the differences from the test, or the problems of the stage that failed.
 fn run_stages(module: &Module, case: &ModuleTestCase) -> Result<Problems, Problems> {
-    let config = Arc::new(module.test_config(case.config.as_ref(), &case.header)?);
+    let mut config = module.test_config(case.config.as_ref(), &case.header)?;
+    let read = |name: &String| (name.clone(), case.others.get(name).cloned().unwrap_or_default());
+    config.others = module.list_read_modules().iter().map(read).collect();
+    let config = Arc::new(config);
     let resources = module.resources(&config)?;
     let mut problems = Problems::new();
     if let Some(wanted) = &case.resources {

@@ -4,7 +4,7 @@ use super::builtin::StarlarkBuiltin;
 use super::guarded_source::{OPERATORS, add_size_guards};
 use super::limit::{catch_panic, set_limits};
 use super::starlark_error::{StarlarkSources, from_starlark_error, to_starlark_error};
-use super::{deploy, pure_functions, resource_value, size_guard, sized_range, starlark_json, tree};
+use super::{deploy, pure_functions, quote_functions, resource_value, size_guard, sized_range, starlark_json, tree};
 use crate::module::schema::schema_functions;
 use starlark::environment::{FrozenModule, Globals, GlobalsBuilder, LibraryExtension, Module};
 use starlark::eval::{Evaluator, FileLoader};
@@ -40,6 +40,7 @@ fn build_globals() -> &'static Globals {
         builder.set("tree", StarlarkBuiltin { name: "tree", body: tree::declare_tree });
         schema_functions::add_schema_functions(&mut builder);
         pure_functions::add_pure_functions(&mut builder);
+        quote_functions::add_quote_functions(&mut builder);
         deploy::add_deploy_functions(&mut builder);
         starlark_json::add_json_functions(&mut builder);
         size_guard::add_size_guard_functions(&mut builder);

@@ -15,6 +15,7 @@ mod limit;
 mod namespace;
 mod pure_functions;
 mod put_file;
+mod quote_functions;
 mod resource_value;
 mod size_guard;
 mod sized_range;

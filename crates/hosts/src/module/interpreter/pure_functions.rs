@@ -1,4 +1,4 @@
-//! `render`, `diff`, `touches`, `names`: functions without side effects.
+//! `render`, `module_config`, `diff`, `touches`, `names`: functions without side effects.
 
 use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkCallContext};
@@ -12,6 +12,7 @@ use suil_base::core::{PlainValue, Problem, Problems};
 pub fn add_pure_functions(builder: &mut GlobalsBuilder) {
     for (name, body) in [
         ("render", render_template as super::builtin::StarlarkBuiltinBody),
+        ("module_config", read_module_config),
         ("diff", diff_facts),
         ("touches", is_path_changed),
         ("names", list_changed_names),
@@ -48,6 +49,23 @@ fn render_template<'v>(
     args.reject_unused()?;
     let text = context.render(name, vars).map_err(|p| add_call_place(p, &args))?;
     Ok(call.heap.alloc(text.as_str()))
+}
+
+/// `module_config(name)`: the config of another module of the node, without secrets; `None` if the node does not have it.
+fn read_module_config<'v>(
+    mut args: StarlarkArguments<'v>,
+    call: StarlarkCallContext<'v, '_>,
+) -> Result<Value<'v>, Problems> {
+    let Some(context) = call.context else {
+        return Err(args.problem("a config cannot be read while the file loads").into());
+    };
+    let name = args.next("module")?;
+    args.reject_unused()?;
+    // suil finds these calls in the text, so that `suil diff` knows which modules a value reaches.
+    let config = name.unpack_str().and_then(|name| context.config().others.get(name)).ok_or_else(|| {
+        args.problem("the name of the module is computed").expected("expected it in quotes: `module_config(\"php\")`")
+    })?;
+    Ok(to_starlark(config, call.heap))
 }
 
 fn read_plain(value: Value, args: &StarlarkArguments) -> Result<PlainValue, Problem> {

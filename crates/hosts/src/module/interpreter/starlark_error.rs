@@ -38,6 +38,17 @@ impl StarlarkSources {
         Some(Place { file, line: line as u32 + 1, column: 5, width: function.chars().count() as u32 })
     }
 
+    /// The names in quotes with which the texts call a function, sorted.
+    pub fn list_first_arguments(&self, function: &str) -> Vec<String> {
+        let (files, call) = (self.files.lock().unwrap_or_else(|e| e.into_inner()), format!("{function}("));
+        let mut names = std::collections::BTreeSet::new();
+        for text in files.values().map(|file| file.text()) {
+            let quoted = text.split(&call).skip(1).filter_map(|rest| rest.trim_start().strip_prefix(['"', '\'']));
+            names.extend(quoted.filter_map(|rest| rest.split(['"', '\'']).next()).map(str::to_owned));
+        }
+        names.into_iter().collect()
+    }
+
     /// The place of a span.
     pub fn place(&self, span: &FileSpan) -> Option<Place> {
         let file = *self.files.lock().unwrap_or_else(|e| e.into_inner()).get(span.filename())?;

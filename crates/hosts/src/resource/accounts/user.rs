@@ -26,6 +26,7 @@ pub const KIND: ResourceKind = ResourceKind {
         "comment",
         "home",
         "shell",
+        "initial_shell",
         "password",
         "system",
         "create_home",
@@ -69,6 +70,8 @@ struct UserResource {
     comment: Option<String>,
     home: Option<String>,
     shell: Option<String>,
+    /// The shell of a new account, unless `shell` is set.
+    initial_shell: Option<String>,
     /// The hash, as in /etc/shadow.
     password: Option<String>,
     system: bool,
@@ -136,6 +139,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         comment: no_colon("comment")?,
         home: path("home")?,
         shell: path("shell")?,
+        initial_shell: path("initial_shell")?,
         password,
         system,
         create_home: from.boolean("create_home")?.unwrap_or(!system),
@@ -202,6 +206,9 @@ impl Resource for UserResource {
                 wanted.set(name, text);
             }
         }
+        if let Some(shell) = &self.initial_shell {
+            wanted.set("initial_shell", shell);
+        }
         if let Some(groups) = &self.groups {
             wanted.set("groups", groups.iter().map(PlainValue::from).collect::<PlainValue>());
             wanted.set("only_groups", self.only_groups);
@@ -223,12 +230,12 @@ impl Resource for UserResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        self.with_left_groups(facts)?.plan_account(facts, effects, force)
+        self.with_left_groups(facts)?.with_initial_shell(facts).plan_account(facts, effects, force)
     }
 
     fn simulate(&self, facts: &mut Facts) {
         let left = self.with_left_groups(facts).unwrap_or_else(|_| self.clone());
-        left.simulate_account(facts);
+        left.with_initial_shell(facts).simulate_account(facts);
     }
 }
 
@@ -281,7 +288,14 @@ impl UserResource {
 
     fn request(&self) -> FactRequest {
         let text = |text: &'_ Option<String>| text.clone().unwrap_or_default();
-        FactRequest::new("user", [self.name(), &text(&self.home), &text(&self.shell)])
+        let shell = self.shell.clone().or_else(|| self.initial_shell.clone());
+        FactRequest::new("user", [self.name(), &text(&self.home), &text(&shell)])
+    }
+
+    fn with_initial_shell(mut self, facts: &Facts) -> UserResource {
+        let exists = facts.known_fields(&self.request()).is_ok_and(|fields| fields.bytes("state") == Some(b"present"));
+        self.shell = self.shell.or_else(|| self.initial_shell.clone().filter(|_| !exists));
+        self
     }
 
     fn plan_account(

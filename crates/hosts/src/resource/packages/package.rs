@@ -10,7 +10,7 @@ use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "package",
-    attributes: &["ensure", "version", "source", "recommends", "allow"],
+    attributes: &["ensure", "version", "source", "recommends", "allow", "instead"],
     build,
     join: Some(join_changes),
     facts: &[
@@ -49,6 +49,8 @@ struct PackageResource {
     source: Option<PackageSource>,
     /// With [`NO_RECOMMENDS`] if the packages that it recommends are not wanted.
     allow: Vec<String>,
+    /// Other packages that do the same job. If the node has one of them, this one is not installed.
+    instead: Vec<String>,
 }
 
 /// The word for the scripts that leaves out recommended packages.
@@ -82,7 +84,9 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         allow.push(NO_RECOMMENDS.to_owned());
     }
     let source = PackageSource::read(from)?;
-    Ok(Arc::new(PackageResource { common: from.common(from.name)?, ensure, version, source, allow }))
+    let instead = from.list("instead")?.unwrap_or_default();
+    instead.iter().try_for_each(|name| check_word(from, "the name", name))?;
+    Ok(Arc::new(PackageResource { common: from.common(from.name)?, ensure, version, source, allow, instead }))
 }
 
 /// Names and versions are not quoted in scripts.
@@ -101,7 +105,8 @@ impl Resource for PackageResource {
     common_methods!("package");
 
     fn requests(&self) -> Vec<FactRequest> {
-        let mut requests = vec![self.request()];
+        // The last answer is stored as its state.
+        let mut requests: Vec<FactRequest> = self.request_others().chain([self.request()]).collect();
         if self.ensure == PackageEnsure::Latest {
             requests.push(self.candidate_request());
         }
@@ -127,14 +132,22 @@ impl Resource for PackageResource {
         if self.allows(NO_RECOMMENDS) {
             wanted.set("recommends", false);
         }
+        if !self.instead.is_empty() {
+            wanted.set("instead", self.instead.iter().map(PlainValue::from).collect::<PlainValue>());
+        }
         wanted
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| self.unknown_state_problem(&words))?;
-        let found =
-            InstalledPackage::read(fields, &facts.family).map_err(|words| self.unknown_state_problem(&words))?;
+        let read = |request: FactRequest| {
+            let found = facts.known_fields(&request).and_then(|fields| InstalledPackage::read(fields, &facts.family));
+            found.map_err(|words| self.unknown_state_problem(&words))
+        };
+        let found = read(self.request())?;
+        let others: Vec<InstalledPackage> = self.request_others().map(read).collect::<Result<_, _>>()?;
+        let has_other = others.iter().any(|other| other.state == PackageState::Installed);
         match self.ensure {
+            PackageEnsure::Present | PackageEnsure::Latest if has_other => Ok(Vec::new()),
             PackageEnsure::Present | PackageEnsure::Latest => {
                 let file = match &self.source {
                     Some(source) => source.read_file(self, facts, effects)?,
@@ -191,6 +204,10 @@ struct VersionChoice {
 impl PackageResource {
     fn request(&self) -> FactRequest {
         FactRequest::new("package", [self.common.name.as_str()])
+    }
+
+    fn request_others(&self) -> impl Iterator<Item = FactRequest> {
+        self.instead.iter().map(|name| FactRequest::new("package", [name.as_str()]))
     }
 
     fn candidate_request(&self) -> FactRequest {

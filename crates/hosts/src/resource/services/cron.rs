@@ -170,12 +170,28 @@ fn build_crontab(from: &ResourceAttributes<'_>) -> Result<String, Problem> {
                 .problem(&format!("`environment` contains `{}`", setting.escape_debug()))
                 .expected("expected NAME=value"));
         }
-        // cron ignores a line that ends with an equals sign.
-        text.push_str(&setting);
-        text.push_str(if setting.ends_with('=') { "\"\"\n" } else { "\n" });
+        let (name, value) = setting.split_once('=').unwrap_or_default();
+        let value = quote_variable(value).ok_or_else(|| {
+            from.problem(&format!("`{name}` in `environment` begins with a quote, and has both kinds of quotes"))
+                .expected("expected only one kind, since cron has no escapes")
+        })?;
+        text.push_str(&format!("{name}={value}\n"));
     }
     text.push_str(&format!("{} {user} {}\n", schedule.trim(), escape_percent(&command)));
     Ok(text)
+}
+
+/// cron ignores an empty value, and the whole file if a value goes on after its closing quote. A value that is in quotes as a
+/// whole stays as it is.
+fn quote_variable(value: &str) -> Option<String> {
+    let Some(quote) = value.trim().chars().next().filter(|first| matches!(first, '"' | '\'')) else {
+        return Some(if value.is_empty() { "\"\"" } else { value }.to_owned());
+    };
+    let other = if quote == '"' { '\'' } else { '"' };
+    match value.matches(quote).count() == 2 && value.trim_end().ends_with(quote) {
+        true => Some(value.to_owned()),
+        false => (!value.contains(other)).then(|| format!("{other}{value}{other}")),
+    }
 }
 
 /// cron ends a command at a `%` that is not escaped, which would shorten `date +%F`.

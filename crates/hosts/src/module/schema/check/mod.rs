@@ -146,6 +146,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             plain: RevealedConfig(add_header(header, body.plain)),
             public: add_header(header, body.public),
             revealed: self.revealed,
+            others: Default::default(),
             data: None,
             mask: self.mask,
         })

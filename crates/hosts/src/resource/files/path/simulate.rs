@@ -8,12 +8,16 @@ pub fn simulate_path(facts: &mut Facts, path: &str, asked: &FactRequest, change:
     if facts.get(asked).is_none() {
         facts.insert(asked.clone(), FactAnswer::Known(FactFields::from_pairs([("type", "missing")])));
     }
-    facts.update(PATH_FACT, path, |_, answer| {
+    facts.update(PATH_FACT, path, |args, answer| {
         let mut fields = match answer {
             FactAnswer::Known(fields) => std::mem::take(fields),
             FactAnswer::Unknown(_) => FactFields::from_pairs([("type", "missing")]),
         };
         change(&mut fields);
+        // As on a node, a file with the wanted digest has no content in its answer.
+        if fields.bytes("sha256").is_some_and(|sha256| args.get(1).is_some_and(|want| want.as_bytes() == sha256)) {
+            fields.0.remove("content");
+        }
         *answer = FactAnswer::Known(fields);
     });
 }

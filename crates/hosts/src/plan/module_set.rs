@@ -1,0 +1,95 @@
+//! The modules of a run, and their configs on a node.
+
+use super::desired_state::build_header;
+use crate::catalogue::{NodeEntry, SchemaDefaults};
+use crate::library::{self, ModuleDir, ModuleLibrary};
+use crate::module::{Module, ModuleConfig, RevealedSecret, SecretRevealer};
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use suil_base::core::Result;
+use suil_base::data::YamlValue;
+use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder};
+
+/// The text that a module finds in place of another module's secret.
+const HIDDEN_SECRET: &str = "‹secret›";
+
+/// The modules of a run. Each is compiled once for all nodes.
+pub struct ModuleSet {
+    modules: BTreeMap<String, Module>,
+}
+
+impl ModuleSet {
+    /// Takes all modules of the workspace and the binary. Nothing is compiled before it is needed.
+    pub fn open(library: &ModuleLibrary) -> ModuleSet {
+        let by_name = |dir: ModuleDir| (dir.name.clone(), Arc::new(dir) as Arc<dyn ModuleFiles>);
+        let stock: BTreeMap<String, Arc<dyn ModuleFiles>> = library::stock_modules().map(by_name).collect();
+        let used: BTreeMap<String, Arc<dyn ModuleFiles>> = library.iter().cloned().map(by_name).collect();
+        let others: ModuleFinder = Arc::new(move |scope, name| match scope {
+            LoadScope::Stock => stock.get(name).cloned(),
+            LoadScope::Workspace => used.get(name).cloned(),
+        });
+        let modules = library.iter().map(|dir| {
+            let module = Module::load(&dir.name, Arc::new(dir.clone()), Some(others.clone()));
+            (dir.name.clone(), module)
+        });
+        ModuleSet { modules: modules.collect() }
+    }
+
+    pub fn get(&self, name: &str) -> Option<&Module> {
+        self.modules.get(name)
+    }
+
+    /// Validates the config of a module on a node, and adds the configs that its code reads.
+    ///
+    /// # Errors
+    /// As [`Module::config`].
+    pub fn build_config(
+        &self,
+        entry: &NodeEntry,
+        module: &Module,
+        ssh_user: &str,
+        reveal: &mut SecretRevealer,
+    ) -> Result<ModuleConfig> {
+        let header = build_header(entry, ssh_user);
+        let mut config = module.config(entry.slice(module.name()).as_ref(), &header, reveal)?;
+        let mut hide = |_: &_, _, _: &str| Ok(RevealedSecret::Marker(HIDDEN_SECRET.to_owned()));
+        for name in module.list_read_modules() {
+            let other = self.get(name).filter(|_| entry.modules.contains(name));
+            let read = other.map(|other| other.config(entry.slice(name).as_ref(), &header, &mut hide)).transpose()?;
+            config.others.insert(name.clone(), read.map(|other| other.public).unwrap_or_default());
+        }
+        Ok(config)
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Module> {
+        self.modules.values()
+    }
+}
+
+impl std::fmt::Debug for ModuleSet {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_set().entries(self.modules.keys()).finish()
+    }
+}
+
+impl SchemaDefaults for ModuleSet {
+    fn add_defaults(&self, module: &str, data: Option<&YamlValue>) -> Result<Option<YamlValue>> {
+        match self.get(module) {
+            Some(module) => module.add_defaults(data),
+            None => Ok(data.cloned()),
+        }
+    }
+
+    fn has_key(&self, module: &str, path: &[&str]) -> Result<bool> {
+        self.get(module).map_or(Ok(false), |module| Ok(module.rule_place(path)?.is_some()))
+    }
+
+    fn keys(&self, module: &str) -> Vec<String> {
+        self.get(module).and_then(|module| module.keys().ok()).unwrap_or_default()
+    }
+}
+
+/// The schemas of these modules, for values that read each other.
+pub fn find_schema_defaults(library: &ModuleLibrary) -> Arc<dyn SchemaDefaults> {
+    Arc::new(ModuleSet::open(library))
+}

@@ -1,0 +1,191 @@
+//! `in_force`: the values that a program really uses, read from the node in each plan and after each run.
+
+use crate::common_methods;
+use crate::resource::files::path::add_place;
+use crate::resource::*;
+use suil_base::core::{problem::ProblemKind, shell};
+
+pub const KIND: ResourceKind = ResourceKind {
+    name: "in_force",
+    attributes: &["read", "values", "repair", "warning", "help"],
+    build,
+    join: None,
+    facts: &[("in_force", &["status stdout stderr"])],
+    footprint: |_| Footprint::without_paths(Reach::Program),
+    tools: &[],
+    failure: FailedChange::Partial,
+    rollback: FileRollback::Never,
+    // It leaves nothing that suil knows.
+    removal: None,
+    mount_order: MountOrder::ByPath,
+};
+
+/// The number of differences that a message names.
+const NAMED: usize = 20;
+
+#[derive(Debug)]
+struct InForceResource {
+    common: CommonAttributes,
+    read: String,
+    /// `None`: each line that `read` prints is a difference.
+    values: Option<Vec<(String, String)>>,
+    repair: Option<String>,
+    warning: Option<String>,
+    help: Option<String>,
+}
+
+/// A value that the program does not use.
+struct ValueDifference {
+    attribute: AttributeDiff,
+    /// The place of the setting that wins. `None`: the program has only left its files, or has not read them.
+    source: Option<String>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    let resource = InForceResource {
+        common: from.common(from.name)?,
+        read: from.required("read")?,
+        values: from.value("values").map(|values| read_values(from, values)).transpose()?,
+        repair: from.text("repair")?,
+        warning: from.line("warning")?,
+        help: from.line("help")?,
+    };
+    if resource.repair.is_some() && resource.warning.is_some() {
+        return Err(from.problem("it has both `repair` and `warning`").expected("expected one of the two"));
+    }
+    Ok(Arc::new(resource))
+}
+
+fn read_values(from: &ResourceAttributes<'_>, values: &PlainValue) -> Result<Vec<(String, String)>, Problem> {
+    let wrong = |what: &str| from.problem(what).expected("expected names and texts, such as `{\"port\": \"5432\"}`");
+    let read = |(name, value): (&String, &PlainValue)| match value.as_str() {
+        _ if name.is_empty() || name.contains(char::is_control) => {
+            Err(wrong(&format!("`values` contains the name `{}`", name.escape_debug())))
+        }
+        Some(text) if text.contains(['\n', '\0']) => Err(wrong(&format!("`{name}` in `values` is not one line"))),
+        Some(text) => Ok((name.clone(), text.to_owned())),
+        None => Err(wrong(&format!("`{name}` in `values` is {}", value.type_name()))),
+    };
+    values.as_map().ok_or_else(|| wrong("`values` is no mapping"))?.iter().map(read).collect()
+}
+
+impl Resource for InForceResource {
+    common_methods!("in_force");
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![self.request()]
+    }
+
+    fn request_verification(&self) -> Option<FactRequest> {
+        self.warning.is_none().then(|| self.request())
+    }
+
+    fn wanted(&self) -> PlainValue {
+        self.values
+            .iter()
+            .flatten()
+            .map(|(name, value)| (format!("value of {name}"), PlainValue::from(value)))
+            .collect()
+    }
+
+    /// Only a repair is an operation. After a change of what it needs, the facts of the plan say nothing.
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let is_outdated = self.common.needs.iter().any(|need| effects.changed.contains(need));
+        let differences = self.list_differences(facts).unwrap_or_default();
+        let Some(repair) = self.find_repair(&differences).filter(|_| !is_outdated) else { return Ok(Vec::new()) };
+        let attributes = differences.into_iter().map(|difference| difference.attribute).collect();
+        Ok(vec![ResourceChange {
+            title: format!("restore {}", self.name()),
+            diff: ResourceDiff { attributes, text: None },
+            action: OperationAction::script(format!("(\nset +u\n{}\n)\n", self.add_values(repair))),
+            ..ResourceChange::default()
+        }])
+    }
+
+    fn verify(&self, facts: &Facts) -> Option<Problem> {
+        let problem = match self.list_differences(facts) {
+            Err(words) => Problem::new(format!("cannot read `{}`", self.name())).note(words),
+            Ok(found) if found.is_empty() || self.warning.is_some() || self.find_repair(&found).is_some() => {
+                return None;
+            }
+            Ok(found) => self.explain(Problem::new(format!("`{}`: the data is not in force", self.name())), &found),
+        };
+        Some(add_place(self, if self.warning.is_some() { problem.kind(ProblemKind::Warning) } else { problem }))
+    }
+
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        let warning = self.warning.as_ref()?;
+        let differences = self.list_differences(facts).ok().filter(|found| !found.is_empty())?;
+        Some(self.explain(Problem::warning(warning), &differences))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let fields = FactFields::from_pairs([("status", "0"), ("stdout", &self.format_values()), ("stderr", "")]);
+        facts.insert(self.request(), FactAnswer::Known(fields));
+    }
+}
+
+impl InForceResource {
+    fn request(&self) -> FactRequest {
+        FactRequest::new(KIND.name, [self.add_values(&self.read).as_str()])
+    }
+
+    fn add_values(&self, script: &str) -> String {
+        format!("values={}\n{script}", shell::quote(self.format_values().trim_end_matches('\n')))
+    }
+
+    fn format_values(&self) -> String {
+        self.values.iter().flatten().map(|(name, value)| format!("{name}\t{value}\t\n")).collect()
+    }
+
+    /// # Errors
+    /// The script has failed; the message is its own.
+    fn list_differences(&self, facts: &Facts) -> Result<Vec<ValueDifference>, String> {
+        let fields = facts.known_fields(&self.request())?;
+        let [status, stdout, stderr] = ["status", "stdout", "stderr"].map(|name| fields.text(name).unwrap_or_default());
+        if status != "0" {
+            return Err(format!("the script ended with status {status}: {}", stderr.trim()));
+        }
+        let lines = stdout.split('\n').filter(|line| !line.is_empty());
+        let Some(values) = &self.values else {
+            let attribute = |line: &str| AttributeDiff { name: "found".into(), before: Some(line.into()), after: None };
+            return Ok(lines.map(|line| ValueDifference { attribute: attribute(line), source: None }).collect());
+        };
+        let compare = |(name, wanted): &(String, String)| {
+            let rest = lines.clone().find_map(|line| line.strip_prefix(name)?.strip_prefix('\t'));
+            let (found, source) = rest.map(|rest| rest.rsplit_once('\t').unwrap_or((rest, ""))).unzip();
+            (found != Some(wanted)).then(|| ValueDifference {
+                attribute: AttributeDiff {
+                    name: name.clone(),
+                    before: found.map(str::to_owned),
+                    after: Some(wanted.clone()),
+                },
+                source: source.filter(|source| !source.is_empty()).map(str::to_owned),
+            })
+        };
+        Ok(values.iter().filter_map(compare).collect())
+    }
+
+    /// A repair cannot help while another setting wins.
+    fn find_repair(&self, differences: &[ValueDifference]) -> Option<&str> {
+        let can_help = !differences.is_empty() && differences.iter().all(|difference| difference.source.is_none());
+        self.repair.as_deref().filter(|_| can_help)
+    }
+
+    fn explain(&self, problem: Problem, differences: &[ValueDifference]) -> Problem {
+        let rest = differences.len().saturating_sub(NAMED);
+        let notes = differences.iter().take(NAMED).map(ValueDifference::describe);
+        let problem = notes.chain((rest > 0).then(|| format!("and {rest} more"))).fold(problem, Problem::note);
+        self.help.iter().fold(problem, Problem::help)
+    }
+}
+
+impl ValueDifference {
+    fn describe(&self) -> String {
+        let AttributeDiff { name, before, after } = &self.attribute;
+        let Some(wanted) = after else { return before.clone().unwrap_or_default() };
+        let found = before.as_ref().map_or("not set".to_owned(), |found| format!("`{found}`"));
+        let source = self.source.as_ref().map(|source| format!(", because of {source}")).unwrap_or_default();
+        format!("`{name}` is {found}, not `{wanted}`{source}")
+    }
+}
