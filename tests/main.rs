@@ -80,6 +80,7 @@ mod web_pages; // the pages in a real browser
 mod e2e; // whole runs on real nodes
 mod fleet_resources; // packages, services, users on real nodes
 mod fleet_sessions; // sessions with real nodes
+mod module_life_cycle; // each stock module on a server that is in use
 
 // A virtual machine (tests/fleet/VM.md): ignored unless asked for
 mod virtual_machines; // what a run leaves for the next boot

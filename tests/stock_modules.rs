@@ -91,3 +91,50 @@ fn read(folder: &Path, into: &mut String) {
         }
     }
 }
+
+/// The columns of the manual's table, each with the nodes of a module test.
+const SYSTEMS: [&[&str]; 8] = [
+    &["release: 12"],
+    &["release: 13", "id: ubuntu, release: 22", "id: ubuntu, release: 24", "id: ubuntu, release: 26"],
+    &["family: redhat, release: 9", "family: redhat, release: 10", "family: redhat, id: fedora, release: 43"],
+    &["family: redhat, release: 8"],
+    &["family: redhat, id: amzn, release: 2023"],
+    &["family: suse, release: 15"],
+    &["family: alpine, release: 3"],
+    &["family: arch, release: rolling"],
+];
+
+#[test]
+fn modules_refuse_exactly_the_systems_that_the_manual_names() {
+    let room = tempfile::tempdir().expect("a folder");
+    let write = |path: &str, text: &str| {
+        std::fs::create_dir_all(room.path().join(path).parent().expect("a parent")).expect("a folder");
+        std::fs::write(room.path().join(path), text).expect("a file");
+    };
+    write("data/common.yaml", "hierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n");
+    crate::common::files::copy_from_repository("modules", &room.path().join("modules"));
+    let table = include_str!("../docs/reference/systems.md").lines().filter(|line| line.contains(" | run | "));
+    let mut count = 0;
+    for cells in table.map(|line| line.split(" | ").collect::<Vec<_>>()) {
+        for module in cells[0].split('`').skip(1).step_by(2) {
+            count += 1;
+            for (column, nodes) in SYSTEMS.iter().enumerate() {
+                let config = match module {
+                    "metrics" => format!("{{version: {{release: '1.8', sha256: {}}}}}", "a".repeat(64)),
+                    "php" if column < 2 => "{version: '8.2'}".to_owned(),
+                    _ => "{}".to_owned(),
+                };
+                let fails = if cells[column + 1].starts_with("refused") { "fails: expected\n" } else { "" };
+                for (at, node) in nodes.iter().enumerate() {
+                    let case = format!("node: {{{node}}}\nconfig: {config}\nfacts: [file /etc/login.defs]\n{fails}");
+                    write(&format!("modules/{module}/tests/system-{column}-{at}.yaml"), &case);
+                }
+            }
+        }
+    }
+    // `base` and `infra` do nothing on a node by themselves.
+    assert_eq!(count + 2, std::fs::read_dir(room.path().join("modules")).expect("modules").count());
+    let mut suil = std::process::Command::new(env!("CARGO_BIN_EXE_suil"));
+    let output = suil.arg("test").current_dir(room.path()).output().expect("suil runs");
+    crate::common::processes::CommandOutput::from(output).expect(0);
+}

@@ -1,3 +1,5 @@
+load("@stock//accounts/code/service_account.star", "service_account")
+
 ARCHIVES = (".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz", ".tar.bz2", ".tbz2", ".tar.zst", ".zip")
 
 # dash or bash, which starts the program, changes or drops these variables.
@@ -19,26 +21,43 @@ def resources(config):
         needed["git"] = True
     if [item for item in config["items"] if item.url or item.health]:
         needed["curl"] = True
+    for item in config["items"]:
+        needed |= {name: True for name in unpackers((item.url or "").split("?")[0], config.suil.family)}
     return [package(name) for name in needed] + made
+
+# The packages that unpack a release. Debian always has tar.
+def unpackers(url, family):
+    if url.endswith(".zip"):
+        return ["unzip"]
+    xz = "xz-utils" if family == "debian" else "xz"
+    tools = [name for ends, name in [((".xz", ".txz"), xz), ((".bz2", ".tbz2"), "bzip2"), (".zst", "zstd")] if url.endswith(ends)]
+    return ([] if family == "debian" else ["tar"]) + tools if url.endswith(ARCHIVES) else []
+
+# A single program takes the place of the shell, so that systemd sees it. `exec` would cut any other line short.
+def for_shell(run):
+    outside = "".join(run.replace('"', "'").split("'")[::2]).replace(">&", ">")
+    first = (run.split() or [""])[0]
+    is_single = not [c for c in ";&|".elems() if c in outside] and "=" not in first and not first.startswith(("(", "{")) and first != "exec"
+    return "exec " + run if is_single else run
 
 def program(item):
     check_variables(item)
     folder = "/opt/" + item.name
     runs_as = item.user or item.name
-    account = user(runs_as, system = True, shell = "/usr/sbin/nologin", create_home = False)
+    account = service_account(runs_as)
     release, content = release_of(item, folder)
     current = link(folder + "/current", target = release, needs = content)
     settings = []
     if item.secrets:
-        lines = ["%s=%s" % (name, in_file(item.secrets[name])) for name in item.secrets]
+        lines = ["%s=%s" % (name, quote.environment(item.secrets[name])) for name in item.secrets]
         settings.append(directory("/etc/suil-apps", mode = "0700"))
         settings.append(file(secrets_path(item), content = "\n".join(lines) + "\n", mode = "0600", diff = False))
     own = unit(item.name + ".service", content = render(
         "app.service.j2",
         item,
         runs_as = runs_as,
-        command = in_unit(item.run).replace("$", "$$"),
-        variables = ['%s=%s' % (name, in_unit(item.environment[name])) for name in item.environment],
+        command = quote.unit_command(for_shell(item.run)),
+        variables = [quote.unit("%s=%s" % (name, item.environment[name])) for name in item.environment],
         secrets_path = secrets_path(item) if item.secrets else None,
         low_port = bool([port for port in item.ports if port < 1024]),
         health = health_url(item),
@@ -92,12 +111,3 @@ def health_url(item):
     if not item.ports:
         fail("apps: `health` of `%s` is a path, expected `ports` or a whole address" % item.name)
     return "http://127.0.0.1:%d%s" % (item.ports[0], url)
-
-# systemd replaces `%` and reads escapes, also between quotes. In commands it replaces `$`, too.
-def in_unit(text):
-    return text.replace("\\", "\\\\").replace("'", "\\'").replace('"', '\\"').replace("%", "%%").replace("\n", "\\n")
-
-def in_file(text):
-    for c in ["\\", '"', "`", "$"]:
-        text = text.replace(c, "\\" + c)
-    return '"%s"' % text

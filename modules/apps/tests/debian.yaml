@@ -14,7 +14,7 @@ config:
 resources:
   - package git
   - package curl
-  - user wiki: {shell: /usr/sbin/nologin}
+  - user wiki: {initial_shell: /usr/sbin/nologin}
   - directory /opt/wiki
   - archive /opt/wiki/1b31c24c216a: {url: "https://example.com/wiki-2.1.tar.gz", strip: 1}
   - link /opt/wiki/current: {target: 1b31c24c216a}

@@ -14,5 +14,5 @@ Config = schema(
         doc = "certificates",
     ),
     server = t.string(default = "letsencrypt", pattern = "letsencrypt|staging|https://\\S+", doc = "letsencrypt, staging for tests, or the address of another ACME server"),
-    key = t.enum("ecdsa", "rsa", default = "ecdsa", doc = "type of the private keys"),
+    key = t.enum("ecdsa", "rsa", optional = True, doc = "type of the private keys; default: as it is, and ecdsa for a new certificate"),
 )

@@ -22,19 +22,21 @@ def resources(config):
     timer = service("certbot.timer" if debian else "certbot-renew.timer", enabled = True, running = True)
     made = []
     for item in config["items"]:
-        made += certificate(item)
+        made += certificate(item, SERVERS.get(config.server, config.server), config.key)
     return packages + folders + [settings, hook] + made + [timer]
 
 # The name of the folder in /etc/letsencrypt/live.
 def name_of(item):
     return item.names[0].removeprefix("*.")
 
-def certificate(item):
+def certificate(item, server, key):
     name = name_of(item)
     secrets = []
     if item.by == "webroot":
         way = "--webroot -w " + WEBROOT
     elif item.by == "standalone":
+        if [site for site in (module_config("nginx") or {}).get("sites", []) if site.get("listen", 80) == 80]:
+            fail("certificates: `%s` is proven by `standalone`, but nginx has port 80, expected a site of that name with `certificate: acme`, or `by: dns`" % name)
         way = "--standalone"
     elif item.plugin and item.credentials:
         path = "/etc/letsencrypt/suil-%s.ini" % name
@@ -45,11 +47,20 @@ def certificate(item):
     if item.by != "dns" and [other for other in item.names if other.startswith("*.")]:
         fail("certificates: `%s` has a name with `*`, expected `by: dns`" % name)
     lineage = "/etc/letsencrypt/live/" + name
-    ask = "certbot certonly %s --cert-name %s --renew-with-new-domains %s" % (way, name, " ".join(["-d '%s'" % other for other in item.names]))
+    names = " ".join(["-d " + quote.shell(other) for other in item.names])
+
+    # A certificate of another server or key is not due, so certbot would keep it.
+    ask = "certbot certonly %s --cert-name %s --force-renewal --key-type %s %s" % (way, name, key or "$key", names)
+    renewal = "/etc/letsencrypt/renewal/%s.conf" % name
+    tests = [HAS_NAMES % (lineage, " ".join(sorted([other.lower() for other in item.names])))]
+    tests += ["grep -qxF -e %s %s" % (quote.shell("server = " + server), renewal)] + (['[ "$key" = %s ]' % key] if key else [])
     return secrets + [command(
         "certificate for " + name,
-        run = "%s\nRENEWED_LINEAGE=%s %s" % (ask, lineage, HOOK),
-        unless = HAS_NAMES % (lineage, " ".join(sorted([other.lower() for other in item.names]))),
+        run = "%s\n%s\nRENEWED_LINEAGE=%s %s" % (FIND_KEY % lineage, ask, lineage, HOOK),
+        unless = "%s\n%s" % (FIND_KEY % lineage, " && ".join(tests)),
     )]
+
+FIND_KEY = """key=ecdsa
+! openssl x509 -in %s/cert.pem -noout -text 2>/dev/null | grep -q 'Algorithm: rsaEncryption' || key=rsa"""
 
 HAS_NAMES = """[ "$(openssl x509 -in %s/cert.pem -noout -ext subjectAltName | tr ', ' '\\n\\n' | sed -n 's/^DNS://p' | sort | tr '\\n' ' ')" = '%s ' ]"""

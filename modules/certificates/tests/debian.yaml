@@ -18,11 +18,12 @@ resources:
         agree-tos = True
         email = admin@example.com
         server = https://acme-v02.api.letsencrypt.org/directory
-        key-type = ecdsa
   - file /etc/letsencrypt/renewal-hooks/deploy/suil: {mode: "0755"}
   - command certificate for www.example.com:
       unless: |-
-        [ "$(openssl x509 -in /etc/letsencrypt/live/www.example.com/cert.pem -noout -ext subjectAltName | tr ', ' '\n\n' | sed -n 's/^DNS://p' | sort | tr '\n' ' ')" = 'example.com www.example.com ' ]
+        key=ecdsa
+        ! openssl x509 -in /etc/letsencrypt/live/www.example.com/cert.pem -noout -text 2>/dev/null | grep -q 'Algorithm: rsaEncryption' || key=rsa
+        [ "$(openssl x509 -in /etc/letsencrypt/live/www.example.com/cert.pem -noout -ext subjectAltName | tr ', ' '\n\n' | sed -n 's/^DNS://p' | sort | tr '\n' ' ')" = 'example.com www.example.com ' ] && grep -qxF -e 'server = https://acme-v02.api.letsencrypt.org/directory' /etc/letsencrypt/renewal/www.example.com.conf
   - file /etc/letsencrypt/suil-example.org.ini: {mode: "0600"}
   - command certificate for example.org
   - service certbot.timer: {enabled: true, running: true}

@@ -9,6 +9,10 @@ FOLDERS = {
 
 def resources(config):
     daemon = package("cron") if config.suil.family == "debian" else None
+
+    # The images of Amazon Linux have no cron.
+    if config.suil.id == "amzn":
+        daemon = [package("cronie"), service("crond", enabled = True, running = True)]
     for name in config.files:
         if config.jobs.get(name):
             fail("cron: `%s` is in `jobs` and in `files`, and both write /etc/cron.d/%s" % (name, name))

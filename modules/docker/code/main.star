@@ -1,3 +1,5 @@
+load("@stock//packages/code/systems.star", "base_system", "for_system")
+
 # The packages of Docker's own repository. Those of distributions exclude them.
 OWN = ["docker-ce", "docker-ce-cli", "containerd.io", "docker-buildx-plugin"]
 OWN_COMPOSE = "docker-compose-plugin"
@@ -61,7 +63,7 @@ def repo(config):
         return repository(
             "docker",
             description = "Docker",
-            uris = ["https://download.docker.com/linux/rhel/$releasever/$basearch/stable"],
+            uris = ["https://download.docker.com/linux/%s/$releasever/$basearch/stable" % for_system(config, "docker", {"el": "rhel", "fedora": "fedora"})],
             key = render("docker-rpm.asc", config),
         )
     release = str(config.suil.release).split(".")[0]
@@ -79,6 +81,10 @@ def repo(config):
 # All of them are one transaction: if a download fails, the old Docker stays.
 def docker_packages(config):
     wanted = OWN + ([OWN_COMPOSE] if config.compose else [])
+
+    # Docker needs modules of iptables, which the cloud images of EL 10 lack.
+    if base_system(config) == "el" and config.suil.release == 10 and not config.suil.container:
+        wanted.append("kernel-modules-extra")
     return [package(name, ensure = "absent") for name in EXCLUDED[config.suil.family]] + [package(name) for name in wanted]
 
 def distribution_packages(config):

@@ -11,9 +11,23 @@ def resources(config):
                 fail("fail2ban: jail `%s` has a value of several lines, expected one" % name)
 
     # Bans go through nftables. Where that is missing, fail2ban reports bans that have no effect.
-    packages = [package(name) for name in ["nftables", "fail2ban"] + FAMILIES[family]]
-    conf = file("/etc/fail2ban/jail.d/suil.local", content = render("suil.local.j2", config))
+    # On RHEL, the package `fail2ban` brings firewalld, which closes all other ports at the next boot.
+    packages = [package(name) for name in ["nftables", "fail2ban-server" if family == "redhat" else "fail2ban"] + FAMILIES[family]]
+    conf = file("/etc/fail2ban/jail.d/suil.local", content = render("suil.local.j2", config, ports = other_ssh_ports(config)))
+    usual = {"maxretry": str(config.retries), "findtime": config.within, "bantime": config.ban}
     return packages + [
         conf,
-        service("fail2ban", enabled = True, running = True, reload_on = [conf], check = "fail2ban-client -t"),
+        # A reload does not change the rules of a jail. The bans are restored from the database of fail2ban.
+        service("fail2ban", enabled = True, running = True, restart_on = [conf], check = "fail2ban-client -t"),
+        in_force(
+            "jails of fail2ban",
+            read = render("read-jails.sh"),
+            values = {"%s.%s" % (name, key): value.strip() for name, options in config.jails.items() for key, value in (usual | options).items()},
+            help = "remove the other setting and restart fail2ban, or give the jail that option in the data",
+            needs = [conf],
+        ) if config.jails else None,
     ]
+
+def other_ssh_ports(config):
+    ports = [config.suil.ssh_port] + list((module_config("ssh") or {}).get("port", []))
+    return {port: True for port in ports if port != 22}.keys()

@@ -31,3 +31,4 @@ resources:
         enabled = true
         maxretry = 3
   - service fail2ban: {enabled: yes, running: yes}
+  - in_force jails of fail2ban

@@ -1,2 +1,6 @@
 node: {family: redhat, release: 9}
-resources: [package nftables, package fail2ban, file /etc/fail2ban/jail.d/suil.local, service fail2ban]
+resources:
+  - package nftables
+  - package fail2ban-server
+  - file /etc/fail2ban/jail.d/suil.local
+  - service fail2ban

@@ -37,7 +37,7 @@ def resources(config):
     if family not in PATHS:
         fail("firewall: not supported on family `%s`, expected one of %s" % (family, ", ".join(sorted(PATHS))))
     path = PATHS[family]
-    conf = file(path, content = render("nftables.conf.j2", config, rules = rules(config)), validate = "nft -c -f %s")
+    conf = file(path, content = render("nftables.conf.j2", config, **chains(config)), validate = "nft -c -f %s")
     if family == "suse":
         own_unit = unit("nftables.service", content = render("nftables.service.j2", config, path = path))
     else:
@@ -45,20 +45,61 @@ def resources(config):
     server = service("nftables", enabled = True, running = True, reload_on = [conf])
     lost = command("load of the firewall's rules", run = "nft -f " + path, unless = IN_FORCE % path, guards_access = True)
     others = [command("stop of " + name, guards_access = True, **scripts) for name, scripts in OTHERS.items()]
-    return [package("nftables"), own_unit, conf, server, lost] + others
+    versions = distinct([family_of(item["from"]) for item in config.forwarding] + [family_of(item.to) for item in config.redirect])
+    routing = [sysctl("net.ipv4.ip_forward" if version == "ip" else "net.ipv6.conf.all.forwarding", value = "1") for version in versions]
+    return [package("nftables"), closing(config), own_unit, conf, server, lost] + others + routing
 
-def rules(config):
+# The bridges of Docker and Podman.
+BRIDGES = ["docker0", "br-*", "podman*", "cni-podman*"]
+
+def chains(config):
     # Without it, suil would shut itself out.
     own = "tcp dport %d accept" % config.suil.ssh_port
-    return distinct([own] + [allowed(item) for item in config.allow])
+    return {
+        "rules": distinct([own] + ["%s%s dport %s accept" % (source(item), item.protocol, ports(item)) for item in config.allow]),
+        # The address and the port of a container have replaced those of the node by then.
+        "published": distinct([source(item) + original_port(item) + " return" for item in list(config.allow) + list(config.redirect)]),
+        "bridges": BRIDGES,
+        "forwarded": distinct([networks(item) + " accept" for item in config.forwarding] + ["ct status dnat %s%s accept" % (source(item), original_port(item)) for item in config.redirect]),
+        "masqueraded": distinct([networks(item) + " masquerade" for item in config.forwarding if item.masquerade]),
+        "redirected": distinct([redirected(item) for item in config.redirect]),
+    }
 
-def allowed(item):
-    source = item["from"]
-    ports = [int(port) for port in item.port.split("-")]
-    if ports[0] > ports[-1] or ports[-1] > 65535 or not ports[0]:
+def family_of(address):
+    return "ip6" if ":" in address else "ip"
+
+def source(item):
+    return "" if item["from"] == "any" else "%s saddr %s " % (family_of(item["from"]), item["from"])
+
+def ports(item):
+    ends = [int(port) for port in str(item.port).split("-")]
+    if ends[0] > ends[-1] or ends[-1] > 65535 or not ends[0]:
         fail("firewall: `%s` in `allow` is no port, expected a number from 1 to 65535, or a range of two" % item.port)
-    start = "" if source == "any" else "%s saddr %s " % ("ip6" if ":" in source else "ip", source)
-    return start + "%s dport %s accept" % (item.protocol, item.port)
+    return item.port
+
+def original_port(item):
+    return "meta l4proto %s ct original proto-dst %s" % (item.protocol, ports(item))
+
+# Without `to`, packets within the network are not meant: a bridge may show them to the firewall.
+def networks(item):
+    version = family_of(item["from"])
+    return "%s%s daddr %s" % (source(item), version, item.to or "!= " + item["from"])
+
+def redirected(item):
+    version = family_of(item.to)
+    target = "%s:%d" % ("[%s]" % item.to if version == "ip6" else item.to, item.to_port or item.port)
+    return "fib daddr type local %s%s dport %d dnat %s to %s" % (source(item), item.protocol, item.port, version, target)
+
+def closing(config):
+    if config.incoming != "drop":
+        return None
+    open = ["tcp:%d" % config.suil.ssh_port] + ["%s:%s" % (item.protocol, item.port) for item in config.allow]
+    return in_force(
+        "ports that the firewall closes",
+        read = "allowed=%s\n%s" % (quote.shell(" ".join(open)), render("closing-ports.sh")),
+        warning = "the firewall closes ports on which programs listen",
+        help = "list those that others need in `firewall.allow`",
+    )
 
 # Two modules may open the same port.
 def distinct(items):

@@ -8,6 +8,7 @@ config:
   extra: ip protocol vrrp accept
 resources:
   - package nftables
+  - in_force ports that the firewall closes
   - unit nftables.service.d/suil.conf:
       content: |
         # Written by suil. The service of the package flushes the tables of all software when it stops.
@@ -34,6 +35,9 @@ resources:
                 icmp type { destination-unreachable, time-exceeded, parameter-problem } accept
                 icmpv6 type { destination-unreachable, packet-too-big, time-exceeded, parameter-problem, nd-router-solicit, nd-router-advert, nd-neighbor-solicit, nd-neighbor-advert, mld-listener-query } accept
                 ip6 saddr fe80::/10 udp dport 546 accept
+
+                # The name server of Podman's networks.
+                iifname "podman*" meta l4proto { tcp, udp } th dport 53 accept
                 icmp type echo-request accept
                 icmpv6 type echo-request accept
 
@@ -44,6 +48,26 @@ resources:
                 ip protocol vrrp accept
 
                 limit rate 5/minute log prefix "suil dropped: "
+            }
+
+            # Ports that containers publish.
+            chain published {
+                iifname "docker0" return
+                iifname "br-*" return
+                iifname "podman*" return
+                iifname "cni-podman*" return
+                meta l4proto tcp ct original proto-dst 443 return
+                ip6 saddr 2001:db8::/32 meta l4proto udp ct original proto-dst 60000-61000 return
+                drop
+            }
+
+            chain forward {
+                type filter hook forward priority filter; policy accept;
+                ct state established,related accept
+                oifname "docker0" ct status dnat jump published
+                oifname "br-*" ct status dnat jump published
+                oifname "podman*" ct status dnat jump published
+                oifname "cni-podman*" ct status dnat jump published
             }
         }
   - service nftables: {enabled: yes, running: yes}

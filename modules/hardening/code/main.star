@@ -111,6 +111,7 @@ def resources(config):
     made = []
     for name in active:
         made += [sysctl(key, value = value) for key, value in KERNEL.get(name, {}).items()]
+    made += interfaces(config, active)
     made += modules([module for name in active for module in blocked(config, name)])
     parts = {
         "core-dumps": core_dumps,
@@ -124,6 +125,24 @@ def resources(config):
         if name in active:
             made += part(config)
     return made + (audit(config) if config.audit else [])
+
+# The kernel accepts and sends redirects if the value of the interface allows it, whatever `all` is.
+def interfaces(config, active):
+    keys = [key.replace(".all.", ".*.") for name in ["redirects", "redirects-ipv6"] if name in active for key in KERNEL[name] if ".all." in key]
+    path = "/etc/sysctl.d/90-suil-interfaces.conf"
+
+    # Only systemd reads patterns.
+    if not keys or config.suil.family == "alpine":
+        return []
+    paths = " ".join(["/proc/sys/" + key.replace(".", "/") for key in keys])
+    return [
+        file(path, content = "# Written by suil.\n" + "".join(["-%s = 0\n" % key for key in keys])),
+        command(
+            "refusal of redirects on each interface",
+            run = 'for path in $(grep -lsvx 0 %s); do echo 0 >"$path"; done' % paths,
+            only_if = "grep -qsvx 0 " + paths,
+        ),
+    ]
 
 def modules(names):
     path = "/etc/modprobe.d/suil-hardening.conf"
@@ -161,15 +180,21 @@ def password_age(config):
     days = config.password_days
     if not days:
         return []
-    late = "awk -F: '$2 ~ /^[$_]/ && $1 != \"root\" && $1 != \"%s\" && ($5 == \"\" || $5 > %d) { print $1 }' /etc/shadow" % (config.suil.ssh_user, days)
+    ages = "days=%d login=%s\n%s" % (days, quote.shell(config.suil.ssh_user), render("password-ages.sh"))
     tool = [package("shadow")] if config.suil.family == "alpine" else []
-    return tool + login_setting(config, "PASS_MAX_DAYS", str(days)) + [command(
+    change = command(
         "chage for existing users",
-        run = "%s | while read -r name; do chage -M %d -- \"$name\"; done" % (late, days),
-        only_if = "%s | grep -q ." % late,
+        run = ages + 'list_users | while read -r name _; do chage -M "$days" -- "$name"; done',
+        only_if = ages + "list_users | grep -q .",
         needs = tool,
         guards_access = True,
-    )]
+    )
+    expiring = in_force(
+        "passwords that expire",
+        read = ages + "list_users | sed -n 's/ expired$//p'",
+        warning = "`password_days` expires the passwords of these users at once, which also stops their commands over ssh",
+    )
+    return tool + [expiring, change] + login_setting(config, "PASS_MAX_DAYS", str(days))
 
 def account_files(config):
     group, mode = HASHES[config.suil.family]

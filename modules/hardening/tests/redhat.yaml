@@ -7,8 +7,9 @@ facts:
   - file /etc/login.defs: {content: "UMASK 022\nPASS_MAX_DAYS 99999\n"}
 resources:
   - file /etc/modprobe.d/suil-hardening.conf: {ensure: absent}
-  - "setting /etc/login.defs: PASS_MAX_DAYS": {value: "90"}
+  - in_force passwords that expire
   - command chage for existing users
+  - "setting /etc/login.defs: PASS_MAX_DAYS": {value: "90"}
   - file /etc/passwd
   - file /etc/group
   - file /etc/shadow: {group: root, mode: "0000"}

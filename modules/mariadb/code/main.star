@@ -1,3 +1,5 @@
+load("@stock//packages/code/systems.star", "for_system")
+
 FILES = {
     "debian": "/etc/mysql/mariadb.conf.d/60-suil.cnf",
     "redhat": "/etc/my.cnf.d/suil.cnf",
@@ -15,14 +17,49 @@ def resources(config):
     path = FILES.get(config.suil.family)
     if not path:
         fail("mariadb: the family `%s` is not supported, expected debian or redhat" % config.suil.family)
-    settings = sized(config) | dict(config.settings.items())
-    check_socket_login(settings)
-    conf = file(path, content = render("suil.cnf.j2", config, settings = settings, keys = sorted(settings.keys())), validate = CHECK)
+
+    # EL 8 has version 10.3, whose programs have other names, as the packages of Amazon Linux have.
+    for_system(config, "mariadb", {"debian": True, "ubuntu": True, "el 9": True, "el 10": True, "fedora": True})
+    given = sized(config) | dict(config.settings.items())
+    check_socket_login(given)
+    settings = {key: for_server(key, given[key]) for key in sorted(given)}
+    conf = file(path, content = render("suil.cnf.j2", config, lines = [line_of(*pair) for pair in settings.items()]), validate = CHECK)
     server = service("mariadb", enabled = True, running = True, restart_on = [conf])
     cleanup = [clean("remove users without a name", "%s | mariadb" % NAMELESS, NAMELESS, server)]
     if "test" not in [d.name for d in config.databases]:
         cleanup.append(clean("remove the empty database test", "mariadb -e 'DROP DATABASE test'", TEST, server))
-    return [package("mariadb-server"), conf, server] + cleanup + content(config)
+    listen = {} if "bind-address" in settings or "bind_address" in settings else {"bind-address": config.listen}
+    in_use = in_force(
+        "settings of MariaDB",
+        read = "own=%s\n%s" % (path, render("read-settings.sh")),
+        values = listen | {key: value for key, value in settings.items() if "\n" not in value},
+        help = "remove the other setting and restart MariaDB, or change the data",
+        needs = [conf, server],
+    )
+    hosts = ["localhost", "127.0.0.1", "::1"] + [u.host for u in config.users if u.name == "root"]
+    roots = in_force(
+        "logins of root to MariaDB",
+        read = "mariadb_client <<'END'\n%s\nEND" % (OTHER_ROOTS % "', '".join(hosts)),
+        warning = "root can log in to MariaDB over the network",
+        help = "list it in `mariadb.users` with this `host`: with a `password` to keep it, or with `absent: yes`",
+        needs = [server],
+    )
+    return [package("mariadb-server"), conf, server, in_use, roots] + cleanup + content(config)
+
+OTHER_ROOTS = "SELECT CONCAT('from `', Host, '`') FROM mysql.global_priv WHERE User = 'root' AND Host NOT IN ('%s');"
+
+# Settings that have the values YES and NO. The server reads `yes` as OFF in all others.
+WITH_YES = ["secure_timestamp", "slave_run_triggers_for_rbr"]
+
+# The text that the server should read. The data may have it in quotes, as a file of the server would.
+def for_server(key, value):
+    if len(value) > 1 and value[0] == value[-1] and value[0] in "'\"":
+        return value[1:-1]
+    return value if key.replace("-", "_") in WITH_YES else {"yes": "ON", "no": "OFF"}.get(value.lower(), value)
+
+def line_of(key, value):
+    is_switch = not value and key.replace("_", "-").startswith(("skip-", "disable-", "enable-"))
+    return key if is_switch else "%s = %s" % (key, quote.mariadb(value))
 
 def check_socket_login(settings):
     for key, value in settings.items():

@@ -12,6 +12,8 @@ resources:
         bind-address = 127.0.0.1
         innodb_buffer_pool_size = 1G
   - service mariadb: {enabled: true, running: true}
+  - in_force settings of MariaDB
+  - in_force logins of root to MariaDB
   - command remove users without a name
   - command remove the empty database test
   - database_user root@localhost: {options: [unix_socket]}

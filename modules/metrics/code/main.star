@@ -1,3 +1,5 @@
+load("@stock//accounts/code/service_account.star", "service_account")
+
 URL = "https://github.com/prometheus/node_exporter/releases/download/v%s/node_exporter-%s.linux-%s.tar.gz"
 
 def resources(config):
@@ -31,7 +33,12 @@ def from_release(config, version):
     if config.suil.family == "alpine":
         fail("metrics: Alpine is not supported, expected a system with systemd")
     url = version.url or URL % (version.release, version.release, version.architecture)
-    account = user("node_exporter", system = True, shell = "/usr/sbin/nologin", create_home = False)
+    account = service_account("node_exporter")
     program = archive("/opt/node_exporter", url = url, sha256 = version.sha256, strip = 1)
     own = unit("node_exporter.service", content = render("node_exporter.service.j2", config, arguments = " ".join(arguments(config)).replace("%", "%%")))
-    return [account, program, own, service("node_exporter", enabled = True, running = True, restart_on = [program, own])]
+
+    # The exporter of the package would keep the port.
+    is_usual = config.suil.family == "debian" and config.listen.endswith(":9100")
+    other = service("prometheus-node-exporter", enabled = False, running = False) if is_usual else None
+    tools = [] if config.suil.family == "debian" else [package("tar")]
+    return tools + [account, program, own, other, service("node_exporter", enabled = True, running = True, restart_on = [program, own])]

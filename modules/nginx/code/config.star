@@ -6,6 +6,13 @@ Config = schema(
     connections = t.int(min = 16, max = 1048576, default = 1024, doc = "connections of one worker"),
     user = t.string(optional = True, doc = "user of the workers; default: www-data on Debian, nginx elsewhere"),
     max_body = t.string(default = "1m", doc = "largest request body, as client_max_body_size takes it"),
+    settings = t.map(
+        t.string(pattern = "[^;{}#\\r\\n]*"),
+        keys = t.string(pattern = "[a-z][a-z0-9_]*"),
+        default = {},
+        doc = "directives of the block `http`, as nginx writes them. They replace those of suil; an empty value leaves one out",
+    ),
+    extra = t.string(default = "", doc = "lines to add to the block `http`, such as `limit_req_zone`"),
     sites = t.list(
         t.object(
             name = t.string(pattern = SERVER_NAME, doc = "server name, as in `server_name`; `_` with `default_site` for all names without a site"),
@@ -18,6 +25,7 @@ Config = schema(
                 pattern = "[A-Za-z0-9_][A-Za-z0-9_.-]*",
                 doc = "pool of the module `php` that runs the scripts in `root`. Paths without a file go to its index.php",
             ),
+            socket = t.path(optional = True, doc = "socket of the pool, if that was made by hand"),
             owner = t.string(optional = True, doc = "owner of `root` for a site with `php`; default: the user with the name of the pool"),
             max_body = t.string(optional = True, pattern = "[0-9]+[kKmMgG]?", doc = "largest request body of this site"),
             upstream = t.list(t.string(), default = [], doc = "hosts to pass requests to instead, with the port if it is not 80"),

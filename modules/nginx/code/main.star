@@ -1,3 +1,5 @@
+load("@stock//accounts/code/service_account.star", "service_account")
+
 # The differences between the systems. The service of Alpine looks for the process in a folder of its own.
 USUAL = {"user": "nginx", "pid": "/run/nginx.pid", "modules": "/usr/share/nginx/modules/*.conf", "sites": "/etc/nginx/conf.d"}
 
@@ -11,6 +13,7 @@ SYSTEMS = {
 
 def resources(config):
     check_default_sites(config.sites)
+    check_names(config.sites)
     family = config.suil.family
     if family not in SYSTEMS:
         fail("nginx: this module does not support family `%s`, expected one of %s" % (family, ", ".join(SYSTEMS)))
@@ -18,7 +21,7 @@ def resources(config):
     folder = system["sites"]
     runs_as = config.user or system["user"]
     keys = [key(site) for site in config.sites if site.key]
-    sites = [conf(site, folder, family) for site in config.sites]
+    sites = [conf(site, folder, family, site == default_with_tls(config.sites)) for site in config.sites]
     gone = [file(path(name, folder), ensure = "absent") for name in config.absent_sites]
 
     # The distribution's own default site would take precedence over the sites of the data.
@@ -30,7 +33,7 @@ def resources(config):
 
     main = file(
         "/etc/nginx/nginx.conf",
-        content = render("nginx.conf.j2", config, runs_as = runs_as, system = system),
+        content = render("nginx.conf.j2", config, runs_as = runs_as, system = system, http = http_settings(config)),
         validate = "nginx -t -q -c %s",
     )
     folders = [directory("/etc/nginx/keys", mode = "0700")] if keys else []
@@ -40,24 +43,86 @@ def resources(config):
     folders += php_folders(config.sites)
     acme = [site for site in config.sites if site.certificate == "acme"]
     temporary = [package("openssl"), directory(ACME)] if acme else []
-    temporary += [temporary_certificate(site) for site in acme]
+    temporary += [temporary_certificate(name) for name in {certificate_name(site): True for site in acme}]
     changing = keys + sites + gone + [main]
 
     # Another module or a program on the node renews them.
     certificates = ["file " + certificate_path(site) for site in config.sites if site.certificate]
     server = service("nginx", enabled = True, running = True, reload_on = changing + certificates)
-    return [package("nginx")] + temporary + folders + changing + [server]
+    return [package("nginx")] + temporary + folders + changing + [server] + readings(config, folder, changing + [server])
+
+# The directives of the block `http`. An empty value leaves one out.
+def http_settings(config):
+    settings = {
+        "sendfile": "on",
+        "tcp_nopush": "on",
+        "types_hash_max_size": "2048",
+        "server_tokens": "off",
+        "client_max_body_size": config.max_body,
+        "gzip": "on",
+        "ssl_protocols": "TLSv1.2 TLSv1.3",
+    }
+    return settings | config.settings
+
+def readings(config, folder, needs):
+    names = {name.lower(): path(site.name, folder) for site in config.sites for name in names_of(site) if name != "_"}
+    found = [in_force(
+        "sites of nginx",
+        read = "folder=%s\n%s" % (folder, render("read-sites.sh")),
+        values = names,
+        help = "remove the name from the other file, list that in `absent_sites`, or apply with `--prune` if suil wrote it",
+        needs = needs,
+    )] if names else []
+
+    # Without the other module, only the node knows.
+    wanted = [("-S", socket_of(site, config.suil.family)) for site in config.sites if site.php and (site.socket or list_pools() == None)]
+    if list_certificates() == None:
+        wanted += [("-L", "%s/%s" % (ACME, site.name)) for site in config.sites if site.certificate == "acme"]
+    words = {"-S": "no pool of PHP listens at %s", "-L": "%s has only a temporary certificate"}
+    return found + ([in_force(
+        "pools and certificates of nginx",
+        read = "\n".join(["[ %s %s ] || echo %s" % (test, quote.shell(at), quote.shell(words[test] % at)) for test, at in wanted]),
+        help = "add the module `php` or `certificates` with an item of that name",
+        needs = needs,
+    )] if wanted else [])
+
+def names_of(site):
+    return [site.name] + site.aliases
+
+def list_pools():
+    return (module_config("php") or {}).get("pools")
+
+def list_certificates():
+    return (module_config("certificates") or {}).get("items")
+
+def socket_of(site, family):
+    pools = list_pools()
+    if not site.socket and pools != None and site.php not in [pool["name"] for pool in pools]:
+        known = ", ".join(["`%s`" % pool["name"] for pool in pools])
+        fail("nginx: site `%s` has the pool `%s`, expected one of `php.pools` (%s), or `socket` for a pool made by hand" % (site.name, site.php, known or "none"))
+    return site.socket or "/run/%s/%s.sock" % ("php" if family == "debian" else "php-fpm", site.php)
+
+# The name of the item of the module `certificates` that covers a site: its own, if it has one.
+def certificate_name(site):
+    items = list_certificates()
+    if items == None:
+        return site.name
+    forms = [site.name.lower(), "*." + site.name.lower().partition(".")[2]]
+    covering = [item["names"][0].removeprefix("*.") for item in items if [name for name in item["names"] if name.lower() in forms]]
+    if not covering:
+        fail("nginx: site `%s` has the certificate `acme`, expected an item with that name in `certificates.items`" % site.name)
+    return site.name if site.name in covering else covering[0]
 
 ACME = "/etc/nginx/acme"
 
 # The module `certificates` needs a running web server for the first certificate, and nginx a certificate for its start.
-def temporary_certificate(site):
-    if [c for c in site.name.elems() if not c.isalnum() and c not in ".-"]:
-        fail("nginx: site `%s` has the certificate `acme`, expected a whole host name" % site.name)
+def temporary_certificate(name):
+    if [c for c in name.elems() if not c.isalnum() and c not in ".-"]:
+        fail("nginx: site `%s` has the certificate `acme`, expected a whole host name" % name)
     return command(
-        "temporary certificate for " + site.name,
-        run = TEMPORARY.replace("NAME", site.name).replace("FOLDER", ACME),
-        creates = certificate_path(site),
+        "temporary certificate for " + name,
+        run = TEMPORARY.replace("NAME", name).replace("FOLDER", ACME),
+        creates = "%s/%s/fullchain.pem" % (ACME, name),
     )
 
 TEMPORARY = """if [ -e /etc/letsencrypt/live/NAME/fullchain.pem ]; then
@@ -69,14 +134,14 @@ else
 fi"""
 
 def certificate_path(site):
-    return "%s/%s/fullchain.pem" % (ACME, site.name) if site.certificate == "acme" else site.certificate
+    return "%s/%s/fullchain.pem" % (ACME, certificate_name(site)) if site.certificate == "acme" else site.certificate
 
 # The folders of the sites with PHP. The module `php` declares the same users, and may come later.
 def php_folders(sites):
     made = {}
     for site in [site for site in sites if site.php and site.root]:
         if not site.owner:
-            made["user " + site.php] = user(site.php, system = True, shell = "/usr/sbin/nologin", create_home = False)
+            made["user " + site.php] = service_account(site.php)
         owner = site.owner or site.php
         made.setdefault(site.root, directory(site.root, owner = owner, group = None if site.owner else owner))
     return made.values()
@@ -105,6 +170,18 @@ def check_default_sites(sites):
             fail("nginx: `%s` and `%s` are both the default site of port %d, expected one" % (first[site.listen], site.name, site.listen))
         first[site.listen] = site.name
 
+# nginx would ignore the name in the second site.
+def check_names(sites):
+    first = {}
+    for site in sites:
+        for name in [name.lower() for name in names_of(site) if name != "_"]:
+            other = first.setdefault((name, site.listen), site.name)
+            if other != site.name:
+                fail("nginx: `%s` is a name of the sites `%s` and `%s`, expected it in one" % (name, other, site.name))
+
+def default_with_tls(sites):
+    return ([site for site in sites if site.default_site and site.certificate] + [None])[0]
+
 # The name of the site in file names and for the upstream, without characters that no host name has. nginx ignores files
 # that begin with a dot.
 def plain(name):
@@ -118,14 +195,18 @@ def path(name, folder):
 def key_path(site):
     return "/etc/nginx/keys/%s.key" % plain(site.name)
 
-# A regular expression may contain braces.
-def quoted(name):
+# A regular expression is no text: it keeps its `$` and its backslashes, and may contain braces.
+def format_name(name):
     return '"%s"' % name if name.startswith("~") else name
+
+# The data may use variables of nginx in a path.
+def format_path(text):
+    return text if "$" in text and not [c for c in text.elems() if c <= " " or c in ";\"'#"] else quote.nginx(text)
 
 def key(site):
     return file(key_path(site), content = site.key, mode = "0600", diff = False)
 
-def conf(site, folder, family):
+def conf(site, folder, family, is_default_with_tls):
     if not site.root and not site.upstream:
         fail("nginx: site `%s` has neither `root` nor `upstream`, expected one of them" % site.name)
     if site.php and (site.upstream or not site.root):
@@ -137,13 +218,18 @@ def conf(site, folder, family):
     content = render(
         "site.conf.j2",
         site,
-        certificate_path = certificate_path(site),
-        key_path = "%s/%s/privkey.pem" % (ACME, site.name) if site.certificate == "acme" else key_path(site),
+        certificate_path = format_path(certificate_path(site) or ""),
+        is_default_with_tls = is_default_with_tls,
+        root_path = format_path(site.root or ""),
+        key_path = "%s/%s/privkey.pem" % (ACME, certificate_name(site)) if site.certificate == "acme" else key_path(site),
         backend = plain(site.name),
-        socket = "/run/%s/%s.sock" % ("php" if family == "debian" else "php-fpm", site.php),
+        servers = [" ".join([quote.nginx(word) for word in server.split()]) for server in site.upstream],
+        socket = quote.nginx("unix:" + socket_of(site, family)) if site.php else None,
+        # A rule for `/a.php` would not hold for `/a.php/b`.
+        has_path_info = "php" not in site.extra,
         guarded_extra = guard_locations(site.extra),
         # nginx accepts one location of each name.
         own_location = "location / {" in " ".join(site.extra.split()),
-        names = [quoted(name) for name in [site.name] + site.aliases],
+        names = [format_name(name) for name in names_of(site)],
     )
     return file(path(site.name, folder), content = content)

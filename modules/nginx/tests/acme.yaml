@@ -29,3 +29,5 @@ resources:
         }
   - file /etc/nginx/nginx.conf
   - service nginx
+  - in_force sites of nginx
+  - in_force pools and certificates of nginx

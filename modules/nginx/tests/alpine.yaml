@@ -9,3 +9,4 @@ resources:
   - file /etc/nginx/http.d/default.conf: {ensure: absent}
   - file /etc/nginx/nginx.conf
   - service nginx: {enabled: true, running: true}
+  - in_force sites of nginx

@@ -7,3 +7,4 @@ resources:
   - file /etc/nginx/conf.d/www.example.com.conf
   - file /etc/nginx/nginx.conf
   - service nginx: {enabled: true, running: true}
+  - in_force sites of nginx

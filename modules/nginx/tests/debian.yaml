@@ -22,8 +22,8 @@ resources:
         server {
             listen 80 default_server;
             listen [::]:80 default_server;
-            listen 443 ssl;
-            listen [::]:443 ssl;
+            listen 443 ssl default_server;
+            listen [::]:443 ssl default_server;
             ssl_certificate /etc/ssl/www.pem;
             ssl_certificate_key /etc/nginx/keys/www.example.com.key;
             server_name www.example.com example.com;
@@ -39,3 +39,4 @@ resources:
   - link /etc/nginx/sites-enabled/default: {ensure: absent}
   - file /etc/nginx/nginx.conf
   - service nginx: {enabled: true, running: true}
+  - in_force sites of nginx

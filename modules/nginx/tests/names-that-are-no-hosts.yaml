@@ -48,3 +48,4 @@ resources:
   - link /etc/nginx/sites-enabled/default: {ensure: absent}
   - file /etc/nginx/nginx.conf
   - service nginx
+  - in_force sites of nginx

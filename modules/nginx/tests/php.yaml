@@ -3,7 +3,7 @@ config:
   sites: [{name: shop.example.com, root: /srv/shop/public, php: shop, max_body: 33m}]
 resources:
   - package nginx
-  - user shop: {shell: /usr/sbin/nologin}
+  - user shop: {initial_shell: /usr/sbin/nologin}
   - directory /srv/shop/public: {owner: shop, group: shop}
   - file /etc/nginx/conf.d/shop.example.com.conf:
       content: |
@@ -25,6 +25,17 @@ resources:
                 return 404;
             }
 
+            # A path after the script, as in /remote.php/dav.
+            location ~ ^(?<suil_script>.+?\.php)(?<suil_path>/.*)$ {
+                try_files $suil_script /index.php$is_args$args;
+                include /etc/nginx/fastcgi_params;
+                fastcgi_param HTTP_PROXY "";
+                fastcgi_param DOCUMENT_ROOT $realpath_root;
+                fastcgi_param SCRIPT_FILENAME $realpath_root$suil_script;
+                fastcgi_param PATH_INFO $suil_path;
+                fastcgi_pass unix:/run/php-fpm/shop.sock;
+            }
+
             location ~ \.php$ {
                 # A script that does not exist never reaches PHP.
                 try_files $uri =404;
@@ -37,3 +48,5 @@ resources:
         }
   - file /etc/nginx/nginx.conf
   - service nginx
+  - in_force sites of nginx
+  - in_force pools and certificates of nginx

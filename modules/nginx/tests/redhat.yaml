@@ -23,3 +23,4 @@ resources:
         }
   - file /etc/nginx/nginx.conf
   - service nginx
+  - in_force sites of nginx

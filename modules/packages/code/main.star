@@ -44,7 +44,7 @@ def resources(config):
 
     versions = {named(name): config.versions[name] for name in config.versions}
     wanted = held(config.suil.family, versions) + [package(name, version = versions[name]) for name in versions]
-    wanted += [package(named(name)) for name in distinct(config.install) if name not in config.versions]
+    wanted += [package(named(name), instead = ["curl"] if (name, named(name)) == ("curl", "curl-minimal") else None) for name in distinct(config.install) if name not in config.versions]
     wanted += [package(named(name), ensure = "absent") for name in distinct(config.remove)]
     return [source(repo) for repo in config.repositories] + wanted
 

@@ -16,6 +16,7 @@ Config = schema(
             name = t.string(pattern = "[A-Za-z0-9_][A-Za-z0-9_.-]*", doc = "name; a site of nginx refers to it with `php`"),
             user = t.string(optional = True, pattern = "[a-z_][a-z0-9_-]*", doc = "user that runs the code; default: the name of the pool"),
             children = t.int(min = 1, default = 5, doc = "requests at the same time"),
+            workers = t.enum("ondemand", "static", "dynamic", default = "ondemand", doc = "how FPM starts its processes, as `pm`"),
             settings = t.map(
                 t.string(pattern = ".*"),
                 keys = t.string(pattern = "[a-z][A-Za-z0-9_.]*"),
@@ -26,6 +27,7 @@ Config = schema(
         default = [],
         doc = "one for each site",
     ),
+    absent_pools = t.list(t.string(pattern = "[A-Za-z0-9_][A-Za-z0-9_.-]*"), default = [], doc = "pools to remove that suil did not write, such as `www` of the distribution"),
     composer = t.object(
         version = t.string(pattern = "[0-9.]+", doc = "such as 2.8.1"),
         sha256 = t.string(doc = "digest of composer.phar of that version"),

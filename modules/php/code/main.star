@@ -1,3 +1,6 @@
+load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//packages/code/systems.star", "for_system")
+
 # Extensions whose package has another name on RHEL. `None`: part of another package that is always installed.
 REDHAT = {
     "apcu": "pecl-apcu",
@@ -15,25 +18,34 @@ SERVER_USERS = ["apache", "nginx", "www-data"]
 
 def resources(config):
     at = layout(config)
-    check_pools(config.pools)
+    check_pools(config)
     packages = [package(name) for name in at.packages]
     users = distinct([pool.user or pool.name for pool in config.pools])
-    accounts = [account(name) for name in users if name not in SERVER_USERS]
+    accounts = [service_account(name) for name in users if name not in SERVER_USERS]
     settings = all_settings(config, at)
-    if not config.pools:
-        # FPM does not start without a pool.
-        stopped = service(at.service, running = False, enabled = False)
-        return packages + composer(config) + [settings, stopped, without_others(config, at)]
-
     pools = [conf(pool, config, at) for pool in config.pools]
     folders = [sessions(pool) for pool in config.pools] if config.suil.family == "redhat" else []
+    gone = [file("%s/%s.conf" % (at.pools, name), ensure = "absent") for name in distinct(config.absent_pools)]
+    changing = [settings] + pools + gone + [without_others(config, at)]
+    state = True if pools else None
+    server = service(at.service, enabled = state, running = state, reload_on = packages + changing)
+    in_use = in_force(
+        "settings of PHP",
+        read = "own=%s\n%s" % (at.settings, render("read-settings.sh")),
+        values = dict(config.settings),
+        help = "remove the other setting and reload %s, or change the data" % at.service,
+        needs = [settings],
+    ) if config.settings else None
+    return packages + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, in_use]
 
-    # The pool of the distribution goes last: FPM needs at least one.
-    gone = [] if "www" in [pool.name for pool in config.pools] else [file(at.pools + "/www.conf", ensure = "absent")]
-    gone.append(without_others(config, at))
-    changing = [settings] + pools + gone
-    server = service(at.service, enabled = True, running = True, reload_on = packages + changing)
-    return packages + composer(config) + accounts + folders + changing + [server]
+# FPM does not start without a pool. Pools that suil did not write keep it running.
+def stop_without_pools(config, at):
+    gone = " ".join([name + ".conf" for name in config.absent_pools])
+    return command(
+        "stop %s, which has no pool" % at.service,
+        run = "systemctl disable --now " + at.service,
+        unless = render("has-pool.sh.j2", folder = at.pools, gone = gone, unit = at.service),
+    )
 
 def composer(config):
     if not config.composer:
@@ -60,6 +72,7 @@ def layout(config):
             sockets = "/run/php",
         )
     if config.suil.family == "redhat":
+        for_system(config, "php", {"el": True, "fedora": True})
         if config.version:
             fail("php: on RHEL the version comes from the module stream or the repository, expected no `version`")
         names = [REDHAT.get(name, name) for name in distinct(config.extensions)]
@@ -77,9 +90,11 @@ def layout(config):
 def distinct(names):
     return {name: True for name in names}.keys()
 
-def check_pools(pools):
+def check_pools(config):
     seen = {}
-    for pool in pools:
+    for pool in config.pools:
+        if pool.name in config.absent_pools:
+            fail("php: `%s` is in `pools` and in `absent_pools`, expected one of the two" % pool.name)
         if pool.name == "global":
             fail("php: FPM reserves the name `global`, expected another name")
         if pool.name in seen:
@@ -87,7 +102,8 @@ def check_pools(pools):
         seen[pool.name] = True
 
         # A larger upload would arrive as an empty request.
-        upload, post = pool.settings.get("upload_max_filesize"), pool.settings.get("post_max_size") or "8M"
+        upload = pool.settings.get("upload_max_filesize")
+        post = pool.settings.get("post_max_size") or config.settings.get("post_max_size") or "8M"
         if upload and size(post) and size(upload) > size(post):
             fail("php: pool `%s` has an `upload_max_filesize` of %s and a `post_max_size` of %s, expected more for `post_max_size`" % (pool.name, upload, post))
 
@@ -96,9 +112,6 @@ def size(text):
     unit = {"K": 1024, "M": 1024 * 1024, "G": 1024 * 1024 * 1024}.get(text[-1:].upper())
     digits = text[:-1] if unit else text
     return int(digits) * (unit or 1) if digits.isdigit() else 0
-
-def account(name):
-    return user(name, system = True, shell = "/usr/sbin/nologin", create_home = False)
 
 def conf(pool, config, at):
     settings = {name: pool.settings[name] for name in pool.settings}
@@ -111,7 +124,7 @@ def conf(pool, config, at):
         user = pool.user or pool.name,
         socket = "%s/%s.sock" % (at.sockets, pool.name),
         debian = config.suil.family == "debian",
-        lines = ["php_admin_value[%s] = %s" % (name, quoted(name, settings[name])) for name in settings],
+        lines = ["php_admin_value[%s] = %s" % (name, format_value(name, settings[name])) for name in settings],
     )
     return file(
         "%s/%s.conf" % (at.pools, pool.name),
@@ -129,14 +142,18 @@ def sessions(pool):
 def all_settings(config, at):
     settings = {"opcache.validate_permission": "1"}
     settings.update({name: config.settings[name] for name in config.settings})
-    lines = ["%s = %s" % (name, quoted(name, settings[name])) for name in settings]
+    lines = ["%s = %s" % (name, format_value(name, settings[name])) for name in settings]
     check = "test -f %s" + known(config.settings, at)
     return file(at.settings, content = "; Written by suil.\n" + "\n".join(lines) + "\n", validate = check)
 
-# `E_ALL & ~E_NOTICE` is an expression, which quotes would make a text.
-def quoted(name, value):
-    plain = name == "error_reporting" or not [c for c in value.elems() if c in "\"'\\;=()[]{}|&~^!$#"]
-    return value if plain else '"%s"' % value.replace("\\", "\\\\").replace('"', '\\"')
+# Words that PHP reads as a switch. `None` is a text only for cookies.
+WORDS = ["", "yes", "no", "on", "off", "true", "false", "none", "null"]
+
+# `E_ALL & ~E_NOTICE` is an expression, and a name in capitals with an underscore is a constant.
+def format_value(name, value):
+    is_word = value.lower() in WORDS and not name.endswith("samesite")
+    is_constant = value.isupper() and "_" in value and value.replace("_", "").isalnum()
+    return value if is_word or is_constant or name == "error_reporting" else quote.php(value)
 
 # FPM accepts any name of a setting, and ignores those that PHP does not know.
 def known(settings, at):

@@ -14,7 +14,7 @@ resources:
   - package php8.2-mysql
   - package curl
   - download /usr/local/bin/composer: {url: "https://getcomposer.org/download/2.8.1/composer.phar", mode: "0755"}
-  - user shop: {shell: /usr/sbin/nologin}
+  - user shop: {initial_shell: /usr/sbin/nologin}
   - file /etc/php/8.2/fpm/conf.d/99-suil.ini:
       content: |
         ; Written by suil.
@@ -34,6 +34,5 @@ resources:
         php_admin_value[sendmail_path] = "mail \"a\"; b"
         php_admin_value[error_reporting] = E_ALL & ~E_NOTICE
   - file /etc/php/8.2/fpm/pool.d/blog.conf
-  - file /etc/php/8.2/fpm/pool.d/www.conf: {ensure: absent}
   - command remove pools that are no longer in the data
   - service php8.2-fpm: {enabled: true, running: true}

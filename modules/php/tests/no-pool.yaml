@@ -6,6 +6,7 @@ facts:
   - service php8.2-fpm: {enabled: yes, running: yes}
 resources:
   - package php8.2-fpm
+  - command stop php8.2-fpm, which has no pool
   - file /etc/php/8.2/fpm/conf.d/99-suil.ini
-  - service php8.2-fpm: {enabled: false, running: false}
   - command remove pools that are no longer in the data
+  - service php8.2-fpm

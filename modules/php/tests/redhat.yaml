@@ -26,3 +26,4 @@ resources:
         php_admin_value[session.save_path] = /var/lib/php/session-www
   - command remove pools that are no longer in the data
   - service php-fpm: {enabled: true, running: true}
+  - in_force settings of PHP

@@ -50,7 +50,7 @@ Config = schema(
     databases = t.list(
         t.object(
             name = t.string(pattern = NAME, doc = "name of the database"),
-            owner = t.string(pattern = NAME, optional = True, doc = "user who may do everything in it; default: as it is"),
+            owner = t.string(pattern = NAME, optional = True, doc = "user who owns it and may use all its tables; those that others made keep their owner. Default: as it is"),
             encoding = t.string(optional = True, doc = "default for a new database: UTF8"),
             extensions = t.list(t.string(pattern = NAME), default = [], doc = "extensions, such as pg_trgm; others stay"),
             absent = t.bool(default = False, doc = "remove the database if it is empty"),

@@ -1,5 +1,7 @@
+load("@stock//packages/code/systems.star", "base_system", "for_system")
+
 # The version of PostgreSQL in each release of Debian and Ubuntu.
-PACKAGED = {11: 13, 12: 15, 13: 17, 20: 12, 22: 14, 24: 16, 25: 17, 26: 18}
+PACKAGED = {"debian 11": 13, "debian 12": 15, "debian 13": 17, "ubuntu 20": 12, "ubuntu 22": 14, "ubuntu 24": 16, "ubuntu 25": 17, "ubuntu 26": 18}
 
 # Settings that the server reads only when it starts.
 AT_START = """
@@ -27,7 +29,10 @@ def resources(config):
         fail("postgresql: the family `%s` is not supported, expected debian or redhat" % config.suil.family)
     before, folder, programs, unit = system(config)
 
-    settings = sized(config) | dict(config.settings.items()) | {"listen_addresses": ",".join(config.listen)}
+    listen = ",".join(config.listen)
+    if config.settings.get("listen_addresses", listen).replace(" ", "") != listen:
+        fail("postgresql: `settings.listen_addresses` has a field of its own, expected the addresses in `listen`")
+    settings = sized(config) | dict(config.settings.items()) | {"listen_addresses": listen}
 
     # root may run the server only if `-C` comes first.
     check = "%s/postgres -C port -D %s -c config_file=%%s" % programs
@@ -41,7 +46,34 @@ def resources(config):
         mode = "0640",
     )
     server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = [others, access])
-    return before + [at_start, others, access, server] + content(config)
+    in_use = in_force(
+        "settings of PostgreSQL",
+        read = ask(programs, "settings.sql", rows = [[in_sql(key), in_sql(settings[key])] for key in settings]),
+        values = settings,
+        repair = "systemctl reload %s\nsleep 1" % unit,
+        help = "remove the other setting, with `ALTER SYSTEM RESET NAME` if it is in postgresql.auto.conf, or change the data",
+        needs = [at_start, others, server],
+    )
+    logins = ending_logins(config, programs, folder + "/pg_hba.conf", server)
+    return before + [at_start, others, access, server, in_use] + content(config) + [logins]
+
+def ask(programs, query, **values):
+    return render("ask.sh.j2", folder = quote.shell(programs[1]), query = render(query + ".j2", values))
+
+# The escapes of the server's files are those of its strings with `E`.
+def in_sql(text):
+    return "E" + quote.postgresql(text)
+
+# The plan does not show the old lines of pg_hba.conf, which may contain a password of LDAP after the first five fields.
+def ending_logins(config, programs, path, server):
+    with_password = ",".join([u.name for u in config.users if u.password or u.absent])
+    md5_users = ask(programs, "md5-users.sql", with_password = with_password) if config.access else ""
+    return in_force(
+        "logins to PostgreSQL",
+        read = render("old-rules.sh.j2", path = path) + md5_users,
+        warning = "these logins to PostgreSQL end, unless `access` covers them",
+        needs = [server],
+    )
 
 # The settings that depend on the memory of the node.
 def sized(config):
@@ -51,10 +83,8 @@ def sized(config):
     return {"shared_buffers": "%dMB" % max(size // 2, 1), "effective_cache_size": "%dMB" % max(size, 1)}
 
 def debian(config):
-    packaged = PACKAGED.get(config.suil.release)
-    version = config.version or packaged
-    if not version:
-        fail("postgresql: the version in release `%s` is not known, expected it as `postgresql.version`" % config.suil.release)
+    version = config.version or for_system(config, "postgresql", PACKAGED, "`postgresql.version`")
+    packaged = PACKAGED.get("%s %s" % (base_system(config), config.suil.release))
     name = "postgresql" if version == packaged else "postgresql-%d" % version
     folder = "/etc/postgresql/%d/main" % version
     programs = ("/usr/lib/postgresql/%d/bin" % version, "/var/lib/postgresql/%d/main" % version)
@@ -62,6 +92,8 @@ def debian(config):
 
 # Follows the documentation of RHEL.
 def redhat(config):
+    # EL 8 has version 10, and the packages of Amazon Linux have other names.
+    for_system(config, "postgresql", {"el 9": True, "el 10": True, "fedora": True})
     if config.version:
         fail("postgresql: `version` is for Debian and Ubuntu; choose a version of RHEL by its repository or module stream")
     folder = "/var/lib/pgsql/data"
@@ -72,7 +104,7 @@ def redhat(config):
     return [package("postgresql-server", "postgresql-contrib"), made, parts, include], folder, ("/usr/bin", folder), "postgresql"
 
 def conf(path, settings, check):
-    lines = ["%s = '%s'\n" % (key, settings[key].replace("'", "''")) for key in sorted(settings)]
+    lines = ["%s = %s\n" % (key, quote.postgresql(settings[key])) for key in sorted(settings)]
     for key in settings:
         if "\n" in settings[key]:
             fail("postgresql: the setting `%s` has more than one line" % key)

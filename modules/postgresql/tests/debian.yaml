@@ -28,9 +28,11 @@ resources:
         local    replication  all       peer
         host     shop  shop,report  10.20.0.0/24  scram-sha-256
   - service postgresql@15-main: {running: true}
+  - in_force settings of PostgreSQL
   - database_user shop
   - database_user report
   - database shop: {owner: shop, extensions: [pg_trgm]}
   - grant others do not use shop: {to: public, rights: [connect, create], ensure: absent}
   - grant shop on shop: {rights: [all]}
   - grant report on shop: {"on": shop, to: report, rights: [read]}
+  - in_force logins to PostgreSQL

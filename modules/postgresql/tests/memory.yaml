@@ -16,3 +16,5 @@ resources:
         effective_cache_size = '6GB'
   - file /etc/postgresql/15/main/pg_hba.conf
   - service postgresql@15-main
+  - in_force settings of PostgreSQL
+  - in_force logins to PostgreSQL

@@ -7,3 +7,5 @@ resources:
   - file /etc/postgresql/16/main/conf.d/suil.conf
   - file /etc/postgresql/16/main/pg_hba.conf
   - service postgresql@16-main
+  - in_force settings of PostgreSQL
+  - in_force logins to PostgreSQL

@@ -10,3 +10,5 @@ resources:
   - file /var/lib/pgsql/data/conf.d/suil.conf
   - file /var/lib/pgsql/data/pg_hba.conf
   - service postgresql: {running: true, enabled: true}
+  - in_force settings of PostgreSQL
+  - in_force logins to PostgreSQL

@@ -10,6 +10,7 @@ resources:
   - file /etc/postgresql/15/main/conf.d/suil.conf
   - file /etc/postgresql/15/main/pg_hba.conf
   - service postgresql@15-main
+  - in_force settings of PostgreSQL
   - database_user shop
   - database shop
   - grant others do not use shop
@@ -17,3 +18,4 @@ resources:
   - grant shop on shop
   - grant admin on shop: {ensure: absent}
   - database_user report: {ensure: absent}
+  - in_force logins to PostgreSQL

@@ -8,3 +8,4 @@ resources:
   - service rsync: {enabled: yes, running: yes}
   - service nginx: {enabled: no, running: no}
   - service apt-daily.timer: {masked: yes, running: no}
+  - in_force units that start disabled services

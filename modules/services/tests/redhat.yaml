@@ -5,3 +5,4 @@ facts:
   - service firewalld: {enabled: yes, running: yes}
 resources:
   - service firewalld: {enabled: no, running: no}
+  - in_force units that start disabled services

@@ -1,3 +1,5 @@
+load("@stock//packages/code/systems.star", "base_system")
+
 CHRONY = {
     "debian": ("/etc/chrony/chrony.conf", "chrony"),
     "redhat": ("/etc/chrony.conf", "chronyd"),
@@ -16,28 +18,54 @@ POOL = {
 
 def resources(config):
     family = config.suil.family
-    client = config.client or ("timesyncd" if family in ("debian", "arch") else "chrony")
+    chosen = None if config.client == "any" else config.client
+    client = chosen or usual_client(config)
     if client == "timesyncd" and family == "alpine":
         fail("time: Alpine has no timesyncd: set `client` to chrony or none")
 
     # A container has the clock of its host, and systemd does not start timesyncd there.
     if config.suil.container and config.client != "chrony":
         client = "none"
-    keeper = {"none": nothing, "chrony": chrony, "timesyncd": timesyncd}[client]
+    if family not in CHRONY:
+        fail("time: this module does not support family `%s`, expected one of %s" % (family, ", ".join(CHRONY)))
+    is_chosen = chosen or config.servers or client == "none"
+    keeper = {"none": nothing, "chrony": chrony, "timesyncd": timesyncd}[client] if is_chosen else any_client
 
     # Alpine comes without time zones.
     zones = [package("tzdata")] if family == "alpine" else []
     return zones + [timezone(config.zone)] + keeper(config)
 
+# Ubuntu has chrony from 25.10 on.
+def usual_client(config):
+    has_chrony = base_system(config) == "ubuntu" and type(config.suil.release) == "int" and config.suil.release >= 26
+    return "timesyncd" if config.suil.family in ("debian", "arch") and not has_chrony else "chrony"
+
 def nothing(config):
     return []
 
+CLIENTS = ["chrony", "ntp", "ntpsec", "openntpd", "systemd-timesyncd"]
+
+# The node keeps its client and its sources, which may be those of its cloud.
+def any_client(config):
+    family = config.suil.family
+    name, daemon = ("chrony", CHRONY[family][1]) if usual_client(config) == "chrony" else ("systemd-timesyncd", "systemd-timesyncd")
+    packages = [] if family == "arch" else [package(name, instead = [other for other in CLIENTS if other != name])]
+    script = lambda test: render("any-client.sh.j2", daemon = daemon, is_alpine = family == "alpine", test = test)
+    start = command("start of a time client", run = script(False), unless = script(True), needs = packages)
+    return packages + [start, without_servers(config)]
+
+# Removes the servers that have left the data from the files that suil wrote.
+def without_servers(config):
+    path, daemon = CHRONY[config.suil.family]
+    script = lambda test: render("old-servers.sh.j2", config, path = path, daemon = daemon, pool = POOL[config.suil.family], test = test)
+    return command("removal of the earlier time servers", run = script(False), only_if = script(True))
+
 def chrony(config):
     family = config.suil.family
-    if family not in CHRONY:
-        fail("time: this module does not support family `%s`, expected one of %s" % (family, ", ".join(CHRONY)))
     path, daemon = CHRONY[family]
-    conf = file(path, content = render("chrony.conf.j2", config, pool = POOL[family], folder = family in ("debian", "alpine"), debian = family == "debian"))
+    if not config.servers:
+        return [package("chrony"), without("systemd-timesyncd", family), service(daemon, enabled = True, running = True), without_servers(config)]
+    conf = file(path, content = render("chrony.conf.j2", config, folder = family in ("debian", "alpine"), debian = family == "debian"))
     keeper = service(daemon, enabled = True, running = True, restart_on = [conf])
     return [package("chrony"), without("systemd-timesyncd", family), conf, keeper]
 

@@ -5,5 +5,5 @@ resources:
   - timezone Etc/UTC
   - package chrony
   - package systemd-timesyncd: {ensure: absent}
-  - file /etc/chrony/chrony.conf
   - service chrony
+  - command removal of the earlier time servers

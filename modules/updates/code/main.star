@@ -1,12 +1,19 @@
-# Ubuntu's package knows its origins by another list, and calls them differently.
-SECURITY = {
-    "debian": ("Origins-Pattern", ["origin=Debian,codename=${distro_codename}-security,label=Debian-Security"]),
-    "ubuntu": ("Allowed-Origins", [
-        "${distro_id}:${distro_codename}-security",
-        "${distro_id}ESMApps:${distro_codename}-apps-security",
-        "${distro_id}ESM:${distro_codename}-infra-security",
-    ]),
-}
+load("@stock//packages/code/systems.star", "base_system", "for_system")
+
+# The packages of a relative have the origins of its base.
+CODE_NAMES = {"debian 11": "bullseye", "debian 12": "bookworm", "debian 13": "trixie", "ubuntu 20": "focal", "ubuntu 22": "jammy", "ubuntu 24": "noble", "ubuntu 26": "resolute"}
+
+# Ubuntu's package knows its origins by another list. Its fixes may need a new package of the release itself.
+def origins(config):
+    is_base = config.suil.id in ("debian", "ubuntu")
+    name = "${distro_codename}" if is_base else for_system(config, "updates", CODE_NAMES)
+    if base_system(config) == "debian":
+        pattern = "origin=Debian,codename=%s"
+        security = [pattern % name + "-security,label=Debian-Security"]
+        return "Origins-Pattern", security, [pattern % name + "-updates"] + ([] if is_base else [pattern % name])
+    id = "${distro_id}" if is_base else "Ubuntu"
+    forms = ["%s:%s", "%s:%s-security", "%sESMApps:%s-apps-security", "%sESM:%s-infra-security"]
+    return "Allowed-Origins", [form % (id, name) for form in forms], ["%s:%s-updates" % (id, name)]
 
 # A drop-in adds its time to that of the package, unless an empty one comes first.
 TIMER = """\
@@ -20,6 +27,7 @@ RandomizedDelaySec=0
 # systemd makes up for a time of today that is earlier than now. The stamp tells it that today is done.
 STOP_TIMER = """\
 systemctl stop %s.timer
+mkdir -p /var/lib/systemd/timers
 touch /var/lib/systemd/timers/stamp-%s.timer"""
 
 def resources(config):
@@ -31,17 +39,37 @@ def resources(config):
 def debian(config):
     periodic = file("/etc/apt/apt.conf.d/20auto-upgrades", content = render("20auto-upgrades.j2", config))
     if not config.enabled:
-        return [periodic]
-    key, security = SECURITY.get(config.suil.id, SECURITY["debian"])
+        return [periodic, in_apt({"APT::Periodic::Unattended-Upgrade": "0"}, [periodic])]
+    key, security, others = origins(config)
+
+    # The list of a relative's own package has the wrong names.
+    added = others + ([] if config.suil.id in ("debian", "ubuntu") else security)
     conf = file(
         "/etc/apt/apt.conf.d/52suil-unattended-upgrades",
-        content = render("52suil-unattended-upgrades.j2", config, key = key, security = security),
+        content = render("52suil-unattended-upgrades.j2", config, key = key, security = security, added = added),
         validate = "apt-config -c %s dump",
     )
     lists = service("apt-daily.timer", masked = False, enabled = True, running = True)
-    return [package("unattended-upgrades"), periodic, conf, lists] + at_time("apt-daily-upgrade", config.at)
+    values = {
+        "APT::Periodic::Enable": "1",
+        "APT::Periodic::Update-Package-Lists": "1",
+        "APT::Periodic::Unattended-Upgrade": "1",
+        "Unattended-Upgrade::Automatic-Reboot": "false" if config.reboot == "no" else "true",
+    }
+    return [package("unattended-upgrades"), periodic, conf, lists] + at_time("apt-daily-upgrade", config.at) + [in_apt(values, [periodic, conf])]
+
+def in_apt(values, needs):
+    return in_force(
+        "settings of apt",
+        read = render("read-apt.sh"),
+        values = values,
+        help = "remove the other setting, or change the data",
+        needs = needs,
+    )
 
 def redhat(config):
+    # The repositories of Amazon Linux are fixed to the release of its image.
+    for_system(config, "updates", {"el": True, "fedora": True})
     if not config.enabled:
         return [service("dnf-automatic.timer", enabled = False, running = False)]
     conf = file("/etc/dnf/automatic.conf", content = render("automatic.conf.j2", config, exclude = [as_glob(name) for name in config.exclude]))

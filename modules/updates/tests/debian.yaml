@@ -20,3 +20,4 @@ resources:
   - command stop of apt-daily-upgrade.timer, so that it starts with its new time
   - unit apt-daily-upgrade.timer.d/suil.conf
   - service apt-daily-upgrade.timer: {enabled: yes, running: yes}
+  - in_force settings of apt

@@ -5,3 +5,4 @@ resources:
         // Written by suil.
         APT::Periodic::Update-Package-Lists "0";
         APT::Periodic::Unattended-Upgrade "0";
+  - in_force settings of apt

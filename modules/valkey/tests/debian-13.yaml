@@ -5,3 +5,5 @@ resources:
   - file /etc/valkey/suil.conf
   - unit valkey-server.service.d/suil.conf
   - service valkey-server
+  - in_force settings of valkey
+  - in_force settings that valkey has saved

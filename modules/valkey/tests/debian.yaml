@@ -14,4 +14,6 @@ resources:
         maxmemory-policy allkeys-lru
         appendonly yes
   - unit redis-server.service.d/suil.conf
+  - command remove the earlier password from /etc/redis/redis.conf
   - service redis-server: {enabled: true, running: true}
+  - in_force settings of redis

@@ -5,3 +5,5 @@ resources:
   - file /etc/valkey/suil.conf
   - unit valkey.service.d/suil.conf
   - service valkey
+  - in_force settings of valkey
+  - in_force settings that valkey has saved

@@ -5,3 +5,5 @@ resources:
   - file /etc/redis/suil.conf
   - unit redis.service.d/suil.conf
   - service redis
+  - in_force settings of redis
+  - in_force settings that redis has saved

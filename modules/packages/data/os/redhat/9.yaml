@@ -1,4 +1,4 @@
 packages:
   names:
-    # Rocky 9 images come with curl-minimal, which conflicts with curl.
+    # Container images come with curl-minimal, which conflicts with curl. A node that has curl keeps it.
     curl: curl-minimal

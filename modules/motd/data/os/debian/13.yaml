@@ -1,0 +1,2 @@
+motd:
+  own_files: [/etc/update-motd.d/10-uname]

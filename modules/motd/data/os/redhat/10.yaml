@@ -1,0 +1,2 @@
+motd:
+  own_files: [/etc/motd.d/cockpit, /etc/motd.d/insights-client]

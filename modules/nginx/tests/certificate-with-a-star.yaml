@@ -1,0 +1,11 @@
+config: {sites: [{name: shop.example.com, root: /srv/shop, certificate: acme}]}
+others: {certificates: {items: [{names: [example.com, "*.example.com"]}]}}
+resources:
+  - package nginx
+  - package openssl
+  - directory /etc/nginx/acme
+  - command temporary certificate for example.com
+  - file /etc/nginx/conf.d/shop.example.com.conf
+  - file /etc/nginx/nginx.conf
+  - service nginx
+  - in_force sites of nginx

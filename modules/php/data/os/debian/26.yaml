@@ -1,0 +1,2 @@
+php:
+  version: "8.5"

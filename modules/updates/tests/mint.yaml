@@ -1,0 +1,24 @@
+about: the packages of a relative have the origins of its base
+node: {id: linuxmint, release: 24}
+config: {}
+resources:
+  - package unattended-upgrades
+  - file /etc/apt/apt.conf.d/20auto-upgrades
+  - file /etc/apt/apt.conf.d/52suil-unattended-upgrades:
+      content: |
+        // Written by suil. apt joins the lists of all files, so each list is cleared first.
+        #clear Unattended-Upgrade::Origins-Pattern;
+        #clear Unattended-Upgrade::Allowed-Origins;
+        Unattended-Upgrade::Allowed-Origins {
+            "Ubuntu:noble";
+            "Ubuntu:noble-security";
+            "UbuntuESMApps:noble-apps-security";
+            "UbuntuESM:noble-infra-security";
+        };
+        #clear Unattended-Upgrade::Package-Blacklist;
+        Unattended-Upgrade::Automatic-Reboot "false";
+  - service apt-daily.timer
+  - command stop of apt-daily-upgrade.timer, so that it starts with its new time
+  - unit apt-daily-upgrade.timer.d/suil.conf
+  - service apt-daily-upgrade.timer
+  - in_force settings of apt

@@ -1,0 +1,40 @@
+before: |
+  echo 'show() { echo | openssl s_client -connect localhost:443 -servername "$1" 2>/dev/null | openssl x509 -noout -text; }' >/root/functions
+  install_packages pebble certbot curl; mkdir -p /root/pebble /etc/letsencrypt/live/hand; cd /root/pebble
+  echo kept >/etc/letsencrypt/live/hand/cert.pem
+  openssl req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout key.pem -out cert.pem
+  cp cert.pem /usr/local/share/ca-certificates/pebble.crt; update-ca-certificates
+  systemd-run -q pebble-challtestsrv -defaultIPv4 127.0.0.1 -defaultIPv6 '' -dns01 127.0.0.1:8053 -http01 '' -https01 '' -tlsalpn01 '' -management 127.0.0.1:8055
+  for n in 0 1; do
+    echo '{"pebble": {"listenAddress": "127.0.0.1:1400'$n'", "managementListenAddress": "127.0.0.1:1500'$n'",
+      "certificate": "cert.pem", "privateKey": "key.pem", "httpPort": 80, "tlsPort": 443}}' >$n.json
+    systemd-run -q -d -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 pebble -config $n.json -dnsserver 127.0.0.1:8053
+    until curl -fs -o /dev/null https://localhost:1400$n/dir; do sleep 0.2; done
+    curl -s https://localhost:1500$n/intermediates/0 | openssl x509 -noout -subject | sed 's/.*= //' >issuer-$n
+  done
+whole: is kept cat /etc/letsencrypt/live/hand/cert.pem
+steps:
+  - data: |
+      modules: [nginx, certificates]
+      nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}]}
+      certificates: {items: [{names: [b.example.com]}]}
+    fails: [expected an item with that name]
+  - data: |
+      modules: [nginx, certificates]
+      nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: b.example.com, root: /srv, certificate: acme}]}
+      certificates: {server: "https://localhost:14000/dir", items: [{names: [a.example.com, b.example.com]}]}
+    holds: sleep 1; has "$(cat /root/pebble/issuer-0)" show b.example.com; has id-ecPublicKey show b.example.com
+  - data: |
+      modules: [nginx, certificates]
+      nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: b.example.com, root: /srv, certificate: acme}]}
+      certificates: {server: "https://localhost:14000/dir", key: rsa, items: [{names: [a.example.com, b.example.com]}]}
+    holds: "sleep 1; has 'Algorithm: rsaEncryption' show a.example.com"
+  - data: |
+      modules: [nginx, certificates]
+      nginx:
+        sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: z.example.com, root: /srv, certificate: acme, default_site: yes}]
+      certificates: {server: "https://localhost:14001/dir", items: [{names: [a.example.com]}, {names: [z.example.com]}]}
+    prune: yes
+    holds: |
+      sleep 1; has "$(cat /root/pebble/issuer-1)" show a.example.com; has 'Algorithm: rsaEncryption' show a.example.com
+      has DNS:z.example.com show unknown.example.com

@@ -1,0 +1,34 @@
+# `box` stands for a container behind the bridge of Docker, `inner` for a host behind the node, and `far` for any other host.
+before: |
+  install_packages nftables curl python3-minimal python3 iproute2
+  cat >/root/network <<'END'
+  for pair in box:docker0:1 inner:lan0:2 far:wan0:3; do
+    name=${pair%%:*} link=${pair#*:} link=${link%:*} net=172.30.${pair##*:}
+    ip netns add $name; ip link add $link type veth peer eth0 netns $name; ip addr add $net.1/24 dev $link; ip link set $link up
+    ip -n $name addr add $net.2/24 dev eth0; ip -n $name link set eth0 up
+    [ $name = far ] || ip -n $name route add default via $net.1
+    systemd-run -q ip netns exec $name python3 -m http.server -d /srv 80
+  done
+  systemd-run -q python3 -m http.server -d /srv 9000
+  echo 1 >/proc/sys/net/ipv4/ip_forward
+  nft 'table ip docker { chain p { type nat hook prerouting priority -100; tcp dport { 8080, 8081 } dnat to 172.30.1.2:80; }; }'
+  for address in 172.30.1.2 172.30.2.2 172.30.3.2 localhost:9000; do until curl -so /dev/null $address; do sleep 0.2; done; done
+  END
+  echo 'reach() { ip netns exec $1 curl -s -m 2 $2/word || echo closed; }' >/root/functions
+  echo open >/srv/word; sh -e /root/network
+whole: "[ -e /run/netns/box ] || sh -e /root/network; has 8081 nft list table ip docker"
+steps:
+  - data: "{modules: [firewall], firewall: {allow: [{port: 8080, from: 172.30.3.0/24}]}}"
+    says: [9000/tcp of python3]
+    holds: |
+      is open reach far 172.30.3.1:8080; is closed reach inner 172.30.2.1:8080; is closed reach far 172.30.3.1:8081
+      is closed reach far 172.30.3.1:9000; is closed reach inner 172.30.3.2
+  - data: |
+      modules: [firewall]
+      firewall:
+        forward: drop
+        forwarding: [{from: 172.30.2.0/24, masquerade: yes}]
+        redirect: [{port: 2080, to: 172.30.2.2, to_port: 80}]
+    holds: |
+      [ -e /run/netns/box ] || sh -e /root/network
+      is open reach inner 172.30.3.2; is open reach far 172.30.3.1:2080; is closed reach box 172.30.2.2; is closed reach far 172.30.3.1:8080

@@ -1,0 +1,12 @@
+before: |
+  for name in old young short; do useradd $name; echo $name:x | chpasswd; done; chage -d 2020-01-01 old; chage -M 30 short
+  echo 1 >/proc/sys/net/ipv4/conf/eth0/accept_redirects
+whole: "has ':30:' getent shadow short"
+steps:
+  - data: "{modules: [hardening], hardening: {password_days: 90, skip: [aslr, ptrace, core-dumps]}}"
+    says: [expires the passwords of these users at once, "note: old\n"]
+    holds: "has ':90:' getent shadow young"
+  - data: "{modules: [hardening], hardening: {password_days: 365, skip: [aslr, ptrace, core-dumps]}}"
+    holds: |
+      has ':365:' getent shadow young
+      lacks 1 cat /proc/sys/net/ipv[46]/conf/eth0/accept_redirects /proc/sys/net/ipv4/conf/eth0/send_redirects

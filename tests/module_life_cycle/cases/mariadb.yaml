@@ -1,0 +1,34 @@
+before: |
+  echo 'sql() { mariadb -NBre "$1"; }' >/root/functions; . /root/functions
+  install_packages mariadb-server
+  sql "CREATE DATABASE shop; CREATE TABLE shop.orders AS SELECT 7; CREATE USER root@'%' IDENTIFIED BY 'x'"
+  printf '[mysqld]\nbind-address=0.0.0.0\nmax-connections = 77\n' >/etc/mysql/mariadb.conf.d/99-local.cnf
+whole: is 7 sql 'SELECT * FROM shop.orders'
+steps:
+  - data: |
+      modules: [mariadb]
+      mariadb:
+        settings:
+          max_connections: 300
+          read_only: yes
+          skip-name-resolve: ""
+          sql_mode: ""
+          tmp_table_size: 32M
+          report_host: 'a #b\n"'
+          init_connect: "'SET NAMES utf8'"
+    fails:
+      - "`bind-address` is `0.0.0.0`, not `127.0.0.1`, because of /etc/mysql/mariadb.conf.d/99-local.cnf:2"
+      - "`max_connections` is `77`, not `300`, because of /etc/mysql/mariadb.conf.d/99-local.cnf:3"
+      - root can log in to MariaDB over the network
+  - run: rm /etc/mysql/mariadb.conf.d/99-local.cnf
+    fails: ["`max_connections` is `77`, not `300`", at the last start]
+  - run: systemctl restart mariadb
+    holds: |
+      is '1,1,300,a #b\n",SET NAMES utf8' sql "SELECT CONCAT_WS(',', @@read_only + 0, @@skip_name_resolve + 0, @@max_connections, @@report_host, @@init_connect)"
+      lacks 0.0.0.0:3306 ss -ltn
+  - run: sql 'SET GLOBAL tmp_table_size = 33554432, GLOBAL max_connections = 20'
+    fails: ["`max_connections` is `20`, not `300`, because of SET GLOBAL"]
+  - data: |
+      modules: [mariadb]
+      mariadb: {settings: {max_connections: 200}, users: [{name: root, host: "%", absent: yes}]}
+    holds: is 200,0 sql "SELECT CONCAT(@@max_connections, ',', @@read_only + 0)"; lacks % sql 'SELECT Host FROM mysql.user'

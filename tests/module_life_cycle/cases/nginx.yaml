@@ -1,0 +1,40 @@
+before: |
+  echo 'get() { curl -sk --resolve "$1:443:127.0.0.1" -H "Host: $1" "${2:-http://localhost/}"; }' >/root/functions
+  install_packages nginx curl
+  for name in hand old new 'a;b c'; do mkdir -p "/srv/$name"; echo "$name" >"/srv/$name/index.html"; done
+  cd /etc/nginx
+  sed -i 's/^http {/&\nlimit_req_zone $binary_remote_addr zone=one:1m rate=99r\/s;/' nginx.conf
+  echo 'server { listen 80; server_name hand.example; root /srv/hand; limit_req zone=one burst=99; }' >conf.d/hand.conf
+  echo 'server { listen 80; server_name wiki.example; root /srv/old; }' >conf.d/00-wiki.conf
+  echo 'server_tokens on;' >conf.d/tokens.conf
+  systemctl enable --now nginx
+whole: is hand get hand.example
+steps:
+  - data: |
+      modules: [nginx]
+      nginx:
+        settings: {server_tokens: "", server_names_hash_bucket_size: 128}
+        extra: limit_req_zone $binary_remote_addr zone=one:1m rate=99r/s;
+        sites:
+          - {name: wiki.example, root: /srv/new}
+          - {name: a-name-that-is-longer-than-the-usual-bucket-of-nginx.example, root: "/srv/a;b c"}
+    fails: ["`wiki.example` is `/etc/nginx/conf.d/00-wiki.conf`"]
+    holds: is 'a;b c' get a-name-that-is-longer-than-the-usual-bucket-of-nginx.example
+  - data: |
+      modules: [nginx]
+      nginx:
+        settings: {server_tokens: "", server_names_hash_bucket_size: 128}
+        extra: limit_req_zone $binary_remote_addr zone=one:1m rate=99r/s;
+        absent_sites: [00-wiki]
+        sites: [{name: wiki.example, root: /srv/new}]
+    holds: is new get wiki.example
+  # A rename that keeps the old name as an alias.
+  - data: |
+      modules: [nginx]
+      nginx:
+        settings: {server_tokens: "", server_names_hash_bucket_size: 128}
+        extra: limit_req_zone $binary_remote_addr zone=one:1m rate=99r/s;
+        sites: [{name: www.example, aliases: [wiki.example], root: /srv/old}]
+    fails: ["`wiki.example` is `/etc/nginx/conf.d/wiki.example.conf`"]
+  - prune: yes
+    holds: is old get wiki.example

@@ -1,0 +1,36 @@
+before: |
+  echo 'get() { curl -s -H "Host: $1" "localhost$2"; }' >/root/functions
+  install_packages nginx php8.2-fpm curl
+  useradd -m -s /bin/bash web; mkdir /srv/hand /srv/shop
+  echo '<?php echo "hand";' >/srv/hand/index.php
+  echo '<?php echo ini_get("memory_limit"), " ", ini_get("session.cookie_samesite");' >/srv/shop/index.php
+  echo '<?php echo $_SERVER["PATH_INFO"];' >/srv/shop/remote.php
+  echo 'server { listen 80; server_name hand; location / { include fastcgi_params;
+    fastcgi_param SCRIPT_FILENAME /srv/hand/index.php; fastcgi_pass unix:/run/php/php8.2-fpm.sock; } }' >/etc/nginx/conf.d/hand.conf
+  echo 'memory_limit = 64M' >/etc/php/8.2/fpm/conf.d/zz-local.ini
+  systemctl enable --now nginx
+whole: is hand get hand /; has /bin/bash getent passwd web
+steps:
+  - data: |
+      modules: [php]
+      php: {settings: {memory_limit: 300M}}
+    fails: ["`memory_limit` is `64M`, not `300M`, because of /etc/php/8.2/fpm/conf.d/zz-local.ini:1"]
+  - data: |
+      modules: [nginx, php]
+      nginx: {sites: [{name: shop, root: /srv/shop, php: stor}]}
+      php: {pools: [{name: store}]}
+    fails: ["site `shop` has the pool `stor`"]
+    holds: "! id stor || exit"
+  - run: rm /etc/php/8.2/fpm/conf.d/zz-local.ini
+    data: |
+      modules: [nginx, php]
+      nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}
+      php:
+        settings: {memory_limit: 200M, post_max_size: 64M, session.cookie_samesite: None}
+        pools: [{name: store, user: web, workers: dynamic, settings: {upload_max_filesize: 32M}}, {name: other}]
+    holds: is '200M None' get shop /no/file.php/x; is /dav/a.php get shop /remote.php/dav/a.php; has nologin getent passwd other
+  - data: |
+      modules: [nginx, php]
+      nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}
+      php: {pools: [{name: store, user: web}]}
+    holds: is '128M ' get shop /

@@ -1,0 +1,41 @@
+before: |
+  echo 'sql() { runuser -u postgres -- psql -XqAt -p 5433 "$@" 2>/dev/null; }' >/root/functions; . /root/functions
+  install_packages postgresql
+  pg_conftool 15 main set port 5433; systemctl restart postgresql@15-main
+  pg_createcluster 15 other --port 5440 --start
+  sql -c 'CREATE DATABASE shop' -c "SET password_encryption = md5; CREATE USER legacy PASSWORD 'x'" -c "ALTER SYSTEM SET listen_addresses = '*'"
+  sql shop -c 'CREATE TABLE orders AS SELECT 7'
+  echo 'max_connections = 50' >>/etc/postgresql/15/main/postgresql.conf
+  echo 'host replication replica 10.9.0.0/24 md5' >>/etc/postgresql/15/main/pg_hba.conf
+whole: is 7 sql shop -c 'TABLE orders'
+steps:
+  - data: |
+      modules: [postgresql]
+      postgresql: {settings: {listen_addresses: "*"}}
+    fails: ["`settings.listen_addresses` has a field of its own"]
+  - data: |
+      modules: [postgresql]
+      postgresql:
+        settings: {max_connections: 120, work_mem: 1024kB, log_line_prefix: 'a\t''b '}
+        access: [{database: shop, user: all, from: 127.0.0.1/32}]
+        users: [{name: shop, password: SECRET(one secret)}]
+        databases: [{name: shop, owner: shop}, {name: new}]
+    fails:
+      - "`listen_addresses` is `*`, not `localhost`, because of /var/lib/postgresql/15/main/postgresql.auto.conf:3"
+      - "`max_connections` is `50`, not `120`, because of /etc/postgresql/15/main/postgresql.conf:"
+      - "`legacy` has an MD5 password"
+      - its owner `shop` cannot alter the tables
+      - host replication replica 10.9.0.0/24 md5
+    holds: is 1 sql new -c 'SELECT 1'; lacks new sql -p 5440 -l
+  - fails: ["`settings of PostgreSQL`: the data is not in force"]
+  - run: sql -c 'ALTER SYSTEM RESET ALL'; sed -i '$d' /etc/postgresql/15/main/postgresql.conf
+    fails: [a pending restart]
+  - run: systemctl restart postgresql@15-main
+    holds: is 120 sql -c 'SHOW max_connections'; is "a\t'b " sql -c 'SHOW log_line_prefix'; lacks 0.0.0.0:5433 ss -ltn
+  - run: sql -c "ALTER SYSTEM SET work_mem = '9MB'" -c 'SELECT pg_reload_conf()'; sleep 1; sql -c 'ALTER SYSTEM RESET ALL'
+    says: [restore settings of PostgreSQL, 9MB]
+    holds: is 1MB sql -c 'SHOW work_mem'
+  - data: |
+      modules: [postgresql]
+      postgresql: {settings: {max_connections: 80}}
+    holds: is 80 sql -c 'SHOW max_connections'; is 4MB sql -c 'SHOW work_mem'

@@ -1,0 +1,11 @@
+before: |
+  install_packages unattended-upgrades
+  printf 'Acquire::Retries "7";\nAPT::Periodic::Unattended-Upgrade "1";\n' >/etc/apt/apt.conf.d/99local
+whole: has 7 apt-config dump Acquire::Retries
+steps:
+  - data: "{modules: [updates], updates: {enabled: no}}"
+    fails: ["is `1`, not `0`, because of /etc/apt/apt.conf.d/99local:2"]
+  - data: "{modules: [updates], updates: {origins: all, reboot: '05:00'}}"
+    holds: has '-updates"' apt-config dump Unattended-Upgrade::Origins-Pattern
+  - data: "{modules: [updates]}"
+    holds: lacks '-updates"' apt-config dump Unattended-Upgrade; has false apt-config dump Unattended-Upgrade::Automatic-Reboot

@@ -1,0 +1,21 @@
+before: |
+  echo 'ask() { REDISCLI_AUTH=$1 redis-cli $2 2>&1; }' >/root/functions; . /root/functions
+  install_packages redis-server
+  redis-cli set kept 7; redis-cli config rewrite
+whole: has 7 sh -c "printf 'AUTH first-secret\nAUTH second-secret\nGET kept\n' | redis-cli"
+steps:
+  - data: |
+      modules: [valkey]
+      valkey: {password: SECRET(first-secret), memory: 64mb, settings: {lazyfree-lazy-expire: yes}}
+    holds: has NOAUTH redis-cli ping; is PONG ask first-secret ping
+  - run: ask first-secret 'config rewrite'
+    says: [nothing to do]
+  - run: ask first-secret 'config set maxmemory 1gb'
+    fails: ["`maxmemory` is `1073741824`, not `67108864`, because of CONFIG SET"]
+  - run: ask first-secret 'config set maxmemory 64mb'; ask first-secret 'acl setuser default nopass'
+    fails: ["`password` is `none`"]
+  - data: |
+      modules: [valkey]
+      valkey: {password: SECRET(second-secret)}
+    says: ["`maxmemory` in /etc/redis/redis.conf:"]
+    holds: is PONG ask second-secret ping; has WRONGPASS ask first-secret ping
