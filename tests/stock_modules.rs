@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 use suil_base::core::PlainValue;
+use suil_base::template::{LoadScope, ModuleFiles};
 use suil_hosts::catalogue::{Catalogue, NodeSelection, Workspace};
 use suil_hosts::library::stock_modules;
 use suil_hosts::module::Module;
@@ -15,7 +16,7 @@ fn every_stock_module_compiles_and_documents_each_field() {
     let mut wrong = Vec::new();
     for folder in stock_modules() {
         let name = folder.name.clone();
-        let module = Module::load(&name, Arc::new(folder), None);
+        let module = Module::load(&name, Arc::new(folder), Some(Arc::new(find_stock_module)));
         match module.compile().and_then(|()| module.json_schema()) {
             Err(problems) => wrong.push(suil::ui::problem_view::render_all(
                 &problems,
@@ -137,4 +138,8 @@ fn modules_refuse_exactly_the_systems_that_the_manual_names() {
     let mut suil = std::process::Command::new(env!("CARGO_BIN_EXE_suil"));
     let output = suil.arg("test").current_dir(room.path()).output().expect("suil runs");
     crate::common::processes::CommandOutput::from(output).expect(0);
+}
+
+fn find_stock_module(_: LoadScope, name: &str) -> Option<Arc<dyn ModuleFiles>> {
+    Some(Arc::new(stock_modules().find(|folder| folder.name == name)?))
 }

@@ -101,3 +101,15 @@ fn a_module_that_cannot_be_evaluated_is_told_with_its_revision() {
     assert!(mended.stdout.contains("? resources of page are not known: the module was broken: "), "{}", mended.stdout);
     assert!(mended.stderr.contains("HEAD:modules/page/code/main.star:2:38"), "{}", mended.stderr);
 }
+
+#[test]
+fn a_value_reaches_the_module_that_reads_its_config() {
+    let sandbox = GitSandbox::new();
+    let code = "def resources(config):\n    return [file('/srv/title', content = module_config('page').title)]\n";
+    sandbox.write("modules/reader/code/main.star", code);
+    sandbox.write("data/roles/db.yaml", "modules: [page, reader]\npage:\n  title: Database\n");
+    sandbox.commit("two");
+    sandbox.write("data/roles/db.yaml", "modules: [page, reader]\npage:\n  title: Other\n");
+    let ran = sandbox.diff(&["HEAD", "--role", "db"]);
+    assert_eq!(ran.json()["nodes"][0]["resources"][1]["resource"], "file /srv/title");
+}

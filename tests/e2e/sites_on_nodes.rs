@@ -15,7 +15,7 @@ fn php_runs_a_site_as_its_own_user_until_the_pool_leaves_the_data() {
     let apply = |pools: &str| {
         workspace.role(&format!(
             "modules: [nginx, php]\nnginx: {{sites: [{{name: shop.example.com, root: /srv/shop, php: shop}}]}}\n\
-             php: {{pools: [{pools}]}}\n"
+             php: {{pools: [{pools}], absent_pools: [www]}}\n"
         ));
         workspace.apply(NODE, 0)
     };

@@ -14,7 +14,8 @@ def resources(config):
     # On RHEL, the package `fail2ban` brings firewalld, which closes all other ports at the next boot.
     packages = [package(name) for name in ["nftables", "fail2ban-server" if family == "redhat" else "fail2ban"] + FAMILIES[family]]
     conf = file("/etc/fail2ban/jail.d/suil.local", content = render("suil.local.j2", config, ports = other_ssh_ports(config)))
-    usual = {"maxretry": str(config.retries), "findtime": config.within, "bantime": config.ban}
+    usual = {"maxretry": str(config.retries), "findtime": config.within, "bantime": config.ban, "enabled": "true"}
+    usual |= {"ignoreip": " ".join(["127.0.0.1/8", "::1"] + list(config.ignore))} if config.ignore else {}
     return packages + [
         conf,
         # A reload does not change the rules of a jail. The bans are restored from the database of fail2ban.
@@ -23,9 +24,16 @@ def resources(config):
             "jails of fail2ban",
             read = render("read-jails.sh"),
             values = {"%s.%s" % (name, key): value.strip() for name, options in config.jails.items() for key, value in (usual | options).items()},
-            help = "remove the other setting and restart fail2ban, or give the jail that option in the data",
-            needs = [conf],
+            repair = "fail2ban-client -t\nsystemctl restart fail2ban\ntimeout 30 sh -c 'until fail2ban-client ping; do sleep 1; done'\nsleep 1",
+            help = "remove the other setting, or give the jail that option in the data",
+            needs = [conf, "service fail2ban"],
         ) if config.jails else None,
+        in_force(
+            "addresses that fail2ban ignores",
+            read = "kept=%s\n%s" % (quote.shell(usual["ignoreip"]), render("other-ignored.sh")),
+            warning = "`fail2ban.ignore` replaces a list with further addresses, which can then be banned",
+            help = "add them to `ignore`, or remove that line",
+        ) if config.ignore else None,
     ]
 
 def other_ssh_ports(config):

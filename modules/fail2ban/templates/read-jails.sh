@@ -1,22 +1,41 @@
-# shellcheck shell=sh disable=SC2154
-# Prints the value of each option in `values`, from the files in the order of fail2ban, whose own client takes a third of a
-# second. An option of a jail wins against the default. Those in jail.conf belong to their jails, and do not count.
+# shellcheck shell=sh disable=SC2154,SC3013
+# Prints the value of each option in `values`, from the files in the order of fail2ban. An option of a jail wins against the
+# default; those in jail.conf belong to their jails, and do not count. The client is slow, so the server is asked only if a
+# file has changed since its start.
+is_old=''
 set --
-for file in /etc/fail2ban/jail.d/*.conf /etc/fail2ban/jail.local /etc/fail2ban/jail.d/*.local; do
+for file in /etc/fail2ban /etc/fail2ban/jail.d /etc/fail2ban/jail.d/*.conf /etc/fail2ban/jail.local /etc/fail2ban/jail.d/*.local; do
+    ! [ "$file" -nt /run/fail2ban/fail2ban.pid ] || is_old=yes
     [ ! -f "$file" ] || set -- "$@" "$file"
 done
-printf '%s\n' "$values" | awk -F '\t' -v OFS='\t' '
+printf '%s\n' "$values" | awk -F '\t' -v OFS='\t' -v is_old="$is_old" '
+    function normal(text) {
+        if (text ~ /^[0-9]+[smhdw]$/) return sprintf("%.0f", text * seconds[substr(text, length(text))])
+        return tolower(text) ~ /^(true|yes|on)$/ ? "1" : text
+    }
+    function ask(jail, option, command, answer) {
+        command = "fail2ban-client get " jail " " option " 2>/dev/null"
+        command | getline answer
+        close(command)
+        return answer ~ /^-?[0-9]+$/ ? answer : "none"
+    }
+    BEGIN { seconds["s"] = 1; seconds["m"] = 60; seconds["h"] = 3600; seconds["d"] = 86400; seconds["w"] = 604800 }
     is_asked {
-        name = $1
-        if (!(name in last)) sub(/.*\./, "DEFAULT.", name)
-        print $1, last[name], place[name]
+        name = jail = option = $1
+        sub(/\..*/, "", jail)
+        sub(/^[^.]*\./, "", option)
+        if (!(name in last)) name = "DEFAULT." option
+        if (normal(last[name]) != normal($2) && place[name] !~ /\/suil\.local:/) print $1, last[name], place[name]
+        else if (!is_old || option !~ /^(maxretry|findtime|bantime)$/ || jail !~ /^[A-Za-z0-9_-]+$/ || normal($2) !~ /^[0-9]+$/) print
+        else if (normal(last[jail ".enabled"]) != "1" || name ~ /^DEFAULT/ && jail != "sshd") print
+        else { now = ask(jail, option); print $1, now == normal($2) ? $2 : now, "" }
         next
     }
     /^\[/ { section = substr($0, 2, index($0, "]") - 2) }
     /^[A-Za-z][^=:]*[=:]/ {
         name = value = $0
         sub(/[ \t]*[=:].*/, "", name)
-        gsub(/^[^=:]*[=:][ \t]*|[ \t\r]*$/, "", value)
+        gsub(/^[^=:]*[=:][ \t]*|([ \t]+;.*|[ \t\r]*)$/, "", value)
         last[section "." name] = value
         place[section "." name] = FILENAME ":" FNR
     }' "$@" is_asked=1 -

@@ -32,3 +32,4 @@ resources:
         maxretry = 3
   - service fail2ban: {enabled: yes, running: yes}
   - in_force jails of fail2ban
+  - in_force addresses that fail2ban ignores

@@ -29,13 +29,15 @@ def resources(config):
     changing = [settings] + pools + gone + [without_others(config, at)]
     state = True if pools else None
     server = service(at.service, enabled = state, running = state, reload_on = packages + changing)
+    paths = {"own": at.settings, "pools": at.pools, "pid": at.pid}
     in_use = in_force(
         "settings of PHP",
-        read = "own=%s\n%s" % (at.settings, render("read-settings.sh")),
-        values = dict(config.settings),
-        help = "remove the other setting and reload %s, or change the data" % at.service,
-        needs = [settings],
-    ) if config.settings else None
+        read = "".join(["%s=%s\n" % pair for pair in paths.items()]) + render("read-settings.sh"),
+        values = {"files": "read by FPM"} | {"pool " + pool.name: "that of the data" for pool in config.pools} | config.settings,
+        repair = "%s -t\nsystemctl reload %s\nsleep 1" % (at.program, at.service),
+        help = "remove the other setting, or change the data",
+        needs = packages + changing + [server],
+    )
     return packages + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, in_use]
 
 # FPM does not start without a pool. Pools that suil did not write keep it running.
@@ -70,6 +72,7 @@ def layout(config):
             service = php + "-fpm",
             program = "php-fpm" + config.version,
             sockets = "/run/php",
+            pid = "/run/php/%s-fpm.pid" % php,
         )
     if config.suil.family == "redhat":
         for_system(config, "php", {"el": True, "fedora": True})
@@ -83,6 +86,7 @@ def layout(config):
             service = "php-fpm",
             program = "php-fpm",
             sockets = "/run/php-fpm",
+            pid = "/run/php-fpm/php-fpm.pid",
         )
     fail("php: `%s` is not supported, expected Debian, Ubuntu or RHEL" % config.suil.family)
 

@@ -36,3 +36,4 @@ resources:
   - file /etc/php/8.2/fpm/pool.d/blog.conf
   - command remove pools that are no longer in the data
   - service php8.2-fpm: {enabled: true, running: true}
+  - in_force settings of PHP

@@ -10,3 +10,4 @@ resources:
   - file /etc/php/8.2/fpm/conf.d/99-suil.ini
   - command remove pools that are no longer in the data
   - service php8.2-fpm
+  - in_force settings of PHP

@@ -8,3 +8,4 @@ resources:
   - file /etc/php/8.2/fpm/pool.d/shop.conf
   - command remove pools that are no longer in the data
   - service php8.2-fpm
+  - in_force settings of PHP

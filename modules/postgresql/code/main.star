@@ -55,10 +55,24 @@ def resources(config):
         needs = [at_start, others, server],
     )
     logins = ending_logins(config, programs, folder + "/pg_hba.conf", server)
-    return before + [at_start, others, access, server, in_use] + content(config) + [logins]
+    return before + [at_start, others, access, server, in_use, usable(config, programs, [at_start, others, server])] + content(config) + [logins]
 
 def ask(programs, query, **values):
     return render("ask.sh.j2", folder = quote.shell(programs[1]), query = render(query + ".j2", values))
+
+# The server only logs an address that it cannot open, and after a reload a file of TLS that it cannot read.
+def usable(config, programs, needs):
+    has_tls = config.settings.get("ssl", "on").lower() not in ["off", "false", "no", "0"]
+    files = [config.settings.get("ssl_%s_file" % name) for name in ["cert", "key", "ca"] if has_tls]
+    addresses = [address for address in config.listen if address.replace(".", "").isdigit()]
+    if not addresses and not any(files):
+        return None
+    return in_force(
+        "addresses and certificates of PostgreSQL",
+        read = render("unusable.sh.j2", folder = programs[1], files = [path for path in files if path], addresses = addresses),
+        help = "correct this, and then restart PostgreSQL",
+        needs = needs,
+    )
 
 # The escapes of the server's files are those of its strings with `E`.
 def in_sql(text):

@@ -29,6 +29,7 @@ resources:
         host     shop  shop,report  10.20.0.0/24  scram-sha-256
   - service postgresql@15-main: {running: true}
   - in_force settings of PostgreSQL
+  - in_force addresses and certificates of PostgreSQL
   - database_user shop
   - database_user report
   - database shop: {owner: shop, extensions: [pg_trgm]}

@@ -56,6 +56,7 @@ def debian(config):
         "APT::Periodic::Unattended-Upgrade": "1",
         "Unattended-Upgrade::Automatic-Reboot": "false" if config.reboot == "no" else "true",
     }
+    values |= {} if config.reboot == "no" else {"Unattended-Upgrade::Automatic-Reboot-Time": config.reboot}
     return [package("unattended-upgrades"), periodic, conf, lists] + at_time("apt-daily-upgrade", config.at) + [in_apt(values, [periodic, conf])]
 
 def in_apt(values, needs):

@@ -69,8 +69,9 @@ def readings(config, server, main, needs):
     values = {"bind": " ".join(config.listen), "maxmemory-policy": config.eviction}
     values |= {"maxmemory": str(in_bytes(config.memory))} if config.memory else {}
 
-    # The server shows other values in other forms.
-    values |= {key: value for key, value in config.settings.items() if value in ["yes", "no"]}
+    # The server shows other values in other forms, and its service sets two itself.
+    is_plain = lambda value: value in ["yes", "no", "0"] or (value.isdigit() and value[0] != "0")
+    values |= {key: value for key, value in config.settings.items() if is_plain(value) and key not in ["daemonize", "supervised"]}
     hosts = [host for host in config.listen if not host.startswith("-")] + ["127.0.0.1"]
     variables = {
         "client": server + "-cli",

@@ -7,9 +7,9 @@ answers=$({
 } | "$client" -h "$host" -p "$port" 2>&1)
 case $answers in *'Could not connect'* | '') echo "$answers" >&2 && exit 1 ;; esac
 place=$(grep -HnE '^(user default |aclfile )' "$main" | tail -n 1 | cut -d : -f 1,2)
-printf '%s\n' "$answers" .. "$values" | awk -F '\t' -v OFS='\t' -v place="${place:-CONFIG SET}" '
+printf '%s\n' "$answers" .. "$values" | awk -F '\t' -v OFS='\t' -v place="CONFIG SET, ACL SETUSER${place:+ or $place}" '
     NR == 1 { is_open = $0 !~ /^NOAUTH/; next }
     $0 == ".." { is_asked = 1; next }
     !is_asked { is_accepted += $0 == "OK"; now[before] = $0; before = $0; next }
     $1 == "password" { print $1, is_open ? "none" : is_accepted ? $2 : "another one", place; next }
-    { print $1, ($1 in now) ? now[$1] : $2, "CONFIG SET" }'
+    { print $1, ($1 in now) ? now[$1] : $2, "CONFIG SET or a limit of the server" }'

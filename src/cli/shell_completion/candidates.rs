@@ -17,7 +17,7 @@ use suil_base::core::PlainValue;
 use suil_base::data::{YamlValue, secret::NO_KEY};
 use suil_hosts::catalogue::{self, Catalogue, Workspace};
 use suil_hosts::module::{Module, RevealedSecret};
-use suil_hosts::plan::{ModuleSet, desired_state::build_header, resource_explanation::EvaluatedModules};
+use suil_hosts::plan::{ModuleSet, resource_explanation::EvaluatedModules};
 use suil_terraform::layer::TreeOptions;
 use suil_terraform::surgery::state_edit_record;
 
@@ -220,12 +220,11 @@ fn find_resource_names(workspace: &Workspace, node: &str, start: &str) -> BTreeS
     let user = entry.deployment();
     let user =
         user.as_ref().and_then(|settings| settings.get("ssh_user")).and_then(YamlValue::as_str).unwrap_or_default();
-    let mut config = |module: &Module| {
-        let slice = entry.slice(module.name());
-        let mut closed = |_: &_, _, _: &str| Ok(RevealedSecret::Plaintext(NO_KEY.to_owned().into()));
-        module.config(slice.as_ref(), &build_header(entry, user), &mut closed)
-    };
     let modules = ModuleSet::open(workspace.library());
+    let mut config = |module: &Module| {
+        let mut closed = |_: &_, _, _: &str| Ok(RevealedSecret::Plaintext(NO_KEY.to_owned().into()));
+        modules.build_config(entry, module, user, &mut closed)
+    };
     let words = EvaluatedModules::evaluate(entry, &modules, &mut config).resource_names();
     words.into_iter().filter(|word| word.starts_with(start)).collect()
 }

@@ -1,13 +1,16 @@
 before: |
   install_packages fail2ban nftables python3-systemd netbase
-  printf '[sshd]\nbackend = systemd\nmaxretry = 9\n' >/etc/fail2ban/jail.local
-whole: has systemd cat /etc/fail2ban/jail.local
+  printf '[DEFAULT]\nignoreip = 192.0.2.1\n[sshd]\nbackend = systemd\nbantime = 3600 ; as before\nmaxretry = 9\n' >/etc/fail2ban/jail.local
+whole: has 192.0.2.1 cat /etc/fail2ban/jail.local
 steps:
   - data: "{modules: [fail2ban], fail2ban: {retries: 4}}"
-    fails: ["`sshd.maxretry` is `9`, not `4`, because of /etc/fail2ban/jail.local:3"]
-  - run: sed -i /maxretry/d /etc/fail2ban/jail.local; systemctl restart fail2ban; sleep 3; fail2ban-client set sshd banip 192.0.2.7
-    holds: is 4 fail2ban-client get sshd maxretry
-  - data: "{modules: [ssh, fail2ban], ssh: {port: [22, 2222]}}"
-    holds: |
-      timeout 30 sh -c 'until nft list ruleset | grep -q 192.0.2.7; do sleep 0.5; done'
-      has '22, 2222' nft list ruleset; is 5 fail2ban-client get sshd maxretry
+    fails: ["not in force", "note: `sshd.maxretry` is `9`, not `4`, because of /etc/fail2ban/jail.local:6\nhelp"]
+  - run: sed -i /maxretry/d /etc/fail2ban/jail.local; fail2ban-client set sshd banip 192.0.2.7
+    says: [restore jails of fail2ban]
+    holds: is 4 fail2ban-client get sshd maxretry; has 192.0.2.1 fail2ban-client get sshd ignoreip
+  - run: printf '[sshd]\nenabled = false\n' >/etc/fail2ban/jail.d/zz.local
+    fails: ["`sshd.enabled` is `false`"]
+  - run: rm /etc/fail2ban/jail.d/zz.local; sed -i 's/192.0.2.1/& 192.0.2.2/' /etc/fail2ban/jail.local
+    data: "{modules: [ssh, fail2ban], ssh: {port: [22, 2222]}, fail2ban: {ignore: [192.0.2.1]}}"
+    says: ["note: 192.0.2.2 in /etc/fail2ban/jail.local:2\nhelp"]
+    holds: soon has 192.0.2.7 nft list ruleset; has '22, 2222' nft list ruleset; is 5 fail2ban-client get sshd maxretry

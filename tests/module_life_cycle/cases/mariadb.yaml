@@ -14,6 +14,10 @@ steps:
           skip-name-resolve: ""
           sql_mode: ""
           tmp_table_size: 32M
+          long_query_time: 2
+          log_slow_filter: full_scan,admin
+          transaction-isolation: READ-COMMITTED
+          log_bin: changes
           report_host: 'a #b\n"'
           init_connect: "'SET NAMES utf8'"
     fails:
@@ -26,8 +30,19 @@ steps:
     holds: |
       is '1,1,300,a #b\n",SET NAMES utf8' sql "SELECT CONCAT_WS(',', @@read_only + 0, @@skip_name_resolve + 0, @@max_connections, @@report_host, @@init_connect)"
       lacks 0.0.0.0:3306 ss -ltn
-  - run: sql 'SET GLOBAL tmp_table_size = 33554432, GLOBAL max_connections = 20'
-    fails: ["`max_connections` is `20`, not `300`, because of SET GLOBAL"]
+  - run: sql "SET GLOBAL tmp_table_size = 33554432, GLOBAL long_query_time = 2, GLOBAL log_slow_filter = 'full_scan,admin'"
+    says: [nothing to do]
+  - run: |
+      sql "SET GLOBAL max_connections = 20, GLOBAL tx_isolation = 'SERIALIZABLE'"
+      printf '[mysqld]\nskip-log-bin\nlog_slow_query_time = 9\n' >/etc/mysql/mariadb.conf.d/99-local.cnf
+    fails:
+      - "`max_connections` is `20`, not `300`, because of SET GLOBAL"
+      - "`transaction-isolation` is `SERIALIZABLE`"
+      - "`log_bin` is `OFF`, not `changes`, because of /etc/mysql/mariadb.conf.d/99-local.cnf:2"
+      - "`long_query_time` is `9`, not `2`"
+  - run: rm /etc/mysql/mariadb.conf.d/99-local.cnf
+    data: "{modules: [mariadb], mariadb: {settings: {open_files_limit: 2000000000}}}"
+    fails: [LimitNOFILE of its service]
   - data: |
       modules: [mariadb]
       mariadb: {settings: {max_connections: 200}, users: [{name: root, host: "%", absent: yes}]}

@@ -29,6 +29,13 @@ steps:
         settings: {memory_limit: 200M, post_max_size: 64M, session.cookie_samesite: None}
         pools: [{name: store, user: web, workers: dynamic, settings: {upload_max_filesize: 32M}}, {name: other}]
     holds: is '200M None' get shop /no/file.php/x; is /dav/a.php get shop /remote.php/dav/a.php; has nologin getent passwd other
+  - run: |
+      cd /etc/php/8.2/fpm; echo "memory_limit = '200m'" >conf.d/zz-local.ini; printf '[store]\nuser = www-data\n' >pool.d/zz.conf
+      systemctl reload php8.2-fpm; sleep 1
+    fails: ["^\nnote: `pool store` is `another one`, not `that of the data`, because of /etc/php/8.2/fpm/pool.d/zz.conf:1\nhelp"]
+  - run: rm /etc/php/8.2/fpm/conf.d/zz-local.ini /etc/php/8.2/fpm/pool.d/zz.conf
+    says: [restore settings of PHP]
+    holds: is '200M None' get shop /
   - data: |
       modules: [nginx, php]
       nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}

@@ -35,6 +35,22 @@ steps:
   - run: sql -c "ALTER SYSTEM SET work_mem = '9MB'" -c 'SELECT pg_reload_conf()'; sleep 1; sql -c 'ALTER SYSTEM RESET ALL'
     says: [restore settings of PostgreSQL, 9MB]
     holds: is 1MB sql -c 'SHOW work_mem'
+  - run: sql -c "ALTER SYSTEM SET work_mem = '1MB'" -c 'ALTER SYSTEM SET max_connections = 120' -c 'SELECT pg_reload_conf()'; sleep 1
+    says: [nothing to do]
+  - run: sql -c 'ALTER SYSTEM RESET ALL'; echo 'misspelt = 1' >>/etc/postgresql/15/main/postgresql.conf
+    data: |
+      modules: [postgresql]
+      postgresql: {settings: {max_connections: 120, work_mem: 8MB}}
+    fails: ["`work_mem` is `1MB`, not `8MB`, because of an error in /etc/postgresql/15/main/postgresql.conf:"]
+  - run: sed -i '$d' /etc/postgresql/15/main/postgresql.conf
+    data: |
+      modules: [postgresql]
+      postgresql: {settings: {max_connections: 120, ssl_cert_file: /etc/ssl/none.pem}}
+    fails: [postgres cannot read /etc/ssl/none.pem]
+  - data: |
+      modules: [postgresql]
+      postgresql: {listen: [127.0.0.1, 192.0.2.55]}
+    fails: ["note: the server does not listen on 192.0.2.55\nhelp"]
   - data: |
       modules: [postgresql]
       postgresql: {settings: {max_connections: 80}}

@@ -7,5 +7,6 @@ steps:
     fails: ["is `1`, not `0`, because of /etc/apt/apt.conf.d/99local:2"]
   - data: "{modules: [updates], updates: {origins: all, reboot: '05:00'}}"
     holds: has '-updates"' apt-config dump Unattended-Upgrade::Origins-Pattern
-  - data: "{modules: [updates]}"
-    holds: lacks '-updates"' apt-config dump Unattended-Upgrade; has false apt-config dump Unattended-Upgrade::Automatic-Reboot
+  - run: echo 'Unattended-Upgrade::Automatic-Reboot "no";' >>/etc/apt/apt.conf.d/99local
+    data: "{modules: [updates]}"
+    holds: lacks '-updates"' apt-config dump Unattended-Upgrade; lacks 05:00 apt-config dump Unattended-Upgrade

@@ -229,7 +229,8 @@ mod tests {
         greeting.probe("node")
     }
 
-    /// The case expects an error for Alpine and Arch, but suil supports both families.
+    /// The case expects an error for Alpine and Arch, but suil supports both families. It also expects the own number of a
+    /// relative, for which modules have no values.
     #[test]
     fn os_release_files_give_family_and_release() {
         for (file, want_family, want_release) in [
@@ -241,7 +242,7 @@ mod tests {
             ("centos-stream-10", "redhat", "10"),
             ("fedora-43", "redhat", "43"),
             ("amazon-2023", "redhat", "2023"),
-            ("derivative-like", "debian", "7"),
+            ("derivative-like", "debian", "24"),
             ("odd-spelling", "debian", "12"),
             ("arch", "arch", "rolling"),
             ("alpine-3.22", "alpine", "3"),

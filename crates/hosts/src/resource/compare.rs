@@ -62,6 +62,7 @@ pub fn plan_changes(
             }
         }
         resource.simulate(after);
+        resource.claim().iter().for_each(|(claimed, _)| path::forget_content(after, claimed));
         planned.add(index, resource.as_ref(), changes);
     }
     effects.expected = expected;

@@ -12,7 +12,8 @@ pub use preconditions::{
     resolve_links, unknown_state_problem, wrong_type_problem,
 };
 pub use simulate::{
-    build_missing_fields, is_missing, simulate_content, simulate_emptied_folder, simulate_path, simulate_type,
+    build_missing_fields, forget_content, is_missing, simulate_content, simulate_emptied_folder, simulate_path,
+    simulate_type,
 };
 
 use crate::resource::fact::{FactAnswer, FactFields, FactRequest};

@@ -8,17 +8,26 @@ pub fn simulate_path(facts: &mut Facts, path: &str, asked: &FactRequest, change:
     if facts.get(asked).is_none() {
         facts.insert(asked.clone(), FactAnswer::Known(FactFields::from_pairs([("type", "missing")])));
     }
-    facts.update(PATH_FACT, path, |args, answer| {
+    facts.update(PATH_FACT, path, |_, answer| {
         let mut fields = match answer {
             FactAnswer::Known(fields) => std::mem::take(fields),
             FactAnswer::Unknown(_) => FactFields::from_pairs([("type", "missing")]),
         };
         change(&mut fields);
-        // As on a node, a file with the wanted digest has no content in its answer.
-        if fields.bytes("sha256").is_some_and(|sha256| args.get(1).is_some_and(|want| want.as_bytes() == sha256)) {
+        *answer = FactAnswer::Known(fields);
+    });
+}
+
+/// Frees the content of a file that only one resource asks about. A large folder would be in memory once more.
+pub fn forget_content(facts: &mut Facts, path: &str) {
+    let mut count = 0;
+    facts.update(PATH_FACT, path, |_, _| count += 1);
+    facts.update(PATH_FACT, path, |args, answer| {
+        if let (1, FactAnswer::Known(fields)) = (count, answer)
+            && fields.bytes("sha256") == args.get(1).map(String::as_bytes)
+        {
             fields.0.remove("content");
         }
-        *answer = FactAnswer::Known(fields);
     });
 }
 

@@ -1,4 +1,4 @@
-//! The life cycle of the stock modules on servers that are in use. `README.md` describes the cases.
+//! The life cycle of the stock modules on servers that are in use. `module_life_cycle/README.md` describes the cases.
 
 mod quoted_values;
 
@@ -8,7 +8,7 @@ use std::time::Duration;
 use suil_base::core::PlainValue;
 
 const NODE: &str = "debian1";
-const FUNCTIONS: &str = include_str!("../kind_contract/functions.sh");
+const FUNCTIONS: &str = include_str!("kind_contract/functions.sh");
 const INSTALL: &str = r#"install_packages() { DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }"#;
 const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 
@@ -17,7 +17,7 @@ macro_rules! life_cycles {
         #[test]
         #[ignore = "needs the fleet"]
         fn $module() {
-            live_through(include_str!(concat!("cases/", stringify!($module), ".yaml")));
+            live_through(include_str!(concat!("module_life_cycle/cases/", stringify!($module), ".yaml")));
         }
     )*};
 }
