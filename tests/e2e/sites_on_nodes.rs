@@ -13,8 +13,9 @@ fn php_runs_a_site_as_its_own_user_until_the_pool_leaves_the_data() {
         "install -d /srv/shop; echo '<?php echo get_current_user(), posix_geteuid() ? \" \" : \"root\", ini_get(\"memory_limit\");' >/srv/shop/index.php",
     );
     let apply = |pools: &str| {
+        let sites = if pools.is_empty() { "" } else { "{name: shop.example.com, root: /srv/shop, php: shop}" };
         workspace.role(&format!(
-            "modules: [nginx, php]\nnginx: {{sites: [{{name: shop.example.com, root: /srv/shop, php: shop}}]}}\n\
+            "modules: [nginx, php]\nnginx: {{sites: [{sites}]}}\n\
              php: {{pools: [{pools}], absent_pools: [www]}}\n"
         ));
         workspace.apply(NODE, 0)

@@ -8,7 +8,7 @@ for at in $(seq 0 "$last"); do
     curl -s "localhost:8080/$at" >"nginx-$at"
     php -n -c ../php.ini -r 'echo get_cfg_var("v$argv[1]");' "$at" >"php-$at"
     my_print_defaults --defaults-file=../my.cnf "g$at" | tail -c +5 | head -c -1 >"mariadb-$at"
-    /usr/lib/postgresql/*/bin/postgres -C "x.v$at" -D /srv/q | head -c -1 >"postgresql-$at"
+    env /usr/lib/postgresql/*/bin/postgres -C "x.v$at" -D /srv/q | head -c -1 >"postgresql-$at"
     sed -n "$((at + 1))p" ../redis.conf | redis-server - --port 0 --unixsocket /srv/q/socket --save '' --daemonize yes >/dev/null
     timeout 10 sh -c 'until [ -S /srv/q/socket ]; do sleep 0.02; done'
     redis-cli -s /srv/q/socket config get masteruser | tail -c +12 | head -c -1 >"redis-$at"
