@@ -90,8 +90,8 @@ facts_machine() {
 }
 
 # postgresql_client OPTION…: runs psql as the user whom the server trusts on its socket. If several servers run, it is the
-# one that the module `postgresql` has configured, or else that on port 5432, or else Debian's `main`. Settings of the environment do not count, and neither do functions and operators that the users of a
-# database have made.
+# one that the module `postgresql` has configured, or else that on port 5432, or else Debian's `main`. Settings of the
+# environment do not count, and neither do functions and operators that the users of a database have made.
 postgresql_client() {
     sql_client=psql sql_port=5432 sql_own=''
     # Debian's psql is a script that looks for the server, which takes much longer.
