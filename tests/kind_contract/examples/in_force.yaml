@@ -18,4 +18,5 @@ texts:
   read: it is code for sh
   repair: it is code for sh
 in_the_way: it is the program of the user
-failure: {with: {repair: "false"}}
+failure: {with: {values: {word: two}, repair: "false"}}
+no_originals: it is the program of the user
