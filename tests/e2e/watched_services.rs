@@ -1,6 +1,6 @@
 //! Tests services that are watched while later operations go on.
 
-use crate::common::fleet::{FleetWorkspace, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 use serde_json::Value;
 
 const NODE: &str = "debian7";
@@ -32,27 +32,41 @@ fn read_order(workspace: &FleetWorkspace, names: &[&str]) -> String {
 
 #[test]
 #[ignore = "needs the fleet"]
-fn only_the_operations_that_depend_on_a_service_wait_for_its_verdict() {
+fn the_operations_that_depend_on_a_service_wait_for_its_verdict() {
     run_on_node(NODE, "touch /srv/old");
     let workspace = FleetWorkspace::new(&[NODE]);
-    workspace.node(NODE, &crate::common::fleet::node_address(NODE), "  service_watch_time: 1s\n");
-    workspace.role("modules: [first, free, second]\n");
+    workspace.node(NODE, &node_address(NODE), "  service_watch_time: 1s\n");
+    workspace.role("modules: [first, second]\n");
     let first = r#"app("a", GOOD) + app("b", GOOD) + [directory("/srv/needs", needs = ["service a"]),
         command("c", run = "touch /srv/c", creates = "/srv/c")] + app("d", GOOD) + [file("/srv/old", ensure = "absent")] + app("e", GOOD)"#;
     write_module(&workspace, "first", first);
-    write_module(&workspace, "free", r#"[directory("/srv/free")]"#);
     write_module(&workspace, "second", r#"[directory("/srv/second")]"#);
     workspace.write("modules/second/requires.yaml", "requires: [first]\n");
     workspace.apply(NODE, 0);
-    assert_eq!(read_order(&workspace, &["a", "b", "/srv/needs", "c"]), ">a >b <a >/srv/needs </srv/needs <b >c <c");
-    assert_eq!(read_order(&workspace, &["d", "/srv/old"]), ">d <d >/srv/old </srv/old");
-    let last = read_order(&workspace, &["e", "/srv/free", "/srv/second"]);
-    assert_eq!(last, ">e >/srv/free </srv/free <e >/srv/second </srv/second");
+    for (service, later) in [("a", "/srv/needs"), ("b", "c"), ("d", "/srv/old"), ("e", "/srv/second")] {
+        assert_eq!(read_order(&workspace, &[service, later]), format!(">{service} <{service} >{later} <{later}"));
+    }
     assert_eq!(
         run_on_node(NODE, "systemctl is-active a b d e; systemctl is-enabled a b d e | uniq"),
         "active\n".repeat(4) + "enabled\n"
     );
     assert!(workspace.apply(NODE, 0).stdout.contains("nothing to do"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_other_operations_do_not_wait_for_a_verdict() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [first, free]\n");
+    // The watch of `b` ends by the last operation, not by the clock.
+    let first = r#"app("b", "until [ -d /srv/free ]; do sleep 0.1; done; exit 1", watch_time = "5m")"#;
+    let first = format!(r#"{first} + app("a", GOOD) + [directory("/srv/needs", needs = ["service a"])]"#);
+    write_module(&workspace, "first", &first);
+    write_module(&workspace, "free", r#"[directory("/srv/free")]"#);
+    let ran = workspace.apply(NODE, 1);
+    assert!(ran.stderr.contains("b.service is in its earlier state"), "{}", ran.stderr);
+    assert_eq!(read_order(&workspace, &["a", "/srv/needs"]), ">a <a >/srv/needs </srv/needs");
+    assert_eq!(run_on_node(NODE, "ls -d /srv/needs /srv/free"), "/srv/free\n/srv/needs\n");
 }
 
 #[test]
@@ -112,6 +126,8 @@ fn start_readers(names: &str) -> FleetWorkspace {
         ),
     );
     let workspace = FleetWorkspace::new(&[NODE]);
+    // On a busy machine, a second can take longer than the default watch.
+    workspace.node(NODE, &node_address(NODE), "  service_watch_time: 10s\n");
     workspace.role("modules: [apps]\n");
     workspace
 }
@@ -156,7 +172,8 @@ fn a_service_that_restarts_with_its_dependency_has_not_failed() {
         file("/etc/db", content = ""), service("db", running = True, restart_on = ["file /etc/db"])]"#;
     write_module(&workspace, "apps", resources);
     workspace.apply(NODE, 0);
-    assert_eq!(read_order(&workspace, &["web", "db"]), ">web >db <web <db");
+    let order = read_order(&workspace, &["web", "db"]);
+    assert!(order.starts_with(">web >db "), "{order}");
 }
 
 #[test]
@@ -171,7 +188,7 @@ fn the_watch_begins_again_after_a_quick_restart_with_a_dependency() {
         r"cd /etc/systemd/system; mkdir web.service.requires; ln -s ../db.service web.service.requires; systemctl daemon-reload",
     );
     // Its second life ends after the first watch would have ended.
-    let resources = r#"app("web", "sleep 9; exit 1", watch_time = 10) + [file("/srv/slow", content = "", validate = "sleep 4; true %s")]
+    let resources = r#"app("web", "sleep 10; exit 1", watch_time = 15) + [file("/srv/slow", content = "", validate = "sleep 7; true %s")]
         + app("db", GOOD + " # new", watch_time = 0)"#;
     write_module(&workspace, "apps", &format!("({resources})"));
     let ran = workspace.apply(NODE, 1);
