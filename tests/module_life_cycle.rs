@@ -4,10 +4,15 @@ mod quoted_values;
 
 use crate::common::fleet::{FleetWorkspace, run_on_console, run_on_node, wait_for_sshd};
 use crate::common::processes::CommandOutput;
+use std::sync::LazyLock;
 use std::time::Duration;
 use suil_base::core::PlainValue;
 
-const NODE: &str = "debian1";
+/// `FLEET_KIND=trixie` takes the cases to Debian 13.
+static NODE: LazyLock<String> = LazyLock::new(|| std::env::var("FLEET_KIND").unwrap_or_else(|_| "debian".into()) + "1");
+/// The names in the cases that differ on Debian 13.
+const ON_TRIXIE: [(&str, &str); 4] =
+    [("php8.2", "php8.4"), ("php/8.2", "php/8.4"), ("postgresql/15", "postgresql/17"), ("redis", "valkey")];
 const FUNCTIONS: &str = include_str!("kind_contract/functions.sh");
 const INSTALL: &str = r#"install_packages() { DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }"#;
 const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
@@ -25,8 +30,10 @@ macro_rules! life_cycles {
 life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb nginx php postgresql services time updates valkey);
 
 fn live_through(case: &str) {
-    let case = PlainValue::from_yaml(case).expect("a case");
-    let workspace = FleetWorkspace::new(&[NODE]);
+    let renamed = ON_TRIXIE.iter().filter(|_| NODE.starts_with("trixie"));
+    let case = renamed.fold(case.to_owned(), |case, (old, new)| case.replace(old, new));
+    let case = PlainValue::from_yaml(&case).expect("a case");
+    let workspace = FleetWorkspace::new(&[&NODE]);
     workspace.write("data/common.yaml", &format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml")));
     run_script("before", &case, "before");
     let steps = case.get("steps").and_then(PlainValue::as_list).expect("steps");
@@ -40,7 +47,7 @@ fn live_through(case: &str) {
     run_script("after the restart", &case, "whole");
     expect_empty_plan(&workspace, "after the restart");
     workspace.role("modules: []\n");
-    run_suil(&workspace, &["apply", "--node", NODE, "--confirm", "--prune"]).expect(0);
+    run_suil(&workspace, &["apply", "--node", &NODE, "--confirm", "--prune"]).expect(0);
     run_script("after the removal", &case, "whole");
 }
 
@@ -50,7 +57,7 @@ fn take_step(workspace: &FleetWorkspace, name: &str, step: &PlainValue) {
         workspace.role(&encrypt_secrets(workspace, data));
     }
     let prune = step.get("prune").map(|_| "--prune");
-    let args: Vec<&str> = ["apply", "--node", NODE, "--confirm"].into_iter().chain(prune).collect();
+    let args: Vec<&str> = ["apply", "--node", &NODE, "--confirm"].into_iter().chain(prune).collect();
     let ran = run_suil(workspace, &args);
     let output = format!("{}{}", ran.stderr, ran.stdout);
     assert_eq!(ran.status != 0, step.get("fails").is_some(), "{name}:\n{output}");
@@ -64,7 +71,7 @@ fn take_step(workspace: &FleetWorkspace, name: &str, step: &PlainValue) {
 }
 
 fn expect_empty_plan(workspace: &FleetWorkspace, name: &str) {
-    let plan = run_suil(workspace, &["plan", "--node", NODE]);
+    let plan = run_suil(workspace, &["plan", "--node", &NODE]);
     assert!(plan.status == 0 && plan.stdout.contains("plan: nothing to do"), "{name}:\n{}{}", plan.stderr, plan.stdout);
 }
 
@@ -85,18 +92,18 @@ fn run_script(name: &str, fields: &PlainValue, key: &str) {
     let Some(script) = fields.get(key).and_then(PlainValue::as_str) else { return };
     let own = "[ ! -f /root/functions ] || . /root/functions";
     let output = run_on_node(
-        NODE,
+        &NODE,
         &format!("{FUNCTIONS}\n{INSTALL}\n{own}\n(set -ex\n{script}\n:) 2>&1 </dev/null; printf '\\n%s' $?"),
     );
     assert!(output.ends_with("\n0"), "{name}: `{key}` failed:\n{output}");
 }
 
 fn restart_node() {
-    let read_boot = || run_on_node(NODE, "cat /proc/sys/kernel/random/boot_id");
+    let read_boot = || run_on_node(&NODE, "cat /proc/sys/kernel/random/boot_id");
     let before = read_boot();
-    run_on_console(NODE, "systemctl stop ssh && systemctl --no-block reboot");
+    run_on_console(&NODE, "systemctl stop ssh && systemctl --no-block reboot");
     std::thread::sleep(Duration::from_secs(1));
-    wait_for_sshd(NODE);
+    wait_for_sshd(&NODE);
     assert_ne!(read_boot(), before);
-    run_on_node(NODE, "systemctl is-system-running --wait || true");
+    run_on_node(&NODE, "systemctl is-system-running --wait || true");
 }
