@@ -5,6 +5,7 @@
 
 mod kinds;
 mod mounts;
+mod network;
 mod undone_files;
 mod undone_firewall;
 mod undone_network;

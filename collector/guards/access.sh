@@ -33,11 +33,28 @@ suil_keep_path() {
 		# For the folder behind the symlink, whose access an operation can change as well.
 		if [ -d "$1" ] && suil_line=$(go_to "$1" && stat -c '%u %g %a' .); then suil_back "set_access $2 $suil_line"; fi
 		suil_copy "$1" "$suil_folder/kept-$suil_kept" || return 1
+		suil_list_copy "$suil_folder/kept-$suil_kept" "$1"
 		suil_back "suil_put_back \"\$suil_folder/kept-$suil_kept\" $2"
 	else
+		suil_list_copy /dev/null "$1"
 		suil_back "suil_remove_new $2"
 	fi
 }
+
+# suil_list_copy KEPT PATH. The rollback of a service has no folder for a new file, and needs no list.
+suil_list_copy() {
+	[ ! -d "$suil_folder" ] || printf '%s %s\n' "$1" "$2" >>"$suil_folder/kept-paths"
+}
+
+# suil_earlier_content PATH: prints the file as it was when the guard began, and nothing if it was missing. The manual
+# offers this function to guarded commands.
+suil_earlier_content() (
+	suil_file=$1
+	[ ! -f "$suil_folder/kept-paths" ] || while read -r suil_line suil_rest; do
+		[ "$suil_rest" != "$1" ] || { suil_file=$suil_line && break; }
+	done <"$suil_folder/kept-paths"
+	[ ! -f "$suil_file" ] || cat -- "$suil_file"
+)
 
 # suil_remove_new PATH: removes a path that did not exist before. The saved paths in a folder have gone by now. Anything
 # else in it may be older than the run, so then the folder stays.

@@ -14,6 +14,7 @@ boot_record() {
 	[ -n "$boot_port" ] && [ ! -f "$boot_passed" ] || return 0
 	{
 		! boot_starts_sshd || echo unit
+		! boot_configures_link || echo link
 		boot_is_below_sshd && boot_admits "$suil_login" || return 0
 		echo "user $suil_login"
 		[ "$1" = "$suil_login" ] || ! boot_admits "$1" || echo "user $1"
@@ -26,6 +27,10 @@ boot_check() {
 		echo "no enabled unit would start the SSH server on port $boot_port at the next boot"
 		return
 	fi
+	if grep -qsx link "$boot_passed" && ! boot_configures_link && [ -n "$boot_link" ]; then
+		echo "no file would give \`$boot_link\` its address at the next boot, and suil reaches the node through it"
+		return
+	fi
 	for boot_user in "$1" "$suil_login"; do
 		id -u "$boot_user" >/dev/null || continue
 		! boot_admits "$boot_user" || return 0
@@ -35,6 +40,31 @@ boot_check() {
 		fi
 	done
 }
+
+# boot_configures_link: true if a file of ifupdown, networkd, NetworkManager or netplan is meant for boot_link, the
+# interface that has the address of this session.
+boot_configures_link() {
+	read -r _ boot_link _ <<END
+$(ip -o addr show to "${boot_address%\%*}")
+END
+	read -r boot_hardware <"/sys/class/net/$boot_link/address" || return 1
+	for boot_pattern in $(boot_list_configured | tr -c '[:alnum:]_.*?:-' '\n' | sed 's/:$//; /:/y/ABCDEF/abcdef/'); do
+		# shellcheck disable=SC2254 # a pattern
+		case $boot_link in $boot_pattern) return 0 ;; esac
+		[ "$boot_pattern" != "$boot_hardware" ] || return 0
+	done
+	return 1
+}
+
+# Prints the names, patterns and hardware addresses of these files, among other words.
+boot_list_configured() (
+	set +f
+	cat /etc/network/interfaces /etc/network/interfaces.d/* | sed -nE 's/^[[:blank:]]*iface[[:blank:]]+([^[:blank:]]+).*/\1/p'
+	cat /etc/systemd/network/*.network | sed -nE 's/^(Name|(Permanent)?MACAddress)=//p; s/^(Type|Driver|Path)=.*/*/p'
+	cat /etc/NetworkManager/system-connections/* /etc/sysconfig/network-scripts/ifcfg-* |
+		sed -nE 's/^(interface-name|mac-address|DEVICE|HWADDR)=//p'
+	cat /etc/netplan/*.yaml | sed 's/#.*//; /^ *link:/d'
+)
 
 # boot_is_below_sshd: true if this session came through OpenSSH. Other servers do not read its files.
 boot_is_below_sshd() {

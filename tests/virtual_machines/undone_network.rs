@@ -1,25 +1,18 @@
 //! Tests that wrong settings of `network` are gone from the kernel, the daemon and the next boot.
 
 use super::Machine;
+use super::network::{RIGHT, build_role, remove_installer_settings};
 
-const RIGHT: &str = "eth0: {addresses: [10.78.1.10/24], gateway: 10.78.1.1}";
 const WRONG_GATEWAY: &str = "eth0: {addresses: [10.78.1.10/24], gateway: 10.78.1.254}, \
                              br0: {bridge: {interfaces: [eth1]}, addresses: [10.20.0.5/24]}";
 const STATE: &str = "ls /sys/class/net; ip -4 -br addr; ip route | cut -d' ' -f1-5; \
                      grep -rs 10.78.1 /etc/network /etc/netplan /etc/NetworkManager /etc/systemd/network \
                      /run/systemd/network | sort";
 
-fn build_role(backend: &str, interfaces: &str) -> String {
-    format!("modules: [network]\nnetwork: {{backend: {backend}, interfaces: {{{interfaces}}}}}\n")
-}
-
 /// Returns a machine whose address comes only from suil's settings for this backend.
 fn configure_machine(backend: &str) -> Machine {
     let machine = Machine::fresh();
-    machine.run(
-        "ifdown eth0; sed -i /eth0/d /etc/network/interfaces; ip link set eth0 up; \
-         ip addr replace 10.78.1.10/24 dev eth0; ip route replace default via 10.78.1.1",
-    );
+    remove_installer_settings(&machine);
     machine.apply(&build_role(backend, RIGHT), 0);
     machine
 }

@@ -9,3 +9,6 @@ resources:
   - file /etc/NetworkManager/system-connections/suil-eth0.nmconnection
   - service NetworkManager
   - command application of the network settings
+  - in_force the network settings
+  - in_force the network settings for the next boot
+  - in_force the state of the links

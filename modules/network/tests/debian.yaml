@@ -10,25 +10,13 @@ facts:
   - file /etc/network/interfaces: {content: "auto lo\n"}
 resources:
   - "block /etc/hosts: suil network": {content: "192.0.2.9 db.example.com\n"}
+  - in_force /etc/hosts for the next boot
   - package ifupdown
   - package resolvconf
   - directory /etc/network/interfaces.d
   - file /etc/network/interfaces.d/suil:
       content: |
         # Written by suil.
-
-        auto bond0
-        iface bond0 inet static
-            address 198.51.100.5/24
-            dns-search example.com
-            pre-up ip link add bond0 type bond mode 802.3ad || true
-            pre-up ip link set eth1 down
-            pre-up ip link set eth1 master bond0
-            pre-up ip link set eth1 up
-            pre-up ip link set eth2 down
-            pre-up ip link set eth2 master bond0
-            pre-up ip link set eth2 up
-            post-down ip link del bond0 || true
 
         auto eth0
         iface eth0 inet static
@@ -41,11 +29,37 @@ resources:
         iface eth0 inet static
             address 192.0.2.6/24
 
+        auto eth1
+        iface eth1 inet manual
+
+        auto eth2
+        iface eth2 inet manual
+
+        auto bond0
+        iface bond0 inet static
+            address 198.51.100.5/24
+            dns-search example.com
+            pre-up ip link add bond0 type bond mode 802.3ad miimon 100 || true
+            pre-up ip link set eth1 down master bond0
+            pre-up ip link set eth1 up
+            pre-up ip link set eth2 down master bond0
+            pre-up ip link set eth2 up
+            post-down ip link del bond0 || true
+
         auto eth0.7
         iface eth0.7 inet dhcp
             dns-search example.com
             pre-up ip link add link eth0 name eth0.7 type vlan id 7 || true
             post-down ip link del eth0.7 || true
   - "line /etc/network/interfaces: ^source(-directory)?\\s+/etc/network/interfaces\\.d"
+  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth0)(\s+inet6?\s+(static|dhcp|auto))'
+  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth1)(\s+inet6?\s+(static|dhcp|auto|manual))'
+  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth2)(\s+inet6?\s+(static|dhcp|auto|manual))'
+  - 'replace /etc/network/interfaces: ^(\s*iface\s+bond0)(\s+inet\s+(static|dhcp|auto|manual))'
+  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth0[.]7)(\s+inet\s+(static|dhcp|auto|manual))'
+  - in_force the earlier settings in /etc/network/interfaces
   - service networking: {enabled: yes}
   - command application of the network settings
+  - in_force the network settings
+  - in_force the network settings for the next boot
+  - in_force the state of the links

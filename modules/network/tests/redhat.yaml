@@ -14,7 +14,7 @@ resources:
         id=suil-eth0
         type=ethernet
         interface-name=eth0
-        autoconnect-priority=100
+        autoconnect-priority=999
 
         [ipv4]
         method=manual
@@ -27,3 +27,6 @@ resources:
   - file /etc/NetworkManager/system-connections/suil-vlan7.nmconnection
   - service NetworkManager: {enabled: yes, running: yes}
   - command application of the network settings
+  - in_force the network settings
+  - in_force the network settings for the next boot
+  - in_force the state of the links

@@ -28,3 +28,6 @@ resources:
               dhcp4: true
               interfaces: [eth1]
   - command application of the network settings
+  - in_force the network settings
+  - in_force the network settings for the next boot
+  - in_force the state of the links

@@ -10,6 +10,8 @@ changes:
   values: {to: {word: two}, shown: two, holds: is two cat /srv/c/now}
   read: it changes only what is compared
   repair: it runs only after a difference
+  guards_access: it only adds a login after the repair
+  undo: it runs only if that login fails
   warning: it only replaces the failure
   help: it is only a part of a message
 texts:

@@ -1,6 +1,6 @@
 //! `command`: a shell command that runs if a guard says that it is needed, or if another resource changed.
 
-use super::command_settings::CommandSettings;
+use super::command_settings::{CommandSettings, ScriptGuard};
 use crate::common_methods;
 use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::services::job_user::{check_job_user, request_account};
@@ -49,9 +49,7 @@ struct CommandResource {
     only_if: Option<String>,
     triggered_by: Vec<ResourceId>,
     settings: CommandSettings,
-    /// True if it could cut suil's own access. `undo` restores what suil cannot save itself.
-    guards_access: bool,
-    undo: Option<String>,
+    guard: ScriptGuard,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -72,14 +70,8 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         only_if: from.text("only_if")?,
         triggered_by: from.ids("triggered_by")?,
         settings: CommandSettings::read(from)?,
-        guards_access: from.boolean("guards_access")?.unwrap_or(false),
-        undo: from.text("undo")?,
+        guard: ScriptGuard::read(from)?,
     };
-    if command.undo.is_some() && !command.guards_access {
-        return Err(from
-            .problem("`undo` is set, but would never run")
-            .expected("expected `guards_access = True` as well"));
-    }
     if command.run.trim().is_empty() {
         return Err(from.problem("`run` is empty").expected("expected a command"));
     }
@@ -306,8 +298,8 @@ impl CommandResource {
             diff: ResourceDiff { attributes: self.settings.attributes(), text: None },
             action: OperationAction::script(script),
             judged_then,
-            guards_access: self.guards_access,
-            undo: self.undo.clone(),
+            guards_access: self.guard.guards_access,
+            undo: self.guard.undo.clone(),
             guard: self.build_guard(run),
             attempts: self.settings.attempts,
             brings: self.creates.iter().map(|path| Effect::Path(path.clone())).collect(),

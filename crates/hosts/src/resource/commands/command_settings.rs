@@ -98,6 +98,27 @@ impl CommandSettings {
     }
 }
 
+/// The access guard around a script of the user.
+#[derive(Debug)]
+pub struct ScriptGuard {
+    /// True if the script could cut suil's own access.
+    pub guards_access: bool,
+    /// Restores what suil cannot save itself.
+    pub undo: Option<String>,
+}
+
+impl ScriptGuard {
+    pub fn read(from: &ResourceAttributes<'_>) -> Result<ScriptGuard, Problem> {
+        let (guards_access, undo) = (from.boolean("guards_access")?.unwrap_or(false), from.text("undo")?);
+        if undo.is_some() && !guards_access {
+            return Err(from
+                .problem("`undo` is set, but would never run")
+                .expected("expected `guards_access = True` as well"));
+        }
+        Ok(ScriptGuard { guards_access, undo })
+    }
+}
+
 /// A mapping, or a list of `NAME=value` as for `cron`.
 fn read_environment(from: &ResourceAttributes<'_>) -> Result<Vec<(String, String)>, Problem> {
     const EXPECTED: &str = "expected names and values, such as `{\"PGHOST\": \"/run/postgresql\"}`";

@@ -1,5 +1,6 @@
 //! `in_force`: the values that a program really uses, read from the node in each plan and after each run.
 
+use super::command_settings::ScriptGuard;
 use crate::common_methods;
 use crate::resource::files::path::add_place;
 use crate::resource::*;
@@ -7,7 +8,7 @@ use suil_base::core::{problem::ProblemKind, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "in_force",
-    attributes: &["read", "values", "repair", "warning", "help"],
+    attributes: &["read", "values", "repair", "guards_access", "undo", "warning", "help"],
     build,
     join: None,
     facts: &[("in_force", &["status stdout stderr"])],
@@ -30,6 +31,7 @@ struct InForceResource {
     /// `None`: each line that `read` prints is a difference.
     values: Option<Vec<(String, String)>>,
     repair: Option<String>,
+    guard: ScriptGuard,
     warning: Option<String>,
     help: Option<String>,
 }
@@ -47,6 +49,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         read: from.required("read")?,
         values: from.value("values").map(|values| read_values(from, values)).transpose()?,
         repair: from.text("repair")?,
+        guard: ScriptGuard::read(from)?,
         warning: from.line("warning")?,
         help: from.line("help")?,
     };
@@ -98,6 +101,8 @@ impl Resource for InForceResource {
             title: format!("restore {}", self.name()),
             diff: ResourceDiff { attributes, text: None },
             action: OperationAction::script(format!("(\nset +u\n{}\n)\n", self.add_values(repair))),
+            guards_access: self.guard.guards_access,
+            undo: self.guard.undo.clone(),
             ..ResourceChange::default()
         }])
     }

@@ -1,0 +1,55 @@
+load("application.star", "apply_settings", "assign", "has_resolver_settings")
+load("links.star", "is_v6", "list_lower", "list_members", "match_stanzas", "sort_lower_first")
+
+MAIN = "/etc/network/interfaces"
+
+def ifupdown(config, links):
+    needs = ["ifupdown"] if config.suil.family == "debian" else []
+    if has_resolver_settings(config, links):
+        needs.append("openresolv" if config.suil.family == "alpine" else "resolvconf")
+    ordered = sort_lower_first(links)
+    conf = file(MAIN + ".d/suil", content = render("interfaces.j2", links = [build_stanzas(link) for link in ordered], search = config.search))
+    include = line(MAIN, line = "source /etc/network/interfaces.d/*", match = "^source(-directory)?\\s+/etc/network/interfaces\\.d", at = "start")
+
+    # Under a name that no interface has, a stanza does nothing, and all its lines stay for the administrator.
+    patterns = [match_stanzas(link) for link in ordered if match_stanzas(link)]
+    renamed = [replace(MAIN, match = pattern, text = "\\1-before-suil\\2") for pattern in patterns]
+    library = assign(stack = "\n".join([" ".join([link["name"]] + list_lower(link)) for link in ordered])) + render("ifupdown.sh")
+    ending = in_force(
+        "the earlier settings in " + MAIN,
+        read = assign(stanzas = "|".join(patterns)) + library + "list_ending_options",
+        warning = "suil takes over interfaces of %s, and these lines end" % MAIN,
+        help = "put those that you need into the data, or into a stanza `iface NAME inet manual`",
+    )
+    return [package(name) for name in needs] + [directory(MAIN + ".d"), conf, include] + renamed + [
+        ending if patterns else None,
+        service("networking", enabled = True),
+    ] + apply_settings(config, links, "ifupdown", [conf, include] + renamed, library + "apply_ifupdown", library + "undo_ifupdown")
+
+# ifupdown has a stanza for each address. Commands belong to the first one.
+def build_stanzas(link):
+    name = link["name"]
+    heads = [("inet", "dhcp", None)] if link["dhcp"] else []
+    heads += [("inet6" if is_v6(address) else "inet", "static", address) for address in link["addresses"]]
+    heads = heads or [("inet", "manual", None)]
+    before = []
+    if link["vlan"]:
+        before = ["ip link add link %s name %s type vlan id %d || true" % (link["vlan"].link, name, link["vlan"].id)]
+    elif link["bond"]:
+        before = ["ip link add %s type bond mode %s miimon 100 || true" % (name, link["bond"].mode)]
+    elif link["bridge"]:
+        before = ["ip link add %s type bridge || true" % name]
+    for member in list_members(link):
+        # A member of a bond must be down when it joins. In two steps, a hotplug event could set it up between them.
+        before += ["ip link set %s %smaster %s" % (member, "down " if link["bond"] else "", name), "ip link set %s up" % member]
+    after = ["ip link set %s mtu %d" % (name, link["mtu"])] if link["mtu"] else []
+    after += ["ip route replace %s via %s" % (route.to, route.via) for route in link["routes"]]
+    gateway_family = "inet6" if link["gateway"] and is_v6(link["gateway"]) else "inet"
+    return link | {
+        "heads": heads,
+        # The first stanza of its family has the gateway.
+        "gateway_at": ([at for at, head in enumerate(heads) if head[0] == gateway_family] + [None])[0],
+        "before": before,
+        "after": after,
+        "made": link["kind"] != "ethernet",
+    }

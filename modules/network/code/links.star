@@ -1,0 +1,77 @@
+# The interfaces that need settings: those of the data, and members of bonds and bridges, which have none of their own.
+
+# Returns them by name, in the order of the data. `depth` is 0 for a card, and 1 more than that of the links below.
+def list_links(config):
+    links = {}
+    for name, item in config.interfaces.items():
+        kinds = [kind for kind in ("vlan", "bond", "bridge") if item[kind]]
+        if len(kinds) > 1:
+            fail("network: `%s` is both a %s and a %s, expected one of them" % (name, kinds[0], kinds[1]))
+        links[name] = item | {
+            "name": name,
+            "kind": kinds[0] if kinds else "ethernet",
+            "dhcp": item.dhcp if item.dhcp != None else not item.addresses,
+            "master": None,
+        }
+    for link in list(links.values()):
+        for member in list_members(link):
+            add_member(links, member, link["name"])
+    for name, item in config.interfaces.items():
+        if item.vlan and item.vlan.link not in links:
+            fail("network: VLAN `%s` is on `%s`, which is not in `interfaces`: add it, with `dhcp: no` if it has no address of its own" % (name, item.vlan.link))
+    depths = find_depths(links)
+    return {name: link | {"depth": depths[name]} for name, link in links.items()}
+
+def add_member(links, member, master):
+    if member == master:
+        fail("network: `%s` is a member of itself" % master)
+    if member in links and (links[member]["addresses"] or links[member]["master"]):
+        fail("network: `%s` is a member of `%s`, but has %s, too" % (
+            member,
+            master,
+            "an address" if links[member]["addresses"] else "the master `%s`" % links[member]["master"],
+        ))
+    plain = {"name": member, "kind": "ethernet", "addresses": [], "gateway": None, "routes": [], "dns": [], "mtu": None, "vlan": None, "bond": None, "bridge": None}
+    links[member] = links.get(member, plain) | {"master": master, "dhcp": False}
+
+def find_depths(links):
+    depths = {}
+    for depth in range(len(links)):
+        ready = [name for name, link in links.items() if name not in depths and all([lower in depths for lower in list_lower(link)])]
+        depths.update({name: depth for name in ready})
+    circle = ["`%s`" % name for name in links if name not in depths]
+    if circle:
+        fail("network: %s are stacked in a circle, expected a card below them" % ", ".join(circle))
+    return depths
+
+def list_members(link):
+    master = link["bond"] or link["bridge"]
+    return master.interfaces if master else []
+
+def list_lower(link):
+    return [link["vlan"].link] if link["vlan"] else list_members(link)
+
+def sort_lower_first(links):
+    return sorted(links.values(), key = lambda link: (link["depth"], link["name"]))
+
+def find_master_kind(links, link):
+    return links[link["master"]]["kind"] if link["master"] else None
+
+def is_v6(address):
+    return ":" in address
+
+# The address families, as ifupdown names them, whose settings come from the data alone.
+def list_families(link):
+    has = lambda v6: link["master"] or [address for address in link["addresses"] if is_v6(address) == v6]
+    return (["inet"] if link["dhcp"] or has(False) else []) + (["inet6"] if has(True) else [])
+
+# A regular expression for the `iface` lines of ifupdown that contradict the data. The first group ends with the name.
+# A `manual` stanza of a card only runs commands, so it may stay.
+def match_stanzas(link):
+    is_plain = link["kind"] == "ethernet" and not link["master"]
+    families = list_families(link) or ([] if is_plain else ["inet"])
+    return families and r"^(\s*iface\s+%s)(\s+%s\s+(static|dhcp|auto%s))" % (
+        link["name"].replace(".", "[.]"),
+        "inet6?" if len(families) > 1 else families[0],
+        "" if is_plain else "|manual",
+    )

@@ -1,0 +1,38 @@
+# shellcheck shell=sh disable=SC2154
+# The steps that all backends share. They follow read-links.sh.
+
+# Prints the lines of read_links that differ from the data, unless a file of others is the reason.
+list_differences() (
+    set +e
+    read_links | while IFS= read -r line; do
+        case "$values" in *"${line%"$tab"*}$tab"*) ;; *) [ -n "${line##*"$tab"}" ] || printf '%s\n' "$line" ;; esac
+    done
+)
+
+# The kernel cannot change the number of a VLAN or the mode of a bond in use, and the backends do not try to.
+remove_wrong_links() {
+    list_differences | while IFS=$tab read -r name found _; do
+        case "${name#* }:$found" in
+        kind:vlan* | kind:bond* | kind:bridge)
+            echo "${name%% *}" >>"$suil_folder/kept-removed-links"
+            ip link del dev "${name%% *}"
+            ;;
+        'link monitoring:off') ip link set dev "${name%% *}" type bond miimon 100 2>/dev/null || : ;;
+        esac
+    done
+}
+
+# For an undo: the backend makes them again from the earlier files.
+remove_remade_links() {
+    [ ! -f "$suil_folder/kept-removed-links" ] || while read -r name; do
+        [ ! -e "/sys/class/net/$name" ] || ip link del dev "$name"
+    done <"$suil_folder/kept-removed-links"
+}
+
+# Daemons and DHCP work in the background. A login proves the settings only after they are in force.
+wait_for_links() {
+    for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15; do
+        [ -n "$(list_differences)" ] || break
+        sleep 1
+    done
+}

@@ -1,0 +1,92 @@
+# shellcheck shell=sh disable=SC2154
+# Makes ifupdown apply its files. Only the settings that have started a link can take it down, so both steps keep a copy.
+# `stack` has a line for each link, lower ones first: its name, and those below it.
+main=/etc/network/interfaces
+old=$suil_folder/kept-interfaces-old new=$suil_folder/kept-interfaces-new chosen=$suil_folder/kept-interfaces-chosen
+
+apply_ifupdown() {
+    { suil_earlier_content "$main" && echo && suil_earlier_content "$main.d/suil"; } | remove_sources >"$old"
+    { cat "$main" && echo && cat "$main.d/suil"; } | remove_sources >"$new"
+    choose_links >"$chosen"
+    save_guest_ports
+    stop_links "$old"
+    remove_wrong_links
+    # shellcheck disable=SC2013 # names of links
+    for name in $(cat "$chosen"); do ifup --force "$name"; done
+    restore_guest_ports
+    wait_for_links
+}
+
+undo_ifupdown() {
+    [ -f "$chosen" ] || return 0
+    # A session that is ending ignores this signal, and a new DHCP client would inherit that.
+    trap - TERM
+    stop_links "$new"
+    status=0
+    # shellcheck disable=SC2013 # names of links
+    for name in $(cat "$chosen"); do
+        # The earlier settings may not have this interface.
+        ! ifup -n --force "$name" >/dev/null 2>&1 || ifup --force "$name" || status=1
+    done
+    restore_guest_ports
+    return "$status"
+}
+
+remove_sources() {
+    sed -E '/^[[:blank:]]*source(-directory)?[[:blank:]]/d'
+}
+
+# print_stanzas FILE NAME
+print_stanzas() {
+    awk -v name="$2" '
+        $1 ~ /^(iface|mapping|auto|allow-.*|source|source-directory|rename)$/ { is_inside = $1 == "iface" && $2 == name }
+        is_inside && NF && $1 !~ /^#/ { $1 = $1; print }' "$1"
+}
+
+# Prints the links that have other settings or differ from them, and all above those. The others keep their traffic.
+choose_links() {
+    differing=" $(list_differences | cut -d ' ' -f 1 | tr '\n' ' ')" above=' '
+    while read -r name lower; do
+        is_chosen=''
+        case $differing in *" $name "*) is_chosen=yes ;; esac
+        for below in $lower; do
+            case $above in *" $below "*) is_chosen=yes ;; esac
+        done
+        [ -n "$is_chosen" ] || [ "$(print_stanzas "$old" "$name")" != "$(print_stanzas "$new" "$name")" ] || continue
+        above="$above$name "
+        echo "$name"
+    done <<END
+$stack
+END
+}
+
+# stop_links FILE
+stop_links() {
+    for name in $(tac "$chosen"); do
+        [ -z "$(print_stanzas "$1" "$name")" ] || ifdown --force -i "$1" "$name" || :
+    done
+}
+
+# A bridge is made anew, and would lose the ports of virtual machines and containers.
+save_guest_ports() {
+    while read -r name; do
+        for port in "/sys/class/net/$name/brif"/*; do
+            port=${port##*/}
+            [ ! -e "/sys/class/net/$port" ] || [ -e "/sys/class/net/$port/device" ] || [ "$(read_kind "$port")" != other ] || echo "$port $name"
+        done
+    done <"$chosen" >"$chosen-ports"
+}
+
+restore_guest_ports() {
+    while read -r port name; do
+        [ ! -e "/sys/class/net/$port" ] || [ ! -d "/sys/class/net/$name/bridge" ] || ip link set dev "$port" master "$name"
+    done <"$chosen-ports"
+}
+
+# Prints the options of the stanzas that suil takes over, without passwords.
+list_ending_options() {
+    [ -f "$main" ] || return 0
+    awk -v heads=" $(grep -nE "$stanzas" "$main" | cut -d : -f 1 | tr '\n' ' ')" '
+        $1 ~ /^(iface|mapping|auto|allow-.*|source|source-directory|rename)$/ { is_inside = index(heads, " " FNR " "); next }
+        is_inside && NF && $1 !~ /^(#|(netmask|broadcast|network)$)/ { print FILENAME ":" FNR ": " $1 ($1 ~ /psk|key|pass/ ? "" : substr($0, index($0, $1) + length($1))) }' "$main"
+}

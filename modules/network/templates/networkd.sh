@@ -1,0 +1,42 @@
+# shellcheck shell=sh disable=SC2154
+# Makes systemd-networkd apply its files, or those that netplan generates.
+
+apply_networkd() {
+    remove_wrong_links
+    reconfigure_links
+    wait_for_links
+}
+
+undo_networkd() {
+    remove_remade_links
+    reconfigure_links
+}
+
+apply_netplan() {
+    netplan generate
+    remove_wrong_links
+    netplan apply
+    wait_for_networkd
+    wait_for_links
+}
+
+undo_netplan() {
+    remove_remade_links
+    netplan generate && netplan apply && wait_for_networkd
+}
+
+reconfigure_links() {
+    networkctl reload || return
+    for name in $names; do
+        [ ! -e "/sys/class/net/$name" ] || networkctl reconfigure "$name" || return
+    done
+    wait_for_networkd
+}
+
+wait_for_networkd() {
+    for _ in 1 2 3 4 5 6 7 8 9 10; do
+        sleep 1
+        # shellcheck disable=SC2086 # names of links
+        networkctl list --no-legend $names 2>/dev/null | grep -v no-carrier | grep -q configuring || break
+    done
+}
