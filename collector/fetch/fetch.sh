@@ -283,3 +283,24 @@ fi
 git -c advice.detachedHead=false checkout -q --no-overwrite-ignore --detach "$suil_commit"
 git config suil.commit "$suil_commit"
 if [ "$suil_submodules" = yes ]; then git submodule update -q --init --recursive $depth; fi'
+
+# read_commit FOLDER: prints the commit of a checkout. Fails if it has none.
+read_commit() {
+    # shellcheck disable=SC2016
+    [ -e "$1/.git" ] && git_in_checkout "$1" 'git rev-parse --verify HEAD'
+}
+
+# return_to_commit FOLDER COMMIT: for a commit that the checkout had before.
+return_to_commit() {
+    export suil_commit="$2"
+    # shellcheck disable=SC2016
+    git_in_checkout "$1" 'git -c advice.detachedHead=false checkout -q --detach "$suil_commit" &&
+        git config suil.commit "$suil_commit" && git submodule update -q --no-fetch --recursive'
+}
+
+# git_in_checkout FOLDER SCRIPT: runs SCRIPT there, as the owner of the folder.
+git_in_checkout() (
+    go_to "$1" && checkout_owner=$(stat -c %U .) && refuse_git_as "$checkout_owner" "$PWD" || exit 1
+    export suil_checkout="$PWD"
+    cd / && git_as "$checkout_owner" "umask 022 && cd \"\$suil_checkout\" && $2"
+)

@@ -24,6 +24,16 @@ suil_keep_change() (
 	exit 0
 )
 
+# suil_keep_commit ID FOLDER: saves the commit of a checkout. A new one stays, since no service has run with it.
+suil_keep_commit() (
+	set +eu
+	suil_line=:
+	if suil_words=$(read_commit "$2" 2>/dev/null); then
+		suil_line="(return_to_commit $(suil_quote "$2") $(suil_quote "$suil_words")) || suil_bad=1"
+	fi
+	printf '%s\n' "$suil_line" >"$suil_folder/change-$1-restore"
+)
+
 # suil_keep_entry PATH: saves a file, a symlink, or that the path does not exist. The private folder may be in memory.
 suil_keep_entry() {
 	if [ ! -L "$1" ] && [ -e "$1" ]; then

@@ -13,3 +13,8 @@ steps:
       modules: [apps]
       apps: {items: [{name: wiki, user: web, repo: /srv/source, run: A=1 ./step served}]}
     holds: is 1 cat /var/lib/wiki/served; is active systemctl is-active wiki
+  - run: cd /srv/source; printf '#!/bin/sh\nexit 1\n' >step; git -c user.name=a -c user.email=a@example.com commit -qam broken
+    fails: [wiki.service is in its earlier state]
+    holds: is active systemctl is-active wiki; has sleep cat /opt/wiki/current/step
+  - run: cd /srv/source; git -c user.name=a -c user.email=a@example.com revert --no-edit HEAD
+    holds: is active systemctl is-active wiki

@@ -99,6 +99,8 @@ pub enum FileRollback {
     File,
     /// The symlink itself.
     Link,
+    /// The commit of a git checkout.
+    Commit,
     /// They stay as they are.
     Never,
 }

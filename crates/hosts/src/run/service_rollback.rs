@@ -110,9 +110,13 @@ fn build_backup_script(operation: &Operation, index: &PlanIndex<'_>) -> String {
     if !index.is_read_later(operation) {
         return String::new();
     }
-    let steps = find_changed_paths(operation).into_iter().enumerate().map(|(index, (path, through))| {
-        let through = if through { " through" } else { "" };
-        format!("suil_keep_change {} {}{through}\n", format_backup_name(operation, index), shell::quote(&path))
+    let steps = find_changed_paths(operation).into_iter().enumerate().map(|(index, (path, rollback))| {
+        let (name, path) = (format_backup_name(operation, index), shell::quote(&path));
+        match rollback {
+            FileRollback::Commit => format!("suil_keep_commit {name} {path}\n"),
+            FileRollback::File => format!("suil_keep_change {name} {path} through\n"),
+            FileRollback::Link | FileRollback::Never => format!("suil_keep_change {name} {path}\n"),
+        }
     });
     steps.collect()
 }
@@ -122,14 +126,12 @@ fn format_backup_name(operation: &Operation, index: usize) -> String {
     if index == 0 { operation.id.to_string() } else { format!("{}-{index}", operation.id) }
 }
 
-/// The paths that an operation changes, and for each whether a symlink is followed.
-fn find_changed_paths(operation: &Operation) -> Vec<(String, bool)> {
-    let ids = operation.resources.iter().filter_map(|id| match id.rules()?.rollback {
-        FileRollback::File => Some((id, true)),
-        FileRollback::Link => Some((id, false)),
-        FileRollback::Never => None,
-    });
-    ids.flat_map(|(id, through)| id.footprint().paths.into_iter().map(move |path| (path, through))).collect()
+/// The paths of an operation that a rollback restores, and how.
+fn find_changed_paths(operation: &Operation) -> Vec<(String, FileRollback)> {
+    let ids = operation.resources.iter().filter_map(|id| Some((id, id.rules()?.rollback)));
+    ids.filter(|(_, rollback)| *rollback != FileRollback::Never)
+        .flat_map(|(id, rollback)| id.footprint().paths.into_iter().map(move |path| (path, rollback)))
+        .collect()
 }
 
 fn reacts_to(service: &ServiceGuard, operation: &Operation) -> bool {
