@@ -54,6 +54,10 @@ def certificate(item, server, key):
     renewal = "/etc/letsencrypt/renewal/%s.conf" % name
     tests = [HAS_NAMES % (lineage, " ".join(sorted([other.lower() for other in item.names])))]
     tests += ["grep -qxF -e %s %s" % (quote.shell("server = " + server), renewal)] + (['[ "$key" = %s ]' % key] if key else [])
+
+    # certbot renews in the way of the first time. Its plugins for web servers work beside them, so they may stay.
+    authenticator = "dns-" + item.plugin if item.by == "dns" else item.by
+    tests += ["grep -qxE -e %s %s" % (quote.shell("authenticator = (%s|nginx|apache)" % authenticator), renewal)]
     return secrets + [command(
         "certificate for " + name,
         run = "%s\n%s\nRENEWED_LINEAGE=%s %s" % (FIND_KEY % lineage, ask, lineage, HOOK),

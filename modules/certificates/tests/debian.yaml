@@ -23,7 +23,7 @@ resources:
       unless: |-
         key=ecdsa
         ! openssl x509 -in /etc/letsencrypt/live/www.example.com/cert.pem -noout -text 2>/dev/null | grep -q 'Algorithm: rsaEncryption' || key=rsa
-        [ "$(openssl x509 -in /etc/letsencrypt/live/www.example.com/cert.pem -noout -ext subjectAltName | tr ', ' '\n\n' | sed -n 's/^DNS://p' | sort | tr '\n' ' ')" = 'example.com www.example.com ' ] && grep -qxF -e 'server = https://acme-v02.api.letsencrypt.org/directory' /etc/letsencrypt/renewal/www.example.com.conf
+        [ "$(openssl x509 -in /etc/letsencrypt/live/www.example.com/cert.pem -noout -ext subjectAltName | tr ', ' '\n\n' | sed -n 's/^DNS://p' | sort | tr '\n' ' ')" = 'example.com www.example.com ' ] && grep -qxF -e 'server = https://acme-v02.api.letsencrypt.org/directory' /etc/letsencrypt/renewal/www.example.com.conf && grep -qxE -e 'authenticator = (webroot|nginx|apache)' /etc/letsencrypt/renewal/www.example.com.conf
   - file /etc/letsencrypt/suil-example.org.ini: {mode: "0600"}
   - command certificate for example.org
   - service certbot.timer: {enabled: true, running: true}

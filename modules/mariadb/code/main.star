@@ -44,7 +44,21 @@ def resources(config):
         help = "list it in `mariadb.users` with this `host`: with a `password` to keep it, or with `absent: yes`",
         needs = [server],
     )
-    return [package("mariadb-server"), conf, server, in_use, roots] + cleanup + content(config)
+    return [package("mariadb-server"), conf, server, in_use, roots] + cleanup + content(config) + [locked_users(config, server)]
+
+# An administrator may have locked an account on purpose, so suil does not open it.
+def locked_users(config, server):
+    accounts = [(u.name + "@" + u.host) for u in config.users if not u.absent]
+    return in_force(
+        "locked users of MariaDB",
+        read = "mariadb_client <<'END' | grep -Fx %s || true\n%s\nEND" % (" ".join(["-e " + quote.shell(name) for name in accounts]), LOCKED),
+        warning = "these users of MariaDB are locked, or their password has expired",
+        help = "`ALTER USER NAME ACCOUNT UNLOCK`, or `ALTER USER NAME IDENTIFIED BY …`, opens an account",
+        needs = [server],
+    ) if accounts else None
+
+LOCKED = """SELECT CONCAT(User, '@', Host) FROM mysql.global_priv
+WHERE JSON_EXTRACT(Priv, '$.account_locked') = 'true' OR JSON_VALUE(Priv, '$.password_last_changed') = 0;"""
 
 OTHER_ROOTS = "SELECT CONCAT('from `', Host, '`') FROM mysql.global_priv WHERE User = 'root' AND Host NOT IN ('%s');"
 

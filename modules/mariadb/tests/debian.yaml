@@ -23,3 +23,4 @@ resources:
   - grant shop@10.20.0.% on shop: {to: shop@10.20.0.%, rights: [all]}
   - grant backup@localhost on shop.orders: {rights: [read]}
   - database_user old@localhost: {ensure: absent}
+  - in_force locked users of MariaDB

@@ -70,9 +70,11 @@ def readings(config, folder, needs):
         "sites of nginx",
         read = "folder=%s\n%s" % (folder, render("read-sites.sh")),
         values = names,
-        help = "remove the name from the other file, list that in `absent_sites`, or apply with `--prune` if suil wrote it",
+        help = "remove the name from the other file and reload nginx, list that in `absent_sites`, or apply with `--prune` if suil wrote it",
         needs = needs,
     )] if names else []
+
+    found += [folders_of_others(config.sites, needs)]
 
     # Without the other module, only the node knows.
     wanted = [("-S", socket_of(site, config.suil.family)) for site in config.sites if site.php and (site.socket or list_pools() == None)]
@@ -85,6 +87,19 @@ def readings(config, folder, needs):
         help = "add the module `php` or `certificates` with an item of that name",
         needs = needs,
     )] if wanted else [])
+
+# After a pool got another name or user, the folders for uploads still belong to the earlier one.
+def folders_of_others(sites, needs):
+    users = {pool["name"]: pool.get("user") or pool["name"] for pool in list_pools() or []}
+    find = "find %s -xdev -maxdepth 2 -type d ! -uid 0 -uid -1000 ! -user %s ! -perm /022 -printf '%%p belongs to %%u\\n' -prune 2>/dev/null | head -n 5"
+    reads = [find % (quote.shell(site.root), quote.shell(users[site.php])) for site in sites if site.php in users and not site.socket and not site.owner]
+    return in_force(
+        "folders of the sites with PHP",
+        read = "\n".join(reads),
+        warning = "PHP cannot write to these folders of another service account",
+        help = "give them to the user of the pool, or set `user` of the pool to their owner",
+        needs = needs,
+    ) if reads else None
 
 def names_of(site):
     return [site.name] + site.aliases

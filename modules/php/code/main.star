@@ -16,6 +16,9 @@ REDHAT = {
 # Users that web servers bring.
 SERVER_USERS = ["apache", "nginx", "www-data"]
 
+# The sizes of the shared memory, and the code that is loaded into it, before FPM starts any pool.
+OF_THE_MASTER = ["apc.shm_size"] + ["opcache." + name for name in "interned_strings_buffer jit_buffer_size max_accelerated_files memory_consumption preload".split()]
+
 def resources(config):
     at = layout(config)
     check_pools(config)
@@ -104,6 +107,9 @@ def check_pools(config):
         if pool.name in seen:
             fail("php: two pools have the name `%s`, expected another name" % pool.name)
         seen[pool.name] = True
+
+        for name in [name for name in pool.settings if name in OF_THE_MASTER]:
+            fail("php: pool `%s` sets `%s`, which PHP reads once for all pools, expected it in `php.settings`" % (pool.name, name))
 
         # A larger upload would arrive as an empty request.
         upload = pool.settings.get("upload_max_filesize")

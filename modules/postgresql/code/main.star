@@ -51,11 +51,22 @@ def resources(config):
         read = ask(programs, "settings.sql", rows = [[in_sql(key), in_sql(settings[key])] for key in settings]),
         values = settings,
         repair = "systemctl reload %s\nsleep 1" % unit,
-        help = "remove the other setting, with `ALTER SYSTEM RESET NAME` if it is in postgresql.auto.conf, or change the data",
+        help = "change the data, or remove the other setting and restart PostgreSQL. `ALTER SYSTEM RESET NAME` removes it from postgresql.auto.conf",
         needs = [at_start, others, server],
     )
     logins = ending_logins(config, programs, folder + "/pg_hba.conf", server)
-    return before + [at_start, others, access, server, in_use, usable(config, programs, [at_start, others, server])] + content(config) + [logins]
+    return before + [at_start, others, access, server, in_use, usable(config, programs, [at_start, others, server])] + content(config) + [logins, expired_users(config, programs, server)]
+
+# An administrator may have set the date on purpose, so suil does not move it.
+def expired_users(config, programs, server):
+    names = [in_sql(u.name) for u in config.users if u.password and not u.absent]
+    return in_force(
+        "expired passwords of PostgreSQL",
+        read = ask(programs, "expired-users.sql", names = names),
+        warning = "these users cannot log in to PostgreSQL with their password",
+        help = "`ALTER ROLE NAME VALID UNTIL 'infinity'` opens an account",
+        needs = [server],
+    ) if names else None
 
 def ask(programs, query, **values):
     return render("ask.sh.j2", folder = quote.shell(programs[1]), query = render(query + ".j2", values))

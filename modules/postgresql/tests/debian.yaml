@@ -37,3 +37,4 @@ resources:
   - grant shop on shop: {rights: [all]}
   - grant report on shop: {"on": shop, to: report, rights: [read]}
   - in_force logins to PostgreSQL
+  - in_force expired passwords of PostgreSQL

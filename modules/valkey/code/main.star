@@ -72,6 +72,7 @@ def readings(config, server, main, needs):
     # The server shows other values in other forms, and its service sets two itself.
     is_plain = lambda value: value in ["yes", "no", "0"] or (value.isdigit() and value[0] != "0")
     values |= {key: value for key, value in config.settings.items() if is_plain(value) and key not in ["daemonize", "supervised"]}
+    values |= {"save": " ".join(config.settings["save"].strip("\"'").split())} if "save" in config.settings else {}
     hosts = [host for host in config.listen if not host.startswith("-")] + ["127.0.0.1"]
     variables = {
         "client": server + "-cli",
@@ -116,7 +117,10 @@ def settings(config):
     for key in sorted(config.settings.keys()):
         if key in FIELDS:
             fail("valkey: `settings.%s` has a field of its own, expected it there" % key)
-        all.append((key, config.settings[key]))
+
+        # The lines of `save` in all files add up, until an empty one.
+        all += [(key, '""')] if key == "save" else []
+        all += [(key, config.settings[key])] if key != "save" or config.settings[key].strip("\"' ") else []
     for key, value in all:
         if "\n" in value:
             fail("valkey: the value of `%s` has more than one line" % key)

@@ -29,6 +29,8 @@ steps:
       nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: b.example.com, root: /srv, certificate: acme}]}
       certificates: {server: "https://localhost:14000/dir", key: rsa, items: [{names: [a.example.com, b.example.com]}]}
     holds: "sleep 1; has 'Algorithm: rsaEncryption' show a.example.com"
+  - run: sed -i 's/^authenticator = .*/authenticator = standalone/' /etc/letsencrypt/renewal/a.example.com.conf
+    holds: certbot renew -q --force-renewal --no-random-sleep-on-renew --cert-name a.example.com
   - data: |
       modules: [nginx, certificates]
       nginx:

@@ -47,3 +47,9 @@ steps:
       modules: [mariadb]
       mariadb: {settings: {max_connections: 200}, users: [{name: root, host: "%", absent: yes}]}
     holds: is 200,0 sql "SELECT CONCAT(@@max_connections, ',', @@read_only + 0)"; lacks % sql 'SELECT Host FROM mysql.user'
+  - run: sql "CREATE USER locked@localhost IDENTIFIED BY 'a-secret' ACCOUNT LOCK; CREATE USER due@localhost IDENTIFIED BY 'a-secret' PASSWORD EXPIRE"
+    data: |
+      modules: [mariadb]
+      mariadb: {users: [{name: locked, password: SECRET(a-secret)}, {name: due, password: SECRET(a-secret)}]}
+    says: ["note: locked@localhost", "note: due@localhost"]
+    holds: has 4151 sh -c 'mariadb -u locked -pa-secret 2>&1 || true'

@@ -36,6 +36,12 @@ steps:
   - run: rm /etc/php/8.2/fpm/conf.d/zz-local.ini /etc/php/8.2/fpm/pool.d/zz.conf
     says: [restore settings of PHP]
     holds: is '200M None' get shop /
+  - run: install -d -o other /srv/shop/uploads
+    data: |
+      modules: [nginx, php]
+      nginx: {sites: [{name: shop, root: /srv/shop, php: store}]}
+      php: {pools: [{name: store}]}
+    says: [/srv/shop/uploads belongs to other]
   - data: |
       modules: [nginx, php]
       nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}

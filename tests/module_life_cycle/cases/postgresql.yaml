@@ -55,3 +55,9 @@ steps:
       modules: [postgresql]
       postgresql: {settings: {max_connections: 80}}
     holds: is 80 sql -c 'SHOW max_connections'; is 4MB sql -c 'SHOW work_mem'
+  - run: sql -c "CREATE ROLE late LOGIN PASSWORD 'a-secret' VALID UNTIL '2020-01-01'"
+    data: |
+      modules: [postgresql]
+      postgresql: {settings: {max_connections: 80}, users: [{name: late, password: SECRET(a-secret)}]}
+    says: ["the password of `late` expired on 2020-01-01"]
+    holds: is 80 sql -c 'SHOW max_connections'

@@ -19,3 +19,12 @@ steps:
       valkey: {password: SECRET(second-secret)}
     says: ["`maxmemory` in /etc/redis/redis.conf:"]
     holds: is PONG ask second-secret ping; has WRONGPASS ask first-secret ping
+  - data: |
+      modules: [valkey]
+      valkey: {password: SECRET(second-secret), settings: {save: 900 1}}
+    holds: has '900 1' ask second-secret 'config get save'
+  - run: ask second-secret 'config rewrite'
+    data: |
+      modules: [valkey]
+      valkey: {password: SECRET(second-secret), settings: {save: 3600 5}}
+    holds: is '3600 5' sh -c 'REDISCLI_AUTH=second-secret redis-cli config get save | tail -n 1'
