@@ -3,6 +3,7 @@
     cargo build --release
     python3 benches/changes services     five services with 60 resources: beside one shell script, and other tools
     python3 benches/changes modules      five stock modules: beside one `apt-get install`
+    python3 benches/changes readings     stock modules with nothing to do: beside the same without `in_force`
     python3 benches/changes tree         a folder of 10,000 files: beside tar and rsync
     python3 benches/changes interrupt    no measurement: kills suil or cuts the link, and checks the node
 
@@ -24,6 +25,7 @@ from fleet_node import ROOT
 PARTS = {
     "services": services.measure,
     "modules": stock_modules.measure,
+    "readings": stock_modules.measure_readings,
     "tree": large_tree.measure,
     "interrupt": interruptions.check,
 }

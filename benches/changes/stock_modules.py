@@ -1,10 +1,11 @@
-"""Times the first apply of five stock modules on a new node, beside one `apt-get install` of the same packages."""
+"""Times five stock modules on a new node: their first apply, and their readings of the values in force."""
 
 import argparse
 import json
+import shutil
 from pathlib import Path
 
-from fleet_node import borrow_node
+from fleet_node import ROOT, borrow_node
 from timing import Results, expect, time_command
 
 DATA: dict[str, object] = {
@@ -42,3 +43,24 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
     ended = sorted((event["seconds"], event["title"]) for event in events if event["event"] == "ended")
     for seconds, title in ended[:-13:-1]:
         print(f"  {seconds:6.2f} s  {title}")
+
+
+def measure_readings(args: argparse.Namespace, folder: Path) -> None:
+    """Both workspaces have a copy of the stock modules. In the second one, `in_force` declares nothing."""
+    results, apply = Results(), [str(args.suil), "apply", "--node", "n", "--confirm"]
+    workspaces = {"suil": folder / "with", "no readings": folder / "without"}
+    with borrow_node(folder) as node:
+        for workspace in workspaces.values():
+            node.write_workspace(workspace, DATA)
+            shutil.copytree(ROOT / "modules", workspace / "modules")
+        for code in (folder / "without/modules").glob("*/code/*.star"):
+            if "in_force(" in code.read_text():
+                code.write_text(code.read_text() + "\ndef in_force(*_words, **_attributes):\n    return None\n")
+        for workspace in workspaces.values():
+            time_command(apply, workspace)
+        for _ in range(args.rounds):
+            for name, workspace in workspaces.items():
+                run = time_command(apply, workspace)
+                expect(f"an empty plan, {name}", "nothing to do" in run.output, True)
+                results.add("nothing to do", name, run)
+    results.print()
