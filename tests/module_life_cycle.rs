@@ -11,8 +11,14 @@ use suil_base::core::PlainValue;
 /// `FLEET_KIND=trixie` takes the cases to Debian 13.
 static NODE: LazyLock<String> = LazyLock::new(|| std::env::var("FLEET_KIND").unwrap_or_else(|_| "debian".into()) + "1");
 /// The names in the cases that differ on Debian 13.
-const ON_TRIXIE: [(&str, &str); 4] =
-    [("php8.2", "php8.4"), ("php/8.2", "php/8.4"), ("postgresql/15", "postgresql/17"), ("redis", "valkey")];
+const ON_TRIXIE: [(&str, &str); 6] = [
+    ("php8.2", "php8.4"),
+    ("php/8.2", "php/8.4"),
+    ("postgresql/15", "postgresql/17"),
+    ("@15", "@17"),
+    (" 15 ", " 17 "),
+    ("redis", "valkey"),
+];
 const FUNCTIONS: &str = include_str!("kind_contract/functions.sh");
 const INSTALL: &str = r#"install_packages() { DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }"#;
 const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
@@ -27,7 +33,7 @@ macro_rules! life_cycles {
     )*};
 }
 
-life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb nginx php postgresql services time updates valkey);
+life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics nginx php postgresql services time updates valkey);
 
 fn live_through(case: &str) {
     let renamed = ON_TRIXIE.iter().filter(|_| NODE.starts_with("trixie"));

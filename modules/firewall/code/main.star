@@ -47,7 +47,18 @@ def resources(config):
     others = [command("stop of " + name, guards_access = True, **scripts) for name, scripts in OTHERS.items()]
     versions = distinct([family_of(item["from"]) for item in config.forwarding] + [family_of(item.to) for item in config.redirect])
     routing = [sysctl("net.ipv4.ip_forward" if version == "ip" else "net.ipv6.conf.all.forwarding", value = "1") for version in versions]
-    return [package("nftables"), closing(config), own_unit, conf, server, lost] + others + routing
+    return [package("nftables"), closing(config), own_unit, conf, server, lost] + others + routing + [ending_advertisements() if "ip6" in versions else None]
+
+# With `accept_ra` at 1, the kernel listens to routers only while it is no router itself.
+def ending_advertisements():
+    return in_force(
+        "IPv6 routes from advertisements",
+        read = """ip -6 route show default proto ra | sed -n 's/.* dev \\([^ ]*\\).*/\\1/p' | while read -r link; do
+    ! grep -qx 1 "/proc/sys/net/ipv6/conf/$link/accept_ra" || echo "$link gets it from a router's advertisements"
+done""",
+        warning = "the node loses its default route for IPv6 when it forwards IPv6",
+        help = "first set `net.ipv6.conf.LINK.accept_ra` to 2 with the module `sysctl`",
+    )
 
 # The bridges of Docker and Podman.
 BRIDGES = ["docker0", "br-*", "podman*", "cni-podman*"]

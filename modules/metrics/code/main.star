@@ -10,7 +10,19 @@ def resources(config):
         fail("metrics: this system has no package of node_exporter, expected `metrics.version` with a release and its digest")
     name = "prometheus-node-exporter"
     settings = file("/etc/default/" + name, content = '# Written by suil.\nARGS="%s"\n' % " ".join(arguments(config)))
-    return folder + [package(name), settings, service(name, enabled = True, running = True, restart_on = [settings])]
+    return folder + [package(name), settings] + exporter(config, name, [settings])
+
+# A drop-in of the unit may replace the arguments. One that only adds some may stay.
+def exporter(config, name, files):
+    server = service(name, enabled = True, running = True, restart_on = files)
+    return [server, in_force(
+        "arguments of node_exporter",
+        read = "unit=%s\n%s" % (name, render("read-arguments.sh")),
+        values = {argument: "given" for argument in arguments(config)},
+        repair = "systemctl daemon-reload\nsystemctl restart " + name,
+        help = "remove the arguments from the drop-in, or put them into the data",
+        needs = files + [server],
+    )]
 
 def arguments(config):
     made = ["--web.listen-address=" + config.listen]
@@ -41,4 +53,4 @@ def from_release(config, version):
     is_usual = config.suil.family == "debian" and config.listen.endswith(":9100")
     other = service("prometheus-node-exporter", enabled = False, running = False) if is_usual else None
     tools = [] if config.suil.family == "debian" else [package("tar")]
-    return tools + [account, program, own, other, service("node_exporter", enabled = True, running = True, restart_on = [program, own])]
+    return tools + [account, program, own, other] + exporter(config, "node_exporter", [program, own])

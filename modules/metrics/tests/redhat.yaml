@@ -7,3 +7,4 @@ resources:
       url: https://github.com/prometheus/node_exporter/releases/download/v1.8.2/node_exporter-1.8.2.linux-amd64.tar.gz
   - unit node_exporter.service
   - service node_exporter
+  - in_force arguments of node_exporter

@@ -45,7 +45,9 @@ def resources(config):
         group = "postgres",
         mode = "0640",
     )
-    server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = [others, access])
+    tls = list_tls_files(config)
+    readable = "! (\n%s) | grep ." % render("unusable.sh.j2", folder = programs[1], files = tls, addresses = []) if tls else None
+    server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = [others, access], check = readable)
     in_use = in_force(
         "settings of PostgreSQL",
         read = ask(programs, "settings.sql", rows = [[in_sql(key), in_sql(settings[key])] for key in settings]),
@@ -73,17 +75,20 @@ def ask(programs, query, **values):
 
 # The server only logs an address that it cannot open, and after a reload a file of TLS that it cannot read.
 def usable(config, programs, needs):
-    has_tls = config.settings.get("ssl", "on").lower() not in ["off", "false", "no", "0"]
-    files = [config.settings.get("ssl_%s_file" % name) for name in ["cert", "key", "ca"] if has_tls]
+    files = list_tls_files(config)
     addresses = [address for address in config.listen if address.replace(".", "").isdigit()]
-    if not addresses and not any(files):
+    if not addresses and not files:
         return None
     return in_force(
         "addresses and certificates of PostgreSQL",
-        read = render("unusable.sh.j2", folder = programs[1], files = [path for path in files if path], addresses = addresses),
+        read = render("unusable.sh.j2", folder = programs[1], files = files, addresses = addresses),
         help = "correct this, and then restart PostgreSQL",
         needs = needs,
     )
+
+def list_tls_files(config):
+    has_tls = config.settings.get("ssl", "on").lower() not in ["off", "false", "no", "0"]
+    return [config.settings[key] for key in ["ssl_cert_file", "ssl_key_file", "ssl_ca_file"] if has_tls and config.settings.get(key)]
 
 # The escapes of the server's files are those of its strings with `E`.
 def in_sql(text):

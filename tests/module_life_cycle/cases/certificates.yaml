@@ -10,7 +10,7 @@ before: |
       "certificate": "cert.pem", "privateKey": "key.pem", "httpPort": 80, "tlsPort": 443}}' >$n.json
     systemd-run -q -d -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 pebble -config $n.json -dnsserver 127.0.0.1:8053
     until curl -fs -o /dev/null https://localhost:1400$n/dir; do sleep 0.2; done
-    curl -s https://localhost:1500$n/intermediates/0 | openssl x509 -noout -subject | sed 's/.*= //' >issuer-$n
+    curl -s https://localhost:1500$n/intermediates/0 | openssl x509 -noout -subject | sed 's/.*= *//' >issuer-$n
   done
 whole: is kept cat /etc/letsencrypt/live/hand/cert.pem
 steps:

@@ -23,6 +23,9 @@ steps:
     holds: |
       is open reach far 172.30.3.1:8080; is closed reach inner 172.30.2.1:8080; is closed reach far 172.30.3.1:8081
       is closed reach far 172.30.3.1:9000; is closed reach inner 172.30.3.2
+  - run: ip -6 route add default via fe80::1 dev wan0 proto ra
+    data: "{modules: [firewall], firewall: {forwarding: [{from: 'fd00:2::/64'}]}}"
+    says: [wan0 gets it from a router's advertisements]
   - data: |
       modules: [firewall]
       firewall:

@@ -6,8 +6,8 @@ before: |
   sed -i 's/^http {/&\nlimit_req_zone $binary_remote_addr zone=one:1m rate=99r\/s;/' nginx.conf
   echo 'server { listen 80; server_name hand.example; root /srv/hand; limit_req zone=one burst=99; }' >conf.d/hand.conf
   echo 'server { listen 80; server_name wiki.example; root /srv/old; }' >conf.d/00-wiki.conf
-  echo 'server_tokens on;' >conf.d/tokens.conf
-  systemctl enable --now nginx
+  sed -i /server_tokens/d nginx.conf; echo 'server_tokens on;' >conf.d/tokens.conf
+  systemctl enable nginx; systemctl restart nginx
 whole: is hand get hand.example
 steps:
   - data: |

@@ -8,7 +8,7 @@ before: |
   echo 'server { listen 80; server_name hand; location / { include fastcgi_params;
     fastcgi_param SCRIPT_FILENAME /srv/hand/index.php; fastcgi_pass unix:/run/php/php8.2-fpm.sock; } }' >/etc/nginx/conf.d/hand.conf
   echo 'memory_limit = 64M' >/etc/php/8.2/fpm/conf.d/zz-local.ini
-  systemctl enable --now nginx
+  systemctl enable nginx; systemctl restart nginx
 whole: is hand get hand /; has /bin/bash getent passwd web
 steps:
   - data: |

@@ -46,7 +46,8 @@ steps:
     data: |
       modules: [postgresql]
       postgresql: {settings: {max_connections: 120, ssl_cert_file: /etc/ssl/none.pem}}
-    fails: [postgres cannot read /etc/ssl/none.pem]
+    fails: [postgres cannot read /etc/ssl/none.pem, the changes of this run were undone]
+    holds: systemctl restart postgresql@15-main; is 1 sql -c 'SELECT 1'
   - data: |
       modules: [postgresql]
       postgresql: {listen: [127.0.0.1, 192.0.2.55]}
