@@ -1,5 +1,5 @@
 before: |
-  echo 'get() { curl -sk --resolve "$1:443:127.0.0.1" -H "Host: $1" "${2:-http://localhost/}"; }' >/root/functions
+  echo 'get() { curl -4sk --resolve "$1:443:127.0.0.1" -H "Host: $1" "${2:-http://localhost/}"; }' >/root/functions
   install_packages nginx curl
   for name in hand old new 'a;b c'; do mkdir -p "/srv/$name"; echo "$name" >"/srv/$name/index.html"; done
   cd /etc/nginx

@@ -1,5 +1,5 @@
 before: |
-  echo 'get() { curl -s -H "Host: $1" "localhost$2"; }' >/root/functions
+  echo 'get() { curl -4s -H "Host: $1" "localhost$2"; }' >/root/functions
   install_packages nginx php8.2-fpm curl
   useradd -m -s /bin/bash web; mkdir /srv/hand /srv/shop
   echo '<?php echo "hand";' >/srv/hand/index.php
