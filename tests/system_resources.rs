@@ -2,7 +2,7 @@
 //! facts, and checks that a plan's result needs no second run.
 //!
 //! A file in `tests/system_resources/` maps sentences to cases. A case has `family`, `user` (the login user), `facts`
-//! (by the text of the request, or its beginning), `resources`, and `plan`, `problem`, `fire` or `owed` as text.
+//! (by the text of the request, or its beginning), `resources`, and `plan`, `problem`, `warning`, `fire` or `owed` as text.
 //! Without a fact, a path is missing, a folder exists and a unit does not.
 
 use std::path::Path;
@@ -25,7 +25,7 @@ fn every_case_is_planned_as_it_says() {
         let cases = PlainValue::from_yaml(&text).unwrap_or_else(|words| panic!("{}: {words}", file.display()));
         for (sentence, case) in cases.as_map().expect("cases by sentence") {
             count += 1;
-            let (key, wanted) = ["plan", "problem", "fire", "owed"]
+            let (key, wanted) = ["plan", "problem", "warning", "fire", "owed"]
                 .iter()
                 .find_map(|key| case.get(key).and_then(PlainValue::as_str).map(|text| (*key, text)))
                 .unwrap_or_else(|| panic!("{sentence}: nothing is expected"));
@@ -52,6 +52,10 @@ fn outcome(sentence: &str, case: &PlainValue, key: &str) -> String {
     };
     match key {
         "fire" => fired(&resources, &facts, &planned),
+        "warning" => {
+            let warnings: Vec<Problem> = resources.iter().filter_map(|resource| resource.warn(&facts)).collect();
+            planned.iter().map(|planned| shown(&planned.change)).chain([words(&warnings)]).collect()
+        }
         "owed" => owed(&resources, &facts),
         _ => {
             at_rest(sentence, &resources, &facts, &planned);

@@ -50,6 +50,14 @@ volume_group() {
     vgcreate -q -y "$volume_group" "$@" >/dev/null
 }
 
+# volume_group_extend GROUP DEVICE…
+volume_group_extend() {
+    volume_group=$1
+    shift
+    for volume_device in "$@"; do storage_empty "$volume_device"; done
+    vgextend -q -y "$volume_group" "$@" >/dev/null
+}
+
 # volume_make GROUP/NAME -L|-l SIZE. The extents may have data of an earlier volume.
 volume_make() {
     lvcreate -q -y -W y "$2" "$3" -n "${1#*/}" "${1%%/*}" >/dev/null
@@ -59,11 +67,40 @@ volume_make() {
 
 # volume_grow GROUP/NAME -L|-l SIZE: also grows the filesystem on it.
 volume_grow() {
-    if storage_probe "/dev/$1" && [ "${storage_holds#a filesystem}" != "$storage_holds" ]; then
-        lvextend -q -r "$2" "$3" "$1" >/dev/null
-    else
+    if ! storage_probe "/dev/$1" || [ "${storage_holds#a filesystem}" = "$storage_holds" ]; then
         lvextend -q "$2" "$3" "$1" >/dev/null
+    elif [ "$storage_type" = btrfs ]; then
+        # Most versions of LVM cannot grow it.
+        lvextend -q "$2" "$3" "$1" >/dev/null
+        filesystem_grow "/dev/$1"
+    else
+        lvextend -q -r "$2" "$3" "$1" >/dev/null
     fi
+}
+
+# filesystem_grow DEVICE: makes the filesystem as large as the device.
+filesystem_grow() {
+    storage_probe "$1" || fail "$storage_holds"
+    case $storage_type in
+        ext[234])
+            # The status 1 says that errors were corrected.
+            findmnt -S "$1" >/dev/null || storage_said=$(e2fsck -f -p "$1" 2>&1) || [ $? = 1 ] || fail "$storage_said"
+            storage_said=$(resize2fs "$1" 2>&1) || fail "$storage_said"
+            ;;
+        xfs) filesystem_run_mounted "$1" xfs_growfs -d ;;
+        btrfs)
+            storage_name=$(btrfs inspect-internal dump-super "$1" | awk '$1 == "dev_item.devid" { print $2 }')
+            filesystem_run_mounted "$1" btrfs filesystem resize "$storage_name:max"
+            ;;
+        *) fail "$1 was not changed, because it holds $storage_holds" ;;
+    esac
+}
+
+# filesystem_run_mounted DEVICE COMMAND…: gives the command a folder with the filesystem, which no other process sees.
+filesystem_run_mounted() {
+    # shellcheck disable=SC2016 # for the other shell
+    storage_said=$(unshare -m sh -c 'mount -n -- "$0" /proc/fs && "$@" /proc/fs && umount -n /proc/fs' "$@" 2>&1) ||
+        fail "$storage_said"
 }
 
 # swap_make PATH BYTES: makes a swap file of this size, in place of an old one. Without BYTES, PATH is a device.
@@ -78,7 +115,7 @@ swap_make() {
     fi
     go_beside "$1" make || exit 1
     # /etc/fstab may name the old file, so it stays unless the new one fits.
-    swap_room=$(($(stat -f -c '%a * %S' .) + $(stat -c '%b * %B' -- "$entry" 2>/dev/null || echo 0)))
+    swap_find_room "$entry"
     [ "$2" -le "$swap_room" ] || fail "$1 was not changed: its filesystem has room for $((swap_room / 1048576)) MiB"
     swap_off "$1"
     rm -f -- "$entry"

@@ -38,3 +38,17 @@ fn what_holds_anything_is_never_formatted() {
         assert_eq!(label.as_deref(), Some("new"), "{}", shell.name);
     }
 }
+
+#[test]
+fn a_filesystem_grows_to_the_size_of_its_device() {
+    for shell in shells().into_iter().filter(|shell| shell.name != "busybox") {
+        let folder = tempfile::tempdir().expect("a folder");
+        let script = format!(
+            "set -eu\ncd {}\ntruncate -s 16M disk\nmkfs.ext4 -q disk\ntruncate -s 64M disk\n\
+             echo \"$(filesystem_size disk)\"\nfilesystem_grow \"$PWD/disk\"\nfilesystem_size disk\n",
+            folder.path().display()
+        );
+        let output = shell.run(&script, &[]);
+        assert_eq!(String::from_utf8_lossy(&output.stdout), "16777216\n67108864", "{}: {output:?}", shell.name);
+    }
+}

@@ -77,7 +77,7 @@ a volume that does not fit is refused:
   resources: [{kind: volume, name: a, group: vg0, size: 20G}]
   problem: |
     volume `vg0/a`: it needs 20 GiB more, and the group has 1 GiB free
-      help: choose another `size`, or add a device to the group
+      help: choose another `size`, or add an empty device to `devices`
 a group that nobody made is refused:
   facts: {volume vg0/a: {tool: "yes", group: "no"}}
   resources: [{kind: volume, name: a, group: vg0, size: 20G}]
@@ -134,3 +134,11 @@ a file with data does not become swap:
     swap `/srv/photos`: /srv/photos holds data of an unknown kind
       expected an empty device: suil never destroys data
       help: if nobody needs it, empty the device yourself: wipefs -a /srv/photos && dd if=/dev/zero of=/srv/photos bs=1M count=1
+a swap file that does not fit is refused:
+  facts:
+    filesystem /swapfile: {device: file, type: swap, holds: swap, size: 33554432, room: 188743680}
+    swap /swapfile: {now: "yes", saved: "/swapfile none swap sw 0 0"}
+  resources: [{kind: swap, name: /swapfile, size: 1G}]
+  problem: |
+    swap `/swapfile`: it needs 1 GiB, and its filesystem has room for 180 MiB
+      help: choose a smaller `size`, or free space on the node

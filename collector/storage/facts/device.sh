@@ -4,16 +4,19 @@
 
 # ID DEVICE TYPE: whether DEVICE is a `block` device, a `file` or `missing`, what it holds in words (`holds`; empty if it is
 # empty), the type, label and UUID of its filesystem, the size of a file, and whether the node can make a filesystem of TYPE.
-# `other_labels`: see storage_other_labels.
+# `other_labels`: see storage_other_labels. `capacity`: the size of a block device. `room`: see swap_find_room.
 facts_filesystem() {
     while [ $# -ge 3 ]; do
         facts_id=$1 facts_file=$2 facts_kind=$3
         shift 3
         facts_there=no
         if [ -z "$facts_kind" ] || need "mkfs.$facts_kind"; then facts_there=yes; fi
-        facts_value=
+        facts_value='' storage_sectors=0 swap_room=''
+        if [ "$facts_kind" = swap ]; then swap_find_room "$facts_file"; fi
         if [ -b "$facts_file" ]; then
             facts_found=block
+            storage_name=$(readlink -f -- "$facts_file")
+            { read -r storage_sectors <"/sys/class/block/${storage_name##*/}/size"; } 2>/dev/null || storage_sectors=0
         elif [ -f "$facts_file" ]; then
             facts_found='file'
             facts_value=$(stat -L -c %s -- "$facts_file")
@@ -21,16 +24,28 @@ facts_filesystem() {
             fact_unknown "$facts_id" "$facts_file is not a block device or a file"
             continue
         else
-            fact "$facts_id" device=missing "tool=$facts_there"
+            fact "$facts_id" device=missing "tool=$facts_there" "room=$swap_room"
             continue
         fi
         if storage_probe "$facts_file"; then
             fact "$facts_id" "device=$facts_found" "type=$storage_type" "label=$storage_label" "uuid=$storage_uuid" \
-                "holds=$storage_holds" "size=$facts_value" "tool=$facts_there" "other_labels=$(storage_other_labels)"
+                "holds=$storage_holds" "size=$facts_value" "tool=$facts_there" "other_labels=$(storage_other_labels)" \
+                "capacity=$((storage_sectors * 512))" "room=$swap_room"
         else
             fact_unknown "$facts_id" "$storage_holds"
         fi
     done
+}
+
+# swap_find_room PATH: sets swap_room to the bytes that a file in the place of PATH can have; empty if its folder is missing.
+swap_find_room() {
+    case $1 in */*) swap_room=${1%/*}/ ;; *) swap_room=. ;; esac
+    if swap_room=$(stat -f -c '%a * %S' -- "$swap_room" 2>/dev/null); then
+        # shellcheck disable=SC2004 # the variable contains a product
+        swap_room=$(($swap_room + $(stat -c '%b * %B' -- "$1" 2>/dev/null || echo 0)))
+    else
+        swap_room=
+    fi
 }
 
 # Prints `DEVICE LABEL` for each label by which /etc/fstab finds a device, except storage_label.
@@ -109,7 +124,7 @@ storage_probe() {
 }
 
 # ID GROUP/NAME: whether the node has LVM (`tool`) and the group, the sizes of the volume, the group and its extents, and
-# the free space, in bytes.
+# the free space, in bytes. `members`: the UUIDs of the group's devices. `filesystem`: see filesystem_size.
 facts_volume() {
     if ! need lvs; then
         while [ $# -ge 2 ]; do
@@ -122,8 +137,12 @@ facts_volume() {
         facts_none "vgs: $facts_rest" 1 "$@"
         return
     }
-    facts_lines=$(lvs --noheadings --nosuffix --units b -o vg_name,lv_name,lv_size 2>&1) || {
+    facts_lines=$(lvs --noheadings --nosuffix --units b -o vg_name,lv_name,lv_size,lv_attr 2>&1) || {
         facts_none "lvs: $facts_lines" 1 "$@"
+        return
+    }
+    facts_words=$(pvs --noheadings -o vg_name,pv_uuid 2>&1) || {
+        facts_none "pvs: $facts_words" 1 "$@"
         return
     }
     while [ $# -ge 2 ]; do
@@ -136,8 +155,30 @@ facts_volume() {
             fact "$facts_id" tool=yes group=no
             continue
         fi
-        facts_value=$(printf '%s\n' "$facts_lines" | awk -v n="$facts_name" '$1 "/" $2 == n { print $3 }')
-        fact "$facts_id" tool=yes group=yes "total=$1" "free=$2" "extent=$3" "size=$facts_value"
+        facts_value=$(printf '%s\n' "$facts_lines" | awk -v n="$facts_name" '$1 "/" $2 == n { print $3, $4 }')
+        facts_found=$(printf '%s\n' "$facts_words" | awk -v g="${facts_name%%/*}" '$1 == g { printf "%s ", $2 }')
+        fact "$facts_id" tool=yes group=yes "total=$1" "free=$2" "extent=$3" "size=${facts_value% *}" \
+            "members=$facts_found" "filesystem=$(volume_filesystem_size "/dev/$facts_name" "${facts_value#* }")"
         shift 4
     done
+}
+
+# volume_filesystem_size DEVICE ATTRIBUTES: as filesystem_size, but prints nothing if the filesystem is not the node's to
+# change: the volume or its mounts are read-only, or it is open and not mounted, like the disk of a virtual machine.
+volume_filesystem_size() {
+    case $2 in
+        ?w??ao*) findmnt -rn -S "$1" -o FS-OPTIONS 2>/dev/null | grep -q '^rw' || return 0 ;;
+        ?w??a*) ;;
+        *) return 0 ;;
+    esac
+    filesystem_size "$1"
+}
+
+# filesystem_size DEVICE: prints the bytes that its filesystem uses of it, or nothing if suil cannot grow that type.
+filesystem_size() {
+    case $(blkid -p -o value -s TYPE -- "$1") in
+        ext[234]) dumpe2fs -h "$1" | awk '/^Block count:/ { n = $3 } /^Block size:/ { printf "%.0f", n * $3 }' ;;
+        xfs) xfs_info "$1" | awk -F '[ =,]+' '$1 == "data" { printf "%.0f", $3 * $5 }' ;;
+        btrfs) btrfs inspect-internal dump-super "$1" | awk '$1 == "dev_item.total_bytes" { printf "%s", $2 }' ;;
+    esac 2>/dev/null
 }

@@ -38,7 +38,7 @@ Config = schema(
             group = t.string(pattern = NAME, doc = "volume group"),
             size = t.string(doc = "size, such as 20G, 50%VG or 100%FREE; a volume never shrinks"),
             grow = t.bool(default = True, doc = "grow the volume and its filesystem if `size` is larger"),
-            devices = t.list(t.path(), default = [], doc = "empty devices of which the group is made if it does not exist"),
+            devices = t.list(t.path(), default = [], doc = "devices of the group; empty ones are added to it, and none is removed"),
         ),
         default = [],
         doc = "logical volumes of LVM, for `filesystems`",

@@ -21,7 +21,7 @@ def resources(config):
         tools["lvm2"] = True
     return (
         [package(name) for name in tools] +
-        [volume(item.name, group = item.group, size = item.size, grow = item.grow, devices = item.devices) for item in config.volumes] +
+        volumes(config.volumes) +
         [filesystem(item.device, type = item.type, label = item.label) for item in config.filesystems] +
         [mounted(item) for item in config.filesystems] +
         [package(name) for name in {clients[item.type]: True for item in config.mounts if item.type in clients}] +
@@ -29,6 +29,14 @@ def resources(config):
         swapping(config.swap, family) +
         exporting(config.exports, family)
     )
+
+# The first volume of a group gets the devices of all. One that takes the free space comes last.
+def volumes(items):
+    ordered = [item for item in items if item.size != "100%FREE"] + [item for item in items if item.size == "100%FREE"]
+    devices = {}
+    for item in items:
+        devices.setdefault(item.group, {}).update({device: True for device in item.devices})
+    return [volume(item.name, group = item.group, size = item.size, grow = item.grow, devices = list(devices.pop(item.group, {}))) for item in ordered]
 
 # /etc/fstab names the filesystem by its UUID, because names such as /dev/sdb can change with each start.
 def mounted(item):

@@ -11,7 +11,10 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["type", "label", "options"],
     build,
     join: None,
-    facts: &[("filesystem", &["device=missing tool", "device type label uuid holds size tool other_labels"])],
+    facts: &[(
+        "filesystem",
+        &["device=missing tool room", "device type label uuid holds size tool other_labels capacity room"],
+    )],
     footprint: Footprint::of_tool,
     tools: &[],
     failure: FailedChange::Partial,

@@ -111,6 +111,12 @@ impl Resource for SwapAreaResource {
             return Err(missing_device_problem(self));
         }
         self.check_same_disk(facts)?;
+        let shortage = self.describe_shortage(fields);
+        // An earlier operation may make room, or mount another filesystem there.
+        if let Some(shortage) = shortage.as_ref().filter(|_| effects.changed.is_empty()) {
+            let problem = Problem::new(format!("swap `{}`: {shortage}", self.name()));
+            return Err(path::add_place(self, problem).help("choose a smaller `size`, or free space on the node"));
+        }
         let size = self.size.map(|size| size.to_string()).unwrap_or_default();
         let what = if self.size.is_some() { "create the swap file" } else { "format the swap device" };
         let mut changes = vec![ResourceChange {
@@ -119,6 +125,7 @@ impl Resource for SwapAreaResource {
             title: format!("{what} {}", self.name()),
             diff: ResourceDiff::default().attribute("size", found.map(format_size), self.size.map(format_size)),
             action: OperationAction::call("swap_make", [self.name(), &size]),
+            remarks: shortage.map(|shortage| ("space", format!("{shortage} before this run"))).into_iter().collect(),
             ..ResourceChange::default()
         }];
         // A new area is not in use yet.
@@ -146,6 +153,13 @@ impl Resource for SwapAreaResource {
 }
 
 impl SwapAreaResource {
+    /// `None` if the file fits, or if that is not known.
+    fn describe_shortage(&self, fields: &FactFields) -> Option<String> {
+        let (size, room) = (self.size?, fields.text("room")?.parse::<u64>().ok()?);
+        (size > room)
+            .then(|| format!("it needs {}, and its filesystem has room for {}", format_size(size), format_size(room)))
+    }
+
     /// # Errors
     /// The empty device was swap before, so its name may have passed to another disk.
     fn check_same_disk(&self, facts: &Facts) -> Result<(), Problem> {

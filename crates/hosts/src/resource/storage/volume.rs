@@ -1,17 +1,20 @@
 //! `volume`: a logical volume of LVM. It grows and never shrinks.
 
-use super::filesystem::{full_device_problem, read_device_content, request_device};
+mod volume_group;
+
+use super::filesystem::request_device;
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::*;
+use volume_group::GroupSpace;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "volume",
     attributes: &["group", "size", "grow", "devices"],
     build,
     join: None,
-    facts: &[("volume", &["tool group=no", "tool group=yes total free extent size"])],
+    facts: &[("volume", &["tool group=no", "tool group=yes total free extent size members filesystem"])],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,
@@ -21,13 +24,16 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::Device,
 };
 
+/// ext4 and XFS leave the end of a device unused if it is too small for a group of blocks.
+const UNUSED_END: u64 = 32 << 20;
+
 #[derive(Debug)]
 struct VolumeResource {
     common: CommonAttributes,
     group: String,
     size: VolumeSize,
     grow: bool,
-    /// The devices of which the group is made if it does not exist.
+    /// The devices of which the group is made. Those that an existing group lacks are added.
     devices: Vec<String>,
 }
 
@@ -117,26 +123,22 @@ impl Resource for VolumeResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let is = |name: &str| fields.text(name).as_deref() == Some("yes");
-        let number = |name: &str| fields.text(name).and_then(|text| text.parse::<u64>().ok()).unwrap_or(0);
         if fields.text("tool").as_deref() == Some("no") && !effects.any_package() {
             let problem = Problem::new(format!("volume `{}`: LVM is not installed on the node", self.name()));
             return Err(path::add_place(self, problem).help("declare package(\"lvm2\") before it"));
         }
         let device = format!("/dev/{}", self.name());
         let mut changes = Vec::new();
-        let is_new_group = !is("group") && !effects.has(&Effect::Path(format!("/dev/{}", self.group)));
-        if is_new_group {
+        if has_group(fields) || effects.has(&Effect::Path(format!("/dev/{}", self.group))) {
+            changes.extend(self.extend_group(facts));
+        } else {
             changes.push(self.make_group(facts)?);
         }
-        let (found, free, total, extent) = (number("size"), number("free"), number("total"), number("extent").max(1));
-        let wanted = match self.size {
-            VolumeSize::Bytes(bytes) => bytes.div_ceil(extent) * extent,
-            VolumeSize::Percent(percent) => total / 100 * percent / extent * extent,
-            VolumeSize::Rest => found + free,
-        };
-        let is_known = is("group");
-        if found > 0 && (wanted <= found || !self.grow) {
+        let space = self.find_group_space(facts);
+        let (found, free, is_known) = (read_number(fields, "size"), space.free, space.total > 0);
+        let wanted = self.find_wanted_size(found, space);
+        if found > 0 && wanted <= found {
+            changes.extend(self.grow_filesystem(fields));
             return Ok(changes);
         }
         if is_known && (wanted == 0 || wanted - found > free) {
@@ -146,9 +148,8 @@ impl Resource for VolumeResource {
                 format_size(wanted.saturating_sub(found)),
                 format_size(free)
             );
-            return Err(
-                path::add_place(self, Problem::new(what)).help("choose another `size`, or add a device to the group")
-            );
+            return Err(path::add_place(self, Problem::new(what))
+                .help("choose another `size`, or add an empty device to `devices`"));
         }
         let (verb, title, function) = match found {
             0 => (OperationVerb::Create, "create the volume", "volume_make"),
@@ -178,18 +179,18 @@ impl Resource for VolumeResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
+        let found = facts.known_fields(&self.request()).map_or(0, |fields| read_number(fields, "size"));
+        let space = self.find_group_space(facts);
+        let size = self.find_wanted_size(found, space).max(found).max(1);
         simulate_answer(facts, &self.request(), &[], |fields| {
-            fields.set("tool", "yes");
-            fields.set("group", "yes");
-            let number = |name: &str| fields.text(name).and_then(|text| text.parse::<u64>().ok()).unwrap_or(0);
-            let size = match self.size {
-                VolumeSize::Bytes(bytes) => bytes,
-                _ => number("size") + number("free"),
-            };
-            let (size, rest) = (size.max(number("size")).max(1), number("free").saturating_sub(size));
             fields.set("size", size.to_string());
-            fields.set("free", if self.size == VolumeSize::Rest { "0".to_owned() } else { rest.to_string() });
+            fields.set("filesystem", "");
         });
+        self.simulate_group(facts, GroupSpace { free: space.free.saturating_sub(size - found), ..space });
+    }
+
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        self.warn_of_unused_devices(facts)
     }
 }
 
@@ -198,26 +199,35 @@ impl VolumeResource {
         FactRequest::new("volume", [self.name()])
     }
 
-    fn make_group(&self, facts: &Facts) -> Result<ResourceChange, Problem> {
-        if self.devices.is_empty() {
-            let what = format!("volume `{}`: the node does not have the group `{}`", self.name(), self.group);
-            return Err(path::add_place(self, Problem::new(what))
-                .help("name the devices that it should consist of: `devices = [\"/dev/…\"]`"));
+    /// The size in bytes for a volume that has `found` now.
+    fn find_wanted_size(&self, found: u64, space: GroupSpace) -> u64 {
+        match self.size {
+            _ if found > 0 && !self.grow => found,
+            VolumeSize::Bytes(bytes) => bytes.div_ceil(space.extent).saturating_mul(space.extent),
+            VolumeSize::Percent(percent) => space.total / 100 * percent / space.extent * space.extent,
+            VolumeSize::Rest => found.saturating_add(space.free),
         }
-        for device in &self.devices {
-            let content = read_device_content(facts, &request_device(device, ""));
-            if let Some(holds) = content.map_err(|words| path::unknown_state_problem(self, &words))? {
-                return Err(full_device_problem(self, device, &holds));
-            }
-        }
-        let words = std::iter::once(self.group.as_str()).chain(self.devices.iter().map(String::as_str));
-        Ok(ResourceChange {
-            verb: OperationVerb::Create,
-            title: format!("create the volume group {} on {}", self.group, self.devices.join(", ")),
-            action: OperationAction::call("volume_group", words),
+    }
+
+    /// The change for a filesystem that has not grown with its volume.
+    fn grow_filesystem(&self, fields: &FactFields) -> Option<ResourceChange> {
+        let (size, used) = (read_number(fields, "size"), read_number(fields, "filesystem"));
+        (self.grow && used > 0 && size.saturating_sub(used) > UNUSED_END).then(|| ResourceChange {
+            title: format!("grow the filesystem on {}", self.name()),
+            diff: ResourceDiff::default().attribute("size", Some(format_size(used)), Some(format_size(size))),
+            action: OperationAction::call("filesystem_grow", [format!("/dev/{}", self.name()).as_str()]),
             ..ResourceChange::default()
         })
     }
+}
+
+fn has_group(fields: &FactFields) -> bool {
+    fields.text("group").as_deref() == Some("yes")
+}
+
+/// 0 if the field is empty.
+fn read_number(fields: &FactFields, name: &str) -> u64 {
+    fields.text(name).and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
 #[cfg(test)]
