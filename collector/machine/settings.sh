@@ -36,6 +36,13 @@ sysctl_lines() {
     [ $# -lt 3 ] || printf '%s = %s\n' "$sysctl_key" "$3"
 }
 
+# sysctl_save_module FILE MODULE: has the boot load the module, which it does before it sets the keys.
+sysctl_save_module() {
+    mkdir -p -- "${1%/*}"
+    guard_saves suil_keep_one "$1"
+    rewrite "$1" printf '%s\n' "$2"
+}
+
 # sysctl_now PROC VALUE: sets the value in the running kernel.
 sysctl_now() {
     [ -e "$1" ] || fail "the kernel has no $1" || return 1

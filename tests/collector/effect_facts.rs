@@ -131,6 +131,31 @@ fn the_files_of_sysctl_are_those_that_a_boot_reads() {
     });
 }
 
+#[test]
+fn a_key_of_sysctl_needs_its_module_and_a_file_that_the_boot_reads() {
+    let root = tempfile::tempdir().expect("a folder");
+    let at = root.path().display().to_string();
+    let modules = "kernel/nf_conntrack.ko.xz:\nkernel/sctp.ko: kernel/xfs.ko\nkernel/ip_vs.ko:\n";
+    write(root.path(), "lib/modules/1/modules.dep", modules);
+    write(root.path(), "etc/modules-load.d/sctp.conf", "sctp\n");
+    write(root.path(), "etc/modules-load.d/suil-net.ipv4.vs.conntrack.conf", "ip_vs\n");
+    write(root.path(), "etc/sysctl.d/own", "");
+    std::os::unix::fs::symlink("own", root.path().join("etc/sysctl.d/99-link.conf")).expect("a link");
+    let requests = [
+        ("net.nf_conntrack_max", "/etc/sysctl.d/new.conf"),
+        ("net.sctp.rto_min", "/etc/sysctl.d/new"),
+        ("net.ipv4.vs.conntrack", "/run/sysctl.d/new.conf"),
+        ("fs.xfs.error_level", &format!("{at}/etc/sysctl.d/own")),
+    ]
+    .map(|(key, file)| FactRequest::new("sysctl", [key, "/nonexistent", file]));
+    under_every_shell(&format!("sysctl_root='{at}'; uname() {{ echo 1; }}"), &requests, |shell, facts| {
+        let found = |field: &str| requests.each_ref().map(|request| text(facts, request, field).replace(&at, ""));
+        assert_eq!(found("module"), ["nf_conntrack", "sctp", "ip_vs", ""], "{shell}");
+        assert_eq!(found("module_saved"), ["no", "yes", "own", "no"], "{shell}");
+        assert_eq!(found("read_as"), ["/etc/sysctl.d/new.conf", "", "", "/etc/sysctl.d/99-link.conf"], "{shell}");
+    });
+}
+
 /// Uses the account `root`, which every machine has.
 #[test]
 fn a_new_home_and_a_login_shell_are_looked_at() {

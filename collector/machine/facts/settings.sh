@@ -4,7 +4,7 @@
 
 # ID KEY PROC FILE: the current value in the kernel, the lines of FILE for KEY, and those of all files that are read at
 # boot (`later`). Some values must be read in one step, which a shell cannot do; one grep reads all values with one
-# line.
+# line. `read_as`: see sysctl_find_boot_name. `module`, `module_saved`: see sysctl_find_module.
 facts_sysctl() {
     facts_at=0 facts_words='' facts_rest=''
     for facts_word; do
@@ -35,17 +35,62 @@ facts_sysctl() {
                 case $facts_line in *"$facts_name"*) facts_found="$facts_found$facts_line$facts_newline" ;; esac
             done <"$facts_file"
         fi
+        sysctl_find_boot_name "$facts_file"
+        sysctl_find_module "$facts_name"
         facts_line=${facts_rest#*"$facts_newline$facts_proc:"}
         if [ ! -e "$facts_proc" ]; then
-            fact "$facts_id" state=absent "lines=$facts_found" "later=$facts_there"
+            sysctl_answer state=absent
         elif [ "$facts_line" != "$facts_rest" ] && [ "${facts_line#*"$facts_newline$facts_proc:"}" = "$facts_line" ]; then
-            fact "$facts_id" state=present "value=${facts_line%%"$facts_newline"*}" "lines=$facts_found" "later=$facts_there"
+            sysctl_answer state=present "value=${facts_line%%"$facts_newline"*}"
         elif facts_value=$(cat "$facts_proc" 2>&1); then
-            fact "$facts_id" state=present "value=$facts_value" "lines=$facts_found" "later=$facts_there"
+            sysctl_answer state=present "value=$facts_value"
         else
             fact_unknown "$facts_id" "$facts_value"
         fi
     done
+}
+
+sysctl_answer() {
+    fact "$facts_id" "$@" "lines=$facts_found" "later=$facts_there" "read_as=$sysctl_name" "module=$sysctl_module" \
+        "module_saved=$sysctl_saved"
+}
+
+# sysctl_find_boot_name FILE: sets sysctl_name to the path by which a boot reads FILE; empty if it does not read it.
+sysctl_find_boot_name() {
+    sysctl_name=$1
+    case $1 in
+        */sysctl.d/*/*) ;;
+        /etc/sysctl.d/*.conf | /usr/local/lib/sysctl.d/*.conf | /usr/lib/sysctl.d/*.conf | /lib/sysctl.d/*.conf) return 0 ;;
+        /etc/sysctl.conf) [ -d /run/systemd/system ] || return 0 ;;
+    esac
+    sysctl_name=
+    for sysctl_link in "${sysctl_root:-}"/etc/sysctl.d/*.conf; do
+        # shellcheck disable=SC3013 # dash, bash and busybox have it
+        [ ! "$sysctl_link" -ef "$1" ] || sysctl_name=$sysctl_link
+    done
+}
+
+# sysctl_find_module KEY: sets sysctl_module to the kernel module that provides KEY, if the node can load it. Such a key
+# is set at boot only if the module is loaded first. sysctl_saved: `own` if the file of KEY does that, `yes` if the file of
+# the module does, or `no`.
+sysctl_find_module() {
+    sysctl_module='' sysctl_saved=no
+    case $1 in
+        net.netfilter.nf_conntrack_* | net.nf_conntrack_max) sysctl_module=nf_conntrack ;;
+        net.bridge.*) sysctl_module=br_netfilter ;;
+        net.ipv4.vs.*) sysctl_module=ip_vs ;;
+        net.mpls.*) sysctl_module=mpls_router ;;
+        net.sctp.*) sysctl_module=sctp ;;
+        sunrpc.*) sysctl_module=sunrpc ;;
+        fs.nfs.nlm_* | fs.nfs.nsm_*) sysctl_module=lockd ;;
+        fs.nfs.nfs_callback_* | fs.nfs.idmap_*) sysctl_module=nfsv4 ;;
+        fs.nfs.*) sysctl_module=nfs ;;
+        fs.xfs.*) sysctl_module=xfs ;;
+        *) return 0 ;;
+    esac
+    grep -qs "/$sysctl_module\.ko[^ ]*:" "${sysctl_root:-}/lib/modules/$(uname -r)/modules.dep" || sysctl_module=
+    [ ! -e "${sysctl_root:-}/etc/modules-load.d/$sysctl_module.conf" ] || sysctl_saved=yes
+    [ ! -e "${sysctl_root:-}/etc/modules-load.d/suil-$(printf %s "$1" | tr / .).conf" ] || sysctl_saved=own
 }
 
 # The lines with a value in the files that are read at boot, with file and line number. A file hides those with the same

@@ -15,7 +15,13 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["value", "ensure", "file", "now"],
     build,
     join: None,
-    facts: &[("sysctl", &["state=absent lines later", "state=present value lines later"])],
+    facts: &[(
+        "sysctl",
+        &[
+            "state=absent lines later read_as module module_saved",
+            "state=present value lines later read_as module module_saved",
+        ],
+    )],
     footprint: |_| Footprint::NODE,
     tools: &["awk"],
     failure: FailedChange::Restored,
@@ -114,8 +120,7 @@ impl Resource for SysctlResource {
         let last_file = last_file(facts);
         let Some(value) = &self.value else {
             let own_last = later.filter(|line| line.path == LAST_FILE);
-            let now = fields.text("value").map(|value| normalize_value(&value));
-            return Ok(self.remove(saved, own_last, now).into_iter().collect());
+            return Ok(self.remove(saved, own_last, fields).into_iter().collect());
         };
         let creates = saved.is_none();
         let mut diff = ResourceDiff::default();
@@ -133,12 +138,18 @@ impl Resource for SysctlResource {
         let mut judged_then = None;
         let is_set = found.as_ref().is_some_and(|found| has_value(found, value));
         let set_now = self.now && (!is_set || force);
+        // A value that is only saved does not load a module: it may be meant for the case that another program does.
+        let module = find_module(fields, effects).filter(|_| there || self.now);
         // The kernel comes first, so that a value that it refuses is not saved for the next boot.
         if set_now {
-            if !there && effects.changed.is_empty() {
+            if let Some(module) = module.as_ref().filter(|_| !there) {
+                judged_then = Some(format!("it loads the kernel module {module}"));
+                script.push_str(&format!("modprobe {}\n", shell::quote(module)));
+            } else if !there && effects.changed.is_empty() {
                 return Err(self.missing_key_problem());
+            } else if !there {
+                judged_then = Some(format!("{} must come with what this plan loads", self.proc_path()));
             }
-            judged_then = (!there).then(|| format!("{} must come with what this plan loads", self.proc_path()));
             script.push_str(&format!("sysctl_now {} {}\n", shell::quote(&self.proc_path()), shell::quote(value)));
         }
         if saved.as_ref().is_none_or(|saved| !is_same_value(saved, value)) || force {
@@ -151,14 +162,16 @@ impl Resource for SysctlResource {
         } else if is_set && !script.is_empty() {
             judged_then = Some("the running kernel has this value already".to_owned());
         }
-        if let Some(line) = later.filter(|line| !is_same_value(&line.value, value)) {
-            if find_later_line(&format!("{}:1:{key}={value}", line.path), &key, last_file).is_some() {
-                return Err(self.later_line_problem(&line));
-            }
-            let before = format!("{} by {}:{}", line.value, line.path, line.number);
+        if let Some(before) = self.describe_other_boot_value(fields, value, last_file)? {
             diff = diff.attribute("after a boot", Some(before), Some(value.clone()));
             replaces.push(to_replaced_file(last_file));
             script.push_str(&format!("sysctl_save {last_file} {} {}\n", shell::quote(&key), shell::quote(value)));
+        }
+        if let Some(module) = module.filter(|_| fields.text("module_saved").as_deref() == Some("no")) {
+            let file = self.module_file();
+            script.push_str(&format!("sysctl_save_module {}\n", shell::join([file.as_str(), &module])));
+            replaces.push(ReplacedFile::new(&file, FoundFile::Missing));
+            diff = diff.attribute("module at boot", None, Some(module));
         }
         if script.is_empty() {
             return Ok(Vec::new());
@@ -197,17 +210,22 @@ impl Resource for SysctlResource {
             }
             fields.set("lines", lines);
             let later = fields.text("later").unwrap_or_default();
-            let own = find_later_line(&later, &key, &self.file);
+            let own = self.find_later_line(fields);
             let mut later: String = match &self.value {
                 None => later.lines().filter(|line| !line.starts_with(LAST_FILE)).map(|l| format!("{l}\n")).collect(),
                 Some(_) => later,
             };
-            if let Some((value, line)) = self.value.as_ref().zip(own).filter(|(v, line)| !is_same_value(&line.value, v))
-            {
-                let last = if line.path == "/etc/sysctl.conf" { &line.path } else { LAST_FILE };
+            let is_other = |value: &&String| match &own {
+                Some(line) => !is_same_value(&line.value, value),
+                None => self.find_boot_name(fields).is_empty(),
+            };
+            if let Some(value) = self.value.as_ref().filter(is_other) {
+                let last = own.as_ref().map(|line| line.path.as_str()).filter(|path| *path == "/etc/sysctl.conf");
+                let last = last.unwrap_or(LAST_FILE);
                 later.push_str(&format!("\n{last}:999999:{key} = {value}\n"));
             }
             fields.set("later", later);
+            fields.set("module_saved", if self.value.is_some() { "own" } else { "no" });
         });
     }
 }
@@ -219,6 +237,12 @@ fn to_replaced_file(path: &str) -> ReplacedFile {
 /// The file that is read last at boot. Without systemd, that is /etc/sysctl.conf.
 fn last_file(facts: &Facts) -> &'static str {
     if facts.family == "alpine" { "/etc/sysctl.conf" } else { LAST_FILE }
+}
+
+/// The kernel module that provides the key, unless an earlier operation loads it.
+fn find_module(fields: &FactFields, effects: &PlannedEffects) -> Option<String> {
+    let is_planned = |module: &str| effects.changed.contains(&ResourceId::new(super::kernel_module::KIND.name, module));
+    fields.text("module").filter(|module| !module.is_empty() && !is_planned(module))
 }
 
 impl SysctlResource {
@@ -235,12 +259,48 @@ impl SysctlResource {
     }
 
     fn find_later_line(&self, fields: &FactFields) -> Option<LaterLine> {
-        find_later_line(&fields.text("later").unwrap_or_default(), &self.key(), &self.file)
+        find_later_line(&fields.text("later").unwrap_or_default(), &self.key(), &self.find_boot_name(fields))
+    }
+
+    /// The path by which a boot reads the file. It is empty if the boot does not, so that all other files are later.
+    fn find_boot_name(&self, fields: &FactFields) -> String {
+        fields.text("read_as").unwrap_or_else(|| self.file.clone())
+    }
+
+    /// Each key has a file of its own, so that the module is loaded until its last key is removed.
+    fn module_file(&self) -> String {
+        format!("/etc/modules-load.d/suil-{}.conf", self.key().replace('/', "."))
+    }
+
+    /// Describes what the next boot makes of the key, if that is not `value`.
+    ///
+    /// # Errors
+    /// The line that decides is read after `last_file`.
+    fn describe_other_boot_value(
+        &self,
+        fields: &FactFields,
+        value: &str,
+        last_file: &str,
+    ) -> Result<Option<String>, Problem> {
+        let key = self.key();
+        match self.find_later_line(fields) {
+            None if self.find_boot_name(fields).is_empty() => {
+                Ok(Some(format!("not set, because {} is not read", self.file)))
+            }
+            None => Ok(None),
+            Some(line) if is_same_value(&line.value, value) => Ok(None),
+            Some(line) if find_later_line(&format!("{}:1:{key}={value}", line.path), &key, last_file).is_some() => {
+                Err(self.later_line_problem(&line))
+            }
+            Some(line) => Ok(Some(format!("{} by {}:{}", line.value, line.path, line.number))),
+        }
     }
 
     /// Removes the lines of the key from suil's files; `None` if no file has one. The kernel's earlier value is not
-    /// known, so it keeps `now`.
-    fn remove(&self, saved: Option<String>, last: Option<LaterLine>, now: Option<String>) -> Option<ResourceChange> {
+    /// known, so it keeps the current one.
+    fn remove(&self, saved: Option<String>, last: Option<LaterLine>, fields: &FactFields) -> Option<ResourceChange> {
+        let now = fields.text("value").map(|value| normalize_value(&value));
+        let module_file = (fields.text("module_saved").as_deref() == Some("own")).then(|| self.module_file());
         let own = saved.is_some().then_some(self.file.as_str());
         let files: Vec<&str> = own.into_iter().chain(last.as_ref().map(|_| LAST_FILE)).collect();
         let script =
@@ -249,8 +309,16 @@ impl SysctlResource {
             verb: OperationVerb::Remove,
             title: format!("remove {} from {}", self.key(), files.first()?),
             diff: ResourceDiff::default().attribute("saved", saved.or(last.map(|line| line.value)), None),
-            action: OperationAction::script(script.collect::<String>()),
-            replaces: files.iter().map(|file| to_replaced_file(file)).collect(),
+            action: OperationAction::script(
+                script
+                    .chain(module_file.iter().map(|file| format!("rm -f -- {}\n", shell::quote(file))))
+                    .collect::<String>(),
+            ),
+            replaces: files
+                .iter()
+                .map(|file| to_replaced_file(file))
+                .chain(module_file.iter().map(|file| ReplacedFile::new(file, FoundFile::Missing)))
+                .collect(),
             judged_then: now.map(|now| format!("the running kernel keeps {now} until the next boot")),
             ..ResourceChange::default()
         })
