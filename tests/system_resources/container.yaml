@@ -36,6 +36,8 @@ a container of Podman becomes a unit where Podman reads no quadlets:
       + Wants=network-online.target
       + After=network-online.target
       + StartLimitIntervalSec=0
+      + RequiresMountsFor="/srv/a b"
+      + RequiresMountsFor="/var/lib/containers/storage/volumes"
       + RequiresMountsFor=%t/containers
       + 
       + [Service]
@@ -70,7 +72,7 @@ a container of Podman becomes a unit where Podman reads no quadlets:
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/web.service root root 0644
       $ load_new_unit web.service /etc/systemd/system/web.service
-      > 963 bytes to /etc/systemd/system/web.service
+      > 1048 bytes to /etc/systemd/system/web.service
     Change: enable and start web.service
       enabled: no -> yes
       running: no -> yes

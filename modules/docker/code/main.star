@@ -40,7 +40,7 @@ def resources(config):
     check = CHECK % "/etc/docker/daemon.json" if config.daemon else None
     server = service("docker", enabled = True, running = True, restart_on = settings[1:], check = check)
     containerd = [] if family == "alpine" else [service("containerd", enabled = True, running = True)]
-    return [repo(config)] + settings + packages + containerd + [server] + [access(name) for name in distinct(config.users)] + pruning(config)
+    return [repo(config)] + settings + packages + data_disk(config) + containerd + [server] + [access(name) for name in distinct(config.users)] + pruning(config)
 
 # Older versions cannot check a file. Before the first installation there is nothing that could.
 CHECK = "! dockerd --help 2>/dev/null | grep -q -e --validate || dockerd --validate --config-file=%s"
@@ -52,6 +52,13 @@ def daemon_json(settings):
         compare = "json",
         validate = CHECK,
     )
+
+# Without it, Docker would start with new, empty volumes if the disk of its data is late or missing.
+def data_disk(config):
+    if config.suil.family == "alpine":
+        return []
+    folder = quote.unit(str(config.daemon.get("data-root", "/var/lib/docker")))
+    return [unit("docker.service.d/suil.conf", content = "# Written by suil.\n[Unit]\nRequiresMountsFor=%s\n" % folder)]
 
 def repo(config):
     family = config.suil.family

@@ -46,6 +46,7 @@ resources:
   - package containerd.io
   - package docker-buildx-plugin
   - package docker-compose-plugin
+  - unit docker.service.d/suil.conf
   - service containerd
   - service docker
   - command add deploy to the group docker

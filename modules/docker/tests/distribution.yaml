@@ -14,6 +14,7 @@ resources:
   - package docker.io
   - package docker-cli
   - package docker-compose
+  - unit docker.service.d/suil.conf
   - service containerd
   - service docker
   - timer docker-prune

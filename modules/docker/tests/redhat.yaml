@@ -12,6 +12,7 @@ resources:
   - package docker-ce-cli
   - package containerd.io
   - package docker-buildx-plugin
+  - unit docker.service.d/suil.conf
   - service containerd
   - service docker
   - timer docker-prune

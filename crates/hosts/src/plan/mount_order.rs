@@ -136,6 +136,7 @@ mod tests {
         let disk = ["filesystem /dev/sdb type: ext4", "mount /a {source: /dev/sdb, type: ext4, by_uuid: true}"];
         for (user, title) in [
             ("file /a/f {}", "write /a/f"),
+            ("command it {run: mkdir /a/f, creates: /a/f}", "run it"),
             ("mount /b {source: /a, type: none, options: bind}", "mount /b"),
             ("mount none {source: /a/swap, type: swap}", "use the swap /a/swap"),
         ] {

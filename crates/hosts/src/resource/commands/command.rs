@@ -113,6 +113,12 @@ impl Resource for CommandResource {
         Some(DriftAdvice { note: Some(note), help: help.to_owned() })
     }
 
+    /// A command that creates the folder itself prepares its mount.
+    fn uses_path(&self, folder: &str) -> bool {
+        let created = self.creates.as_deref().filter(|created| *created != folder);
+        created.into_iter().chain([self.name()]).any(|own| path::is_below(own, folder))
+    }
+
     fn requests(&self) -> Vec<FactRequest> {
         let tests = [&self.unless, &self.only_if].into_iter().flatten().map(|test| self.test(test));
         let paths = self.creates.iter().map(|path| path::request_path(path, ContentDetail::Nothing));

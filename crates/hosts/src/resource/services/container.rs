@@ -163,6 +163,10 @@ impl ContainerState {
 impl Resource for ContainerResource {
     common_methods!("container");
 
+    fn uses_path(&self, folder: &str) -> bool {
+        self.spec.iter().flat_map(ContainerSpec::list_folders).any(|own| path::is_below(own, folder))
+    }
+
     fn requests(&self) -> Vec<FactRequest> {
         let parts = [&self.secrets, &self.unit.file, &self.quadlet.file].into_iter();
         let services = [&self.unit, &self.quadlet].into_iter().filter_map(|unit| unit.service.as_ref());

@@ -61,6 +61,9 @@ pub struct ContainerSpec {
     pub digest: String,
 }
 
+/// The default folder of Podman's named volumes.
+const PODMAN_VOLUMES: &str = "/var/lib/containers/storage/volumes";
+
 /// `127.0.0.1:8080:80/tcp`
 static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let range = "[0-9]{1,5}(-[0-9]{1,5})?";
@@ -131,7 +134,8 @@ pub fn read_spec(
         pull: from.choice("pull", &["missing", "always", "never"])?,
         digest: String::new(),
     };
-    let text = spec.format_unit(UnitForm::Service);
+    // The digest has the volumes already. Without their mounts, it is the same in all versions of suil.
+    let text = spec.format_sections(UnitForm::Service, "");
     spec.digest = digest::sha256(text.as_bytes()).chars().take(16).collect();
     Ok(spec)
 }
@@ -226,6 +230,21 @@ impl ContainerSpec {
 
     /// The text of the unit file or the quadlet.
     pub fn format_unit(&self, form: UnitForm) -> String {
+        // The generator of quadlets adds the folders itself, and the unit of Docker waits for its named volumes.
+        let folders = self.list_folders().filter(|_| form == UnitForm::Service);
+        let has_named_volume = self.volumes.iter().any(|volume| !volume.starts_with('/'));
+        let paths = folders.chain((has_named_volume && self.engine == "podman").then_some(PODMAN_VOLUMES));
+        let mounts: String = paths.map(|path| format!("RequiresMountsFor={}\n", quote_path(path))).collect();
+        self.format_sections(form, &mounts)
+    }
+
+    /// The paths of the node that the container mounts.
+    pub fn list_folders(&self) -> impl Iterator<Item = &str> {
+        self.volumes.iter().filter_map(|volume| volume.split(':').next()).filter(|source| source.starts_with('/'))
+    }
+
+    /// `mounts`: more lines for the section `[Unit]`.
+    fn format_sections(&self, form: UnitForm, mounts: &str) -> String {
         let (name, engine) = (&self.name, self.engine);
         let after = if engine == "docker" { "network-online.target docker.service" } else { "network-online.target" };
         // systemd does not give up on a container that ends at once.
@@ -240,7 +259,7 @@ impl ContainerSpec {
         };
         let restart = self.restart;
         format!(
-            "{head}{extra}\n[Service]\nRestart={restart}\nRestartSec=2\nTimeoutStartSec=300\nTimeoutStopSec=70\n\
+            "{head}{mounts}{extra}\n[Service]\nRestart={restart}\nRestartSec=2\nTimeoutStartSec=300\nTimeoutStopSec=70\n\
              {service}\n[Install]\nWantedBy=multi-user.target\n"
         )
     }
@@ -350,6 +369,11 @@ fn continue_lines(words: &[String]) -> String {
 
 fn join_words(words: &[String]) -> String {
     words.iter().map(|word| quote_word(word)).collect::<Vec<_>>().join(" ")
+}
+
+/// One path of a list in a unit file. Unlike in a command line, `$` has no meaning there.
+fn quote_path(path: &str) -> String {
+    format!("\"{}\"", path.replace('\\', "\\\\").replace('"', "\\\"").replace('%', "%%"))
 }
 
 /// One word of a command line in a unit file.
