@@ -287,3 +287,26 @@ pip installs what an environment lacks:
     Change: make the Python environment /opt/c/venv
       flask: - -> installed
       $ python_install /opt/c/venv root flask
+a new package brings no file of containers, and a repository only perhaps:
+  facts:
+    package tree: {tool: apt, lines: "", there: "no"}
+    path: {type: missing}
+  resources:
+    - {kind: package, name: tree}
+    - {kind: file, name: /etc/containers/registry-logins, ensure: absent}
+    - {kind: repository, name: docker, ensure: absent}
+  plan: |
+    Create: install tree
+      tree: - -> installed
+      $ package_change apt install - tree
+    Remove: remove repository docker if a package brings it (known only after the packages are installed)
+      $ repository_keep /etc/apt/keyrings/docker.asc /etc/apt/sources.list.d/docker.sources
+      $ part() (
+      $ at_path /etc/apt/keyrings/docker.asc rm -f
+      $ )
+      $ part
+      $ part() (
+      $ at_path /etc/apt/sources.list.d/docker.sources rm -f
+      $ )
+      $ part
+      $ repository_done

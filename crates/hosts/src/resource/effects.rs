@@ -91,9 +91,10 @@ impl PlannedEffects {
 
     /// True if a new package, or the new content of a folder, may have a file at `path`.
     pub fn may_bring_file(&self, path: &str) -> bool {
-        // Folders in which packages do not install files.
+        // Starts of paths at which packages do not install files.
         const NOT_OF_PACKAGES: &[&str] = &[
             "/etc/containers/env/",
+            "/etc/containers/registry-logins",
             "/etc/containers/systemd/",
             "/etc/sudoers.d/",
             "/etc/systemd/system/",

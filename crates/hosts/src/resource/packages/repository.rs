@@ -157,7 +157,7 @@ impl Resource for RepositoryResource {
                 changes.push((path, change));
             }
         }
-        Ok(verb.map(|verb| self.merge_changes(changes, side, verb)).into_iter().collect())
+        Ok(verb.map(|verb| self.merge_changes(changes, side, verb, &effects)).into_iter().collect())
     }
 
     fn simulate(&self, facts: &mut Facts) {
@@ -195,6 +195,7 @@ impl RepositoryResource {
         changes: Vec<(&str, ResourceChange)>,
         side: &RepositoryFiles,
         verb: OperationVerb,
+        effects: &PlannedEffects,
     ) -> ResourceChange {
         let mut out = ResourceChange {
             verb,
@@ -211,6 +212,9 @@ impl RepositoryResource {
         if changes.iter().all(|(_, change)| change.guard.is_some()) && !self.present {
             let tests: Vec<String> = changes.iter().map(|(path, _)| format!("[ -e {} ]", shell::quote(path))).collect();
             out.guard = Some(CommandGuard::only_if(&tests.join(" || "), "it does not exist"));
+            let (bringer, judged) = path::name_bringer(&side.source, effects);
+            out.title.push_str(&format!(" if {bringer} brings it"));
+            out.judged_then = Some(judged.to_owned());
         }
         let mut script = format!("repository_keep {}\n", shell::join(paths));
         for (path, change) in changes {
