@@ -18,9 +18,26 @@ mount_set() {
             "$mount_type":* | *:auto | fuse* | nfs*:nfs | nfs*:nfs4 | ext[23]:ext4) ;;
             *) mount_try "$1" || mount_failed "$@" ;;
         esac
-        mount_run "$1" "$3" remount || mount_failed "$@"
+        mount_run "$1" "$3" "$(mount_remount_flags "$3")" || mount_failed "$@"
     fi
     mount_keep "$1" "$2" "$3"
+}
+
+# mount_remount_flags LINE: prints the flags for a remount of what mount_at has found. A remount keeps some flags of the
+# old mount unless it gets their opposites.
+mount_remount_flags() {
+    mount_split "$1"
+    printf remount
+    case ,$mount_options, in
+        # It has the flags of its source.
+        *,bind,* | *,rbind,*) return 0 ;;
+        *,noatime,* | *,relatime,* | *,strictatime,*) ;;
+        *) case ,$facts_options, in *,relatime,*) ;; *) printf ,relatime ;; esac ;;
+    esac
+    for mount_pair in nodiratime:diratime sync:async lazytime:nolazytime; do
+        case ,$mount_options, in *,"${mount_pair%:*}",*) continue ;; esac
+        case ,$facts_options,$facts_super, in *,"${mount_pair%:*}",*) printf ,%s "${mount_pair#*:}" ;; esac
+    done
 }
 
 # mount_save PATH WORD LINE: saves LINE for the next boot, and leaves PATH as it is.
