@@ -4,8 +4,8 @@
 //! `VM_NAME` names the machine (default `vm1`), and `VM_DIR` its folder. The tests overwrite its disks.
 
 mod kinds;
-mod mounts;
 mod network;
+mod storage;
 mod undone_files;
 mod undone_firewall;
 mod undone_network;

@@ -1,4 +1,4 @@
-//! Tests that mounts leave no wrong line in /etc/fstab, hide nothing, and keep the login. `virtual_machines::mounts` has disks
+//! Tests that mounts leave no wrong line in /etc/fstab, hide nothing, and keep the login. `virtual_machines::storage` has disks
 //! and boots.
 
 use crate::common::fleet::{FleetWorkspace, run_on_node};

@@ -10,8 +10,8 @@ changes:
   source: {to: /srv/shown, with: {type: none, options: bind}, holds: is x ls /srv/c/m}
   ensure: {to: absent, shown: unmount, holds: "! findmnt /srv/c/m && ! findmnt -s /srv/c/m"}
   hide_files: {to: true, with: {ensure: null}, before: touch /srv/c/m/y, shown: hides, holds: is x ls /srv/c/m}
-  by_uuid: it needs a disk, as in `virtual_machines::mounts`
-  replaces: it needs a disk, as in `virtual_machines::mounts`
+  by_uuid: it needs a disk, as in `virtual_machines::storage`
+  replaces: it needs a disk, as in `virtual_machines::storage`
 texts:
   name: {to: "/srv/c/{text}", holds: mountpoint "/srv/c/$TEXT" && umount "/srv/c/$TEXT" && mount "/srv/c/$TEXT"}
   source: {to: "#{text}", holds: 'umount /srv/c/m && mount /srv/c/m && is "#$TEXT" python3 -c "import json, os; print(json.load(os.popen(\"findmnt -J /srv/c/m\"))[\"filesystems\"][0][\"source\"])"'}

@@ -1,5 +1,7 @@
 //! Tests mounts of real disks, and the boots after them.
 
+mod life_cycle;
+
 use super::Machine;
 
 const STATE: &str = "cat /etc/fstab; findmnt -rn -t ext4,xfs -o TARGET,UUID,OPTIONS | sort";
