@@ -142,5 +142,7 @@ mod tests {
         ] {
             assert_eq!(plan_titles(&[&[user], &disk]), format!("format /dev/sdb with ext4, mount /a, {title}"));
         }
+        let titles = plan_titles(&[&["container web {image: web, volumes: ['/a/web:/data']}"], &disk]);
+        assert!(titles.starts_with("format /dev/sdb with ext4, mount /a, "), "{titles}");
     }
 }
