@@ -4,6 +4,8 @@
 //! `boot` restarts the machine first, with these spare disks; `outside` is a reader that runs in the machine's network.
 //! A step without `data` only plans, and the plan must be empty unless the step has `says`.
 
+#![allow(clippy::print_stderr, reason = "a test that fails shows its steps and their plans")]
+
 use super::Machine;
 use crate::common::processes::CommandOutput;
 use suil_base::core::PlainValue;
