@@ -109,6 +109,7 @@ mod tests {
         for request in inputs.iter().flat_map(|input| &input.resources).flat_map(|resource| resource.requests()) {
             let field = match request.kind {
                 "filesystem" => ("device", "block"),
+                "path" if request.args[0] == "/etc/systemd/system" => ("type", "directory"),
                 "path" => ("type", "missing"),
                 _ => ("now", if request.args[0].starts_with("/old") { "tmpfs /old tmpfs rw" } else { "" }),
             };
