@@ -35,12 +35,13 @@ home_move() {
     home_moved=yes
     trap home_back EXIT
     trap 'exit 1' HUP INT TERM
+    label -R "$home_to"
 }
 
 # The account could not be changed, so the folder is moved back.
 home_back() {
     if [ -e "$home_from" ] || [ -L "$home_from" ]; then return 0; fi
-    mv -- "$home_to" "$home_from"
+    mv -- "$home_to" "$home_from" && label -R "$home_from"
 }
 
 home_make() {
@@ -49,6 +50,7 @@ home_make() {
     [ ! -d /etc/skel ] || cp -R /etc/skel/. "$entry"
     chown -hR "$home_uid:$home_gid" "$entry"
     cd /
+    label -R "$home_to"
 }
 
 # Fails if the user has processes. Those that systemd starts for a login end some seconds after the logout.

@@ -132,7 +132,7 @@ go_to() {
             [ -z "$link_user" ] || [ "$(stat -c '%u %U' .)" = "$link_user" ] || stray_link "$go_above/$go_name" "$PWD" || return 1
             continue
         fi
-        if [ "${2:-}" = make ] && [ ! -d "./$go_name" ]; then mkdir -- "./$go_name" || return 1; fi
+        if [ "${2:-}" = make ] && [ ! -d "./$go_name" ]; then mkdir -- "./$go_name" && label "./$go_name" || return 1; fi
         CDPATH='' cd -P -- "./$go_name" || return 1
         [ "$PWD" = "$go_above/$go_name" ] || refuse "$go_above/$go_name was replaced by a symlink" || return 1
     done
@@ -347,10 +347,10 @@ keep_capabilities() {
     fi
 }
 
-# label PATH…: sets the SELinux labels of new paths according to the node's policy.
+# label [-R] PATH…: sets the SELinux labels of new paths according to the node's policy; with -R also in folders.
 label() {
     if need selinuxenabled && need restorecon && selinuxenabled; then
-        restorecon -- "$@" || printf 'restorecon failed for %s\n' "$*" >&2
+        if [ "${1:-}" = -R ]; then shift && restorecon -R -- "$@"; else restorecon -- "$@"; fi || printf 'restorecon failed for %s\n' "$*" >&2
     fi
 }
 

@@ -98,6 +98,7 @@ timezone_set() {
         rm -f /etc/localtime.suil-new
         fail 'cannot replace /etc/localtime'
     }
+    label /etc/localtime
 }
 
 # kernel_module_load NAME now|later
