@@ -15,6 +15,7 @@ mod pending_triggers;
 pub mod posix_shells;
 mod recursive_removals;
 mod resource_cases;
+mod selinux_facts;
 mod service_guard;
 mod system_facts;
 mod tool_words;

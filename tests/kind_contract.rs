@@ -8,7 +8,7 @@ mod rows;
 mod trial;
 
 use crate::common::fleet::{FleetWorkspace, run_on_console};
-use example::{Example, MACHINE};
+use example::{Example, MACHINES};
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use suil_hosts::resource::kinds::TABLE;
@@ -70,7 +70,7 @@ fn on_nodes_the_kinds_for_files_keep_the_contract() {
 #[test]
 #[ignore = "needs the fleet"]
 fn all_other_kinds_keep_the_contract() {
-    check_containers(|name| !QUICK_NODES.contains(&name) && name != MACHINE);
+    check_containers(|name| !QUICK_NODES.contains(&name) && !MACHINES.contains(&name));
 }
 
 const QUICK_NODES: [&str; 2] = ["files", "edits"];

@@ -5,8 +5,8 @@ use std::path::Path;
 use suil_base::core::PlainValue;
 use suil_hosts::resource::{RemovalGuard, ResourceKind};
 
-/// The node of the kinds that need a kernel of their own.
-pub const MACHINE: &str = "machine";
+/// The nodes of the kinds that need a kernel of their own.
+pub const MACHINES: [&str; 2] = ["machine", "enforcing"];
 
 pub struct Example {
     pub kind: &'static ResourceKind,

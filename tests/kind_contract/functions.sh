@@ -127,6 +127,24 @@ clear_the_way() {
     rm -rf "$1" /root/victim
 }
 
+# selinux_without SUBJECT FILE: removes the local rules of SELinux in this file of its store. semanage is slow.
+selinux_without() {
+    install_packages policycoreutils-python-utils
+    ! grep -qs '^[^#]' "/var/lib/selinux/default/active/$2" || semanage "$1" -D
+}
+
+# type_of PATH: the SELinux type in its label.
+type_of() {
+    stat -c %C -- "$1" | cut -d : -f 3
+}
+
+# port_type PROTOCOL PORT: the type of the first rule for the port in the policy of the kernel.
+port_type() {
+    python3 -c 'import setools, sys
+rules = setools.SELinuxPolicy("/sys/fs/selinux/policy").portcons()
+print(next(r.context.type_ for r in rules if r.protocol.name == sys.argv[1] and r.ports.low <= int(sys.argv[2]) <= r.ports.high))' "$@"
+}
+
 # A server without databases and users of earlier rows.
 start_postgresql() {
     install_packages postgresql

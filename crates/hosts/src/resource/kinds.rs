@@ -7,6 +7,7 @@ use super::fetch::{archive, checkout, download, old_releases};
 use super::files::{block, directory, file, line, link, replace, setting};
 use super::machine::{hostname, kernel_module, locale, reboot, sysctl, timezone};
 use super::packages::{alternative, package, python_environment, repository};
+use super::selinux::{selinux_boolean, selinux_label, selinux_port};
 use super::services::{container, cron, service, timer, unit};
 use super::storage::{filesystem, mount, swap_area, volume};
 use super::*;
@@ -47,6 +48,9 @@ pub const TABLE: &[ResourceKind] = &[
     timezone::KIND,
     locale::KIND,
     kernel_module::KIND,
+    selinux_boolean::KIND,
+    selinux_port::KIND,
+    selinux_label::KIND,
     mount::KIND,
     volume::KIND,
     filesystem::KIND,

@@ -33,6 +33,7 @@ pub mod removal;
 mod resource_id;
 pub mod saved_layer_plan;
 pub mod secret_content;
+pub mod selinux;
 pub mod services;
 pub mod storage;
 pub mod trigger_list;
