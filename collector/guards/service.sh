@@ -170,7 +170,7 @@ suil_reads_again() {
 		[ "$suil_words" = "$suil_log" ] || break
 	done
 	refuse "$service_unit was reloaded, but it rejects the new configuration and keeps running with the earlier one:
-$suil_words"
+$(printf '%s\n' "$suil_words" && selinux_denials "$service_begun")"
 }
 
 # suil_time_since_start: prints how long ago the service was started, in hundredths of a second; 0 after a reload.
@@ -226,6 +226,7 @@ suil_stays_up() {
 		esac
 		printf '%s\n' "$service_unit was $suil_told and has stopped again$suil_why. Its last log lines:" >&2
 		service_journal 10 >&2
+		selinux_denials "$service_begun" >&2
 		return 1
 	done
 	suil_reads_again

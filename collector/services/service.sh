@@ -31,6 +31,7 @@ service_change() {
         esac
         case $service_verb in
             start | *restart)
+                selinux_prepare_start "$service_unit"
                 service_know "$service_unit"
                 ! service_has NeedDaemonReload=yes || systemctl daemon-reload
                 # systemd refuses to start a unit that was started too often, until its failures are reset.
@@ -158,6 +159,7 @@ service_words() {
     esac
     systemctl status --no-pager -l -n 0 -- "$service_unit" >&2 || :
     service_journal 20 >&2
+    selinux_denials "$service_begun" >&2
 }
 
 # service_journal NUMBER: the last lines of service_unit since service_begun, without those about earlier failures.
@@ -194,7 +196,7 @@ service_reports() {
             printf 'skipped %s %s\n' "$service_unit" "$service_unmet"
         else
             printf 'stopped %s\n' "$service_unit"
-            service_journal 10 | sed 's/^/> /'
+            { service_journal 10 && selinux_denials "$service_begun"; } | sed 's/^/> /'
         fi
     done
 }
