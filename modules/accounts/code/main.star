@@ -1,3 +1,5 @@
+load("@stock//packages/code/selinux.star", "clean_path")
+
 def resources(config):
     usual = "sudo" if config.suil.family == "debian" else "wheel"
     admins = config.admin_group or usual
@@ -42,7 +44,14 @@ def join(u, admins, usual, family):
         rules.append("Defaults:%s !targetpw" % u.name)
     rules += u.sudo
     rights = sudoer(rules_of(u), rule = rules) if rules else sudoer(rules_of(u), ensure = "absent")
-    return [account] + keys + [rights]
+    return key_label(u) + [account] + keys + [rights]
+
+# With SELinux, sshd reads keys only in the usual homes. The rule comes first, so that a moved home works at once.
+def key_label(u):
+    home = clean_path(u.home) if u.home and u.ssh_keys else None
+    if not home or home == "/root" or home.rpartition("/")[0] == "/home":
+        return []
+    return [selinux_label(home + "/.ssh", type = "ssh_home_t")]
 
 def leave(u):
     return [sudoer(rules_of(u), ensure = "absent"), user(u.name, ensure = "absent")]

@@ -1,3 +1,5 @@
+load("@stock//packages/code/selinux.star", "clean_path")
+
 SYSTEMS = ["debian", "redhat", "suse"]
 
 def resources(config):
@@ -12,6 +14,7 @@ def resources(config):
         packages +
         [network(name, config.engine) for name in distinct(config.networks)] +
         [command("create " + path, run = ["mkdir", "-p", path], creates = path) for path in folders] +
+        volume_labels(folders) +
         [item_container(item, config) for item in wanted] +
         ([service("podman-auto-update.timer", enabled = True, running = True)] if config["update"] else [])
     )
@@ -67,6 +70,12 @@ def folders_of(item):
     sources = [volume.split(":")[0] for volume in item.volumes]
     roots = ("/srv/", "/opt/", "/var/lib/")
     return [path for path in sources if path.startswith(roots) and "." not in path.split("/")[-1]]
+
+# With SELinux, containers may use only folders of this type. A folder has one type, so the root of a site keeps that of nginx.
+def volume_labels(folders):
+    roots = [clean_path(site["root"]) for site in (module_config("nginx") or {}).get("sites", []) if site.get("root")]
+    paths = distinct([clean_path(path) for path in folders])
+    return [selinux_label(path, type = "container_file_t") for path in paths if path and path not in roots]
 
 def item_container(item, config):
     labels = {name: item.labels[name] for name in item.labels}

@@ -25,6 +25,7 @@ resources:
         insecure = true
   - command create the network shop
   - command create /srv/shop
+  - selinux_label /srv/shop: {type: container_file_t}
   - container shop: {labels: {io.containers.autoupdate: registry}}
   - container cache: {pull: never}
   - service podman-auto-update.timer

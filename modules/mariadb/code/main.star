@@ -44,7 +44,9 @@ def resources(config):
         help = "list it in `mariadb.users` with this `host`: with a `password` to keep it, or with `absent: yes`",
         needs = [server],
     )
-    return [package("mariadb-server"), conf, server, in_use, roots] + cleanup + content(config) + [locked_users(config, server)]
+    port = settings.get("port", "3306")
+    ports = [selinux_port(port, type = "mysqld_port_t")] if port.isdigit() and int(port) not in [0, 3306] else []
+    return [package("mariadb-server")] + ports + [conf, server, in_use, roots] + cleanup + content(config) + [locked_users(config, server)]
 
 # An administrator may have locked an account on purpose, so suil does not open it.
 def locked_users(config, server):

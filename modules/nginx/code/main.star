@@ -1,4 +1,5 @@
 load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//packages/code/selinux.star", "clean_path", "php_booleans")
 
 # The differences between the systems. The service of Alpine looks for the process in a folder of its own.
 USUAL = {"user": "nginx", "pid": "/run/nginx.pid", "modules": "/usr/share/nginx/modules/*.conf", "sites": "/etc/nginx/conf.d"}
@@ -49,7 +50,28 @@ def resources(config):
     # Another module or a program on the node renews them.
     certificates = ["file " + certificate_path(site) for site in config.sites if site.certificate]
     server = service("nginx", enabled = True, running = True, reload_on = changing + certificates)
-    return [package("nginx")] + temporary + folders + changing + [server] + readings(config, folder, changing + [server])
+    return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + changing + [server] + readings(config, folder, changing + [server])
+
+# nginx may also listen on the ports of caches, such as 8080, and read the other kinds of web content.
+READABLE = ["httpd_sys_rw_content_t", "httpd_sys_ra_content_t", "httpd_user_content_t", "public_content_t", "public_content_rw_t"]
+
+def selinux_rules(sites, family):
+    ports = {site.listen: True for site in sites if site.listen not in [80, 443]}
+    rules = [selinux_port(str(port), type = "http_port_t", instead = ["http_cache_port_t"]) for port in ports]
+    if [site for site in sites if site.php]:
+        rules += php_booleans(family)
+    elif [site for site in sites if site.upstream]:
+        rules.append(selinux_boolean("httpd_can_network_connect"))
+
+    # A root with a variable of nginx stands for folders that only the node knows.
+    served = [site for site in sites if site.root and "$" not in site.root and clean_path(site.root)]
+    written = [clean_path(site.root) for site in served if site.php]
+    for root in sorted({clean_path(site.root): True for site in served}):
+        if root in written:
+            rules.append(selinux_label(root, type = "httpd_sys_rw_content_t"))
+        else:
+            rules.append(selinux_label(root, type = "httpd_sys_content_t", instead = READABLE))
+    return rules
 
 # The directives of the block `http`. An empty value leaves one out.
 def http_settings(config):

@@ -2,6 +2,7 @@ config:
   sites: [{name: www.example.com, root: /srv/www, certificate: acme}]
 resources:
   - package nginx
+  - selinux_label /srv/www: {type: httpd_sys_content_t}
   - package openssl
   - directory /etc/nginx/acme
   - command temporary certificate for www.example.com: {creates: /etc/nginx/acme/www.example.com/fullchain.pem}

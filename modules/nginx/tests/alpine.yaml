@@ -5,6 +5,7 @@ config:
     - {name: www.example.com, root: /srv/www, default_site: yes}
 resources:
   - package nginx
+  - selinux_label /srv/www: {type: httpd_sys_content_t}
   - file /etc/nginx/http.d/www.example.com.conf
   - file /etc/nginx/http.d/default.conf: {ensure: absent}
   - file /etc/nginx/nginx.conf

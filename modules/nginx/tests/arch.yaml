@@ -3,6 +3,7 @@ config:
   sites: [{name: www.example.com, root: /srv/www}]
 resources:
   - package nginx
+  - selinux_label /srv/www: {type: httpd_sys_content_t}
   - directory /etc/nginx/conf.d
   - file /etc/nginx/conf.d/www.example.com.conf
   - file /etc/nginx/nginx.conf

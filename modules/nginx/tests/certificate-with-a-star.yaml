@@ -2,6 +2,7 @@ config: {sites: [{name: shop.example.com, root: /srv/shop, certificate: acme}]}
 others: {certificates: {items: [{names: [example.com, "*.example.com"]}]}}
 resources:
   - package nginx
+  - selinux_label /srv/shop: {type: httpd_sys_content_t}
   - package openssl
   - directory /etc/nginx/acme
   - command temporary certificate for example.com

@@ -14,6 +14,8 @@ facts:
   - file /etc/nginx/conf.d/old.example.com.conf
 resources:
   - package nginx
+  - selinux_boolean httpd_can_network_connect: {value: true}
+  - selinux_label /srv/www: {type: httpd_sys_content_t}
   - directory /etc/nginx/keys: {mode: "0700"}
   - file /etc/nginx/keys/www.example.com.key: {mode: "0600", content: not a real key}
   - file /etc/nginx/conf.d/www.example.com.conf:

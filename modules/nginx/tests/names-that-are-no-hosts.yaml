@@ -6,6 +6,9 @@ config:
   absent_sites: [old_site]
 resources:
   - package nginx
+  - selinux_boolean httpd_can_network_connect: {value: true}
+  - selinux_label /srv/net: {type: httpd_sys_content_t}
+  - selinux_label /srv/none: {type: httpd_sys_content_t}
   - file /etc/nginx/conf.d/_.conf:
       content: |
         # Written by suil.

@@ -3,6 +3,8 @@ config:
   sites: [{name: shop.example.com, root: /srv/shop/public, php: shop, max_body: 33m}]
 resources:
   - package nginx
+  - selinux_boolean httpd_can_network_connect: {value: true}
+  - selinux_label /srv/shop/public: {type: httpd_sys_rw_content_t}
   - user shop: {initial_shell: /usr/sbin/nologin}
   - directory /srv/shop/public: {owner: shop, group: shop}
   - file /etc/nginx/conf.d/shop.example.com.conf:

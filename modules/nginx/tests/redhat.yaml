@@ -4,6 +4,7 @@ config:
     - {name: www.example.com, root: /srv/www, extra: "index start.html;\nautoindex on;\n"}
 resources:
   - package nginx
+  - selinux_label /srv/www: {type: httpd_sys_content_t}
   - file /etc/nginx/conf.d/www.example.com.conf:
       content: |
         # Written by suil.

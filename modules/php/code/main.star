@@ -1,4 +1,5 @@
 load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//packages/code/selinux.star", "php_booleans")
 load("@stock//packages/code/systems.star", "for_system")
 
 # Extensions whose package has another name on RHEL. `None`: part of another package that is always installed.
@@ -41,7 +42,8 @@ def resources(config):
         help = "remove the other setting, or change the data",
         needs = packages + changing + [server],
     )
-    return packages + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, in_use]
+    booleans = php_booleans(config.suil.family) if pools else []
+    return packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, in_use]
 
 # FPM does not start without a pool. Pools that suil did not write keep it running.
 def stop_without_pools(config, at):

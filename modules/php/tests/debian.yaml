@@ -12,6 +12,8 @@ facts:
 resources:
   - package php8.2-fpm
   - package php8.2-mysql
+  - selinux_boolean httpd_can_network_connect: {value: true}
+  - selinux_boolean httpd_builtin_scripting: {value: true}
   - package curl
   - download /usr/local/bin/composer: {url: "https://getcomposer.org/download/2.8.1/composer.phar", mode: "0755"}
   - user shop: {initial_shell: /usr/sbin/nologin}

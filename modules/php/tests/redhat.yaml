@@ -7,6 +7,7 @@ resources:
   - package php-fpm
   - package php-mysqlnd
   - package php-gd
+  - selinux_boolean httpd_can_network_connect: {value: true}
   - user shop
   - directory /var/lib/php/session-www: {owner: shop, mode: "0700"}
   - file /etc/php.d/99-suil.ini:

@@ -3,6 +3,8 @@ config: {version: "8.2", pools: [{name: shop, user: web}]}
 others: {accounts: {users: [{name: web}]}}
 resources:
   - package php8.2-fpm
+  - selinux_boolean httpd_can_network_connect: {value: true}
+  - selinux_boolean httpd_builtin_scripting: {value: true}
   - user web: {initial_shell: nothing}
   - file /etc/php/8.2/fpm/conf.d/99-suil.ini
   - file /etc/php/8.2/fpm/pool.d/shop.conf

@@ -57,6 +57,8 @@ def resources(config):
         needs = [at_start, others, server],
     )
     logins = ending_logins(config, programs, folder + "/pg_hba.conf", server)
+    port = settings.get("port", "5432")
+    before += [selinux_port(port, type = "postgresql_port_t")] if port.isdigit() and int(port) not in [0, 5432] else []
     return before + [at_start, others, access, server, in_use, usable(config, programs, [at_start, others, server])] + content(config) + [logins, expired_users(config, programs, server)]
 
 # An administrator may have set the date on purpose, so suil does not move it.

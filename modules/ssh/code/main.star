@@ -71,7 +71,20 @@ def resources(config):
         after += without_earlier(config, names, unit, server)
     files = own + after
     socket = [listening(config, pairs, after)] if family == "debian" and config.drop_in else []
-    return [server] + files + socket + [service(unit, enabled = True, running = True, reload_on = files)]
+    ports = [selinux_port(str(port), type = "ssh_port_t") for port in {port: True for port in config.port} if port != 22]
+    running = service(unit, enabled = True, running = True, reload_on = ports + files)
+    return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running])
+
+# An address of `ListenAddress` may have a port of its own, which takes the place of the others.
+def open_ports(config, names, needs):
+    if not config.port or "listenaddress" in names:
+        return []
+    return [in_force(
+        "ports of sshd",
+        read = "ports='%s'\n%s" % (" ".join([str(port) for port in config.port]), render("read-ports.sh")),
+        help = "the log of sshd has the reason. Remove it and restart sshd, or change `ssh.port`",
+        needs = needs,
+    )]
 
 # sshd uses the first value that it reads, and the Include line is at the top. So suil's file overrides everything below
 # it, and options that it does not name keep their values.

@@ -8,6 +8,7 @@ config:
     Subsystem: sftp internal-sftp
 resources:
   - package openssh-server
+  - selinux_port 2222/tcp: {type: ssh_port_t}
   - directory /etc/ssh/sshd_config.d
   - "line /etc/ssh/sshd_config: ^Include\\s+/etc/ssh/sshd_config\\.d/\\*\\.conf\\s*$"
   - command removal of Subsystem sftp from other files of sshd
@@ -16,3 +17,4 @@ resources:
   - command removal of earlier values from other files of sshd
   - command restart of ssh.socket with the ports of sshd
   - service ssh
+  - in_force ports of sshd

@@ -9,6 +9,8 @@ facts:
   - service sshd: {enabled: yes, running: yes}
 resources:
   - package openssh-server
+  - selinux_port 2222/tcp: {type: ssh_port_t}
+  - selinux_port 2022/tcp: {type: ssh_port_t}
   - "block /etc/ssh/sshd_config: suil ssh":
       content: |
         Port 2222
@@ -19,6 +21,7 @@ resources:
         ChallengeResponseAuthentication no
   - command removal of Port from other files of sshd
   - service sshd
+  - in_force ports of sshd
 operations:
   - set a block in /etc/ssh/sshd_config
   - run removal of Port from other files of sshd

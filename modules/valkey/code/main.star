@@ -52,7 +52,8 @@ def resources(config):
     main = "%s/%s.conf" % (folder, server)
     changing = [own, drop_in] + ([without_old_password(config, main, installed)] if config.password else [])
     running = service(name, enabled = True, running = True, restart_on = changing)
-    return [installed, keep] + changing + [running] + readings(config, server, main, changing + [running])
+    ports = [selinux_port(str(config.port), type = "redis_port_t")] if config.port != 6379 else []
+    return [installed] + ports + [keep] + changing + [running] + readings(config, server, main, changing + [running])
 
 # CONFIG REWRITE writes the password of that time into a line that wins against `requirepass`.
 def without_old_password(config, main, installed):

@@ -1,0 +1,12 @@
+about: SELinux lets the server listen on another port
+node: {family: redhat, release: 9}
+config: {port: 6400}
+resources:
+  - package redis
+  - selinux_port 6400/tcp: {type: redis_port_t}
+  - command save the keys of redis for its new settings
+  - file /etc/redis/suil.conf
+  - unit redis.service.d/suil.conf
+  - service redis
+  - in_force settings of redis
+  - in_force settings that redis has saved
