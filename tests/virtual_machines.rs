@@ -5,6 +5,7 @@
 
 mod kinds;
 mod network;
+mod selinux;
 mod storage;
 mod undone_files;
 mod undone_firewall;
@@ -24,12 +25,23 @@ struct Machine {
 impl Machine {
     /// Returns the machine as it is after its first boot. suil logs in as `deploy`.
     fn fresh() -> Machine {
+        Machine::start("base", "fresh")
+    }
+
+    /// The same with Debian's policy of SELinux, enforcing. It has nginx and PHP, but no `semanage`.
+    fn enforcing() -> Machine {
+        Machine::start("selinux", "enforcing")
+    }
+
+    /// Returns to the saved state `tag`, or makes it from new disks with this image.
+    fn start(image: &str, tag: &str) -> Machine {
         static LOCK: Mutex<()> = Mutex::new(());
         let lock = LOCK.lock().unwrap_or_else(PoisonError::into_inner);
         let machine = Machine { workspace: FleetWorkspace::new(&[]), _lock: lock };
-        if machine.control("back", &["fresh"]).status != 0 {
-            machine.control("reset", &[]).expect(0);
-            machine.control("save", &["fresh"]).expect(0);
+        if machine.control("back", &[tag]).status != 0 {
+            let reset = machine.command("reset", &[]).env("VM_IMAGE", image).output().expect("vm runs");
+            CommandOutput::from(reset).expect(0);
+            machine.control("save", &[tag]).expect(0);
         }
         let folder = std::env::var("VM_DIR").unwrap_or_else(|_| "/var/tmp/vm".to_owned());
         let login = format!(
