@@ -350,7 +350,11 @@ keep_capabilities() {
 # label [-R] PATH…: sets the SELinux labels of new paths according to the node's policy; with -R also in folders.
 label() {
     if need selinuxenabled && need restorecon && selinuxenabled; then
-        if [ "${1:-}" = -R ]; then shift && restorecon -R -- "$@"; else restorecon -- "$@"; fi || printf 'restorecon failed for %s\n' "$*" >&2
+        label_deep=''
+        [ "${1:-}" != -R ] || { label_deep=-R && shift; }
+        # restorecon is confined. Each open file of the session would be a denial in the node's log.
+        label_said=$(restorecon ${label_deep:+"$label_deep"} -- "$@" 2>&1 8<&- 9<&-) ||
+            printf 'restorecon failed for %s: %s\n' "$*" "$label_said" >&2
     fi
 }
 

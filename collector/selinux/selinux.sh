@@ -2,9 +2,15 @@
 # (facts/selinux.sh sets the variables.)
 # Changes booleans, ports and labels of SELinux, and reports its denials.
 
+# selinux_run COMMAND…: ends the script with the output of COMMAND if that fails. The tools of SELinux are confined: they
+# may write to a pipe, but not to the files of the session.
+selinux_run() {
+    selinux_value=$("$@" 2>&1) || fail "${selinux_value:-$1 failed}"
+}
+
 # selinux_boolean_set NAME on|off
 selinux_boolean_set() {
-    setsebool -P "$1" "$2"
+    selinux_run setsebool -P "$1" "$2"
 }
 
 # selinux_port_set PORT/PROTOCOL TYPE: an empty TYPE removes the local rule.
@@ -13,7 +19,7 @@ selinux_port_set() {
     selinux_find_port "$1"
     ! selinux_takes_from_sshd "$1" "$2" || fail "the type of the port $1 was not changed: sshd could not listen there any more"
     if [ -z "$2" ]; then
-        semanage port -d -p "${1#*/}" "${1%/*}"
+        selinux_run semanage port -d -p "${1#*/}" "${1%/*}"
     else
         selinux_add_or_modify port -t "$2" -p "${1#*/}" "${1%/*}"
     fi
@@ -24,7 +30,7 @@ selinux_add_or_modify() {
     selinux_subject=$1
     shift
     selinux_value=$(semanage "$selinux_subject" -a "$@" 2>&1) || case $selinux_value in
-    *'already defined'*) semanage "$selinux_subject" -m "$@" ;;
+    *'already defined'*) selinux_run semanage "$selinux_subject" -m "$@" ;;
     *) fail "$selinux_value" ;;
     esac
 }
@@ -34,11 +40,11 @@ selinux_label_set() {
     selinux_is_here || fail 'SELinux is no longer enabled'
     selinux_find_folder "$2"
     if [ -z "$3" ]; then
-        semanage fcontext -d "$2(/.*)?" || exit 1
+        selinux_run semanage fcontext -d "$2(/.*)?"
     else
-        selinux_add_or_modify fcontext -t "$3" "$2(/.*)?" || exit 1
+        selinux_add_or_modify fcontext -t "$3" "$2(/.*)?"
         selinux_rules=$(selinux_renew_inner_rules "$1" "$2")
-        [ -z "$selinux_rules" ] || printf '%s\n' "$selinux_rules" | semanage import || exit 1
+        [ -z "$selinux_rules" ] || printf '%s\n' "$selinux_rules" | selinux_run semanage import || exit 1
     fi
     selinux_relabel "$1"
 }
@@ -61,12 +67,12 @@ selinux_renew_inner_rules() {
 # selinux_relabel FOLDER: gives the folder and its content the labels of the rules. A symlink in the path is not followed.
 selinux_relabel() {
     [ -e "$1" ] && [ "$(real_path "$1")" = "$1" ] || return 0
-    restorecon -R -- "$1" || exit 1
+    selinux_run restorecon -R -- "$1"
     selinux_get_type "$(stat -c %C -- "$1")"
     # Without -F, restorecon keeps the types that the policy calls customizable. Only the folder's earlier type has to go.
     case $(matchpathcon -n -- "$1") in
     *":$selinux_type:"* | *":$selinux_type") ;;
-    *) find "$1" -context "*:$selinux_type*" -execdir restorecon -F -- '{}' + ;;
+    *) selinux_run find "$1" -context "*:$selinux_type*" -execdir restorecon -F -- '{}' + ;;
     esac
 }
 
@@ -76,12 +82,13 @@ selinux_prepare_start() {
     if [ "${1%.service}" = nginx ] && [ ! -s /run/nginx.pid ] && selinux_is_here; then rm -f /run/nginx.pid; fi
 }
 
-# selinux_denials @SECONDS: on an enforcing node, prints the last denials since this time. They are in the log of auditd, or
-# else in that of the kernel.
+# selinux_denials @SECONDS: on an enforcing node, prints the last denials of services since this time. They are in the log of
+# auditd, or else in that of the kernel.
 selinux_denials() {
     selinux_is_here && [ "$(cat -- "$selinux_fs/enforce")" = 1 ] || return 0
     { tail -n 2000 -- "${selinux_root:-}/var/log/audit/audit.log" || :; dmesg || :; } 2>/dev/null | awk -v since="${1#@}" '
-        /avc: +denied/ && !/permissive=1/ && match($0, /audit\([0-9.]+/) && substr($0, RSTART + 6, RLENGTH - 6) + 1 >= since + 0 {
+        !/avc: +denied.* scontext=[^ ]*:system_r:/ || /permissive=1/ { next }
+        match($0, /audit\([0-9.]+/) && substr($0, RSTART + 6, RLENGTH - 6) + 1 >= since + 0 {
             sub(/.*avc: +/, "")
             gsub(/ (pid|ino|dev|permissive)=[^ ]*/, "")
             gsub(/ +/, " ")

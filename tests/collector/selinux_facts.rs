@@ -83,14 +83,16 @@ fn earlier_rules_inside_a_folder_are_moved_behind_its_own() {
 
 #[test]
 fn only_new_denials_of_an_enforcing_node_are_shown() {
-    let script = r#"printf 'type=AVC msg=audit(%s:7): avc:  denied  { read } for  pid=%s comm="%s" tclass=file permissive=%s\n' \
-    900.000 1 old 0  1000.500 2 new 0  1001.000 3 new 0  1002.000 4 allowed 1 >"$1/var/log/audit/audit.log"
-dmesg() { echo '[ 9.1] audit: type=1400 audit(1003.000:8): avc:  denied  { name_bind } for  pid=5 src=81 permissive=0'; }
+    let script = r#"printf 'type=AVC msg=audit(%s:7): avc:  denied  { read } for  pid=%s comm="%s" scontext=u:%s:t permissive=%s\n' \
+    900.000 1 old system_r 0  1000.500 2 new system_r 0  1001.000 3 new system_r 0  1002.000 4 allowed system_r 1 \
+    1002.000 5 semanage unconfined_r 0 >"$1/var/log/audit/audit.log"
+dmesg() { echo '[ 9.1] audit: type=1400 audit(1003.000:8): avc:  denied  { name_bind } for  pid=5 src=81 scontext=u:system_r:t permissive=0'; }
 selinux_denials @1000.25
 printf 0 >"$1/sys/fs/selinux/enforce"
 selinux_denials @1000.25"#;
     for shell in shells() {
-        let wanted = "SELinux denied { read } for comm=\"new\" tclass=file\nSELinux denied { name_bind } for src=81\n";
+        let wanted = "SELinux denied { read } for comm=\"new\" scontext=u:system_r:t\n\
+                      SELinux denied { name_bind } for src=81 scontext=u:system_r:t\n";
         assert_eq!(String::from_utf8_lossy(&run_on_node(&shell, script)), wanted, "{}", shell.name);
     }
 }

@@ -59,7 +59,7 @@ fn stock_modules_work_before_and_after_a_reboot() {
     machine.run(PREPARE_SITES);
     let key = machine.run("cat /root/.ssh/authorized_keys");
     let users = format!(
-        "[{{name: git, home: /srv/git, ssh_keys: ['{0}']}}, {{name: anna, home: /srv/people/anna, ssh_keys: ['{0}']}}]",
+        "[{{name: git, home: /srv/git, ssh_keys: ['{0}']}}, {{name: anna, home: /srv/anna, ssh_keys: ['{0}']}}]",
         key.trim()
     );
     let role = format!(
@@ -74,7 +74,7 @@ fn stock_modules_work_before_and_after_a_reboot() {
             machine.reboot();
         }
         assert_eq!(machine.run(ASK_SITES), "Enforcing\nwww\nshop\napi\n", "{}", machine.run("dmesg | tail"));
-        assert_eq!([machine.log_in("git", "2222"), machine.log_in("anna", "22")], ["/srv/git\n", "/srv/people/anna\n"]);
+        assert_eq!([machine.log_in("git", "2222"), machine.log_in("anna", "22")], ["/srv/git\n", "/srv/anna\n"]);
         assert_eq!(machine.run("restorecon -nvR /etc /home /srv"), "");
         let again = machine.apply(&role, 0).stdout;
         assert!(again.contains("nothing to do"), "{again}");

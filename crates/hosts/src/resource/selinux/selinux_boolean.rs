@@ -24,6 +24,9 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
+/// Parts of the names of booleans that a login may need, such as `use_nfs_home_dirs`.
+const LOGIN_WORDS: [&str; 3] = ["ssh", "login", "home_dirs"];
+
 #[derive(Debug)]
 struct SelinuxBooleanResource {
     common: CommonAttributes,
@@ -72,10 +75,14 @@ impl Resource for SelinuxBooleanResource {
             Some(_) if before == wanted || before.is_empty() => ResourceChange::default(),
             Some(_) => history.record_change(before, wanted),
         };
+        let guards_access = !now.is_empty() && LOGIN_WORDS.iter().any(|word| self.name().contains(word));
+        let set = |value: &str| OperationAction::call("selinux_boolean_set", [self.name(), value]);
         Ok(vec![ResourceChange {
             title: format!("turn the SELinux boolean {} {wanted}", self.name()),
             diff,
-            action: OperationAction::call("selinux_boolean_set", [self.name(), wanted]),
+            action: set(wanted),
+            guards_access,
+            undo: guards_access.then(|| set(&now).to_script()),
             judged_then: now.is_empty().then(|| expect_from_package(self, "such boolean", effects)).transpose()?,
             ..recorded
         }])

@@ -87,7 +87,7 @@ impl Resource for SelinuxLabelResource {
         let Some(mut change) = compare_rule(self, &found, is_covered, facts, effects)? else {
             return Ok(self.compare_files(fields, &found).into_iter().collect());
         };
-        if !self.is_wanted() && self.name().ends_with("/.ssh") {
+        if self.name().ends_with("/.ssh") && self.rule.type_name() != "ssh_home_t" {
             change.guards_access = true;
             change.undo = Some(self.build_action(&found.saved).to_script());
         }

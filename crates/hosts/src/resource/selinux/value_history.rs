@@ -44,3 +44,52 @@ impl ValueHistory {
         ResourceChange { removed_parts: self.entries.clone(), ..ResourceChange::default() }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::resource::managed_list::request_managed_list;
+    use crate::resource::removal::build_removal;
+    use crate::resource::*;
+
+    /// Returns the changes of a resource on a node with this saved value, whose list has this entry.
+    fn compare(resource: &dyn Resource, saved: &str, entry: &str) -> Vec<ResourceChange> {
+        let mut facts = Facts::default();
+        let fields =
+            [("state", "present"), ("wanted", "new_t"), ("now", saved), ("saved", saved), ("effective", saved)];
+        facts.insert(resource.requests().remove(0), FactAnswer::Known(FactFields::from_pairs(fields)));
+        let list = format!("selinux_change\t{}: {entry}\tmade\n", resource.id());
+        facts
+            .insert(request_managed_list("n"), FactAnswer::Known(FactFields::from_pairs([("managed", list.as_str())])));
+        resource.compare(&facts, &PlannedEffects::default(), false).expect("a plan")
+    }
+
+    #[test]
+    fn a_removal_restores_the_earlier_value_unless_another_person_has_changed_it() {
+        for (id, saved, entry, script) in [
+            ("selinux_port 81/tcp", "a_t", " a_t", "selinux_port_set 81/tcp ''\n"),
+            ("selinux_port 81/tcp", "a_t", "hand_t a_t", "selinux_port_set 81/tcp hand_t\n"),
+            ("selinux_port 81/tcp", "hand_t", " a_t", ""),
+            ("selinux_label /a", "a_t", "hand_t a_t", "selinux_label_set /a /a hand_t\n"),
+            ("selinux_label /a", "a_t", "b: hand_t a_t", ""),
+            ("selinux_boolean a", "on", "off on", "selinux_boolean_set a off\n"),
+            ("selinux_boolean a", "off", "off on", ""),
+            ("selinux_boolean a", "off", "off off", ""),
+        ] {
+            let removal = build_removal(&ResourceId::from(id)).expect("a removal").resource;
+            let found: String = compare(&*removal, saved, entry).iter().map(|one| one.action.to_script()).collect();
+            assert_eq!(found, script, "{id}, {entry}");
+        }
+    }
+
+    #[test]
+    fn a_second_change_keeps_the_value_from_before_the_first() {
+        let attributes = PlainValue::from_yaml("type: new_t").expect("yaml");
+        let port = build_resource("selinux_port", "81", &attributes, None, None).expect("a resource");
+        for (saved, original) in [("a_t", "hand_t"), ("later_t", "later_t")] {
+            let change = compare(&*port, saved, "hand_t a_t").remove(0);
+            let entry = |values: &str| ResourceId::new("selinux_change", &format!("selinux_port 81/tcp: {values}"));
+            assert_eq!(change.made_parts, [entry(&format!("{original} new_t"))]);
+            assert_eq!(change.removed_parts, [entry("hand_t a_t")]);
+        }
+    }
+}
