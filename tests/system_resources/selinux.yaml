@@ -49,6 +49,17 @@ semanage is installed once, before the first rule:
     Create: set the SELinux type of /srv/a b.c
       type: var_t -> a_t
       $ selinux_label_set '/srv/a b.c' '/srv/a[\x20]b\.c' a_t
+a folder keeps the type of another program:
+  facts:
+    selinux_label /var/lib/mysql: {state: present, wanted: a_t, effective: mysqld_db_t, label: mysqld_db_t}
+    selinux_label /var/lib/own: {state: present, wanted: a_t, effective: var_lib_t}
+  resources:
+    - {kind: selinux_label, name: /var/lib/mysql, type: a_t, over: [var_lib_t]}
+    - {kind: selinux_label, name: /var/lib/own, type: a_t, over: [var_lib_t]}
+  plan: |
+    Create: set the SELinux type of /var/lib/own
+      type: var_lib_t -> a_t
+      $ selinux_label_set /var/lib/own /var/lib/own a_t
 a type that the policy lacks is a problem:
   facts: {selinux_port 81/tcp: {state: present, wanted: "", effective: free_t}}
   resources: [{kind: selinux_port, name: "81", type: htp_port_t}]

@@ -1,4 +1,4 @@
-load("@stock//packages/code/selinux.star", "clean_path")
+load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path")
 
 SYSTEMS = ["debian", "redhat", "suse"]
 
@@ -75,7 +75,7 @@ def folders_of(item):
 def volume_labels(folders):
     roots = [clean_path(site["root"]) for site in (module_config("nginx") or {}).get("sites", []) if site.get("root")]
     paths = distinct([clean_path(path) for path in folders])
-    return [selinux_label(path, type = "container_file_t") for path in paths if path and path not in roots]
+    return [selinux_label(path, type = "container_file_t", over = UNCLAIMED) for path in paths if path and path not in roots]
 
 def item_container(item, config):
     labels = {name: item.labels[name] for name in item.labels}

@@ -1,5 +1,5 @@
 load("@stock//accounts/code/service_account.star", "service_account")
-load("@stock//packages/code/selinux.star", "clean_path", "php_booleans")
+load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path", "php_booleans")
 
 # The differences between the systems. The service of Alpine looks for the process in a folder of its own.
 USUAL = {"user": "nginx", "pid": "/run/nginx.pid", "modules": "/usr/share/nginx/modules/*.conf", "sites": "/etc/nginx/conf.d"}
@@ -68,9 +68,9 @@ def selinux_rules(sites, family):
     written = [clean_path(site.root) for site in served if site.php]
     for root in sorted({clean_path(site.root): True for site in served}):
         if root in written:
-            rules.append(selinux_label(root, type = "httpd_sys_rw_content_t"))
+            rules.append(selinux_label(root, type = "httpd_sys_rw_content_t", over = UNCLAIMED + ["httpd_sys_content_t"]))
         else:
-            rules.append(selinux_label(root, type = "httpd_sys_content_t", instead = READABLE))
+            rules.append(selinux_label(root, type = "httpd_sys_content_t", instead = READABLE, over = UNCLAIMED))
     return rules
 
 # The directives of the block `http`. An empty value leaves one out.

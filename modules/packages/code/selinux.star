@@ -7,6 +7,9 @@ def php_booleans(family):
     names = ["httpd_can_network_connect"] + ([] if family == "redhat" else ["httpd_builtin_scripting"])
     return [selinux_boolean(name) for name in names]
 
+# The types of folders that belong to no program. A folder with another type, such as /var/lib/mysql, keeps it.
+UNCLAIMED = ["default_t", "var_t", "var_lib_t", "usr_t", "mnt_t", "user_home_t"]
+
 # The path as `selinux_label` takes it; `None` if it has no such form.
 def clean_path(path):
     parts = [part for part in path.split("/") if part not in ["", "."]]

@@ -7,6 +7,7 @@ changes:
     to: container_file_t
     before: is httpd_sys_content_t type_of /srv/c/d
     holds: is container_file_t type_of /srv/c/d/x && has container_file_t matchpathcon /srv/c/d/new
+  over: it only prevents a change
   instead: it only prevents a change
   ensure: {to: absent, shown: remove, holds: is var_t type_of /srv/c/d/x && has var_t matchpathcon /srv/c/d/new}
 texts:

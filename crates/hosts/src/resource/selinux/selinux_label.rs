@@ -1,13 +1,16 @@
 //! `selinux_label`: the SELinux type of a folder and all its content, as a rule of the policy and on the files.
 
-use super::selinux_rule::{FoundRule, RuleSubject, WantedRule, add_tools, build_for_prune, compare_rule, read_answer};
+use super::selinux_rule::{
+    FoundRule, RuleSubject, WantedRule, add_tools, build_for_prune, check_name, compare_rule, read_answer,
+};
+use super::value_history::ValueHistory;
 use crate::common_methods;
 use crate::resource::files::path::{add_place, is_below};
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "selinux_label",
-    attributes: &["type", "instead", "ensure"],
+    attributes: &["type", "instead", "over", "ensure"],
     build,
     join: None,
     facts: &[("selinux_label", &["state=absent", "state=present wanted saved effective semanage label obstacle"])],
@@ -20,7 +23,7 @@ pub const KIND: ResourceKind = ResourceKind {
         turn: RemovalTurn::Kernel,
         build: |id| {
             build_for_prune(id, KIND.name, |common| {
-                Arc::new(SelinuxLabelResource { common, rule: WantedRule::Original })
+                Arc::new(SelinuxLabelResource { common, rule: WantedRule::Original, over: None })
             })
         },
         guard: RemovalGuard::Never,
@@ -48,11 +51,15 @@ const OBSTACLES: [(&str, &str, &str); 4] = [
 struct SelinuxLabelResource {
     common: CommonAttributes,
     rule: WantedRule,
+    /// The types that it may replace. `None`: all.
+    over: Option<Vec<String>>,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let folder = from.absolute_path("folder", from.name)?;
-    Ok(Arc::new(SelinuxLabelResource { common: from.common(folder)?, rule: WantedRule::read(from)? }))
+    let over = from.list("over")?;
+    over.iter().flatten().try_for_each(|name| check_name(from, name))?;
+    Ok(Arc::new(SelinuxLabelResource { common: from.common(folder)?, rule: WantedRule::read(from)?, over }))
 }
 
 /// Returns the regular expression for exactly this path. The files of SELinux take only ASCII, and no blanks.
@@ -74,12 +81,16 @@ impl Resource for SelinuxLabelResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        self.rule.to_value()
+        let mut wanted = self.rule.to_value();
+        if let Some(over) = &self.over {
+            wanted.set("over", over.iter().map(PlainValue::from).collect::<PlainValue>());
+        }
+        wanted
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let Some(fields) = read_answer(self, facts, &self.request())? else { return Ok(Vec::new()) };
-        if self.is_wanted() && find_obstacle(fields).is_some() {
+        if self.is_wanted() && self.find_obstacle(fields, facts).is_some() {
             return Ok(Vec::new());
         }
         let found = FoundRule::read(fields);
@@ -96,7 +107,7 @@ impl Resource for SelinuxLabelResource {
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         let fields = facts.known_fields(&self.request()).ok().filter(|_| self.is_wanted())?;
-        let (reason, help) = find_obstacle(fields)?;
+        let (reason, help) = self.find_obstacle(fields, facts)?;
         let what = format!("`{}` does not get the SELinux type {}: {reason}", self.name(), self.rule.type_name());
         let has_type = self.rule.accepts(&FoundRule::read(fields), &fields.text("label")?);
         (!has_type).then(|| add_place(self, Problem::warning(what)).help(help))
@@ -105,12 +116,6 @@ impl Resource for SelinuxLabelResource {
     fn simulate(&self, facts: &mut Facts) {
         self.rule.simulate(facts, self.request(), &["label"]);
     }
-}
-
-/// Returns the reason and the help if suil does not label the folder.
-fn find_obstacle(fields: &FactFields) -> Option<(&'static str, &'static str)> {
-    let word = fields.text("obstacle")?;
-    OBSTACLES.into_iter().find(|(known, ..)| *known == word).map(|(_, reason, help)| (reason, help))
 }
 
 impl RuleSubject for SelinuxLabelResource {
@@ -130,6 +135,21 @@ impl RuleSubject for SelinuxLabelResource {
 impl SelinuxLabelResource {
     fn request(&self) -> FactRequest {
         FactRequest::new(KIND.name, [self.name(), &escape_path(self.name()), self.rule.type_name()])
+    }
+
+    /// Returns the reason and the help if suil does not label the folder.
+    fn find_obstacle(&self, fields: &FactFields, facts: &Facts) -> Option<(String, &'static str)> {
+        let word = fields.text("obstacle").unwrap_or_default();
+        if let Some((_, reason, help)) = OBSTACLES.into_iter().find(|(known, ..)| *known == word) {
+            return Some((reason.to_owned(), help));
+        }
+        let found = FoundRule::read(fields);
+        let may_replace = self.over.as_ref()?.contains(&found.effective)
+            || found.effective.is_empty()
+            || self.rule.accepts(&found, &found.effective)
+            || !found.saved.is_empty() && ValueHistory::read(&self.id(), facts).find_original(&found.saved).is_some();
+        let reason = format!("another program may need its type {}", found.effective);
+        (!may_replace).then_some((reason, "use another folder, or set the type with `semanage fcontext`"))
     }
 
     /// True if the folder has no rule of its own, and the data gives another type to a folder above it.
