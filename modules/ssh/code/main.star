@@ -73,7 +73,17 @@ def resources(config):
     socket = [listening(config, pairs, after)] if family == "debian" and config.drop_in else []
     ports = [selinux_port(str(port), type = "ssh_port_t") for port in {port: True for port in config.port} if port != 22]
     running = service(unit, enabled = True, running = True, reload_on = ports + files)
-    return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running])
+    return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config)]
+
+# A `Match` block of others wins against the data. It is an exception that somebody wanted, so suil only names it.
+def exceptions(config):
+    closed = ([] if config.password_login else ["passwordauthentication"]) + ([] if config.root_login == "yes" else ["permitrootlogin"])
+    return in_force(
+        "exceptions in the files of sshd",
+        read = "closed='%s' own=%s marker='%s'\n%s" % (" ".join(closed), DROP_IN, MARKER, render("read-exceptions.sh")),
+        warning = "a `Match` block allows logins that the data forbids",
+        help = "remove these lines, and reload sshd. To keep an exception, move it to `ssh.match`",
+    ) if closed else None
 
 # An address of `ListenAddress` may have a port of its own, which takes the place of the others.
 def open_ports(config, names, needs):

@@ -11,3 +11,4 @@ resources:
   - "line /etc/ssh/sshd_config: ^Include\\s+/etc/ssh/sshd_config\\.d/\\*\\.conf\\s*$"
   - command removal of earlier values from other files of sshd
   - service sshd: {enabled: true, running: true}
+  - in_force exceptions in the files of sshd

@@ -26,6 +26,7 @@ resources:
   - command removal of earlier values from other files of sshd
   - command restart of ssh.socket with the ports of sshd
   - service ssh: {enabled: true, running: true}
+  - in_force exceptions in the files of sshd
 operations:
   - make directory /etc/ssh/sshd_config.d
   - write /etc/ssh/sshd_config.d/00-suil.conf

@@ -18,3 +18,4 @@ resources:
   - command restart of ssh.socket with the ports of sshd
   - service ssh
   - in_force ports of sshd
+  - in_force exceptions in the files of sshd

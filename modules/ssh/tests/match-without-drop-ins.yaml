@@ -16,3 +16,4 @@ resources:
             X11Forwarding no
         Match all
   - service ssh
+  - in_force exceptions in the files of sshd

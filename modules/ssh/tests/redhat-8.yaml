@@ -22,6 +22,7 @@ resources:
   - command removal of Port from other files of sshd
   - service sshd
   - in_force ports of sshd
+  - in_force exceptions in the files of sshd
 operations:
   - set a block in /etc/ssh/sshd_config
   - run removal of Port from other files of sshd

@@ -12,3 +12,4 @@ resources:
   - "line /etc/ssh/sshd_config: ^Include\\s+/etc/ssh/sshd_config\\.d/\\*\\.conf\\s*$"
   - command removal of earlier values from other files of sshd
   - service sshd
+  - in_force exceptions in the files of sshd

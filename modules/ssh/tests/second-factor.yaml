@@ -21,3 +21,4 @@ resources:
   - command removal of earlier values from other files of sshd
   - command restart of ssh.socket with the ports of sshd
   - service ssh
+  - in_force exceptions in the files of sshd

@@ -8,3 +8,4 @@ resources:
   - command Include line of sshd_config
   - command removal of earlier values from other files of sshd
   - service sshd: {enabled: true, running: true}
+  - in_force exceptions in the files of sshd

@@ -26,3 +26,4 @@ resources:
   - command removal of earlier values from other files of sshd
   - command restart of ssh.socket with the ports of sshd
   - service ssh: {enabled: true, running: true}
+  - in_force exceptions in the files of sshd

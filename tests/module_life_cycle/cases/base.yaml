@@ -11,6 +11,9 @@ steps:
       sysctl: {parameters: {net.core.somaxconn: 777}}
       motd: {text: first}
     holds: has 'passwordauthentication no' sshd -T; has mail id -Gn anna; is 777 cat /proc/sys/net/core/somaxconn; has ii dpkg -l fleet-tool
+  - run: printf 'Match User anna\n  PasswordAuthentication yes\n' >>/etc/ssh/sshd_config
+    says: ["`PasswordAuthentication yes` for `Match User anna`"]
+    holds: has 'passwordauthentication yes' sshd -T -C user=anna
   - data: |
       modules: [base]
       accounts: {users: [{name: anna}]}
