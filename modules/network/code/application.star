@@ -14,15 +14,15 @@ def apply_settings(config, links, backend, files, run, undo):
     reader += render("read-other-files.sh") + render("read-links.sh")
     library = reader + render("apply-links.sh")
     guard = {"guards_access": True, "undo": table + library + undo}
-    command_ = command("application of the network settings", run = table + library + run, triggered_by = files, **guard)
+    application = command("application of the network settings", run = table + library + run, triggered_by = files, **guard)
     return [
-        command_,
+        application,
         in_force(
             "the network settings",
             read = reader + "read_links",
             values = values,
             repair = library + run,
-            needs = files + [command_],
+            needs = files + [application],
             help = "for name servers with networkd or netplan, install `systemd-resolved`" if backend in ("networkd", "netplan") and has_resolver_settings(config, links) else None,
             **guard
         ),
@@ -35,7 +35,7 @@ def apply_settings(config, links, backend, files, run, undo):
             "the state of the links",
             read = table + reader + "list_link_warnings",
             warning = "a link is not as the data expects",
-            needs = files + [command_],
+            needs = files + [application],
         ),
     ]
 

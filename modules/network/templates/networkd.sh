@@ -1,9 +1,12 @@
 # shellcheck shell=sh disable=SC2154
 # Makes systemd-networkd apply its files, or those that netplan generates.
 
+# A reload touches only the links whose files have changed, so the others keep their traffic.
 apply_networkd() {
     remove_wrong_links
-    reconfigure_links
+    networkctl reload
+    wait_for_networkd
+    [ -z "$(list_differences)" ] || reconfigure_links
     wait_for_links
 }
 
