@@ -95,8 +95,8 @@ fn read(folder: &Path, into: &mut String) {
 
 /// The columns of the manual's table, each with the nodes of a module test.
 const SYSTEMS: [&[&str]; 8] = [
-    &["release: 12"],
-    &["release: 13", "id: ubuntu, release: 22", "id: ubuntu, release: 24", "id: ubuntu, release: 26"],
+    &["release: 12", "release: 13"],
+    &["id: ubuntu, release: 22", "id: ubuntu, release: 24", "id: ubuntu, release: 26"],
     &["family: redhat, release: 9", "family: redhat, release: 10", "family: redhat, id: fedora, release: 43"],
     &["family: redhat, release: 8"],
     &["family: redhat, id: amzn, release: 2023"],
