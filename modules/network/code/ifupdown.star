@@ -26,7 +26,7 @@ def ifupdown(config, links):
         service("networking", enabled = True),
     ] + apply_settings(config, links, "ifupdown", [conf, include] + renamed, library + "apply_ifupdown", library + "undo_ifupdown")
 
-# ifupdown has a stanza for each address. Commands belong to the first one.
+# ifupdown has a stanza for each address. Commands belong to the first one, and routes to the last: they may need any address.
 def build_stanzas(link):
     name = link["name"]
     heads = [("inet", "dhcp", None)] if link["dhcp"] else []
@@ -43,12 +43,17 @@ def build_stanzas(link):
         # A member of a bond must be down when it joins. In two steps, a hotplug event could set it up between them.
         before += ["ip link set %s %smaster %s" % (member, "down " if link["bond"] else "", name), "ip link set %s up" % member]
     after = ["ip link set %s mtu %d" % (name, link["mtu"])] if link["mtu"] else []
-    after += ["ip route replace %s via %s" % (route.to, route.via) for route in link["routes"]]
-    gateway_family = "inet6" if link["gateway"] and is_v6(link["gateway"]) else "inet"
+    routes = [(route.to, route.via) for route in link["routes"]]
+
+    # The first stanza of its family has the gateway. One for DHCP would ignore it.
+    family = "inet6" if is_v6(link["gateway"] or "") else "inet"
+    gateway_at = ([at for at, head in enumerate(heads) if head[0] == family] + [None])[0]
+    if link["gateway"] and (link["dhcp"] or link["addresses"]) and (gateway_at == None or heads[gateway_at][1] != "static"):
+        routes, gateway_at = [("default", link["gateway"])] + routes, None
     return link | {
         "heads": heads,
-        # The first stanza of its family has the gateway.
-        "gateway_at": ([at for at, head in enumerate(heads) if head[0] == gateway_family] + [None])[0],
+        "gateway_at": gateway_at,
+        "routes": ["ip route replace %s via %s%s" % (to, via, " dev " + name if via.lower().startswith("fe80:") else "") for to, via in routes],
         "before": before,
         "after": after,
         "made": link["kind"] != "ethernet",

@@ -34,7 +34,7 @@ read_property() {
     master) found=$(readlink "$folder/master") || found=none && found=${found##*/} ;;
     MTU) read -r found <"$folder/mtu" ;;
     profile) read_profile ;;
-    DHCP) case $(ip -o -4 addr show dev "$link") in *' dynamic '*) found=on ;; *) found=off ;; esac ;;
+    DHCP) read_dhcp ;;
     addresses) read_addresses ;;
     gateway) read_route default ;;
     route*) read_route "${1##* }" ;;
@@ -68,6 +68,13 @@ read_profile() {
         found=$(nmcli -g GENERAL.CONNECTION device show "$link" 2>/dev/null) || :
         [ "$found" != "suil-$link" ] || found=$wanted
     fi
+}
+
+# A link without any address in the data keeps the stanza of the installer.
+read_dhcp() {
+    found=off
+    case $(ip -o -4 addr show dev "$link") in *' dynamic '*) found=on ;; *) return 0 ;; esac
+    place=$(grep -HnsE "^\s*iface\s+$link\s+inet\s+dhcp" /etc/network/interfaces | cut -d : -f 1,2)
 }
 
 # `ip` compares the addresses, since IPv6 has several ways to write one.
