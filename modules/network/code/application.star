@@ -45,7 +45,7 @@ def has_resolver_settings(config, links):
 def assign(**variables):
     return "".join(["%s=%s\n" % (name, quote.shell(value)) for name, value in variables.items()])
 
-# What the kernel and the resolver must show for a link.
+# The values that the kernel and the resolver must show for a link.
 def list_values(config, link, backend):
     kind = link["kind"]
     has_address = link["dhcp"] or link["addresses"]

@@ -67,7 +67,7 @@ stop_links() {
     done
 }
 
-# A bridge is made anew, and would lose the ports of virtual machines and containers.
+# A restart deletes a bridge, which would lose the ports of virtual machines and containers.
 save_guest_ports() {
     while read -r name; do
         for port in "/sys/class/net/$name/brif"/*; do

@@ -1,4 +1,4 @@
-# What stock modules share for SELinux. The types that they name are the same in the policies of Debian and EL; the
+# The shared rules of the stock modules for SELinux. The types that they name are the same in the policies of Debian and EL; the
 # differences between the two are here.
 
 # The booleans of SELinux for a server that runs PHP. Scripts connect to databases and other servers. Writing to a folder

@@ -75,7 +75,7 @@ def resources(config):
     running = service(unit, enabled = True, running = True, reload_on = ports + files)
     return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config)]
 
-# A `Match` block of others wins against the data. It is an exception that somebody wanted, so suil only names it.
+# A `Match` block of others wins against the data. It is a deliberate exception, so suil only names it.
 def exceptions(config):
     closed = ([] if config.password_login else ["passwordauthentication"]) + ([] if config.root_login == "yes" else ["permitrootlogin"])
     return in_force(
