@@ -10,6 +10,8 @@ apply_ifupdown() {
     choose_links >"$chosen"
     save_guest_ports
     stop_links "$old"
+    # ifup fails if an address or a gateway was already set by hand.
+    stop_links "$new" 2>/dev/null
     remove_wrong_links
     # shellcheck disable=SC2013 # names of links
     for name in $(cat "$chosen"); do ifup --force "$name"; done
