@@ -17,6 +17,7 @@ Config = schema(
             password = t.secret(optional = True, doc = "password"),
             socket = t.bool(default = False, doc = "the system's user of the same name logs in without a password"),
             tls = t.bool(default = False, doc = "only with TLS"),
+            server_rights = t.list(t.enum("backup", "monitoring", "replication"), optional = True, doc = "rights on the whole server: exactly these of `backup`, `monitoring` and `replication`. Default: as they are"),
             absent = t.bool(default = False, doc = "remove the user"),
         ),
         default = [],
@@ -26,6 +27,7 @@ Config = schema(
         t.object(
             name = t.string(pattern = NAME, doc = "name of the database"),
             encoding = t.string(pattern = "[a-z0-9]+", optional = True, doc = "character set of new tables; default for a new database: utf8mb4"),
+            collation = t.string(pattern = "[a-z0-9_]+", optional = True, doc = "order of texts in new tables, such as utf8mb4_bin"),
             absent = t.bool(default = False, doc = "remove the database if it is empty"),
             purge = t.bool(default = False, doc = "with `absent`: remove it with all its content"),
         ),

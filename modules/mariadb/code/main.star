@@ -101,7 +101,7 @@ def content(config):
     gone = [database_user(u.name, server = "mariadb", host = u.host, ensure = "absent") for u in users if u.absent]
 
     databases = [
-        database(d.name, server = "mariadb", ensure = "absent", purge = d.purge or None) if d.absent else database(d.name, server = "mariadb", encoding = d.encoding)
+        database(d.name, server = "mariadb", ensure = "absent", purge = d.purge or None) if d.absent else database(d.name, server = "mariadb", encoding = d.encoding, collation = d.collation)
         for d in config.databases
     ]
 
@@ -111,7 +111,30 @@ def content(config):
         known = [u for u in users if u.name == g.to]
         for host in [u.host for u in known if not u.absent] if known else ["localhost"]:
             rights.append(give(g, g.to + "@" + host))
-    return here + databases + rights + gone
+    return here + databases + rights + [server_rights(u) for u in users if u.server_rights != None and not u.absent] + gone
+
+# As the server lists them.
+SERVER_RIGHTS = {
+    "backup": ["BINLOG MONITOR", "EVENT", "LOCK TABLES", "PROCESS", "RELOAD", "SELECT", "SHOW VIEW", "TRIGGER"],
+    "monitoring": ["BINLOG MONITOR", "PROCESS", "SLAVE MONITOR"],
+    "replication": ["REPLICATION SLAVE"],
+}
+
+def server_rights(u):
+    if u.name in ["root", "mysql"]:
+        fail("mariadb: `%s` has `server_rights`, but suil and the server need all rights of that user, expected another user" % u.name)
+    wanted = sorted({right: True for word in u.server_rights for right in SERVER_RIGHTS[word]})
+    account = "'%s'@'%s'" % (u.name, u.host)
+    find = "found=$(mariadb_client <<'END'\n%s\nEND\n) || exit 69\n" % (LIST_RIGHTS % account.replace("'", "'" * 2))
+    statements = ["REVOKE ALL PRIVILEGES ON *.* FROM %s;" % account] + (["GRANT %s ON *.* TO %s;" % (", ".join(wanted), account)] if wanted else [])
+    return command(
+        "rights of %s@%s on the whole server: exactly %s" % (u.name, u.host, ", ".join(u.server_rights) or "none"),
+        run = "mariadb_client <<'END'\n%s\nEND" % "\n".join(statements),
+        unless = find + '[ "$found" = %s ]' % quote.shell(",".join(wanted or ["USAGE"])),
+        needs = ["database_user %s@%s" % (u.name, u.host)],
+    )
+
+LIST_RIGHTS = "SELECT GROUP_CONCAT(PRIVILEGE_TYPE ORDER BY PRIVILEGE_TYPE) FROM information_schema.USER_PRIVILEGES WHERE GRANTEE = '%s';"
 
 def login(u):
     if not u.password and not u.socket:

@@ -52,6 +52,7 @@ Config = schema(
             name = t.string(pattern = NAME, doc = "name of the database"),
             owner = t.string(pattern = NAME, optional = True, doc = "user who owns it and may use all its tables; those that others made keep their owner. Default: as it is"),
             encoding = t.string(optional = True, doc = "default for a new database: UTF8"),
+            collation = t.string(optional = True, doc = "locale for the order of texts, such as de_DE.UTF-8; only for a new database"),
             extensions = t.list(t.string(pattern = NAME), default = [], doc = "extensions, such as pg_trgm; others stay"),
             absent = t.bool(default = False, doc = "remove the database if it is empty"),
             purge = t.bool(default = False, doc = "with `absent`: remove it with all its content"),

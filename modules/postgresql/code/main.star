@@ -157,7 +157,7 @@ def content(config):
             databases.append(database(d.name, server = "postgresql", ensure = "absent", purge = d.purge or None))
             continue
         databases += [
-            database(d.name, server = "postgresql", owner = d.owner, encoding = d.encoding, extensions = d.extensions),
+            database(d.name, server = "postgresql", owner = d.owner, encoding = d.encoding, collation = d.collation, extensions = d.extensions),
             grant(
                 "others do not use " + d.name,
                 server = "postgresql",

@@ -62,3 +62,8 @@ steps:
       postgresql: {settings: {max_connections: 80}, users: [{name: late, password: SECRET(a-secret)}]}
     says: ["the password of `late` expired on 2020-01-01"]
     holds: is 80 sql -c 'SHOW max_connections'
+  - run: localedef -i sv_SE -f UTF-8 sv_SE.UTF-8; systemctl restart postgresql@15-main
+    data: "{modules: [postgresql], postgresql: {databases: [{name: shop, collation: sv_SE.UTF-8}]}}"
+    fails: ["its collation is", "cannot be changed"]
+  - data: "{modules: [postgresql], postgresql: {databases: [{name: butik, collation: sv_SE.utf8}]}}"
+    holds: is t sql butik -c "SELECT 'a' < 'B'"

@@ -10,7 +10,7 @@ use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "database",
-    attributes: &["server", "owner", "encoding", "extensions", "ensure", "purge"],
+    attributes: &["server", "owner", "encoding", "collation", "extensions", "ensure", "purge"],
     build,
     join: None,
     facts: &[],
@@ -38,6 +38,7 @@ struct DatabaseResource {
     present: bool,
     owner: Option<String>,
     encoding: Option<String>,
+    collation: Option<String>,
     extensions: Vec<String>,
     /// True if it is removed with its content.
     purge: bool,
@@ -53,8 +54,8 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         server.refuse(from, "owner", "expected a `grant` with `rights = \"all\"`")?;
         server.refuse(from, "extensions", "expected no `extensions`")?;
     }
-    let (owner, encoding) = (from.text("owner")?, from.text("encoding")?);
-    for (what, name) in [("`owner`", &owner), ("`encoding`", &encoding)] {
+    let (owner, encoding, collation) = (from.text("owner")?, from.text("encoding")?, from.text("collation")?);
+    for (what, name) in [("`owner`", &owner), ("`encoding`", &encoding), ("`collation`", &collation)] {
         name.iter().try_for_each(|name| check_sql_name(from, what, name))?;
     }
     let mut extensions = from.list("extensions")?.unwrap_or_default();
@@ -76,6 +77,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         present,
         owner,
         encoding,
+        collation,
         extensions,
         purge,
     }))
@@ -93,7 +95,7 @@ impl Resource for DatabaseResource {
             ("server", PlainValue::from(self.server.word())),
             ("ensure", PlainValue::from(if self.present { "present" } else { "absent" })),
         ]);
-        for (name, value) in [("owner", &self.owner), ("encoding", &self.encoding)] {
+        for (name, value) in [("owner", &self.owner), ("encoding", &self.encoding), ("collation", &self.collation)] {
             if let Some(value) = value {
                 wanted.set(name, value);
             }
@@ -137,20 +139,22 @@ impl Resource for DatabaseResource {
         if let Some(owner) = self.owner.as_ref().filter(|owner| found("owner").as_ref() != Some(owner)) {
             diff = diff.attribute("owner", found("owner"), Some(owner.clone()));
         }
-        match (&self.encoding, found("encoding")) {
-            (Some(wanted), Some(found))
-                if normalize_encoding(wanted) != normalize_encoding(&found)
-                    && self.server == DatabaseServer::MariaDb =>
-            {
-                diff = diff.attribute("encoding", Some(found), Some(wanted.clone()));
+        for (name, wanted) in [("encoding", &self.encoding), ("collation", &self.collation)] {
+            match (wanted, found(name)) {
+                (Some(wanted), Some(found)) if normalize_name(wanted) == normalize_name(&found) => {}
+                (Some(wanted), Some(found)) if self.server != DatabaseServer::MariaDb => {
+                    let help =
+                        format!("move its content into a new database with pg_dump and pg_restore, or remove `{name}`");
+                    return Err(self
+                        .problem(format!("its {name} is {found}, not {wanted}, and cannot be changed"))
+                        .help(help));
+                }
+                (Some(wanted), found) => diff = diff.attribute(name, found, Some(wanted.clone())),
+                (None, None) if name == "encoding" => {
+                    diff = diff.attribute(name, None, Some(self.encoding().to_owned()))
+                }
+                (None, _) => {}
             }
-            (Some(wanted), Some(found)) if normalize_encoding(wanted) != normalize_encoding(&found) => {
-                return Err(self
-                    .problem(format!("its encoding is {found}, not {wanted}, and cannot be changed"))
-                    .help("move its content into a new database with pg_dump and pg_restore, or remove `encoding`"));
-            }
-            (_, None) => diff = diff.attribute("encoding", None, Some(self.encoding().to_owned())),
-            _ => {}
         }
         let mut steps = String::new();
         if there {
@@ -201,6 +205,7 @@ impl Resource for DatabaseResource {
             let owner = self.owner.clone().or(fields.text("owner")).unwrap_or_default();
             *fields = FactFields::from_pairs([("state", "present"), ("owner", &owner)]);
             fields.set("encoding", encoding.unwrap_or_else(|| self.encoding().to_owned()));
+            self.collation.iter().for_each(|collation| fields.set("collation", collation.as_str()));
         });
         simulate_answer(facts, &self.request_inside(), &[], |fields| {
             *fields = FactFields::from_pairs([if self.present { ("steps", "") } else { ("database", "missing") }]);
@@ -208,8 +213,8 @@ impl Resource for DatabaseResource {
     }
 }
 
-/// `UTF-8`, `utf8` and `UTF8` are the same.
-fn normalize_encoding(name: &str) -> String {
+/// `UTF-8`, `utf8` and `UTF8` are the same, also in the name of a locale.
+fn normalize_name(name: &str) -> String {
     name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
 }
 
@@ -219,16 +224,24 @@ impl DatabaseResource {
     }
 
     fn encoding(&self) -> &str {
-        let default = if self.server == DatabaseServer::MariaDb { "utf8mb4" } else { "UTF8" };
+        let default = match (self.server, &self.collation) {
+            // The name of a collation begins with that of its character set.
+            (DatabaseServer::MariaDb, Some(collation)) => collation.split('_').next().unwrap_or_default(),
+            (DatabaseServer::MariaDb, None) => "utf8mb4",
+            _ => "UTF8",
+        };
         self.encoding.as_deref().unwrap_or(default)
     }
 
     /// The state of the database, and the extensions that the server lacks.
     fn request(&self) -> FactRequest {
+        let ask_collation =
+            |column| self.collation.as_ref().map(|_| format!(", CONCAT('collation=', {column})")).unwrap_or_default();
         if self.server == DatabaseServer::MariaDb {
             let query = format!(
-                "SELECT 'state=present', CONCAT('encoding=', DEFAULT_CHARACTER_SET_NAME)
+                "SELECT 'state=present', CONCAT('encoding=', DEFAULT_CHARACTER_SET_NAME){}
 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = '{}'",
+                ask_collation("DEFAULT_COLLATION_NAME"),
                 self.name()
             );
             return self.server.request(self.server.main_database(), &query);
@@ -237,9 +250,10 @@ FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = '{}'",
             "SELECT 'unavailable=' || coalesce(string_agg(name, ', '), '') FROM unnest(ARRAY[{}]::text[]) AS e (name)
 WHERE name NOT IN (SELECT name FROM pg_available_extensions)
 UNION ALL SELECT unnest(ARRAY[
-    'state=present', 'owner=' || pg_get_userbyid(datdba), 'encoding=' || pg_encoding_to_char(encoding)
+    'state=present', 'owner=' || pg_get_userbyid(datdba), 'encoding=' || pg_encoding_to_char(encoding){}
 ]) FROM pg_database WHERE datname = '{}'",
             quote_names(&self.extensions),
+            ask_collation("datcollate"),
             self.name()
         );
         self.server.request(self.server.main_database(), &query)
@@ -276,16 +290,20 @@ UNION ALL SELECT unnest(ARRAY[
     fn build_statements(&self) -> String {
         let (name, encoding) = (self.name(), self.encoding());
         if self.server == DatabaseServer::MariaDb {
-            let change = self.encoding.as_ref().map(|_| format!("ALTER DATABASE `{name}` CHARACTER SET {encoding};\n"));
-            let create = format!("CREATE DATABASE IF NOT EXISTS `{name}` CHARACTER SET {encoding};\n");
+            let collate =
+                self.collation.as_ref().map(|collation| format!(" COLLATE '{collation}'")).unwrap_or_default();
+            let change = self.encoding.as_ref().or(self.collation.as_ref());
+            let change = change.map(|_| format!("ALTER DATABASE `{name}` CHARACTER SET {encoding}{collate};\n"));
+            let create = format!("CREATE DATABASE IF NOT EXISTS `{name}` CHARACTER SET {encoding}{collate};\n");
             return create + &change.unwrap_or_default();
         }
         let owner = self.owner.as_ref().map(|owner| format!(" OWNER \"{owner}\"")).unwrap_or_default();
         // The locale of the server may not fit the encoding. C fits every encoding.
-        let locale = match normalize_encoding(encoding).as_str() {
+        let chosen = self.collation.as_ref().map(|locale| format!("' LC_COLLATE ''{locale}'' LC_CTYPE ''{locale}'''"));
+        let locale = chosen.as_deref().unwrap_or(match normalize_name(encoding).as_str() {
             "UTF8" => "CASE WHEN datctype ~* 'utf-?8' THEN '' ELSE ' LC_COLLATE ''C'' LC_CTYPE ''C.UTF-8''' END",
             _ => "' LC_COLLATE ''C'' LC_CTYPE ''C'''",
-        };
+        });
         let mut statements = format!(
             "SELECT 'CREATE DATABASE \"{name}\"{owner} TEMPLATE template0 ENCODING ''{encoding}''' || {locale}
 FROM pg_database WHERE datname = 'template0' AND NOT EXISTS (SELECT FROM pg_database WHERE datname = '{name}') \\gexec\n"
