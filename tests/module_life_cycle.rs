@@ -2,7 +2,7 @@
 
 mod quoted_values;
 
-use crate::common::fleet::{FleetWorkspace, run_on_console, run_on_node, wait_for_sshd};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_sshd};
 use crate::common::processes::CommandOutput;
 use std::sync::LazyLock;
 use std::time::Duration;
@@ -33,12 +33,12 @@ macro_rules! life_cycles {
     )*};
 }
 
-life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics nginx php postgresql services time updates valkey);
+life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics network nginx php postgresql services time updates valkey);
 
 fn live_through(case: &str) {
     let renamed = ON_TRIXIE.iter().filter(|_| NODE.starts_with("trixie"));
     let case = renamed.fold(case.to_owned(), |case, (old, new)| case.replace(old, new));
-    let case = PlainValue::from_yaml(&case).expect("a case");
+    let case = PlainValue::from_yaml(&case.replace("OWN_ADDRESS", &node_address(&NODE))).expect("a case");
     let workspace = FleetWorkspace::new(&[&NODE]);
     workspace.write("data/common.yaml", &format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml")));
     run_script("before", &case, "before");

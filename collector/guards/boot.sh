@@ -44,10 +44,11 @@ boot_check() {
 # boot_configures_link: true if a file of ifupdown, networkd, NetworkManager or netplan is meant for boot_link, the
 # interface that has the address of this session.
 boot_configures_link() {
-	read -r _ boot_link _ <<END
+	read -r _ boot_link boot_family boot_flags <<END
 $(ip -o addr show to "${boot_address%\%*}")
 END
 	read -r boot_hardware <"/sys/class/net/$boot_link/address" || return 1
+	! boot_has_stanza || return 0
 	for boot_pattern in $(boot_list_configured | tr -c '[:alnum:]_.*?:-' '\n' | sed 's/:$//; /:/y/ABCDEF/abcdef/'); do
 		# shellcheck disable=SC2254 # a pattern
 		case $boot_link in $boot_pattern) return 0 ;; esac
@@ -56,10 +57,27 @@ END
 	return 1
 }
 
-# Prints the names, patterns and hardware addresses of these files, among other words.
+# boot_has_stanza: true if ifupdown starts boot_link, and gives it the address of this session.
+boot_has_stanza() (
+	set +f
+	case $boot_flags in *' dynamic '*) boot_methods='dhcp|auto' ;; *) boot_methods=static ;; esac
+	# A lease without an end has no such flag, and BusyBox never sets it.
+	for boot_file in /run/*dhc*."$boot_link".pid /run/dhcpcd/"$boot_link"[.-]*pid; do
+		[ ! -e "$boot_file" ] || boot_methods=$boot_methods'|dhcp'
+	done
+	# IPv6 has several ways to write an address, so each one counts.
+	[ "$boot_family" = inet ] || boot_methods='dhcp|auto|static'
+	for boot_file in /etc/network/interfaces /etc/network/interfaces.d/*; do cat "$boot_file" && echo; done |
+		awk -v link="$boot_link" -v head="^$boot_family ($boot_methods)\$" -v address="$boot_address" '
+			$1 ~ /^(auto|allow-auto|allow-hotplug)$/ { for (at = 2; at <= NF; at++) is_started += $at == link }
+			$1 == "iface" { sub(/:.*/, "", $2); is_inside = $2 == link && ($3 " " $4) ~ head; is_set += is_inside && ($3 != "inet" || $4 != "static") }
+			is_inside && $1 == "address" { sub(/\/.*/, "", $2); is_set += $2 == address }
+			END { exit !(is_started && is_set) }'
+)
+
+# Prints the names, patterns and hardware addresses in the files of the other three, among other words.
 boot_list_configured() (
 	set +f
-	cat /etc/network/interfaces /etc/network/interfaces.d/* | sed -nE 's/^[[:blank:]]*iface[[:blank:]]+([^[:blank:]]+).*/\1/p'
 	cat /etc/systemd/network/*.network | sed -nE 's/^(Name|(Permanent)?MACAddress)=//p; s/^(Type|Driver|Path)=.*/*/p'
 	cat /etc/NetworkManager/system-connections/* /etc/sysconfig/network-scripts/ifcfg-* |
 		sed -nE 's/^(interface-name|mac-address|DEVICE|HWADDR)=//p'

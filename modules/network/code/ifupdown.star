@@ -9,22 +9,35 @@ def ifupdown(config, links):
         needs.append("openresolv" if config.suil.family == "alpine" else "resolvconf")
     ordered = sort_lower_first(links)
     conf = file(MAIN + ".d/suil", content = render("interfaces.j2", links = [build_stanzas(link) for link in ordered], search = config.search))
-    include = line(MAIN, line = "source /etc/network/interfaces.d/*", match = "^source(-directory)?\\s+/etc/network/interfaces\\.d", at = "start")
 
     # Under a name that no interface has, a stanza does nothing, and all its lines stay for the administrator.
     patterns = [match_stanzas(link) for link in ordered if match_stanzas(link)]
     renamed = [replace(MAIN, match = pattern, text = "\\1-before-suil\\2") for pattern in patterns]
-    library = assign(stack = "\n".join([" ".join([link["name"]] + list_lower(link)) for link in ordered])) + render("ifupdown.sh")
+    stack = "\n".join([" ".join([link["name"]] + list_lower(link)) for link in ordered])
+    library = assign(stack = stack, stanzas = "|".join(patterns)) + render("ifupdown-files.sh")
     ending = in_force(
         "the earlier settings in " + MAIN,
-        read = assign(stanzas = "|".join(patterns)) + library + "list_ending_options",
+        read = library + "list_ending_options",
         warning = "suil takes over interfaces of %s, and these lines end" % MAIN,
         help = "put those that you need into the data, or into a stanza `iface NAME inet manual`",
     )
-    return [package(name) for name in needs] + [directory(MAIN + ".d"), conf, include] + renamed + [
+    packages = [package(name) for name in needs]
+
+    # A planned edit fails if a command has changed the file since the plan, so these come after `renamed`.
+    edit = lambda title, test, run: command(title, only_if = library + test, run = library + run, needs = packages, guards_access = True)
+    returned = edit("return of the stanzas in %s that the data no longer replaces" % MAIN, '[ -n "$(list_free_stanzas)" ]', "return_stanzas")
+    include = edit("line `source` in " + MAIN, "! reads_own_file", "add_source")
+    servers = None
+    if "resolvconf" in needs and not [link for link in ordered if link["dns"] or link["dhcp"]]:
+        servers = edit("copy of the present name servers for resolvconf", '[ -n "$(list_ending_servers)" ]', "keep_servers")
+    restart = library + render("ifupdown.sh")
+    return packages + [directory(MAIN + ".d"), conf] + renamed + [
+        returned,
+        include,
+        servers,
         ending if patterns else None,
         service("networking", enabled = True),
-    ] + apply_settings(config, links, "ifupdown", [conf, include] + renamed, library + "apply_ifupdown", library + "undo_ifupdown")
+    ] + apply_settings(config, links, "ifupdown", [conf, include] + renamed, restart + "apply_ifupdown", restart + "undo_ifupdown")
 
 # ifupdown has a stanza for each address. Commands belong to the first one, and routes to the last: they may need any address.
 def build_stanzas(link):
@@ -53,8 +66,13 @@ def build_stanzas(link):
     return link | {
         "heads": heads,
         "gateway_at": gateway_at,
-        "routes": ["ip route replace %s via %s%s" % (to, via, " dev " + name if via.lower().startswith("fe80:") else "") for to, via in routes],
+        "routes": ["ip route replace %s via %s%s" % (to, via, format_way(link, via)) for to, via in routes],
         "before": before,
         "after": after,
         "made": link["kind"] != "ethernet",
     }
+
+def format_way(link, router):
+    if router in link["distant"]:
+        return " dev %s onlink" % link["name"]
+    return " dev " + link["name"] if router.lower().startswith("fe80:") else ""

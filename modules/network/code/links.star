@@ -20,7 +20,7 @@ def list_links(config):
         if item.vlan and item.vlan.link not in links:
             fail("network: VLAN `%s` is on `%s`, which is not in `interfaces`: add it, with `dhcp: no` if it has no address of its own" % (name, item.vlan.link))
     depths = find_depths(links)
-    return {name: link | {"depth": depths[name]} for name, link in links.items()}
+    return {name: link | {"depth": depths[name], "distant": list_distant_routers(link)} for name, link in links.items()}
 
 def add_member(links, member, master):
     if member == master:
@@ -43,6 +43,23 @@ def find_depths(links):
     if circle:
         fail("network: %s are stacked in a circle, expected a card below them" % ", ".join(circle))
     return depths
+
+# The routers outside all networks of a link, as hosting providers have them beside an address with /32 or /128.
+def list_distant_routers(link):
+    routers = ([link["gateway"]] if link["gateway"] else []) + [route.via for route in link["routes"]]
+    distant = []
+    for router in [router for router in routers if not link["dhcp"] and not router.lower().startswith("fe80:")]:
+        own = [address for address in link["addresses"] if is_v6(address) == is_v6(router)]
+        distant += [router] if own and not [address for address in own if may_contain(address, router)] else []
+    return distant
+
+def may_contain(address, router):
+    own, _, length = address.partition("/")
+    if is_v6(own):
+        return length != "128"
+    numbers = [[int(part) for part in text.split(".") if part.isdigit()] for text in (own, router)]
+    networks = [(parts[0] << 24 | parts[1] << 16 | parts[2] << 8 | parts[3]) >> max(32 - int(length), 0) for parts in numbers if len(parts) == 4]
+    return len(networks) < 2 or networks[0] == networks[1]
 
 def list_members(link):
     master = link["bond"] or link["bridge"]

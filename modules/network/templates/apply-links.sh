@@ -32,7 +32,10 @@ remove_remade_links() {
 # Daemons and DHCP work in the background. A login proves the settings only after they are in force.
 wait_for_links() {
     for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15; do
-        [ -n "$(list_differences)" ] || break
+        left=$(list_differences)
+        [ -n "$left" ] || return 0
         sleep 1
     done
+    printf '%s\n' "$left" | awk -F '\t' '{ print "the backend has not applied `" $1 "`, which is " $2 }' >&2
+    return 1
 }

@@ -1,7 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Makes ifupdown apply its files. Only the settings that have started a link can take it down, so both steps keep a copy.
 # `stack` has a line for each link, lower ones first: its name, and those below it.
-main=/etc/network/interfaces
 old=$suil_folder/kept-interfaces-old new=$suil_folder/kept-interfaces-new chosen=$suil_folder/kept-interfaces-chosen
 
 apply_ifupdown() {
@@ -9,6 +8,7 @@ apply_ifupdown() {
     { cat "$main" && echo && cat "$main.d/suil"; } | remove_sources >"$new"
     choose_links >"$chosen"
     save_guest_ports
+    save_extras
     stop_links "$old"
     # ifup fails if an address or a gateway was already set by hand.
     stop_links "$new" 2>/dev/null
@@ -16,6 +16,7 @@ apply_ifupdown() {
     # shellcheck disable=SC2013 # names of links
     for name in $(cat "$chosen"); do ifup --force "$name"; done
     restore_guest_ports
+    restore_extras
     wait_for_links
 }
 
@@ -31,6 +32,7 @@ undo_ifupdown() {
         ! ifup -n --force "$name" >/dev/null 2>&1 || ifup --force "$name" || status=1
     done
     restore_guest_ports
+    restore_extras || status=1
     return "$status"
 }
 
@@ -85,10 +87,27 @@ restore_guest_ports() {
     done <"$chosen-ports"
 }
 
-# Prints the options of the stanzas that suil takes over, without passwords.
-list_ending_options() {
-    [ -f "$main" ] || return 0
-    awk -v heads=" $(grep -nE "$stanzas" "$main" | cut -d : -f 1 | tr '\n' ' ')" '
-        $1 ~ /^(iface|mapping|auto|allow-.*|source|source-directory|rename)$/ { is_inside = index(heads, " " FNR " "); next }
-        is_inside && NF && $1 !~ /^(#|(netmask|broadcast|network)$)/ { print FILENAME ":" FNR ": " $1 ($1 ~ /psk|key|pass/ ? "" : substr($0, index($0, $1) + length($1))) }' "$main"
+# A link that goes down loses its aliases, the VLANs of others, and the addresses that no stanza of it has set.
+save_extras() {
+    : >"$chosen-addresses"
+    while read -r name; do
+        sed -n "s/^\(${name}[:.][^=]*\)=.*/\1/p" /run/network/ifstate 2>/dev/null | while read -r upper; do
+            case " $names " in *" $upper "*) ;; *) echo "$upper" ;; esac
+        done
+        ip -o -4 addr show dev "$name" scope global 2>/dev/null | grep -v " dynamic \| $name:" | while read -r _ _ _ address _; do
+            print_stanzas "$old" "$name" | grep -qE "^(address ${address%/*}(/|\$)|iface .* inet dhcp)" || echo "$address $name" >>"$chosen-addresses"
+        done
+    done <"$chosen" >"$chosen-uppers"
+}
+
+restore_extras() {
+    # shellcheck disable=SC2013 # names of links
+    for name in $(cat "$chosen-uppers"); do
+        ifdown --force "$name" 2>/dev/null || :
+        ifup --force "$name" || return
+    done
+    while read -r address name; do
+        [ ! -e "/sys/class/net/$name" ] || [ -e "/sys/class/net/$name/master" ] || [ -n "$(ip -o addr show to "${address%/*}")" ] ||
+            ip addr add "$address" dev "$name"
+    done <"$chosen-addresses"
 }

@@ -22,16 +22,18 @@ find_networkd_file() {
 # The backend ifupdown takes over the stanzas of the main file.
 list_other_stanzas() {
     [ -n "$stanzas" ] && [ -f /etc/network/interfaces ] && command -v ifup >/dev/null || return 0
-    if [ "$backend" = ifupdown ]; then
-        set -- /etc/network/interfaces.d/*
-    else
+    set --
+    if [ "$backend" != ifupdown ]; then
         [ "$(systemctl is-enabled networking 2>/dev/null)" = enabled ] || return 0
         set -- /etc/network/interfaces
     fi
     while read -r keyword pattern _; do
         case $pattern in /*) ;; *) pattern=/etc/network/$pattern ;; esac
         # shellcheck disable=SC2086 # a pattern
-        case $keyword in source) set -- "$@" $pattern ;; source-directory) set -- "$@" $pattern/* ;; esac
+        case $keyword in
+        source) set -- "$@" $pattern ;;
+        source-directory) for other_file in "$pattern"/*; do case ${other_file##*/} in *[!A-Za-z0-9_-]*) ;; *) set -- "$@" "$other_file" ;; esac done ;;
+        esac
     done </etc/network/interfaces
     for other_file; do
         [ "$backend:$other_file" = ifupdown:/etc/network/interfaces.d/suil ] || grep -HnsE "$stanzas" "$other_file" || :

@@ -51,12 +51,13 @@ resources:
             dns-search example.com
             pre-up ip link add link eth0 name eth0.7 type vlan id 7 || true
             post-down ip link del eth0.7 || true
-  - "line /etc/network/interfaces: ^source(-directory)?\\s+/etc/network/interfaces\\.d"
   - 'replace /etc/network/interfaces: ^(\s*iface\s+eth0)(\s+inet6?\s+(static|dhcp|auto))'
   - 'replace /etc/network/interfaces: ^(\s*iface\s+eth1)(\s+inet6?\s+(static|dhcp|auto|manual))'
   - 'replace /etc/network/interfaces: ^(\s*iface\s+eth2)(\s+inet6?\s+(static|dhcp|auto|manual))'
   - 'replace /etc/network/interfaces: ^(\s*iface\s+bond0)(\s+inet\s+(static|dhcp|auto|manual))'
   - 'replace /etc/network/interfaces: ^(\s*iface\s+eth0[.]7)(\s+inet\s+(static|dhcp|auto|manual))'
+  - command return of the stanzas in /etc/network/interfaces that the data no longer replaces
+  - command line `source` in /etc/network/interfaces
   - in_force the earlier settings in /etc/network/interfaces
   - service networking: {enabled: yes}
   - command application of the network settings

@@ -23,8 +23,9 @@ resources:
             up ip route replace default via 192.0.2.1
             up ip route replace 2001:db8:1::/48 via 2001:db8::1
             up ip route replace 2001:db8:2::/48 via fe80::1 dev eth0
-  - "line /etc/network/interfaces: ^source(-directory)?\\s+/etc/network/interfaces\\.d"
   - 'replace /etc/network/interfaces: ^(\s*iface\s+eth0)(\s+inet6?\s+(static|dhcp|auto))'
+  - command return of the stanzas in /etc/network/interfaces that the data no longer replaces
+  - command line `source` in /etc/network/interfaces
   - in_force the earlier settings in /etc/network/interfaces
   - service networking
   - command application of the network settings

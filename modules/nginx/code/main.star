@@ -113,7 +113,7 @@ def readings(config, folder, needs):
 # After a pool got another name or user, the folders for uploads still belong to the earlier one.
 def folders_of_others(sites, needs):
     users = {pool["name"]: pool.get("user") or pool["name"] for pool in list_pools() or []}
-    find = "find %s -xdev -maxdepth 2 -type d ! -uid 0 -uid -1000 ! -user %s ! -perm /022 -printf '%%p belongs to %%u\\n' -prune 2>/dev/null | head -n 5"
+    find = "find %s -xdev -mindepth 1 -maxdepth 2 -type d ! -uid 0 -uid -1000 ! -perm /022 -printf '%%p belongs to %%u\\n' 2>/dev/null | grep -v ' belongs to '%s'$' | head -n 5"
     reads = [find % (quote.shell(site.root), quote.shell(users[site.php])) for site in sites if site.php in users and not site.socket and not site.owner]
     return in_force(
         "folders of the sites with PHP",

@@ -46,7 +46,7 @@ def resources(config):
         mode = "0640",
     )
     tls = list_tls_files(config)
-    readable = "! (\n%s) | grep ." % render("unusable.sh.j2", folder = programs[1], files = tls, addresses = []) if tls else None
+    readable = "! (\n%s) | grep ." % find_unusable(config, programs, []) if tls else None
     server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = [others, access], check = readable)
     in_use = in_force(
         "settings of PostgreSQL",
@@ -83,10 +83,15 @@ def usable(config, programs, needs):
         return None
     return in_force(
         "addresses and certificates of PostgreSQL",
-        read = render("unusable.sh.j2", folder = programs[1], files = files, addresses = addresses),
+        read = find_unusable(config, programs, addresses),
         help = "correct this, and then restart PostgreSQL",
         needs = needs,
     )
+
+def find_unusable(config, programs, addresses):
+    files = list_tls_files(config)
+    key, certificate = [config.settings.get(name) if files else None for name in ["ssl_key_file", "ssl_cert_file"]]
+    return render("unusable.sh.j2", folder = programs[1], files = files, key = key, certificate = certificate, addresses = addresses)
 
 def list_tls_files(config):
     has_tls = config.settings.get("ssl", "on").lower() not in ["off", "false", "no", "0"]

@@ -11,7 +11,7 @@ steps:
       sysctl: {parameters: {net.core.somaxconn: 777}}
       motd: {text: first}
     holds: has 'passwordauthentication no' sshd -T; has mail id -Gn anna; is 777 cat /proc/sys/net/core/somaxconn; has ii dpkg -l fleet-tool
-  - run: printf 'Match User anna\n  PasswordAuthentication yes\n' >>/etc/ssh/sshd_config
+  - run: cd /etc/ssh; printf 'Match User anna\n  PasswordAuthentication yes\n' >site.conf; echo 'Include site*.conf' >>sshd_config
     says: ["`PasswordAuthentication yes` for `Match User anna`"]
     holds: has 'passwordauthentication yes' sshd -T -C user=anna
   - data: |

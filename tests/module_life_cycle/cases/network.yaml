@@ -1,0 +1,40 @@
+# A unit makes the cards `eth1` to `eth3` at each boot. `eth0` also has its address from outside.
+before: |
+  install_packages ifupdown
+  echo 'show() { ip -o addr show dev $1; ip route show dev $1; ip -6 route show dev $1; }' >/root/functions
+  echo 'for n in 1 2 3; do ip link del eth$n; ip link add eth$n type veth peer name peer$n; ip link set peer$n up; done' >/root/cards
+  printf '[Unit]\nDefaultDependencies=no\nBefore=networking.service\n[Service]\nType=oneshot\nExecStart=/bin/sh /root/cards\n[Install]\nWantedBy=sysinit.target\n' >/etc/systemd/system/cards.service
+  systemctl enable --now cards
+  cd /etc/network; echo 'nameserver 127.0.0.9' >/etc/resolv.conf
+  printf 'auto eth2\niface eth2 inet static\n address 192.168.2.1/24\n' >interfaces.d/eth2.cfg; sed s/2.1/99.1/ interfaces.d/eth2.cfg >interfaces.d/eth2.bak
+  cat >interfaces <<'END'
+  source /etc/network/interfaces.d/*.cfg
+  auto eth1 eth1:0
+  iface eth1 inet static
+      address 192.168.1.1
+      netmask 255.255.255.0
+  iface eth1:0 inet static
+      address 192.168.10.1/24
+  END
+  ifup -a; ip addr add 192.168.1.100/24 dev eth1
+whole: has 192.168.10.1/24 show eth1; has 192.168.2.1/24 show eth2; lacks 192.168.99 show eth2; has 127.0.0.9 cat /etc/resolv.conf
+steps:
+  - data: |
+      modules: [network]
+      network:
+        search: [example.com]
+        interfaces:
+          eth0: {addresses: [OWN_ADDRESS/16]}
+          eth1:
+            addresses: [192.168.1.2/24, 192.168.3.2/32, "fd00:1::5/64"]
+            routes: [{to: "fd00:2::/64", via: "fd00:1::1"}, {to: "fd00:3::/64", via: "fe80::1"}, {to: 192.168.60.0/24, via: 192.168.50.1}]
+    says: ["/etc/network/interfaces:4: address 192.168.1.1"]
+    holds: |
+      has 192.168.1.2/24 show eth1; lacks 192.168.1.1/24 show eth1; has 192.168.1.100/24 show eth1
+      has 'fd00:2::/64 via fd00:1::1' show eth1; has 'fd00:3::/64 via fe80::1' show eth1; has '192.168.60.0/24 via 192.168.50.1' show eth1
+  - run: printf 'auto eth0\niface eth0 inet6 auto\niface eth0 inet manual\n' >>/etc/network/interfaces
+    data: "{modules: [network], network: {search: [example.com], interfaces: {eth3: {addresses: [192.168.4.1/24]}}}}"
+    fails: ["no file would give `eth0` its address at the next boot", were undone]
+    holds: has OWN_ADDRESS ifquery eth0; has eth1-before-suil cat /etc/network/interfaces
+  - run: sed -i /eth0/d /etc/network/interfaces; printf 'auto eth0\niface eth0 inet static\n address OWN_ADDRESS/16\n pre-up ip addr flush dev eth0\n' >>/etc/network/interfaces
+    holds: has 192.168.4.1/24 show eth3; has 192.168.1.1 ifquery eth1; has example.com cat /etc/resolv.conf
