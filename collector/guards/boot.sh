@@ -48,7 +48,7 @@ boot_configures_link() {
 $(ip -o addr show to "${boot_address%\%*}")
 END
 	read -r boot_hardware <"/sys/class/net/$boot_link/address" || return 1
-	! boot_has_stanza || return 0
+	! { boot_starts networking && boot_has_stanza; } || return 0
 	for boot_pattern in $(boot_list_configured | tr -c '[:alnum:]_.*?:-' '\n' | sed 's/:$//; /:/y/ABCDEF/abcdef/'); do
 		# shellcheck disable=SC2254 # a pattern
 		case $boot_link in $boot_pattern) return 0 ;; esac
@@ -57,7 +57,12 @@ END
 	return 1
 }
 
-# boot_has_stanza: true if ifupdown starts boot_link, and gives it the address of this session.
+# boot_starts SERVICE: without systemd, that is not known, and counts as true.
+boot_starts() {
+	! need systemctl || systemctl is-enabled -q -- "$1"
+}
+
+# boot_has_stanza: true if ifupdown starts boot_link or a link below it, and gives it the address of this session.
 boot_has_stanza() (
 	set +f
 	case $boot_flags in *' dynamic '*) boot_methods='dhcp|auto' ;; *) boot_methods=static ;; esac
@@ -68,20 +73,27 @@ boot_has_stanza() (
 	# IPv6 has several ways to write an address, so each one counts.
 	[ "$boot_family" = inet ] || boot_methods='dhcp|auto|static'
 	for boot_file in /etc/network/interfaces /etc/network/interfaces.d/*; do cat "$boot_file" && echo; done |
-		awk -v link="$boot_link" -v head="^$boot_family ($boot_methods)\$" -v address="$boot_address" '
-			$1 ~ /^(auto|allow-auto|allow-hotplug)$/ { for (at = 2; at <= NF; at++) is_started += $at == link }
-			$1 == "iface" { sub(/:.*/, "", $2); is_inside = $2 == link && ($3 " " $4) ~ head; is_set += is_inside && ($3 != "inet" || $4 != "static") }
-			is_inside && $1 == "address" { sub(/\/.*/, "", $2); is_set += $2 == address }
-			END { exit !(is_started && is_set) }'
+		awk -v links=" $boot_link $(cd "/sys/class/net/$boot_link" && echo lower_* | sed 's/lower_//g') " \
+			-v head="^$boot_family ($boot_methods)\$" -v address="$boot_address" '
+			$1 ~ /^(auto|allow-auto|allow-hotplug)$/ { for (at = 2; at <= NF; at++) is_started[$at] = 1 }
+			$1 == "iface" {
+				link = name = $2
+				sub(/:.*/, "", link)
+				if (!index(links, " " link " ")) name = ""
+				if (($3 " " $4) ~ head && ($3 != "inet" || $4 != "static")) is_set[name] = 1
+			}
+			$1 == "address" || / a(ddr[a-z]*)? +(add|replace) / { gsub(/\//, " "); if (index($0 " ", " " address " ")) is_set[name] = 1 }
+			END { for (name in is_set) if (name in is_started) exit 0; exit 1 }'
 )
 
 # Prints the names, patterns and hardware addresses in the files of the other three, among other words.
 boot_list_configured() (
 	set +f
-	cat /etc/systemd/network/*.network | sed -nE 's/^(Name|(Permanent)?MACAddress)=//p; s/^(Type|Driver|Path)=.*/*/p'
-	cat /etc/NetworkManager/system-connections/* /etc/sysconfig/network-scripts/ifcfg-* |
+	! boot_starts systemd-networkd || cat /etc/systemd/network/*.network |
+		sed -nE 's/^(Name|(Permanent)?MACAddress)=//p; s/^(Type|Driver|Path)=.*/*/p'
+	! boot_starts NetworkManager || cat /etc/NetworkManager/system-connections/* /etc/sysconfig/network-scripts/ifcfg-* |
 		sed -nE 's/^(interface-name|mac-address|DEVICE|HWADDR)=//p'
-	cat /etc/netplan/*.yaml | sed 's/#.*//; /^ *link:/d'
+	! need netplan || cat /etc/netplan/*.yaml | sed 's/#.*//; /^ *link:/d'
 )
 
 # boot_is_below_sshd: true if this session came through OpenSSH. Other servers do not read its files.

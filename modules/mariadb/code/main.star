@@ -126,7 +126,7 @@ def server_rights(u):
     wanted = sorted({right: True for word in u.server_rights for right in SERVER_RIGHTS[word]})
     account = "'%s'@'%s'" % (u.name, u.host)
     find = "found=$(mariadb_client <<'END'\n%s\nEND\n) || exit 69\n" % (LIST_RIGHTS % account.replace("'", "'" * 2))
-    statements = ["REVOKE ALL PRIVILEGES ON *.* FROM %s;" % account] + (["GRANT %s ON *.* TO %s;" % (", ".join(wanted), account)] if wanted else [])
+    statements = ["REVOKE %s ON *.* FROM %s;" % (rights, account) for rights in ["ALL PRIVILEGES", "GRANT OPTION"]] + (["GRANT %s ON *.* TO %s;" % (", ".join(wanted), account)] if wanted else [])
     return command(
         "rights of %s@%s on the whole server: exactly %s" % (u.name, u.host, ", ".join(u.server_rights) or "none"),
         run = "mariadb_client <<'END'\n%s\nEND" % "\n".join(statements),
@@ -134,7 +134,7 @@ def server_rights(u):
         needs = ["database_user %s@%s" % (u.name, u.host)],
     )
 
-LIST_RIGHTS = "SELECT GROUP_CONCAT(PRIVILEGE_TYPE ORDER BY PRIVILEGE_TYPE) FROM information_schema.USER_PRIVILEGES WHERE GRANTEE = '%s';"
+LIST_RIGHTS = "SELECT GROUP_CONCAT(PRIVILEGE_TYPE, IF(IS_GRANTABLE = 'YES', '+', '') ORDER BY PRIVILEGE_TYPE) FROM information_schema.USER_PRIVILEGES WHERE GRANTEE = '%s';"
 
 def login(u):
     if not u.password and not u.socket:

@@ -55,11 +55,17 @@ def list_distant_routers(link):
 
 def may_contain(address, router):
     own, _, length = address.partition("/")
-    if is_v6(own):
-        return length != "128"
-    numbers = [[int(part) for part in text.split(".") if part.isdigit()] for text in (own, router)]
-    networks = [(parts[0] << 24 | parts[1] << 16 | parts[2] << 8 | parts[3]) >> max(32 - int(length), 0) for parts in numbers if len(parts) == 4]
-    return len(networks) < 2 or networks[0] == networks[1]
+    width = 16 if is_v6(own) else 8
+    first, second = split_address(own), split_address(router)
+    bits = lambda parts: "".join([str(part >> at & 1) for part in parts for at in range(width - 1, -1, -1)])
+    return len(first) != len(second) or bits(first)[:int(length)] == bits(second)[:int(length)]
+
+# The numbers of an address. The backend refuses one that has a wrong form.
+def split_address(text):
+    if not is_v6(text):
+        return [int(part) for part in text.split(".") if part.isdigit()]
+    start, _, end = [[int(part, 16) for part in half.split(":") if part.isalnum()] for half in text.partition("::")]
+    return start + [0] * (8 - len(start) - len(end)) + end
 
 def list_members(link):
     master = link["bond"] or link["bridge"]

@@ -35,7 +35,8 @@ add_source() {
 
 # The package resolvconf keeps the servers of the earlier /etc/resolv.conf only until the next boot.
 list_ending_servers() {
-    ! grep -qsE '^\s*(iface\s.*\sdhcp|dns-nameserver)' "$main" "$main".d/* &&
+    ! cat "$main" "$main".d/* 2>/dev/null | awk '$1 == "iface" { has_ended = $2 ~ /-before-suil$/ } !has_ended' |
+        grep -qE '^\s*(iface\s.*\sdhcp|dns-nameserver)' &&
         ! grep -qs '^nameserver' /etc/resolvconf/resolv.conf.d/base /etc/resolvconf/resolv.conf.d/head /etc/resolvconf/resolv.conf.d/tail &&
         grep -s '^nameserver' /run/resolvconf/interface/original.resolvconf
 }

@@ -7,14 +7,17 @@ apply_ifupdown() {
     { suil_earlier_content "$main" && echo && suil_earlier_content "$main.d/suil"; } | remove_sources >"$old"
     { cat "$main" && echo && cat "$main.d/suil"; } | remove_sources >"$new"
     choose_links >"$chosen"
+    list_ending_masters >"$chosen-masters"
+    cat "$chosen-masters" >>"$chosen"
     save_guest_ports
     save_extras
+    refuse_aliases_of_members
     stop_links "$old"
     # ifup fails if an address or a gateway was already set by hand.
     stop_links "$new" 2>/dev/null
     remove_wrong_links
     # shellcheck disable=SC2013 # names of links
-    for name in $(cat "$chosen"); do ifup --force "$name"; done
+    for name in $(cat "$chosen"); do grep -qxF "$name" "$chosen-masters" || ifup --force "$name"; done
     restore_guest_ports
     restore_extras
     wait_for_links
@@ -64,6 +67,25 @@ $stack
 END
 }
 
+# Prints the bonds and bridges that have left the data, while one of their members has settings of its own now.
+list_ending_masters() {
+    while read -r name; do
+        master=$(readlink "/sys/class/net/$name/master") || continue
+        case " $names " in *" ${master##*/} "*) continue ;; esac
+        ! suil_earlier_content "$main.d/suil" | grep -qxF "auto ${master##*/}" || echo "${master##*/}"
+    done <"$chosen" | sort -u
+}
+
+# The route of such an alias would win against that of the bridge at a boot, and lead nowhere.
+refuse_aliases_of_members() {
+    while IFS=: read -r name alias; do
+        case "$tab$values" in *[!A-Za-z0-9_.-]"$name master$tab"*) [ -n "$alias" ] || continue ;; *) continue ;; esac
+        rm "$chosen"
+        echo "$name becomes a member, but has the alias $name:$alias: remove its stanza, and give its address to the master" >&2
+        return 1
+    done <"$chosen-uppers"
+}
+
 # stop_links FILE
 stop_links() {
     for name in $(tac "$chosen"); do
@@ -94,8 +116,9 @@ save_extras() {
         sed -n "s/^\(${name}[:.][^=]*\)=.*/\1/p" /run/network/ifstate 2>/dev/null | while read -r upper; do
             case " $names " in *" $upper "*) ;; *) echo "$upper" ;; esac
         done
-        ip -o -4 addr show dev "$name" scope global 2>/dev/null | grep -v " dynamic \| $name:" | while read -r _ _ _ address _; do
-            print_stanzas "$old" "$name" | grep -qE "^(address ${address%/*}(/|\$)|iface .* inet dhcp)" || echo "$address $name" >>"$chosen-addresses"
+        ip -o -4 addr show dev "$name" scope global 2>/dev/null | sed '/ dynamic /d; s/\\.*//' | while read -r _ _ _ address rest; do
+            print_stanzas "$old" "$name" | grep -qE "(^address|add) ${address%/*}(/| |\$)|^iface .* inet dhcp" ||
+                echo "$address $name ${rest##* }" >>"$chosen-addresses"
         done
     done <"$chosen" >"$chosen-uppers"
 }
@@ -106,8 +129,8 @@ restore_extras() {
         ifdown --force "$name" 2>/dev/null || :
         ifup --force "$name" || return
     done
-    while read -r address name; do
+    while read -r address name label; do
         [ ! -e "/sys/class/net/$name" ] || [ -e "/sys/class/net/$name/master" ] || [ -n "$(ip -o addr show to "${address%/*}")" ] ||
-            ip addr add "$address" dev "$name"
+            ip addr add "$address" dev "$name" label "$label"
     done <"$chosen-addresses"
 }

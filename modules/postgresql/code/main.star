@@ -46,7 +46,7 @@ def resources(config):
         mode = "0640",
     )
     tls = list_tls_files(config)
-    readable = "! (\n%s) | grep ." % find_unusable(config, programs, []) if tls else None
+    readable = "! (\n%s) | grep ." % find_unusable(config, programs, folder, []) if tls else None
     server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = [others, access], check = readable)
     in_use = in_force(
         "settings of PostgreSQL",
@@ -59,7 +59,7 @@ def resources(config):
     logins = ending_logins(config, programs, folder + "/pg_hba.conf", server)
     port = settings.get("port", "5432")
     before += [selinux_port(port, type = "postgresql_port_t")] if port.isdigit() and int(port) not in [0, 5432] else []
-    return before + [at_start, others, access, server, in_use, usable(config, programs, [at_start, others, server])] + content(config) + [logins, expired_users(config, programs, server)]
+    return before + [at_start, others, access, server, in_use, usable(config, programs, folder, [at_start, others, server])] + content(config) + [logins, expired_users(config, programs, server)]
 
 # An administrator may have set the date on purpose, so suil does not move it.
 def expired_users(config, programs, server):
@@ -76,22 +76,21 @@ def ask(programs, query, **values):
     return render("ask.sh.j2", folder = quote.shell(programs[1]), query = render(query + ".j2", values))
 
 # The server only logs an address that it cannot open, and after a reload a file of TLS that it cannot read.
-def usable(config, programs, needs):
+def usable(config, programs, folder, needs):
     files = list_tls_files(config)
     addresses = [address for address in config.listen if address.replace(".", "").isdigit()]
     if not addresses and not files:
         return None
     return in_force(
         "addresses and certificates of PostgreSQL",
-        read = find_unusable(config, programs, addresses),
+        read = find_unusable(config, programs, folder, addresses),
         help = "correct this, and then restart PostgreSQL",
         needs = needs,
     )
 
-def find_unusable(config, programs, addresses):
-    files = list_tls_files(config)
-    key, certificate = [config.settings.get(name) if files else None for name in ["ssl_key_file", "ssl_cert_file"]]
-    return render("unusable.sh.j2", folder = programs[1], files = files, key = key, certificate = certificate, addresses = addresses)
+def find_unusable(config, programs, folder, addresses):
+    ask = '%s/postgres -C "$1" -D %s -c config_file=%s/postgresql.conf 2>/dev/null' % (programs[0], programs[1], folder)
+    return render("unusable.sh.j2", folder = programs[1], files = list_tls_files(config), ask = ask, addresses = addresses)
 
 def list_tls_files(config):
     has_tls = config.settings.get("ssl", "on").lower() not in ["off", "false", "no", "0"]

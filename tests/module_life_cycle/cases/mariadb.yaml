@@ -53,17 +53,18 @@ steps:
       mariadb: {users: [{name: locked, password: SECRET(a-secret)}, {name: due, password: SECRET(a-secret)}]}
     says: ["note: locked@localhost", "note: due@localhost"]
     holds: has 4151 sh -c 'mariadb -u locked -pa-secret 2>&1 || true'
-  - run: sql "CREATE USER dump@localhost; GRANT SUPER ON *.* TO dump@localhost; GRANT INSERT ON shop.* TO dump@localhost"
+  - run: sql "CREATE USER dump@localhost; GRANT SUPER ON *.* TO dump@localhost WITH GRANT OPTION; GRANT INSERT ON shop.* TO dump@localhost"
     data: |
       modules: [mariadb]
       mariadb:
-        databases: [{name: shop, collation: utf8mb4_bin}, {name: old, collation: latin1_german2_ci}]
+        databases: [{name: shop, collation: utf8mb4_bin}, {name: old, collation: latin1_german2_ci}, {name: a, encoding: utf8, collation: utf8_general_ci}, {name: b, collation: uca1400_ai_ci}]
         users:
           - {name: dump, password: SECRET(a-secret), server_rights: [backup]}
           - {name: watch, password: SECRET(a-secret), server_rights: [monitoring, replication]}
           - {name: plain, password: SECRET(a-secret), server_rights: []}
     holds: |
       has 'CREATE TABLE' mariadb-dump -u dump -pa-secret --routines --events --flush-logs shop
+      lacks OPTION sql 'SHOW GRANTS FOR dump@localhost'
       lacks SUPER sql 'SHOW GRANTS FOR dump@localhost'; has INSERT sql 'SHOW GRANTS FOR dump@localhost'
       mariadb -u watch -pa-secret -e 'SHOW SLAVE STATUS; SHOW MASTER STATUS'
       has utf8mb4_bin sql 'SHOW CREATE DATABASE shop'; has latin1_german2_ci sql 'SHOW CREATE DATABASE old'

@@ -13,12 +13,19 @@ before: |
   iface eth1 inet static
       address 192.168.1.1
       netmask 255.255.255.0
+      dns-nameservers 127.0.0.9
   iface eth1:0 inet static
       address 192.168.10.1/24
   END
-  ifup -a; ip addr add 192.168.1.100/24 dev eth1
+  ifup -a; ip addr add 192.168.1.100/24 dev eth1 label eth1:vip
 whole: has 192.168.10.1/24 show eth1; has 192.168.2.1/24 show eth2; lacks 192.168.99 show eth2; has 127.0.0.9 cat /etc/resolv.conf
 steps:
+  - data: "{modules: [network], network: {interfaces: {br1: {bridge: {interfaces: [eth1]}, addresses: [192.168.1.1/24]}}}}"
+    fails: [has the alias eth1:0, were undone]
+  - data: "{modules: [network], network: {interfaces: {br3: {bridge: {interfaces: [eth3]}, addresses: [192.168.4.1/24]}}}}"
+    holds: has 192.168.4.1/24 show br3
+  - data: "{modules: [network], network: {interfaces: {eth3: {addresses: [192.168.4.1/24]}}}}"
+    holds: has 192.168.4.1/24 show eth3; lacks br3 ip link
   - data: |
       modules: [network]
       network:
@@ -30,11 +37,16 @@ steps:
             routes: [{to: "fd00:2::/64", via: "fd00:1::1"}, {to: "fd00:3::/64", via: "fe80::1"}, {to: 192.168.60.0/24, via: 192.168.50.1}]
     says: ["/etc/network/interfaces:4: address 192.168.1.1"]
     holds: |
-      has 192.168.1.2/24 show eth1; lacks 192.168.1.1/24 show eth1; has 192.168.1.100/24 show eth1
+      has 192.168.1.2/24 show eth1; lacks 192.168.1.1/24 show eth1; has eth1:vip show eth1
       has 'fd00:2::/64 via fd00:1::1' show eth1; has 'fd00:3::/64 via fe80::1' show eth1; has '192.168.60.0/24 via 192.168.50.1' show eth1
-  - run: printf 'auto eth0\niface eth0 inet6 auto\niface eth0 inet manual\n' >>/etc/network/interfaces
+  - run: printf '[Match]\nName=eth0\n' >/etc/systemd/network/unused.network; systemctl disable systemd-networkd; printf 'auto eth0\niface eth0 inet6 auto\niface eth0 inet manual\n' >>/etc/network/interfaces
     data: "{modules: [network], network: {search: [example.com], interfaces: {eth3: {addresses: [192.168.4.1/24]}}}}"
     fails: ["no file would give `eth0` its address at the next boot", were undone]
     holds: has OWN_ADDRESS ifquery eth0; has eth1-before-suil cat /etc/network/interfaces
   - run: sed -i /eth0/d /etc/network/interfaces; printf 'auto eth0\niface eth0 inet static\n address OWN_ADDRESS/16\n pre-up ip addr flush dev eth0\n' >>/etc/network/interfaces
     holds: has 192.168.4.1/24 show eth3; has 192.168.1.1 ifquery eth1; has example.com cat /etc/resolv.conf
+  - run: sed -i 's|^ address OWN_ADDRESS/16| address 192.168.60.2/24\n up ip addr add OWN_ADDRESS/16 dev eth0|' /etc/network/interfaces
+    data: "{modules: [network], network: {search: [example.com], interfaces: {eth0: {addresses: [192.168.60.2/24]}, eth3: {addresses: [192.168.4.1/24]}}}}"
+    fails: [were undone]
+  - data: "{modules: [network], network: {search: [example.com], interfaces: {eth3: {addresses: [192.168.4.1/24]}}}}"
+    holds: has 192.168.4.1/24 show eth3; has 192.168.1.1 ifquery eth1

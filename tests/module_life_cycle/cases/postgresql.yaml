@@ -51,7 +51,10 @@ steps:
   - run: cd /srv; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout key.pem -out cert.pem; chmod 644 key.pem
     data: "{modules: [postgresql], postgresql: {settings: {max_connections: 120, ssl_cert_file: /srv/cert.pem, ssl_key_file: /srv/key.pem}}}"
     fails: [/srv/key.pem must belong to postgres, the changes of this run were undone]
-  - run: cd /srv; chown postgres key.pem; chmod 600 key.pem
+  - data: "{modules: [postgresql], postgresql: {settings: {max_connections: 120, ssl_cert_file: /srv/cert.pem}}}"
+    fails: [snakeoil.key is not the key of /srv/cert.pem, the changes of this run were undone]
+  - data: "{modules: [postgresql], postgresql: {settings: {max_connections: 120, ssl_cert_file: /srv/cert.pem, ssl_key_file: /srv/key.pem}}}"
+    run: cd /srv; chown postgres key.pem; chmod 600 key.pem
     holds: systemctl restart postgresql@15-main; is /srv/key.pem sql -c 'SHOW ssl_key_file'
   - run: cp /etc/ssl/certs/ssl-cert-snakeoil.pem /srv/cert.pem
     fails: [/srv/key.pem is not the key of /srv/cert.pem]

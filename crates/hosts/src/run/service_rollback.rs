@@ -94,7 +94,8 @@ fn build_check_script(service: &ServiceGuard) -> String {
     };
     let mut script = format!("service_know {unit}\nsuil_keep_service {unit} {step}\n");
     for check in service.checks.iter().filter(|check| !check.trim().is_empty()) {
-        let words = format!("`{check}` refuses the configuration");
+        let name = if check.trim().contains('\n') { "its check".to_owned() } else { format!("`{check}`") };
+        let words = format!("{name} refuses the configuration");
         // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of
         // processes.
         script.push_str(&format!("(\nset +eu\n{check}\n) >&2 || fail {}\n", shell::quote(&words)));

@@ -141,7 +141,7 @@ impl Resource for DatabaseResource {
         }
         for (name, wanted) in [("encoding", &self.encoding), ("collation", &self.collation)] {
             match (wanted, found(name)) {
-                (Some(wanted), Some(found)) if normalize_name(wanted) == normalize_name(&found) => {}
+                (Some(wanted), Some(found)) if is_same_name(wanted, &found) => {}
                 (Some(wanted), Some(found)) if self.server != DatabaseServer::MariaDb => {
                     let help =
                         format!("move its content into a new database with pg_dump and pg_restore, or remove `{name}`");
@@ -218,6 +218,12 @@ fn normalize_name(name: &str) -> String {
     name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
 }
 
+/// MariaDB lists `utf8` as `utf8mb3`, and puts the character set before a collation that fits several.
+fn is_same_name(wanted: &str, found: &str) -> bool {
+    let [wanted, found] = [wanted, found].map(|name| normalize_name(name).replace("UTF8MB3", "UTF8"));
+    wanted == found || (wanted.starts_with("UCA") && found.ends_with(&wanted))
+}
+
 impl DatabaseResource {
     fn problem(&self, what: String) -> Problem {
         path::add_place(self, Problem::new(format!("database `{}`: {what}", self.name())))
@@ -226,8 +232,10 @@ impl DatabaseResource {
     fn encoding(&self) -> &str {
         let default = match (self.server, &self.collation) {
             // The name of a collation begins with that of its character set.
-            (DatabaseServer::MariaDb, Some(collation)) => collation.split('_').next().unwrap_or_default(),
-            (DatabaseServer::MariaDb, None) => "utf8mb4",
+            (DatabaseServer::MariaDb, Some(collation)) if !collation.starts_with("uca") => {
+                collation.split('_').next().unwrap_or_default()
+            }
+            (DatabaseServer::MariaDb, _) => "utf8mb4",
             _ => "UTF8",
         };
         self.encoding.as_deref().unwrap_or(default)
