@@ -125,7 +125,7 @@ def server_rights(u):
         fail("mariadb: `%s` has `server_rights`, but suil and the server need all rights of that user, expected another user" % u.name)
     wanted = sorted({right: True for word in u.server_rights for right in SERVER_RIGHTS[word]})
     account = "'%s'@'%s'" % (u.name, u.host)
-    find = "found=$(mariadb_client <<'END'\n%s\nEND\n) || exit 69\n" % (LIST_RIGHTS % account.replace("'", "'" * 2))
+    find = "# the user has exactly these\nfound=$(mariadb_client <<'END'\n%s\nEND\n) || exit 69\n" % (LIST_RIGHTS % account.replace("'", "'" * 2))
     statements = ["REVOKE %s ON *.* FROM %s;" % (rights, account) for rights in ["ALL PRIVILEGES", "GRANT OPTION"]] + (["GRANT %s ON *.* TO %s;" % (", ".join(wanted), account)] if wanted else [])
     return command(
         "rights of %s@%s on the whole server: exactly %s" % (u.name, u.host, ", ".join(u.server_rights) or "none"),

@@ -24,12 +24,12 @@ def ifupdown(config, links):
     packages = [package(name) for name in needs]
 
     # A planned edit fails if a command has changed the file since the plan, so these come after `renamed`.
-    edit = lambda title, test, run: command(title, only_if = library + test, run = library + run, needs = packages, guards_access = True)
-    returned = edit("return of the stanzas in %s that the data no longer replaces" % MAIN, '[ -n "$(list_free_stanzas)" ]', "return_stanzas")
-    include = edit("line `source` in " + MAIN, "! reads_own_file", "add_source")
+    edit = lambda title, condition, test, run: command(title, only_if = "# %s\n" % condition + library + test, run = library + run, needs = packages, guards_access = True)
+    returned = edit("return of the stanzas in %s that the data no longer replaces" % MAIN, "the file has such a stanza", '[ -n "$(list_free_stanzas)" ]', "return_stanzas")
+    include = edit("line `source` in " + MAIN, "the file of suil is not read", "! reads_own_file", "add_source")
     servers = None
     if "resolvconf" in needs and not [link for link in ordered if link["dns"] or link["dhcp"]]:
-        servers = edit("copy of the present name servers for resolvconf", '[ -n "$(list_ending_servers)" ]', "keep_servers")
+        servers = edit("copy of the present name servers for resolvconf", "no other setting gives name servers", '[ -n "$(list_ending_servers)" ]', "keep_servers")
     restart = library + render("ifupdown.sh")
     return packages + [directory(MAIN + ".d"), conf] + renamed + [
         returned,

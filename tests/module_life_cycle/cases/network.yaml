@@ -35,7 +35,7 @@ steps:
           eth1:
             addresses: [192.168.1.2/24, 192.168.3.2/32, "fd00:1::5/64"]
             routes: [{to: "fd00:2::/64", via: "fd00:1::1"}, {to: "fd00:3::/64", via: "fe80::1"}, {to: 192.168.60.0/24, via: 192.168.50.1}]
-    says: ["/etc/network/interfaces:4: address 192.168.1.1"]
+    says: ["/etc/network/interfaces:5: address 192.168.1.1"]
     holds: |
       has 192.168.1.2/24 show eth1; lacks 192.168.1.1/24 show eth1; has eth1:vip show eth1
       has 'fd00:2::/64 via fd00:1::1' show eth1; has 'fd00:3::/64 via fe80::1' show eth1; has '192.168.60.0/24 via 192.168.50.1' show eth1
