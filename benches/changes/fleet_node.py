@@ -30,7 +30,8 @@ class FleetNode:
         return ["ssh", *self.ssh_options(), self.address, script]
 
     def run(self, script: str) -> str:
-        return subprocess.run(self.ssh(script), stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
+        command = self.ssh(script)
+        return subprocess.run(command, check=False, stdin=subprocess.DEVNULL, capture_output=True, text=True).stdout
 
     def write_workspace(self, folder: Path, data: dict[str, object]) -> None:
         """Writes the data of a workspace in which this node is `n`."""

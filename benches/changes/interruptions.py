@@ -58,7 +58,8 @@ def read_files(node: FleetNode) -> dict[str, str]:
 
 def check_record(suil: str, folder: Path, files: dict[str, str], text: str) -> str:
     """Fails if the record is wrong about a file. Returns the outcome of the node."""
-    shown = subprocess.run([suil, "runs", "show", "--output", "json"], cwd=folder, capture_output=True, text=True)
+    command = [suil, "runs", "show", "--output", "json"]
+    shown = subprocess.run(command, check=False, cwd=folder, capture_output=True, text=True)
     [node] = json.loads(shown.stdout)["nodes"]
     for operation in node["operations"]:
         kind, _, path = operation["resource"].partition(" ")
