@@ -77,7 +77,8 @@ fn a_swap_file_stays_if_the_new_one_does_not_fit() {
 #[ignore = "needs the fleet"]
 fn files_are_not_hidden() {
     prepare_node(NODE, "");
-    let fill = "command('fill', run = 'touch /srv/m/.data', creates = '/srv/m/.data')";
+    // With `creates`, the plan would know the path, and mount first.
+    let fill = "command('fill', run = 'touch /srv/m/.data', unless = 'test -e /srv/m/.data')";
     expect_refusal(NODE, &format!("{fill}, memory('/srv/m')"), "that would hide .data");
     expect_refusal(NODE, "memory('/srv/m')", "the folder is not empty");
 }
