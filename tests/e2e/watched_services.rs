@@ -1,6 +1,6 @@
 //! Tests services that are watched while later operations go on.
 
-use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node, wait_for_success};
 use serde_json::Value;
 
 const NODE: &str = "debian7";
@@ -125,6 +125,10 @@ fn start_readers(names: &str) -> FleetWorkspace {
             "echo old >/etc/shared; for n in {names}; do printf \"{unit}\" >/etc/systemd/system/$n.service; done; systemctl start {names}"
         ),
     );
+    // A service that has not read the file yet would end by the next change of it, before suil restarts it.
+    for name in names.split(' ') {
+        wait_for_success(NODE, &format!("grep -qx sleep /proc/$(systemctl show -p MainPID --value {name})/comm"));
+    }
     let workspace = FleetWorkspace::new(&[NODE]);
     // On a busy machine, a second can take longer than the default watch.
     workspace.node(NODE, &node_address(NODE), "  service_watch_time: 10s\n");
