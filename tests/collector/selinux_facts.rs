@@ -1,4 +1,4 @@
-//! Tests the facts of SELinux on a folder that stands for a node. `virtual_machines::selinux` has the real tools.
+//! Tests the facts of SELinux on a folder that imitates a node. `virtual_machines::selinux` has the real tools.
 
 use super::posix_shells::{Shell, shells};
 use suil_hosts::resource::{FactRequest, fact};

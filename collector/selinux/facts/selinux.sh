@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # (common/facts.sh sets the shared variables.)
-# The facts of SELinux. On a node without it, no process starts. Tests set selinux_root to a folder that stands for /.
+# The facts of SELinux. On a node without it, no process starts. Tests set selinux_root to a folder that replaces /.
 
 # selinux_is_here: true if SELinux is enforcing or permissive. Sets selinux_fs, and the folders of the policy:
 # selinux_store and selinux_etc.
@@ -50,7 +50,7 @@ selinux_resolve() {
     selinux_wanted=$selinux_type
 }
 
-# facts_selinux_boolean ID NAME…: the value in the kernel and the saved one: on, off, or empty if there is none.
+# facts_selinux_boolean ID NAME…: the value in the kernel and the saved one: on, off, or empty if it is not set.
 facts_selinux_boolean() {
     selinux_can_read 1 "$@" || return 0
     while [ $# -ge 2 ]; do

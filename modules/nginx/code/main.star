@@ -63,7 +63,7 @@ def selinux_rules(sites, family):
     elif [site for site in sites if site.upstream]:
         rules.append(selinux_boolean("httpd_can_network_connect"))
 
-    # A root with a variable of nginx stands for folders that only the node knows.
+    # If a root contains a variable of nginx, only the node knows its folders.
     served = [site for site in sites if site.root and "$" not in site.root and clean_path(site.root)]
     written = [clean_path(site.root) for site in served if site.php]
     for root in sorted({clean_path(site.root): True for site in served}):
