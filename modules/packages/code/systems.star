@@ -11,6 +11,10 @@ def base_system(config):
         return "amzn" if suil.id == "amzn" else "fedora" if suil.id == "fedora" or number > 20 else "el"
     return suil.family
 
+# True if the node is one of `names`, which are such as `ubuntu 22`.
+def is_release(config, *names):
+    return "%s %s" % (base_system(config), config.suil.release) in names
+
 # The entry of `table` for the node, whose keys are such as `debian 12`, or `fedora` for all releases. Without one, the module
 # refuses the node.
 def for_system(config, module, table, instead = ""):

@@ -1,4 +1,4 @@
-load("@stock//packages/code/systems.star", "for_system")
+load("@stock//packages/code/systems.star", "for_system", "is_release")
 
 # The first releases that have Valkey. The Redis of EL 8 has its files in other places.
 VALKEY_FROM = {"debian": 13, "ubuntu": 24, "el 9": 10, "el 10": 10, "fedora": 41}
@@ -67,7 +67,7 @@ def without_old_password(config, main, installed):
     )
 
 def readings(config, server, main, needs):
-    values = {"bind": " ".join(config.listen), "maxmemory-policy": config.eviction}
+    values = {"bind": format_bind(config), "maxmemory-policy": config.eviction}
     values |= {"maxmemory": str(in_bytes(config.memory))} if config.memory else {}
 
     # The server shows other values in other forms, and its service sets two itself.
@@ -108,8 +108,24 @@ def in_bytes(size):
     unit = size[len(digits):].lower()
     return int(digits) * {"": 1, "k": 1000, "m": 1000000, "g": 1000000000, "kb": 1 << 10, "mb": 1 << 20, "gb": 1 << 30}[unit]
 
+REDIS_6_0 = ["debian 11", "ubuntu 22"]
+
+# Redis 6.0 does not start with `-` before an address, and skips each missing address by itself (redis, `listenToPort` in src/server.c).
+def format_bind(config):
+    if not is_release(config, *REDIS_6_0):
+        return " ".join(config.listen)
+    addresses = [address.removeprefix("-") for address in config.listen]
+    return " ".join([{"*": "0.0.0.0", "::*": "::"}.get(address, address) for address in addresses])
+
+# Redis 6 ignores a line of `save` with several rules, and then never saves (redis, src/config.c).
+def split_rules(config):
+    words = config.settings["save"].strip("\"' ").split()
+    if is_release(config, "el 9", *REDIS_6_0):
+        return [" ".join(words[at:at + 2]) for at in range(0, len(words), 2)]
+    return [config.settings["save"]] if words else []
+
 def settings(config):
-    all = [("bind", " ".join(config.listen)), ("port", str(config.port))]
+    all = [("bind", format_bind(config)), ("port", str(config.port))]
     if config.password:
         all.append(("requirepass", quote.redis(config.password)))
     if config.memory:
@@ -121,7 +137,7 @@ def settings(config):
 
         # The lines of `save` in all files add up, until an empty one.
         all += [(key, '""')] if key == "save" else []
-        all += [(key, config.settings[key])] if key != "save" or config.settings[key].strip("\"' ") else []
+        all += [(key, rule) for rule in split_rules(config)] if key == "save" else [(key, config.settings[key])]
     for key, value in all:
         if "\n" in value:
             fail("valkey: the value of `%s` has more than one line" % key)
