@@ -1,4 +1,4 @@
-load("@stock//packages/code/systems.star", "base_system")
+load("@stock//packages/code/systems.star", "base_system", "is_release")
 
 CHRONY = {
     "debian": ("/etc/chrony/chrony.conf", "chrony"),
@@ -65,7 +65,9 @@ def chrony(config):
     path, daemon = CHRONY[family]
     if not config.servers:
         return [package("chrony"), without("systemd-timesyncd", family), service(daemon, enabled = True, running = True), without_servers(config)]
-    conf = file(path, content = render("chrony.conf.j2", config, folder = family in ("debian", "alpine"), debian = family == "debian"))
+
+    # From 25.04 on, Ubuntu has its pools in sources.d, with `prefer` (Ubuntu Server documentation, "Synchronize time using Chrony").
+    conf = file(path, content = render("chrony.conf.j2", config, folder = family in ("debian", "alpine"), other_sources = family == "debian" and not is_release(config, "ubuntu 25", "ubuntu 26")))
     keeper = service(daemon, enabled = True, running = True, restart_on = [conf])
     return [package("chrony"), without("systemd-timesyncd", family), conf, keeper]
 

@@ -1,0 +1,16 @@
+about: the preferred pools of Ubuntu in sources.d do not win against the servers of the data
+node: {id: ubuntu, release: 26}
+config: {servers: [ntp.example.com]}
+resources:
+  - timezone Etc/UTC
+  - package chrony
+  - package systemd-timesyncd: {ensure: absent}
+  - file /etc/chrony/chrony.conf:
+      content: |
+        # Written by suil.
+        server ntp.example.com iburst
+        keyfile /etc/chrony/chrony.keys
+        driftfile /var/lib/chrony/chrony.drift
+        makestep 1 3
+        rtcsync
+  - service chrony
