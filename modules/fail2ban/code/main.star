@@ -1,3 +1,5 @@
+load("@stock//packages/code/systems.star", "is_release")
+
 # Jails name their ports, such as `ssh`. Without /etc/services of netbase, nftables refuses the rule: a ban has no effect.
 FAMILIES = {"debian": ["netbase", "python3-systemd"], "redhat": [], "suse": []}
 
@@ -13,7 +15,10 @@ def resources(config):
     # Bans go through nftables. Where that is missing, fail2ban reports bans that have no effect.
     # On RHEL, the package `fail2ban` brings firewalld, which closes all other ports at the next boot.
     packages = [package(name) for name in ["nftables", "fail2ban-server" if family == "redhat" else "fail2ban"] + FAMILIES[family]]
-    conf = file("/etc/fail2ban/jail.d/suil.local", content = render("suil.local.j2", config, ports = other_ssh_ports(config)))
+
+    # On Ubuntu 24.04, jail.d/defaults-debian.conf makes all jails read the journal, also those of programs that log to files.
+    content = render("suil.local.j2", config, ports = other_ssh_ports(config), resets_backend = is_release(config, "ubuntu 24"))
+    conf = file("/etc/fail2ban/jail.d/suil.local", content = content)
     usual = {"maxretry": str(config.retries), "findtime": config.within, "bantime": config.ban, "enabled": "true"}
     usual |= {"ignoreip": " ".join(["127.0.0.1/8", "::1"] + list(config.ignore))} if config.ignore else {}
     return packages + [
