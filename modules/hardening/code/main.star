@@ -1,3 +1,5 @@
+load("@stock//packages/code/systems.star", "base_system", "is_release")
+
 # The values of the kernel, by rule. The numbers are those of the CIS benchmark for Debian 12, version 1.1.0.
 KERNEL = {
     "aslr": {"kernel.randomize_va_space": "2"},
@@ -151,6 +153,13 @@ def modules(names):
     lines = ["install %s /bin/false\nblacklist %s\n" % (name, name) for name in names]
     return [directory("/etc/modprobe.d"), file(path, content = "# Written by suil.\n" + "".join(lines))]
 
+# apport sets the value to 2 at each boot, after the files of sysctl (apport, `start_apport` in data/apport).
+AFTER_APPORT = """\
+# Written by suil.
+[Service]
+ExecStartPost=/bin/sh -c 'echo 0 >/proc/sys/fs/suid_dumpable'
+"""
+
 def core_dumps(config):
     # Alpine comes without PAM.
     if config.suil.family == "alpine":
@@ -158,6 +167,7 @@ def core_dumps(config):
     return [
         directory("/etc/security/limits.d"),
         file("/etc/security/limits.d/90-suil-hardening.conf", content = "# Written by suil.\n* hard core 0\n"),
+        unit("apport.service.d/suil.conf", content = AFTER_APPORT) if base_system(config) == "ubuntu" else None,
     ]
 
 def old_clients(config):
@@ -217,10 +227,13 @@ def cron_files(config):
 
 def audit(config):
     server = package("auditd" if config.suil.family == "debian" else "audit")
-    folder = directory("/etc/audit/rules.d", needs = [server])
+
+    # audit 4 has augenrules in a package of its own (audit-userspace, audit.spec), which the images of AlmaLinux 10.1 lack.
+    packages = [server] + ([package("audit-rules")] if is_release(config, "el 10") else [])
+    folder = directory("/etc/audit/rules.d", needs = packages)
     own = file("/etc/audit/rules.d/50-suil.rules", content = AUDIT_RULES, mode = "0640")
     daemon = service("auditd", enabled = True, running = True)
-    return [server, folder, own, daemon, command("augenrules", run = "augenrules --load", triggered_by = [own], needs = [daemon])]
+    return packages + [folder, own, daemon, command("augenrules", run = "augenrules --load", triggered_by = [own], needs = [daemon])]
 
 # Each problem begins with the name of its rule, and ends with the numbers of the benchmark.
 def check(config, facts):
