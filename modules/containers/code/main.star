@@ -1,4 +1,5 @@
 load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path")
+load("@stock//packages/code/systems.star", "is_release")
 
 SYSTEMS = ["debian", "redhat", "suse"]
 
@@ -24,6 +25,10 @@ def refuse_mistakes(config):
         fail("containers: `%s` is not supported, expected Debian, Ubuntu, RHEL or openSUSE" % config.suil.family)
     if config.engine == "docker" and config["update"]:
         fail("containers: Docker cannot update containers, expected `engine: podman` or no `update`")
+
+    # It has no aardvark-dns, and its plugins for CNI are older than the files that Podman writes (Ubuntu's bug 2024394).
+    if config.engine == "podman" and config.networks and is_release(config, "ubuntu 22"):
+        fail("containers: Podman of Ubuntu 22.04 cannot use the networks that it creates, expected `engine: docker` or no `networks`")
     seen = {}
     for item in config["items"]:
         if item.name in seen:

@@ -1,5 +1,7 @@
 # Package names for every release of a family. `names` in the data takes precedence.
 FAMILY = {
+    # Two packages provide `netcat`, so apt installs neither.
+    "debian": {"netcat": "netcat-openbsd"},
     "redhat": {
         "bind9-dnsutils": "bind-utils",
         "dnsutils": "bind-utils",

@@ -70,8 +70,11 @@ def layout(config):
         if not config.version:
             fail("php: the version of this release is not known, expected `php.version` in the data")
         php = "php" + config.version
+
+        # From 8.5 on, OPcache is a part of PHP, and has no package.
+        built_in = ["opcache"] if [int(part) for part in config.version.split(".")] >= [8, 5] else []
         return struct(
-            packages = [php + "-fpm"] + ["%s-%s" % (php, name) for name in distinct(config.extensions)],
+            packages = [php + "-fpm"] + ["%s-%s" % (php, name) for name in distinct(config.extensions) if name not in built_in],
             pools = "/etc/php/%s/fpm/pool.d" % config.version,
             settings = "/etc/php/%s/fpm/conf.d/99-suil.ini" % config.version,
             service = php + "-fpm",

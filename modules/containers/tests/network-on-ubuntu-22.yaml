@@ -1,0 +1,3 @@
+node: {id: ubuntu, release: 22}
+config: {networks: [shop]}
+fails: Podman of Ubuntu 22.04 cannot use the networks that it creates
