@@ -265,6 +265,27 @@ fn the_times_of_many_files_are_each_their_own() {
     });
 }
 
+#[test]
+fn a_watched_folder_has_the_newest_time_of_itself_and_its_files() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let set_day = |path: &std::path::Path, day: u64| {
+        let time = std::time::UNIX_EPOCH + std::time::Duration::from_secs(86_400 * (day - 1));
+        std::fs::File::open(path).expect("the file").set_modified(time).expect("a time");
+    };
+    for (name, day) in [("a", 3), ("b c", 5), ("d", 4)] {
+        std::fs::write(folder.path().join(name), "").expect("a file");
+        set_day(&folder.path().join(name), day);
+    }
+    let requests = [FactRequest::new("mtime", [format!("{}/*", folder.path().display()).as_str()])];
+    for (day, newest) in [(2, "1970-01-05 "), (7, "1970-01-07 ")] {
+        set_day(folder.path(), day);
+        under_every_shell("", &requests, |shell, facts| {
+            let found = text(facts, &requests[0], "at");
+            assert!(found.starts_with(newest), "{shell}: {found}");
+        });
+    }
+}
+
 /// If the one call fails and some files are missing from its output, suil asks for each of them alone.
 #[test]
 fn a_stat_that_answers_for_some_is_not_taken_for_all() {

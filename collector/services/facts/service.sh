@@ -78,18 +78,25 @@ facts_service() {
     done
 }
 
-# ID PATH: when the file was last written; for a folder with drop-ins, the newest time of the folder and its files. One
-# call of stat handles all; missing answers are requested separately.
+# PATH…: sets `facts_word` to the newest of itself and these.
+facts_take_newest() {
+    for facts_value; do
+        # shellcheck disable=SC3013 # known to dash, bash and busybox
+        if [ "$facts_value" -nt "$facts_word" ]; then facts_word=$facts_value; fi
+    done
+}
+
+# ID PATH: when the file was last written; for `FOLDER/*` and a folder with drop-ins, the newest time of the folder and
+# its files. One call of stat handles all; missing answers are requested separately.
 facts_mtime() {
     facts_at=0 facts_words=''
     for facts_word; do
         shift
         case $facts_word in
-            /etc/systemd/system/*.d)
-                for facts_value in "$facts_word"/*.conf; do
-                    # shellcheck disable=SC3013 # known to dash, bash and busybox
-                    if [ "$facts_value" -nt "$facts_word" ]; then facts_word=$facts_value; fi
-                done
+            /etc/systemd/system/*.d) facts_take_newest "$facts_word"/*.conf ;;
+            */\*)
+                facts_word=${facts_word%/*}
+                facts_take_newest "$facts_word"/*
                 ;;
         esac
         set -- "$@" "$facts_word"

@@ -126,27 +126,41 @@ struct ResourceReaction<'a> {
     turn: OperationPosition,
     /// The module index and the resource of each declaration. The first one is compared with the facts.
     sites: Vec<(usize, &'a Arc<dyn Resource>)>,
-    /// Files that `--prune` removes beside those on which it reloads.
-    removed: Vec<(usize, ResourceTrigger)>,
+    /// Files that no trigger names: those in a folder that it watches, and those that `--prune` removes beside its own.
+    implied: Vec<(usize, ResourceTrigger)>,
 }
 
 impl ResourceReaction<'_> {
     /// The triggers, as `(module, trigger)`.
     fn triggers(&self) -> impl Iterator<Item = (usize, ResourceTrigger)> {
         let declared = self.sites.iter().flat_map(|(m, resource)| resource.triggers().into_iter().map(|t| (*m, t)));
-        declared.chain(self.removed.iter().cloned())
+        declared.chain(self.implied.iter().cloned())
+    }
+
+    fn needs(&self) -> impl Iterator<Item = ResourceId> {
+        self.sites.iter().flat_map(|(_, resource)| resource.needs())
+    }
+
+    /// Adds a trigger for each changed file in a folder that a trigger names as `FOLDER/*`.
+    fn add_watched_files(&mut self, changed: &BTreeSet<ResourceId>) {
+        let mut watched = Vec::new();
+        for (m, ResourceTrigger { on, action }) in self.triggers() {
+            let Some(folder) = on.name().strip_suffix("/*") else { continue };
+            let inside = changed.iter().filter(|id| find_folder(id).as_deref() == Some(folder));
+            watched.extend(inside.map(|id| (m, ResourceTrigger { on: id.clone(), action })));
+        }
+        self.implied.extend(watched);
     }
 
     /// Adds a reload for each removed file in a folder from which the service reads other files, such as a site of nginx.
     /// Its data is gone, so no trigger names it. All services share the folder of unit files.
     fn add_removed_files(&mut self, removed: &[ResourceId]) {
-        let folder = |id: &ResourceId| Some(id.footprint().paths.first()?.rsplit_once('/')?.0.to_owned());
         let is_own = |folder: &String| folder.matches('/').count() > 1 && folder != "/etc/systemd/system";
         let reloads = self.triggers().filter(|(_, trigger)| trigger.action == TriggerAction::Reload);
         let folders: BTreeMap<String, usize> =
-            reloads.filter_map(|(m, trigger)| Some((folder(&trigger.on).filter(is_own)?, m))).collect();
-        let beside = removed.iter().filter_map(|id| Some((*folders.get(&folder(id)?)?, id.clone())));
-        self.removed = beside.map(|(m, on)| (m, ResourceTrigger { on, action: TriggerAction::Reload })).collect();
+            reloads.filter_map(|(m, trigger)| Some((find_folder(&trigger.on).filter(is_own)?, m))).collect();
+        let beside = removed.iter().filter_map(|id| Some((*folders.get(&find_folder(id)?)?, id.clone())));
+        self.implied.extend(beside.map(|(m, on)| (m, ResourceTrigger { on, action: TriggerAction::Reload })));
     }
 
     /// The trigger that is pending from an earlier run, or because another person changed the unit file: the module of
@@ -159,6 +173,10 @@ impl ResourceReaction<'_> {
         });
         owed.reduce(|first, other| if other.1 > first.1 { other } else { first })
     }
+}
+
+fn find_folder(id: &ResourceId) -> Option<String> {
+    Some(id.footprint().paths.first()?.rsplit_once('/')?.0.to_owned())
 }
 
 /// The paths that resources of the node own. The modules decide what a change of these paths triggers.
@@ -199,7 +217,7 @@ fn find_reactions<'a>(inputs: &'a [ModuleInput], facts: &Facts, owned: &OwnedPat
                         id,
                         turn: (m, position, 0),
                         sites: vec![(m, resource)],
-                        removed: Vec::new(),
+                        implied: Vec::new(),
                     });
                 }
             }
@@ -224,7 +242,10 @@ fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: &mut Vec<Op
         inputs.get(step.module).is_some_and(|input| input.module == super::leftovers::PRUNE_MODULE)
     };
     let removed: Vec<ResourceId> = steps.iter().filter(is_pruned).flat_map(|step| step.ids.clone()).collect();
-    idle.iter_mut().for_each(|reaction| reaction.add_removed_files(&removed));
+    for reaction in &mut idle {
+        reaction.add_removed_files(&removed);
+        reaction.add_watched_files(&stirred);
+    }
     let mut pending: Vec<(ResourceReaction<'_>, PendingReaction)> = Vec::new();
     loop {
         let (now, rest): (Vec<_>, Vec<_>) = idle
@@ -240,12 +261,14 @@ fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: &mut Vec<Op
     }
     pending.sort_by_key(|(reaction, _)| reaction.turn);
     while !pending.is_empty() {
-        let waits = |reaction: &ResourceReaction<'_>| {
-            let mut on = reaction.triggers().map(|(_, trigger)| trigger.on).filter(|on| *on != reaction.id);
-            on.any(|on| pending.iter().any(|(other, _)| other.id == on))
-        };
-        // In a cycle, the first one begins.
-        let next = pending.iter().position(|(reaction, _)| !waits(reaction)).unwrap_or(0);
+        let is_other =
+            |own: &ResourceId, id: &ResourceId| id != own && pending.iter().any(|(other, _)| other.id == *id);
+        let is_ready =
+            |reaction: &ResourceReaction<'_>| !reaction.triggers().any(|(_, t)| is_other(&reaction.id, &t.on));
+        let has_needs = |reaction: &ResourceReaction<'_>| !reaction.needs().any(|need| is_other(&reaction.id, &need));
+        // In a cycle, triggers count more than needs, and then the first one begins.
+        let next = pending.iter().position(|(reaction, _)| is_ready(reaction) && has_needs(reaction));
+        let next = next.or_else(|| pending.iter().position(|(reaction, _)| is_ready(reaction))).unwrap_or(0);
         let (reaction, owed) = pending.remove(next);
         if let Some(step) = build_reaction_step(&reaction, owed, facts, steps, &changed) {
             for id in &step.ids {
@@ -257,7 +280,7 @@ fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: &mut Vec<Op
     }
 }
 
-/// The operation of a resource with triggers, after the last change that triggers it.
+/// The operation of a resource with triggers, after the last change that triggers it or that it needs.
 fn build_reaction_step(
     reaction: &ResourceReaction<'_>,
     owed: PendingReaction,
@@ -282,7 +305,8 @@ fn build_reaction_step(
         let others = reaction.sites.iter().filter_map(|(_, other)| other.fire(what, facts, &present)?.service);
         others.for_each(|other| service.add(other));
     }
-    let turn = last.map_or(reaction.turn, |last| last.max(reaction.turn));
+    let needed = reaction.needs().filter_map(|need| changed.get(&need).copied());
+    let turn = needed.chain(last).fold(reaction.turn, Ord::max);
     let mut triggered_by: Vec<ResourceId> = Vec::with_capacity(asked.len());
     for (_, trigger) in asked {
         if !triggered_by.contains(&trigger.on) {
@@ -478,6 +502,32 @@ mod tests {
         let [beside, other] = gone;
         assert_eq!(titles(&[beside]), ["remove /etc/web/sites/b", "reload web"]);
         assert_eq!(titles(&[other]), ["remove /etc/web/other"]);
+    }
+
+    #[test]
+    fn a_service_that_watches_a_folder_reloads_after_its_files_and_before_what_needs_it() {
+        let built = |kind: &str, name: &str, yaml: &str| {
+            build_resource(kind, name, &PlainValue::from_yaml(yaml).expect("yaml"), None, None).expect("built")
+        };
+        let titles = |path: &str| -> Vec<String> {
+            let file = built("file", path, "ensure: absent");
+            let clean =
+                built("command", "clean", "{run: 'true', triggered_by: [file /etc/web/a], needs: [service web]}");
+            let web = built("service", "web", "{running: true, reload_on: [file /etc/web/*]}");
+            let inputs =
+                [vec![file, clean], vec![web]].map(|resources| ModuleInput { resources, ..ModuleInput::default() });
+            let mut facts = Facts::default();
+            for request in inputs.iter().flat_map(|want| &want.resources).flat_map(|resource| resource.requests()) {
+                let fields = match request.kind {
+                    "service" => [("load", "loaded"), ("active", "active")],
+                    _ => [("type", "file"), ("links", "1")],
+                };
+                facts.insert(request, FactAnswer::Known(FactFields::from_pairs(fields)));
+            }
+            plan_node("n", &inputs, &facts).operations.into_iter().map(|operation| operation.change.title).collect()
+        };
+        assert_eq!(titles("/etc/web/a"), ["remove /etc/web/a", "reload web", "run clean"]);
+        assert_eq!(titles("/etc/web/below/a"), ["remove /etc/web/below/a"]);
     }
 
     /// If suil writes the unit file itself, the module decides whether a change restarts the service.
