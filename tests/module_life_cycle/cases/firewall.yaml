@@ -26,6 +26,10 @@ steps:
   - run: ip -6 route add default via fe80::1 dev wan0 proto ra
     data: "{modules: [firewall], firewall: {forwarding: [{from: 'fd00:2::/64'}]}}"
     says: [wan0 gets it from a router's advertisements]
+  # The service stays, so it must start and stop as before.
+  - data: "modules: []"
+    prune: yes
+    holds: systemctl daemon-reload; systemctl restart nftables; is closed reach far 172.30.3.1:9000
   - data: |
       modules: [firewall]
       firewall:

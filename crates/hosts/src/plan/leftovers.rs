@@ -3,6 +3,7 @@
 
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
+use crate::resource::files::file_access::is_firewall_file;
 use crate::resource::files::{
     folder_content::PathList,
     path::is_below,
@@ -93,6 +94,9 @@ impl Leftovers {
             }
             let (guard, mut kept, mut own_digests) = (rule.guard, None, Vec::new());
             match guard {
+                _ if id.footprint().paths.iter().any(|path| is_firewall_file(path)) => {
+                    kept = Some("the firewall needs it")
+                }
                 RemovalGuard::Login(is_needed) if is_needed(id.name(), ssh_user) => {
                     kept = Some("suil may need it to log in")
                 }

@@ -146,3 +146,11 @@ fn the_owner_of_a_database_that_stays_is_not_removed() {
     // The run gives it to another user first.
     assert_eq!(kept(&[resource("database", "orders", "{server: postgresql, owner: other}")]), None);
 }
+
+#[test]
+fn the_files_of_the_firewall_stay_with_its_service() {
+    let list = "file\t/etc/nftables.conf\tmade\nunit\tnftables.service.d/suil.conf\tmade\nservice\tnftables\tmade\n";
+    let mut leftovers = find(list, &[], false);
+    leftovers.prune = true;
+    assert_eq!((leftovers.removals().len(), leftovers.inputs().iter().flatten().count()), (3, 0));
+}

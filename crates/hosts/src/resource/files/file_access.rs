@@ -157,6 +157,13 @@ pub fn contains_access_path(folder: &str) -> bool {
     is_access_path(folder) || ROOTS.iter().any(|root| path::is_below(root, folder))
 }
 
+/// True for the rules that the service `nftables` loads, and for the drop-in of the module `firewall`. Without the rules it
+/// fails at the next boot, and without the drop-in its stop removes the tables of all software.
+pub fn is_firewall_file(path: &str) -> bool {
+    ["/etc/nftables.conf", "/etc/sysconfig/nftables.conf", "/etc/systemd/system/nftables.service.d/suil.conf"]
+        .contains(&path)
+}
+
 /// Folders that count together with their whole content.
 const ROOTS: &[&str] = &[
     "/etc/ssh",
