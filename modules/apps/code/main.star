@@ -49,7 +49,7 @@ def program(item):
     current = link(folder + "/current", target = release, needs = content)
     settings = []
     if item.secrets:
-        lines = ["%s=%s" % (name, quote.environment(item.secrets[name])) for name in item.secrets]
+        lines = ["%s=%s" % (name, quote.environment(text, what = "the secret `%s` of `%s`" % (name, item.name))) for name, text in item.secrets.items()]
         settings.append(directory("/etc/suil-apps", mode = "0700"))
         settings.append(file(secrets_path(item), content = "\n".join(lines) + "\n", mode = "0600", diff = False))
     own = unit(item.name + ".service", content = render(
@@ -60,7 +60,7 @@ def program(item):
         variables = [quote.unit("%s=%s" % (name, item.environment[name])) for name in item.environment],
         secrets_path = secrets_path(item) if item.secrets else None,
         low_port = bool([port for port in item.ports if port < 1024]),
-        health = health_url(item),
+        health = quote.unit(health_url(item)) if item.health else None,
         has_brackets = bool([c for c in "[]{}".elems() if c in (item.health or "")]),
     ))
     server = service(item.name, enabled = True, running = True, restart_on = content + [current, own] + settings)
@@ -89,21 +89,14 @@ def check_variables(item):
     for name in item.secrets:
         if name in list(item.environment):
             fail("apps: `%s` has `%s` in `environment` and in `secrets`, expected one of the two" % (item.name, name))
-        if [c for c in item.secrets[name].elems() if not is_for_systemd(ord(c))]:
-            fail("apps: the secret `%s` of `%s` contains NUL or a code that is no character, expected text" % (name, item.name))
-
-def is_for_systemd(code):
-    return code != 0 and code % 0x10000 < 0xFFFE and (code < 0xFDD0 or code > 0xFDEF)
 
 def secrets_path(item):
     return "/etc/suil-apps/%s.env" % item.name
 
 def health_url(item):
     url = item.health
-    if not url:
-        return url
 
-    # The unit has the address between quotes in a line for sh.
+    # In an address, these codes mean the same as the characters, which sh would replace.
     for char, code in {"$": "%24", "\\": "%5C", "`": "%60"}.items():
         url = url.replace(char, code)
     if not url.startswith("/"):

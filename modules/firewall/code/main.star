@@ -1,3 +1,5 @@
+load("@stock//packages/code/script.star", "assign")
+
 PATHS = {
     "arch": "/etc/nftables.conf",
     "debian": "/etc/nftables.conf",
@@ -107,7 +109,7 @@ def closing(config):
     open = ["tcp:%d" % config.suil.ssh_port] + ["%s:%s" % (item.protocol, item.port) for item in config.allow]
     return in_force(
         "ports that the firewall closes",
-        read = "allowed=%s\n%s" % (quote.shell(" ".join(open)), render("closing-ports.sh")),
+        read = assign(allowed = " ".join(open)) + render("closing-ports.sh"),
         warning = "the firewall closes ports on which programs listen",
         help = "list those that others need in `firewall.allow`",
     )

@@ -1,4 +1,5 @@
 load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//packages/code/script.star", "assign")
 
 URL = "https://github.com/prometheus/node_exporter/releases/download/v%s/node_exporter-%s.linux-%s.tar.gz"
 
@@ -9,7 +10,10 @@ def resources(config):
     if config.suil.family != "debian":
         fail("metrics: this system has no package of node_exporter, expected `metrics.version` with a release and its digest")
     name = "prometheus-node-exporter"
-    settings = file("/etc/default/" + name, content = '# Written by suil.\nARGS="%s"\n' % " ".join(arguments(config)))
+
+    # systemd reads the variable, and then splits it into words by the same rules.
+    line = quote.environment(join_words(arguments(config), quote.environment))
+    settings = file("/etc/default/" + name, content = "# Written by suil.\nARGS=%s\n" % line)
     return folder + [package(name), settings] + exporter(config, name, [settings])
 
 # A drop-in of the unit may replace the arguments. One that only adds some may stay.
@@ -17,7 +21,7 @@ def exporter(config, name, files):
     server = service(name, enabled = True, running = True, restart_on = files)
     return [server, in_force(
         "arguments of node_exporter",
-        read = "unit=%s\n%s" % (name, render("read-arguments.sh")),
+        read = assign(unit = name) + render("read-arguments.sh"),
         values = {argument: "given" for argument in arguments(config)},
         repair = "systemctl daemon-reload\nsystemctl restart " + name,
         help = "remove the arguments from the drop-in, or put them into the data",
@@ -30,12 +34,11 @@ def arguments(config):
     made += ["--no-collector." + name for name in distinct(config.without)]
     if config.textfiles:
         made.append("--collector.textfile.directory=" + config.textfiles)
-
-    # systemd and sh would split the argument, or replace a part of it.
-    for argument in made:
-        if [c for c in argument.elems() if c <= " " or c in "\"'`$\\"]:
-            fail("metrics: %r cannot be passed on, expected no spaces, quotes, backslashes or `$`" % argument)
     return made
+
+# A word stays without quotes if the writer has nothing to escape in it.
+def join_words(words, write):
+    return " ".join([word if write(word)[1:-1] == word and " " not in word and "'" not in word else write(word) for word in words])
 
 # Lists of several layers concatenate, and a collector that is given twice is an error.
 def distinct(names):
@@ -47,7 +50,7 @@ def from_release(config, version):
     url = version.url or URL % (version.release, version.release, version.architecture)
     account = service_account("node_exporter")
     program = archive("/opt/node_exporter", url = url, sha256 = version.sha256, strip = 1)
-    own = unit("node_exporter.service", content = render("node_exporter.service.j2", config, arguments = " ".join(arguments(config)).replace("%", "%%")))
+    own = unit("node_exporter.service", content = render("node_exporter.service.j2", config, arguments = join_words(arguments(config), quote.unit_command)))
 
     # The exporter of the package would keep the port.
     is_usual = config.suil.family == "debian" and config.listen.endswith(":9100")

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Prints for each argument in `values` whether the running program has it.
 given=$(tr '\0' '\n' <"/proc/$(systemctl show -p MainPID --value "$unit")/cmdline") || exit
-printf '%s\n' "$values" | while read -r argument _; do
+printf '%s\n' "$values" | while IFS='	' read -r argument _; do
     if printf '%s\n' "$given" | grep -qxF -- "$argument"; then
         printf '%s\tgiven\t\n' "$argument"
     else

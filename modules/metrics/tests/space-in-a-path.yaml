@@ -1,2 +1,10 @@
 config: {textfiles: /var/lib/my metrics}
-fails: cannot be passed on
+resources:
+  - directory /var/lib/my metrics
+  - package prometheus-node-exporter
+  - file /etc/default/prometheus-node-exporter:
+      content: |
+        # Written by suil.
+        ARGS="--web.listen-address=127.0.0.1:9100 \"--collector.textfile.directory=/var/lib/my metrics\""
+  - service prometheus-node-exporter
+  - in_force arguments of node_exporter

@@ -1,3 +1,4 @@
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "for_system")
 
 # The first releases that have Valkey. The Redis of EL 8 has its files in other places.
@@ -86,7 +87,7 @@ def readings(config, server, main, needs):
     return [
         in_force(
             "settings of " + server,
-            read = "".join(["%s=%s\n" % (name, quote.shell(value)) for name, value in variables.items()]) + render("read-settings.sh"),
+            read = assign(**variables) + render("read-settings.sh"),
             values = values | ({"password": "that of the data"} if config.password else {}),
             help = "remove the other setting and restart the service, or change the data",
             needs = needs,

@@ -10,5 +10,10 @@ steps:
     fails: ["because of /etc/systemd/system/prometheus-node-exporter.service.d/hand.conf:3"]
   - run: rm /etc/systemd/system/prometheus-node-exporter.service.d/hand.conf
     holds: has 'backup_age 7' get 9100; has 127.0.0.1:9100 ss -ltn
+  - run: cp -r /srv/metrics '/srv/a "b" $c 5% it'\''s'
+    data: |
+      modules: [metrics]
+      metrics: {textfiles: '/srv/a "b" $c 5% it''s'}
+    holds: has 'backup_age 7' get 9100
   - data: "{modules: [metrics], metrics: {listen: '127.0.0.1:9200', without: [meminfo]}}"
     holds: lacks backup_age get 9200; lacks node_memory_MemTotal get 9200; lacks :9100 ss -ltn

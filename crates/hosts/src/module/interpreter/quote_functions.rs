@@ -42,13 +42,14 @@ fn call_format<'v>(
     quote: fn(&str) -> QuotedText,
 ) -> Result<Value<'v>, Problems> {
     let value = args.next("text")?;
+    let subject = args.text("what")?.unwrap_or_else(|| "the text".to_owned());
     args.reject_unused()?;
     let Some(text) = value.unpack_str() else {
         let problem = args.problem(format_args!("cannot quote {}", type_name(value)));
         return Err(problem.expected("expected a string").into());
     };
     let quoted = if text.contains('\0') { Err("NUL") } else { quote(text) };
-    let explain = |what| args.problem(format_args!("the text contains {what}, which this format cannot express"));
+    let explain = |what| args.problem(format_args!("{subject} contains {what}, which this format cannot express"));
     Ok(call.heap.alloc(quoted.map_err(explain)?))
 }
 
