@@ -1,3 +1,4 @@
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "for_system")
 
 FILES = {
@@ -31,38 +32,25 @@ def resources(config):
     listen = {} if "bind-address" in settings or "bind_address" in settings else {"bind-address": config.listen}
     in_use = in_force(
         "settings of MariaDB",
-        read = "own=%s\n%s" % (path, render("read-settings.sh")),
+        read = assign(own = path) + render("read-settings.sh"),
         values = listen | {key: value for key, value in settings.items() if "\n" not in value},
         help = "remove the other setting and restart MariaDB, or change the data",
         needs = [conf, server],
     )
-    hosts = ["localhost", "127.0.0.1", "::1"] + [u.host for u in config.users if u.name == "root"]
-    roots = in_force(
-        "logins of root to MariaDB",
-        read = "mariadb_client <<'END'\n%s\nEND" % (OTHER_ROOTS % "', '".join(hosts)),
-        warning = "root can log in to MariaDB over the network",
-        help = "list it in `mariadb.users` with this `host`: with a `password` to keep it, or with `absent: yes`",
-        needs = [server],
-    )
     port = settings.get("port", "3306")
     ports = [selinux_port(port, type = "mysqld_port_t")] if port.isdigit() and int(port) not in [0, 3306] else []
-    return [package("mariadb-server")] + ports + [conf, server, in_use, roots] + cleanup + content(config) + [locked_users(config, server)]
+    return [package("mariadb-server")] + ports + [conf, server, in_use] + cleanup + content(config) + [logins(config, server)]
 
-# An administrator may have locked an account on purpose, so suil does not open it.
-def locked_users(config, server):
-    accounts = [(u.name + "@" + u.host) for u in config.users if not u.absent]
+# An administrator may have locked an account on purpose, or need another root. So suil changes neither, and fails.
+def logins(config, server):
+    accounts = [u.name + "@" + u.host for u in config.users if not u.absent]
+    roots = ["localhost"] + [u.host for u in config.users if u.name == "root"]
     return in_force(
-        "locked users of MariaDB",
-        read = "mariadb_client <<'END' | grep -Fx %s || true\n%s\nEND" % (" ".join(["-e " + quote.shell(name) for name in accounts]), LOCKED),
-        warning = "these users of MariaDB are locked, or their password has expired",
-        help = "`ALTER USER NAME ACCOUNT UNLOCK`, or `ALTER USER NAME IDENTIFIED BY …`, opens an account",
-        needs = [server],
-    ) if accounts else None
-
-LOCKED = """SELECT CONCAT(User, '@', Host) FROM mysql.global_priv
-WHERE JSON_EXTRACT(Priv, '$.account_locked') = 'true' OR JSON_VALUE(Priv, '$.password_last_changed') = 0;"""
-
-OTHER_ROOTS = "SELECT CONCAT('from `', Host, '`') FROM mysql.global_priv WHERE User = 'root' AND Host NOT IN ('%s');"
+        "logins to MariaDB",
+        read = render("read-logins.sh.j2", accounts = accounts, roots = roots),
+        help = "change the account on the server, or `mariadb.users`. To keep another root, list it there with its `host` and `password`; `absent: yes` removes it",
+        needs = [server] + ["database_user " + account for account in accounts],
+    )
 
 # Settings that have the values YES and NO. The server reads `yes` as OFF in all others.
 WITH_YES = ["secure_timestamp", "slave_run_triggers_for_rbr"]

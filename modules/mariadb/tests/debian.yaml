@@ -13,7 +13,6 @@ resources:
         innodb_buffer_pool_size = 1G
   - service mariadb: {enabled: true, running: true}
   - in_force settings of MariaDB
-  - in_force logins of root to MariaDB
   - command remove users without a name
   - command remove the empty database test
   - database_user root@localhost: {options: [unix_socket]}
@@ -23,4 +22,4 @@ resources:
   - grant shop@10.20.0.% on shop: {to: shop@10.20.0.%, rights: [all]}
   - grant backup@localhost on shop.orders: {rights: [read]}
   - database_user old@localhost: {ensure: absent}
-  - in_force locked users of MariaDB
+  - in_force logins to MariaDB

@@ -4,7 +4,7 @@ resources:
   - file /etc/my.cnf.d/suil.cnf
   - service mariadb
   - in_force settings of MariaDB
-  - in_force logins of root to MariaDB
   - command remove users without a name
   - command remove the empty database test
   - database_user root@localhost
+  - in_force logins to MariaDB

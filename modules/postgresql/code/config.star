@@ -28,6 +28,7 @@ Config = schema(
             **{
                 "from": t.cidr(doc = "network that may connect, such as 10.20.0.0/24"),
                 "tls": t.bool(default = False, doc = "only with TLS"),
+                "md5": t.bool(default = False, doc = "also accept old passwords that the server keeps as MD5"),
             }
         ),
         default = [],

@@ -45,9 +45,12 @@ def resources(config):
         group = "postgres",
         mode = "0640",
     )
-    tls = list_tls_files(config)
-    readable = "! (\n%s) | grep ." % find_unusable(config, programs, folder, []) if tls else None
-    server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = [others, access], check = readable)
+
+    # Another module or a program on the node renews the files of TLS. After a reload, the server only logs one that it cannot use.
+    tls = list_tls_files(config, programs[1])
+    readable = "! (\n%s) | grep ." % render("check-tls.sh.j2", programs = programs[0], data = programs[1], folder = folder, files = tls) if tls else None
+    reloading = [others, access] + ["file " + path for path in tls]
+    server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = reloading, check = readable)
     in_use = in_force(
         "settings of PostgreSQL",
         read = ask(programs, "settings.sql", rows = [[in_sql(key), in_sql(settings[key])] for key in settings]),
@@ -56,57 +59,57 @@ def resources(config):
         help = "change the data, or remove the other setting and restart PostgreSQL. `ALTER SYSTEM RESET NAME` removes it from postgresql.auto.conf",
         needs = [at_start, others, server],
     )
-    logins = ending_logins(config, programs, folder + "/pg_hba.conf", server)
+    logins = ending_logins(folder + "/pg_hba.conf", server)
     port = settings.get("port", "5432")
     before += [selinux_port(port, type = "postgresql_port_t")] if port.isdigit() and int(port) not in [0, 5432] else []
-    return before + [at_start, others, access, server, in_use, usable(config, programs, folder, [at_start, others, server])] + content(config) + [logins, expired_users(config, programs, server)]
+    return before + [at_start, others, access, server, in_use, open_addresses(config, programs, [at_start, server])] + content(config) + [logins, refused_logins(config, programs)]
 
-# An administrator may have set the date on purpose, so suil does not move it.
-def expired_users(config, programs, server):
-    names = [in_sql(u.name) for u in config.users if u.password and not u.absent]
+# An administrator may have closed an account on purpose, and suil knows no password outside the data. So it changes neither,
+# and fails. The reading does not wait for a reload, so that the first plan names these users.
+def refused_logins(config, programs):
+    users = [u for u in config.users if not u.absent and "nologin" not in u.options]
+    if not users and not config.access:
+        return None
+    query = ask(
+        programs,
+        "refused-logins.sql",
+        users = ",".join([u.name for u in users]),
+        renewed = ",".join([u.name for u in config.users if u.password or u.absent or "nologin" in u.options]),
+        rules = [(name, rule.md5) for rule in config.access for name in rule.user.split(",")],
+    )
     return in_force(
-        "expired passwords of PostgreSQL",
-        read = ask(programs, "expired-users.sql", names = names),
-        warning = "these users cannot log in to PostgreSQL with their password",
-        help = "`ALTER ROLE NAME VALID UNTIL 'infinity'` opens an account",
-        needs = [server],
-    ) if names else None
+        "logins of the users of PostgreSQL",
+        read = "[ -f %s/postmaster.pid ] || exit 0\n%s" % (programs[1], query),
+        help = "change the account on the server, or the data",
+    )
 
 def ask(programs, query, **values):
     return render("ask.sh.j2", folder = quote.shell(programs[1]), query = render(query + ".j2", values))
 
-# The server only logs an address that it cannot open, and after a reload a file of TLS that it cannot read.
-def usable(config, programs, folder, needs):
-    files = list_tls_files(config)
+# The server only logs an address that it cannot open.
+def open_addresses(config, programs, needs):
     addresses = [address for address in config.listen if address.replace(".", "").isdigit()]
-    if not addresses and not files:
-        return None
     return in_force(
-        "addresses and certificates of PostgreSQL",
-        read = find_unusable(config, programs, folder, addresses),
+        "addresses of PostgreSQL",
+        read = render("read-addresses.sh.j2", data = programs[1], addresses = addresses),
         help = "correct this, and then restart PostgreSQL",
         needs = needs,
-    )
+    ) if addresses else None
 
-def find_unusable(config, programs, folder, addresses):
-    ask = '%s/postgres -C "$1" -D %s -c config_file=%s/postgresql.conf 2>/dev/null' % (programs[0], programs[1], folder)
-    return render("unusable.sh.j2", folder = programs[1], files = list_tls_files(config), ask = ask, addresses = addresses)
-
-def list_tls_files(config):
+def list_tls_files(config, data):
     has_tls = config.settings.get("ssl", "on").lower() not in ["off", "false", "no", "0"]
-    return [config.settings[key] for key in ["ssl_cert_file", "ssl_key_file", "ssl_ca_file"] if has_tls and config.settings.get(key)]
+    paths = [config.settings[key] for key in ["ssl_cert_file", "ssl_key_file", "ssl_ca_file"] if has_tls and config.settings.get(key)]
+    return [path if path.startswith("/") else data + "/" + path for path in paths]
 
 # The escapes of the server's files are those of its strings with `E`.
 def in_sql(text):
     return "E" + quote.postgresql(text)
 
 # The plan does not show the old lines of pg_hba.conf, which may contain a password of LDAP after the first five fields.
-def ending_logins(config, programs, path, server):
-    with_password = ",".join([u.name for u in config.users if u.password or u.absent])
-    md5_users = ask(programs, "md5-users.sql", with_password = with_password) if config.access else ""
+def ending_logins(path, server):
     return in_force(
         "logins to PostgreSQL",
-        read = render("old-rules.sh.j2", path = path) + md5_users,
+        read = render("old-rules.sh.j2", path = path),
         warning = "these logins to PostgreSQL end, unless `access` covers them",
         needs = [server],
     )

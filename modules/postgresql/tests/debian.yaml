@@ -29,7 +29,7 @@ resources:
         host     shop  shop,report  10.20.0.0/24  scram-sha-256
   - service postgresql@15-main: {running: true}
   - in_force settings of PostgreSQL
-  - in_force addresses and certificates of PostgreSQL
+  - in_force addresses of PostgreSQL
   - database_user shop
   - database_user report
   - database shop: {owner: shop, extensions: [pg_trgm]}
@@ -37,4 +37,4 @@ resources:
   - grant shop on shop: {rights: [all]}
   - grant report on shop: {"on": shop, to: report, rights: [read]}
   - in_force logins to PostgreSQL
-  - in_force expired passwords of PostgreSQL
+  - in_force logins of the users of PostgreSQL

@@ -19,3 +19,4 @@ resources:
   - grant admin on shop: {ensure: absent}
   - database_user report: {ensure: absent}
   - in_force logins to PostgreSQL
+  - in_force logins of the users of PostgreSQL

@@ -3,12 +3,12 @@ def resources(config):
     disabled = [name for name, wanted in config.units.items() if wanted == "disabled"]
     if not disabled or config.suil.family == "alpine":
         return states
-    stopped = [name for name, wanted in config.units.items() if wanted != "enabled"]
+
+    # A socket or timer that the data names is meant, also as `enabled`.
     return states + [in_force(
         "units that start disabled services",
-        read = render("triggers.sh.j2", disabled = disabled, stopped = stopped),
-        warning = "a disabled service can start again",
-        help = "disable these units, too",
+        read = render("triggers.sh.j2", disabled = disabled, named = list(config.units)),
+        help = "list these units in `services.units`: as `disabled`, or as `enabled` if they should start the service",
     )]
 
 def state(name, wanted):

@@ -23,10 +23,12 @@ steps:
     fails:
       - "`bind-address` is `0.0.0.0`, not `127.0.0.1`, because of /etc/mysql/mariadb.conf.d/99-local.cnf:2"
       - "`max_connections` is `77`, not `300`, because of /etc/mysql/mariadb.conf.d/99-local.cnf:3"
-      - root can log in to MariaDB over the network
+      - "`root@%` can log in over the network"
   - run: rm /etc/mysql/mariadb.conf.d/99-local.cnf
     fails: ["`max_connections` is `77`, not `300`", at the last start]
   - run: systemctl restart mariadb
+    fails: ["`root@%` can log in over the network"]
+  - run: sql "ALTER USER root@'%' ACCOUNT LOCK"
     holds: |
       is '1,1,300,a #b\n",SET NAMES utf8' sql "SELECT CONCAT_WS(',', @@read_only + 0, @@skip_name_resolve + 0, @@max_connections, @@report_host, @@init_connect)"
       lacks 0.0.0.0:3306 ss -ltn
@@ -51,8 +53,15 @@ steps:
     data: |
       modules: [mariadb]
       mariadb: {users: [{name: locked, password: SECRET(a-secret)}, {name: due, password: SECRET(a-secret)}]}
-    says: ["note: locked@localhost", "note: due@localhost"]
+    fails: ["`locked@localhost` is locked", "`due@localhost` has an expired password"]
     holds: has 4151 sh -c 'mariadb -u locked -pa-secret 2>&1 || true'
+  - run: |
+      sql "ALTER USER locked@localhost WITH MAX_USER_CONNECTIONS -1 ACCOUNT UNLOCK"
+      sql "SET timestamp = 1000000000; ALTER USER due@localhost IDENTIFIED BY 'a-secret' PASSWORD EXPIRE INTERVAL 9 DAY"
+    fails: ["`locked@localhost` may have no connection", "`due@localhost` has an expired password"]
+    holds: has 1226 sh -c 'mariadb -u locked -pa-secret 2>&1 || true'; has 1820 sh -c 'mariadb -u due -pa-secret -e "SELECT 1" 2>&1 || true'
+  - run: sql "ALTER USER locked@localhost WITH MAX_USER_CONNECTIONS 0; ALTER USER due@localhost IDENTIFIED BY 'a-secret'"
+    holds: for name in locked due; do is 1 mariadb -u $name -pa-secret -NBe 'SELECT 1'; done
   - run: sql "CREATE USER dump@localhost; GRANT SUPER ON *.* TO dump@localhost WITH GRANT OPTION; GRANT INSERT ON shop.* TO dump@localhost"
     data: |
       modules: [mariadb]

@@ -1,5 +1,6 @@
 before: |
   echo 'sql() { runuser -u postgres -- psql -XqAt -p 5433 "$@" 2>/dev/null; }' >/root/functions; . /root/functions
+  echo 'log_in() { PGPASSWORD=$2 psql -XqAt -h 127.0.0.1 -p 5433 -U "$1" -d postgres -c "SELECT 1"; }' >>/root/functions
   install_packages postgresql
   pg_conftool 15 main set port 5433; systemctl restart postgresql@15-main
   pg_createcluster 15 other --port 5440 --start
@@ -31,7 +32,16 @@ steps:
   - run: sql -c 'ALTER SYSTEM RESET ALL'; sed -i '$d' /etc/postgresql/15/main/postgresql.conf
     fails: [a pending restart]
   - run: systemctl restart postgresql@15-main
-    holds: is 120 sql -c 'SHOW max_connections'; is "a\t'b " sql -c 'SHOW log_line_prefix'; lacks 0.0.0.0:5433 ss -ltn
+    fails: ["`legacy` has an MD5 password"]
+  - data: |
+      modules: [postgresql]
+      postgresql:
+        settings: {max_connections: 120, work_mem: 1024kB, log_line_prefix: 'a\t''b '}
+        access: [{database: all, user: all, from: 127.0.0.1/32}, {database: postgres, user: "legacy,shop", from: 127.0.0.1/32, md5: yes}]
+        users: [{name: shop, password: SECRET(one secret)}]
+        databases: [{name: shop, owner: shop}, {name: new}]
+    holds: is 1 log_in legacy x; is 1 log_in shop 'one secret'
+  - holds: is 120 sql -c 'SHOW max_connections'; is "a\t'b " sql -c 'SHOW log_line_prefix'; lacks 0.0.0.0:5433 ss -ltn
   - run: sql -c "ALTER SYSTEM SET work_mem = '9MB'" -c 'SELECT pg_reload_conf()'; sleep 1; sql -c 'ALTER SYSTEM RESET ALL'
     says: [restore settings of PostgreSQL, 9MB]
     holds: is 1MB sql -c 'SHOW work_mem'
@@ -56,6 +66,8 @@ steps:
   - data: "{modules: [postgresql], postgresql: {settings: {max_connections: 120, ssl_cert_file: /srv/cert.pem, ssl_key_file: /srv/key.pem}}}"
     run: cd /srv; chown postgres key.pem; chmod 600 key.pem
     holds: systemctl restart postgresql@15-main; is /srv/key.pem sql -c 'SHOW ssl_key_file'
+  - run: cd /srv; openssl req -x509 -key key.pem -subj /CN=renewed -out cert.pem
+    holds: soon has renewed openssl s_client -starttls postgres -connect 127.0.0.1:5433
   - run: cp /etc/ssl/certs/ssl-cert-snakeoil.pem /srv/cert.pem
     fails: [/srv/key.pem is not the key of /srv/cert.pem]
   - data: |
@@ -66,12 +78,13 @@ steps:
       modules: [postgresql]
       postgresql: {settings: {max_connections: 80}}
     holds: is 80 sql -c 'SHOW max_connections'; is 4MB sql -c 'SHOW work_mem'
-  - run: sql -c "CREATE ROLE late LOGIN PASSWORD 'a-secret' VALID UNTIL '2020-01-01'"
+  - run: sql -c "CREATE ROLE late NOLOGIN CONNECTION LIMIT 0 PASSWORD 'a-secret' VALID UNTIL '2020-01-01'"
     data: |
       modules: [postgresql]
-      postgresql: {settings: {max_connections: 80}, users: [{name: late, password: SECRET(a-secret)}]}
-    says: ["the password of `late` expired on 2020-01-01"]
-    holds: is 80 sql -c 'SHOW max_connections'
+      postgresql: {settings: {max_connections: 80}, users: [{name: late, password: SECRET(a-secret)}], access: [{database: all, user: late, from: 127.0.0.1/32}]}
+    fails: ["the password of `late` expired on 2020-01-01", "`late` may have no connection"]
+  - run: sql -c "ALTER ROLE late CONNECTION LIMIT -1 VALID UNTIL 'infinity'"
+    holds: is 1 log_in late a-secret
   - run: localedef -i sv_SE -f UTF-8 sv_SE.UTF-8; systemctl restart postgresql@15-main
     data: "{modules: [postgresql], postgresql: {databases: [{name: shop, collation: sv_SE.UTF-8}]}}"
     fails: ["its collation is", "cannot be changed"]

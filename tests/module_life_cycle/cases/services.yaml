@@ -7,7 +7,11 @@ before: |
 whole: "[ -s /etc/systemd/system/demo.socket ]"
 steps:
   - data: "{modules: [services], services: {units: {demo: disabled, rsyslog: masked}}}"
-    says: ["`demo.socket` starts `demo.service`"]
+    fails: ["`demo.socket` starts `demo.service`"]
     holds: "! systemctl is-active rsyslog || exit"
+  - run: systemctl stop demo.socket
+    fails: ["`demo.socket` starts `demo.service`"]
+  - data: "{modules: [services], services: {units: {demo.socket: enabled, demo: disabled}}}"
+    holds: has :7777 ss -ltn
   - data: "{modules: [services], services: {units: {demo.socket: disabled, demo: disabled, rsyslog: enabled}}}"
     holds: lacks :7777 ss -ltn; is active systemctl is-active rsyslog
