@@ -17,9 +17,9 @@ fn effective(options: &str) -> String {
 #[test]
 #[ignore = "needs the fleet"]
 fn lists_that_sshd_adds_up_have_only_what_the_data_name() {
-    let more = "printf 'allowusers=*\\nMatch User bob\\nAllowUsers bob\\n' >/etc/ssh/sshd_config.d/60-image.conf; \
+    let more = "printf 'allowusers=*\\nMatch User bob\\nAllowUsers anna\\n' >/etc/ssh/sshd_config.d/60-image.conf; \
                 mkdir /etc/ssh/more; printf '  Port \"2200\"\\nDenyUsers x\\n' >/etc/ssh/more/a.conf; \
-                printf 'Include more/*.conf\\nPort 22\\nMatch Group x\\nAllowUsers kept\\n' >>/etc/ssh/sshd_config";
+                printf 'Include more/*.conf\\nPort 22\\nMatch Group x\\nAllowUsers root\\n' >>/etc/ssh/sshd_config";
     run_on_node(NODE, more);
     let workspace =
         workspace("  port: [22]\n  allow_users: [anna, root]\n  options: {Subsystem: sftp internal-sftp}\n");
@@ -29,9 +29,13 @@ fn lists_that_sshd_adds_up_have_only_what_the_data_name() {
         "port 22\nallowusers anna\nallowusers root\nallowusers deploy\ndenyusers x\nsubsystem sftp internal-sftp\n"
     );
     // A list in a `Match` block does not apply to all users, so it stays.
-    assert_eq!(run_on_node(NODE, "tail -n 1 /etc/ssh/sshd_config"), "AllowUsers kept\n");
+    assert_eq!(run_on_node(NODE, "tail -n 1 /etc/ssh/sshd_config"), "AllowUsers root\n");
     workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(0);
     assert_eq!(workspace.outcome(NODE), "nothing to do");
+
+    run_on_node(NODE, "printf 'Match User bob\\nAllowUsers bob\\n' >/etc/ssh/sshd_config.d/60-image.conf");
+    let wider = workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(1);
+    assert!(wider.stderr.contains("60-image.conf:2: `allowusers bob` for `Match User bob`"), "{}", wider.stderr);
 
     run_on_node(NODE, "echo 'ListenAddress 0.0.0.0:2201' >/etc/ssh/sshd_config.d/60-image.conf");
     let kept = workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(1);

@@ -1,3 +1,5 @@
+load("@stock//packages/code/script.star", "assign")
+
 CONF = "/etc/ssh/sshd_config"
 DROP_IN = "/etc/ssh/sshd_config.d/00-suil.conf"
 
@@ -65,25 +67,34 @@ def resources(config):
         own = drop_in(text(pairs) + match_blocks(config), before, family)
     else:
         own = [subsystem(value) for _, value in systems]
-        own += top_block(text([pair for pair in pairs if pair not in systems]), match_blocks(config))
+        own += top_block([pair for pair in pairs if pair not in systems], match_blocks(config))
     after = without_others(config, [name for name in ADDED_UP if name.lower() in names], "sshd-lists", unit, server)
     if config.drop_in:
         after += without_earlier(config, names, unit, server)
     files = own + after
     socket = [listening(config, pairs, after)] if family == "debian" and config.drop_in else []
     ports = [selinux_port(str(port), type = "ssh_port_t") for port in {port: True for port in config.port} if port != 22]
-    running = service(unit, enabled = True, running = True, reload_on = ports + files)
-    return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config)]
 
-# A `Match` block of others wins against the data. It is a deliberate exception, so suil only names it.
-def exceptions(config):
-    closed = ([] if config.password_login else ["passwordauthentication"]) + ([] if config.root_login == "yes" else ["permitrootlogin"])
+    # sshd still follows a file of others after it is gone.
+    others = ["file /etc/ssh/sshd_config.d/*"] if config.drop_in else []
+    running = service(unit, enabled = True, running = True, reload_on = ports + files + others)
+    return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config, pairs)]
+
+# A `Match` block of others wins against the data. People may depend on it for their login, so suil leaves it and fails.
+def exceptions(config, pairs):
+    rows = [("-", name, value) for name, value in pairs if name.lower() != "subsystem"]
+    rows += [(condition, name, "") for condition, options in config.match.items() for name in options]
+    rows += [("all", name, "") for name, _ in list_repeated(pairs)] if config.match and not config.drop_in else []
+    tidy = lambda text: " ".join(text.replace('"', "").split())
+    wanted = "\n".join(["\t".join([tidy(condition), name.lower(), tidy(value)]) for condition, name, value in rows])
     return in_force(
         "exceptions in the files of sshd",
-        read = "closed='%s' own=%s marker='%s'\n%s" % (" ".join(closed), DROP_IN, MARKER, render("read-exceptions.sh")),
-        warning = "a `Match` block allows logins that the data forbids",
-        help = "remove these lines, and reload sshd. To keep an exception, move it to `ssh.match`",
-    ) if closed else None
+        read = define_list_lines(config) + assign(wanted = wanted) + render("read-exceptions.sh"),
+        help = "remove these lines, and reload sshd. To keep an exception, put its condition and option into `ssh.match`",
+    )
+
+def define_list_lines(config):
+    return assign(own = DROP_IN, marker = "" if config.drop_in else MARKER) + render("list-lines.sh")
 
 # An address of `ListenAddress` may have a port of its own, which takes the place of the others.
 def open_ports(config, names, needs):
@@ -91,7 +102,7 @@ def open_ports(config, names, needs):
         return []
     return [in_force(
         "ports of sshd",
-        read = "ports='%s'\n%s" % (" ".join([str(port) for port in config.port]), render("read-ports.sh")),
+        read = assign(ports = " ".join([str(port) for port in config.port])) + render("read-ports.sh"),
         help = "the log of sshd has the reason. Remove it and restart sshd, or change `ssh.port`",
         needs = needs,
     )]
@@ -138,10 +149,13 @@ def subsystem(value):
     )
 
 # A line at the start of the file takes precedence, too, and cannot be in a Match block.
-def top_block(content, matches):
-    # The lines after it apply to all users again.
-    content += matches + ("Match all\n" if matches else "")
+def top_block(pairs, matches):
+    # The lines after `Match all` apply to all users again. At a login they would win against those before the first `Match`.
+    content = text(pairs) + (matches + "Match all\n" + text(list_repeated(pairs)) if matches else "")
     return [block(CONF, marker = MARKER, content = content, at = "start", validate = "sshd -t -f %s")]
+
+def list_repeated(pairs):
+    return [pair for pair in pairs if pair[0].lower() not in [name.lower() for name in ADDED_UP + ["Subsystem"]]]
 
 def text(pairs):
     return "".join(["%s %s\n" % pair for pair in pairs])
@@ -162,7 +176,7 @@ def without_others(config, names, kept, unit, server, earlier = False):
         config,
         names = [name.lower() for name in names],
         ports = ports,
-        marker = "" if config.drop_in else MARKER,
+        list_lines = define_list_lines(config),
         own_file = DROP_IN,
         kept = kept,
         earlier = earlier,

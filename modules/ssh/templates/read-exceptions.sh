@@ -1,18 +1,32 @@
 # shellcheck shell=sh disable=SC2154
-# Prints the lines in `Match` blocks of others that switch on an option of `closed`.
-list_files() {
-    for file in $1; do
-        [ "$file" = "$own" ] || [ ! -r "$file" ] || echo "$file"
-        # sshd itself reads up to 16 levels.
-        [ "$2" -ge 16 ] || awk 'tolower($1) == "include" { for (at = 2; at <= NF; at++) print ($at ~ /^\// ? "" : "/etc/ssh/") $at }' "$file" 2>/dev/null |
-            while read -r pattern; do list_files "$pattern" $(($2 + 1)); done
-    done
-}
-# shellcheck disable=SC2046 # paths without blanks
-set -- $(list_files /etc/ssh/sshd_config 0)
-[ $# = 0 ] || awk -v closed=" $closed " -v marker="$marker" '
-    FNR == 1 { condition = "" }
-    /^#/ && index($0, marker) { is_own = !is_own }
-    { line = $0; gsub(/[="\r]/, " ") }
-    tolower($1) == "match" { condition = tolower($2) == "all" ? "" : line; next }
-    condition && !is_own && index(closed, " " tolower($1) " ") && tolower($2) == "yes" { print FILENAME ":" FNR ": `" $1 " yes` for `" condition "`" }' "$@"
+# Prints the lines in `Match` blocks of others that override the data. `wanted` has a line for each option: the condition or `-`,
+# the name in lower case, and the value. A `Match` block of suil comes first, so it wins for its condition.
+{
+    printf '%s\n' "$wanted" .
+    list_lines /etc/ssh/sshd_config /etc/ssh/sshd_config.d/*.conf
+} | awk -F '\t' '
+    function contains(list, items, words, at, user) {
+        for (at = split(items, words, " "); at > 0; at--) {
+            user = words[at]
+            sub(/@.*/, "", user)
+            if (!index(" " list " ", " " words[at] " ") && !index(" " list " ", " " user " ")) return 0
+        }
+        return 1
+    }
+    # A block may close more than a field of the data does.
+    function agrees(name, wanted, found) {
+        if (name ~ /^allow(users|groups)$/) return contains(wanted, found)
+        if (name ~ /^deny(users|groups)$/) return contains(found, wanted)
+        wanted = tolower(wanted)
+        found = tolower(found)
+        if (name ~ /^(permitrootlogin|passwordauthentication|kbdinteractiveauthentication|challengeresponseauthentication)$/) {
+            return rank[found] <= rank[wanted]
+        }
+        return found == wanted
+    }
+    BEGIN { rank["forced-commands-only"] = 1; rank["prohibit-password"] = rank["without-password"] = 2; rank["yes"] = 3 }
+    $0 == "." { is_read = 1; next }
+    !is_read { data[$1, $2] = $3; next }
+    $4 == "-" || !(("-", $5) in data) || seen[$2, $3]++ { next }
+    $5 !~ /^(allow|deny)(users|groups)$/ && (($4, $5) in data || ("all", $5) in data) { next }
+    !agrees($5, data["-", $5], $6) { print $2 ":" $3 ": `" $5 " " $6 "` for `Match " $4 "`" }'

@@ -15,5 +15,7 @@ resources:
         Match Group sftponly
             X11Forwarding no
         Match all
+        PermitRootLogin prohibit-password
+        PasswordAuthentication yes
   - service ssh
   - in_force exceptions in the files of sshd

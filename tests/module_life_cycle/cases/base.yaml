@@ -11,9 +11,26 @@ steps:
       sysctl: {parameters: {net.core.somaxconn: 777}}
       motd: {text: first}
     holds: has 'passwordauthentication no' sshd -T; has mail id -Gn anna; is 777 cat /proc/sys/net/core/somaxconn; has ii dpkg -l fleet-tool
-  - run: cd /etc/ssh; printf 'Match User anna\n  PasswordAuthentication yes\n' >site.conf; echo 'Include site*.conf' >>sshd_config
-    says: ["`PasswordAuthentication yes` for `Match User anna`"]
-    holds: has 'passwordauthentication yes' sshd -T -C user=anna
+  - run: |
+      echo anna:a-secret | chpasswd; printf '#!/bin/sh\necho a-secret\n' >/root/ask; chmod +x /root/ask
+      echo 'log_in() { SSH_ASKPASS=/root/ask SSH_ASKPASS_REQUIRE=force ssh -o StrictHostKeyChecking=accept-new anna@127.0.0.1 echo open || echo closed; }' >/root/functions
+      cd /etc/ssh; printf 'Match User anna\nInclude site*.conf\n' >sshd_config.d/70-anna.conf; echo 'PasswordAuthentication = yes' >site.conf
+      printf 'Match Address 192.0.2.1\n  PermitRootLogin no\n' >>sshd_config; systemctl reload ssh
+    fails: ["^\nnote: /etc/ssh/site.conf:1: `passwordauthentication yes` for `Match User anna`\nhelp"]
+    holds: soon is open log_in
+  - run: mv /etc/ssh/sshd_config.d/70-anna.conf /root
+    says: [reload ssh]
+    holds: soon is closed log_in
+  - run: cp /root/70-anna.conf /etc/ssh/sshd_config.d
+    data: "{modules: [base], ssh: {match: {User anna: {PasswordAuthentication: 'yes'}}}}"
+    holds: soon is open log_in
+  # Without drop-ins, the lines of the distribution come after suil's `Match all`.
+  - run: cd /etc/ssh; rm sshd_config.d/*.conf; sed -i '1i PasswordAuthentication yes' sshd_config
+    data: "{modules: [base], ssh: {drop_in: no, match: {User other: {X11Forwarding: 'no'}}}}"
+    holds: has 'passwordauthentication no' sshd -T -C user=anna; is closed log_in
+  - run: sed -i '/^# BEGIN suil ssh/,/^# END suil ssh/d' /etc/ssh/sshd_config
+    data: "{modules: [base]}"
+    holds: is closed log_in
   - data: |
       modules: [base]
       accounts: {users: [{name: anna}]}
