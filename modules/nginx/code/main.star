@@ -1,4 +1,5 @@
 load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path", "php_booleans")
 
 # The differences between the systems. The service of Alpine looks for the process in a folder of its own.
@@ -49,7 +50,13 @@ def resources(config):
 
     # Another module or a program on the node renews them.
     certificates = ["file " + certificate_path(site) for site in config.sites if site.certificate]
-    server = service("nginx", enabled = True, running = True, reload_on = changing + certificates)
+
+    # nginx still serves a site of others after its file is gone.
+    others = ["file %s/*" % folder]
+
+    # The module `php` has this command, so that nginx never passes requests to a pool that does not listen yet.
+    pools = ["command start new pools beside the old ones"] if [site for site in config.sites if site.php] else []
+    server = service("nginx", enabled = True, running = True, reload_on = changing + certificates + others + pools)
     return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + changing + [server] + readings(config, folder, changing + [server])
 
 # nginx may also listen on the ports of caches, such as 8080, and read the other kinds of web content.
@@ -90,9 +97,9 @@ def readings(config, folder, needs):
     names = {name.lower(): path(site.name, folder) for site in config.sites for name in names_of(site) if name != "_"}
     found = [in_force(
         "sites of nginx",
-        read = "folder=%s\n%s" % (folder, render("read-sites.sh")),
+        read = assign(folder = folder) + render("read-sites.sh"),
         values = names,
-        help = "remove the name from the other file and reload nginx, list that in `absent_sites`, or apply with `--prune` if suil wrote it",
+        help = "remove the name from the other file, list that in `absent_sites`, or apply with `--prune` if suil wrote it",
         needs = needs,
     )] if names else []
 
@@ -113,11 +120,11 @@ def readings(config, folder, needs):
 # After a pool got another name or user, the folders for uploads still belong to the earlier one.
 def folders_of_others(sites, needs):
     users = {pool["name"]: pool.get("user") or pool["name"] for pool in list_pools() or []}
-    find = "find %s -xdev -mindepth 1 -maxdepth 2 -type d ! -uid 0 -uid -1000 ! -perm /022 -printf '%%p belongs to %%u\\n' 2>/dev/null | grep -v ' belongs to '%s'$' | head -n 5"
-    reads = [find % (quote.shell(site.root), quote.shell(users[site.php])) for site in sites if site.php in users and not site.socket and not site.owner]
+    served = [site for site in sites if site.php in users and not site.socket and not site.owner]
+    reads = [assign(root = site.root, user = users[site.php]) + render("read-folders.sh") for site in served]
     return in_force(
         "folders of the sites with PHP",
-        read = "\n".join(reads),
+        read = "".join(reads),
         warning = "PHP cannot write to these folders of another service account",
         help = "give them to the user of the pool, or set `user` of the pool to their owner",
         needs = needs,

@@ -1,4 +1,5 @@
 load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/selinux.star", "php_booleans")
 load("@stock//packages/code/systems.star", "for_system")
 
@@ -30,13 +31,12 @@ def resources(config):
     pools = [conf(pool, config, at) for pool in config.pools]
     folders = [sessions(pool) for pool in config.pools] if config.suil.family == "redhat" else []
     gone = [file("%s/%s.conf" % (at.pools, name), ensure = "absent") for name in distinct(config.absent_pools)]
-    changing = [settings] + pools + gone + [without_others(config, at)]
+    changing = [settings] + pools + gone + replace_pools(config, at)
     state = True if pools else None
     server = service(at.service, enabled = state, running = state, reload_on = packages + changing)
-    paths = {"own": at.settings, "pools": at.pools, "pid": at.pid}
     in_use = in_force(
         "settings of PHP",
-        read = "".join(["%s=%s\n" % pair for pair in paths.items()]) + render("read-settings.sh"),
+        read = assign(own = at.settings, pools = at.pools, pid = at.pid) + render("read-settings.sh"),
         values = {"files": "read by FPM"} | {"pool " + pool.name: "that of the data" for pool in config.pools} | config.settings,
         repair = "%s -t\nsystemctl reload %s\nsleep 1" % (at.program, at.service),
         help = "remove the other setting, or change the data",
@@ -174,12 +174,17 @@ def known(settings, at):
     check = " && (for name in %s; do %s -i | grep -q \"^$name =>\" || { echo \"PHP has no setting $name\"; exit 1; }; done)"
     return check % (" ".join(list(settings)), at.program)
 
-# Removes the pools that left the data. FPM would go on serving them.
-def without_others(config, at):
-    names = " ".join(["%s.conf" % pool.name for pool in config.pools])
-    old = OLD.replace("FOLDER", at.pools).replace("NAMES", names)
-    return command("remove pools that are no longer in the data", run = old + " rm -f -- $old", only_if = old + " [ -n \"$old\" ]")
-
-OLD = """cd FOLDER && old=$(for pool in *.conf; do
-    case " NAMES " in *" $pool "*) ;; *) ! grep -qsx '; Written by suil.' "$pool" || echo "$pool" ;; esac
-done);"""
+# Removes the pools that left the data. FPM would go on serving them. Behind nginx, no request may fail meanwhile: the new
+# pools start, nginx reloads, and then the old ones end.
+def replace_pools(config, at):
+    names = " ".join([pool.name for pool in config.pools])
+    find = "# the pools differ from those of the data\n" + assign(folder = at.pools, names = names, sockets = at.sockets, pid = at.pid) + render("find-pools.sh")
+    title, remove, has_old = "remove pools that are no longer in the data", find + "rm -f -- $old", find + '[ -n "$old" ]'
+    if not [site for site in (module_config("nginx") or {}).get("sites", []) if site.get("php")]:
+        return [command(title, run = remove, only_if = has_old)]
+    start = command(
+        "start new pools beside the old ones",
+        run = find + render("start-pools.sh.j2", unit = at.service, program = at.program),
+        only_if = find + '[ -n "$old$new" ]',
+    )
+    return [start, command(title, run = remove, only_if = has_old, triggered_by = [start], needs = ["service nginx"])]

@@ -20,6 +20,13 @@ steps:
           - {name: a-name-that-is-longer-than-the-usual-bucket-of-nginx.example, root: "/srv/a;b c"}
     fails: ["`wiki.example` is `/etc/nginx/conf.d/00-wiki.conf`"]
     holds: is 'a;b c' get a-name-that-is-longer-than-the-usual-bucket-of-nginx.example
+  - run: mv /etc/nginx/conf.d/00-wiki.conf /root
+    holds: soon is new get wiki.example
+  - run: cp /root/00-wiki.conf /etc/nginx/conf.d
+    fails: ["`wiki.example` is `/etc/nginx/conf.d/00-wiki.conf`"]
+    holds: soon is old get wiki.example
+  - run: sed -i s/wiki.example/other.example/ /etc/nginx/conf.d/00-wiki.conf
+    holds: soon is new get wiki.example
   - data: |
       modules: [nginx]
       nginx:

@@ -36,12 +36,28 @@ steps:
   - run: rm /etc/php/8.2/fpm/conf.d/zz-local.ini /etc/php/8.2/fpm/pool.d/zz.conf
     says: [restore settings of PHP]
     holds: is '200M None' get shop /
-  - run: install -d -o other /srv/shop/uploads
+  - run: install -d -o other -g other -m 775 /srv/shop/uploads
     data: |
       modules: [nginx, php]
       nginx: {sites: [{name: shop, root: /srv/shop, php: store}]}
       php: {pools: [{name: store}]}
     says: [/srv/shop/uploads belongs to other]
+  # Each request during a rename reaches PHP.
+  - run: |
+      chown store /srv/shop/uploads
+      systemd-run -q -u visitor sh -c 'while sleep 0.1; do curl -4so /dev/null -w "%{http_code}\n" -H "Host: shop" localhost; done >/root/answers'
+    data: |
+      modules: [nginx, php]
+      nginx: {sites: [{name: shop, root: /srv/shop, php: renamed}]}
+      php: {pools: [{name: renamed}]}
+    says: [/srv/shop/uploads belongs to store]
+    holds: is 200 sort -u /root/answers; [ ! -e /run/php/store.sock ]
+  - data: |
+      modules: [php, nginx]
+      nginx: {sites: [{name: shop, root: /srv/shop, php: third}]}
+      php: {pools: [{name: third}]}
+    prune: yes
+    holds: systemctl stop visitor; is 200 sort -u /root/answers; [ ! -e /run/php/renamed.sock ]
   - data: |
       modules: [nginx, php]
       nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}
