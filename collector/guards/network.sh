@@ -51,7 +51,7 @@ suil_net_state() (
 )
 
 # Scripts of sed that remove what changes by itself.
-suil_no_counters='s/packets [0-9]* bytes [0-9]*//; s/ valid_lft .*//'
+suil_no_counters='s/packets [0-9]* bytes [0-9]*//; s/ valid_lft .*//; s/ tentative//; s/ optimistic//; s/ deprecated//'
 suil_no_comments='/^#/d; s/\[[0-9:]*\]//g'
 suil_lasting_routes='s/\\/ /g; s/ linkdown//g; s/ dead//g; s/[[:blank:]]*$//; /^[0-9a-f].* expires /d; / proto ra /d; /^fe80::\/64 /d'
 

@@ -59,7 +59,7 @@ fn the_other_operations_do_not_wait_for_a_verdict() {
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [first, free]\n");
     // The watch of `b` ends by the last operation, not by the clock.
-    let first = r#"app("b", "until [ -d /srv/free ]; do sleep 0.1; done; exit 1", watch_time = "5m")"#;
+    let first = r#"app("b", "until [ -d /srv/free ]; do sleep 0.1; done; exit 1", watch_time = "2m")"#;
     let first = format!(r#"{first} + app("a", GOOD) + [directory("/srv/needs", needs = ["service a"])]"#);
     write_module(&workspace, "first", &first);
     write_module(&workspace, "free", r#"[directory("/srv/free")]"#);
@@ -67,6 +67,23 @@ fn the_other_operations_do_not_wait_for_a_verdict() {
     assert!(ran.stderr.contains("b.service is in its earlier state"), "{}", ran.stderr);
     assert_eq!(read_order(&workspace, &["a", "/srv/needs"]), ">a <a >/srv/needs </srv/needs");
     assert_eq!(run_on_node(NODE, "ls -d /srv/needs /srv/free"), "/srv/free\n/srv/needs\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_ageing_of_an_address_is_no_change_of_the_network() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [apps]\n");
+    // The kernel tests the first address for duplicates, and deprecates the second. Only a proof of the access logs in again.
+    let wait = "until ip addr | grep -q deprecated && ! ip addr | grep -q tentative; do sleep 0.1; done; touch /srv/aged";
+    write_module(&workspace, "apps", &format!(r#"[command("wait", run = "{wait}", creates = "/srv/aged")]"#));
+    run_on_node(
+        NODE,
+        "echo 8 >/proc/sys/net/ipv6/conf/eth0/dad_transmits && ip addr add fd00::1/64 dev eth0 && \
+         ip addr add fd00::2/64 dev eth0 nodad preferred_lft 8",
+    );
+    workspace.apply(NODE, 0);
+    assert_eq!(run_on_node(NODE, "journalctl --sync; journalctl -u ssh | grep -c 'Accepted .* for deploy'"), "1\n");
 }
 
 #[test]
@@ -107,8 +124,8 @@ fn no_operation_starts_after_a_watch_has_failed() {
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [apps]\n");
     // The validation of the file ends only when the node knows the verdict.
-    let resources = r#"app("a", "until [ -e /srv/asked ]; do sleep 0.1; done; exit 1", watch_time = "5m") + [
-        file("/srv/slow", content = "", validate = "touch /srv/asked; until [ -e /run/suil-*/halt ]; do sleep 0.1; done; true %s"),
+    let resources = r#"app("a", "until [ -e /srv/asked ]; do sleep 0.1; done; exit 1", watch_time = "2m") + [
+        file("/srv/slow", content = "", validate = "touch /srv/asked; for _ in $(seq 1200); do [ -e /run/suil-*/halt ] && exit; sleep 0.1; done; false %s"),
         directory("/srv/never")]"#;
     write_module(&workspace, "apps", resources);
     let ran = workspace.apply(NODE, 1);
