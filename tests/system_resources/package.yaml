@@ -287,6 +287,17 @@ pip installs what an environment lacks:
     Change: make the Python environment /opt/c/venv
       flask: - -> installed
       $ python_install /opt/c/venv root flask
+pip changes only the packages that are outside their range:
+  facts:
+    python_environment /opt/a/venv: {state: present, python: "yes", packages: "flask-3.0.3\nweb-1.10\nold-2.0rc1\nfar-5.0\n"}
+  resources:
+    - {kind: python_environment, name: /opt/a/venv, packages: ["flask >= 3, < 4", "web>1.9", "old>=2", "far~=4.2", "new==1.*"]}
+  plan: |
+    Change: install old>=2, far~=4.2, new==1.* in /opt/a/venv
+      old: 2.0rc1 -> >=2
+      far: 5.0 -> ~=4.2
+      new: - -> 1.*
+      $ python_install /opt/a/venv root 'flask>=3,<4' 'web>1.9' 'old>=2' 'far~=4.2' 'new==1.*'
 a new package brings no file of containers, and a repository only perhaps:
   facts:
     package tree: {tool: apt, lines: "", there: "no"}

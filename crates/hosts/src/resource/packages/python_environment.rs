@@ -4,6 +4,7 @@ use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{directory, other_writer, path};
 use crate::resource::*;
+use pep440_rs::{Version, VersionSpecifiers};
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -32,11 +33,12 @@ struct PythonEnvironment {
 
 #[derive(Debug)]
 struct PythonPackage {
-    /// As given: `flask` or `flask[async]==3.0.3`.
+    /// As given: `flask`, `flask[async]==3.0.3` or `flask>=3,<4`. Spaces are removed.
     text: String,
     /// In the form in which pip compares names.
     name: String,
-    version: Option<String>,
+    /// Empty if any version will do.
+    versions: VersionSpecifiers,
     extras: Vec<String>,
 }
 
@@ -48,7 +50,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     let packages = from.list("packages")?.unwrap_or_default().into_iter().map(|text| {
         parse_package(&text).ok_or_else(|| {
             from.problem(&format!("`packages` contains `{}`", text.escape_debug()))
-                .expected("expected names of packages, such as `flask` or `flask==3.0.3`")
+                .expected("expected names of packages, such as `flask`, `flask==3.0.3` or `flask>=3,<4`")
         })
     });
     let packages = packages.collect::<Result<_, _>>()?;
@@ -57,10 +59,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
 }
 
 fn parse_package(text: &str) -> Option<PythonPackage> {
-    let (name, version) = match text.split_once("==") {
-        Some((name, version)) => (name, Some(version.to_owned())),
-        None => (text, None),
-    };
+    let (name, versions) = text.split_at(text.find(['=', '<', '>', '~', '!']).unwrap_or(text.len()));
+    let (name, versions) = (name.trim_end_matches(' '), versions.replace(' ', ""));
+    let text = format!("{name}{versions}");
+    let versions = versions.parse().ok().filter(|_| !versions.contains(char::is_whitespace))?;
     let is_word = |word: &str, more: &str| {
         word.starts_with(|c: char| c.is_ascii_alphanumeric())
             && word.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c))
@@ -70,23 +72,34 @@ fn parse_package(text: &str) -> Option<PythonPackage> {
         None => (name, ""),
     };
     let extras = extras.split(',').filter(|extra| !extra.is_empty()).map(normalize_name).collect();
-    let is_valid = is_word(plain, "._-") && version.as_ref().is_none_or(|version| is_word(version, ".+!_-"));
-    is_valid.then(|| PythonPackage { text: text.to_owned(), name: normalize_name(plain), version, extras })
+    is_word(plain, "._-").then(|| PythonPackage { text, name: normalize_name(plain), versions, extras })
+}
+
+impl PythonPackage {
+    fn accepts(&self, version: &str) -> bool {
+        self.versions.is_empty() || version.parse::<Version>().is_ok_and(|version| self.versions.contains(&version))
+    }
+
+    /// `3.0.3`, `>=3, <4` or `installed`.
+    fn describe_versions(&self) -> String {
+        match self.versions.to_string() {
+            text if text.is_empty() => "installed".to_owned(),
+            text => text.trim_start_matches('=').to_owned(),
+        }
+    }
+
+    /// Returns a version that pip could choose.
+    fn find_example_version(&self) -> String {
+        let bounds = self.versions.iter().map(|bound| bound.version());
+        let mut near = bounds.flat_map(|bound| [bound.to_string(), format!("{}.0.0.1", bound.only_release())]);
+        near.find(|version| self.accepts(version)).unwrap_or_else(|| "0".to_owned())
+    }
 }
 
 /// `Zope.Interface` and `zope_interface` are the same package.
 fn normalize_name(name: &str) -> String {
     let words = name.split(['.', '_', '-']).filter(|word| !word.is_empty());
     words.collect::<Vec<_>>().join("-").to_ascii_lowercase()
-}
-
-/// `3.0` and `3.0.0` are the same version.
-fn normalize_version(version: &str) -> &str {
-    let mut version = version;
-    while let Some(shorter) = version.strip_suffix(".0") {
-        version = shorter;
-    }
-    version
 }
 
 impl Resource for PythonEnvironment {
@@ -114,10 +127,7 @@ impl Resource for PythonEnvironment {
         let is_new = state != "present";
         let found = if is_new { Vec::new() } else { read_packages(fields) };
         let find = |name: &str| found.iter().find(|(known, _)| known == name).map(|(_, version)| version.clone());
-        let is_missing = |package: &&PythonPackage| match (find(&package.name), &package.version) {
-            (Some(found), Some(wanted)) => normalize_version(&found) != normalize_version(wanted),
-            (found, _) => found.is_none(),
-        };
+        let is_missing = |package: &&PythonPackage| !find(&package.name).is_some_and(|found| package.accepts(&found));
         let extras = facts.known_fields(&self.request_extras()).ok().and_then(|fields| fields.text("lines"));
         let lacks_extra = |package: &PythonPackage| {
             list_extra_packages(extras.as_deref().unwrap_or_default(), package).any(|name| find(&name).is_none())
@@ -143,7 +153,7 @@ impl Resource for PythonEnvironment {
         }
         let mut diff = ResourceDiff::default();
         for package in &missing {
-            let after = package.version.clone().unwrap_or_else(|| "installed".to_owned());
+            let after = package.describe_versions();
             let after =
                 if lacks_extra(package) { format!("{after}, with {}", package.extras.join(", ")) } else { after };
             diff = diff.attribute(&package.name, find(&package.name), Some(after));
@@ -180,9 +190,9 @@ impl Resource for PythonEnvironment {
             let mut packages =
                 if fields.text("state").as_deref() == Some("present") { read_packages(fields) } else { Vec::new() };
             for package in &self.packages {
-                let version = package.version.clone().unwrap_or_else(|| "0".to_owned());
+                let version = package.find_example_version();
                 match packages.iter_mut().find(|(name, _)| *name == package.name) {
-                    Some((_, found)) if package.version.is_some() => *found = version,
+                    Some((_, found)) if !package.accepts(found) => *found = version,
                     Some(_) => {}
                     None => packages.push((package.name.clone(), version)),
                 }

@@ -1,6 +1,6 @@
 //! The declaration of a container, and the text of the unit file or quadlet that starts it.
 
-use super::unit_text::{escape_text, format_unit_value, quote_text};
+use super::unit_text::{escape_text, quote_path, format_unit_value, quote_text};
 use crate::resource::ResourceAttributes;
 use regex::Regex;
 use std::sync::LazyLock;
@@ -369,11 +369,6 @@ fn continue_lines(words: &[String]) -> String {
 
 fn join_words(words: &[String]) -> String {
     words.iter().map(|word| quote_word(word)).collect::<Vec<_>>().join(" ")
-}
-
-/// One path of a list in a unit file. Unlike in a command line, `$` has no meaning there.
-fn quote_path(path: &str) -> String {
-    format!("\"{}\"", path.replace('\\', "\\\\").replace('"', "\\\"").replace('%', "%%"))
 }
 
 /// One word of a command line in a unit file.

@@ -21,10 +21,15 @@ pub fn escape_text(text: &str) -> String {
     text.replace('%', "%%").replace('$', "$$")
 }
 
+/// One path of a list, in quotes. Unlike in a command line, `$` has no meaning there.
+pub fn quote_path(path: &str) -> String {
+    let escaped = path.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', "\\r");
+    format!("\"{}\"", escaped.replace('%', "%%"))
+}
+
 /// One word of a command line, in quotes.
 pub fn quote_text(text: &str) -> String {
-    let escaped = text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', "\\r");
-    format!("\"{}\"", escape_text(&escaped))
+    quote_path(text).replace('$', "$$")
 }
 
 #[cfg(test)]
