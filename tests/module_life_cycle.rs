@@ -33,7 +33,8 @@ macro_rules! life_cycles {
     )*};
 }
 
-life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics network nginx php postgresql services time updates valkey);
+life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics nginx php postgresql services time updates valkey);
+life_cycles!(network network_takeover network_networkd);
 
 fn live_through(case: &str) {
     let renamed = ON_TRIXIE.iter().filter(|_| NODE.starts_with("trixie"));
@@ -69,6 +70,9 @@ fn take_step(workspace: &FleetWorkspace, name: &str, step: &PlainValue) {
     assert_eq!(ran.status != 0, step.get("fails").is_some(), "{name}:\n{output}");
     for text in ["fails", "says"].into_iter().filter_map(|key| step.get(key)?.as_list()).flatten() {
         assert!(output.contains(text.as_str().expect("a text")), "{name}: no {text:?} in\n{output}");
+    }
+    if step.get("restart").is_some() {
+        restart_node();
     }
     run_script(name, step, "holds");
     if ran.status == 0 {

@@ -63,6 +63,7 @@ boot_starts() {
 }
 
 # boot_has_stanza: true if ifupdown starts boot_link or a link below it, and gives it the address of this session.
+# The module `network` maps a link to the stanzas `suil-NAME`, and then only those count.
 boot_has_stanza() (
 	set +f
 	case $boot_flags in *' dynamic '*) boot_methods='dhcp|auto' ;; *) boot_methods=static ;; esac
@@ -72,18 +73,35 @@ boot_has_stanza() (
 	done
 	# IPv6 has several ways to write an address, so each one counts.
 	[ "$boot_family" = inet ] || boot_methods='dhcp|auto|static'
-	for boot_file in /etc/network/interfaces /etc/network/interfaces.d/*; do cat "$boot_file" && echo; done |
+	boot_print_sources /etc/network/interfaces '' |
 		awk -v links=" $boot_link $(cd "/sys/class/net/$boot_link" && echo lower_* | sed 's/lower_//g') " \
 			-v head="^$boot_family ($boot_methods)\$" -v address="$boot_address" '
 			$1 ~ /^(auto|allow-auto|allow-hotplug)$/ { for (at = 2; at <= NF; at++) is_started[$at] = 1 }
 			$1 == "iface" {
 				link = name = $2
-				sub(/:.*/, "", link)
+				has_stanza[name] = 1
+				gsub(/^suil-|:.*/, "", link)
 				if (!index(links, " " link " ")) name = ""
 				if (($3 " " $4) ~ head && ($3 != "inet" || $4 != "static")) is_set[name] = 1
 			}
 			$1 == "address" || / a(ddr[a-z]*)? +(add|replace) / { gsub(/\//, " "); if (index($0 " ", " " address " ")) is_set[name] = 1 }
-			END { for (name in is_set) if (name in is_started) exit 0; exit 1 }'
+			END {
+				for (name in is_started) if (((("suil-" name) in has_stanza) ? "suil-" name : name) in is_set) exit 0
+				exit 1
+			}'
+)
+
+# boot_print_sources FILE PARENTS: prints a file of ifupdown, and all that it reads.
+boot_print_sources() (
+	case "$2 " in *" $1 "*) return ;; esac
+	cat "$1" && echo || return
+	grep -E '^[[:blank:]]*source' "$1" | while read -r boot_keyword boot_pattern; do
+		case $boot_pattern in /*) ;; *) boot_pattern=${1%/*}/$boot_pattern ;; esac
+		[ "$boot_keyword" = source ] || boot_pattern=$boot_pattern/'*'
+		for boot_file in $boot_pattern; do
+			case $boot_keyword/${boot_file##*/} in source-*/*[!A-Za-z0-9_-]*) ;; *) boot_print_sources "$boot_file" "$2 $1" ;; esac
+		done
+	done
 )
 
 # Prints the names, patterns and hardware addresses in the files of the other three, among other words.

@@ -2,16 +2,21 @@
 
 load("links.star", "match_stanzas")
 
+TAKEOVER = "/etc/network/suil-takeover"
+
+# A mapping needs a program that prints the new name. The first line makes the file itself that program, so the two never part.
+TAKEOVER_HEAD = """#!/usr/bin/printf suil-%.0s%s\\n
+# Written by suil: the interfaces that it takes over from other stanzas. Only interfaces.d/suil reads this file.
+"""
+
 # `run` and `undo` can use the functions of `read-links.sh` and `apply-links.sh`. `undo` runs after suil has restored the
 # files and removed new bonds, bridges and VLANs.
 def apply_settings(config, links, backend, files, run, undo):
-    values = {}
+    values = {TAKEOVER: "up to date"} if backend == "ifupdown" else {}
     for link in links.values():
         values.update({link["name"] + " " + name: value for name, value in list_values(config, link, backend).items() if value})
     table = assign(values = "\n".join(["%s\t%s\t" % pair for pair in values.items()]))
-    stanzas = [match_stanzas(link) for link in links.values()]
-    reader = assign(backend = backend, names = " ".join(links), stanzas = "|".join([stanza for stanza in stanzas if stanza]))
-    reader += render("read-other-files.sh") + render("read-links.sh")
+    reader = build_stanza_reader(links, backend) + render("read-other-files.sh") + render("read-links.sh")
     library = reader + render("apply-links.sh")
     guard = {"guards_access": True, "undo": table + library + undo}
     application = command("application of the network settings", run = table + library + run, triggered_by = files, **guard)
@@ -38,6 +43,11 @@ def apply_settings(config, links, backend, files, run, undo):
             needs = files + [application],
         ),
     ]
+
+def build_stanza_reader(links, backend):
+    stanzas = [match_stanzas(link) for link in links.values() if match_stanzas(link)]
+    reader = assign(backend = backend, names = " ".join(links), stanzas = "|".join(stanzas), takeover = TAKEOVER) + render("read-stanzas.sh")
+    return reader + (assign(takeover_head = TAKEOVER_HEAD) + render("ifupdown-files.sh") if backend == "ifupdown" else "")
 
 def has_resolver_settings(config, links):
     return config.search or any([link["dns"] for link in links.values()])

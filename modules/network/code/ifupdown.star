@@ -1,5 +1,5 @@
-load("application.star", "apply_settings", "assign", "has_resolver_settings")
-load("links.star", "is_v6", "list_lower", "list_members", "match_stanzas", "sort_lower_first")
+load("application.star", "TAKEOVER", "TAKEOVER_HEAD", "apply_settings", "assign", "build_stanza_reader", "has_resolver_settings")
+load("links.star", "is_v6", "list_lower", "list_members", "sort_lower_first")
 
 MAIN = "/etc/network/interfaces"
 
@@ -8,36 +8,27 @@ def ifupdown(config, links):
     if has_resolver_settings(config, links):
         needs.append("openresolv" if config.suil.family == "alpine" else "resolvconf")
     ordered = sort_lower_first(links)
-    conf = file(MAIN + ".d/suil", content = render("interfaces.j2", links = [build_stanzas(link) for link in ordered], search = config.search))
-
-    # Under a name that no interface has, a stanza does nothing, and all its lines stay for the administrator.
-    patterns = [match_stanzas(link) for link in ordered if match_stanzas(link)]
-    renamed = [replace(MAIN, match = pattern, text = "\\1-before-suil\\2") for pattern in patterns]
     stack = "\n".join([" ".join([link["name"]] + list_lower(link)) for link in ordered])
-    library = assign(stack = stack, stanzas = "|".join(patterns)) + render("ifupdown-files.sh")
-    ending = in_force(
-        "the earlier settings in " + MAIN,
-        read = library + "list_ending_options",
-        warning = "suil takes over interfaces of %s, and these lines end" % MAIN,
-        help = "put those that you need into the data, or into a stanza `iface NAME inet manual`",
-    )
+    library = build_stanza_reader(links, "ifupdown")
+    step = lambda title, condition, test, run, **more: command(title, only_if = "# %s\n" % condition + library + test, run = library + run, **more)
+    refusal = step("refusal of stanzas that suil cannot take over", "the node has such a stanza", '[ -n "$(list_obstacles)" ]', "refuse_obstacles")
     packages = [package(name) for name in needs]
-
-    # A planned edit fails if a command has changed the file since the plan, so these come after `renamed`.
-    edit = lambda title, condition, test, run: command(title, only_if = "# %s\n" % condition + library + test, run = library + run, needs = packages, guards_access = True)
-    returned = edit("return of the stanzas in %s that the data no longer replaces" % MAIN, "the file has such a stanza", '[ -n "$(list_free_stanzas)" ]', "return_stanzas")
-    include = edit("line `source` in " + MAIN, "the file of suil is not read", "! reads_own_file", "add_source")
+    takeover = file(TAKEOVER, content = TAKEOVER_HEAD, mode = "0700", keep = True)
+    conf = file(MAIN + ".d/suil", content = render("interfaces.j2", links = [build_stanzas(link) for link in ordered], search = config.search, takeover = TAKEOVER))
+    guarded = {"needs": packages, "guards_access": True}
+    include = step("line `source` in " + MAIN, "the file of suil is not read", "! reads_own_file", "add_source", undo = library + "remove_source", **guarded)
     servers = None
     if "resolvconf" in needs and not [link for link in ordered if link["dns"] or link["dhcp"]]:
-        servers = edit("copy of the present name servers for resolvconf", "no other setting gives name servers", '[ -n "$(list_ending_servers)" ]', "keep_servers")
-    restart = library + render("ifupdown.sh")
-    return packages + [directory(MAIN + ".d"), conf] + renamed + [
-        returned,
-        include,
-        servers,
-        ending if patterns else None,
-        service("networking", enabled = True),
-    ] + apply_settings(config, links, "ifupdown", [conf, include] + renamed, restart + "apply_ifupdown", restart + "undo_ifupdown")
+        servers = step("copy of the present name servers for resolvconf", "no other setting gives name servers", '[ -n "$(list_ending_servers)" ]', "keep_servers", **guarded)
+    ending = in_force(
+        "the earlier settings of ifupdown",
+        read = library + "list_ending_options",
+        warning = "suil takes over interfaces of ifupdown, and these lines no longer count",
+        help = "put those that you need into the data, or into a stanza `iface NAME inet manual`",
+    )
+    restart = assign(stack = stack) + render("ifupdown.sh")
+    resources = [refusal] + packages + [directory(MAIN + ".d"), takeover, conf, include, servers, ending, service("networking", enabled = True)]
+    return resources + apply_settings(config, links, "ifupdown", [conf, include], restart + "apply_ifupdown", restart + "undo_ifupdown")
 
 # ifupdown has a stanza for each address. Commands belong to the first one, and routes to the last: they may need any address.
 def build_stanzas(link):

@@ -88,13 +88,9 @@ def list_families(link):
     has = lambda v6: link["master"] or [address for address in link["addresses"] if is_v6(address) == v6]
     return (["inet"] if link["dhcp"] or has(False) else []) + (["inet6"] if has(True) else [])
 
-# A regular expression for the `iface` lines of ifupdown that contradict the data. The first group ends with the name.
+# A regular expression for name, family and method of the stanzas of ifupdown that contradict the data.
 # A `manual` stanza of a card only runs commands, so it may stay.
 def match_stanzas(link):
     is_plain = link["kind"] == "ethernet" and not link["master"]
     families = list_families(link) or ([] if is_plain else ["inet"])
-    return families and r"^(\s*iface\s+%s)(\s+%s\s+(static|dhcp|auto%s))" % (
-        link["name"].replace(".", "[.]"),
-        "inet6?" if len(families) > 1 else families[0],
-        "" if is_plain else "|manual",
-    )
+    return families and "%s (%s) (static|dhcp|auto%s)" % (link["name"].replace(".", "[.]"), "|".join(families), "" if is_plain else "|manual")

@@ -4,8 +4,10 @@
 old=$suil_folder/kept-interfaces-old new=$suil_folder/kept-interfaces-new chosen=$suil_folder/kept-interfaces-chosen
 
 apply_ifupdown() {
-    { suil_earlier_content "$main" && echo && suil_earlier_content "$main.d/suil"; } | remove_sources >"$old"
-    { cat "$main" && echo && cat "$main.d/suil"; } | remove_sources >"$new"
+    read_stanzas suil_earlier_content >"$old"
+    [ -f "$old-takeover" ] || cp "$takeover" "$old-takeover"
+    write_takeover print_takeover
+    read_stanzas cat >"$new"
     choose_links >"$chosen"
     list_ending_masters >"$chosen-masters"
     cat "$chosen-masters" >>"$chosen"
@@ -24,6 +26,7 @@ apply_ifupdown() {
 }
 
 undo_ifupdown() {
+    [ ! -f "$old-takeover" ] || [ ! -f "$takeover" ] || write_takeover cat "$old-takeover" || return
     [ -f "$chosen" ] || return 0
     # A session that is ending ignores this signal, and a new DHCP client would inherit that.
     trap - TERM
@@ -39,15 +42,9 @@ undo_ifupdown() {
     return "$status"
 }
 
-remove_sources() {
-    sed -E '/^[[:blank:]]*source(-directory)?[[:blank:]]/d'
-}
-
-# print_stanzas FILE NAME
+# print_stanzas FILE NAME: the stanzas that ifup runs for a link, from an output of read_stanzas.
 print_stanzas() {
-    awk -v name="$2" '
-        $1 ~ /^(iface|mapping|auto|allow-.*|source|source-directory|rename)$/ { is_inside = $1 == "iface" && $2 == name }
-        is_inside && NF && $1 !~ /^#/ { $1 = $1; print }' "$1"
+    { grep -F "${tab}takeover${tab}suil-$2$tab" "$1" || select_lines 'data|replaced|kept' '' <"$1" | grep -F "$tab$2$tab"; } | cut -f 4
 }
 
 # Prints the links that have other settings or differ from them, and all above those. The others keep their traffic.
@@ -89,7 +86,8 @@ refuse_aliases_of_members() {
 # stop_links FILE
 stop_links() {
     for name in $(tac "$chosen"); do
-        [ -z "$(print_stanzas "$1" "$name")" ] || ifdown --force -i "$1" "$name" || :
+        print_stanzas "$1" "$name" | sed 's/^iface suil-/iface /' >"$1-link"
+        [ ! -s "$1-link" ] || ifdown --force -i "$1-link" "$name" || :
     done
 }
 
@@ -117,7 +115,7 @@ save_extras() {
             case " $names " in *" $upper "*) ;; *) echo "$upper" ;; esac
         done
         ip -o -4 addr show dev "$name" scope global 2>/dev/null | sed '/ dynamic /d; s/\\.*//' | while read -r _ _ _ address rest; do
-            print_stanzas "$old" "$name" | grep -qE "(^address|add) ${address%/*}(/| |\$)|^iface .* inet dhcp" ||
+            print_stanzas "$old" "$name" | grep -qE "(^address|add) +${address%/*}(/| |\$)|^iface .* inet dhcp" ||
                 echo "$address $name ${rest##* }" >>"$chosen-addresses"
         done
     done <"$chosen" >"$chosen-uppers"

@@ -1,13 +1,15 @@
 # shellcheck shell=sh disable=SC2154
 # Reads what the kernel and the resolver show for `values`, whose names are a link and a property.
-tab=$(printf '\t')
 
 # Prints each name, its value, and the file that keeps suil from setting it.
 read_links() {
     other=''
     while IFS=$tab read -r name wanted _; do
         link=${name%% *} found='' place=''
-        [ ! -e "/sys/class/net/$link" ] || read_property "${name#* }"
+        case $name in
+        "$takeover") read_takeover ;;
+        *) [ ! -e "/sys/class/net/$link" ] || read_property "${name#* }" ;;
+        esac
         if [ "$found" != "$wanted" ] && [ -z "$place" ]; then
             [ -n "$other" ] || other=$(list_other_settings | sed 's/: .*//; q')
             place=$other
@@ -74,7 +76,8 @@ read_profile() {
 read_dhcp() {
     found=off
     case $(ip -o -4 addr show dev "$link") in *' dynamic '*) found=on ;; *) return 0 ;; esac
-    place=$(grep -HnsE "^\s*iface\s+$link\s+inet\s+dhcp" /etc/network/interfaces | cut -d : -f 1,2)
+    [ "$backend" = ifupdown ] && origins=kept || origins='kept|replaced'
+    place=$(read_stanzas cat | select_lines "$origins" "iface $link inet dhcp" | sed "s/$tab.*//; q")
 }
 
 # `ip` compares the addresses, since IPv6 has several ways to write one.

@@ -19,25 +19,10 @@ find_networkd_file() {
     sed -n '/^ADMIN_STATE=unmanaged/q; s/^NETWORK_FILE=//p' "/run/systemd/netif/links/$index" | tr -d '"'
 } 2>/dev/null
 
-# The backend ifupdown takes over the stanzas of the main file.
+# The backend ifupdown takes these stanzas over.
 list_other_stanzas() {
-    [ -n "$stanzas" ] && [ -f /etc/network/interfaces ] && command -v ifup >/dev/null || return 0
-    set --
-    if [ "$backend" != ifupdown ]; then
-        [ "$(systemctl is-enabled networking 2>/dev/null)" = enabled ] || return 0
-        set -- /etc/network/interfaces
-    fi
-    while read -r keyword pattern _; do
-        case $pattern in /*) ;; *) pattern=/etc/network/$pattern ;; esac
-        # shellcheck disable=SC2086 # a pattern
-        case $keyword in
-        source) set -- "$@" $pattern ;;
-        source-directory) for other_file in "$pattern"/*; do case ${other_file##*/} in *[!A-Za-z0-9_-]*) ;; *) set -- "$@" "$other_file" ;; esac done ;;
-        esac
-    done </etc/network/interfaces
-    for other_file; do
-        [ "$backend:$other_file" = ifupdown:/etc/network/interfaces.d/suil ] || grep -HnsE "$stanzas" "$other_file" || :
-    done | sed -E 's/^([^:]*:[0-9]+):[[:blank:]]*/\1: ifupdown has /' | sort -u
+    [ "$backend" != ifupdown ] && command -v ifup >/dev/null && [ "$(systemctl is-enabled networking 2>/dev/null)" = enabled ] || return 0
+    read_stanzas cat | select_lines replaced 'iface ' | sed "s/$tab.*$tab/: ifupdown has /"
 }
 
 # netplan joins the lists of all its files. Its result shows which values belong to a link.

@@ -11,12 +11,15 @@ facts:
 resources:
   - "block /etc/hosts: suil network": {content: "192.0.2.9 db.example.com\n"}
   - in_force /etc/hosts for the next boot
+  - command refusal of stanzas that suil cannot take over
   - package ifupdown
   - package resolvconf
   - directory /etc/network/interfaces.d
+  - file /etc/network/suil-takeover
   - file /etc/network/interfaces.d/suil:
       content: |
         # Written by suil.
+        source /etc/network/suil-takeover
 
         auto eth0
         iface eth0 inet static
@@ -51,14 +54,8 @@ resources:
             dns-search example.com
             pre-up ip link add link eth0 name eth0.7 type vlan id 7 || true
             post-down ip link del eth0.7 || true
-  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth0)(\s+inet6?\s+(static|dhcp|auto))'
-  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth1)(\s+inet6?\s+(static|dhcp|auto|manual))'
-  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth2)(\s+inet6?\s+(static|dhcp|auto|manual))'
-  - 'replace /etc/network/interfaces: ^(\s*iface\s+bond0)(\s+inet\s+(static|dhcp|auto|manual))'
-  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth0[.]7)(\s+inet\s+(static|dhcp|auto|manual))'
-  - command return of the stanzas in /etc/network/interfaces that the data no longer replaces
   - command line `source` in /etc/network/interfaces
-  - in_force the earlier settings in /etc/network/interfaces
+  - in_force the earlier settings of ifupdown
   - service networking: {enabled: yes}
   - command application of the network settings
   - in_force the network settings

@@ -10,11 +10,14 @@ facts:
   - file /etc/network/interfaces: {content: "auto lo\n"}
 resources:
   - "block /etc/hosts: suil network"
+  - command refusal of stanzas that suil cannot take over
   - package ifupdown
   - directory /etc/network/interfaces.d
+  - file /etc/network/suil-takeover
   - file /etc/network/interfaces.d/suil:
       content: |
         # Written by suil.
+        source /etc/network/suil-takeover
 
         auto eth0
         iface eth0 inet dhcp
@@ -23,10 +26,8 @@ resources:
             up ip route replace default via 192.0.2.1
             up ip route replace 2001:db8:1::/48 via 2001:db8::1
             up ip route replace 2001:db8:2::/48 via fe80::1 dev eth0
-  - 'replace /etc/network/interfaces: ^(\s*iface\s+eth0)(\s+inet6?\s+(static|dhcp|auto))'
-  - command return of the stanzas in /etc/network/interfaces that the data no longer replaces
   - command line `source` in /etc/network/interfaces
-  - in_force the earlier settings in /etc/network/interfaces
+  - in_force the earlier settings of ifupdown
   - service networking
   - command application of the network settings
   - in_force the network settings
