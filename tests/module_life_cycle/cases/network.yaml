@@ -2,6 +2,7 @@
 before: |
   install_packages ifupdown
   echo 'show() { ip -o addr show dev $1; ip route show dev $1; ip -6 route show dev $1; }' >/root/functions
+  echo 'next_start() { ifup -n --force $1 2>&1; }' >>/root/functions
   echo 'for n in 1 2 3; do ip link del eth$n; ip link add eth$n type veth peer name peer$n; ip link set peer$n up; done' >/root/cards
   printf '[Unit]\nDefaultDependencies=no\nBefore=networking.service\n[Service]\nType=oneshot\nExecStart=/bin/sh /root/cards\n[Install]\nWantedBy=sysinit.target\n' >/etc/systemd/system/cards.service
   systemctl enable --now cards
@@ -42,11 +43,11 @@ steps:
   - run: printf '[Match]\nName=eth0\n' >/etc/systemd/network/unused.network; systemctl disable systemd-networkd; printf 'auto eth0\niface eth0 inet6 auto\niface eth0 inet manual\n' >>/etc/network/interfaces
     data: "{modules: [network], network: {search: [example.com], interfaces: {eth3: {addresses: [192.168.4.1/24]}}}}"
     fails: ["no file would give `eth0` its address at the next boot", were undone]
-    holds: has OWN_ADDRESS ifquery eth0; has 192.168.1.2 ifquery eth1; lacks 192.168.1.1 ifquery eth1
+    holds: has OWN_ADDRESS ifquery eth0; has 192.168.1.2/ next_start eth1; lacks 192.168.1.1/ next_start eth1
   - run: sed -i /eth0/d /etc/network/interfaces; printf 'auto eth0\niface eth0 inet static\n address OWN_ADDRESS/16\n pre-up ip addr flush dev eth0\n' >>/etc/network/interfaces
-    holds: has 192.168.4.1/24 show eth3; has 192.168.1.1 ifquery --force eth1; has example.com cat /etc/resolv.conf
+    holds: has 192.168.4.1/24 show eth3; has 192.168.1.1/ next_start eth1; has example.com cat /etc/resolv.conf
   - run: sed -i 's|^ address OWN_ADDRESS/16| address 192.168.60.2/24\n up ip addr add OWN_ADDRESS/16 dev eth0|' /etc/network/interfaces
     data: "{modules: [network], network: {search: [example.com], interfaces: {eth0: {addresses: [192.168.60.2/24]}, eth3: {addresses: [192.168.4.1/24]}}}}"
     fails: [were undone]
   - data: "{modules: [network], network: {search: [example.com], interfaces: {eth3: {addresses: [192.168.4.1/24]}}}}"
-    holds: has 192.168.4.1/24 show eth3; has 192.168.1.1 ifquery --force eth1
+    holds: has 192.168.4.1/24 show eth3; has 192.168.1.1/ next_start eth1

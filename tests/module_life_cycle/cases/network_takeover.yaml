@@ -48,7 +48,7 @@ steps:
     holds: lacks fd00:3::1/64 show eth3
   - data: "{modules: [network], network: {interfaces: {eth1: {addresses: [192.168.1.2/24]}}}}"
     restart: yes
-    holds: has 192.168.1.2/24 show eth1; has 192.168.2.1/24 show br0; has 192.168.3.1/24 show eth3; lacks 192.168.3.2 show eth3
+    holds: has 192.168.1.2/24 show eth1; has 192.168.2.1/24 show br0; has 192.168.3.1/24 show eth3; lacks 192.168.3.2/24 show eth3
   - {data: *all, holds: *taken}
   - data: "modules: []"
     prune: yes
