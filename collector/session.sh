@@ -568,6 +568,26 @@ suil_identify() {
 	printf 'machine %s %s %s\n' "$suil_boot" "$suil_since" "$suil_host"
 }
 
+# Prints the raw material for the names, addresses and virtualisation of the node. Only `ip` is a process, and no name
+# server is asked. The kernel lists the default routes first.
+suil_describe_node() {
+	read -r suil_host </proc/sys/kernel/hostname && printf 'hostname %s\n' "$suil_host"
+	suil_at=0
+	while [ "$suil_at" -lt 100 ] && read -r suil_line; do
+		case $suil_line in *[[:blank:]]"$suil_host"*) printf 'hosts %s\n' "$suil_line" ;; esac
+		suil_at=$((suil_at + 1))
+	done </etc/hosts
+	for suil_file in /etc/debian_version /run/systemd/container /.dockerenv /run/.containerenv /sys/hypervisor/type \
+		/sys/class/dmi/id/sys_vendor /sys/class/dmi/id/product_name /sys/devices/system/clocksource/clocksource0/available_clocksource; do
+		[ -r "$suil_file" ] || continue
+		read -r suil_line <"$suil_file"
+		printf '%s %s\n' "${suil_file##*/}" "$suil_line"
+	done
+	{ read -r _ && read -r suil_line && printf 'route %s\n' "$suil_line"; } </proc/net/route
+	ip -o addr show up scope global
+	return 0
+} 2>/dev/null
+
 if [ "$suil_shell" = --work ]; then
 	suil_know_self
 	suil_folder=$suil_login
@@ -606,6 +626,7 @@ fi
 printf 'connection %s\n' "$suil_connection"
 suil_identify
 suil_hardware
+suil_describe_node
 for suil_file in /etc/os-release /usr/lib/os-release; do
 	[ -r "$suil_file" ] || continue
 	printf 'os-release %s\n' "$suil_file"

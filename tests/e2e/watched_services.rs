@@ -75,7 +75,8 @@ fn the_ageing_of_an_address_is_no_change_of_the_network() {
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [apps]\n");
     // The kernel tests the first address for duplicates, and deprecates the second. Only a proof of the access logs in again.
-    let wait = "until ip addr | grep -q deprecated && ! ip addr | grep -q tentative; do sleep 0.1; done; touch /srv/aged";
+    let wait =
+        "until ip addr | grep -q deprecated && ! ip addr | grep -q tentative; do sleep 0.1; done; touch /srv/aged";
     write_module(&workspace, "apps", &format!(r#"[command("wait", run = "{wait}", creates = "/srv/aged")]"#));
     run_on_node(
         NODE,

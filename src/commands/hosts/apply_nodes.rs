@@ -16,12 +16,15 @@ use crate::ui::{
     self, ExitKind, OutputFormat, Paint, node_problems::combine_problems, own_names::NodeAddresses, plan::PlanForm,
     terminal_text::format_count,
 };
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use suil_base::core::{Mask, PlainValue, Problem, Problems, clock, file, problem::ProblemKind};
 use suil_hosts::catalogue::{self, Catalogue};
 use suil_hosts::plan::PlanDocument;
-use suil_hosts::run::{self, NewRunRecord, RunRecorder, layer_runner, run_history::RunReport, saved_nodes};
+use suil_hosts::run::{
+    self, NewRunRecord, RunRecorder, layer_runner, run_history::RunReport, saved_nodes, second_plan::PlannedStates,
+};
 use tempfile::TempDir;
 
 #[derive(clap::Args, Debug, Default)]
@@ -86,8 +89,8 @@ fn check_and_apply(options: ApplyOptions, context: &CliContext) -> CliResult {
     apply_rounds(options, saved.as_ref(), context)
 }
 
-/// Applies the nodes in rounds. A node whose data reads outputs of layers on other nodes waits for the round after
-/// theirs. Each round has its own plan, because its inputs did not exist before.
+/// Applies the nodes in rounds. A node whose data reads facts or outputs of other nodes that change waits for the
+/// round after theirs. Each round has its own plan, because its inputs did not exist before.
 fn apply_rounds(mut options: ApplyOptions, saved: Option<&LoadedPlan>, context: &CliContext) -> CliResult {
     let mut before = EarlierRounds::default();
     let mut exit = ExitKind::Done;
@@ -130,6 +133,8 @@ struct EarlierRounds {
     story: Option<RunReport>,
     /// The layers that no later round will apply.
     blocked: Vec<BlockedLayer>,
+    /// How often the facts of each node have changed after its plan.
+    repeats: BTreeMap<String, usize>,
     /// At least one round was confirmed and applied.
     applied: bool,
 }
@@ -228,7 +233,6 @@ impl ApplyRound<'_> {
         };
         brief(host_run, &host_run.catalogue)?;
         ui::print_warnings(&host_run.catalogue.warnings, &host_run.mask());
-        ui::print_warnings(&host_run.lookup_warnings(), &host_run.mask());
         let mut planned_run = host_run.plan_nodes(prepared, "reading facts")?;
         let followed = host_run.plan_deferred(&mut planned_run, |start, more, prepared| {
             connections.extend(saved_nodes::describe_connections(prepared, &start.mask()));
@@ -241,6 +245,7 @@ impl ApplyRound<'_> {
                 return Err(problems);
             }
         };
+        ui::print_warnings(&host_run.lookup_warnings(), &host_run.mask());
         planned_run.plan.rollout = host_run.rollout(&self.options.planning.rolling, true)?;
         if let Some(plan) = self.saved
             && let Err(moved) = plan.check_after(host_run, &planned_run, &connections)
@@ -355,6 +360,7 @@ impl ApplyRound<'_> {
         let (operations, most) = (planned_run.plan.operations(), planned_run.plan.rollout.most_failures);
         let layered = layer_runner::find_nodes_with_layers(&planned_run.plan);
         let host_run = &*self.host_run;
+        let states = (operations > 0).then(|| PlannedStates::new(&planned_run));
         let run::HostRunResult { mut outcomes, mut problems } = host_run.perform(planned_run, &record.recorder);
         let failures = outcomes.iter().filter(|(_, outcome)| outcome.is_failure()).count();
         let halted = host_run.cancellation.is_requested() || most.is_some_and(|most| failures > most);
@@ -364,6 +370,18 @@ impl ApplyRound<'_> {
         let NextRound { nodes: mut next, left, blocked } =
             deferred::find_next_round(waiting, host_run.layer_dependencies(), &outcomes, stuck);
         self.before.blocked.extend(blocked);
+        let outdated = states
+            .filter(|_| !halted)
+            .map(|states| states.find_outdated(host_run.context(), &host_run.options, &outcomes));
+        let outdated = outdated.unwrap_or_default();
+        if self.saved.is_some() {
+            ui::print_warnings(
+                &outdated.iter().map(|node| warn_of_changed_facts(node)).collect::<Problems>(),
+                &host_run.mask(),
+            );
+        } else {
+            next.extend(self.before.limit_repeats(outdated, &mut outcomes));
+        }
         if !halted {
             next.extend(host_run.nodes_with_deferred_layers(&layered, &outcomes, &self.before.blocked));
             next.sort();
@@ -447,7 +465,30 @@ impl ApplyRound<'_> {
     }
 }
 
+/// The largest number of further plans for a node whose facts change with each.
+const MOST_REPEATS: usize = 3;
+
+fn warn_of_changed_facts(node: &str) -> Problem {
+    Problem::warning(format!("node `{node}`: this run has changed facts that its plan has used"))
+        .help(format!("`suil apply --node {node}` plans it with the new facts"))
+}
+
 impl EarlierRounds {
+    /// Returns those of the `outdated` nodes that get another plan, and marks the others as failed.
+    fn limit_repeats(&mut self, mut outdated: Vec<String>, outcomes: &mut [(String, run::NodeOutcome)]) -> Vec<String> {
+        outdated.retain(|node| {
+            let repeats = self.repeats.entry(node.clone()).or_default();
+            *repeats += 1;
+            let ended = outcomes.iter_mut().find(|(name, _)| name == node).filter(|_| *repeats > MOST_REPEATS);
+            let Some((_, outcome)) = ended else { return true };
+            let problem = Problem::new(format!("node `{node}`: its facts still change after {repeats} plans"))
+                .help("no resource may depend on a fact that changes by itself, or that the same resource changes");
+            *outcome = std::mem::replace(outcome, run::NodeOutcome::Nothing).with_problem(problem);
+            false
+        });
+        outdated
+    }
+
     /// Marks nodes as failed if they have blocked layers and no further round.
     fn fail_blocked_nodes(&self, next: &[String], outcomes: &mut [(String, run::NodeOutcome)]) {
         for BlockedLayer { layer, problem, .. } in &self.blocked {

@@ -1,7 +1,7 @@
-//! Defers nodes whose data reads outputs of layers that are not applied yet, and layers whose templates read facts that
-//! may still change.
+//! Defers nodes and layers that read facts or outputs which the run may still change.
 
 mod deferred_layers;
+mod fact_readers;
 
 pub use deferred_layers::{BlockedLayer, DeferralCheck};
 
@@ -18,7 +18,11 @@ use suil_hosts::run::{self, PlannedRun, PreparedNode, layer_runner};
 /// The nodes and the layers that are not planned yet.
 #[derive(Default)]
 pub struct DeferredWork {
+    /// The dependencies on outputs of layers.
     needs: Vec<FactDependency>,
+    /// The dependencies on other facts. `None` if all nodes are planned at once.
+    fact_needs: Option<Vec<FactDependency>>,
+    selected: BTreeSet<String>,
     nodes: BTreeSet<String>,
     deferred_layers: DeferredLayers,
 }
@@ -43,12 +47,12 @@ impl DeferredWork {
         }
         let all = catalogue::select_node_names(workspace, &selection)?;
         let deferred_layers = find_deferred_layers(loaded, asked, &all, &needs, blocked)?;
-        if needs.is_empty() {
-            return Ok((selection, DeferredWork { deferred_layers, ..DeferredWork::default() }));
-        }
         let nodes: BTreeSet<String> = needs.iter().map(|need| need.reader.clone()).collect();
-        let first = catalogue::NodeSelection::names(all.difference(&nodes).map(String::as_str));
-        Ok((first, DeferredWork { needs, nodes, deferred_layers }))
+        let first = match nodes.is_empty() {
+            true => selection,
+            false => catalogue::NodeSelection::names(all.difference(&nodes).map(String::as_str)),
+        };
+        Ok((first, DeferredWork { needs, fact_needs: Some(Vec::new()), selected: all, nodes, deferred_layers }))
     }
 
     /// The same, with every node planned at once and only layers deferred.
@@ -63,6 +67,7 @@ impl DeferredWork {
         let all = catalogue::select_node_names(&loaded.workspace, selection)?;
         Ok(DeferredWork {
             deferred_layers: find_deferred_layers(loaded, asked, &all, &[], &[])?,
+            selected: all,
             ..DeferredWork::default()
         })
     }
@@ -82,12 +87,13 @@ impl DeferredWork {
         self.nodes.contains(node)
     }
 
-    /// The problems in the data of deferred nodes that do not depend on what they wait for.
+    /// The problems in the data of nodes that wait for layers, except those that depend on what they wait for.
     pub fn problems(&self, workspace: &Workspace) -> (Catalogue, Problems) {
-        if self.nodes.is_empty() {
+        if self.needs.is_empty() {
             return Default::default();
         }
-        let selection = catalogue::NodeSelection::names(self.nodes.iter().map(String::as_str));
+        let readers: BTreeSet<&str> = self.needs.iter().map(|need| need.reader.as_str()).collect();
+        let selection = catalogue::NodeSelection::names(readers);
         let (catalogue, problems) =
             Catalogue::build_valid(workspace, &selection).unwrap_or_else(|p| (Catalogue::default(), p));
         let waits = |problem: &Problem| self.needs.iter().any(|need| Some(need.place) == problem.place);
@@ -103,9 +109,18 @@ impl DeferredWork {
     }
 
     /// The open dependencies, by the name of the waiting node.
-    pub fn pending<'a>(&'a self, planned_run: &'a PlannedRun) -> impl Iterator<Item = &'a FactDependency> {
-        let waiting = self.needs.iter().filter(|need| self.nodes.contains(&need.reader));
-        waiting.filter(|need| layer_runner::is_fact_pending(planned_run, &need.provider, &need.field))
+    fn pending(&self, planned_run: &PlannedRun) -> impl Iterator<Item = &FactDependency> {
+        let is_waiting = |need: &&FactDependency| self.nodes.contains(&need.reader);
+        let outputs = self.needs.iter().filter(is_waiting);
+        let outputs = outputs.filter(|need| layer_runner::is_fact_pending(planned_run, &need.provider, &need.field));
+        // An operation of any module may change a fact. A node that failed has none, and its stored facts count.
+        let changing: BTreeSet<&str> = planned_run.plan.nodes_with_operations().collect();
+        let facts = self.fact_needs.iter().flatten().filter(is_waiting);
+        let facts =
+            facts.filter(|need| self.nodes.contains(&need.provider) || changing.contains(need.provider.as_str()));
+        let mut all: Vec<&FactDependency> = outputs.chain(facts).collect();
+        all.sort_by_key(|need| &need.reader);
+        all.into_iter()
     }
 }
 
@@ -131,8 +146,10 @@ impl DeferredNode {
 
     /// Why it cannot be planned, in one line.
     pub fn why(&self) -> String {
-        let needs: Vec<String> =
-            self.needs.iter().map(|need| format!("`{}` of `{}`", need.field, need.provider)).collect();
+        const NAMED: usize = 5;
+        let named = self.needs.iter().take(NAMED).map(|need| format!("`{}` of `{}`", need.field, need.provider));
+        let more = self.needs.len().checked_sub(NAMED).filter(|more| *more > 0).map(|more| format!("and {more} more"));
+        let needs: Vec<String> = named.chain(more).collect();
         format!("its data reads {}, which must be applied first", needs.join(", "))
     }
 
@@ -248,11 +265,16 @@ impl HostRun {
     ///
     /// # Errors
     /// All nodes have problems, or a deferred one has.
-    pub fn prepare(&self) -> Result<Vec<PreparedNode>, Problems> {
-        let (rest, mut problems) = self.deferred.problems(self.workspace());
+    pub fn prepare(&mut self) -> Result<Vec<PreparedNode>, Problems> {
+        let catalogue = std::mem::take(&mut self.catalogue);
+        self.catalogue = self.complete_lookups(catalogue, true)?;
+        let (mut rest, mut problems) = self.deferred.problems(self.workspace());
+        rest.entries.retain(|entry| !entry.has_unread_facts());
         problems.extend(run::prepare_nodes(self.context(), &rest, &self.options).err().unwrap_or_default());
         match run::prepare_usable_nodes(self.context(), &self.catalogue, &self.options) {
-            Ok((prepared, broken)) if problems.is_empty() && (!prepared.is_empty() || broken.is_empty()) => {
+            Ok((prepared, broken))
+                if problems.is_empty() && (!prepared.is_empty() || broken.is_empty() || !self.deferred.is_empty()) =>
+            {
                 self.add_broken_nodes(broken);
                 Ok(prepared)
             }
@@ -282,9 +304,10 @@ impl HostRun {
         while !self.cancellation.is_requested() {
             let ready = self.deferred.take_ready(planned_run);
             if !ready.is_empty() {
-                let selection = catalogue::NodeSelection::names(ready.iter().map(String::as_str));
-                let more = Catalogue::build(self.workspace(), &selection)?;
-                let prepared = run::prepare_nodes(self.context(), &more, &self.options)?;
+                let more = self.build_nodes(ready.iter().map(String::as_str).collect());
+                let more = self.complete_lookups(more, false)?;
+                let (prepared, broken) = run::prepare_usable_nodes(self.context(), &more, &self.options)?;
+                self.add_broken_nodes(broken);
                 tell(self, &more, &prepared)?;
                 let found = self.plan_nodes(prepared, "reading facts")?;
                 planned_run.join(found);
@@ -296,6 +319,7 @@ impl HostRun {
             }
             self.plan_deferred_layers(planned_run, &free);
         }
+        self.close_idle_sessions();
         let rest = self.deferred.deferred_layers.defer_rest(planned_run);
         if !self.cancellation.is_requested() {
             self.plan_deferred_layers(planned_run, &rest);

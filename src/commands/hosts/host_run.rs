@@ -27,6 +27,7 @@ use suil_hosts::plan::Rollout;
 use suil_hosts::run::{
     self, CommandReplies, CommandReply, CommandSteps, HostRunContext, HostRunObserver, HostRunOptions, HostRunner,
     LockStatus, NodeRecord, PlannedRun, PreparedNode, RemoteCommand, RunMetadata, RunMode, RunRecorder,
+    read_sources::SourceRequests,
 };
 use tokio::runtime::Runtime;
 
@@ -55,6 +56,7 @@ impl HostRun {
     pub fn new(context: &CliContext, args: &PlanArgs) -> Result<HostRun, Problems> {
         let loaded = context.load_workspace()?;
         let selected = args.selection.select_nodes(&loaded)?;
+        loaded.workspace.facts().begin_run();
         let built = Catalogue::build_usable(&loaded.workspace, &selected)?;
         let deferred = DeferredWork::only_layers(&loaded, &args.selection, &selected)?;
         HostRun::from_catalogue(args, loaded, built, deferred)
@@ -68,6 +70,7 @@ impl HostRun {
     pub fn with_deferred(context: &CliContext, args: &PlanArgs, blocked: &[BlockedLayer]) -> Result<HostRun, Problems> {
         let loaded = context.load_workspace()?;
         let selected = args.selection.select_nodes(&loaded)?;
+        loaded.workspace.facts().begin_run();
         let (first, deferred) = DeferredWork::split(&loaded, &args.selection, selected, blocked)?;
         let built = match deferred.is_empty() {
             true => Catalogue::build_usable(&loaded.workspace, &first),
@@ -316,6 +319,25 @@ impl HostRun {
         Ok(replies)
     }
 
+    /// Reads the facts that lookups need. Unknown hosts are handled as in [`HostRun::run_command`]. Returns the
+    /// warnings about nodes that cannot be read.
+    ///
+    /// # Errors
+    /// As [`HostRun::plan_nodes`].
+    pub fn read_sources(&self, requests: SourceRequests) -> Result<Problems, Problems> {
+        let targets = requests.build_targets(&self.run_context, self.options.login_user.as_deref());
+        let requests = Arc::new(requests);
+        let work = |targets| self.block_on(self.runner(self.screen.clone()).read_sources(targets, &requests));
+        let results =
+            self.ask_nodes(targets, "reading facts for lookups", work, |one| (&one.node, one.answer.as_ref().err()))?;
+        Ok(requests.finish(&self.run_context, results))
+    }
+
+    /// Ends the sessions of nodes that were read for lookups, and not planned.
+    pub fn close_idle_sessions(&self) {
+        self.block_on(self.run_context.idle_sessions.close());
+    }
+
     /// Connects to all `targets`, and plans the steps of a command that changes them. Unknown hosts are handled as in
     /// [`HostRun::run_command`].
     ///
@@ -538,7 +560,15 @@ fn build_context(
     let LoadedWorkspace { context, workspace, settings, vault, mask, modules } = loaded;
     let run_context = build_session_context(settings.sudo_password, &mask, screen, &cancellation);
     let layers = Arc::new(NodeLayers::new(&context, workspace.root(), vault.mask(), cancellation, back));
-    HostRunContext { workspace, modules, vault, context: run_context, layers, revisions: RevisionCache::default() }
+    HostRunContext {
+        workspace,
+        modules,
+        vault,
+        context: run_context,
+        layers,
+        revisions: RevisionCache::default(),
+        idle_sessions: Default::default(),
+    }
 }
 
 /// `anna@desk: suil apply --role web`, or with a reason `anna@desk: new kernel (suil apply --role web)`. Arguments of

@@ -11,8 +11,7 @@ use crate::commands::workspace::workspace_comparison::{NodeLayer, find_layer_mod
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use suil_base::core::{Place, Problem, Problems, problem::ProblemKind};
-use suil_base::data::yaml_value::{LookupSource, SelfInclusion};
-use suil_hosts::catalogue::{Catalogue, LookupResult, NodeSelection, fact_dependency::find_nodes_with_module};
+use suil_hosts::catalogue::{Catalogue, FactSource, LookupResult, NodeSelection};
 use suil_hosts::run::facts_folder::FactsFolder;
 
 /// Warns of each layer that was applied after the facts that the selected nodes' data uses. Layers that this run reads
@@ -43,32 +42,19 @@ fn find_used_layers<'a>(
     lookups: impl Iterator<Item = &'a LookupResult>,
     is_read_again: impl Fn(&str, &str) -> bool,
 ) -> BTreeMap<NodeLayer, Place> {
-    let of_facts: Vec<&LookupResult> = lookups
-        .filter(|lookup| lookup.query().from == LookupSource::Facts && lookup.query().self_ != SelfInclusion::Only)
-        .collect();
-    if of_facts.is_empty() {
-        return BTreeMap::new();
-    }
-    let modules = find_layer_modules(&loaded.modules);
-    let mut reads: Vec<(String, &LookupResult)> = Vec::new();
-    for lookup in of_facts {
-        let query = lookup.query();
-        let Some((module, _)) = query.field.split_once('.').filter(|(name, _)| modules.contains(*name)) else {
-            continue;
-        };
-        let holders = find_nodes_with_module(&loaded.workspace, &query.nodes, query.role.as_deref(), module);
-        reads.extend(holders.into_iter().filter(|node| !is_read_again(node, module)).map(|node| (node, lookup)));
-    }
+    let outputs = lookups.flat_map(LookupResult::facts).filter(|fact| fact.is_of_layers);
+    let reads: Vec<&FactSource> = outputs.filter(|fact| !is_read_again(&fact.node, fact.module())).collect();
     if reads.is_empty() {
         return BTreeMap::new();
     }
     // Problems of a node are reported by the runs that select it.
-    let holders = NodeSelection::names(reads.iter().map(|(node, _)| node.as_str()));
+    let holders = NodeSelection::names(reads.iter().map(|fact| &*fact.node).collect::<BTreeSet<_>>());
+    let modules = find_layer_modules(&loaded.modules);
     let entries = Catalogue::build_valid(&loaded.workspace, &holders).map(|(found, _)| found.entries);
     let layers = entries.iter().flatten().flat_map(|entry| find_node_layers(loaded, loaded.version(), entry, &modules));
     let with_place = |layer: NodeLayer| {
-        let (_, lookup) = reads.iter().find(|(node, lookup)| layer.has_output(node, &lookup.query().field))?;
-        Some((layer, lookup.place()))
+        let fact = reads.iter().find(|fact| layer.has_output(&fact.node, &fact.field))?;
+        Some((layer, fact.place))
     };
     layers.filter_map(with_place).collect()
 }

@@ -65,7 +65,7 @@ pub fn new_workspace_lookup(
 impl WorkspaceLookup {
     fn open(&self) -> Result<WorkspaceLookupState, Problems> {
         let vault = Settings::read(&self.root)?.vault(&self.mask)?;
-        let mut workspace = Workspace::open(&self.root)?;
+        let mut workspace = Workspace::open(&self.root)?.with_schemas(suil_hosts::plan::find_schema_defaults);
         if let Some(revision) = &self.revision {
             workspace = workspace.with_tree(revision.clone())?;
         }
@@ -130,9 +130,10 @@ fn to_lookup_marker(asked: &NodeLookup) -> Result<String, Problem> {
             return Err(Problem::new("`self` cannot be used in a layer")
                 .note("`self` is about the node that reads, and a layer is not a node"));
         }
-        if !LOOKUP_OPTIONS.contains(&name.as_str()) {
+        let known: Vec<&str> =
+            LOOKUP_OPTIONS.into_iter().filter(|name| !["self", "same", "fields"].contains(name)).collect();
+        if !known.contains(&name.as_str()) {
             let problem = Problem::new(format!("unknown argument `{name}`"));
-            let known: Vec<&str> = LOOKUP_OPTIONS.into_iter().filter(|name| *name != "self").collect();
             return Err(match find_nearest(name, known.iter().copied()) {
                 Some(near) => problem.note(format!("did you mean `{near}`?")),
                 None => problem.note(format!("expected one of `{}`", known.join("`, `"))),

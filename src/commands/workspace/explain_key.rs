@@ -3,15 +3,17 @@
 use super::loaded_workspace::MissingKeyPolicy;
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, Paint, terminal_text};
-use suil_base::core::{Place, PlainValue, Problems};
+use suil_base::core::{Mask, Place, PlainValue, Problems, clock};
 use suil_base::data::YamlValue;
-use suil_hosts::catalogue::{self, ExplanationStep, NodeEntry, ValueExplanation};
+use suil_hosts::catalogue::{self, ExplanationStep, ItemSource, NodeEntry, ValueExplanation};
+use suil_hosts::plan::resource_explanation::place_to_plain_value;
 
 /// Prints the value of `key` on `node`, and every layer that changed it.
 pub fn explain_key(node: &str, key: &str, context: &CliContext) -> CliResult {
     let workspace = context.open_workspace()?;
     let found =
         catalogue::explain_value(&workspace, node, key, &mut |entry, path| find_schema_default(context, entry, path))?;
+    ui::print_warnings(&found.warnings, &Mask::new());
     let text = || render_explanation(&found);
     let value = || {
         PlainValue::from_iter([
@@ -20,6 +22,7 @@ pub fn explain_key(node: &str, key: &str, context: &CliContext) -> CliResult {
             ("key", PlainValue::from(&found.key)),
             ("value", PlainValue::from(found.value.as_ref().map(yaml_to_plain_value))),
             ("layers", found.touches.iter().map(layer_to_plain_value).collect()),
+            ("sources", found.sources.iter().map(source_to_plain_value).collect()),
         ])
     };
     ui::print_result(context.output, text, value).map_err(Problems::from)?;
@@ -37,6 +40,12 @@ pub fn render_explanation(found: &ValueExplanation) -> String {
     let width = found.touches.iter().map(|t| terminal_text::measure_width(&t.place.to_string())).max().unwrap_or(0);
     for touch in &found.touches {
         out.push_str(&render_layer(touch, width));
+    }
+    for source in &found.sources {
+        let age = || source.timestamp.as_deref().and_then(clock::format_age).map(|age| format!(", read {age}"));
+        let origin =
+            source.place.map_or_else(|| format!("a fact{}", age().unwrap_or_default()), |place| place.to_string());
+        out.push_str(&format!("  {} of {}: {origin}\n", terminal_text::clean_line(&source.field), source.node));
     }
     if found.provisional {
         out.push_str("  provisional: the node was never probed, so no OS layer is read\n");
@@ -97,6 +106,15 @@ pub fn layer_to_plain_value(touch: &ExplanationStep) -> PlainValue {
         ("layer", PlainValue::from(&touch.layer)),
         ("strategy", PlainValue::from(touch.strategy)),
         ("after", PlainValue::from(touch.after.as_ref().map(yaml_to_plain_value))),
+    ])
+}
+
+fn source_to_plain_value(source: &ItemSource) -> PlainValue {
+    PlainValue::from_iter([
+        ("node", PlainValue::from(&source.node)),
+        ("field", PlainValue::from(&source.field)),
+        ("place", place_to_plain_value(source.place)),
+        ("read", PlainValue::from(source.timestamp.as_deref())),
     ])
 }
 

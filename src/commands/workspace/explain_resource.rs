@@ -8,7 +8,7 @@ use super::{
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, Paint, TextTable};
 use std::sync::OnceLock;
-use suil_base::core::{PlainValue, Problem, Problems};
+use suil_base::core::{PlainValue, Problem, Problems, problem::ProblemKind};
 use suil_hosts::catalogue::{self, Catalogue, NodeEntry, NodeSelection, ValueExplanation};
 use suil_hosts::plan::resource_explanation::{self, ConfigValueSource, InfluencingValue, ResourceExplanation};
 
@@ -24,7 +24,7 @@ pub fn explain_resource(node: &str, query: Option<&str>, line: Option<u32>, cont
         let what = format!("`{node}` matches {} nodes", catalogue.entries.len());
         return Err(Problem::usage(what).help("explain one node at a time").into());
     };
-    let entry = &leave_out_unknown_modules(&loaded, entry);
+    let entry = &leave_out_unknown_modules(&loaded, &leave_out_unread_modules(&loaded, entry));
     let mut config = |module: &_| loaded.config(entry, module, MissingKeyPolicy::Pretend);
     let mut parts = resource_explanation::EvaluatedModules::evaluate(entry, &loaded.modules, &mut config);
     if !loaded.vault.has_keys() {
@@ -63,6 +63,33 @@ pub fn explain_resource(node: &str, query: Option<&str>, line: Option<u32>, cont
     };
     ui::print_result(context.output, text, value).map_err(Problems::from)?;
     Ok(ExitKind::Done)
+}
+
+/// Returns the entry without modules whose facts were never read. Warns about them, and about stored facts.
+fn leave_out_unread_modules(loaded: &LoadedWorkspace, entry: &NodeEntry) -> NodeEntry {
+    let is_known = |name: &&String| {
+        let module = loaded.modules.get(name).filter(|module| module.takes_facts() || entry.has_unread_facts());
+        let Some(Ok(config)) = module.map(|module| loaded.config(entry, module, MissingKeyPolicy::Pretend)) else {
+            return true;
+        };
+        let warning = match (
+            config.is_complete,
+            config.public.get_path(&["suil", "facts"]).and(entry.read_facts(name).ok().flatten()),
+        ) {
+            (false, _) => Some(config.explain_unread_facts(name).kind(ProblemKind::Warning)),
+            (true, facts) => facts.map(|facts| {
+                Problem::warning(format!(
+                    "the resources of `{name}` are those for the facts that were stored {}",
+                    facts.describe_age()
+                ))
+            }),
+        };
+        ui::print_warnings(warning.as_slice(), &loaded.mask);
+        config.is_complete
+    };
+    let mut known = entry.clone();
+    known.modules = entry.modules.iter().filter(is_known).cloned().collect();
+    known
 }
 
 /// Returns the entry without modules that need a probed node, and warns about them.

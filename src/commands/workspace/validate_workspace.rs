@@ -11,7 +11,7 @@ use crate::commands::hosts::{
 use crate::commands::{CliContext, CliResult, SelectionArgs};
 use crate::ui::{self, ExitKind, impact_view::format_missing_os_layers, terminal_text::format_count};
 use std::sync::{Arc, OnceLock};
-use suil_base::core::{Cancellation, PlainValue, Problems, parallel_map::parallel_map};
+use suil_base::core::{Cancellation, PlainValue, Problem, Problems, parallel_map::parallel_map};
 use suil_hosts::catalogue::{self, Catalogue, NodeEntry, NodeSystem};
 use suil_hosts::library::ModuleOrigin;
 use suil_hosts::plan::{CollectorKind, module_conflicts, module_input::ModuleInput};
@@ -147,6 +147,14 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
                 continue;
             }
         };
+        problems.extend(module.declare_facts(&config).err().unwrap_or_default());
+        if !config.is_complete {
+            // The catalogue warns of markers without a value.
+            if !entry.has_unread_facts() {
+                problems.push(warn_of_unchecked_module(module.name()));
+            }
+            continue;
+        }
         problems.extend(module.expected(&config).err().unwrap_or_default());
         match module.resources(&config) {
             Ok(resources) => {
@@ -157,6 +165,11 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
     }
     problems.extend(module_conflicts::resolve_conflicts(&entry.name, &mut inputs).err().unwrap_or_default());
     problems
+}
+
+fn warn_of_unchecked_module(module: &str) -> Problem {
+    Problem::warning(format!("the resources of `{module}` are not checked on nodes whose facts were never read"))
+        .help(format!("`suil facts --node '*' --module {module}` reads them"))
 }
 
 /// Returns the problems of the layers that a node holds. Broken configs are skipped, because they are reported already.

@@ -25,6 +25,11 @@ pub fn decode_source_text<'a>(path: &Path, bytes: &'a [u8]) -> Result<&'a str, P
     }
 }
 
+/// Removes the line end of a text that has only one line, such as a public key.
+pub fn trim_single_line(text: &str) -> &str {
+    text.strip_suffix('\n').filter(|line| !line.contains('\n')).map_or(text, |line| line.trim_end_matches('\r'))
+}
+
 /// Returns the text of code or of a template as its parser expects it: without a byte-order mark, each line ended by LF.
 pub fn normalize_source_text(text: &str) -> Cow<'_, str> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);

@@ -12,30 +12,35 @@ use crate::core::PlainValue;
 /// The JSON Schema dialect of every schema that suil prints.
 pub const DIALECT: &str = "https://json-schema.org/draft/2020-12/schema";
 
-/// The pattern of the path after a `!VALUE`.
-const OWN_VALUE: &str = r"[A-Za-z][\w-]*(\.[\w-]+)+";
+/// The pattern of the path after a `!VALUE`, or of a `!TEXT` with a value in it.
+const OWN_VALUE: &str = r"([A-Za-z][\w-]*(\.[\w-]+)+|.*\{[\w.-]+\}.*)";
 
 /// Every tag with each form of value that it allows, in the format of `yaml.customTags`.
 pub fn list_custom_tags() -> Vec<String> {
     let forms =
         |strategy: MergeStrategy| ["scalar", "sequence", "mapping"].map(|form| format!("{} {form}", strategy.name()));
-    let fixed = ["!LOOKUP mapping", "!VALUE scalar", "!ENC sequence"].map(str::to_owned);
+    let fixed =
+        ["!LOOKUP mapping", "!VALUE scalar", "!TEXT scalar", "!FILE scalar", "!ENC sequence"].map(str::to_owned);
     MergeStrategy::ALL.into_iter().flat_map(forms).chain(fixed).collect()
 }
 
 /// The definitions in `#/$defs` that the functions below refer to.
 pub fn build_definitions() -> PlainValue {
+    let names = || PlainValue::from_iter([("type", ["string", "array"].into_iter().map(PlainValue::from).collect())]);
+    let require = |name: &str| PlainValue::from_iter([("required", PlainValue::List(vec![PlainValue::from(name)]))]);
     let option = |name: &str| match name {
         "field" => with_description(of_type("string"), "the dotted path to read on each node: `module.key`"),
         "nodes" => with_description(of_type("string"), "a glob of node names; `*` matches all"),
-        "role" => with_description(of_type("string"), "only nodes of this role"),
+        "role" => with_description(names(), "only nodes with one of these roles"),
+        "same" => with_description(names(), "only nodes on which these values are those of the reading node"),
+        "fields" => with_description(of_type("object"), "a mapping for each node: its keys, with their dotted paths"),
         "ip" => with_description(one_of_words(&["v4", "v6", "any"]), "only addresses of this kind"),
         "format" => with_description(of_type("string"), "the format of each result: `{value}`, `{node}`, `{role}`"),
         "self" => with_description(
             one_of_words(&["include", "exclude", "only"]),
             "whether the reading node itself is included",
         ),
-        "from" => with_description(one_of_words(&["data", "facts"]), "the source: the data, or the last facts"),
+        "from" => with_description(one_of_words(&["data", "facts"]), "the source: the data, or the facts"),
         "required" => with_description(boolean(), "no: if nothing is found, the value is an empty list"),
         "one" => with_description(boolean(), "yes: the value itself instead of a list; all found values must be equal"),
         _ => PlainValue::map(),
@@ -44,7 +49,7 @@ pub fn build_definitions() -> PlainValue {
         ("description", PlainValue::from("`!LOOKUP`: reads a field of other nodes")),
         ("type", PlainValue::from("object")),
         ("properties", LOOKUP_OPTIONS.iter().map(|name| (*name, option(name))).collect()),
-        ("required", PlainValue::List(vec![PlainValue::from("field")])),
+        ("anyOf", PlainValue::List(vec![require("field"), require("fields")])),
         ("additionalProperties", PlainValue::from(false)),
     ]);
     let marker = PlainValue::from_iter([

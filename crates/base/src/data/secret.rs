@@ -9,8 +9,8 @@ mod vault;
 pub use secret_keys::{Recipients, SecretKeys};
 pub use vault::{NO_KEY, Vault, explain_missing_key};
 
-use super::Ciphertext;
-use crate::core::{Problem, secret_digest};
+use super::{Ciphertext, yaml_value::TextPart};
+use crate::core::{Problem, digest, secret_digest};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use std::io::{Read, Write};
@@ -51,6 +51,15 @@ impl Ciphertext {
         format!("!ENC[{}]", self.base64)
     }
 
+    /// The secret that consists of these parts. Only a [`Vault`] can reveal it.
+    pub fn join(parts: Vec<TextPart>) -> Ciphertext {
+        let describe = |part: &TextPart| match part {
+            TextPart::Plain(text) => format!("{text:?}"),
+            TextPart::Secret(cipher) => cipher.marker(),
+        };
+        Ciphertext { base64: digest::sha256(parts.iter().map(describe).collect::<String>().as_bytes()), parts }
+    }
+
     /// Reads a marker: `!ENC[<base64>]`, white space of no account.
     ///
     /// # Errors
@@ -86,7 +95,7 @@ pub fn encrypt(plaintext: &[u8], recipients: &Recipients) -> Result<Ciphertext, 
         writer.finish().map(drop)
     };
     write(&mut sealed).map_err(|e| failed(e.to_string()))?;
-    Ok(Ciphertext { base64: STANDARD.encode(sealed) })
+    Ok(Ciphertext { base64: STANDARD.encode(sealed), parts: Vec::new() })
 }
 
 /// Opens a ciphertext with the first identity that fits.

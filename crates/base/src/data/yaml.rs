@@ -8,6 +8,7 @@ mod builder;
 mod control_characters;
 mod lookup_tag;
 mod misleading_characters;
+pub mod own_value_tags;
 mod secret_marker;
 pub mod secret_span;
 mod syntax;

@@ -18,7 +18,7 @@ pub enum YamlKind {
     Map(Arc<YamlMap>),
     /// `!ENC[…]`, not decrypted.
     Secret(Arc<Ciphertext>),
-    /// `!LOOKUP {…}` or `!VALUE`, not expanded.
+    /// `!LOOKUP {…}`, `!VALUE`, `!TEXT` or `!FILE`, not expanded.
     Lookup(Arc<LookupQuery>),
 }
 
@@ -52,20 +52,34 @@ pub enum ResolvedScalar {
 }
 
 /// The ciphertext of a secret.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Ciphertext {
-    /// The base64 between `!ENC[` and `]`, white space removed.
+    /// The base64 between `!ENC[` and `]`, white space removed. For a joined text, a digest of its parts.
     pub base64: String,
+    /// Empty unless the secret is a `!TEXT` with a secret in it.
+    pub parts: Vec<TextPart>,
 }
 
-/// A parsed `!LOOKUP` or `!VALUE`.
+/// A part of a `!TEXT`, with its value.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum TextPart {
+    Plain(String),
+    Secret(Arc<Ciphertext>),
+}
+
+/// A parsed `!LOOKUP`, `!VALUE`, `!TEXT` or `!FILE`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct LookupQuery {
-    /// The dotted path to read on each node.
+    /// The dotted path to read on each node, or the text after another tag. With `fields`, their paths for messages.
     pub field: String,
+    /// The keys of each item, with their dotted paths. Empty for a lookup of one `field`.
+    pub fields: Vec<(String, String)>,
+    /// Dotted paths whose values a node must share with the reader.
+    pub same: Vec<String>,
     /// A glob over node names.
     pub nodes: String,
-    pub role: Option<String>,
+    /// A node must have one of them. Empty: any node.
+    pub roles: Vec<String>,
     pub ip: Option<IpFilter>,
     /// Checked when the file is loaded: `{value}`, `{node}`, `{role}`, `{{` and `}}` only.
     pub format: Option<String>,
@@ -78,16 +92,18 @@ pub struct LookupQuery {
 }
 
 impl LookupQuery {
-    /// The query of `!VALUE field`.
-    pub fn own_value(field: String) -> LookupQuery {
+    /// The query of a tag that reads no other node.
+    pub fn of_own_node(from: LookupSource, field: String) -> LookupQuery {
         LookupQuery {
             field,
+            fields: Vec::new(),
+            same: Vec::new(),
             nodes: "*".to_owned(),
-            role: None,
+            roles: Vec::new(),
             ip: None,
             format: None,
             self_: SelfInclusion::Only,
-            from: LookupSource::OwnValue,
+            from,
             required: true,
             one: true,
         }
@@ -95,8 +111,12 @@ impl LookupQuery {
 
     /// The tag and the field, for output: `!LOOKUP nginx.port`.
     pub fn to_marker(&self) -> String {
-        let tag = if self.from == LookupSource::OwnValue { "!VALUE" } else { "!LOOKUP" };
-        format!("{tag} {}", self.field)
+        format!("{} {}", self.from.tag(), self.field)
+    }
+
+    /// True for `!LOOKUP`.
+    pub fn reads_other_nodes(&self) -> bool {
+        matches!(self.from, LookupSource::Data | LookupSource::Facts)
     }
 }
 
@@ -120,6 +140,21 @@ pub enum LookupSource {
     Facts,
     /// `!VALUE`: the final data of the same node, with the defaults of its modules.
     OwnValue,
+    /// `!TEXT`: a text with such values in it.
+    Text,
+    /// `!FILE`: a file of the workspace.
+    File,
+}
+
+impl LookupSource {
+    pub fn tag(self) -> &'static str {
+        match self {
+            LookupSource::Data | LookupSource::Facts => "!LOOKUP",
+            LookupSource::OwnValue => "!VALUE",
+            LookupSource::Text => "!TEXT",
+            LookupSource::File => "!FILE",
+        }
+    }
 }
 
 impl YamlValue {
@@ -152,6 +187,16 @@ impl YamlValue {
     /// The text of a scalar that is neither null nor of another type than string.
     pub fn as_str(&self) -> Option<&str> {
         self.scalar().filter(|s| s.resolved == ResolvedScalar::Str).map(|s| &*s.text)
+    }
+
+    /// True if `test` holds for the value or for one inside it.
+    pub fn any(&self, test: &dyn Fn(&YamlKind) -> bool) -> bool {
+        test(&self.kind)
+            || match &self.kind {
+                YamlKind::List(list) => list.iter().any(|item| item.any(test)),
+                YamlKind::Map(map) => map.values().any(|entry| entry.value.any(test)),
+                _ => false,
+            }
     }
 
     /// The name of the type in messages.

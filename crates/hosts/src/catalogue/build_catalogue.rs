@@ -1,7 +1,7 @@
 //! Builds the catalogue: one entry for every selected node. The problems of all nodes are reported together.
 
 use super::layer_set::LayerSet;
-use super::lookup::{LookupCache, LookupResult, NodeLookups};
+use super::lookup::{LookupCache, LookupResult, NodeLookups, OwnData, warn_of_unread_facts};
 use super::node_entry::{NodeEntry, has_secret};
 use super::node_file::NodeFile;
 use super::node_layers::MergedNode;
@@ -81,6 +81,10 @@ impl Catalogue {
         }
         let reads = answers.results();
         problems.append(&mut answers.problems);
+        warnings.append(&mut answers.warnings);
+        if !workspace.facts().is_for_run() {
+            warnings.extend(warn_of_unread_facts(&entries));
+        }
         problem::sort(&mut problems);
         // The cached probes have been read only now, so their warnings are new.
         let more: Problems = workspace.warnings().into_iter().filter(|warning| !warnings.contains(warning)).collect();
@@ -180,16 +184,12 @@ pub(super) fn finish_node_entry(
     merged: MergedNode,
     answers: &mut LookupCache,
 ) -> Result<NodeEntry> {
-    let mut problems = Problems::new();
-    let mut found = NodeLookups::default();
-    if let Some(data) = &merged.value {
-        let mut answer = |lookup: &_, place| answers.answer(workspace, lookup, place);
-        found.answer_all(data, node_file.number, &mut answer, &mut problems);
-        found.answer_own_values(workspace, node_file, &modules, data, &mut problems);
-    }
-    if !problems.is_empty() {
-        return Err(problems);
-    }
+    let found = match &merged.value {
+        Some(data) => {
+            NodeLookups::resolve(workspace, node_file, OwnData { system: &system, modules: &modules, data }, answers)?
+        }
+        None => NodeLookups::default(),
+    };
     Ok(NodeEntry {
         name: node_file.name.clone(),
         roles: node_file.roles.clone(),
@@ -203,5 +203,6 @@ pub(super) fn finish_node_entry(
         has_secrets: merged.value.as_ref().is_some_and(has_secret),
         layers: merged.layers,
         found,
+        facts: Some(workspace.facts().clone()),
     })
 }

@@ -10,7 +10,7 @@ use super::workspace::Workspace;
 use super::yaml_layer::collect_problems;
 use std::sync::Arc;
 use suil_base::core::{Place, Problems, Result, problem};
-use suil_base::data::{YamlKind, YamlMap, YamlValue, secret::Vault, yaml_value, yaml_value::LookupSource};
+use suil_base::data::{YamlKind, YamlMap, YamlValue, secret::Vault, yaml_value};
 
 const KEY: &str = "deployment";
 
@@ -85,12 +85,7 @@ fn build_connection_entry(workspace: &Workspace, node_file: &NodeFile, answers: 
 }
 
 fn has_own_value(value: &YamlValue) -> bool {
-    match &value.kind {
-        YamlKind::Lookup(lookup) => lookup.from == LookupSource::OwnValue,
-        YamlKind::List(list) => list.iter().any(has_own_value),
-        YamlKind::Map(map) => map.values().any(|slot| has_own_value(&slot.value)),
-        YamlKind::Scalar(_) | YamlKind::Secret(_) => false,
-    }
+    value.any(&|kind| matches!(kind, YamlKind::Lookup(lookup) if !lookup.reads_other_nodes()))
 }
 
 fn wrap_deployment(value: YamlValue, place: Place) -> YamlValue {

@@ -1,11 +1,15 @@
 //! Explains where a value of a node comes from: every layer that contains or changes it, lowest first.
 
+mod item_source;
+
+pub use item_source::ItemSource;
+
 use super::build_catalogue::Catalogue;
 use super::node_entry::NodeEntry;
 use super::node_selection::NodeSelection;
 use super::workspace::Workspace;
 use std::sync::Arc;
-use suil_base::core::{Place, PlainValue, Problem, Result, nearest::find_nearest};
+use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
 use suil_base::data::{ResolvedScalar, TaggedValue, YamlKind, YamlScalar, YamlValue, trace, trace_key};
 
 /// The final value of a key, and the steps that led to it.
@@ -20,6 +24,10 @@ pub struct ValueExplanation {
     pub touches: Vec<ExplanationStep>,
     /// `None` if the last layer that touched the key removed it.
     pub value: Option<YamlValue>,
+    /// The origins of the values that its tags have read.
+    pub sources: Vec<ItemSource>,
+    /// Such as facts that were never read.
+    pub warnings: Problems,
 }
 
 /// The effect of one layer on the key.
@@ -91,7 +99,11 @@ pub fn explain_value(
         return Err(unknown_key_problem(entry, key, &layers.iter().map(|layer| &layer.data).collect::<Vec<_>>()).into());
     }
     let (node, provisional) = (entry.name.to_string(), entry.provisional);
-    Ok(ValueExplanation { node, provisional, key: key.to_owned(), touches, value })
+    let markers = item_source::find_markers(entry, &path);
+    let sources = markers.iter().flat_map(|marker| item_source::list_sources(workspace, entry, marker)).collect();
+    let is_about_key = |warning: &&Problem| markers.iter().any(|(_, place)| warning.place == Some(*place));
+    let warnings = catalogue.warnings.iter().filter(is_about_key).cloned().collect();
+    Ok(ValueExplanation { node, provisional, key: key.to_owned(), touches, value, sources, warnings })
 }
 
 /// The parts of a dotted path. The data decide whether a dot belongs to a key, as in those of sysctl; `sites[0]` is

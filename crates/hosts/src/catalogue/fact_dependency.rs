@@ -56,18 +56,16 @@ pub fn find_fact_dependencies(
             continue;
         };
         let mut found = |key: &str, lookup: &LookupQuery, place: Place| {
-            let module = lookup.field.split('.').next().unwrap_or_default();
-            if lookup.from != LookupSource::Facts || lookup.self_ == SelfInclusion::Only {
-                return;
-            }
             let glob = NameGlob::new(&lookup.nodes);
             let fits = |other: &&&NodeFile| {
-                let role = lookup.role.as_deref().is_none_or(|role| other.roles.contains(role));
+                let role = lookup.roles.is_empty() || lookup.roles.iter().any(|role| other.roles.contains(role));
                 role && glob.matches(&other.name) && other.name != node_file.name
             };
-            for provider in providers.get(module).into_iter().flatten().filter(fits) {
-                let names = [&*node_file.name, &*provider.name, &lookup.field, key];
-                needs.entry(names.map(str::to_owned)).or_insert(place);
+            for field in list_fact_paths(lookup).filter(|_| lookup.self_ != SelfInclusion::Only) {
+                let module = field.split('.').next().unwrap_or_default();
+                for provider in providers.get(module).into_iter().flatten().filter(fits) {
+                    needs.entry([&*node_file.name, &*provider.name, field, key].map(str::to_owned)).or_insert(place);
+                }
             }
         };
         for (key, slot) in merged.map().into_iter().flat_map(|map| map.iter()) {
@@ -142,6 +140,13 @@ pub fn filter_nodes_with_modules<'a>(
         view.is_ok_and(|view| view.modules.iter().any(|module| modules.contains(module)))
     };
     nodes.into_iter().filter(has).map(str::to_owned).collect()
+}
+
+/// The paths of the facts that a lookup names, each beginning with its module.
+fn list_fact_paths(lookup: &LookupQuery) -> impl Iterator<Item = &str> {
+    let one = lookup.fields.is_empty().then_some(&lookup.field);
+    let paths = lookup.fields.iter().map(|(_, path)| path).chain(one);
+    paths.filter_map(|path| path.strip_prefix("facts.").or((lookup.from == LookupSource::Facts).then_some(path)))
 }
 
 fn visit_lookups(value: &YamlValue, found: &mut dyn FnMut(&LookupQuery, Place)) {

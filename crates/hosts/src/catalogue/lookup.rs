@@ -4,23 +4,32 @@
 //! thousand nodes that each list every other node would be a hundred million values, which are never needed at once.
 
 mod fact_path;
+mod fact_sources;
+mod joined_text;
 mod lookup_answer;
+mod lookup_cache;
 pub mod lookup_formatter;
 mod lookup_result;
+mod node_values;
 mod own_value;
 mod template_lookups;
+mod workspace_file;
 
-pub use lookup_answer::{LookupAnswer, LookupCache};
+pub use fact_sources::{FactSource, warn_of_unread_facts};
+pub use lookup_answer::LookupAnswer;
+pub use lookup_cache::LookupCache;
 pub use lookup_formatter::SecretOpener;
 pub use lookup_result::LookupResult;
+pub use node_values::OwnData;
 pub use template_lookups::TemplateLookups;
 
 use super::node_file::NodeFile;
 use super::workspace::Workspace;
-use own_value::{OwnValue, OwnValueReader};
+use node_values::NodeValues;
+use own_value::OwnValue;
 use std::collections::HashMap;
 use std::sync::Arc;
-use suil_base::core::{Place, Problem, Problems};
+use suil_base::core::{Place, Problem, Result};
 use suil_base::data::{
     LookupQuery, YamlEntry, YamlKind, YamlMap, YamlValue, is_same_value,
     yaml_value::{LookupSource, SelfInclusion},
@@ -30,15 +39,15 @@ use suil_base::data::{
 #[derive(Clone, Debug, Default)]
 pub struct NodeLookups {
     by_marker: HashMap<usize, (Arc<LookupQuery>, Arc<LookupAnswer>)>,
-    /// The answers to `!VALUE`.
+    /// The answers to `!VALUE`, `!TEXT` and `!FILE`.
     own: HashMap<usize, (Arc<LookupQuery>, OwnValue)>,
-    /// The `!VALUE` markers without an answer yet.
-    open: Vec<(Arc<LookupQuery>, Place)>,
+    /// The facts of the node itself that these have used.
+    own_facts: Vec<FactSource>,
 }
 
 /// The result of replacing the markers in a value.
 enum Expansion {
-    /// The value contains no marker.
+    /// The value contains no marker, or only those whose facts are not read yet.
     Same,
     Value(YamlValue),
     /// The value is a lookup of one value that found nothing.
@@ -50,47 +59,19 @@ fn to_address(lookup: &Arc<LookupQuery>) -> usize {
 }
 
 impl NodeLookups {
-    /// Answers every `!LOOKUP` in `value`, and collects every `!VALUE`. A required one that finds nothing for the node
-    /// with this number is added to `problems`.
-    pub fn answer_all(
-        &mut self,
-        value: &YamlValue,
-        node: u32,
-        answers: &mut dyn FnMut(&Arc<LookupQuery>, Place) -> Arc<LookupAnswer>,
-        problems: &mut Problems,
-    ) {
-        match &value.kind {
-            YamlKind::Lookup(lookup) if lookup.from == LookupSource::OwnValue => {
-                self.open.push((lookup.clone(), value.place));
-            }
-            YamlKind::Lookup(lookup) => {
-                let answer = answers(lookup, value.place);
-                if answer.is_good() {
-                    problems.extend(check_answer(lookup, value.place, &answer, node));
-                }
-                self.by_marker.insert(to_address(lookup), (lookup.clone(), answer));
-            }
-            YamlKind::List(list) => list.iter().for_each(|item| self.answer_all(item, node, answers, problems)),
-            YamlKind::Map(map) => map.values().for_each(|slot| self.answer_all(&slot.value, node, answers, problems)),
-            YamlKind::Scalar(_) | YamlKind::Secret(_) => {}
-        }
-    }
-
-    /// Answers every `!VALUE` that [`NodeLookups::answer_all`] has collected.
-    pub fn answer_own_values(
-        &mut self,
+    /// Answers every marker in the data of a node.
+    ///
+    /// # Errors
+    /// The problems of its markers. Those of other nodes are in `cache`.
+    pub fn resolve(
         workspace: &Workspace,
         node_file: &NodeFile,
-        modules: &[String],
-        data: &YamlValue,
-        problems: &mut Problems,
-    ) {
-        let open = std::mem::take(&mut self.open);
-        let mut reader =
-            OwnValueReader { workspace, node_file, modules, data, lookups: self, trail: Vec::new(), problems };
-        for (lookup, place) in &open {
-            reader.resolve(lookup, *place);
-        }
+        own: OwnData<'_>,
+        cache: &mut LookupCache,
+    ) -> Result<NodeLookups> {
+        let mut values = NodeValues::new(workspace, node_file, Some(own), cache);
+        values.resolve_all(own.data);
+        if values.problems.is_empty() { Ok(values.lookups) } else { Err(values.problems) }
     }
 
     /// True if a node that one of the markers reads has a problem.
@@ -116,6 +97,20 @@ impl NodeLookups {
         self.own.get(&to_address(lookup))?.1.source
     }
 
+    /// The values that a `!TEXT`, a `!FILE` or a `!VALUE` of a fact has read: each with its path, and its place if
+    /// it has one.
+    pub fn list_parts(&self, lookup: &Arc<LookupQuery>) -> &[(String, Option<Place>)] {
+        self.own.get(&to_address(lookup)).map_or(&[], |(_, own)| &own.parts)
+    }
+
+    /// True if the marker has no value until facts are read.
+    fn is_unknown(&self, lookup: &Arc<LookupQuery>, node: u32) -> bool {
+        match self.find_answer(lookup) {
+            Some(answer) => answer.is_unknown(lookup, node),
+            None => self.own.get(&to_address(lookup)).is_some_and(|(_, own)| own.is_unknown),
+        }
+    }
+
     /// The value with every marker replaced: by its items in a list, else by a list or by one value. `None` if the
     /// value itself is a marker for one value that was not found. Parts without markers are shared, not copied.
     pub fn expand(&self, value: &YamlValue, node: u32) -> Option<YamlValue> {
@@ -131,6 +126,7 @@ impl NodeLookups {
 
     fn expand_changed(&self, value: &YamlValue, node: u32) -> Expansion {
         let kind = match &value.kind {
+            YamlKind::Lookup(lookup) if self.is_unknown(lookup, node) => return Expansion::Same,
             YamlKind::Lookup(lookup) if lookup.one => {
                 return match self.find_one(lookup, node) {
                     Some(found) => Expansion::Value(YamlValue { place: value.place, ..found }),
@@ -188,9 +184,9 @@ impl NodeLookups {
     }
 
     fn find_one(&self, lookup: &Arc<LookupQuery>, node: u32) -> Option<YamlValue> {
-        match lookup.from {
-            LookupSource::OwnValue => self.own.get(&to_address(lookup))?.1.value.clone(),
-            LookupSource::Data | LookupSource::Facts => self.list_values(lookup, node).first().cloned(),
+        match lookup.reads_other_nodes() {
+            true => self.list_values(lookup, node).first().cloned(),
+            false => self.own.get(&to_address(lookup))?.1.value.clone(),
         }
     }
 
@@ -205,7 +201,7 @@ impl NodeLookups {
 /// The problem of a required lookup without a value, and of a lookup for one value that finds different ones.
 fn check_answer(lookup: &LookupQuery, place: Place, answer: &LookupAnswer, node: u32) -> Option<Problem> {
     if answer.count(node, lookup.self_) == 0 {
-        return lookup.required.then(|| no_result_problem(lookup, place, answer.suggestion()));
+        return lookup.required.then(|| no_result_problem(lookup, place, answer));
     }
     let values = if lookup.one { answer.list(node, lookup.self_) } else { Arc::default() };
     let (first, other) = values.first().and_then(|first| {
@@ -223,13 +219,17 @@ fn check_answer(lookup: &LookupQuery, place: Place, answer: &LookupAnswer, node:
     )
 }
 
-fn no_result_problem(lookup: &LookupQuery, place: Place, near: Option<&str>) -> Problem {
-    let among = match (lookup.nodes.as_str(), &lookup.role) {
-        ("*", None) => "on any node".to_owned(),
-        ("*", Some(role)) => format!("on a node of role `{role}`"),
-        (nodes, None) => format!("on a node named `{nodes}`"),
-        (nodes, Some(role)) => format!("on a node of role `{role}` named `{nodes}`"),
+fn no_result_problem(lookup: &LookupQuery, place: Place, answer: &LookupAnswer) -> Problem {
+    let roles = lookup.roles.join("` or `");
+    let mut among = match (lookup.nodes.as_str(), roles.as_str()) {
+        ("*", "") => "on any node".to_owned(),
+        ("*", role) => format!("on a node of role `{role}`"),
+        (nodes, "") => format!("on a node named `{nodes}`"),
+        (nodes, role) => format!("on a node of role `{role}` named `{nodes}`"),
     };
+    if !lookup.same.is_empty() {
+        among += &format!(" with the same `{}`", lookup.same.join("`, `"));
+    }
     let kind = match lookup.ip {
         None => "a value",
         Some(_) => "an address",
@@ -242,17 +242,22 @@ fn no_result_problem(lookup: &LookupQuery, place: Place, near: Option<&str>) -> 
     let problem = Problem::new(format!("lookup of `{}` finds nothing", lookup.field))
         .at(place)
         .expected(format!("expected {kind} {among}{itself}"));
+    if let Some(near) = answer.suggestion() {
+        return problem.help(format!("did you mean `{near}`?"));
+    }
+    if !answer.unread.is_empty() {
+        return problem.note("the lookup reads the facts that were last stored in facts/").help(
+            "read the facts of the other nodes with `suil facts --node NODE`, or add `required: false` to get an empty list until then",
+        );
+    }
     if lookup.from == LookupSource::Facts {
-        let problem = problem.note("the lookup reads the facts that were last stored in facts/");
-        return match near {
-            Some(near) => problem.help(format!("did you mean `{near}`?")),
-            // `suil facts` needs the node's whole data, and so this lookup as well.
-            None if lookup.self_ == SelfInclusion::Only => problem
-                .help("add `required: false`: the first run then uses an empty list and reads the facts, and the second run uses them"),
-            None => problem.help(
-                "read the facts of the other nodes with `suil facts --node NODE`, or add `required: false` to get an empty list until then",
-            ),
-        };
+        return problem
+            .help("apply the nodes that have this fact, or add `required: false` to get an empty list until then");
+    }
+    if !lookup.fields.is_empty() {
+        return problem
+            .note("a node must have the modules of all fields")
+            .help("add `required: false` to get an empty list");
     }
     problem
         .note("a lookup does not read the OS layers of other nodes, and its path can only contain mapping keys")

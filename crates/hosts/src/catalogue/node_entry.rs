@@ -1,12 +1,14 @@
 //! One node of the catalogue.
 
+use super::fact_store::{FactStore, ModuleFacts};
 use super::lookup::NodeLookups;
 use super::node_hardware::NodeHardware;
+use super::node_identity::NodeIdentity;
 use super::node_layers::NodeLayers;
 use super::node_roles::{NodeGroups, NodeRoles};
 use super::node_system::NodeSystem;
 use std::sync::Arc;
-use suil_base::core::{Place, Problems};
+use suil_base::core::{Place, Problem, Problems};
 use suil_base::data::{YamlKind, YamlMap, YamlValue};
 
 /// One node: its roles, its system, its modules in run order, its data.
@@ -28,6 +30,8 @@ pub struct NodeEntry {
     pub(super) layers: NodeLayers,
     pub(super) has_secrets: bool,
     pub(super) found: NodeLookups,
+    /// `None` if module code must not see earlier facts.
+    pub(super) facts: Option<Arc<FactStore>>,
 }
 
 impl NodeEntry {
@@ -44,10 +48,28 @@ impl NodeEntry {
     /// `None` if it needs neither.
     pub fn with_example_facts(&self) -> Option<NodeEntry> {
         let has_user = self.deployment().is_some_and(|settings| settings.get("ssh_user").is_some());
-        let mut changed = (self.system.hardware.is_none() || !has_user).then(|| self.clone())?;
+        let has_identity = self.system.identity.values().is_some();
+        let mut changed = (self.system.hardware.is_none() || !has_user || !has_identity).then(|| self.clone())?;
+        if !has_identity {
+            changed.system.identity = NodeIdentity::example();
+        }
         changed.system.hardware.get_or_insert_with(NodeHardware::example);
         changed.system.login.user = Some("example".to_owned());
         Some(changed)
+    }
+
+    /// The newest facts of one of the node's modules; `None` if they were never read.
+    ///
+    /// # Errors
+    /// Their file is damaged.
+    pub fn read_facts(&self, module: &str) -> Result<Option<Arc<ModuleFacts>>, Problem> {
+        self.facts.as_ref().map_or(Ok(None), |facts| facts.read(&self.name, module))
+    }
+
+    /// The same entry as if the facts of its modules were never read.
+    #[must_use]
+    pub fn without_module_facts(&self) -> NodeEntry {
+        NodeEntry { facts: None, ..self.clone() }
     }
 
     /// The data under a top-level key, with lookups resolved and secrets still encrypted.
@@ -131,10 +153,5 @@ fn find_secrets(value: &YamlValue, places: &mut Vec<Place>) {
 
 /// True if the value contains a secret.
 pub(super) fn has_secret(value: &YamlValue) -> bool {
-    match &value.kind {
-        YamlKind::Secret(_) => true,
-        YamlKind::List(list) => list.iter().any(has_secret),
-        YamlKind::Map(map) => map.values().any(|slot| has_secret(&slot.value)),
-        YamlKind::Scalar(_) | YamlKind::Lookup(_) => false,
-    }
+    value.any(&|kind| matches!(kind, YamlKind::Secret(_)))
 }

@@ -2,6 +2,7 @@
 
 use super::hierarchy::format_release;
 use super::node_hardware::NodeHardware;
+use super::node_identity::NodeIdentity;
 use super::node_login::NodeLogin;
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
@@ -21,6 +22,7 @@ pub struct NodeSystem {
     pub id: Option<String>,
     pub hardware: Option<NodeHardware>,
     pub login: NodeLogin,
+    pub identity: NodeIdentity,
 }
 
 impl NodeSystem {
@@ -34,12 +36,40 @@ impl NodeSystem {
         self.release.as_ref().map(format_release)
     }
 
+    /// The names of the facts that data can read as `suil.NAME`.
+    pub(super) fn list_fact_names() -> impl Iterator<Item = &'static str> {
+        ["family", "release", "id", "architecture", "cpus", "memory", "container"].into_iter().chain(NodeIdentity::KEYS)
+    }
+
+    /// The fact of one of these names; `None` if it is not known.
+    pub(super) fn find_fact(&self, name: &str) -> Option<PlainValue> {
+        let hardware = self.hardware.as_ref();
+        match name {
+            "family" => self.family.as_ref().map(PlainValue::from),
+            "release" => self.release.clone(),
+            "id" => self.id.as_ref().map(PlainValue::from),
+            "architecture" => Some(PlainValue::from(&hardware?.architecture)),
+            "cpus" => Some(hardware?.cpus.into()),
+            "memory" => Some(hardware?.memory.into()),
+            "container" => Some(hardware?.is_container.into()),
+            _ => self.identity.values()?.get(name).cloned(),
+        }
+    }
+
     fn parse(text: &str) -> Result<NodeSystem, String> {
         let facts = match PlainValue::from_yaml(text)? {
             PlainValue::Null => return Ok(NodeSystem::default()),
             PlainValue::Map(map) => map.get("facts").cloned().unwrap_or_default(),
             other => return Err(format!("expected a mapping with `facts`, found {}", other.type_name())),
         };
+        NodeSystem::from_facts(&facts)
+    }
+
+    /// Reads the facts of a probe.
+    ///
+    /// # Errors
+    /// A fact that selects layers is not a plain word.
+    pub fn from_facts(facts: &PlainValue) -> Result<NodeSystem, String> {
         if !matches!(facts, PlainValue::Null | PlainValue::Map(_)) {
             return Err(format!("expected a mapping under `facts`, found {}", facts.type_name()));
         }
@@ -59,8 +89,9 @@ impl NodeSystem {
             family: field("family")?.as_ref().map(format_release),
             release: field("release")?,
             id: field("id")?.as_ref().map(format_release),
-            hardware: NodeHardware::from_facts(&facts),
-            login: NodeLogin::from_facts(&facts),
+            hardware: NodeHardware::from_facts(facts),
+            login: NodeLogin::from_facts(facts),
+            identity: NodeIdentity::from_facts(facts),
         })
     }
 }
@@ -90,10 +121,12 @@ impl NodeSystemCache {
             Err(error) if OutsideLink::from_error(&error).is_some() => return Err(Problem::io("read", &shown, &error)),
             Err(error) => return Ok(self.add_broken(node, Problem::io("read", &shown, &error).what)),
         };
-        // The timestamp differs from node to node, and does not matter here.
-        let key: String = text.lines().filter(|line| !line.starts_with("timestamp:")).collect::<Vec<_>>().join("\n");
-        if let Some(system) = self.parsed.get(&key).filter(|_| has_timestamp(&text)) {
-            return Ok(system.clone());
+        // The identity and the timestamp come last, and differ from node to node.
+        let identity = text.find("\n  codename:");
+        let key = text.split_at(identity.or_else(|| text.find("\ntimestamp:")).unwrap_or(text.len())).0.to_owned();
+        if let Some(system) = self.parsed.get(&key).filter(|_| has_timestamp(&text) && key.contains("family:")) {
+            let identity = identity.map(|_| NodeIdentity::from_file(text)).unwrap_or_default();
+            return Ok(NodeSystem { identity, ..system.clone() });
         }
         match parse_whole_file(&text) {
             Ok(system) => {

@@ -1,8 +1,10 @@
 //! OS layers: data that depends on the operating system of a node.
 
+use super::layer_keys::YamlLayerKind;
 use super::layer_pattern::LayerPattern;
 use super::node_entry::NodeEntry;
 use super::node_hardware::NodeHardware;
+use super::node_identity::NodeIdentity;
 use super::node_system::NodeSystem;
 use super::workspace::Workspace;
 use crate::library::ModuleDir;
@@ -51,9 +53,29 @@ impl Workspace {
             release: release.map(|text| text.parse().map_or_else(|_| PlainValue::from(&text), PlainValue::Int)),
             id: None,
             hardware: Some(NodeHardware::example()),
+            identity: NodeIdentity::example(),
             ..NodeSystem::default()
         };
         systems.into_iter().map(system).collect()
+    }
+
+    /// True if an OS layer may set the value at `rest` in the data of a module. Then it depends on a node's system.
+    pub(super) fn has_os_value(&self, module: &str, rest: &str) -> bool {
+        let layers = self.os_layers.get_or_init(|| {
+            let own = self.os_layer_files().into_iter().map(|path| self.layer(&path, YamlLayerKind::Other));
+            let of_modules = self
+                .library()
+                .iter()
+                .flat_map(|module| list_os_files(module).into_iter().map(move |path| self.module_file(module, &path)));
+            own.chain(of_modules).flatten().flatten().collect()
+        });
+        let leads_to_value =
+            |key: &str| rest.strip_prefix(key).is_some_and(|below| below.is_empty() || below.starts_with('.'));
+        layers.iter().filter_map(|layer| layer.data.get(module)).any(|member| {
+            rest.is_empty()
+                || member.value.tag.is_some()
+                || member.value.members().keys().any(|key| leads_to_value(key))
+        })
     }
 
     /// Counts the nodes that were never probed and may have an OS layer. Their data is incomplete.

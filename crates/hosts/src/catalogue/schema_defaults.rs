@@ -23,6 +23,9 @@ pub trait SchemaDefaults: Debug + Send + Sync {
 
     /// The top-level keys of the schema.
     fn keys(&self, module: &str) -> Vec<String>;
+
+    /// True if the facts of the module are Terraform layers. Only a run of their node reads them.
+    fn has_layers(&self, module: &str) -> bool;
 }
 
 /// Makes the defaults for the modules of a workspace. Nothing is compiled before it is needed.

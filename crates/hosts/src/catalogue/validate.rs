@@ -18,6 +18,7 @@ pub fn validate_workspace(workspace: &Workspace) -> (Catalogue, Problems) {
         .unwrap_or_else(|problems| (Catalogue::default(), problems));
     problems.extend(catalogue.check_deployments());
     problems.extend(workspace.warnings());
+    problems.extend(catalogue.warnings.iter().cloned());
     problems.extend(workspace.library().broken_modules().cloned());
     collect_problems(workspace.roles(), &mut problems);
     let files = collect_problems(workspace.data_files().map_err(Problems::from), &mut problems).unwrap_or_default();

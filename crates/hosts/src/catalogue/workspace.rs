@@ -3,6 +3,7 @@
 use super::batch_hooks::BatchHooks;
 use super::common_file::{COMMON, CommonFile};
 use super::data_files::DIGEST_KEY_FILE;
+use super::fact_store::{FactStore, PROBE};
 use super::hierarchy::Hierarchy;
 use super::inventory::{Inventory, check_name};
 use super::layer_keys::YamlLayerKind;
@@ -48,6 +49,9 @@ pub struct Workspace {
     unread: OnceLock<Problems>,
     /// The family and the release of each OS layer in `data/`.
     pub(super) layer_systems: OnceLock<Vec<(String, Option<String>)>>,
+    /// The OS layers of `data/` and of all modules.
+    pub(super) os_layers: OnceLock<Vec<Arc<YamlLayer>>>,
+    facts: Arc<FactStore>,
     /// The keys of node files that the hierarchy names.
     groups: Vec<Arc<str>>,
     schemas: Option<SchemaDefaultsSource>,
@@ -123,6 +127,8 @@ impl Workspace {
             schemas: beside.and_then(|other| other.schemas),
             defaults: OnceLock::new(),
             layer_systems: OnceLock::new(),
+            os_layers: OnceLock::new(),
+            facts: beside.map_or_else(|| Arc::new(FactStore::new(root)), |other| other.facts.clone()),
             deployment: common.deployment(),
             recipients: common.value("recipients"),
             hooks,
@@ -389,9 +395,16 @@ impl Workspace {
         })
     }
 
-    /// The cached probe of a node.
+    /// The newest probe of a node.
     pub fn probe(&self, node: &str) -> Result<NodeSystem, Problem> {
-        self.cards.probe(self, node)
+        match self.facts.find_fresh(node, PROBE) {
+            Some(probe) => NodeSystem::from_facts(&probe.values).map_err(Problem::new),
+            None => self.cards.probe(self, node),
+        }
+    }
+
+    pub fn facts(&self) -> &Arc<FactStore> {
+        &self.facts
     }
 }
 

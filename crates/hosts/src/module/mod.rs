@@ -4,10 +4,12 @@
 //! itself, never reads a file outside the module. Code is compiled once and shared by all nodes.
 
 mod collector;
+mod declared_fact;
 mod fact_difference;
 mod influence;
 mod interpreter;
 mod module_config;
+mod module_facts;
 mod resource_origin;
 mod schema;
 mod secret_lines;
@@ -20,6 +22,7 @@ mod tests;
 mod wrong_declaration;
 
 pub use collector::{CollectorKind, ModuleCollector};
+pub use declared_fact::DeclaredFact;
 pub use fact_difference::{FactDifference, compare_facts};
 pub use influence::{LineInfluence, ResourceInfluences, ValueInfluence};
 pub use interpreter::QueuedOperation;
@@ -33,7 +36,7 @@ use schema::Schema;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
-use suil_base::data::YamlValue;
+use suil_base::data::{YamlKind, YamlValue};
 use suil_base::template::{ModuleFiles, ModuleFinder};
 
 /// Builds a resource from its kind, name and attributes.
@@ -59,6 +62,8 @@ struct ModuleInner {
     contents: OnceLock<Result<signature::ModuleFileDigests, Problem>>,
     digests: source_digests::SourceDigests,
     read_modules: OnceLock<Vec<String>>,
+    /// Whether it has `facts()`, and whether `resources()` takes facts.
+    fact_usage: OnceLock<(bool, bool)>,
 }
 
 impl Module {
@@ -85,6 +90,7 @@ impl Module {
             contents: OnceLock::new(),
             digests: source_digests::SourceDigests::default(),
             read_modules: OnceLock::new(),
+            fact_usage: OnceLock::new(),
         };
         Module { inner: Arc::new(inner) }
     }
@@ -113,7 +119,7 @@ impl Module {
     fn check_entry_points(&self, program: &ModuleProgram) -> Option<Problem> {
         const CALLED: [&str; 4] = ["resources", "expected", "deploy", "check"];
         let names: Vec<&str> = program.frozen.names().map(|name| name.as_str()).collect();
-        if names.iter().any(|name| CALLED.contains(name)) {
+        if names.iter().any(|name| CALLED.contains(name)) || self.inner.declares_facts() {
             return None;
         }
         let problem = Problem::new(format!("module `{}`: `{MAIN}` has no function that suil calls", self.name()))
@@ -163,7 +169,8 @@ impl Module {
     ) -> Result<ModuleConfig> {
         let schema = self.inner.schema()?;
         let config = schema::check::check_config(&self.inner.name, schema.as_deref(), slice, header, reveal)?;
-        Ok(ModuleConfig { data: slice.cloned(), ..config })
+        let is_complete = !slice.is_some_and(|slice| slice.any(&|kind| matches!(kind, YamlKind::Lookup(_))));
+        Ok(ModuleConfig { data: slice.cloned(), is_complete, ..config })
     }
 
     /// The problems in the data of a node that was never probed. Missing keys may still come from an OS layer, so they
@@ -356,6 +363,9 @@ impl Module {
         if !call.config.revealed {
             let text = format!("module `{}`: the secrets in its config are not decrypted", self.inner.name);
             return Err(Problem::new(text).help("set `SUIL_AGE_KEY` or `SUIL_AGE_KEY_FILE`").into());
+        }
+        if !call.config.is_complete && call.function != "facts" {
+            return Err(call.config.explain_unread_facts(self.name()).into());
         }
         interpreter::call_function(&self.inner, &program, call)
     }

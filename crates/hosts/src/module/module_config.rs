@@ -1,6 +1,7 @@
 //! The config of a module: its validated data.
 
 use super::wrong_declaration;
+use crate::catalogue::NodeIdentity;
 use suil_base::core::{Mask, Place, PlainValue, Problem};
 use suil_base::data::{Ciphertext, YamlValue};
 use zeroize::{Zeroize, Zeroizing};
@@ -14,6 +15,8 @@ pub struct ModuleConfig {
     pub public: PlainValue,
     /// False if secrets were replaced by a marker because there is no key. Then the module's code cannot run.
     pub revealed: bool,
+    /// False if it lacks values because facts were never read. Then only `facts()` can run.
+    pub is_complete: bool,
     /// The public configs of the modules that its code reads; null for those that the node does not have.
     pub others: std::collections::BTreeMap<String, PlainValue>,
     /// The data as written, for the places of its values.
@@ -78,6 +81,13 @@ impl ModuleConfig {
         self.plain.get_path(path) != self.public.get_path(path)
     }
 
+    /// The problem of a config that is not complete.
+    pub fn explain_unread_facts(&self, module: &str) -> Problem {
+        let node = self.node();
+        Problem::new(format!("node `{node}`: the resources of `{module}` depend on facts that were never read"))
+            .help(format!("`suil facts --node {node}` reads them"))
+    }
+
     /// The node of the config, from its header.
     pub fn node(&self) -> &str {
         self.public.get_path(&["suil", "node"]).and_then(PlainValue::as_str).unwrap_or_default()
@@ -89,6 +99,7 @@ impl ModuleConfig {
 pub struct ModuleConfigHeader {
     pub node: String,
     pub role: String,
+    pub roles: Vec<String>,
     /// Why the node has no OS layer, for the error about a missing field. It is not a part of the config.
     pub os_layer_note: Option<String>,
     /// `None` if the node was never probed.
@@ -103,6 +114,7 @@ pub struct ModuleConfigHeader {
     /// In MiB.
     pub memory: Option<i64>,
     pub is_container: Option<bool>,
+    pub identity: NodeIdentity,
     pub ssh_user: String,
     /// The port that suil connects to.
     pub ssh_port: u16,
@@ -110,7 +122,7 @@ pub struct ModuleConfigHeader {
 
 impl ModuleConfigHeader {
     pub(super) fn to_plain_value(&self) -> PlainValue {
-        PlainValue::from_iter([
+        let mut header = PlainValue::from_iter([
             ("node", PlainValue::from(&self.node)),
             ("role", PlainValue::from(&self.role)),
             ("family", PlainValue::from(self.family.as_deref())),
@@ -122,7 +134,12 @@ impl ModuleConfigHeader {
             ("container", PlainValue::from(self.is_container.map(PlainValue::Bool))),
             ("ssh_user", PlainValue::from(&self.ssh_user)),
             ("ssh_port", PlainValue::from(i64::from(self.ssh_port))),
-        ])
+            ("roles", self.roles.iter().map(PlainValue::from).collect()),
+        ]);
+        for key in NodeIdentity::KEYS {
+            header.set(key, self.identity.values().and_then(|values| values.get(key)).cloned().unwrap_or_default());
+        }
+        header
     }
 }
 

@@ -105,6 +105,8 @@ pub fn header() -> ModuleConfigHeader {
         os_layer_note: None,
         node: "n1.example.net".to_owned(),
         role: "solo".to_owned(),
+        roles: vec!["solo".to_owned()],
+        identity: crate::catalogue::NodeIdentity::example(),
         family: Some("debian".to_owned()),
         release: PlainValue::Int(12),
         id: Some("debian".to_owned()),

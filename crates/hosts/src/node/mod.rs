@@ -9,6 +9,7 @@
 mod control_download;
 mod interactive_command;
 mod local_command;
+pub(crate) mod node_description;
 mod node_failure;
 mod os_release;
 mod remote_revision;

@@ -1,5 +1,6 @@
 //! The probe: what the first answer of a session says about the node.
 
+use super::node_description::{NodeDescription, is_plain_name};
 use super::os_release::{SystemRelease, find_family, find_release, list_families, parse_assignments};
 use super::session::unfinished_work::FinishedWork;
 use suil_base::core::{PlainValue, Problem};
@@ -27,6 +28,11 @@ pub struct SystemProbe {
     pub ssh_user: Option<String>,
     /// The port at which the session arrived, if it is not that of the data.
     pub ssh_port: Option<u16>,
+    /// Such as `bookworm`.
+    pub codename: Option<String>,
+    /// Such as `12.5` or `24.04`.
+    pub version: Option<String>,
+    pub description: NodeDescription,
     /// True if the session acts as root.
     pub root: bool,
     /// Why the release is `rolling`, if the system is not known to be one without releases.
@@ -53,6 +59,10 @@ impl SystemProbe {
         if let Some(port) = self.ssh_port {
             facts.set("ssh_port", i64::from(port));
         }
+        // From here on the facts differ from node to node, and the catalogue parses them only on demand.
+        facts.set("codename", self.codename.as_deref());
+        facts.set("version", self.version.as_deref());
+        self.description.add_facts(&mut facts);
         facts
     }
 }
@@ -76,6 +86,7 @@ pub(crate) struct SessionGreeting {
     /// In KiB.
     pub memory: String,
     pub is_container: bool,
+    pub description: NodeDescription,
     /// Earlier sessions that restored the saved access: whether they restored all of it, and their names.
     pub taken: Vec<(bool, String)>,
     /// The holder of the node's lock, in the format of [`super::session::node_lock::format_lock_holder`].
@@ -108,7 +119,10 @@ impl SessionGreeting {
                 Some(("machine", value)) => greeting.machine = Some(value.to_owned()),
                 Some(("cpus", value)) => greeting.cpus = value.to_owned(),
                 Some(("memory", value)) => greeting.memory = value.to_owned(),
-                Some(("container", _)) => greeting.is_container = true,
+                Some(("container", _)) => {
+                    greeting.is_container = true;
+                    greeting.description.0.push(line);
+                }
                 Some(("taken", value)) => {
                     let (word, name) = value.split_once(' ').unwrap_or((value, ""));
                     greeting.taken.push((word == "back", name.to_owned()));
@@ -118,7 +132,7 @@ impl SessionGreeting {
                     greeting.release = Some((path.to_owned(), rest.to_vec()));
                     break;
                 }
-                _ => {}
+                _ => greeting.description.0.push(line),
             }
         }
         greeting
@@ -169,6 +183,13 @@ impl SessionGreeting {
             is_container: self.is_container,
             ssh_user: None,
             ssh_port: None,
+            // A relative of Ubuntu or Debian uses the repositories of its base.
+            codename: [field("UBUNTU_CODENAME"), field("DEBIAN_CODENAME"), codename]
+                .into_iter()
+                .find(|name| is_plain_name(name))
+                .map(str::to_owned),
+            version: self.description.find_version(id, field("VERSION_ID")).map(str::to_owned),
+            description: self.description.clone(),
             root: self.acts_as == "0",
             warning,
         })

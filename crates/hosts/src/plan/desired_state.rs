@@ -1,13 +1,19 @@
 //! The desired state of a node: its modules with their configs, resources and collectors. It is built from the
 //! catalogue before suil connects.
 
+mod read_values;
+
+pub use read_values::DesiredSnapshot;
+
 use super::drift_problems::{DriftEvidence, drift_problem};
 use super::{
     Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput,
     operation_order,
 };
 use crate::catalogue::NodeEntry;
-use crate::module::{Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret, compare_facts};
+use crate::module::{
+    DeclaredFact, Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret, compare_facts,
+};
 use crate::resource::files::path::PATH_FACT;
 use crate::resource::redact::MADE_FROM_SECRET;
 use crate::resource::{
@@ -39,6 +45,7 @@ pub struct ModuleState {
     triggering: Vec<Arc<dyn Resource>>,
     expected: PlainValue,
     pub collector: Option<ModuleCollector>,
+    declared: Vec<DeclaredFact>,
     pub signature: String,
 }
 
@@ -122,6 +129,7 @@ impl DesiredState {
     pub fn requests(&self) -> Vec<FactRequest> {
         let mut requests: BTreeSet<FactRequest> = collect_requests(self.parts.iter()).into_iter().collect();
         requests.extend(self.resources().flat_map(|resource| resource.part_requests()));
+        requests.extend(self.request_declared_facts());
         requests.extend(self.leftovers.requests());
         requests.insert(node_tools::request_tool(node_tools::LIST_TOOL));
         requests.into_iter().collect()
@@ -137,6 +145,8 @@ impl DesiredState {
         let mut requests =
             collect_requests(self.parts.iter().filter(|module_state| modules.contains(&module_state.name)));
         requests.extend(self.leftovers.requests_for(modules));
+        // An operation of any module may change them.
+        requests.extend(self.request_declared_facts());
         requests.extend(self.resources().filter_map(|resource| resource.request_verification()));
         requests.sort();
         requests.dedup();
@@ -154,6 +164,10 @@ impl DesiredState {
         let mut warnings = Problems::new();
         let mut inputs = Vec::with_capacity(self.parts.len());
         for module_state in &self.parts {
+            if let Err(problem) = module_state.check_facts(facts) {
+                problems.push(Problem { what: format!("node `{}`: {}", self.node, problem.what), ..problem });
+                continue;
+            }
             let ModuleHistory { force, owed } = past(module_state);
             let mut want = ModuleInput { owed, ..module_state.to_input(force == ForceReason::Asked) };
             match collected.get(&module_state.name) {
@@ -304,11 +318,17 @@ impl ModuleState {
         ssh_user: &str,
     ) -> Result<ModuleState> {
         let config = Arc::new(modules.build_config(entry, module, ssh_user, &mut make_revealer(vault))?);
+        // The run reads the facts with what is known, and then evaluates the module again.
+        let (resources, expected) = match config.is_complete {
+            true => (module.resources(&config)?, module.expected(&config)?),
+            false => (Vec::new(), PlainValue::map()),
+        };
         Ok(ModuleState {
             name: module.name().to_owned(),
-            resources: module.resources(&config)?,
+            resources,
             triggering: Vec::new(),
-            expected: module.expected(&config)?,
+            expected,
+            declared: module.declare_facts(&config)?,
             collector: module.collector()?,
             signature: module.signature()?,
             module: module.clone(),
@@ -343,7 +363,9 @@ impl ModuleState {
     }
 
     fn facts(&self, facts: &Facts, collected: Option<&PlainValue>) -> PlainValue {
-        build_module_facts(&self.resources, facts, collected)
+        let mut all = build_module_facts(&self.resources, facts, collected);
+        self.add_declared_values(facts, &mut all);
+        all
     }
 
     /// Records the lines of the plan's texts that show a secret of this module in a form that the mask does not know.
@@ -443,6 +465,8 @@ pub fn build_header(entry: &NodeEntry, ssh_user: &str) -> ModuleConfigHeader {
     ModuleConfigHeader {
         node: entry.name.to_string(),
         role: entry.roles.first().unwrap_or_default().to_owned(),
+        roles: entry.roles.iter().map(str::to_owned).collect(),
+        identity: entry.system.identity.clone(),
         os_layer_note: entry.lacks_os_layer.then(|| match entry.family() {
             Some(family) => {
                 format!("`data/` has OS layers, but none for {family} {}", entry.release().unwrap_or_default())

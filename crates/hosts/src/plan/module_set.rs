@@ -3,9 +3,9 @@
 use super::desired_state::build_header;
 use crate::catalogue::{NodeEntry, SchemaDefaults};
 use crate::library::{self, ModuleDir, ModuleLibrary};
-use crate::module::{Module, ModuleConfig, RevealedSecret, SecretRevealer};
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use crate::module::{CollectorKind, Module, ModuleConfig, RevealedSecret, SecretRevealer};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, OnceLock};
 use suil_base::core::Result;
 use suil_base::data::YamlValue;
 use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder};
@@ -16,6 +16,8 @@ const HIDDEN_SECRET: &str = "‹secret›";
 /// The modules of a run. Each is compiled once for all nodes.
 pub struct ModuleSet {
     modules: BTreeMap<String, Module>,
+    /// The modules whose facts are Terraform layers.
+    with_layers: OnceLock<BTreeSet<String>>,
 }
 
 impl ModuleSet {
@@ -32,14 +34,14 @@ impl ModuleSet {
             let module = Module::load(&dir.name, Arc::new(dir.clone()), Some(others.clone()));
             (dir.name.clone(), module)
         });
-        ModuleSet { modules: modules.collect() }
+        ModuleSet { modules: modules.collect(), with_layers: OnceLock::new() }
     }
 
     pub fn get(&self, name: &str) -> Option<&Module> {
         self.modules.get(name)
     }
 
-    /// Validates the config of a module on a node, and adds the configs that its code reads.
+    /// Validates the config of a module on a node, and adds the configs and the facts that its code reads.
     ///
     /// # Errors
     /// As [`Module::config`].
@@ -56,9 +58,13 @@ impl ModuleSet {
         for name in module.list_read_modules() {
             let other = self.get(name).filter(|_| entry.modules.contains(name));
             let read = other.map(|other| other.config(entry.slice(name).as_ref(), &header, &mut hide)).transpose()?;
+            config.is_complete &= read.as_ref().is_none_or(|other| other.is_complete);
             config.others.insert(name.clone(), read.map(|other| other.public).unwrap_or_default());
         }
-        Ok(config)
+        match module.takes_facts() && config.revealed && config.is_complete {
+            true => module.add_facts(config, entry.read_facts(module.name())?.as_deref()),
+            false => Ok(config),
+        }
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Module> {
@@ -86,6 +92,15 @@ impl SchemaDefaults for ModuleSet {
 
     fn keys(&self, module: &str) -> Vec<String> {
         self.get(module).and_then(|module| module.keys().ok()).unwrap_or_default()
+    }
+
+    fn has_layers(&self, module: &str) -> bool {
+        let find = || {
+            let has =
+                |module: &&Module| matches!(module.collector(), Ok(Some(own)) if own.language == CollectorKind::Layers);
+            self.iter().filter(has).map(|module| module.name().to_owned()).collect()
+        };
+        self.with_layers.get_or_init(find).contains(module)
     }
 }
 

@@ -156,6 +156,8 @@ pub struct ResourceImpact {
 pub enum UnknownImpact {
     /// The node was never probed, so its data is incomplete.
     Provisional,
+    /// The resources depend on facts that were never read.
+    Unread,
     /// The resources depend on a secret that no key decrypts.
     Sealed,
     /// The module's code fails, before or after the change.
@@ -177,8 +179,8 @@ pub fn compare_resources(
             return Ok(WantedResources::default());
         };
         match evaluate_module(side, module, vault) {
-            Ok(Some(resources)) => Ok(resources.into_iter().map(|resource| (resource.id(), resource)).collect()),
-            Ok(None) => Err(UnknownImpact::Sealed),
+            Ok(Ok(resources)) => Ok(resources.into_iter().map(|resource| (resource.id(), resource)).collect()),
+            Ok(Err(unknown)) => Err(unknown),
             // The OS layer may contain what is missing.
             Err(_) if side.entry.provisional => Err(UnknownImpact::Provisional),
             Err(problems) => Err(UnknownImpact::Broken { before: is_before, problems }),
@@ -214,8 +216,10 @@ impl FromIterator<(ResourceId, Arc<dyn Resource>)> for WantedResources {
     }
 }
 
-/// The resources that a module declares for a node; `None` if a secret of its config is not decrypted.
-fn evaluate_module(side: NodeRevision, module: &Module, vault: &Vault) -> Result<Option<Vec<Arc<dyn Resource>>>> {
+type ResourceList = Vec<Arc<dyn Resource>>;
+
+/// The resources that a module declares for a node, unless its config lacks a secret or a fact.
+fn evaluate_module(side: NodeRevision, module: &Module, vault: &Vault) -> Result<Result<ResourceList, UnknownImpact>> {
     let NodeRevision { entry, modules } = side;
     let mut reveal = |cipher: &Ciphertext, place: Place, key: &str| -> Result<RevealedSecret, Problem> {
         let Ok(plaintext) = vault.reveal(cipher, key, place) else {
@@ -228,10 +232,11 @@ fn evaluate_module(side: NodeRevision, module: &Module, vault: &Vault) -> Result
     };
     let user = entry.slice("deployment").and_then(|value| Some(value.get("ssh_user")?.as_str()?.to_owned()));
     let config = Arc::new(modules.build_config(entry, module, &user.unwrap_or_default(), &mut reveal)?);
-    if !config.revealed {
-        return if module.has_code()? { Ok(None) } else { Ok(Some(Vec::new())) };
+    if !config.revealed || !config.is_complete {
+        let unknown = if config.revealed { UnknownImpact::Unread } else { UnknownImpact::Sealed };
+        return Ok(if module.has_code()? { Err(unknown) } else { Ok(Vec::new()) });
     }
-    module.resources(&config).map(Some)
+    module.resources(&config).map(Ok)
 }
 
 fn compare_resource(
@@ -323,6 +328,7 @@ impl UnknownImpact {
     pub fn reason(&self) -> String {
         match self {
             UnknownImpact::Provisional => "the node was never probed".to_owned(),
+            UnknownImpact::Unread => "they depend on facts that were never read".to_owned(),
             UnknownImpact::Sealed => "a secret that no key can decrypt".to_owned(),
             UnknownImpact::Broken { before, problems } => {
                 let what = problems.first().map(|problem| problem.what.as_str()).unwrap_or_default();

@@ -254,7 +254,7 @@ impl<'a> NodeRun<'a> {
                 return problems;
             }
         }
-        let NodeRun { plan, planned_node, .. } = self;
+        let NodeRun { runner, plan, planned_node, .. } = self;
         let remaining = planned_node.desired.plan_again(&planned_node.facts, plan);
         let services = match ServiceReports::build_script(&remaining, began.elapsed().as_secs() + 1) {
             Some(script) => {
@@ -266,7 +266,10 @@ impl<'a> NodeRun<'a> {
             None => ServiceReports::default(),
         };
         let (facts, collected) = (&planned_node.facts, &planned_node.collected);
-        let problems = planned_node.desired.check(facts, collected, plan, &remaining, &services);
+        let mut problems = planned_node.desired.check(facts, collected, plan, &remaining, &services);
+        if !plan.operations.is_empty() && problems.is_empty() {
+            problems = runner.context.publish_changes(planned_node);
+        }
         // Every operation was performed, so no trigger is pending.
         self.record_facts(problems.is_empty(), &PendingTriggers::empty());
         problems

@@ -45,10 +45,13 @@ pub fn add_catalogue_facts(mut survey: NodeFacts, desired: &DesiredState) -> Nod
 pub async fn refresh_facts(node_run: &mut NodeRun<'_>) -> Result<(), Problems> {
     let NodeRun { runner, plan, planned_node, .. } = node_run;
     let changed = plan.modules();
-    let requests = planned_node.desired.requests_for(&changed);
-    let collectors = build_collector_jobs(
-        planned_node.desired.parts.iter().filter(|module_state| changed.contains(&module_state.name)),
-    );
+    let mut requests = planned_node.desired.requests_for(&changed);
+    if !planned_node.probe.is_null() {
+        requests.push(super::fresh_facts::request_description());
+    }
+    let is_read_again =
+        |part: &&ModuleState| changed.contains(&part.name) || runner.context.needs_facts_of(&planned_node.node, part);
+    let collectors = build_collector_jobs(planned_node.desired.parts.iter().filter(is_read_again));
     let survey = planned_node
         .session
         .read_facts(&requests, &collectors)

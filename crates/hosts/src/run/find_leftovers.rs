@@ -43,8 +43,8 @@ pub(super) async fn find_leftovers(
             &desired.ssh_user,
             &ModuleFilter::new(),
         ) {
-            Ok(whole) => DeclaredResources::new(whole.resources()),
-            Err(_) => return Ok(warning),
+            Ok(whole) if whole.is_complete() => DeclaredResources::new(whole.resources()),
+            _ => return Ok(warning),
         },
     };
     let modules = desired.parts.iter().flat_map(|part| part.resources.iter().map(|one| (part.name.as_str(), one)));

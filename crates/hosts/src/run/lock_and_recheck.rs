@@ -7,12 +7,13 @@ use super::layer_runner;
 use super::lock;
 use super::node_outcome::NodeOutcome;
 use super::pending_triggers;
+use super::plan_nodes::PlannedNode;
 use super::remote_revisions;
 use crate::node::{NodeFacts, NodeFailureReason};
 use crate::plan::{saved_plan::changed_inputs, secret_content};
 use std::collections::BTreeMap;
 use std::time::Duration;
-use suil_base::core::{Problem, problem::ProblemKind};
+use suil_base::core::{Problem, Problems, problem::ProblemKind};
 
 /// Older facts are always read again, whatever the run waited for: another node, a password, Terraform.
 const FRESH: Duration = Duration::from_secs(10);
@@ -64,7 +65,10 @@ async fn recheck_plan(node_run: &mut NodeRun<'_>) -> Result<(), Problem> {
     let was = planned_node.to_saved_node(plan, &none, options, mask);
     let collectors = fact_requests::build_collector_jobs(&planned_node.desired.parts);
     let requests = fact_requests::build_fact_requests(&planned_node.desired);
-    let survey = planned_node.session.read_facts(&requests, &collectors).await.map_err(|failure| *failure.problem)?;
+    let PlannedNode { session, entry, desired, .. } = planned_node;
+    let mut survey = session.read_facts(&requests, &collectors).await.map_err(|failure| *failure.problem)?;
+    let completed = runner.context.complete_resources(session, entry, desired, &mut survey).await;
+    completed.map_err(|failure| Problems::from(failure).into_iter().next().unwrap_or_default())?;
     let NodeFacts { mut facts, mut collected } = fact_requests::add_catalogue_facts(survey, &planned_node.desired);
     remote_revisions::keep_remote_revisions(&planned_node.facts, &mut facts);
     let layers = layer_runner::find_layer_modules(&planned_node.desired.parts);

@@ -13,6 +13,7 @@ mod failed_operation;
 mod file_copies;
 mod find_leftovers;
 mod for_each_node;
+mod fresh_facts;
 mod full_file_system;
 mod git_commit;
 mod hook_call;
@@ -34,6 +35,7 @@ mod plan_index;
 pub mod plan_nodes;
 pub mod prepare;
 pub mod prune_records;
+pub mod read_sources;
 pub mod remote_command;
 mod remote_revisions;
 mod restart_machine;
@@ -42,6 +44,7 @@ pub mod run_history;
 pub mod run_recorder;
 mod same_machine;
 pub mod saved_nodes;
+pub mod second_plan;
 mod service_rollback;
 mod step_scripts;
 mod step_sequence;
@@ -85,6 +88,8 @@ pub struct HostRunContext {
     pub layers: Arc<dyn TerraformLayerRunner>,
     /// The commits that branches and tags of git repositories mean.
     pub revisions: RevisionCache,
+    /// The sessions of selected nodes that were read for lookups, until these nodes are planned.
+    pub idle_sessions: read_sources::IdleSessions,
 }
 
 /// Works on nodes: plans them, applies plans and runs commands. Each file in this folder adds the methods for its task.

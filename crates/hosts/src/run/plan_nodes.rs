@@ -3,6 +3,7 @@
 use super::fact_requests;
 use super::facts_folder::{FactsFolder, ModuleRecord};
 use super::find_leftovers;
+use super::fresh_facts::CompletionFailure;
 use super::layer_runner;
 use super::node_outcome::NodeOutcome;
 use super::observer::HostRunEvent;
@@ -11,7 +12,7 @@ use super::prepare::PreparedNode;
 use super::remote_revisions;
 use super::unselected_listener::{self, UnselectedListener};
 use super::{HostRunOptions, HostRunner, usual_login};
-use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeHardware, NodeLogin, NodeSystem, Workspace};
+use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeSystem, Workspace};
 use crate::node::{NodeFacts, NodeFailure, NodeFailureReason, NodeSession};
 use crate::plan::{
     CollectedFacts, DesiredState, Facts, ForceReason, ModuleHistory, ModuleState, NodePlan, Plan, secret_content,
@@ -181,6 +182,15 @@ impl From<Problems> for UnplannedNode {
     }
 }
 
+impl From<CompletionFailure> for UnplannedNode {
+    fn from(failure: CompletionFailure) -> UnplannedNode {
+        match failure {
+            CompletionFailure::Connection(failure) => failure.into(),
+            CompletionFailure::Data(problems) => problems.into(),
+        }
+    }
+}
+
 impl From<Problem> for UnplannedNode {
     fn from(problem: Problem) -> UnplannedNode {
         Problems::from(problem).into()
@@ -245,29 +255,23 @@ async fn read_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
     }
     let finished = session.take_finished_work();
     let PreparedNode { entry, target, desired: early } = prepared;
-    let found = session.probe()?;
-    let probe = found.to_plain_value();
-    let system = NodeSystem {
-        family: Some(found.family.clone()),
-        release: Some(PlainValue::from(found.release)),
-        id: Some(found.id.clone()),
-        hardware: NodeHardware::from_facts(&probe),
-        login: NodeLogin::from_facts(&probe),
-    };
+    let probe = session.probe()?.to_plain_value();
+    let system = NodeSystem::from_facts(&probe).map_err(|words| Problem::new(format!("node `{node}`: {words}")))?;
     let folder = FactsFolder::new(context.workspace.root(), &node);
-    let (entry, desired, survey) = match early.zip(survey) {
+    let (entry, mut desired, mut survey) = match early.zip(survey) {
         Some((desired, survey)) if system == entry.system => (entry, desired, survey),
         _ => {
             // If the facts cannot be written, `plan_from_facts` warns about it.
             let _ = folder.write_probe(probe.clone());
             let entry = rebuild_entry(&context.workspace, &node, system)?;
-            let desired = context.build_desired_state(&entry, &target, options)?;
+            let desired = context.build_desired_state(&entry.without_module_facts(), &target, options)?;
             observer.event(&HostRunEvent::Phase { node: &node, phase: "reading facts" });
             let collectors = fact_requests::build_collector_jobs(&desired.parts);
             let survey = session.read_facts(&fact_requests::build_fact_requests(&desired), &collectors).await?;
             (entry, desired, survey)
         }
     };
+    context.complete_resources(&mut session, &entry, &mut desired, &mut survey).await?;
     let NodeFacts { mut facts, collected } = fact_requests::add_catalogue_facts(survey, &desired);
     remote_revisions::add_remote_revisions(runner, &desired, &mut facts).await;
     let recorded = desired
@@ -339,6 +343,15 @@ async fn connect_node(
     prepared: &PreparedNode,
 ) -> Result<(NodeSession, Option<NodeFacts>), NodeFailure> {
     let (target, context) = (&prepared.target, &runner.context.context);
+    // A session may have been lost while other nodes were read.
+    if let Some(mut session) = runner.context.idle_sessions.take(&target.node) {
+        let Some(desired) = &prepared.desired else { return Ok((session, None)) };
+        let collectors = fact_requests::build_collector_jobs(&desired.parts);
+        match session.read_facts(&fact_requests::build_fact_requests(desired), &collectors).await {
+            Err(failure) if failure.reason == NodeFailureReason::Lost => {}
+            survey => return Ok((session, Some(survey?))),
+        }
+    }
     match &prepared.desired {
         Some(desired) => {
             let (requests, collectors) =
@@ -350,7 +363,7 @@ async fn connect_node(
 }
 
 /// Builds the entry again, with the OS layer for the new probe.
-fn rebuild_entry(workspace: &Workspace, node: &str, system: NodeSystem) -> Result<NodeEntry, Problems> {
+pub(super) fn rebuild_entry(workspace: &Workspace, node: &str, system: NodeSystem) -> Result<NodeEntry, Problems> {
     let mut alone = Catalogue::default();
     alone.rebuild(workspace, node, system)?;
     let entry = alone.entries.pop();

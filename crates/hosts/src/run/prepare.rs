@@ -68,9 +68,11 @@ pub fn prepare_usable_nodes(
 
 fn prepare_node(context: &HostRunContext, entry: &NodeEntry, options: &HostRunOptions) -> Result<PreparedNode> {
     let target = build_target(&context.vault, entry, options.login_user.as_deref())?;
-    let desired = match entry.system.is_known() {
+    entry.check_lookups_are_complete(context.workspace.facts())?;
+    let desired = match entry.system.is_known() && !entry.awaits_probe() {
         true => {
-            let build = |entry: &NodeEntry| context.build_desired_state(entry, &target, options);
+            let build =
+                |entry: &NodeEntry| context.build_desired_state(&entry.without_module_facts(), &target, options);
             match build(entry) {
                 // A module may need facts that are missing or out of date. Then the node says them.
                 Err(_) if entry.with_example_facts().is_some_and(|entry| build(&entry).is_ok()) => None,
@@ -124,6 +126,7 @@ impl HostRunContext {
         target: &NodeTarget,
         options: &HostRunOptions,
     ) -> Result<DesiredState> {
+        entry.check_lookups_are_complete(self.workspace.facts())?;
         let user = target.usual_user.clone().unwrap_or_default();
         DesiredState::evaluate(entry, &self.modules, &self.vault, &user, &options.modules)
     }

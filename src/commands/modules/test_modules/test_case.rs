@@ -3,7 +3,7 @@
 use std::path::Path;
 use suil_base::core::{Place, PlainValue, Problem, Problems, nearest::find_nearest};
 use suil_base::data::{self, YamlValue};
-use suil_hosts::catalogue::NodeHardware;
+use suil_hosts::catalogue::{NodeHardware, NodeIdentity};
 use suil_hosts::module::ModuleConfigHeader;
 
 const KEYS: [&str; 12] = [
@@ -89,8 +89,20 @@ impl ModuleTestCase {
     }
 }
 
-const NODE_KEYS: [&str; 11] =
-    ["name", "role", "family", "release", "id", "architecture", "cpus", "memory", "container", "ssh_user", "ssh_port"];
+const NODE_KEYS: [&str; 12] = [
+    "name",
+    "role",
+    "roles",
+    "family",
+    "release",
+    "id",
+    "architecture",
+    "cpus",
+    "memory",
+    "container",
+    "ssh_user",
+    "ssh_port",
+];
 
 struct ModuleTestReader<'a> {
     root: &'a YamlValue,
@@ -101,7 +113,7 @@ impl ModuleTestReader<'_> {
     fn header(&mut self) -> ModuleConfigHeader {
         let node = self.root.get("node");
         if let Some(node) = node {
-            self.problems.extend(check_keys(node, &NODE_KEYS));
+            self.problems.extend(check_keys(node, &[&NODE_KEYS[..], &NodeIdentity::KEYS].concat()));
         }
         let field = |name: &str| node.and_then(|node| node.get(name)).map(test_data_to_plain_value);
         let text = |name: &str, default: &str| match field(name) {
@@ -111,7 +123,21 @@ impl ModuleTestReader<'_> {
         let number = |name: &str, default: i64| field(name).and_then(|value| value.as_int()).unwrap_or(default);
         let usual = NodeHardware::example();
         let family = text("family", "debian");
+        let mut identity = NodeIdentity::example().values().cloned().unwrap_or_default();
+        for key in NodeIdentity::KEYS {
+            // A version such as 24.10 is a text.
+            let written = node.and_then(|node| node.get(key)).and_then(YamlValue::scalar).filter(|_| key == "version");
+            written
+                .map(|scalar| PlainValue::from(&*scalar.text))
+                .or(field(key))
+                .into_iter()
+                .for_each(|value| identity.set(key, value));
+        }
+        let roles = field("roles")
+            .and_then(|roles| roles.as_list()?.iter().map(|role| role.as_str().map(str::to_owned)).collect());
         ModuleConfigHeader {
+            roles: roles.unwrap_or_else(|| vec![text("role", "test")]),
+            identity: NodeIdentity::from_facts(&identity),
             os_layer_note: None,
             node: text("name", "test.example.com"),
             role: text("role", "test"),

@@ -5,6 +5,7 @@ use super::test_case::{ModuleTestCase, ModuleTestResource};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem, Problems, digest};
+use suil_hosts::catalogue::ModuleFacts;
 use suil_hosts::module::{Module, ModuleConfig};
 use suil_hosts::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
 use suil_hosts::resource::{self, FactAnswer, Facts, FileContent, Resource};
@@ -34,6 +35,17 @@ fn run_stages(module: &Module, case: &ModuleTestCase) -> Result<Problems, Proble
     let mut config = module.test_config(case.config.as_ref(), &case.header)?;
     let read = |name: &String| (name.clone(), case.others.get(name).cloned().unwrap_or_default());
     config.others = module.list_read_modules().iter().map(read).collect();
+    // A declared fact that the test does not give is that of a node on which nothing exists yet.
+    let mut values = case.collected.clone().unwrap_or_else(PlainValue::map);
+    let declared = module.declare_facts(&Arc::new(config.clone()))?;
+    for fact in
+        declared.iter().filter(|fact| case.collected.as_ref().is_none_or(|given| given.get(&fact.name).is_none()))
+    {
+        values.set(&fact.name, fact.value_if_missing());
+    }
+    if module.takes_facts() {
+        config = module.add_facts(config, Some(&ModuleFacts { values: values.clone(), ..ModuleFacts::default() }))?;
+    }
     let config = Arc::new(config);
     let resources = module.resources(&config)?;
     let mut problems = Problems::new();
@@ -41,12 +53,12 @@ fn run_stages(module: &Module, case: &ModuleTestCase) -> Result<Problems, Proble
         problems.extend(compare_resources(case, wanted, &resources));
     }
     let facts = build_facts(case, &case.facts, &resources)?;
-    let (titles, left) = plan_module(module, case, &config, &resources, &facts)?;
+    let (titles, left) = plan_module(module, case, &config, &resources, (&facts, &values))?;
     if let Some(wanted) = &case.operations {
         problems.extend(compare_texts(case, "operation", wanted, &titles));
     }
     if let Some(wanted) = &case.check {
-        let seen = build_module_facts(&resources, &left, case.collected.as_ref());
+        let seen = build_module_facts(&resources, &left, Some(&values));
         let found: Vec<String> = module.check(&config, &seen)?.into_iter().map(|p| p.what).collect();
         let prefix = format!("module `{}`: ", case.module);
         let found: Vec<String> =
@@ -63,9 +75,9 @@ fn plan_module(
     case: &ModuleTestCase,
     config: &Arc<ModuleConfig>,
     resources: &[Arc<dyn Resource>],
-    facts: &Facts,
+    (facts, collected): (&Facts, &PlainValue),
 ) -> Result<(Vec<String>, Facts), Problems> {
-    let seen = build_module_facts(resources, facts, case.collected.as_ref());
+    let seen = build_module_facts(resources, facts, Some(collected));
     let queued = module.deploy(config, &seen, case.force)?.into_iter().map(|queued| queued.change).collect();
     let want = ModuleInput {
         module: case.module.clone(),

@@ -2,7 +2,7 @@
 
 use super::{DecryptFailure, Plaintext, SecretKeys, decrypt};
 use crate::core::{Mask, Place, Problem};
-use crate::data::Ciphertext;
+use crate::data::{Ciphertext, yaml_value::TextPart};
 use std::collections::HashMap;
 use std::sync::{Arc, RwLock};
 
@@ -48,7 +48,10 @@ impl Vault {
         let Some(keys) = &self.keys else {
             return Err(explain_missing_key(&format!("the secret `{key}`")).at(place));
         };
-        let plaintext = Arc::new(decrypt(cipher, keys).map_err(|failure| decrypt_problem(failure, keys, key, place))?);
+        let plaintext = Arc::new(match cipher.parts.is_empty() {
+            true => decrypt(cipher, keys).map_err(|failure| decrypt_problem(failure, keys, key, place))?,
+            false => self.join_parts(&cipher.parts, key, place)?,
+        });
         self.mask.add(&String::from_utf8_lossy(plaintext.as_bytes()));
         let mut open = self.open.write().unwrap_or_else(|e| e.into_inner());
         Ok(open.entry(cipher.base64.clone()).or_insert(plaintext).clone())
@@ -63,6 +66,15 @@ impl Vault {
             return Ok(NO_KEY.to_owned());
         }
         self.reveal(cipher, key, place).map(|plaintext| plaintext.digest())
+    }
+
+    fn join_parts(&self, parts: &[TextPart], key: &str, place: Place) -> Result<Plaintext, Problem> {
+        let reveal = |part: &TextPart| match part {
+            TextPart::Plain(text) => Ok(Arc::new(Plaintext::new(text.clone().into_bytes()))),
+            TextPart::Secret(cipher) => self.reveal(cipher, key, place),
+        };
+        let texts = parts.iter().map(reveal).collect::<Result<Vec<_>, _>>()?;
+        Ok(Plaintext::new(texts.iter().map(|text| text.as_bytes()).collect::<Vec<_>>().concat()))
     }
 
     fn find_opened(&self, cipher: &Ciphertext) -> Option<Arc<Plaintext>> {

@@ -1,11 +1,13 @@
-//! `!LOOKUP {…}` and `!VALUE module.key`: every option is checked when the file is loaded.
+//! `!LOOKUP {…}`: every option is checked when the file is loaded.
 
 use super::super::yaml_value::{IpFilter, LookupQuery, LookupSource, SelfInclusion};
 use super::super::{ResolvedScalar, TaggedValue, YamlValue};
+use super::own_value_tags::is_dotted_path;
 use crate::core::{Place, Problem, Problems, nearest::find_nearest};
 
 /// The keys of a `!LOOKUP`.
-pub const LOOKUP_OPTIONS: [&str; 9] = ["field", "nodes", "role", "ip", "format", "self", "from", "required", "one"];
+pub const LOOKUP_OPTIONS: [&str; 11] =
+    ["field", "nodes", "role", "ip", "format", "self", "from", "required", "one", "fields", "same"];
 
 /// Parses the mapping of a `!LOOKUP` at `place`. `key` is the key of the lookup, for messages.
 pub fn parse(node: &TaggedValue, place: Place, key: &str) -> Result<LookupQuery, Problems> {
@@ -14,10 +16,16 @@ pub fn parse(node: &TaggedValue, place: Place, key: &str) -> Result<LookupQuery,
     }
     let mut read = LookupParser { node, key, place, problems: Problems::new() };
     read.check_names();
+    let fields = read.read_fields();
     let lookup = LookupQuery {
-        field: read.field(),
+        field: match node.get("fields") {
+            Some(_) => fields.iter().map(|(_, path)| path.as_str()).collect::<Vec<_>>().join(", "),
+            None => read.field(),
+        },
+        fields,
+        same: read.read_names("same"),
         nodes: read.text("nodes").unwrap_or_else(|| "*".to_owned()),
-        role: read.text("role"),
+        roles: read.read_names("role"),
         ip: read.read_choice("ip", &[("v4", IpFilter::V4), ("v6", IpFilter::V6), ("any", IpFilter::Any)]),
         format: read.format(),
         self_: read
@@ -37,24 +45,6 @@ pub fn parse(node: &TaggedValue, place: Place, key: &str) -> Result<LookupQuery,
         one: read.flag("one").unwrap_or(false),
     };
     if read.problems.is_empty() { Ok(lookup) } else { Err(read.problems) }
-}
-
-/// Parses the path after a `!VALUE` at `place`. `key` is the key of the value, for messages.
-pub fn parse_own_value(node: &TaggedValue, place: Place, key: &str) -> Result<LookupQuery, Problem> {
-    let text = node.plain().and_then(YamlValue::scalar).map(|scalar| scalar.text.trim()).unwrap_or_default();
-    if !text.is_empty() && !text.contains([' ', '{']) && !text.split('.').any(str::is_empty) {
-        return Ok(LookupQuery::own_value(text.to_owned()));
-    }
-    let found = match text {
-        "" if node.is_map() => "a mapping".to_owned(),
-        "" if node.is_list() => "a list".to_owned(),
-        "" => "nothing".to_owned(),
-        text => format!("`{text}`"),
-    };
-    Err(Problem::new(format!("the `!VALUE` at `{key}` names no value"))
-        .at(place)
-        .expected(format!("expected a dotted path such as `ssh.port`, found {found}"))
-        .help("`!VALUE ssh.port` reads a value of the same node, `!LOOKUP {field: ssh.port}` those of all nodes"))
 }
 
 fn not_a_mapping_problem(node: &TaggedValue, place: Place, key: &str) -> Problem {
@@ -119,6 +109,46 @@ impl LookupParser<'_> {
             None => self.refuse(option, value.place, "a string", value.type_name()),
         }
         None
+    }
+
+    /// One name, or a list of them.
+    fn read_names(&mut self, option: &str) -> Vec<String> {
+        let list = self.node.get(option).and_then(|member| member.value.plain().cloned());
+        let Some((items, place)) = list.as_ref().and_then(|list| Some((list.list()?, list.place))) else {
+            return self.text(option).into_iter().collect();
+        };
+        let read = |item: &YamlValue| item.as_str().filter(|name| !name.is_empty()).map(str::to_owned);
+        let names = items.iter().map(read).collect::<Option<Vec<_>>>().unwrap_or_default();
+        if names.is_empty() {
+            self.refuse(option, place, "a name or a list of names", "another list");
+        }
+        names
+    }
+
+    fn read_fields(&mut self) -> Vec<(String, String)> {
+        const EXPECTED: &str = "keys with dotted paths, such as `{address: suil.address}`";
+        let Some(value) = self.value("fields", EXPECTED) else { return Vec::new() };
+        for (option, member) in ["field", "ip", "format"].iter().filter_map(|name| Some((name, self.node.get(name)?))) {
+            let problem = Problem::new(format!("the lookup at `{}` has both `fields` and `{option}`", self.key));
+            self.problems.push(problem.at(member.key).expected("expected one of the two"));
+        }
+        let Some(map) = value.map().filter(|map| !map.is_empty()) else {
+            self.refuse(
+                "fields",
+                value.place,
+                EXPECTED,
+                if value.map().is_some() { "none" } else { value.type_name() },
+            );
+            return Vec::new();
+        };
+        let mut fields = Vec::new();
+        for (name, entry) in map {
+            match entry.value.as_str().filter(|path| is_dotted_path(path)) {
+                Some(path) => fields.push((name.to_string(), path.to_owned())),
+                None => self.refuse("fields", entry.value.place, "a dotted path such as `module.key`", "another value"),
+            }
+        }
+        fields
     }
 
     fn field(&mut self) -> String {

@@ -52,9 +52,7 @@ impl LookupFormatter<'_> {
             }),
             YamlKind::Secret(cipher) => match self.open {
                 Some(open) => open(cipher, &self.lookup.field, item.place).map(|text| Some(text.into())),
-                None => Err(self
-                    .refused_value_problem("a secret", item.place)
-                    .help("put a secret that several nodes need into a layer that they share, such as their role")),
+                None => Err(self.secret_problem(item.place)),
             },
             YamlKind::Lookup(other) => {
                 Err(nested_lookup_problem(self.lookup, self.node, other, self.marker, item.place))
@@ -63,6 +61,21 @@ impl LookupFormatter<'_> {
                 .refused_value_problem(item.type_name(), item.place)
                 .help("look up a field below it, or one that contains a plain value or a list of plain values")),
         }
+    }
+
+    /// Returns the mapping of a lookup with `fields`.
+    ///
+    /// # Errors
+    /// It contains a secret.
+    pub fn refuse_secrets(&self, item: YamlValue) -> Result<YamlValue, Problem> {
+        let is_secret = |value: &&YamlValue| value.any(&|kind| matches!(kind, YamlKind::Secret(_)));
+        let secret = item.map().into_iter().flatten().map(|(_, entry)| &entry.value).find(is_secret);
+        secret.map(|value| self.secret_problem(value.place)).map_or(Ok(item), Err)
+    }
+
+    fn secret_problem(&self, place: Place) -> Problem {
+        self.refused_value_problem("a secret", place)
+            .help("put a secret that several nodes need into a layer that they share, such as their role")
     }
 
     fn refused_value_problem(&self, found: &str, place: Place) -> Problem {
@@ -120,13 +133,24 @@ pub fn nested_lookup_problem(
 }
 
 /// The problem of a lookup for a sensitive output: the facts contain only its digest.
-pub fn sensitive_output_problem(lookup: &LookupQuery, node: &str, layer: &str, output: &str, marker: Place) -> Problem {
-    let what = format!("lookup of `{}` reads a sensitive output of Terraform on node `{node}`", lookup.field);
+pub fn sensitive_output_problem(field: &str, node: &str, layer: &str, output: &str, marker: Place) -> Problem {
+    let what = format!("lookup of `{field}` reads a sensitive output of Terraform on node `{node}`");
     Problem::new(what)
         .at(marker)
         .expected("expected an output that is not sensitive")
         .note(format!("the facts contain only the digest of output `{output}` of layer `{layer}`, not its value"))
         .help("keep the secret encrypted in the data, and let both the layer and the module read it from there")
+}
+
+/// Such as "node `a`" or "nodes `a`, `b`, `c` and 2 more"; `None` without a name.
+pub fn name_nodes<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<String> {
+    let names: Vec<String> = names.into_iter().map(|name| format!("`{name}`")).collect();
+    match names.as_slice() {
+        [] => None,
+        [one] => Some(format!("node {one}")),
+        [first, second, third, _, ..] => Some(format!("nodes {first}, {second}, {third} and {} more", names.len() - 3)),
+        few => Some(format!("nodes {}", few.join(", "))),
+    }
 }
 
 /// Replaces the placeholders of a format, which was checked when its file was loaded.

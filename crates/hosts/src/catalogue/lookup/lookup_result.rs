@@ -2,7 +2,7 @@
 //! half of its members unnoticed.
 
 use super::super::workspace::Workspace;
-use super::LookupAnswer;
+use super::{FactSource, LookupAnswer};
 use std::sync::Arc;
 use suil_base::core::{Place, Problem};
 use suil_base::data::{
@@ -15,6 +15,8 @@ use suil_base::data::{
 pub struct LookupResult {
     pub(super) lookup: Arc<LookupQuery>,
     pub(super) place: Place,
+    /// The values of `same` that its readers share.
+    pub(super) group: String,
     pub(super) answer: Arc<LookupAnswer>,
 }
 
@@ -23,13 +25,19 @@ impl LookupResult {
         &self.lookup
     }
 
+    /// The facts that the result depends on.
+    pub fn facts(&self) -> &[FactSource] {
+        &self.answer.facts
+    }
+
     pub fn place(&self) -> Place {
         self.place
     }
 
     /// A text that identifies the lookup, independent of its place: `net.addresses role=web ip=v4`.
     pub fn key(&self) -> String {
-        let LookupQuery { field, nodes, role, ip, from, .. } = &*self.lookup;
+        let LookupQuery { field, nodes, roles, ip, from, .. } = &*self.lookup;
+        let roles = roles.join(",");
         let ip = ip.map(|ip| match ip {
             IpFilter::V4 => "v4",
             IpFilter::V6 => "v6",
@@ -37,7 +45,8 @@ impl LookupResult {
         });
         let parts = [
             ("nodes", Some(nodes.as_str()).filter(|nodes| *nodes != "*")),
-            ("role", role.as_deref()),
+            ("role", Some(roles.as_str()).filter(|roles| !roles.is_empty())),
+            ("same", Some(self.group.as_str()).filter(|group| !group.is_empty())),
             ("ip", ip),
             ("from", (*from == LookupSource::Facts).then_some("facts")),
         ];

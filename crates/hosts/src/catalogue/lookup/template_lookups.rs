@@ -27,7 +27,7 @@ impl TemplateLookups {
     /// A value is not text, is another lookup, or is a secret that cannot be decrypted; or a required value does not
     /// exist.
     pub fn ask(&mut self, workspace: &Workspace, lookup: &Arc<LookupQuery>, place: Place) -> Result<Vec<YamlValue>> {
-        let answer = self.answers.answer(workspace, lookup, place);
+        let answer = self.answers.answer(workspace, lookup, place, None);
         let problems: Problems = std::mem::take(&mut self.answers.problems);
         if !problems.is_empty() {
             return Err(problems);

@@ -9,6 +9,7 @@ use super::limit::{catch_panic, set_limits};
 use super::resource_value::ResourceValue;
 use super::starlark_error::{StarlarkSources, from_starlark_error};
 use super::value_conversion::{to_plain_value, to_starlark, type_name};
+use crate::module::declared_fact::DeclaredFact;
 use crate::module::wrong_declaration::WrongDeclaration;
 use crate::module::{ModuleConfig, ModuleInner, ResourceBuilder};
 use crate::resource::{FileContent, Resource};
@@ -33,6 +34,8 @@ pub struct ModuleContext {
     sources: Arc<StarlarkSources>,
     config: Arc<ModuleConfig>,
     build: ResourceBuilder,
+    /// Inside `facts()`: the facts that it has declared so far.
+    pub facts: Option<RefCell<Vec<DeclaredFact>>>,
     /// True inside `deploy()`.
     pub queues: bool,
     pub queued: RefCell<Vec<QueuedOperation>>,
@@ -134,6 +137,8 @@ impl ModuleContext {
 /// The result of a call.
 pub struct StarlarkCallResult {
     pub answer: StarlarkReturnValue,
+    /// The calls of `read_file`, `output` and `exists`, without their names.
+    pub facts: Vec<DeclaredFact>,
     pub queued: Vec<QueuedOperation>,
     /// Empty unless a trace was requested.
     pub story: EvaluationTrace,
@@ -180,6 +185,7 @@ pub fn call_function(
                 sources: Arc::clone(&program.sources),
                 config: Arc::clone(config),
                 build: inner.build,
+                facts: (function == "facts").then(RefCell::default),
                 queues: function == "deploy",
                 queued: RefCell::default(),
                 wrong: RefCell::default(),
@@ -187,6 +193,10 @@ pub fn call_function(
             };
             let mut given = vec![to_starlark(&config.plain, heap)];
             given.extend(more.iter().map(|plain| to_starlark(plain, heap)));
+            // Here and not in `more`, so that each trial with a changed config has its own facts.
+            if function == "resources" && inner.takes_facts() {
+                given.push(to_starlark(config.plain.get_path(&["suil", "facts"]).unwrap_or(&PlainValue::map()), heap));
+            }
             let code = heap.access_owned_frozen_value(&code);
             let answer = {
                 let mut eval = Evaluator::new(&module);
@@ -205,7 +215,8 @@ pub fn call_function(
                 read_return_value(inner, function, value?, returns)?
             };
             let story = context.story.map(RefCell::into_inner).unwrap_or_default();
-            Ok(Some(StarlarkCallResult { answer, queued: context.queued.take(), story }))
+            let facts = context.facts.map(RefCell::into_inner).unwrap_or_default();
+            Ok(Some(StarlarkCallResult { answer, facts, queued: context.queued.take(), story }))
         })
     });
     let result = result.unwrap_or_else(|panic| Err(panic.into()));

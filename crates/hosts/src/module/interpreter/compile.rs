@@ -23,6 +23,17 @@ pub struct ModuleProgram {
     pub sources: Arc<StarlarkSources>,
 }
 
+impl ModuleProgram {
+    /// True if the module has this function, and it can be called with so many arguments and these named ones.
+    pub fn accepts_arguments(&self, function: &str, count: usize, names: &[&str]) -> bool {
+        let Ok(Some(code)) = self.frozen.get_option(function) else { return false };
+        Module::with_temp_heap(|module| {
+            let parameters = module.heap().access_owned_frozen_value(&code).parameters_spec();
+            parameters.is_some_and(|parameters| parameters.can_fill_with_args(count, names))
+        })
+    }
+}
+
 /// The global names of every module, besides those of the language.
 fn build_globals() -> &'static Globals {
     static GLOBALS: OnceLock<Globals> = OnceLock::new();
@@ -42,6 +53,7 @@ fn build_globals() -> &'static Globals {
         pure_functions::add_pure_functions(&mut builder);
         quote_functions::add_quote_functions(&mut builder);
         deploy::add_deploy_functions(&mut builder);
+        super::fact_functions::add_fact_functions(&mut builder);
         starlark_json::add_json_functions(&mut builder);
         size_guard::add_size_guard_functions(&mut builder);
         sized_range::add_range_functions(&mut builder);

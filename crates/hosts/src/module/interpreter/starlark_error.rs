@@ -49,6 +49,12 @@ impl StarlarkSources {
         names.into_iter().collect()
     }
 
+    /// True if one of the texts calls this function.
+    pub fn has_call(&self, function: &str) -> bool {
+        let (files, call) = (self.files.lock().unwrap_or_else(|e| e.into_inner()), format!("{function}("));
+        files.values().any(|file| file.text().contains(&call))
+    }
+
     /// The place of a span.
     pub fn place(&self, span: &FileSpan) -> Option<Place> {
         let file = *self.files.lock().unwrap_or_else(|e| e.into_inner()).get(span.filename())?;

@@ -88,9 +88,10 @@ impl SavedNode {
     pub fn from_answers(view: &NodeInputs<'_>, asked: &NodeAnswers<'_>, mask: &Mask) -> SavedNode {
         let mut node = SavedNode::from_inputs(view, mask);
         for (module_state, own) in view.desired.parts.iter().zip(&mut node.modules) {
-            if let Some(Ok(facts)) = asked.collected.get(&module_state.name) {
-                own.collected = digest_facts(facts, mask);
-            }
+            let collected = asked.collected.get(&module_state.name).and_then(|facts| facts.clone().ok());
+            let mut facts = collected.unwrap_or_else(PlainValue::map);
+            module_state.add_declared_values(asked.facts, &mut facts);
+            own.collected = digest_facts(&facts, mask);
             own.past = digest_history((asked.past)(module_state), mask);
             for resource in &module_state.resources {
                 node.facts.insert(mask.apply(resource.id().as_str()), digest_answers(&**resource, asked.facts, mask));

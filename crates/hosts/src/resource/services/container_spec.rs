@@ -1,6 +1,6 @@
 //! The declaration of a container, and the text of the unit file or quadlet that starts it.
 
-use super::unit_text::{escape_text, quote_path, format_unit_value, quote_text};
+use super::unit_text::{escape_text, format_unit_value, quote_path, quote_text};
 use crate::resource::ResourceAttributes;
 use regex::Regex;
 use std::sync::LazyLock;

@@ -1,9 +1,9 @@
 //! The tags that suil knows.
 
 use super::super::super::tagged_value::{MergeStrategy, MergeTag, TaggedContent};
-use super::super::super::{TaggedValue, YamlKind, YamlValue};
-use super::super::lookup_tag;
+use super::super::super::{TaggedValue, YamlKind, YamlValue, yaml_value::LookupSource};
 use super::super::secret_span::{OPEN, YamlReadMode};
+use super::super::{lookup_tag, own_value_tags};
 use super::{YamlBuilder, make_placeholder};
 use crate::core::{Place, Problem, nearest::find_nearest};
 use granit_parser::Span;
@@ -13,8 +13,8 @@ use std::sync::Arc;
 pub enum ParsedTag {
     Strategy(MergeTag),
     Lookup(Place),
-    /// `!VALUE`
-    OwnValue(Place),
+    /// `!VALUE`, `!TEXT` or `!FILE`
+    OwnValue(LookupSource, Place),
     /// `!SECRET` of a view.
     Open(Place),
     /// The text of an inline `!ENC[…]`.
@@ -37,7 +37,7 @@ pub enum CoreTag {
     Map,
 }
 
-const KNOWN: [&str; 7] = ["!replace", "!append", "!merge", "!delete", "!LOOKUP", "!VALUE", "!ENC[…]"];
+const KNOWN: [&str; 9] = ["!replace", "!append", "!merge", "!delete", "!LOOKUP", "!VALUE", "!TEXT", "!FILE", "!ENC[…]"];
 
 impl YamlBuilder<'_> {
     pub(super) fn parse_tag(&mut self, tag: Option<&granit_parser::Tag>, span: &Span) -> Option<ParsedTag> {
@@ -51,8 +51,9 @@ impl YamlBuilder<'_> {
         if written == "!LOOKUP" {
             return Some(ParsedTag::Lookup(place));
         }
-        if written == "!VALUE" {
-            return Some(ParsedTag::OwnValue(place));
+        let own = [LookupSource::OwnValue, LookupSource::Text, LookupSource::File];
+        if let Some(source) = own.into_iter().find(|source| source.tag() == written) {
+            return Some(ParsedTag::OwnValue(source, place));
         }
         if written == OPEN && self.reading == Some(YamlReadMode::View) {
             return Some(ParsedTag::Open(place));
@@ -120,13 +121,15 @@ impl YamlBuilder<'_> {
                     make_placeholder(place)
                 }
             },
-            Some(ParsedTag::OwnValue(place)) => match lookup_tag::parse_own_value(&node, place, &self.key()) {
-                Ok(lookup) => YamlValue { kind: YamlKind::Lookup(Arc::new(lookup)), place }.into(),
-                Err(problem) => {
-                    self.problem(problem);
-                    make_placeholder(place)
+            Some(ParsedTag::OwnValue(source, place)) => {
+                match own_value_tags::parse_tag(source, &node, place, &self.key()) {
+                    Ok(lookup) => YamlValue { kind: YamlKind::Lookup(Arc::new(lookup)), place }.into(),
+                    Err(problem) => {
+                        self.problem(problem);
+                        make_placeholder(place)
+                    }
                 }
-            },
+            }
             Some(ParsedTag::Secret(_, place) | ParsedTag::Open(place)) => {
                 let found = if node.is_list() { "a list" } else { "a mapping" };
                 self.report_trailing_content(place, found);

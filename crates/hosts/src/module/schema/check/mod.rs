@@ -146,6 +146,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             plain: RevealedConfig(add_header(header, body.plain)),
             public: add_header(header, body.public),
             revealed: self.revealed,
+            is_complete: true,
             others: Default::default(),
             data: None,
             mask: self.mask,
@@ -248,6 +249,10 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             return None;
         }
         if let data::YamlKind::Lookup(lookup) = &value.kind {
+            // Outside tests, a marker stays only until its facts are read.
+            if !self.lenient {
+                return None;
+            }
             let problem =
                 self.problem(&format!("is a lookup of `{}` without a value yet", lookup.field)).at(value.place);
             self.problems.push(add_rule_note(problem, field));

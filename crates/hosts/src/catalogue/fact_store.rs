@@ -1,0 +1,126 @@
+//! The facts that data and module code read: those that this run has read, or else those in `facts/`.
+
+use std::collections::{BTreeMap, HashMap};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use suil_base::core::{PlainValue, Problem, clock, file_tree::TreeBounds};
+use zeroize::Zeroizing;
+
+/// The name under which the probe is stored, beside the facts of modules.
+pub const PROBE: &str = "suil";
+
+/// The value of a secret fact, for all but the code of its module.
+pub const SECRET_FACT: &str = "‹secret›";
+
+/// The facts of one module on one node.
+#[derive(Clone, Default)]
+pub struct ModuleFacts {
+    pub values: PlainValue,
+    /// The texts of secret facts, by name. Stored facts have none.
+    pub secrets: BTreeMap<String, Zeroizing<String>>,
+    /// When stored facts were read.
+    pub timestamp: Option<String>,
+}
+
+impl ModuleFacts {
+    /// Such as `3 h ago`.
+    pub fn describe_age(&self) -> String {
+        self.timestamp.as_deref().and_then(clock::format_age).unwrap_or_else(|| "at an unknown time".to_owned())
+    }
+}
+
+/// The facts of all nodes of a workspace.
+pub struct FactStore {
+    root: PathBuf,
+    run: Mutex<RunReadings>,
+}
+
+#[derive(Default)]
+struct RunReadings {
+    has_begun: bool,
+    /// By node and module: the facts, or why they cannot be read.
+    by_module: HashMap<(String, String), Result<Arc<ModuleFacts>, String>>,
+}
+
+impl FactStore {
+    pub(super) fn new(root: &Path) -> FactStore {
+        FactStore { root: root.to_owned(), run: Mutex::default() }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, RunReadings> {
+        self.run.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn find_reading(&self, node: &str, module: &str) -> Option<Result<Arc<ModuleFacts>, String>> {
+        let run = self.lock();
+        if run.by_module.is_empty() { None } else { run.by_module.get(&(node.to_owned(), module.to_owned())).cloned() }
+    }
+
+    /// From now on, lookups use stored facts only after the run has failed to read them.
+    pub fn begin_run(&self) {
+        self.lock().has_begun = true;
+    }
+
+    pub(super) fn is_for_run(&self) -> bool {
+        self.lock().has_begun
+    }
+
+    /// True if a run has begun, and has not tried to read these facts yet.
+    pub fn is_awaited(&self, node: &str, module: &str) -> bool {
+        self.is_for_run() && self.find_reading(node, module).is_none()
+    }
+
+    /// True if the run has read any facts for data or code.
+    pub fn has_readings(&self) -> bool {
+        !self.lock().by_module.is_empty()
+    }
+
+    pub fn add_facts(&self, node: &str, module: &str, facts: ModuleFacts) {
+        self.lock().by_module.insert((node.to_owned(), module.to_owned()), Ok(Arc::new(facts)));
+    }
+
+    /// Records why the run cannot read these facts.
+    pub fn add_failure(&self, node: &str, module: &str, reason: String) {
+        self.lock().by_module.insert((node.to_owned(), module.to_owned()), Err(reason));
+    }
+
+    pub fn find_failure(&self, node: &str, module: &str) -> Option<String> {
+        self.find_reading(node, module)?.err()
+    }
+
+    /// The facts that this run has read.
+    pub fn find_fresh(&self, node: &str, module: &str) -> Option<Arc<ModuleFacts>> {
+        self.find_reading(node, module)?.ok()
+    }
+
+    /// The newest facts; `None` if they were never read.
+    ///
+    /// # Errors
+    /// Their file is damaged.
+    pub fn read(&self, node: &str, module: &str) -> Result<Option<Arc<ModuleFacts>>, Problem> {
+        if let Some(fresh) = self.find_fresh(node, module) {
+            return Ok(Some(fresh));
+        }
+        let shown = Path::new("facts").join(node).join(format!("{module}.yaml"));
+        let text =
+            match TreeBounds::of_workspace(&self.root).and_then(|bounds| bounds.read_text(&self.root.join(&shown))) {
+                Ok(text) => text,
+                Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
+                Err(error) => return Err(Problem::io("read", &shown, &error)),
+            };
+        let document = PlainValue::from_yaml(&text).map_err(|words| {
+            Problem::new(format!("the facts in `{}` are not valid: {words}", shown.display()))
+                .help(format!("`suil facts --node {node}` reads them again"))
+        })?;
+        let timestamp = document.get("timestamp").and_then(PlainValue::as_str).map(str::to_owned);
+        let to_facts =
+            |values: &PlainValue| ModuleFacts { values: values.clone(), timestamp, ..ModuleFacts::default() };
+        Ok(document.get("facts").map(to_facts).map(Arc::new))
+    }
+}
+
+impl std::fmt::Debug for FactStore {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("FactStore")
+    }
+}

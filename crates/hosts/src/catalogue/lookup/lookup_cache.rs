@@ -1,0 +1,357 @@
+//! Answers each lookup once for all nodes that share its marker.
+
+use super::super::fact_store::{ModuleFacts, PROBE};
+use super::super::name_glob::NameGlob;
+use super::super::node_file::NodeFile;
+use super::super::workspace::Workspace;
+use super::fact_sources::FactSource;
+use super::lookup_formatter::{self, LookupFormatter, SecretOpener};
+use super::node_values::{FoundValue, NodeValues};
+use super::{LookupAnswer, LookupResult, NodeLookups, fact_path, to_address};
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
+use suil_base::data::{
+    LookupQuery, YamlEntry, YamlKind, YamlMap, YamlValue,
+    yaml_value::{LookupSource, SelfInclusion},
+};
+
+/// The largest number of lookups of which each reads the next.
+const DEEPEST: usize = 16;
+
+/// The address of a marker, and what its readers have in common if the answer depends on them.
+type AnswerKey = (usize, String);
+
+/// The answers to all lookups so far.
+#[derive(Default)]
+pub struct LookupCache {
+    answers: HashMap<AnswerKey, LookupResult>,
+    /// The lookups that are being answered, with their fields.
+    trail: Vec<(AnswerKey, String, Place)>,
+    /// For each marker with `same`, its nodes by their values.
+    groups: HashMap<usize, Arc<NodeGrouping>>,
+    /// The values in the data of nodes, by field and node. Only the fields: the sections around them would take several
+    /// times the memory of the node files.
+    fields: HashMap<String, HashMap<u32, Option<YamlValue>>>,
+    pub(super) facts: HashMap<(u32, String), Option<Arc<ModuleFacts>>>,
+    /// The files of `!FILE`, by path.
+    pub(super) files: HashMap<String, YamlValue>,
+    pub problems: Problems,
+    pub warnings: Problems,
+    pub(super) open: Option<Arc<SecretOpener>>,
+}
+
+#[derive(Default)]
+struct NodeGrouping {
+    nodes: HashMap<String, Vec<Arc<NodeFile>>>,
+    used: UsedFacts,
+}
+
+/// The facts that an answer depends on, while it is put together.
+#[derive(Clone, Default)]
+struct UsedFacts {
+    facts: Vec<FactSource>,
+    /// The addresses of other answers whose facts are in the list.
+    answers: HashSet<usize>,
+    is_broken: bool,
+}
+
+impl UsedFacts {
+    fn add(&mut self, lookups: NodeLookups) {
+        self.is_broken |= lookups.has_broken_answer();
+        self.facts.extend(lookups.own_facts);
+        for (_, answer) in lookups.by_marker.into_values() {
+            if self.answers.insert(Arc::as_ptr(&answer) as usize) {
+                self.facts.extend(answer.facts.iter().cloned());
+            }
+        }
+    }
+}
+
+/// A lookup while it is answered.
+struct OpenLookup<'a> {
+    workspace: &'a Workspace,
+    query: &'a LookupQuery,
+    place: Place,
+    used: UsedFacts,
+    /// The nodes that are left out because their value is a default.
+    defaults: Vec<Arc<str>>,
+}
+
+impl LookupCache {
+    /// Answers a lookup in the data of `reader`, or in a template.
+    pub fn answer(
+        &mut self,
+        workspace: &Workspace,
+        lookup: &Arc<LookupQuery>,
+        place: Place,
+        reader: Option<&NodeFile>,
+    ) -> Arc<LookupAnswer> {
+        let known = self.problems.len();
+        let mut open = OpenLookup { workspace, query: lookup, place, used: UsedFacts::default(), defaults: Vec::new() };
+        let alone = reader.filter(|_| lookup.self_ == SelfInclusion::Only);
+        let group = match reader.filter(|_| !lookup.same.is_empty()) {
+            Some(reader) if alone.is_none() => self.find_group(&mut open, reader, true),
+            _ => Some(alone.map(|reader| reader.name.to_string()).unwrap_or_default()),
+        };
+        let Some(group) = group else { return Arc::new(self.finish(open, Vec::new(), known)) };
+        let key = (to_address(lookup), group.clone());
+        if let Some(result) = self.answers.get(&key) {
+            return result.answer.clone();
+        }
+        if let Some(problem) = self.check_trail(&key, place) {
+            self.problems.push(problem);
+            return Arc::new(self.finish(open, Vec::new(), known));
+        }
+        self.trail.push((key.clone(), lookup.field.clone(), place));
+        let mut nodes = match alone {
+            Some(reader) => self.list_nodes(&open, [&*reader.name]),
+            None if lookup.same.is_empty() => self.list_nodes(&open, workspace.node_names()),
+            None => self.list_group(&mut open, key.0, &group),
+        };
+        // A marker in a node's own file has no other reader, and may be the value that it reads on the others.
+        if let Some(reader) = reader.filter(|reader| reader.layer.whole.place.file == place.file)
+            && lookup.self_ == SelfInclusion::Exclude
+        {
+            nodes.retain(|node| node.name != reader.name);
+        }
+        let mut found = Vec::new();
+        for node in nodes {
+            match self.read_items(&mut open, &node) {
+                Ok(items) => found.extend(items.into_iter().map(|item| (node.number, item))),
+                Err(problems) => self.problems.extend(problems),
+            }
+        }
+        self.trail.pop();
+        let answer = Arc::new(self.finish(open, found, known));
+        self.answers.insert(key, LookupResult { lookup: lookup.clone(), place, group, answer: answer.clone() });
+        answer
+    }
+
+    /// All lookups so far with their results, by place. Those of a node's own values are left out.
+    pub fn results(&self) -> Vec<LookupResult> {
+        let shared = self.answers.values().filter(|result| result.lookup.self_ != SelfInclusion::Only);
+        let mut reads: Vec<LookupResult> = shared.cloned().collect();
+        reads.sort_by_key(|read| (read.place.path(), read.place.line, read.place.column, read.group.clone()));
+        reads
+    }
+
+    /// `known` is the number of problems before the lookup.
+    fn finish(&mut self, open: OpenLookup<'_>, found: Vec<(u32, YamlValue)>, known: usize) -> LookupAnswer {
+        let OpenLookup { query, place, used, defaults, .. } = open;
+        let warning = warn_of_defaults(query, place, &defaults).filter(|warning| !self.warnings.contains(warning));
+        self.warnings.extend(warning);
+        let (nodes, values): (Vec<u32>, Vec<YamlValue>) = found.into_iter().unzip();
+        let facts: Vec<FactSource> = used.facts.into_iter().map(|fact| FactSource { place, ..fact }).collect();
+        let unread: Vec<FactSource> = facts.iter().filter(|fact| !fact.is_read).cloned().collect();
+        let may_be_misspelt =
+            query.from == LookupSource::Facts && values.is_empty() && query.self_ != SelfInclusion::Only;
+        LookupAnswer {
+            near: may_be_misspelt.then(|| self.suggest_field(&query.field)).flatten(),
+            plain: unread.is_empty() && values.iter().all(|value| value.scalar().is_some()),
+            broken: used.is_broken || self.problems.len() > known,
+            values: Arc::new(values),
+            nodes,
+            facts,
+            unread,
+        }
+    }
+
+    fn check_trail(&self, key: &AnswerKey, place: Place) -> Option<Problem> {
+        let Some(from) = self.trail.iter().position(|(open, ..)| open == key) else {
+            let what = || format!("more than {DEEPEST} lookups read each other");
+            return (self.trail.len() >= DEEPEST).then(|| Problem::new(what()).at(place));
+        };
+        let circle = self.trail.get(from..).unwrap_or_default();
+        let names: Vec<String> =
+            circle.iter().chain(circle.first()).map(|(_, field, _)| format!("`{field}`")).collect();
+        let problem = Problem::new(format!("lookups read each other in a circle: {}", names.join(" -> "))).at(place);
+        let note = |problem: Problem, (_, field, place): &(_, String, Place)| {
+            problem.note_at(format!("`{field}` is read at"), *place)
+        };
+        Some(circle.iter().skip(1).fold(problem, note).help("write one of these values without a tag"))
+    }
+
+    /// Those of `names` that the lookup selects.
+    fn list_nodes<'a>(
+        &mut self,
+        open: &OpenLookup<'_>,
+        names: impl IntoIterator<Item = &'a str>,
+    ) -> Vec<Arc<NodeFile>> {
+        let (glob, roles) = (NameGlob::new(&open.query.nodes), &open.query.roles);
+        let mut nodes = Vec::new();
+        for name in names.into_iter().filter(|name| glob.matches(name)) {
+            match open.workspace.node_file(name) {
+                Ok(node) if roles.is_empty() || roles.iter().any(|role| node.roles.contains(role)) => nodes.push(node),
+                Ok(_) => {}
+                Err(problems) => self.problems.extend(problems),
+            }
+        }
+        nodes
+    }
+
+    fn list_group(&mut self, open: &mut OpenLookup<'_>, marker: usize, group: &str) -> Vec<Arc<NodeFile>> {
+        if !self.groups.contains_key(&marker) {
+            let (known, mut grouping) = (self.problems.len(), NodeGrouping::default());
+            for node in self.list_nodes(open, open.workspace.node_names()) {
+                if let Some(group) = self.find_group(open, &node, false) {
+                    grouping.nodes.entry(group).or_default().push(node);
+                }
+            }
+            open.used.is_broken |= self.problems.len() > known;
+            self.groups.insert(marker, Arc::new(NodeGrouping { used: open.used.clone(), ..grouping }));
+        }
+        let Some(grouping) = self.groups.get(&marker) else { return Vec::new() };
+        open.used = grouping.used.clone();
+        grouping.nodes.get(group).cloned().unwrap_or_default()
+    }
+
+    /// The values of `same` on a node, as one text. `None` if one is missing, which is a problem for the reader.
+    fn find_group(&mut self, open: &mut OpenLookup<'_>, node: &NodeFile, is_reader: bool) -> Option<String> {
+        let (query, place) = (open.query, open.place);
+        let read = |values: &mut NodeValues<'_>| {
+            let mut parts = Vec::new();
+            for path in &query.same {
+                let FoundValue::Value(value) = values.read(path, place) else {
+                    if is_reader && !values.has_unread_facts() {
+                        let problem = Problem::new(format!("lookup with `same`: node `{}` has no `{path}`", node.name));
+                        values.problems.push(problem.at(place).expected("expected a value that other nodes can share"));
+                    }
+                    return None;
+                };
+                parts.push(format!(
+                    "{path}:{}",
+                    value.to_plain_value(&mut |cipher, _| cipher.marker().into()).to_json_line()
+                ));
+            }
+            Some(parts.join(","))
+        };
+        self.read_node(open, node, read)
+    }
+
+    /// Calls `read` with the final values of a node. `None` if it needs facts that are not read.
+    fn read_node<T>(
+        &mut self,
+        open: &mut OpenLookup<'_>,
+        node: &NodeFile,
+        read: impl FnOnce(&mut NodeValues<'_>) -> Option<T>,
+    ) -> Option<T> {
+        let mut values = NodeValues::new(open.workspace, node, None, self);
+        let found = read(&mut values).filter(|_| !values.has_unread_facts());
+        let NodeValues { lookups, problems, .. } = values;
+        open.used.add(lookups);
+        self.problems.extend(problems);
+        found
+    }
+
+    /// The items that one node adds to the answer.
+    fn read_items(&mut self, open: &mut OpenLookup<'_>, node: &NodeFile) -> Result<Vec<YamlValue>> {
+        let (lookup, marker) = (open.query, open.place);
+        let value = match lookup.from {
+            _ if !lookup.fields.is_empty() => self.read_node(open, node, |values| read_fields(values, lookup, marker)),
+            LookupSource::Facts => {
+                self.read_node(open, node, |values| values.read_fact(&lookup.field, marker).into_value())
+            }
+            _ => self.find_in_data(open, node)?,
+        };
+        let Some(value) = value else { return Ok(Vec::new()) };
+        let role = lookup.roles.iter().map(String::as_str).find(|role| node.roles.contains(role));
+        let role = role.or(node.roles.first()).unwrap_or_default();
+        let formatter = LookupFormatter { lookup, node: &node.name, role, marker, open: self.open.as_deref() };
+        if lookup.fields.is_empty() { formatter.texts(&value) } else { Ok(vec![formatter.refuse_secrets(value)?]) }
+    }
+
+    /// The value of `field` as the layers have it, without OS layers and defaults.
+    fn find_in_data(&mut self, open: &mut OpenLookup<'_>, node: &NodeFile) -> Result<Option<YamlValue>> {
+        let (lookup, marker) = (open.query, open.place);
+        let (top, rest) = lookup.field.split_once('.').unwrap_or((&lookup.field, ""));
+        let value = match self.fields.get(&lookup.field).and_then(|nodes| nodes.get(&node.number)) {
+            Some(known) => known.clone(),
+            None => {
+                let value = find_written_value(open, node)?;
+                self.fields.entry(lookup.field.clone()).or_default().insert(node.number, value.clone());
+                value
+            }
+        };
+        let is_own = |kind: &YamlKind| matches!(kind, YamlKind::Lookup(other) if !other.reads_other_nodes());
+        if top == PROBE || value.as_ref().is_some_and(|value| value.any(&is_own)) {
+            return Ok(self.read_node(open, node, |values| values.read(&lookup.field, marker).into_value()));
+        }
+        if value.is_none() && NodeValues::new(open.workspace, node, None, self).has_default(top, rest) {
+            open.defaults.push(node.name.clone());
+        }
+        Ok(value)
+    }
+
+    /// The most similar field in the facts, for a field that no node has.
+    fn suggest_field(&self, field: &str) -> Option<String> {
+        let (module, _) = field.split_once('.').unwrap_or((field, ""));
+        let mut fields = BTreeSet::new();
+        for facts in self.facts.iter().filter(|((_, name), _)| name == module).filter_map(|(_, facts)| facts.as_ref()) {
+            // The node knows the name, and has no value for it yet.
+            if fact_path::find_fact(&facts.values, field.split_at(module.len()).1).is_some() {
+                return None;
+            }
+            fact_path::collect_fields(&facts.values, module, &mut fields);
+        }
+        find_nearest(field, fields.iter().map(String::as_str)).map(str::to_owned)
+    }
+}
+
+/// The mapping of one node; `None` if it lacks the module of a field.
+fn read_fields(values: &mut NodeValues<'_>, lookup: &LookupQuery, marker: Place) -> Option<YamlValue> {
+    let mut map = YamlMap::new();
+    for (name, path) in &lookup.fields {
+        let is_fact = lookup.from == LookupSource::Facts && !path.starts_with("facts.");
+        match if is_fact { values.read_fact(path, marker) } else { values.read(path, marker) } {
+            FoundValue::Value(value) => drop(map.insert(name.as_str().into(), YamlEntry { key: marker, value })),
+            // The other fields may need more facts.
+            FoundValue::Empty | FoundValue::Unknown => {}
+            FoundValue::NoModule => return None,
+            FoundValue::NoKey => values.report_missing_value(&format!("`{path}` of `fields`"), path, marker),
+        }
+    }
+    Some(YamlValue { kind: YamlKind::Map(Arc::new(map)), place: marker })
+}
+
+/// Follows the path up to its end, or up to a marker of the node's own values.
+fn find_written_value(open: &OpenLookup<'_>, node: &NodeFile) -> Result<Option<YamlValue>> {
+    let mut path = open.query.field.split('.');
+    let mut value = read_section(open.workspace, node, path.next().unwrap_or_default())?;
+    for key in path {
+        match &value {
+            Some(YamlValue { kind: YamlKind::Lookup(other), place }) if other.reads_other_nodes() => {
+                return Err(
+                    lookup_formatter::nested_lookup_problem(open.query, &node.name, other, open.place, *place).into()
+                );
+            }
+            Some(YamlValue { kind: YamlKind::Lookup(_), .. }) => break,
+            _ => value = value.and_then(|value| value.get(key).cloned()),
+        }
+    }
+    Ok(value)
+}
+
+/// The data of a node for lookups, under a top-level key.
+fn read_section(workspace: &Workspace, node_file: &NodeFile, top: &str) -> Result<Option<YamlValue>> {
+    let text = |text: &str| lookup_formatter::to_string_value(text, node_file.role_place);
+    Ok(match top {
+        "role" => node_file.roles.first().map(text),
+        "roles" => Some(YamlValue::from_plain_value(&node_file.roles.to_plain_value(), node_file.role_place)),
+        "modules" => {
+            let names: PlainValue = node_file.lookup_layers(workspace)?.modules.iter().map(PlainValue::from).collect();
+            Some(YamlValue::from_plain_value(&names, node_file.role_place))
+        }
+        _ => match node_file.find_group(top).filter(|_| workspace.library().get(top).is_none()) {
+            Some(name) => Some(text(name)),
+            None => node_file.lookup_layers(workspace)?.slice(workspace, &node_file.name, top)?,
+        },
+    })
+}
+
+fn warn_of_defaults(lookup: &LookupQuery, place: Place, nodes: &[Arc<str>]) -> Option<Problem> {
+    let (field, names) = (&lookup.field, lookup_formatter::name_nodes(nodes.iter().map(|node| &**node))?);
+    let warning =
+        Problem::warning(format!("lookup of `{field}` leaves out {names}, because the value is a default there"));
+    Some(warning.at(place).help(format!("`fields: {{value: {field}}}` reads defaults as well")))
+}

@@ -1,0 +1,88 @@
+//! A fact that `facts()` of a module declares: how a node is asked for it, and what its answer means.
+
+use crate::resource::{FactRequest, Facts};
+use suil_base::core::{Place, PlainValue, Problem, shell, source_text::trim_single_line};
+
+/// The largest text of a fact, in bytes.
+const LONGEST: usize = 1 << 20;
+
+/// The status of `require_entry` for a path that does not exist.
+const MISSING: &str = "100";
+
+/// The status of a shell that does not find the command.
+const NOT_FOUND: &str = "127";
+
+/// One entry of the result of `facts()`.
+#[derive(Clone, Debug)]
+pub struct DeclaredFact {
+    pub name: String,
+    pub reading: FactReading,
+    pub is_secret: bool,
+    pub place: Option<Place>,
+}
+
+/// The function that declares a fact, with its argument.
+#[derive(Clone, Debug)]
+pub enum FactReading {
+    File(String),
+    Exists(String),
+    Output { command: String, may_fail: bool },
+}
+
+impl DeclaredFact {
+    pub fn request(&self) -> FactRequest {
+        let script = match &self.reading {
+            FactReading::File(path) => format!("print_text_of_file {} {}", shell::quote(path), LONGEST + 1),
+            FactReading::Exists(path) => format!("require_entry {}", shell::quote(path)),
+            FactReading::Output { command, .. } => command.clone(),
+        };
+        FactRequest::new("in_force", [script.as_str()])
+    }
+
+    /// The value on a node that has neither the file nor the program.
+    pub fn value_if_missing(&self) -> PlainValue {
+        if matches!(self.reading, FactReading::Exists(_)) { false.into() } else { PlainValue::Null }
+    }
+
+    /// Returns the value. It is null for a missing file, and for a program that is not installed yet.
+    ///
+    /// # Errors
+    /// The node could not read it, or it is no text.
+    pub fn read(&self, facts: &Facts) -> Result<PlainValue, Problem> {
+        let refuse = |why: String| Problem {
+            place: self.place,
+            ..Problem::new(format!("the fact `{}` cannot be read", self.name)).note(why)
+        };
+        let fields = facts.known_fields(&self.request()).map_err(refuse)?;
+        let [status, stderr] = ["status", "stderr"].map(|name| fields.text(name).unwrap_or_default());
+        let is_output = matches!(self.reading, FactReading::Output { .. });
+        match (&self.reading, status.as_str()) {
+            (FactReading::Exists(_), "0" | MISSING) => return Ok((status == "0").into()),
+            (_, "0") => {}
+            (FactReading::File(_), MISSING)
+            | (FactReading::Output { .. }, NOT_FOUND)
+            | (FactReading::Output { may_fail: true, .. }, _) => return Ok(PlainValue::Null),
+            _ if is_output => {
+                // The message of a command may contain the secret.
+                let words = Some(stderr.trim()).filter(|words| !self.is_secret && !words.is_empty());
+                let why = format!(
+                    "the command ended with status {status}{}",
+                    words.map(|words| format!(": {words}")).unwrap_or_default()
+                );
+                return Err(refuse(why).help("with `may_fail = True`, the fact is `None` then"));
+            }
+            _ => return Err(refuse(stderr.trim().to_owned())),
+        }
+        match fields.bytes("stdout").unwrap_or_default() {
+            bytes if bytes.len() > LONGEST => Err(refuse("it is longer than 1 MiB".to_owned())),
+            bytes => {
+                match std::str::from_utf8(bytes) {
+                    Ok(text) if is_output => Ok(text.trim_end_matches(['\n', '\r']).into()),
+                    Ok(text) => Ok(trim_single_line(text).into()),
+                    Err(_) => Err(refuse("it is not UTF-8".to_owned())
+                        .help("encode it, for example with `output(\"base64 FILE\")`")),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Reads the facts that lookups need, before their readers are planned. Nothing is changed on these nodes.
+
+use super::facts_folder::FactsFolder;
+use super::for_each_node::NodeResult;
+use super::plan_nodes::rebuild_entry;
+use super::{HostRunContext, HostRunner, build_target, fact_requests};
+use crate::catalogue::{Catalogue, FactSource, NodeEntry, NodeSelection, PROBE};
+use crate::node::{NodeFailure, NodeSession, NodeTarget};
+use crate::plan::{DesiredState, ModuleFilter};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::{Arc, Mutex, PoisonError};
+use suil_base::core::{Problem, Problems};
+
+/// The sessions that are kept for the plans of their nodes, so that a node is logged in to once.
+#[derive(Default)]
+pub struct IdleSessions(Mutex<HashMap<String, NodeSession>>);
+
+impl IdleSessions {
+    pub(super) fn take(&self, node: &str) -> Option<NodeSession> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(node)
+    }
+
+    fn add(&self, session: NodeSession) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(session.node().to_owned(), session);
+    }
+
+    /// Ends the sessions of the nodes that were not planned.
+    pub async fn close(&self) {
+        let sessions = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        for end in sessions.into_values().map(|session| tokio::spawn(session.close())).collect::<Vec<_>>() {
+            let _ = end.await;
+        }
+    }
+}
+
+/// The facts that a run has to read for lookups.
+pub struct SourceRequests {
+    /// For each node and module, one of the markers that need it.
+    by_node: BTreeMap<String, BTreeMap<String, FactSource>>,
+    /// The nodes that the run will plan.
+    selected: BTreeSet<String>,
+}
+
+impl SourceRequests {
+    /// The facts that these entries need, and that the run has not tried to read; `None` if that is none.
+    pub fn find(
+        context: &HostRunContext,
+        entries: &[NodeEntry],
+        selected: &BTreeSet<String>,
+    ) -> Option<SourceRequests> {
+        let mut by_node: BTreeMap<String, BTreeMap<String, FactSource>> = BTreeMap::new();
+        for fact in FactSource::list_unread(entries).filter(|fact| !fact.is_of_layers) {
+            if context.workspace.facts().is_awaited(&fact.node, fact.module()) {
+                by_node.entry(fact.node.to_string()).or_default().insert(fact.module().to_owned(), fact.clone());
+            }
+        }
+        (!by_node.is_empty()).then(|| SourceRequests { by_node, selected: selected.clone() })
+    }
+
+    /// The connection settings of the nodes. `login_user` holds only for the selected ones. A node without valid
+    /// settings counts as unreachable.
+    pub fn build_targets(&self, context: &HostRunContext, login_user: Option<&str>) -> Vec<NodeTarget> {
+        let names = NodeSelection::names(self.by_node.keys().map(String::as_str));
+        let mut targets = Vec::new();
+        match Catalogue::build_connections(&context.workspace, &names) {
+            Ok((catalogue, broken)) => {
+                broken.iter().for_each(|node| self.add_failure(context, &node.name, &node.problems));
+                for entry in &catalogue.entries {
+                    match build_target(
+                        &context.vault,
+                        entry,
+                        login_user.filter(|_| self.selected.contains(&*entry.name)),
+                    ) {
+                        Ok(target) => targets.push(target),
+                        Err(problems) => self.add_failure(context, &entry.name, &problems),
+                    }
+                }
+            }
+            Err(problems) => self.by_node.keys().for_each(|node| self.add_failure(context, node, &problems)),
+        }
+        targets
+    }
+
+    /// Records the nodes that were not reached. Returns a warning for each node whose stored facts are used instead.
+    pub fn finish(&self, context: &HostRunContext, results: Vec<NodeResult<()>>) -> Problems {
+        for NodeResult { node, answer, .. } in results {
+            answer.err().into_iter().for_each(|failure| self.add_failure(context, &node, &[*failure.problem]));
+        }
+        let store = context.workspace.facts();
+        let warn = |fact: &FactSource| {
+            let reason = store.find_failure(&fact.node, fact.module())?;
+            let age = store.read(&fact.node, fact.module()).ok()??.describe_age();
+            let what = format!("node `{}` cannot be read, so lookups use its facts that were stored {age}", fact.node);
+            Some(Problem::warning(what).at(fact.place).note(reason))
+        };
+        self.by_node.values().filter_map(|modules| modules.values().find_map(warn)).collect()
+    }
+
+    fn add_failure(&self, context: &HostRunContext, node: &str, problems: &[Problem]) {
+        let modules = self.by_node.get(node).into_iter().flat_map(BTreeMap::keys);
+        let store = context.workspace.facts();
+        for module in modules.filter(|module| store.is_awaited(node, module)) {
+            store.add_failure(node, module, describe_failure(problems));
+        }
+    }
+}
+
+fn describe_failure(problems: &[Problem]) -> String {
+    let first = problems.first().into_iter();
+    let texts =
+        first.flat_map(|problem| [&problem.what].into_iter().chain(problem.notes.first().map(|note| &note.text)));
+    texts.map(String::as_str).collect::<Vec<_>>().join(": ")
+}
+
+impl HostRunner {
+    /// Reads the requested facts of `targets`, and stores them.
+    pub async fn read_sources(&self, targets: Vec<NodeTarget>, requests: &Arc<SourceRequests>) -> Vec<NodeResult<()>> {
+        let (runner, requests) = (self.clone(), requests.clone());
+        let work = move |session| read_source(runner.clone(), requests.clone(), session);
+        self.for_each_node(targets, work).await
+    }
+}
+
+async fn read_source(
+    runner: HostRunner,
+    requests: Arc<SourceRequests>,
+    mut session: NodeSession,
+) -> Result<(), NodeFailure> {
+    let (context, node) = (&*runner.context, session.node().to_owned());
+    if session.unfinished_work().is_some() {
+        session.wait_for_unfinished_work(runner.options.operation_limit).await?;
+    }
+    let modules = requests.by_node.get(&node).into_iter().flat_map(BTreeMap::keys);
+    let modules: Vec<String> = modules.filter(|module| *module != PROBE).cloned().collect();
+    match session.probe() {
+        Ok(probe) => {
+            context.publish_probe(&node, probe.to_plain_value());
+            for module in modules {
+                if let Err(problems) = read_module(context, &mut session, &module).await {
+                    context.workspace.facts().add_failure(&node, &module, describe_failure(&problems));
+                }
+            }
+        }
+        Err(problem) => requests.add_failure(context, &node, &[problem]),
+    }
+    match requests.selected.contains(&node) {
+        true => context.idle_sessions.add(session),
+        false => session.close().await,
+    }
+    Ok(())
+}
+
+/// Reads one module. Its config may lack values, even those that wait for these facts.
+async fn read_module(context: &HostRunContext, session: &mut NodeSession, module: &str) -> Result<(), Problems> {
+    let (node, user) = (session.node().to_owned(), session.target().usual_user.clone().unwrap_or_default());
+    let entry = rebuild_entry(&context.workspace, &node, context.workspace.probe(&node)?)?;
+    let only = ModuleFilter::from([module.to_owned()]);
+    let mut desired =
+        DesiredState::evaluate(&entry.without_module_facts(), &context.modules, &context.vault, &user, &only)?;
+    let collectors = fact_requests::build_collector_jobs(&desired.parts);
+    let mut survey = session.read_facts(&desired.requests(), &collectors).await.map_err(|failure| *failure.problem)?;
+    context.complete_resources(session, &entry, &mut desired, &mut survey).await?;
+    let part = desired.parts.first().ok_or_else(|| Problem::new(format!("node `{node}` has no module `{module}`")))?;
+    context.publish_facts(&node, part, &survey.facts, &survey.collected)?;
+    // The run has the facts in memory, so a workspace that cannot be written does not matter.
+    let folder = FactsFolder::new(context.workspace.root(), &node);
+    let report = part.report(&survey.facts, &survey.collected);
+    let _ = folder.write_module(part, report, &folder.read_record(module), context.vault.mask());
+    Ok(())
+}
