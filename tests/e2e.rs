@@ -7,6 +7,7 @@ mod access_lists;
 mod adopted_node;
 mod apply_on_nodes;
 mod batches_on_nodes;
+mod cluster_example;
 mod commands_on_nodes;
 mod competing_runs;
 mod connections;

@@ -19,6 +19,7 @@ mod user_cases; // tests/cases: what users will try
 mod catalogue; // lookups, order, selection and explanations
 mod data_corpus; // loading, merging and decrypting the shared corpora
 mod editor_schemas; // the JSON Schemas that editors use
+mod final_values; // `fields`, `same`, `!TEXT` and `!FILE`
 mod merge_laws; // merging against a small model, with random layers
 mod secret_digests; // keyed digests of secrets and of files with secrets
 mod secret_files; // `suil rekey`, `suil edit`, `suil secrets`

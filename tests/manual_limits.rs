@@ -4,7 +4,7 @@ use regex::Regex;
 use std::path::Path;
 
 /// The first words of a row, the file that defines the constant, and the text before its value.
-const ROWS: [(&str, &str, &str); 25] = [
+const ROWS: [(&str, &str, &str); 29] = [
     ("data file", "crates/base/src/data/yaml.rs", "const MAX_BYTES: usize = "),
     ("nesting of a data file", "crates/base/src/data/yaml.rs", "const MAX_DEPTH: usize = "),
     ("values that the aliases of a data file make", "crates/base/src/data/yaml.rs", "const MAX_ALIASED: usize = "),
@@ -58,6 +58,10 @@ const ROWS: [(&str, &str, &str); 25] = [
     ),
     ("connections of `suil serve`", "src/serve/limited_listener.rs", "const CONNECTIONS: usize = "),
     ("silence of such a connection", "src/serve/limited_listener.rs", "const IDLE: Duration = Duration::from_secs("),
+    ("`!TEXT`, `!FILE`", "crates/hosts/src/catalogue/lookup/joined_text.rs", "const LONGEST_TEXT: usize = "),
+    ("fact of `facts()`", "crates/hosts/src/module/declared_fact.rs", "const LONGEST: usize = "),
+    ("values that read each other", "crates/hosts/src/catalogue/lookup/own_value.rs", "const DEEPEST: usize = "),
+    ("lookups that read each other", "crates/hosts/src/catalogue/lookup/lookup_cache.rs", "const DEEPEST: usize = "),
 ];
 
 fn read(path: &str) -> String {

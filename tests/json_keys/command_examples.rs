@@ -150,6 +150,11 @@ impl ExampleRecorder {
         self.same(&sandbox, "`suil config`", &["config", "--role", "nobody"], ILL);
         self.same(&sandbox, "`suil config --merged`", &["config", "--merged"], WELL);
         self.same(&sandbox, "`suil explain`", &["explain", "web-02.example.com", "ssh.allow_users"], WELL);
+        let looked_up = Sandbox::with(&[
+            ("data/common.yaml", "hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']\n"),
+            ("data/nodes/a.yaml", "motd: {text: !TEXT '{suil.node}'}\n"),
+        ]);
+        self.same(&looked_up, "`suil explain`", &["explain", "a", "motd.text"], WELL);
         let of = |resource| ["explain", "web-01.example.com", "--resource", resource];
         self.same(&sandbox, "`suil explain --resource`", &of("/etc/nginx/nginx.conf"), WELL);
         self.same(&sandbox, "`suil explain --resource`", &of("user alice"), WELL);

@@ -1,0 +1,134 @@
+//! Tests lookups of facts in runs, on several nodes that are this machine.
+
+use crate::common::{node_sandbox::NodeSandbox, processes::CommandOutput};
+use std::fs;
+
+/// Another module than the one with the fact makes the key.
+const KEY: &str = r#"
+def resources(config):
+    path = "@/key-" + config.suil.node
+    return [command("key", run = "echo of-%s >%s" % (config.suil.node, path), creates = path)]
+"#;
+const CLIENT: &str = "def facts(config):\n    return {\"key\": read_file(\"@/key-\" + config.suil.node)}\n";
+const SERVER: &str =
+    "def resources(config):\n    return [file(\"@/at-\" + config.suil.node, content = \" \".join(config.of))]\n";
+const LOOKUP: &str = "!LOOKUP {from: facts, field: client.key, role: app}";
+
+fn create_sandbox() -> NodeSandbox {
+    let sandbox = NodeSandbox::new(&[]);
+    fs::remove_dir_all(sandbox.path().join("data/nodes")).expect("no nodes");
+    sandbox.module("key", "", KEY);
+    sandbox.module("client", "", CLIENT);
+    sandbox.module("server", "of = t.list(t.string())", SERVER);
+    sandbox.write("data/roles/app.yaml", "modules: [key, client]\n");
+    sandbox.write("data/roles/store.yaml", &format!("modules: [server]\nserver: {{of: {LOOKUP}}}\n"));
+    for (node, role) in [("a", "app"), ("b", "app"), ("s", "store")] {
+        add_node(&sandbox, node, role);
+    }
+    sandbox
+}
+
+/// The node logs each login, and refuses it while `down-NODE` exists.
+fn add_node(sandbox: &NodeSandbox, node: &str, role: &str) {
+    let (disk, own) = (sandbox.node(), sandbox.node().with_file_name(format!("run-{node}")));
+    fs::create_dir_all(&own).expect("a folder");
+    let (disk, own) = (disk.display(), own.display());
+    let login = format!(
+        "[ ! -e {disk}/down-{node} ] && echo {node} >>{disk}/logins && XDG_RUNTIME_DIR={own} HOME={own} exec sh"
+    );
+    sandbox.write(
+        &format!("data/nodes/{node}.yaml"),
+        &format!("role: {role}\ndeployment: {{transport: exec, exec: [sh, -c, '{login}']}}\n"),
+    );
+}
+
+fn apply(sandbox: &NodeSandbox, nodes: &str) -> CommandOutput {
+    sandbox.suil(&["apply", "--node", nodes, "--confirm"])
+}
+
+fn forget_facts(sandbox: &NodeSandbox) {
+    fs::remove_dir_all(sandbox.path().join("facts")).expect("facts");
+}
+
+#[test]
+fn a_reader_waits_for_the_sources_that_change() {
+    let sandbox = create_sandbox();
+    let planned = sandbox.suil(&["plan", "--node", "*"]).expect(0).stdout;
+    assert!(planned.contains("`client.key` of `a`"), "{planned}");
+    apply(&sandbox, "*").expect(0);
+    assert_eq!(sandbox.read_node_file("at-s"), "of-a of-b");
+    add_node(&sandbox, "c", "app");
+    apply(&sandbox, "*").expect(0);
+    assert_eq!(sandbox.read_node_file("at-s"), "of-a of-b of-c");
+}
+
+#[test]
+fn each_source_is_logged_in_to_once_and_an_unselected_one_is_not_changed() {
+    let sandbox = create_sandbox();
+    apply(&sandbox, "*").expect(0);
+    add_node(&sandbox, "t", "store");
+    for nodes in ["*", "[st]"] {
+        forget_facts(&sandbox);
+        sandbox.remove_node_file("logins");
+        apply(&sandbox, nodes).expect(0);
+        let mut logins: Vec<char> = sandbox.read_node_file("logins").replace('\n', "").chars().collect();
+        logins.sort_unstable();
+        assert_eq!(String::from_iter(logins), "abst", "{nodes}");
+    }
+    sandbox.write_node_file("key-a", "new");
+    sandbox.remove_node_file("key-b");
+    apply(&sandbox, "s").expect(0);
+    assert_eq!([sandbox.read_node_file("at-s"), sandbox.read_node_file("key-b")], ["new", "none"]);
+}
+
+#[test]
+fn a_source_that_is_down_is_named_and_never_dropped() {
+    let sandbox = create_sandbox();
+    apply(&sandbox, "*").expect(0);
+    sandbox.write_node_file("down-b", "");
+    let ran = apply(&sandbox, "s").expect(0);
+    assert!(
+        ran.stderr.contains("node `b` cannot be read, so lookups use its facts that were stored"),
+        "{}",
+        ran.stderr
+    );
+    for (nodes, more) in [("s", ""), ("*", ""), ("s", ", required: no")] {
+        forget_facts(&sandbox);
+        let lookup = LOOKUP.replace('}', &format!("{more}}}"));
+        sandbox.write("data/roles/store.yaml", &format!("modules: [server]\nserver: {{of: {lookup}}}\n"));
+        let ran = apply(&sandbox, nodes).expect(1);
+        assert!(ran.stderr.contains("`client.key` is not known for node `b`"), "{}", ran.stderr);
+        assert_eq!(sandbox.read_node_file("at-s"), "of-a of-b");
+    }
+    assert!(sandbox.suil(&["validate"]).expect(0).stderr.contains("`client.key` of node `b` was never read"));
+}
+
+#[test]
+fn the_stored_facts_of_a_lost_module_do_not_count() {
+    let sandbox = create_sandbox();
+    apply(&sandbox, "*").expect(0);
+    sandbox.write("data/nodes/b.yaml", &(sandbox.read("data/nodes/b.yaml") + "modules: !delete [client]\n"));
+    apply(&sandbox, "s").expect(0);
+    assert_eq!(sandbox.read_node_file("at-s"), "of-a");
+}
+
+#[test]
+fn nodes_that_read_each_other_get_a_second_plan() {
+    let sandbox = create_sandbox();
+    let lookup = LOOKUP.replace('}', ", self: exclude, required: no}");
+    sandbox.write("data/roles/app.yaml", &format!("modules: [key, client, server]\nserver: {{of: {lookup}}}\n"));
+    apply(&sandbox, "*").expect(0);
+    assert_eq!(["at-a", "at-b", "at-s"].map(|file| sandbox.read_node_file(file)), ["of-b", "of-a", "of-a of-b"]);
+    sandbox.suil(&["plan", "--node", "*", "--detailed-exitcode"]).expect(0);
+}
+
+#[test]
+fn a_node_uses_its_own_fact_in_the_first_run() {
+    for value in ["!VALUE facts.client.key", "!LOOKUP {from: facts, field: client.key, self: only, one: yes}"] {
+        let sandbox = create_sandbox();
+        sandbox.write_node_file("key-a", "own");
+        sandbox.write("data/roles/app.yaml", &format!("modules: [client, server]\nserver: {{of: [{value}]}}\n"));
+        apply(&sandbox, "a").expect(0);
+        assert_eq!(sandbox.read_node_file("at-a"), "own", "{value}");
+    }
+}
