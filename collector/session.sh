@@ -586,7 +586,7 @@ suil_describe_node() {
 	{ read -r _ && read -r suil_line && printf 'route %s\n' "$suil_line"; } </proc/net/route
 	ip -o addr show up scope global
 	return 0
-} 2>/dev/null
+}
 
 if [ "$suil_shell" = --work ]; then
 	suil_know_self
@@ -626,7 +626,7 @@ fi
 printf 'connection %s\n' "$suil_connection"
 suil_identify
 suil_hardware
-suil_describe_node
+suil_describe_node 2>/dev/null
 for suil_file in /etc/os-release /usr/lib/os-release; do
 	[ -r "$suil_file" ] || continue
 	printf 'os-release %s\n' "$suil_file"

@@ -524,7 +524,7 @@ fn a_lookup_reads_facts_as_they_were_written() {
     let sandbox = Sandbox::new(&[
         ("modules/a/requires.yaml", ""),
         ("modules/b/requires.yaml", ""),
-        ("data/roles/r.yaml", "modules: [a]\n"),
+        ("data/roles/r.yaml", "modules: [a, b]\n"),
         ("data/nodes/n.yaml", "role: r\na: {x: !LOOKUP {field: b.port.n, from: facts}}\n"),
         ("facts/n/b.yaml", "facts:\n  port: {n: [22, no, 1.5, true, null, 'on']}\n"),
     ]);

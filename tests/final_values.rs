@@ -168,6 +168,6 @@ fn diff_follows_a_text_to_its_file() {
     sandbox.write("keys/one", "old\n");
     sandbox.commit("first");
     sandbox.write("keys/one", "new\n");
-    let said = sandbox.diff(&[]).stdout;
+    let said = sandbox.diff(&["HEAD"]).stdout;
     assert!(said.contains("is old") && said.contains("is new"), "{said}");
 }

@@ -113,9 +113,8 @@ impl FactStore {
                 .help(format!("`suil facts --node {node}` reads them again"))
         })?;
         let timestamp = document.get("timestamp").and_then(PlainValue::as_str).map(str::to_owned);
-        let to_facts =
-            |values: &PlainValue| ModuleFacts { values: values.clone(), timestamp, ..ModuleFacts::default() };
-        Ok(document.get("facts").map(to_facts).map(Arc::new))
+        let values = document.get("facts").cloned().unwrap_or_default();
+        Ok(Some(Arc::new(ModuleFacts { values, timestamp, ..ModuleFacts::default() })))
     }
 }
 

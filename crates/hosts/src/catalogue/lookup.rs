@@ -242,17 +242,18 @@ fn no_result_problem(lookup: &LookupQuery, place: Place, answer: &LookupAnswer) 
     let problem = Problem::new(format!("lookup of `{}` finds nothing", lookup.field))
         .at(place)
         .expected(format!("expected {kind} {among}{itself}"));
-    if let Some(near) = answer.suggestion() {
-        return problem.help(format!("did you mean `{near}`?"));
-    }
-    if !answer.unread.is_empty() {
-        return problem.note("the lookup reads the facts that were last stored in facts/").help(
-            "read the facts of the other nodes with `suil facts --node NODE`, or add `required: false` to get an empty list until then",
-        );
-    }
     if lookup.from == LookupSource::Facts {
-        return problem
-            .help("apply the nodes that have this fact, or add `required: false` to get an empty list until then");
+        let (note, help) = match answer.uses_stored_facts {
+            true => (
+                "the lookup reads the facts that were last stored in facts/",
+                "read the facts of the other nodes with `suil facts --node NODE`",
+            ),
+            false => ("this run has read the facts", "apply the nodes that get this fact"),
+        };
+        return problem.note(note).help(match answer.suggestion() {
+            Some(near) => format!("did you mean `{near}`?"),
+            None => format!("{help}, or add `required: false` to get an empty list until then"),
+        });
     }
     if !lookup.fields.is_empty() {
         return problem

@@ -14,6 +14,7 @@ pub struct LookupAnswer {
     pub(super) plain: bool,
     /// A similar field of the facts, if nothing was found.
     pub(super) near: Option<String>,
+    pub(super) uses_stored_facts: bool,
     /// The facts that the values depend on.
     pub(super) facts: Vec<FactSource>,
     /// Those of them that are not read. Their nodes are missing in the values.

@@ -138,7 +138,7 @@ impl LookupCache {
 
     /// `known` is the number of problems before the lookup.
     fn finish(&mut self, open: OpenLookup<'_>, found: Vec<(u32, YamlValue)>, known: usize) -> LookupAnswer {
-        let OpenLookup { query, place, used, defaults, .. } = open;
+        let OpenLookup { workspace, query, place, used, defaults } = open;
         let warning = warn_of_defaults(query, place, &defaults).filter(|warning| !self.warnings.contains(warning));
         self.warnings.extend(warning);
         let (nodes, values): (Vec<u32>, Vec<YamlValue>) = found.into_iter().unzip();
@@ -150,6 +150,7 @@ impl LookupCache {
             near: may_be_misspelt.then(|| self.suggest_field(&query.field)).flatten(),
             plain: unread.is_empty() && values.iter().all(|value| value.scalar().is_some()),
             broken: used.is_broken || self.problems.len() > known,
+            uses_stored_facts: !workspace.facts().is_for_run() || facts.iter().any(|fact| fact.is_of_layers),
             values: Arc::new(values),
             nodes,
             facts,
