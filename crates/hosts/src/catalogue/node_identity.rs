@@ -30,6 +30,11 @@ impl NodeIdentity {
         NodeIdentity::from_facts(&facts)
     }
 
+    /// A mapping with all keys, which are null if they are not known.
+    pub fn to_plain_value(&self) -> PlainValue {
+        self.values().cloned().unwrap_or_else(|| Self::KEYS.into_iter().map(|key| (key, PlainValue::Null)).collect())
+    }
+
     /// A mapping with all keys; `None` if they are not known.
     pub fn values(&self) -> Option<&PlainValue> {
         let (text, values) = self.0.as_deref()?;

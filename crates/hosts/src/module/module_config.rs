@@ -1,7 +1,6 @@
 //! The config of a module: its validated data.
 
 use super::wrong_declaration;
-use crate::catalogue::NodeIdentity;
 use suil_base::core::{Mask, Place, PlainValue, Problem};
 use suil_base::data::{Ciphertext, YamlValue};
 use zeroize::{Zeroize, Zeroizing};
@@ -114,7 +113,8 @@ pub struct ModuleConfigHeader {
     /// In MiB.
     pub memory: Option<i64>,
     pub is_container: Option<bool>,
-    pub identity: NodeIdentity,
+    /// The version, names, addresses and virtualisation, as a mapping.
+    pub identity: PlainValue,
     pub ssh_user: String,
     /// The port that suil connects to.
     pub ssh_port: u16,
@@ -136,8 +136,8 @@ impl ModuleConfigHeader {
             ("ssh_port", PlainValue::from(i64::from(self.ssh_port))),
             ("roles", self.roles.iter().map(PlainValue::from).collect()),
         ]);
-        for key in NodeIdentity::KEYS {
-            header.set(key, self.identity.values().and_then(|values| values.get(key)).cloned().unwrap_or_default());
+        for (key, value) in self.identity.as_map().into_iter().flatten() {
+            header.set(key, value.clone());
         }
         header
     }

@@ -5,9 +5,10 @@ use super::interpreter::{
     FACT_FUNCTIONS, FACT_KEY, StarlarkCall, StarlarkCallResult, StarlarkReturnType, StarlarkReturnValue,
 };
 use super::{Module, ModuleConfig, ModuleInner};
-use crate::catalogue::ModuleFacts;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, Problems, Result, secret_digest};
+use zeroize::Zeroizing;
 
 /// The facts that suil itself adds to those of a module.
 const RESERVED: [&str; 2] = ["files", "resources"];
@@ -88,19 +89,23 @@ impl Module {
     ///
     /// # Errors
     /// As [`Module::resources`].
-    pub fn add_facts(&self, config: ModuleConfig, found: Option<&ModuleFacts>) -> Result<ModuleConfig> {
+    pub fn add_facts(
+        &self,
+        config: ModuleConfig,
+        found: Option<&PlainValue>,
+        secrets: &BTreeMap<String, Zeroizing<String>>,
+    ) -> Result<ModuleConfig> {
         let config = Arc::new(config);
         let declared = self.declare_facts(&config)?;
         let mut config = Arc::unwrap_or_clone(config);
-        let Some(found) = found.filter(|found| declared.iter().all(|fact| found.values.get(&fact.name).is_some()))
-        else {
+        let Some(found) = found.filter(|found| declared.iter().all(|fact| found.get(&fact.name).is_some())) else {
             config.is_complete = declared.is_empty() && self.collector()?.is_none();
             return Ok(config);
         };
-        let values = found.values.as_map().into_iter().flatten().filter(|(name, _)| !RESERVED.contains(&name.as_str()));
+        let values = found.as_map().into_iter().flatten().filter(|(name, _)| !RESERVED.contains(&name.as_str()));
         let mut public: PlainValue = values.map(|(name, value)| (name.clone(), value.clone())).collect();
         let mut plain = public.clone();
-        for (name, text) in &found.secrets {
+        for (name, text) in secrets {
             config.mask.add(text);
             plain.set(name, text.as_str());
             public.set(name, secret_digest::digest_secret(text.as_bytes()));

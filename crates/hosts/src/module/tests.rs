@@ -106,7 +106,7 @@ pub fn header() -> ModuleConfigHeader {
         node: "n1.example.net".to_owned(),
         role: "solo".to_owned(),
         roles: vec!["solo".to_owned()],
-        identity: crate::catalogue::NodeIdentity::example(),
+        identity: PlainValue::map(),
         family: Some("debian".to_owned()),
         release: PlainValue::Int(12),
         id: Some("debian".to_owned()),

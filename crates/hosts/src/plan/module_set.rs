@@ -62,7 +62,10 @@ impl ModuleSet {
             config.others.insert(name.clone(), read.map(|other| other.public).unwrap_or_default());
         }
         match module.takes_facts() && config.revealed && config.is_complete {
-            true => module.add_facts(config, entry.read_facts(module.name())?.as_deref()),
+            true => match entry.read_facts(module.name())? {
+                Some(found) => module.add_facts(config, Some(&found.values), &found.secrets),
+                None => module.add_facts(config, None, &BTreeMap::new()),
+            },
             false => Ok(config),
         }
     }

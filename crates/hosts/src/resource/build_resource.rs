@@ -164,7 +164,7 @@ mod tests {
                 "`fingerprint` is set without `key`",
             ),
             ("alternative", "editor", "{}", "`path` is missing"),
-            ("python_environment", "/opt/a/venv", "packages: ['flask>=3']", "`packages` contains `flask>=3`"),
+            ("python_environment", "/opt/a/venv", "packages: ['flask=>3']", "`packages` contains `flask>=3`"),
             ("alternative", "editor", "{path: /bin/vi, priority: 5}", "`priority` is set without `link`"),
         ] {
             let problem = built(kind, name, attributes).expect_err(attributes);

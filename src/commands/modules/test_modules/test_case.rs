@@ -123,7 +123,7 @@ impl ModuleTestReader<'_> {
         let number = |name: &str, default: i64| field(name).and_then(|value| value.as_int()).unwrap_or(default);
         let usual = NodeHardware::example();
         let family = text("family", "debian");
-        let mut identity = NodeIdentity::example().values().cloned().unwrap_or_default();
+        let mut identity = NodeIdentity::example().to_plain_value();
         for key in NodeIdentity::KEYS {
             // A version such as 24.10 is a text.
             let written = node.and_then(|node| node.get(key)).and_then(YamlValue::scalar).filter(|_| key == "version");
@@ -137,7 +137,7 @@ impl ModuleTestReader<'_> {
             .and_then(|roles| roles.as_list()?.iter().map(|role| role.as_str().map(str::to_owned)).collect());
         ModuleConfigHeader {
             roles: roles.unwrap_or_else(|| vec![text("role", "test")]),
-            identity: NodeIdentity::from_facts(&identity),
+            identity,
             os_layer_note: None,
             node: text("name", "test.example.com"),
             role: text("role", "test"),

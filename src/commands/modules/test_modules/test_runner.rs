@@ -5,7 +5,6 @@ use super::test_case::{ModuleTestCase, ModuleTestResource};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem, Problems, digest};
-use suil_hosts::catalogue::ModuleFacts;
 use suil_hosts::module::{Module, ModuleConfig};
 use suil_hosts::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
 use suil_hosts::resource::{self, FactAnswer, Facts, FileContent, Resource};
@@ -44,7 +43,7 @@ fn run_stages(module: &Module, case: &ModuleTestCase) -> Result<Problems, Proble
         values.set(&fact.name, fact.value_if_missing());
     }
     if module.takes_facts() {
-        config = module.add_facts(config, Some(&ModuleFacts { values: values.clone(), ..ModuleFacts::default() }))?;
+        config = module.add_facts(config, Some(&values), &Default::default())?;
     }
     let config = Arc::new(config);
     let resources = module.resources(&config)?;
