@@ -20,7 +20,7 @@ def ifupdown(config, links):
         read = library + "list_ending_options",
         warning = "suil takes over interfaces of %s, and these lines end" % MAIN,
         help = "put those that you need into the data, or into a stanza `iface NAME inet manual`",
-    )
+    ) if patterns else None
     packages = [package(name) for name in needs]
 
     # A planned edit fails if a command has changed the file since the plan, so these come after `renamed`.
@@ -35,7 +35,7 @@ def ifupdown(config, links):
         returned,
         include,
         servers,
-        ending if patterns else None,
+        ending,
         service("networking", enabled = True),
     ] + apply_settings(config, links, "ifupdown", [conf, include] + renamed, restart + "apply_ifupdown", restart + "undo_ifupdown")
 

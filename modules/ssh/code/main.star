@@ -106,13 +106,6 @@ def drop_in(content, before, family):
         validate = "sshd -t -f %s",
         unchanged_if = SAME % (DROP_IN, content, CONF),
     )
-    include = line(
-        CONF,
-        line = "Include /etc/ssh/sshd_config.d/*.conf",
-        match = "^Include\\s+/etc/ssh/sshd_config\\.d/\\*\\.conf\\s*$",
-        at = "start",
-        validate = "sshd -t -f %s",
-    )
     if family == "suse":
         # The file may be missing. Then sshd reads its own in /usr/etc, which has the line.
         include = command(
@@ -121,6 +114,14 @@ def drop_in(content, before, family):
             only_if = "[ -f %s ] && ! grep -q '^Include  */etc/ssh/sshd_config\\.d/' %s" % (CONF, CONF),
             guards_access = True,
             undo = "sed -i '1{/^Include/d}' %s\nsystemctl reload sshd" % CONF,
+        )
+    else:
+        include = line(
+            CONF,
+            line = "Include /etc/ssh/sshd_config.d/*.conf",
+            match = "^Include\\s+/etc/ssh/sshd_config\\.d/\\*\\.conf\\s*$",
+            at = "start",
+            validate = "sshd -t -f %s",
         )
     folder = directory("/etc/ssh/sshd_config.d")
 

@@ -74,9 +74,10 @@ def redhat(config):
     if not config.enabled:
         return [service("dnf-automatic.timer", enabled = False, running = False)]
     conf = file("/etc/dnf/automatic.conf", content = render("automatic.conf.j2", config, exclude = [as_glob(name) for name in config.exclude]))
-    restart = unit("dnf-automatic.service.d/suil.conf", ensure = "absent")
-    tools = []
-    if config.reboot != "no":
+    if config.reboot == "no":
+        tools = []
+        restart = unit("dnf-automatic.service.d/suil.conf", ensure = "absent")
+    else:
         tools = [package("yum-utils")]
         restart = unit("dnf-automatic.service.d/suil.conf", content = render("restart.conf.j2", config))
     return [package("dnf-automatic")] + tools + [conf, restart] + at_time("dnf-automatic", config.at)
