@@ -2,6 +2,7 @@
 //! root.
 
 mod adopted_nodes;
+mod ansible_templates;
 mod broken_nodes;
 mod changes_while_waiting;
 mod changing_commands;
@@ -25,4 +26,5 @@ mod rolling_runs;
 mod run_command;
 mod shrinking_lookups;
 mod triggers;
+mod unrunnable_code;
 mod values_in_force;

@@ -51,6 +51,7 @@ fn every_stock_module_but_the_meta_module_passes_tests_on_both_families() {
         .expect("suil runs");
     let said = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{said}");
+    assert!(output.stderr.is_empty(), "no module has a warning: {}", String::from_utf8_lossy(&output.stderr));
     assert!(said.contains("accounts") && said.contains("status"), "stock and local modules are tested: {said}");
 }
 

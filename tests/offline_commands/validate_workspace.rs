@@ -111,7 +111,10 @@ fn code_that_suil_never_calls_is_told() {
     sandbox.write("modules/surf/code/main.star", "def resource(config):\n    return []\n");
     let want = "\
 suil: module `surf`: `code/main.star` has no function that suil calls
-note: expected one of `resources(config)`, `expected(config)`, `deploy(config, facts, force)`, `check(config, facts)`
+ --> modules/surf/code/main.star:1:5
+  |
+1 | def resource(config):
+  |     ^^^^^^^^ expected one of `resources(config)`, `expected(config)`, `deploy(config, facts, force)`, `check(config, facts)`
 help: did you mean `resources` instead of `resource`?
 ";
     sandbox.run(&["validate"]).is(1, "", want);

@@ -10,7 +10,8 @@ use suil_base::core::{PlainValue, Problems};
 
 /// Prints the facts of the selected nodes as `NODE: {suil: {…}, MODULE: {…}}`. Exits 1 if a node was not reached.
 pub fn collect_facts(selection: &SelectionArgs, parallel: u16, context: &CliContext) -> CliResult {
-    let host_run = HostRun::new(context, &PlanArgs { selection: selection.clone(), parallel, ..PlanArgs::default() })?;
+    let args = PlanArgs { selection: selection.clone(), parallel, only_reads_facts: true, ..PlanArgs::default() };
+    let host_run = HostRun::new(context, &args)?;
     let mask = host_run.mask();
     host_run
         .run_then_shutdown(|host_run| print_facts(context, host_run))

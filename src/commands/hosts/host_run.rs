@@ -105,6 +105,7 @@ impl HostRun {
             operation_limit: OPERATION_LIMIT,
             login_user: loaded.context.login_user.clone(),
             mode: RunMode::Apply,
+            only_reads_facts: args.only_reads_facts,
         };
         let host_run = HostRun::from_parts(loaded, catalogue, options, deferred)?;
         host_run.add_broken_nodes(broken);
@@ -151,6 +152,7 @@ impl HostRun {
             operation_limit: OPERATION_LIMIT,
             login_user: loaded.context.login_user.clone(),
             mode: RunMode::Command,
+            only_reads_facts: false,
         };
         let host_run = HostRun::from_parts(loaded, catalogue, options, DeferredWork::default())?;
         host_run.add_broken_nodes(broken);

@@ -28,4 +28,7 @@ pub struct PlanArgs {
     /// Write a report: `junit=FILE` or `markdown=FILE`; may be given several times
     #[arg(long = "report", value_name = "FORM=FILE", value_parser = report_file::parse)]
     pub reports: Vec<ReportFile>,
+    /// True for `suil facts`, which shows no plan
+    #[arg(skip)]
+    pub only_reads_facts: bool,
 }

@@ -8,7 +8,7 @@ use crate::commands::workspace::loaded_workspace::unknown_module_problem;
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, Paint, TextTable, terminal_text::format_count};
 use std::path::Path;
-use suil_base::core::{Mask, PlainValue, Problem, Problems};
+use suil_base::core::{Mask, PlainValue, Problem, Problems, problem};
 use suil_hosts::library::{ModuleDir, ModuleOrigin};
 use suil_hosts::module::Module;
 use test_case::ModuleTestCase;
@@ -27,6 +27,7 @@ pub fn test_modules(only: Option<&str>, all: bool, context: &CliContext) -> CliR
         return Err(unknown_module_problem(name, &loaded.modules).into());
     }
     let mut done = Vec::new();
+    let mut warnings = Problems::new();
     for dir in loaded.workspace.library().iter() {
         let Some(module) = loaded.modules.get(&dir.name) else { continue };
         let asked = match only {
@@ -34,7 +35,7 @@ pub fn test_modules(only: Option<&str>, all: bool, context: &CliContext) -> CliR
             None => all || dir.origin != ModuleOrigin::Stock,
         };
         if asked {
-            done.extend(run_module_tests(dir, module)?);
+            done.extend(run_module_tests(dir, module, &mut warnings)?);
         }
     }
     if done.is_empty() {
@@ -72,20 +73,25 @@ pub fn test_modules(only: Option<&str>, all: bool, context: &CliContext) -> CliR
         PlainValue::from_iter([("tests", tests)])
     };
     ui::print_result(context.output, text, value).map_err(Problems::from)?;
-    let problems: Problems = done.iter().flat_map(|done| done.problems.iter().cloned()).collect();
+    problem::sort(&mut warnings);
+    let problems: Problems = done.iter().flat_map(|done| done.problems.iter().cloned()).chain(warnings).collect();
     ui::print_warnings(&problems, &Mask::new());
     Ok(if failed == 0 { ExitKind::Done } else { ExitKind::Failed })
 }
 
 /// Runs the tests of one module, sorted by name.
-fn run_module_tests(dir: &ModuleDir, module: &Module) -> Result<Vec<ModuleTestResult>, Problem> {
+fn run_module_tests(
+    dir: &ModuleDir,
+    module: &Module,
+    warnings: &mut Problems,
+) -> Result<Vec<ModuleTestResult>, Problem> {
     let mut done = Vec::new();
     for file in dir.list("tests")?.iter().filter(|name| name.ends_with(".yaml")) {
         let path = format!("tests/{file}");
         let test = Path::new(file).file_stem().map(|s| s.to_string_lossy().into_owned()).unwrap_or_default();
         let bytes = dir.read(&path)?.unwrap_or_default();
         let problems = match ModuleTestCase::read(&dir.name, &test, &dir.display_path(&path), &bytes) {
-            Ok(case) => test_runner::run_case(module, &case),
+            Ok(case) => test_runner::run_case(module, &case, warnings),
             Err(problems) => problems,
         };
         done.push(ModuleTestResult { module: dir.name.clone(), test, problems });

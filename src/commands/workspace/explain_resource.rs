@@ -8,6 +8,7 @@ use super::{
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, Paint, TextTable};
 use std::sync::OnceLock;
+use suil_base::core::problem::ProblemKind;
 use suil_base::core::{PlainValue, Problem, Problems};
 use suil_hosts::catalogue::{self, Catalogue, NodeEntry, NodeSelection, ValueExplanation};
 use suil_hosts::plan::resource_explanation::{self, ConfigValueSource, InfluencingValue, ResourceExplanation};
@@ -79,7 +80,8 @@ fn leave_out_unknown_modules(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Nod
     // A problem in the data does not depend on the probe.
     let is_unknown = |name: &String| {
         let alone = with_modules(vec![name.clone()]);
-        !check_node(loaded, &alone).is_empty() && check_probed_or_not(loaded, &alone, &systems).is_empty()
+        let fails = |problems: Problems| problems.iter().any(|problem| problem.kind != ProblemKind::Warning);
+        fails(check_node(loaded, &alone)) && !fails(check_probed_or_not(loaded, &alone, &systems))
     };
     let (unknown, known): (Vec<String>, Vec<String>) = entry.modules.iter().cloned().partition(is_unknown);
     if !unknown.is_empty() {

@@ -154,6 +154,7 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
             }
             Err(found) => problems.extend(found),
         }
+        problems.extend(config.list_warnings());
     }
     problems.extend(module_conflicts::resolve_conflicts(&entry.name, &mut inputs).err().unwrap_or_default());
     problems

@@ -328,11 +328,11 @@ fn sum(state: &State, value: Value, args: Rest<Value>, named: Kwargs) -> Result<
     minijinja::filters::sum(state, value, None, None, pairs.into_iter().collect())
 }
 
-type AttributeFilter =
+pub type AttributeFilter =
     fn(&mut State, Value, Cow<'_, str>, Option<Cow<'_, str>>, Rest<ValueOrKwargs>) -> Result<Vec<Value>, Error>;
 
 /// Without a test, or with one that is about values, every item needs the attribute.
-fn select_by_attribute(
+pub fn select_by_attribute(
     state: &mut State,
     value: Value,
     args: Rest<ValueOrKwargs>,

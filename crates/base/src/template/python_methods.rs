@@ -12,7 +12,7 @@ pub const DICT: [&str; 11] =
     ["items", "keys", "values", "get", "copy", "pop", "update", "clear", "setdefault", "popitem", "fromkeys"];
 
 /// Methods that would change a list or a mapping.
-const CHANGES: [&str; 11] =
+pub const CHANGES: [&str; 11] =
     ["append", "extend", "insert", "remove", "sort", "reverse", "pop", "popitem", "update", "clear", "setdefault"];
 
 /// A method of `value` that is not called yet.
@@ -44,8 +44,11 @@ impl Object for BoundMethod {
 /// Refuses to print a method: its name is a key that the author means.
 ///
 /// # Errors
-/// `value` is a method.
+/// `value` is a method, or Ansible's `omit`.
 pub fn check_printable(value: &Value) -> Result<(), Error> {
+    if value.downcast_object_ref::<super::ansible::Omit>().is_some() {
+        return Err(operation_error("`omit` has no text"));
+    }
     match value.downcast_object_ref::<BoundMethod>() {
         Some(BoundMethod { method, .. }) => {
             let words = format!("`{method}` is a method of the mapping; the key is `[\"{method}\"]`");

@@ -1,5 +1,6 @@
 //! Errors of a template become problems at the template's line. The values it was given never show.
 
+use super::source_map::find_place;
 use crate::core::{FileId, Place, Problem, nearest::find_nearest};
 use minijinja::value::{Value, ValueKind};
 use minijinja::{Error, ErrorKind};
@@ -69,6 +70,13 @@ pub fn wrap_problem(problem: Problem) -> Error {
 pub fn find_wrapped_problem(error: &Error) -> Option<Problem> {
     let wrapped = |e: &Error| std::error::Error::source(e)?.downcast_ref::<WrappedProblem>().map(|w| w.0.clone());
     list_causes(error).into_iter().find_map(wrapped)
+}
+
+/// The kind and the name of the unknown filter or test that caused `error`.
+pub fn find_unknown_name(error: &Error) -> Option<(ErrorKind, &str)> {
+    let cause = list_causes(error).pop()?;
+    let name = cause.detail()?.split(' ').nth(1)?;
+    matches!(cause.kind(), ErrorKind::UnknownFilter | ErrorKind::UnknownTest).then_some((cause.kind(), name))
 }
 
 /// The error and the template errors that caused it, outermost first.
@@ -162,11 +170,7 @@ fn find_error_place(sources: TemplateSourceLookup, error: &Error, name: Option<&
         Some((at, length)) => (range.start + at, range.start + at + length),
         None => (range.start, range.end),
     };
-    let before = text.get(..start)?;
-    let line = before.matches('\n').count() as u32 + 1;
-    let column = before.chars().rev().take_while(|c| *c != '\n').count() as u32 + 1;
-    let width = text.get(start..end)?.lines().next().map_or(0, |line| line.chars().count()) as u32;
-    Some(Place { file, line, column, width })
+    find_place(file, &text, start..end)
 }
 
 /// Adds the existing keys of the mapping that lacks a key.
@@ -223,4 +227,15 @@ fn add_known_names(problem: Problem, name: &str, vars: &Value) -> Problem {
 /// `a.b['c'][0]` as the keys a, b, c, 0.
 fn split_name(name: &str) -> Vec<&str> {
     name.split(['.', '[']).map(|step| step.trim_end_matches(']').trim_matches(['\'', '"'])).collect()
+}
+
+/// The template in which the error happened.
+pub fn find_template_name(error: &Error) -> Option<&str> {
+    list_causes(error).into_iter().rev().find_map(Error::name)
+}
+
+/// The first name of the undefined expression that caused `error`.
+pub fn find_undefined_root(error: &Error) -> Option<String> {
+    let name = list_causes(error).into_iter().rev().find_map(find_undefined_name)?;
+    split_name(&name).first().map(|root| (*root).to_owned())
 }

@@ -3,6 +3,7 @@
 //! Input: a module's folder, data, facts. Output: configs, resources, operations. Never connects, never decrypts by
 //! itself, never reads a file outside the module. Code is compiled once and shared by all nodes.
 
+mod code_warnings;
 mod collector;
 mod fact_difference;
 mod influence;
@@ -17,6 +18,7 @@ mod source_digests;
 mod template_tests;
 #[cfg(test)]
 mod tests;
+mod unrunnable_code;
 mod wrong_declaration;
 
 pub use collector::{CollectorKind, ModuleCollector};
@@ -32,7 +34,7 @@ use interpreter::{ModuleProgram, StarlarkCall, StarlarkReturnType, StarlarkRetur
 use schema::Schema;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
-use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
+use suil_base::core::{Place, PlainValue, Problem, Problems, Result};
 use suil_base::data::YamlValue;
 use suil_base::template::{ModuleFiles, ModuleFinder};
 
@@ -59,6 +61,7 @@ struct ModuleInner {
     contents: OnceLock<Result<signature::ModuleFileDigests, Problem>>,
     digests: source_digests::SourceDigests,
     read_modules: OnceLock<Vec<String>>,
+    unrunnable: OnceLock<Option<Problem>>,
 }
 
 impl Module {
@@ -85,6 +88,7 @@ impl Module {
             contents: OnceLock::new(),
             digests: source_digests::SourceDigests::default(),
             read_modules: OnceLock::new(),
+            unrunnable: OnceLock::new(),
         };
         Module { inner: Arc::new(inner) }
     }
@@ -100,29 +104,10 @@ impl Module {
     pub fn compile(&self) -> Result<()> {
         let mut problems = Problems::new();
         problems.extend(self.inner.schema().err().unwrap_or_default());
-        match self.inner.program() {
-            Ok(Some(program)) => problems.extend(self.check_entry_points(&program)),
-            Ok(None) => {}
-            Err(found) => problems.extend(found),
-        }
+        problems.extend(self.inner.program().err().unwrap_or_default());
+        problems.extend(self.find_unrunnable_code());
         problems.extend(self.inner.templates().check());
         if problems.is_empty() { Ok(()) } else { Err(problems) }
-    }
-
-    /// A `main.star` without any of the functions that suil calls does nothing. Usually a name is misspelt.
-    fn check_entry_points(&self, program: &ModuleProgram) -> Option<Problem> {
-        const CALLED: [&str; 4] = ["resources", "expected", "deploy", "check"];
-        let names: Vec<&str> = program.frozen.names().map(|name| name.as_str()).collect();
-        if names.iter().any(|name| CALLED.contains(name)) {
-            return None;
-        }
-        let problem = Problem::new(format!("module `{}`: `{MAIN}` has no function that suil calls", self.name()))
-            .expected("expected one of `resources(config)`, `expected(config)`, `deploy(config, facts, force)`, `check(config, facts)`");
-        let guess = names.iter().find_map(|name| Some((name, find_nearest(name, CALLED)?)));
-        Some(match guess {
-            Some((name, near)) => problem.help(format!("did you mean `{near}` instead of `{name}`?")),
-            None => problem,
-        })
     }
 
     /// The modules whose configs its code reads with `module_config`. Empty if the code does not compile.
@@ -396,10 +381,6 @@ impl ModuleInner {
 
     fn templates(&self) -> &suil_base::template::ModuleTemplates {
         self.templates.get_or_init(|| suil_base::template::ModuleTemplates::new(&self.name, Arc::clone(&self.files)))
-    }
-
-    fn render(&self, name: &str, vars: &PlainValue) -> Result<String, Problem> {
-        self.templates().render(name, vars)
     }
 
     /// Adds the node and the function to the problems, and masks the secrets of the config.

@@ -20,6 +20,7 @@ pub struct ModuleConfig {
     pub(super) data: Option<YamlValue>,
     /// The secrets in `plain`, to mask messages of the module's code.
     pub(super) mask: Mask,
+    pub(super) warnings: super::code_warnings::CodeWarnings,
 }
 
 impl ModuleConfig {

@@ -154,7 +154,7 @@ impl Module {
         }
         origin.lines = split_lines(text)
             .map(|(at, line)| {
-                let places = from.map(|from| self.places(from, at, line.text.len())).unwrap_or_default();
+                let places = from.map(|from| Module::places(from, at, line.text.len())).unwrap_or_default();
                 line.with_places(places)
             })
             .collect();
@@ -162,14 +162,14 @@ impl Module {
     }
 
     /// The places in templates of the line at byte `at` with `length` bytes.
-    fn places(&self, from: &RenderedTemplate, at: usize, length: usize) -> Vec<Place> {
+    fn places(from: &RenderedTemplate, at: usize, length: usize) -> Vec<Place> {
         // The origin of an empty line is that of its line end.
         let end = at + length.max(1);
         // The pieces are in the order of the text.
         let first = from.pieces.partition_point(|piece| piece.range.end <= at);
         let touching = from.pieces.iter().skip(first).take_while(|piece| piece.range.start < end);
         let mut places: Vec<Place> = Vec::new();
-        for place in touching.filter_map(|piece| self.inner.templates().place(piece, at)) {
+        for place in touching.filter_map(|piece| piece.find_place(at)) {
             if !places.iter().any(|known| (known.file, known.line) == (place.file, place.line)) {
                 places.push(place);
             }

@@ -176,6 +176,7 @@ impl DesiredState {
         plan.has_unknown_facts = !warnings.is_empty();
         plan.warnings = warnings;
         plan.warnings.extend(self.list_warnings(&plan, facts));
+        plan.warnings.extend(self.parts.iter().flat_map(|module_state| module_state.config.list_warnings()));
         super::kept_originals::choose_originals(&mut plan, facts);
         if !problems.is_empty() {
             plan.problems.extend(problems);

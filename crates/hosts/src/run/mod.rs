@@ -115,6 +115,8 @@ pub struct HostRunOptions {
     /// The user to log in as, instead of that of the data.
     pub login_user: Option<String>,
     pub mode: RunMode,
+    /// True if only the facts of the plan are used. Then a module may have code that suil cannot run.
+    pub only_reads_facts: bool,
 }
 
 /// The kind of a run.

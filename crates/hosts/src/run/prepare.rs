@@ -68,6 +68,12 @@ pub fn prepare_usable_nodes(
 
 fn prepare_node(context: &HostRunContext, entry: &NodeEntry, options: &HostRunOptions) -> Result<PreparedNode> {
     let target = build_target(&context.vault, entry, options.login_user.as_deref())?;
+    let is_planned = |name: &&String| options.modules.is_empty() || options.modules.contains(*name);
+    let modules = entry.modules.iter().filter(is_planned).filter_map(|name| context.modules.get(name));
+    let unrunnable: Problems = modules.filter_map(|module| module.find_unrunnable_code()).collect();
+    if !unrunnable.is_empty() && !options.only_reads_facts {
+        return Err(unrunnable);
+    }
     let desired = match entry.system.is_known() {
         true => {
             let build = |entry: &NodeEntry| context.build_desired_state(entry, &target, options);

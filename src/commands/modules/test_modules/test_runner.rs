@@ -9,9 +9,14 @@ use suil_hosts::module::{Module, ModuleConfig};
 use suil_hosts::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
 use suil_hosts::resource::{self, FactAnswer, Facts, FileContent, Resource};
 
-/// Runs a test, and returns every difference from its expected results.
-pub fn run_case(module: &Module, case: &ModuleTestCase) -> Problems {
-    let found = run_stages(module, case);
+/// Runs a test, and returns every difference from its expected results. The warnings of the module's code are added to
+/// `warnings`.
+pub fn run_case(module: &Module, case: &ModuleTestCase, warnings: &mut Problems) -> Problems {
+    let found = build_config(module, case).and_then(|config| {
+        let found = run_stages(module, case, &config);
+        warnings.extend(config.list_warnings());
+        found
+    });
     match (&case.fails, found) {
         (None, Ok(problems) | Err(problems)) => problems,
         (Some((words, _)), Err(problems)) if problems.iter().any(|p| has_text(p, words)) => Problems::new(),
@@ -29,25 +34,28 @@ fn has_text(problem: &Problem, words: &str) -> bool {
     texts.into_iter().flatten().chain(notes).any(|text| text.contains(words))
 }
 
-/// Runs all stages. Returns the differences from the test, or the problems of the stage that failed.
-fn run_stages(module: &Module, case: &ModuleTestCase) -> Result<Problems, Problems> {
+fn build_config(module: &Module, case: &ModuleTestCase) -> Result<Arc<ModuleConfig>, Problems> {
     let mut config = module.test_config(case.config.as_ref(), &case.header)?;
     let read = |name: &String| (name.clone(), case.others.get(name).cloned().unwrap_or_default());
     config.others = module.list_read_modules().iter().map(read).collect();
-    let config = Arc::new(config);
-    let resources = module.resources(&config)?;
+    Ok(Arc::new(config))
+}
+
+/// Runs all stages. Returns the differences from the test, or the problems of the stage that failed.
+fn run_stages(module: &Module, case: &ModuleTestCase, config: &Arc<ModuleConfig>) -> Result<Problems, Problems> {
+    let resources = module.resources(config)?;
     let mut problems = Problems::new();
     if let Some(wanted) = &case.resources {
         problems.extend(compare_resources(case, wanted, &resources));
     }
     let facts = build_facts(case, &case.facts, &resources)?;
-    let (titles, left) = plan_module(module, case, &config, &resources, &facts)?;
+    let (titles, left) = plan_module(module, case, config, &resources, &facts)?;
     if let Some(wanted) = &case.operations {
         problems.extend(compare_texts(case, "operation", wanted, &titles));
     }
     if let Some(wanted) = &case.check {
         let seen = build_module_facts(&resources, &left, case.collected.as_ref());
-        let found: Vec<String> = module.check(&config, &seen)?.into_iter().map(|p| p.what).collect();
+        let found: Vec<String> = module.check(config, &seen)?.into_iter().map(|p| p.what).collect();
         let prefix = format!("module `{}`: ", case.module);
         let found: Vec<String> =
             found.iter().map(|what| what.strip_prefix(&prefix).unwrap_or(what).to_owned()).collect();

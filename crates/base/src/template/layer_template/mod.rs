@@ -6,8 +6,6 @@
 mod deepformat;
 mod jinja_value;
 mod json_functions;
-mod rewrite_functions;
-mod rewritten_template;
 mod template_functions;
 #[cfg(test)]
 mod tests;
@@ -16,12 +14,13 @@ mod unknown_value;
 pub use jinja_value::JinjaVariables;
 pub use json_functions::decode_json;
 
+use super::rewritten_template::RewrittenTemplate;
+use super::{jinja_tags, rewrite_functions};
 use crate::core::{FileId, JsonValue, Place, Problem};
 use crate::template::{TemplateWhitespace, build_environment, template_error};
 use indexmap::IndexMap;
 use minijinja::value::{Object, ObjectRepr, Value as Jin};
 use minijinja::{Environment, ErrorKind};
-use rewritten_template::RewrittenTemplate;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -129,7 +128,7 @@ impl JinjaEngine {
             let unclosed = problem
                 .what
                 .starts_with("unexpected end of input")
-                .then(|| rewritten_template::find_unclosed_block(&dialect.text));
+                .then(|| jinja_tags::find_unclosed_block(&dialect.text));
             if let Some((word, at)) = unclosed.flatten() {
                 let before = dialect.text.get(..at).unwrap_or_default();
                 let line = before.matches('\n').count() as u32 + 1;
@@ -137,10 +136,7 @@ impl JinjaEngine {
                 problem = Problem::new(format!("`{{% {word} %}}` on line {line} is not closed"));
                 problem = problem.at(Place { file, line, column, width: 2 });
             }
-            if let Some(place) = &mut problem.place {
-                place.file = file;
-                place.column = dialect.column(place.line, place.column);
-            }
+            problem.place = problem.place.map(|place| dialect.find_written_place(place, file, &text));
             template_functions::explain_problem(problem, &missed, &context)
         })
     }

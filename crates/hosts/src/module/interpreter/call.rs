@@ -4,7 +4,8 @@
 
 use super::compile::ModuleProgram;
 use super::deploy::QueuedOperation;
-use super::evaluation_trace::{EvaluationTrace, RenderedTemplate};
+use super::dropped_resources::{MadeResource, warn_of_dropped_resources};
+use super::evaluation_trace::EvaluationTrace;
 use super::limit::{catch_panic, set_limits};
 use super::resource_value::ResourceValue;
 use super::starlark_error::{StarlarkSources, from_starlark_error};
@@ -29,7 +30,7 @@ const HELD: usize = 1 << 20;
 /// Data for built-in functions while a function of the module runs.
 #[derive(ProvidesStaticType)]
 pub struct ModuleContext {
-    inner: Arc<ModuleInner>,
+    pub(super) inner: Arc<ModuleInner>,
     sources: Arc<StarlarkSources>,
     config: Arc<ModuleConfig>,
     build: ResourceBuilder,
@@ -37,6 +38,8 @@ pub struct ModuleContext {
     pub queues: bool,
     pub queued: RefCell<Vec<QueuedOperation>>,
     pub wrong: RefCell<Vec<WrongDeclaration>>,
+    /// Every resource that the code has made.
+    pub made: RefCell<Vec<MadeResource>>,
     /// The recorded trace, if the resources are to be explained.
     pub story: Option<RefCell<EvaluationTrace>>,
 }
@@ -110,25 +113,6 @@ impl ModuleContext {
             false => Ok(files),
         }
     }
-
-    /// Renders a template of the module. The variable `suil` is always available.
-    pub fn render(&self, name: &str, mut vars: PlainValue) -> Result<String, Problem> {
-        if vars.get("suil").is_none()
-            && let Some(header) = self.config.plain.get("suil")
-        {
-            vars.set("suil", header.clone());
-        }
-        let text = self.inner.render(name, &vars)?;
-        if let Some(story) = &self.story {
-            let pieces = self.inner.templates().origin(name, &vars, &text);
-            story.borrow_mut().rendered.push(RenderedTemplate {
-                template: name.to_owned(),
-                text: text.clone().into(),
-                pieces,
-            });
-        }
-        Ok(text)
-    }
 }
 
 /// The result of a call.
@@ -183,6 +167,7 @@ pub fn call_function(
                 queues: function == "deploy",
                 queued: RefCell::default(),
                 wrong: RefCell::default(),
+                made: RefCell::default(),
                 story: is_traced.then(RefCell::default),
             };
             let mut given = vec![to_starlark(&config.plain, heap)];
@@ -204,6 +189,7 @@ pub fn call_function(
                 }
                 read_return_value(inner, function, value?, returns)?
             };
+            config.add_warnings(warn_of_dropped_resources(&inner.name, function, &context.made.borrow(), &answer));
             let story = context.story.map(RefCell::into_inner).unwrap_or_default();
             Ok(Some(StarlarkCallResult { answer, queued: context.queued.take(), story }))
         })

@@ -9,6 +9,7 @@ mod call;
 mod compile;
 mod deploy;
 mod depth;
+mod dropped_resources;
 mod evaluation_trace;
 mod guarded_source;
 mod limit;
@@ -23,6 +24,7 @@ mod sized_text;
 mod starlark_error;
 mod starlark_json;
 mod starlark_mapping;
+mod template_call;
 mod tree;
 mod value_conversion;
 

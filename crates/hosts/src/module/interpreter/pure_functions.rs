@@ -3,11 +3,13 @@
 use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkCallContext};
 use super::resource_value::add_call_place;
+use super::template_call::take_dialect;
 use super::value_conversion::{to_plain_value, to_starlark};
 use crate::module::fact_difference::compare_facts;
 use starlark::environment::GlobalsBuilder;
 use starlark::values::Value;
 use suil_base::core::{PlainValue, Problem, Problems};
+use suil_base::template::TemplateDialect;
 
 pub fn add_pure_functions(builder: &mut GlobalsBuilder) {
     for (name, body) in [
@@ -21,7 +23,7 @@ pub fn add_pure_functions(builder: &mut GlobalsBuilder) {
     }
 }
 
-/// `render(template, vars = config, **more)`
+/// `render(template, vars = config, dialect =, **more)`
 fn render_template<'v>(
     mut args: StarlarkArguments<'v>,
     call: StarlarkCallContext<'v, '_>,
@@ -43,11 +45,16 @@ fn render_template<'v>(
             .expected("expected a mapping: the config, or a part of it")
             .into());
     }
+    // Before there were dialects, `dialect` was a variable like any other. It still is one if it names no dialect.
+    let is_dialect = |value: &Value| {
+        value.unpack_str().and_then(TemplateDialect::parse).is_some() || !context.inner.templates().mentions("dialect")
+    };
+    let dialect = if args.named.get("dialect").is_some_and(is_dialect) { take_dialect(&mut args)? } else { None };
     for (name, value) in std::mem::take(&mut args.named) {
         vars.set(name, read_plain(value, &args)?);
     }
     args.reject_unused()?;
-    let text = context.render(name, vars).map_err(|p| add_call_place(p, &args))?;
+    let text = context.render(name, vars, dialect).map_err(|p| add_call_place(p, &args))?;
     Ok(call.heap.alloc(text.as_str()))
 }
 

@@ -4,6 +4,7 @@ use super::arguments::StarlarkArguments;
 use super::builtin::StarlarkCallContext;
 use super::deploy::{QueuedOperation, require_deploy_context};
 use super::resource_value::add_call_place;
+use super::template_call::take_dialect;
 use super::value_conversion::type_name;
 use crate::module::schema::text_formats;
 use crate::resource::{
@@ -77,7 +78,7 @@ fn take_content<'v>(
         },
         (None, Some(source), None) => return Ok(context.source(&source).map_err(|p| add_call_place(p, args))?),
         (None, None, Some(template)) => context
-            .render(&template, PlainValue::clone(&context.config().plain))
+            .render(&template, PlainValue::clone(&context.config().plain), take_dialect(args)?)
             .map_err(|p| add_call_place(p, args))?,
         (None, None, None) => return Err(args.problem("its content is missing").into()),
         _ => {

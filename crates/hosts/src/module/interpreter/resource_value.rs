@@ -15,7 +15,9 @@ use suil_base::core::{PlainValue, Problem, Problems};
 
 use super::arguments::StarlarkArguments;
 use super::builtin::StarlarkCallContext;
+use super::dropped_resources::MadeResource;
 use super::evaluation_trace::DeclaredResource;
+use super::template_call::take_dialect;
 use super::value_conversion::{to_plain_value, type_name};
 
 #[derive(Debug, Clone, ProvidesStaticType, NoSerialize, StarlarkPagablePanic, Allocative)]
@@ -91,6 +93,7 @@ pub fn declare_resource<'v>(
                         hidden,
                     });
                 }
+                context.made.borrow_mut().push(MadeResource { resource: Arc::clone(&resource), place: args.place });
                 made.push(ResourceValue { resource });
             }
             Err(problem) => {
@@ -192,7 +195,7 @@ fn take_content<'v>(
         None => PlainValue::clone(&context.config().plain),
         Some(value) => to_plain_value(value).map_err(|found| args.problem(format_args!("`vars` cannot be {found}")))?,
     };
-    let text = context.render(&template, vars).map_err(|p| add_call_place(p, args))?;
+    let text = context.render(&template, vars, take_dialect(args)?).map_err(|p| add_call_place(p, args))?;
     Ok(Some(FileContent::Bytes(Arc::from(text.as_bytes()))))
 }
 

@@ -221,6 +221,12 @@ fn a_content_that_is_no_text_is_decided_too() {
 fn what_a_rendering_does_not_repeat_has_no_places() {
     let templates = suil_base::template::ModuleTemplates::new("app", Memory::of([("templates/t.j2", "a {{ x }}\n")]));
     let vars = PlainValue::from_yaml("x: 1\n").expect("yaml");
-    assert_eq!(templates.origin("t.j2", &vars, "a 1\n").len(), 3);
-    assert!(templates.origin("t.j2", &vars, "a 2\n").is_empty());
+    let request = suil_base::template::RenderRequest {
+        name: "t.j2",
+        vars: &vars,
+        dialect: Default::default(),
+        unset: Default::default(),
+    };
+    assert_eq!(templates.find_spans(&request, "a 1\n").len(), 3);
+    assert!(templates.find_spans(&request, "a 2\n").is_empty());
 }

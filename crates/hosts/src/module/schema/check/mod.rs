@@ -149,6 +149,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             others: Default::default(),
             data: None,
             mask: self.mask,
+            warnings: Default::default(),
         })
     }
 

@@ -1,0 +1,71 @@
+//! Renders a template for module code: chooses its dialect, and finds the fields that are not set.
+
+use super::arguments::StarlarkArguments;
+use super::call::ModuleContext;
+use super::evaluation_trace::RenderedTemplate;
+use std::collections::BTreeSet;
+use suil_base::core::{PlainValue, Problem};
+use suil_base::template::{RenderRequest, TemplateDialect};
+
+/// The variable of `main.star` that sets the dialect of all templates of the module.
+const MODULE_DIALECT: &str = "template_dialect";
+
+const DIALECTS: &str = "expected \"ansible\" or \"suil\"";
+
+/// Takes the argument `dialect`.
+pub fn take_dialect(args: &mut StarlarkArguments) -> Result<Option<TemplateDialect>, Problem> {
+    let Some(name) = args.text("dialect")? else { return Ok(None) };
+    let unknown = || args.problem(format_args!("the dialect `{name}` is unknown")).expected(DIALECTS);
+    TemplateDialect::parse(&name).map(Some).ok_or_else(unknown)
+}
+
+impl ModuleContext {
+    /// Renders a template of the module. The variable `suil` is always available.
+    pub fn render(
+        &self,
+        name: &str,
+        mut vars: PlainValue,
+        dialect: Option<TemplateDialect>,
+    ) -> Result<String, Problem> {
+        if vars.get("suil").is_none()
+            && let Some(header) = self.config().plain.get("suil")
+        {
+            vars.set("suil", header.clone());
+        }
+        let dialect = dialect.map_or_else(|| self.read_module_dialect(), Ok)?;
+        let mut unset = BTreeSet::new();
+        collect_null_keys(&vars, &mut unset);
+        let request = RenderRequest { name, vars: &vars, dialect, unset };
+        let rendered = self.inner.templates().render_request(&request)?;
+        self.config().add_warnings(rendered.warnings);
+        if let Some(story) = &self.story {
+            let pieces = self.inner.templates().find_spans(&request, &rendered.text);
+            let text = rendered.text.clone().into();
+            story.borrow_mut().rendered.push(RenderedTemplate { template: name.to_owned(), text, pieces });
+        }
+        Ok(rendered.text)
+    }
+
+    fn read_module_dialect(&self) -> Result<TemplateDialect, Problem> {
+        let program = self.inner.program().ok().flatten();
+        let value = program.and_then(|program| program.frozen.get_option(MODULE_DIALECT).ok()?);
+        let Some(value) = value else { return Ok(TemplateDialect::Suil) };
+        value.unpack_str().and_then(TemplateDialect::parse).ok_or_else(|| {
+            Problem::new(format!("module `{}`: `{MODULE_DIALECT}` is not a dialect", self.inner.name))
+                .expected(DIALECTS)
+        })
+    }
+}
+
+/// Data has no nulls, so a null is a field without a value. Keys count by name, because code may pass any part of the
+/// config.
+fn collect_null_keys(value: &PlainValue, keys: &mut BTreeSet<String>) {
+    match value {
+        PlainValue::List(items) => items.iter().for_each(|item| collect_null_keys(item, keys)),
+        PlainValue::Map(map) => {
+            keys.extend(map.iter().filter(|(_, item)| item.is_null()).map(|(key, _)| key.clone()));
+            map.values().for_each(|item| collect_null_keys(item, keys));
+        }
+        _ => {}
+    }
+}

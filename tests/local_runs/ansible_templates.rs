@@ -1,0 +1,100 @@
+//! The dialects of templates, and fields that are not set, from the module's code to the file on the node.
+
+use crate::common::sandbox::Sandbox;
+
+const SCHEMA: &str = "Config = schema(b = t.string(optional = True), free = t.any(optional = True), \
+    sites = t.list(t.object(name = t.string(), port = t.port(optional = True)), default = []))\n";
+
+/// A workspace whose module writes `out` with the arguments `content`, after the line `first`.
+fn build_workspace(first: &str, content: &str, template: &str) -> Sandbox {
+    let node = "modules: [app]\napp: {free: {n: 0}, sites: [{name: a, port: 81}, {name: b}]}\n";
+    let sandbox = Sandbox::with(&[
+        (
+            "data/common.yaml",
+            "deployment: {transport: local, sudo: no}\nhierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n",
+        ),
+        ("data/nodes/web.example.com.yaml", node),
+        ("modules/app/code/config.star", SCHEMA),
+        ("modules/app/templates/t.j2", template),
+    ]);
+    let out = sandbox.path().join("out");
+    let main = format!("{first}\ndef resources(config):\n    return file(\"{}\", {content})\n", out.display());
+    sandbox.write("modules/app/code/main.star", &main);
+    sandbox
+}
+
+/// Returns the file and the messages of an apply.
+fn apply(sandbox: &Sandbox) -> (String, String) {
+    let done = sandbox.run(&["apply", "--node", "*", "--confirm"]);
+    assert_eq!(done.status, 0, "{}", done.stderr);
+    (std::fs::read_to_string(sandbox.path().join("out")).expect("written"), done.stderr)
+}
+
+#[test]
+fn a_call_or_its_module_chooses_the_dialect() {
+    let (ansible, own) = ("  a 12\n", "a 12");
+    let whole = "template_dialect = \"ansible\"";
+    for (first, content, want) in [
+        ("", "template = \"t.j2\"", own),
+        ("", "template = \"t.j2\", dialect = \"ansible\"", ansible),
+        ("", "content = render(\"t.j2\", config, dialect = \"ansible\")", ansible),
+        (whole, "template = \"t.j2\"", ansible),
+        (whole, "content = render(\"t.j2\", config, dialect = \"suil\")", own),
+    ] {
+        let template = "  {% if true %}a {% endif %}{% for i in [1, 2] %}{{ i }}{% endfor %}\n";
+        assert_eq!(apply(&build_workspace(first, content, template)).0, want, "{first} {content}");
+    }
+}
+
+#[test]
+fn another_dialect_is_a_variable_if_a_template_uses_it_and_else_an_error() {
+    let content = "content = render(\"t.j2\", config, dialect = \"mysql\")";
+    assert_eq!(apply(&build_workspace("", content, "{{ dialect }}")).0, "mysql");
+    for (first, content, want) in [
+        ("", content, "the dialect `mysql` is unknown"),
+        ("template_dialect = \"ansibel\"", "template = \"t.j2\"", "`template_dialect` is not a dialect"),
+    ] {
+        let done = build_workspace(first, content, "text").run(&["validate"]);
+        assert!(done.status == 1 && done.stderr.contains(want), "{}", done.stderr);
+    }
+}
+
+#[test]
+fn an_unset_field_is_missing_for_default_and_defined_in_both_dialects() {
+    let template = "#jinja2: trim_blocks: False\n{{ b | default('d') }} {{ b is defined }} {{ b is none }} \
+        {{ free.n is defined }} {{ free.q.r | default(3) }} {{ 'no' | bool }}{% for site in sites %}\n\
+        {{ site.port | default(80) }}{% endfor %} {{ sites | selectattr('port', 'defined') | length }}\n";
+    for first in ["", "template_dialect = \"ansible\""] {
+        let (text, messages) = apply(&build_workspace(first, "template = \"t.j2\"", template));
+        assert_eq!(text, "d False True True 3 False\n81\n80 1\n");
+        assert!(!messages.contains("warning"), "{messages}");
+    }
+}
+
+#[test]
+fn printing_an_unset_field_is_a_warning_at_its_place() {
+    for (first, want) in [("", "x\n[None]\n"), ("template_dialect = \"ansible\"", "x\n[]\n")] {
+        let sandbox = build_workspace(first, "template = \"t.j2\"", "{{ b | default('x') }}\n[{{ b }}]\n");
+        let checked = sandbox.run(&["validate"]);
+        let (text, messages) = apply(&sandbox);
+        assert_eq!((text.as_str(), checked.status), (want, 0));
+        for messages in [messages, checked.stderr] {
+            assert!(messages.contains("`b` is not set") && messages.contains("templates/t.j2:2:5"), "{messages}");
+        }
+    }
+}
+
+#[test]
+fn an_unknown_name_gets_the_near_one_or_the_dialect() {
+    for (first, template, want) in [
+        ("", "{{ 1 | to_json }}", "did you mean `tojson`? Or, for a template of Ansible"),
+        ("", "{{ 1 | uper }}", "did you mean `upper`?"),
+        ("", "{{ 1 is defind }}", "did you mean `defined`?"),
+        ("", "{{ ansible_managed }}", "dialect = \"ansible\""),
+        ("template_dialect = \"ansible\"", "{{ 1 | regex_replce }}", "did you mean `regex_replace`?"),
+        ("template_dialect = \"ansible\"", "{{ hostvars.a }}", "!LOOKUP"),
+    ] {
+        let done = build_workspace(first, "template = \"t.j2\"", template).run(&["validate"]);
+        assert!(done.status == 1 && done.stderr.contains(want), "{}", done.stderr);
+    }
+}
