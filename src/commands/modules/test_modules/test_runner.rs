@@ -46,7 +46,11 @@ fn build_config(module: &Module, case: &ModuleTestCase) -> Result<Arc<ModuleConf
 }
 
 /// A declared fact that the test does not give is that of a node on which nothing exists yet.
-fn list_given_facts(module: &Module, case: &ModuleTestCase, config: &Arc<ModuleConfig>) -> Result<PlainValue, Problems> {
+fn list_given_facts(
+    module: &Module,
+    case: &ModuleTestCase,
+    config: &Arc<ModuleConfig>,
+) -> Result<PlainValue, Problems> {
     let mut values = case.collected.clone().unwrap_or_else(PlainValue::map);
     for fact in module.declare_facts(config)? {
         if values.get(&fact.name).is_none() {
