@@ -64,7 +64,7 @@ struct ModuleInner {
     contents: OnceLock<Result<signature::ModuleFileDigests, Problem>>,
     digests: source_digests::SourceDigests,
     read_modules: OnceLock<Vec<String>>,
-    /// Whether it has `facts()`, and whether `resources()` takes facts.
+    /// The results of `declares_facts` and `takes_facts`.
     fact_usage: OnceLock<(bool, bool)>,
     unrunnable: OnceLock<Option<Problem>>,
 }

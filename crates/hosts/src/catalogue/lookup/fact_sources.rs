@@ -27,7 +27,7 @@ impl FactSource {
     }
 
     /// The facts that these entries need and that are not read. Those of a shared lookup are listed once.
-    pub fn list_unread<'a>(entries: &'a [NodeEntry]) -> impl Iterator<Item = &'a FactSource> {
+    pub fn list_unread(entries: &[NodeEntry]) -> impl Iterator<Item = &FactSource> {
         let mut seen = HashSet::new();
         let answers = entries.iter().flat_map(|entry| entry.found.list_answers());
         let shared = answers.filter(move |answer| seen.insert(Arc::as_ptr(answer))).flat_map(|answer| &answer.unread);

@@ -24,7 +24,7 @@ pub struct ModuleProgram {
 }
 
 impl ModuleProgram {
-    /// True if the module has this function, and it can be called with so many arguments and these named ones.
+    /// True if the module has this function, and it accepts `count` arguments and these named ones.
     pub fn accepts_arguments(&self, function: &str, count: usize, names: &[&str]) -> bool {
         let Ok(Some(code)) = self.frozen.get_option(function) else { return false };
         Module::with_temp_heap(|module| {
