@@ -48,7 +48,7 @@ def logins(config, server):
     return in_force(
         "logins to MariaDB",
         read = render("read-logins.sh.j2", accounts = accounts, roots = roots),
-        help = "change the account on the server, or `mariadb.users`. To keep another root, list it there with its `host` and `password`; `absent: yes` removes it",
+        help = "change the account on the server, or `mariadb.users`. To keep another root, list it there with its `host` and `password`; `ALTER USER … ACCOUNT LOCK` closes it, and its views and triggers keep working",
         needs = [server] + ["database_user " + account for account in accounts],
     )
 

@@ -110,6 +110,7 @@ restore_guest_ports() {
 # A link that goes down loses its aliases, the VLANs of others, and the addresses that no stanza of it has set.
 save_extras() {
     : >"$chosen-addresses"
+    while read -r name; do list_routes_of_others "$name"; done <"$chosen" >"$chosen-routes"
     while read -r name; do
         sed -n "s/^\(${name}[:.][^=]*\)=.*/\1/p" /run/network/ifstate 2>/dev/null | while read -r upper; do
             case " $names " in *" $upper "*) ;; *) echo "$upper" ;; esac
@@ -119,6 +120,19 @@ save_extras() {
                 echo "$address $name ${rest##* }" >>"$chosen-addresses"
         done
     done <"$chosen" >"$chosen-uppers"
+}
+
+# list_routes_of_others NAME: the static routes of a link that its own stanzas have not set. Daemons add theirs again.
+list_routes_of_others() {
+    for family in -4 -6; do
+        for origin in boot static; do
+            ip -o "$family" route show dev "$1" proto "$origin" 2>/dev/null | sed '/^default /d; / expires /d; s/ linkdown//' |
+                while read -r target rest; do
+                    print_stanzas "$old" "$1" | grep -qE " ${target%/*}(/| |\$)|^iface .* inet dhcp" ||
+                        echo "$family $1 $target proto $origin $rest"
+                done
+        done
+    done
 }
 
 restore_extras() {
@@ -131,4 +145,11 @@ restore_extras() {
         [ ! -e "/sys/class/net/$name" ] || [ -e "/sys/class/net/$name/master" ] || [ -n "$(ip -o addr show to "${address%/*}")" ] ||
             ip addr add "$address" dev "$name" label "$label"
     done <"$chosen-addresses"
+    # A route to a router comes after the route that makes the router reachable.
+    { grep -v ' via ' "$chosen-routes" || :; grep ' via ' "$chosen-routes" || :; } | while read -r family name target rest; do
+        master=$(readlink "/sys/class/net/$name/master") || master=$name
+        # shellcheck disable=SC2086 # the words of a route
+        [ -n "$(ip "$family" route show exact "$target")" ] || ip "$family" route add "$target" dev "${master##*/}" $rest ||
+            echo "the route to $target has ended: its router is no longer reachable through $name" >&2
+    done
 }

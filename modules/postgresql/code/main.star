@@ -75,7 +75,9 @@ def refused_logins(config, programs):
         "refused-logins.sql",
         users = ",".join([u.name for u in users]),
         renewed = ",".join([u.name for u in config.users if u.password or u.absent or "nologin" in u.options]),
-        rules = [(name, rule.md5) for rule in config.access for name in rule.user.split(",")],
+        rules = [(name, database, rule.md5) for rule in config.access for name in rule.user.split(",") for database in rule.database.split(",")],
+        databases = ",".join([d.name for d in config.databases if not d.absent]),
+        granted = ",".join([u.name for u in config.users] + [d.owner for d in config.databases if d.owner] + [g.to for g in config.grants]),
     )
     return in_force(
         "logins of the users of PostgreSQL",

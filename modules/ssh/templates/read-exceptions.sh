@@ -22,11 +22,17 @@
         if (name ~ /^(permitrootlogin|passwordauthentication|kbdinteractiveauthentication|challengeresponseauthentication)$/) {
             return rank[found] <= rank[wanted]
         }
-        return found == wanted
+        return found == wanted || name ~ /forwarding$/ && found == "no"
+    }
+    # The keywords of a condition have no letter case, unlike the names after them.
+    function normalize(condition, words, count, at, text) {
+        count = split(condition, words, " ")
+        for (at = 1; at <= count; at++) text = text " " (at % 2 ? tolower(words[at]) : words[at])
+        return substr(text, 2)
     }
     BEGIN { rank["forced-commands-only"] = 1; rank["prohibit-password"] = rank["without-password"] = 2; rank["yes"] = 3 }
     $0 == "." { is_read = 1; next }
-    !is_read { data[$1, $2] = $3; next }
+    !is_read { data[normalize($1), $2] = $3; next }
     $4 == "-" || !(("-", $5) in data) || seen[$2, $3]++ { next }
-    $5 !~ /^(allow|deny)(users|groups)$/ && (($4, $5) in data || ("all", $5) in data) { next }
+    $5 !~ /^(allow|deny)(users|groups)$/ && ((normalize($4), $5) in data || ("all", $5) in data) { next }
     !agrees($5, data["-", $5], $6) { print $2 ":" $3 ": `" $5 " " $6 "` for `Match " $4 "`" }'

@@ -35,11 +35,12 @@ steps:
           br0: {addresses: [192.168.2.2/24], bridge: {interfaces: [eth2]}}
     fails: ["/etc/network/interfaces.d/roaming:1: `mapping eth[3-9]` chooses other settings for eth3"]
     holds: lacks suil ls -R /etc/network
-  - run: rm /etc/network/interfaces.d/roaming
+  - run: rm /etc/network/interfaces.d/roaming; ip route add 10.60.0.0/16 via 192.168.1.253
     says: ["/etc/network/interfaces:11: bridge_ports eth2", "/etc/network/interfaces.d/50-cloud-init:3: address"]
     holds: &taken |
       for link in eth1:1 br0:2 eth3:3; do has 192.168.${link#*:}.2/24 show ${link%:*}; lacks 192.168.${link#*:}.1/24 show ${link%:*}; done
       has fd00:1::1/64 show eth1
+  - holds: has 192.168.1.253 ip route show 10.60.0.0/16
   - {restart: yes, holds: *taken}
   # A stanza that stays in force changes, and then goes.
   - run: printf 'iface eth3 inet6 static\n address fd00:3::1/64\n dad-attempts 0\n' >/etc/network/interfaces.d/six

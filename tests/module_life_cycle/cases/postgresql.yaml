@@ -33,6 +33,15 @@ steps:
     fails: [a pending restart]
   - run: systemctl restart postgresql@15-main
     fails: ["`legacy` has an MD5 password"]
+  # A rule with `md5` for one database does not help with another one.
+  - data: |
+      modules: [postgresql]
+      postgresql:
+        settings: {max_connections: 120, work_mem: 1024kB, log_line_prefix: 'a\t''b '}
+        access: [{database: shop, user: legacy, from: 127.0.0.1/32}, {database: postgres, user: legacy, from: 127.0.0.1/32, md5: yes}]
+        users: [{name: shop, password: SECRET(one secret)}]
+        databases: [{name: shop, owner: shop}, {name: new}]
+    fails: ["`legacy` has an MD5 password", "`legacy` may not connect to `shop`"]
   - data: |
       modules: [postgresql]
       postgresql:
