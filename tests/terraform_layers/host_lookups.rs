@@ -53,7 +53,10 @@ fn the_lookups_of_the_manual_give_lists_and_the_one_value_of_a_list() {
     let sandbox = LayerSandbox::new(&[
         ("data/common.yaml", "hierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n"),
         ("data/roles/web.yaml", "modules: [net]\n"),
-        ("data/nodes/web-1.example.com.yaml", "role: web\nnet: {addresses: [192.0.2.1, \"2001:db8::1\"]}\n"),
+        (
+            "data/nodes/web-1.example.com.yaml",
+            "role: web\nmodules: [infra]\nnet: {addresses: [192.0.2.1, \"2001:db8::1\"]}\n",
+        ),
         ("data/nodes/web-2.example.com.yaml", "role: web\nnet: {addresses: [192.0.2.2]}\n"),
         ("data/roles/db.yaml", "modules: [net]\n"),
         ("data/nodes/db-1.example.com.yaml", "role: db\nnet: {addresses: [192.0.2.3]}\n"),
