@@ -308,6 +308,11 @@ impl HostRun {
                 let more = self.complete_lookups(more, false)?;
                 let (prepared, broken) = run::prepare_usable_nodes(self.context(), &more, &self.options)?;
                 self.add_broken_nodes(broken);
+                // No layer is applied for a reader whose data is wrong.
+                let problems = self.broken_node_problems();
+                if !problems.is_empty() && self.deferred.needs.iter().any(|need| ready.contains(&need.reader)) {
+                    return Err(problems);
+                }
                 tell(self, &more, &prepared)?;
                 let found = self.plan_nodes(prepared, "reading facts")?;
                 planned_run.join(found);
