@@ -48,6 +48,8 @@ service_change() {
             true >|"$suil_folder/reload-units"
         fi
         service_say=$(systemctl "$service_verb" ${service_option:+"$service_option"} -- "$service_unit" 2>&1) || {
+            # The plan cannot know whether a new package brings the unit.
+            case $service_verb in stop | disable) service_know "$service_unit" && service_has LoadState=not-found ActiveState=inactive && continue ;; esac
             service_failed "$service_verb" "$service_say"
             return 1
         }

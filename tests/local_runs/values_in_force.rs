@@ -54,6 +54,23 @@ fn a_reading_that_fails_is_no_agreement() {
 }
 
 #[test]
+fn a_difference_that_blocks_a_change_stops_the_whole_node() {
+    let guarded =
+        "[file('@/rules', content = 'new'), in_force('users', read = 'cat @/users', blocks = ['file @/rules'])]";
+    let sandbox = build_sandbox(guarded);
+    sandbox.write_node_file("rules", "old");
+    sandbox.write_node_file("users", "anna would be cut off");
+    sandbox.write_node_file("conf", "two");
+    let ran = sandbox.apply(&["--confirm"]).expect(1);
+    assert!(ran.stderr.contains("note: anna would be cut off\nnote: so suil does not change `file "), "{}", ran.stderr);
+    assert_eq!([sandbox.read_node_file("rules"), sandbox.read_node_file("conf")], ["old", "two"]);
+    // If the blocked resource is right already, the others may change.
+    sandbox.write_node_file("rules", "new");
+    sandbox.apply(&["--confirm"]).expect(1);
+    assert_eq!(sandbox.read_node_file("conf"), "one");
+}
+
+#[test]
 fn a_warning_fails_no_run() {
     let sandbox = build_sandbox("[in_force('users', read = 'echo anna', warning = 'these lose their access')]");
     for _ in 0..2 {

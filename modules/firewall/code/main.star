@@ -49,7 +49,25 @@ def resources(config):
     others = [command("stop of " + name, guards_access = True, **scripts) for name, scripts in OTHERS.items()]
     versions = distinct([family_of(item["from"]) for item in config.forwarding] + [family_of(item.to) for item in config.redirect])
     routing = [sysctl("net.ipv4.ip_forward" if version == "ip" else "net.ipv6.conf.all.forwarding", value = "1") for version in versions]
-    return [package("nftables"), closing(config), own_unit, conf, server, lost] + others + routing + [ending_advertisements() if "ip6" in versions else None]
+    return [package("nftables"), closing(config), own_unit, conf, server, lost] + others + routing + rules_of_others(config, path, conf, others) + [ending_advertisements() if "ip6" in versions else None]
+
+def rules_of_others(config, path, conf, stops):
+    allowed = ["%s,%s,%s" % (item.protocol, item.port, item["from"]) for item in config.allow if ":" not in item["from"]]
+    library = assign(path = path, allowed = " ".join(allowed)) + render("read-chains.sh")
+    return [
+        in_force(
+            "the earlier rules in " + path,
+            read = library + "list_ending_rules",
+            blocks = [conf],
+            help = "suil replaces this file, so they would end at the next boot. Put them into `forwarding` or `redirect`, or load them with a unit of their own. Then remove them from the file",
+        ),
+        in_force(
+            "the open ports of the firewall",
+            read = library + "list_dropping_tables",
+            needs = stops,
+            help = "allow the port there, too, or remove that chain with `nft flush chain …` and `nft delete chain …`, and the file that loads it. Those of the earlier %s end at the next boot" % path,
+        ) if allowed else None,
+    ]
 
 # With `accept_ra` at 1, the kernel listens to routers only while it is no router itself.
 def ending_advertisements():

@@ -72,4 +72,4 @@ def list_values(config, link, backend):
         "name servers": " ".join(link["dns"]) if has_address else None,
         "search domains": " ".join(config.search) if has_address else None,
     }
-    return values | {"route to " + route.to: route.via for route in link["routes"] if has_address}
+    return values | {"route to " + route.to: route.via for route in link["routes"] if has_address or backend == "ifupdown"}

@@ -63,7 +63,8 @@ def build_stanzas(link):
         "made": link["kind"] != "ethernet",
     }
 
+# A link without an address in the data may get one from a stanza of others, which runs later.
 def format_way(link, router):
-    if router in link["distant"]:
-        return " dev %s onlink" % link["name"]
-    return " dev " + link["name"] if router.lower().startswith("fe80:") else ""
+    if router.lower().startswith("fe80:"):
+        return " dev " + link["name"]
+    return " dev %s onlink" % link["name"] if router in link["distant"] or not (link["dhcp"] or link["addresses"]) else ""

@@ -22,6 +22,15 @@ remove_wrong_links() {
     done
 }
 
+# reset_mtu NAME: a link keeps an MTU that has left its settings. It gets the usual one, or the highest that it can have.
+reset_mtu() {
+    case "$values" in "$1 MTU$tab"* | *[!A-Za-z0-9_.-]"$1 MTU$tab"*) return 0 ;; esac
+    [ -e "/sys/class/net/$1" ] || return 0
+    highest=$(ip -d link show dev "$1" | sed -n 's/.* maxmtu \([1-9][0-9]*\).*/\1/p')
+    [ "${highest:-1500}" -lt 1500 ] || highest=1500
+    ip link set dev "$1" mtu "$highest" || echo "$1 keeps its MTU until the next boot" >&2
+}
+
 # For an undo: the backend makes them again from the earlier files.
 remove_remade_links() {
     [ ! -f "$suil_folder/kept-removed-links" ] || while read -r name; do

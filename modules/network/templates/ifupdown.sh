@@ -19,7 +19,10 @@ apply_ifupdown() {
     stop_links "$new" 2>/dev/null
     remove_wrong_links
     # shellcheck disable=SC2013 # names of links
-    for name in $(cat "$chosen"); do grep -qxF "$name" "$chosen-masters" || ifup --force "$name"; done
+    for name in $(cat "$chosen"); do
+        ! print_stanzas "$old" "$name" | grep -qE "^(up ip link set [^ ]* )?mtu " || reset_mtu "$name"
+        grep -qxF "$name" "$chosen-masters" || ifup --force "$name"
+    done
     restore_guest_ports
     restore_extras
     wait_for_links

@@ -4,6 +4,9 @@
 # A reload touches only the links whose files have changed, so the others keep their traffic.
 apply_networkd() {
     remove_wrong_links
+    for name in $names; do
+        ! suil_earlier_content "/etc/systemd/network/05-suil-$name.network" 2>/dev/null | grep -q ^MTUBytes= || reset_mtu "$name"
+    done
     networkctl reload
     wait_for_networkd
     [ -z "$(list_differences)" ] || reconfigure_links
@@ -16,11 +19,17 @@ undo_networkd() {
 }
 
 apply_netplan() {
+    had_mtu=$(list_links_with_mtu)
     netplan generate
+    for name in $had_mtu; do list_links_with_mtu | grep -qxF "$name" || reset_mtu "$name"; done
     remove_wrong_links
     netplan apply
     wait_for_networkd
     wait_for_links
+}
+
+list_links_with_mtu() {
+    for link in $names; do ! grep -qs ^MTUBytes= "/run/systemd/network/10-netplan-$link.network" || echo "$link"; done
 }
 
 undo_netplan() {

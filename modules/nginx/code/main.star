@@ -97,9 +97,9 @@ def readings(config, folder, needs):
     names = {name.lower(): path(site.name, folder) for site in config.sites for name in names_of(site) if name != "_"}
     found = [in_force(
         "sites of nginx",
-        read = assign(folder = folder) + render("read-sites.sh"),
+        read = assign(folder = folder, addresses = "%s %s" % (config.suil.address or "", config.suil.address6 or "")) + render("read-sites.sh"),
         values = names,
-        help = "remove the name from the other file, list that in `absent_sites`, or apply with `--prune` if suil wrote it",
+        help = "remove the name or the address from the other file, list that in `absent_sites`, or apply with `--prune` if suil wrote it. A site can also have that `listen` in its `extra`",
         needs = needs,
     )] if names else []
 

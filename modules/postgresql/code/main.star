@@ -62,28 +62,34 @@ def resources(config):
     logins = ending_logins(folder + "/pg_hba.conf", server)
     port = settings.get("port", "5432")
     before += [selinux_port(port, type = "postgresql_port_t")] if port.isdigit() and int(port) not in [0, 5432] else []
-    return before + [at_start, others, access, server, in_use, open_addresses(config, programs, [at_start, server])] + content(config) + [logins, refused_logins(config, programs)]
+    return before + [at_start, others, access, server, in_use, open_addresses(config, programs, [at_start, server])] + content(config) + [logins, refused_logins(config, programs, access)]
 
 # An administrator may have closed an account on purpose, and suil knows no password outside the data. So it changes neither,
-# and fails. The reading does not wait for a reload, so that the first plan names these users.
-def refused_logins(config, programs):
+# and fails. If the plan would close a login that works, it fails before that.
+def refused_logins(config, programs, access):
     users = [u for u in config.users if not u.absent and "nologin" not in u.options]
-    if not users and not config.access:
+    databases = [d for d in config.databases if not d.absent]
+    if not users and not config.access and not databases:
         return None
     query = ask(
         programs,
         "refused-logins.sql",
         users = ",".join([u.name for u in users]),
-        renewed = ",".join([u.name for u in config.users if u.password or u.absent or "nologin" in u.options]),
+        closed = ",".join([u.name for u in config.users if u not in users]),
+        renewed = ",".join([u.name for u in config.users if u.password or u not in users]),
         rules = [(name, database, rule.md5) for rule in config.access for name in rule.user.split(",") for database in rule.database.split(",")],
-        databases = ",".join([d.name for d in config.databases if not d.absent]),
-        granted = ",".join([u.name for u in config.users] + [d.owner for d in config.databases if d.owner] + [g.to for g in config.grants]),
+        databases = databases,
+        grants = config.grants,
     )
     return in_force(
         "logins of the users of PostgreSQL",
         read = "[ -f %s/postmaster.pid ] || exit 0\n%s" % (programs[1], query),
+        blocks = [access] + ["grant " + CLOSING + d.name for d in databases],
         help = "change the account on the server, or the data",
     )
+
+# The title of the grant that takes the right to connect from everyone.
+CLOSING = "others do not use "
 
 def ask(programs, query, **values):
     return render("ask.sh.j2", folder = quote.shell(programs[1]), query = render(query + ".j2", values))
@@ -168,7 +174,7 @@ def content(config):
         databases += [
             database(d.name, server = "postgresql", owner = d.owner, encoding = d.encoding, collation = d.collation, extensions = d.extensions),
             grant(
-                "others do not use " + d.name,
+                CLOSING + d.name,
                 server = "postgresql",
                 on = d.name,
                 to = "public",

@@ -8,7 +8,8 @@ def resources(config):
     return states + [in_force(
         "units that start disabled services",
         read = render("triggers.sh.j2", disabled = disabled, named = list(config.units)),
-        help = "list these units in `services.units`: as `disabled`, or as `enabled` if they should start the service",
+        help = "make the service `masked`, or list the other unit as `disabled`. List a socket or timer as `enabled` if it should start the service",
+        needs = states,
     )]
 
 def state(name, wanted):

@@ -18,8 +18,22 @@ before: |
   echo open >/srv/word; sh -e /root/network
 whole: "[ -e /run/netns/box ] || sh -e /root/network; has 8081 nft list table ip docker"
 steps:
-  - data: "{modules: [firewall], firewall: {allow: [{port: 8080, from: 172.30.3.0/24}]}}"
-    says: [9000/tcp of python3]
+  - run: |
+      cat >/etc/nftables.conf <<'END'
+      table inet filter {
+        chain input { type filter hook input priority 0; policy drop; ct state established accept; tcp dport { 22, 8000-8090 } accept; }
+        chain forward { type filter hook forward priority 0; }
+      }
+      table ip vpn { chain post { type nat hook postrouting priority 100; ip saddr 10.8.0.0/24 masquerade; }; }
+      END
+      systemctl enable nftables; nft -f /etc/nftables.conf
+    data: "{modules: [firewall], firewall: {allow: [{port: 8080}, {port: 9001}]}}"
+    fails: ["table ip vpn, chain post: ip saddr 10.8.0.0/24 masquerade", "does not change `file /etc/nftables.conf`"]
+    holds: has masquerade cat /etc/nftables.conf; lacks suil nft list tables
+  - run: sed -i /vpn/d /etc/nftables.conf
+    fails: [9000/tcp of python3, "note: the TCP port `9001` stays closed: chain input of table inet filter drops it\nhelp"]
+  - run: nft delete table inet filter
+    data: "{modules: [firewall], firewall: {allow: [{port: 8080, from: 172.30.3.0/24}]}}"
     holds: |
       is open reach far 172.30.3.1:8080; is closed reach inner 172.30.2.1:8080; is closed reach far 172.30.3.1:8081
       is closed reach far 172.30.3.1:9000; is closed reach inner 172.30.3.2

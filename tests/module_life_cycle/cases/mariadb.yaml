@@ -45,9 +45,16 @@ steps:
   - run: rm /etc/mysql/mariadb.conf.d/99-local.cnf
     data: "{modules: [mariadb], mariadb: {settings: {open_files_limit: 2000000000}}}"
     fails: [LimitNOFILE of its service]
-  - data: |
+  - run: |
+      sql "CREATE DEFINER = root@'%' VIEW shop.seen AS SELECT 7; CREATE DEFINER = root@'%' SQL SECURITY INVOKER VIEW shop.free AS SELECT 7"
+      sql "CREATE DEFINER = root@'%' TRIGGER shop.fired BEFORE INSERT ON shop.orders FOR EACH ROW SET @a = 1"
+      sql "CREATE DEFINER = root@'%' PROCEDURE shop.called() SELECT 1; CREATE DEFINER = root@'%' EVENT shop.timed ON SCHEDULE EVERY 1 DAY DO SELECT 1"
+    data: |
       modules: [mariadb]
       mariadb: {settings: {max_connections: 200}, users: [{name: root, host: "%", absent: yes}]}
+    fails: ["would fail: procedure shop.called, trigger shop.fired, view shop.seen, event shop.timed"]
+    holds: is 7 sql 'SELECT * FROM shop.seen'
+  - run: sql 'DROP VIEW shop.seen; DROP TRIGGER shop.fired; DROP PROCEDURE shop.called; DROP EVENT shop.timed'
     holds: is 200,0 sql "SELECT CONCAT(@@max_connections, ',', @@read_only + 0)"; lacks % sql 'SELECT Host FROM mysql.user'
   - run: sql "CREATE USER locked@localhost IDENTIFIED BY 'a-secret' ACCOUNT LOCK; CREATE USER due@localhost IDENTIFIED BY 'a-secret' PASSWORD EXPIRE"
     data: |

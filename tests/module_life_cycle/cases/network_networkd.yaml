@@ -8,6 +8,10 @@ before: |
   systemctl enable --now systemd-networkd
 whole: systemctl is-enabled systemd-networkd; test -f /etc/systemd/network/10-eth1.network
 steps:
+  - data: "{modules: [network], network: {backend: networkd, interfaces: {eth1: {addresses: [192.168.1.2/24], mtu: 1400}}}}"
+    holds: is 1400 cat /sys/class/net/eth1/mtu
+  - data: "{modules: [network], network: {backend: networkd, interfaces: {eth1: {addresses: [192.168.1.2/24]}}}}"
+    holds: is 1500 cat /sys/class/net/eth1/mtu
   - data: "{modules: [network], network: {backend: networkd, interfaces: {eth1: {addresses: [192.168.1.2/24]}}}}"
     restart: yes
     holds: soon has 192.168.1.2/24 show eth1; lacks 192.168.1.1/24 show eth1

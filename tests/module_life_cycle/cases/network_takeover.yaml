@@ -47,6 +47,14 @@ steps:
     holds: has fd00:3::1/64 show eth3
   - run: rm /etc/network/interfaces.d/six
     holds: lacks fd00:3::1/64 show eth3
+  - data: "{modules: [network], network: {interfaces: {eth1: {addresses: [192.168.1.2/24], mtu: 1400}}}}"
+    holds: is 1400 cat /sys/class/net/eth1/mtu
+  - data: "{modules: [network], network: {interfaces: {eth1: {addresses: [192.168.1.2/24]}}}}"
+    holds: is 1500 cat /sys/class/net/eth1/mtu
+  # Only a route, on a link whose address comes from another stanza.
+  - data: "{modules: [network], network: {interfaces: {eth3: {dhcp: no, routes: [{to: 10.70.0.0/16, via: 192.168.3.254}]}}}}"
+    holds: &routed has 192.168.3.1/24 show eth3; has 192.168.3.254 ip route get 10.70.0.1
+  - {restart: yes, holds: *routed}
   - data: "{modules: [network], network: {interfaces: {eth1: {addresses: [192.168.1.2/24]}}}}"
     restart: yes
     holds: has 192.168.1.2/24 show eth1; has 192.168.2.1/24 show br0; has 192.168.3.1/24 show eth3; lacks 192.168.3.2/24 show eth3

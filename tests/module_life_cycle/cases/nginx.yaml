@@ -35,6 +35,22 @@ steps:
         absent_sites: [00-wiki]
         sites: [{name: wiki.example, root: /srv/new}]
     holds: is new get wiki.example
+  # On an address that a site names, nginx knows no other site.
+  - run: echo 'server { listen 127.0.0.2:80; server_name status; } server { listen 192.0.2.7:80; server_name other; }' >/etc/nginx/sites-enabled/a; sysctl -w net.ipv4.ip_nonlocal_bind=1
+    says: [nothing to do]
+  - run: echo 'server { listen OWN_ADDRESS; server_name other; root /srv/old; }' >/etc/nginx/sites-enabled/a; systemctl restart nginx
+    fails: ["`wiki.example` is `/etc/nginx/sites-enabled/a`", "because of `listen OWN_ADDRESS`", data/roles/]
+    holds: is old get wiki.example http://OWN_ADDRESS/
+  - data: |
+      modules: [nginx]
+      nginx:
+        settings: {server_tokens: "", server_names_hash_bucket_size: 128}
+        extra: limit_req_zone $binary_remote_addr zone=one:1m rate=99r/s;
+        sites: [{name: wiki.example, root: /srv/new, extra: listen OWN_ADDRESS:80;}]
+    holds: soon is new get wiki.example http://OWN_ADDRESS/
+  - run: echo 'server { listen 192.0.2.7:80; server_name wiki.example; }' >/etc/nginx/sites-enabled/a
+    fails: ["because of `listen 192.0.2.7:80`"]
+  - run: rm /etc/nginx/sites-enabled/a
   # A rename that keeps the old name as an alias.
   - data: |
       modules: [nginx]

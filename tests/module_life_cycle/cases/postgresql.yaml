@@ -1,6 +1,6 @@
 before: |
   echo 'sql() { runuser -u postgres -- psql -XqAt -p 5433 "$@" 2>/dev/null; }' >/root/functions; . /root/functions
-  echo 'log_in() { PGPASSWORD=$2 psql -XqAt -h 127.0.0.1 -p 5433 -U "$1" -d postgres -c "SELECT 1"; }' >>/root/functions
+  echo 'log_in() { PGPASSWORD=$2 psql -XqAt -h 127.0.0.1 -p 5433 -U "$1" -d "${3:-postgres}" -c "SELECT 1"; }' >>/root/functions
   install_packages postgresql
   pg_conftool 15 main set port 5433; systemctl restart postgresql@15-main
   pg_createcluster 15 other --port 5440 --start
@@ -8,6 +8,8 @@ before: |
   sql shop -c 'CREATE TABLE orders AS SELECT 7'
   echo 'max_connections = 50' >>/etc/postgresql/15/main/postgresql.conf
   echo 'host replication replica 10.9.0.0/24 md5' >>/etc/postgresql/15/main/pg_hba.conf
+  sql shop -c "CREATE ROLE readers; GRANT SELECT ON orders TO readers; CREATE USER report IN ROLE readers PASSWORD 'r'"
+  sed -i s/scram-sha-256/md5/ /etc/postgresql/15/main/pg_hba.conf; systemctl reload postgresql@15-main
 whole: is 7 sql shop -c 'TABLE orders'
 steps:
   - data: |
@@ -21,17 +23,22 @@ steps:
         access: [{database: shop, user: all, from: 127.0.0.1/32}]
         users: [{name: shop, password: SECRET(one secret)}]
         databases: [{name: shop, owner: shop}, {name: new}]
+    fails: ["`legacy` has an MD5 password", "`report` uses `shop`", "does not change `file /etc/postgresql/15/main/pg_hba.conf`"]
+    holds: is 1 log_in legacy x; is 1 log_in report r shop; lacks new sql -l
+  - run: sql -c "ALTER USER legacy PASSWORD 'x'"
+    fails: ["`report` uses `shop`"]
+  - run: sql -c 'GRANT CONNECT ON DATABASE shop TO readers'
     fails:
       - "`listen_addresses` is `*`, not `localhost`, because of /var/lib/postgresql/15/main/postgresql.auto.conf:3"
       - "`max_connections` is `50`, not `120`, because of /etc/postgresql/15/main/postgresql.conf:"
-      - "`legacy` has an MD5 password"
+      - data/roles/
       - its owner `shop` cannot alter the tables
       - host replication replica 10.9.0.0/24 md5
-    holds: is 1 sql new -c 'SELECT 1'; lacks new sql -p 5440 -l
+    holds: is 1 sql new -c 'SELECT 1'; lacks new sql -p 5440 -l; is 1 log_in report r shop
   - fails: ["`settings of PostgreSQL`: the data is not in force"]
   - run: sql -c 'ALTER SYSTEM RESET ALL'; sed -i '$d' /etc/postgresql/15/main/postgresql.conf
     fails: [a pending restart]
-  - run: systemctl restart postgresql@15-main
+  - run: systemctl restart postgresql@15-main; sql -c "SET password_encryption = md5; ALTER USER legacy PASSWORD 'x'"
     fails: ["`legacy` has an MD5 password"]
   # A rule with `md5` for one database does not help with another one.
   - data: |
@@ -41,7 +48,7 @@ steps:
         access: [{database: shop, user: legacy, from: 127.0.0.1/32}, {database: postgres, user: legacy, from: 127.0.0.1/32, md5: yes}]
         users: [{name: shop, password: SECRET(one secret)}]
         databases: [{name: shop, owner: shop}, {name: new}]
-    fails: ["`legacy` has an MD5 password", "`legacy` may not connect to `shop`"]
+    fails: ["`legacy` has an MD5 password", "`legacy` uses `shop`"]
   - data: |
       modules: [postgresql]
       postgresql:

@@ -1,7 +1,7 @@
 before: |
   install_packages rsyslog
   printf '[Socket]\nListenStream=7777\n[Install]\nWantedBy=sockets.target\n' >/etc/systemd/system/demo.socket
-  printf '[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/demo.service
+  printf '[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >/lib/systemd/system/demo.service
   systemctl enable --now demo.socket demo.service
   systemd-run -q sh -c 'while sleep 0.05; do logger busy; done'
 whole: "[ -s /etc/systemd/system/demo.socket ]"
@@ -15,3 +15,11 @@ steps:
     holds: has :7777 ss -ltn
   - data: "{modules: [services], services: {units: {demo.socket: disabled, demo: disabled, rsyslog: enabled}}}"
     holds: lacks :7777 ss -ltn; is active systemctl is-active rsyslog
+  - run: |
+      printf '[Unit]\nWants=demo.service\n[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/other.service
+      systemctl enable --now other
+    fails: ["`other.service` starts `demo.service`"]
+  # The plan cannot know that the package has none of these units.
+  - data: "{modules: [packages, services], packages: {install: [tree]}, services: {units: {demo: masked, a.timer: masked, b: disabled}}}"
+  - data: "{modules: [services], services: {units: {demo: masked, c.timer: masked}}}"
+    holds: for unit in demo.service a.timer c.timer; do is /dev/null readlink /etc/systemd/system/$unit; done

@@ -26,8 +26,10 @@ pub struct ModuleConfig {
 }
 
 impl ModuleConfig {
-    /// The place of the value `text` in the data, or of the value under the key `text`.
-    pub fn find_value(&self, text: &str) -> Option<Place> {
+    /// For a problem at `declared` in a stock module, whose code the user cannot change: the place of the value `text` in
+    /// the data, or of the value under the key `text`.
+    pub fn find_cause(&self, declared: Option<Place>, text: &str) -> Option<Place> {
+        declared.filter(|place| place.to_string().starts_with("stock:"))?;
         wrong_declaration::find_value(self.data.as_ref()?, text)
     }
 }

@@ -142,7 +142,7 @@ fn the_owner_of_a_database_that_stays_is_not_removed() {
         leftovers.keep_data_of_others(&facts);
         leftovers.report(&facts).first().expect("a line").kept
     };
-    assert_eq!(kept(&[]), Some("a database that stays belongs to it"));
+    assert_eq!(kept(&[]), Some("a database that stays needs it"));
     // The run gives it to another user first.
     assert_eq!(kept(&[resource("database", "orders", "{server: postgresql, owner: other}")]), None);
 }

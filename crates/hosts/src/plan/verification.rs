@@ -1,37 +1,62 @@
-//! The differences that no operation removes, such as a setting that another file overrides. They never hold back the
-//! operations of a node, since one of them may remove the cause.
+//! The differences that no operation removes, such as a setting that another file overrides. They hold back the
+//! operations of a node only if they block one of them, since an operation may remove the cause.
 
-use super::{DesiredState, NodePlan};
-use crate::resource::{Facts, Resource, ResourceId};
+use super::{DesiredState, ModuleState, NodePlan};
+use crate::resource::{Facts, LastingDifference, Resource, ResourceId};
 use std::collections::BTreeSet;
-use suil_base::core::{Problem, Problems, problem::ProblemKind};
+use suil_base::core::{Problems, problem::ProblemKind};
 
 impl DesiredState {
-    /// Adds them to a plan: as problems if it has no operation, or else as warnings.
+    /// Adds them to a plan: as problems if it has no operation or a blocked one, or else as warnings.
     pub(super) fn verify_plan(&self, plan: &mut NodePlan, facts: &Facts) {
         let changed: BTreeSet<&ResourceId> =
             plan.operations.iter().flat_map(|operation| &operation.resources).collect();
-        let is_settled = |resource: &dyn Resource| !resource.needs().iter().any(|need| changed.contains(need));
-        for problem in self.list_differences(facts, is_settled) {
-            match problem.kind {
-                ProblemKind::Warning => plan.warnings.push(problem),
-                _ if plan.operations.is_empty() => plan.problems.push(problem),
-                _ => plan.warnings.push(
-                    Problem { kind: ProblemKind::Warning, ..problem }.note("the run fails at its end if this stays so"),
-                ),
+        let mut expected_failures = Problems::new();
+        for (resource, LastingDifference { problem, blocks, .. }) in self.list_differences(facts) {
+            if let Some(blocked) = blocks.iter().find(|id| changed.contains(id)) {
+                plan.problems
+                    .push(problem.note(format!("so suil does not change `{blocked}`, or anything else on the node")));
+            } else if resource.needs().iter().any(|need| changed.contains(need)) {
+                continue;
+            } else if problem.kind == ProblemKind::Warning {
+                plan.warnings.push(problem);
+            } else {
+                expected_failures.push(problem);
             }
         }
+        if !plan.problems.is_empty() {
+            plan.operations.clear();
+        }
+        if plan.operations.is_empty() {
+            plan.problems.extend(expected_failures);
+            return;
+        }
+        plan.warnings.extend(
+            (expected_failures.into_iter())
+                .map(|problem| problem.kind(ProblemKind::Warning).note("the run fails at its end if this stays so")),
+        );
     }
 
     /// Returns those that fail a run.
     pub(super) fn verify_run(&self, facts: &Facts) -> Problems {
-        let all = self.list_differences(facts, |_| true);
-        all.into_iter().filter(|problem| problem.kind != ProblemKind::Warning).collect()
+        let all = self.list_differences(facts).map(|(_, difference)| difference.problem);
+        all.filter(|problem| problem.kind != ProblemKind::Warning).collect()
     }
 
-    fn list_differences(&self, facts: &Facts, is_counted: impl Fn(&dyn Resource) -> bool) -> Problems {
-        let resources = self.parts.iter().flat_map(|module_state| &module_state.resources);
-        let found = resources.filter_map(|resource| resource.verify(facts).filter(|_| is_counted(&**resource)));
-        found.map(|problem| Problem { what: format!("node `{}`: {}", self.node, problem.what), ..problem }).collect()
+    fn list_differences<'a>(&'a self, facts: &'a Facts) -> impl Iterator<Item = (&'a dyn Resource, LastingDifference)> {
+        self.parts.iter().flat_map(move |module_state| {
+            module_state.resources.iter().filter_map(move |resource| {
+                Some((&**resource, self.locate_difference(module_state, resource.verify(facts)?)))
+            })
+        })
+    }
+
+    /// Names the node, and moves the problem to its cause in the data.
+    fn locate_difference(&self, module_state: &ModuleState, mut difference: LastingDifference) -> LastingDifference {
+        let problem = &mut difference.problem;
+        problem.what = format!("node `{}`: {}", self.node, problem.what);
+        let place = difference.subjects.iter().find_map(|text| module_state.config.find_cause(problem.place, text));
+        problem.place = place.or(problem.place);
+        difference
     }
 }

@@ -3,7 +3,7 @@
 use super::{Effect, MachineRestart, OperationAction, ReplacedFile, ResourceId, ServiceGuard};
 use std::collections::BTreeMap;
 use std::time::Duration;
-use suil_base::core::shell;
+use suil_base::core::{Problem, shell};
 
 /// One step that removes a difference.
 #[derive(Clone, Debug, Default)]
@@ -40,6 +40,16 @@ pub struct ResourceChange {
     /// The entries of the node's list for the parts that it adds, such as the groups of a user.
     pub made_parts: Vec<ResourceId>,
     pub removed_parts: Vec<ResourceId>,
+}
+
+/// A difference that no change removes, such as a setting that another file overrides.
+#[derive(Debug, Default)]
+pub struct LastingDifference {
+    pub problem: Problem,
+    /// The texts by which the data may name its cause, the most exact one first.
+    pub subjects: Vec<String>,
+    /// The resources that must not change while it lasts.
+    pub blocks: Vec<ResourceId>,
 }
 
 /// How long an operation may take, and how often it is tried.

@@ -44,7 +44,8 @@ pub use action::{ActionCode, FileContent, FileUpload, OperationAction, ServiceSt
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
 pub use build_resource::build_resource;
 pub use change::{
-    AttributeDiff, CommandGuard, OperationAttempts, OperationVerb, ResourceChange, ResourceDiff, TextDiff,
+    AttributeDiff, CommandGuard, LastingDifference, OperationAttempts, OperationVerb, ResourceChange, ResourceDiff,
+    TextDiff,
 };
 pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resources};
 pub use effects::{Effect, PlannedEffects};
@@ -179,7 +180,7 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
     }
 
     /// A difference that no operation removes. It fails a run after its last operation, or a plan that has none.
-    fn verify(&self, _facts: &Facts) -> Option<Problem> {
+    fn verify(&self, _facts: &Facts) -> Option<LastingDifference> {
         None
     }
 

@@ -34,13 +34,11 @@ pub(super) fn explain_failed_operation(
     problem.help(format!("fix this, then {}", runner.options.explain_next_run(Some(node))))
 }
 
-/// The line of the data that causes the failed operation, if a stock module declares the resource, since the user
-/// cannot change its code. Of several packages, the last one in the node's message is used.
+/// The line of the data that causes the failed operation. Of several packages, the last one in the node's message is used.
 fn find_data_place(planned_node: &PlannedNode, operation: &Operation, said: &str) -> Option<Place> {
-    operation.place.filter(|place| place.to_string().starts_with("stock:"))?;
     let module = planned_node.desired.parts.iter().find(|module| module.name == operation.module)?;
     let names = operation.resources.iter().map(|id| id.name().split(": ").next().unwrap_or_default());
-    module.config.find_value(names.max_by_key(|name| said.rfind(name))?)
+    module.config.find_cause(operation.place, names.max_by_key(|name| said.rfind(name))?)
 }
 
 /// The number of lines at the end of a node's output that are shown.

@@ -8,7 +8,7 @@ use suil_base::core::{problem::ProblemKind, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "in_force",
-    attributes: &["read", "values", "repair", "guards_access", "undo", "warning", "help"],
+    attributes: &["read", "values", "repair", "guards_access", "undo", "warning", "blocks", "help"],
     build,
     join: None,
     facts: &[("in_force", &["status stdout stderr"])],
@@ -33,6 +33,7 @@ struct InForceResource {
     repair: Option<String>,
     guard: ScriptGuard,
     warning: Option<String>,
+    blocks: Vec<ResourceId>,
     help: Option<String>,
 }
 
@@ -51,10 +52,12 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         repair: from.text("repair")?,
         guard: ScriptGuard::read(from)?,
         warning: from.line("warning")?,
+        blocks: from.ids("blocks")?,
         help: from.line("help")?,
     };
-    if resource.repair.is_some() && resource.warning.is_some() {
-        return Err(from.problem("it has both `repair` and `warning`").expected("expected one of the two"));
+    let given = ["repair", "warning", "blocks"].into_iter().filter(|key| from.value(key).is_some());
+    if let [first, second, ..] = given.collect::<Vec<_>>()[..] {
+        return Err(from.problem(&format!("it has both `{first}` and `{second}`")).expected("expected one of the two"));
     }
     Ok(Arc::new(resource))
 }
@@ -107,15 +110,23 @@ impl Resource for InForceResource {
         }])
     }
 
-    fn verify(&self, facts: &Facts) -> Option<Problem> {
-        let problem = match self.list_differences(facts) {
-            Err(words) => Problem::new(format!("cannot read `{}`", self.name())).note(words),
-            Ok(found) if found.is_empty() || self.warning.is_some() || self.find_repair(&found).is_some() => {
-                return None;
+    fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
+        match self.list_differences(facts) {
+            Err(words) => {
+                let kind = if self.warning.is_some() { ProblemKind::Warning } else { ProblemKind::Failed };
+                let problem = Problem::new(format!("cannot read `{}`", self.name())).note(words).kind(kind);
+                Some(LastingDifference { problem: add_place(self, problem), ..LastingDifference::default() })
             }
-            Ok(found) => self.explain(Problem::new(format!("`{}`: the data is not in force", self.name())), &found),
-        };
-        Some(add_place(self, if self.warning.is_some() { problem.kind(ProblemKind::Warning) } else { problem }))
+            Ok(found) if found.is_empty() || self.warning.is_some() || self.find_repair(&found).is_some() => None,
+            Ok(found) => {
+                let problem = Problem::new(format!("`{}`: the data is not in force", self.name()));
+                Some(LastingDifference {
+                    problem: add_place(self, self.explain(problem, &found)),
+                    subjects: found.iter().take(NAMED).flat_map(ValueDifference::list_subjects).collect(),
+                    blocks: self.blocks.clone(),
+                })
+            }
+        }
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
@@ -186,6 +197,16 @@ impl InForceResource {
 }
 
 impl ValueDifference {
+    /// The texts by which the data may name it. A value as short as `yes` could be that of any other key.
+    fn list_subjects(&self) -> Vec<String> {
+        let AttributeDiff { name, before, after } = &self.attribute;
+        let Some(wanted) = after else {
+            return before.iter().flat_map(|line| line.split('`').skip(1).step_by(2)).map(str::to_owned).collect();
+        };
+        let wanted = Some(wanted.as_str()).filter(|wanted| wanted.len() > 3);
+        [Some(name.as_str()), wanted, name.split(' ').next()].into_iter().flatten().map(str::to_owned).collect()
+    }
+
     fn describe(&self) -> String {
         let AttributeDiff { name, before, after } = &self.attribute;
         let Some(wanted) = after else { return before.clone().unwrap_or_default() };

@@ -24,7 +24,7 @@ pub const KIND: ResourceKind = ResourceKind {
     rollback: FileRollback::Never,
     removal: Some(RemovalRule {
         build: build_removal,
-        ..RemovalRule::by_ensure(RemovalTurn::Logins, RemovalGuard::Refusal("a database that stays belongs to it"))
+        ..RemovalRule::by_ensure(RemovalTurn::Logins, RemovalGuard::Refusal("a database that stays needs it"))
     }),
     mount_order: MountOrder::ByPath,
 };

@@ -6,11 +6,13 @@ use super::database_server::{
 use super::password_verifier::{build_ed25519_verifier, build_native_verifier};
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::files::path::add_place;
 use crate::resource::*;
 use std::collections::BTreeSet;
 use suil_base::core::digest;
 
 const QUERY: &str = include_str!("sql/mariadb-user.sql");
+const DEFINER_QUERY: &str = include_str!("sql/mariadb-definer.sql");
 const SERVER: DatabaseServer = DatabaseServer::MariaDb;
 
 /// Plugins of MariaDB.
@@ -19,6 +21,9 @@ const ED25519: &str = "ed25519";
 const SOCKET: &str = "unix_socket";
 /// The option for users who must use TLS.
 const TLS: &str = "tls";
+
+/// The number of views, triggers, routines and events that a message names.
+const NAMED: usize = 10;
 
 struct MariaDbUser {
     common: CommonAttributes,
@@ -110,6 +115,7 @@ impl Resource for MariaDbUser {
         let there = fields.text("state").as_deref() == Some("present");
         let (name, account) = (self.name(), self.account());
         if !self.present {
+            self.check_nothing_depends(fields, effects)?;
             let change = ResourceChange {
                 verb: OperationVerb::Remove,
                 title: format!("remove database user {name}"),
@@ -192,7 +198,29 @@ impl MariaDbUser {
 
     fn request(&self) -> FactRequest {
         let (user, host) = (format!("'{}'", self.user), format!("'{}'", self.host));
-        SERVER.request(SERVER.main_database(), &fill_query(QUERY, &[("user", &user), ("host", &host)]))
+        let query = if self.present { QUERY } else { DEFINER_QUERY };
+        SERVER.request(SERVER.main_database(), &fill_query(query, &[("user", &user), ("host", &host)]))
+    }
+
+    /// # Errors
+    /// A view, trigger, routine or event has the user as its definer, and this plan does not remove its database.
+    fn check_nothing_depends(&self, fields: &FactFields, effects: &PlannedEffects) -> Result<(), Problem> {
+        let removed = effects.declared.iter().filter(|other| other.kind() == "database" && !other.is_wanted());
+        let removed: Vec<String> = removed.map(|database| format!(" {}.", database.name())).collect();
+        let defined = fields.text("defines").unwrap_or_default();
+        let stays = |object: &&str| !object.is_empty() && !removed.iter().any(|database| object.contains(database));
+        let staying: Vec<&str> = defined.split(", ").filter(stays).take(NAMED).collect();
+        if staying.is_empty() {
+            return Ok(());
+        }
+        let what = format!("database_user `{}`: it is not removed, because its rights are in use", self.name());
+        let help = format!(
+            "create them again with another `DEFINER`, or close the account instead: `ALTER USER {} ACCOUNT LOCK`",
+            self.account()
+        );
+        Err(add_place(self, Problem::new(what))
+            .note(format!("it is the definer of these, which would fail: {}", staying.join(", ")))
+            .help(help))
     }
 
     /// As [`describe_logins`].

@@ -391,7 +391,8 @@ impl ServiceResource {
                 .problem("the unit does not exist on the node")
                 .help("declare the package or the unit that provides it before the service"));
         }
-        let steps = self.steps(&UnitState::after_install(self.running == Some(false), self.enabled == Some(false)));
+        let must_end = |state: Option<bool>| state == Some(false) && self.may_be_installed(effects);
+        let steps = self.steps(&UnitState::after_install(must_end(self.running), must_end(self.enabled)));
         let after = if self.is_brought(effects) { "its unit file is written" } else { "the package is installed" };
         let judged = (self.masked != Some(true)).then(|| format!("known only after {after}"));
         let words = steps.title();

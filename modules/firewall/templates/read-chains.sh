@@ -1,0 +1,63 @@
+# shellcheck shell=sh disable=SC2154
+# Reads the rules of others: from the kernel, or from the file `path` that suil replaces.
+
+# Turns rules of nftables into lines with tabs: table, chain, hook, and one statement. Sets stay in their statement.
+split_rules() {
+    awk -v OFS='\t' '
+        function end_statement(words) {
+            if (split(text, words, " ") && depth > 1) {
+                if (words[1] == "type" && words[3] == "hook") hook = words[4]
+                else print table, chain, hook, text
+            }
+            text = ""
+        }
+        { sub(/#.*/, ""); gsub(/[{};]/, " & ") }
+        {
+            for (at = 1; at <= NF; at++) {
+                if ($at == "{" && ++depth <= 2) {
+                    if (depth == 1) table = text; else chain = text
+                    text = hook = ""
+                } else if (($at == "}" || $at == ";") && depth <= 2) {
+                    end_statement()
+                    depth -= $at == "}"
+                } else {
+                    depth -= $at == "}"
+                    text = text (text == "" ? "" : " ") $at
+                }
+            }
+            if (depth <= 2) end_statement()
+        }'
+}
+
+# The module replaces the rules for incoming connections. It knows nothing of the others in the file.
+list_ending_rules() {
+    [ -f "$path" ] && ! grep -q '^# Written by suil' "$path" && systemctl is-enabled --quiet nftables || return 0
+    { unshare -n sh -c "nft -f $path && nft -s list ruleset" 2>/dev/null || cat "$path"; } | split_rules |
+        awk -F '\t' '$3 != "" && $3 != "input" && $4 != "policy accept" && $3 $4 != "forwardpolicy drop" { print $1 ", " $2 ": " $4 }'
+}
+
+# A packet must pass all tables. Prints those that end by dropping, and have no rule for a port of `allowed`, whose items
+# are PROTOCOL,PORTS,SOURCE.
+list_dropping_tables() {
+    nft -s list ruleset 2>/dev/null | split_rules | awk -F '\t' -v allowed="$allowed" '
+        function has_port(table, port, count, items, ends, at) {
+            for (count = split(numbers[table], items, " "); ++at <= count; ) {
+                if (split(items[at], ends, "-") == 1) ends[2] = ends[1]
+                if (ends[1] + 0 <= port && port <= ends[2] + 0) return 1
+            }
+        }
+        $1 == "table inet suil" || $1 !~ /^table (inet|ip) / { next }
+        { all[$1] = all[$1] " " $4 " " }
+        $3 == "input" && $4 ~ /^(counter |log (prefix "[^"]*" )?)*(policy drop|drop|reject|xt target "REJECT")/ { dropping[$1] = $2 }
+        $3 == "input" && $4 ~ /^(counter )?accept/ || $4 ~ /xt match "(multiport|set)"/ { is_unknown[$1] = 1 }
+        $4 ~ /dport|^elements/ {
+            for (at = split($4, words, /[ ,]+/); at > 0; at--) if (words[at] ~ /^[0-9]+(-[0-9]+)?$/) numbers[$1] = numbers[$1] " " words[at]
+        }
+        END {
+            for (table in dropping) for (at = split(allowed, rules, " "); at > 0 && !(table in is_unknown); at--) {
+                split(rules[at], rule, ",")
+                if (!has_port(table, rule[2] + 0) && !index(all[table], " " rule[3] " "))
+                    print "the " toupper(rule[1]) " port `" rule[2] "` stays closed: " dropping[table] " of " table " drops it"
+            }
+        }' | sort
+}
