@@ -74,3 +74,5 @@ resources:
   - command load of the firewall's rules
   - command stop of ufw
   - command stop of firewalld
+  - in_force the earlier rules in /etc/nftables.conf
+  - in_force the open ports of the firewall

@@ -8,3 +8,4 @@ resources:
   - command load of the firewall's rules
   - command stop of ufw
   - command stop of firewalld
+  - in_force the earlier rules in /etc/sysconfig/nftables.conf

@@ -1,5 +1,6 @@
 # The command that makes a backend apply its files, and the readings of the result.
 
+load("@stock//packages/code/script.star", "assign")
 load("links.star", "match_stanzas")
 
 TAKEOVER = "/etc/network/suil-takeover"
@@ -51,9 +52,6 @@ def build_stanza_reader(links, backend):
 
 def has_resolver_settings(config, links):
     return config.search or any([link["dns"] for link in links.values()])
-
-def assign(**variables):
-    return "".join(["%s=%s\n" % (name, quote.shell(value)) for name, value in variables.items()])
 
 # The values that the kernel and the resolver must show for a link.
 def list_values(config, link, backend):

@@ -1,4 +1,5 @@
-load("application.star", "TAKEOVER", "TAKEOVER_HEAD", "apply_settings", "assign", "build_stanza_reader", "has_resolver_settings")
+load("@stock//packages/code/script.star", "assign")
+load("application.star", "TAKEOVER", "TAKEOVER_HEAD", "apply_settings", "build_stanza_reader", "has_resolver_settings")
 load("links.star", "is_v6", "list_lower", "list_members", "sort_lower_first")
 
 MAIN = "/etc/network/interfaces"

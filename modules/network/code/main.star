@@ -1,4 +1,5 @@
-load("application.star", "apply_settings", "assign")
+load("@stock//packages/code/script.star", "assign")
+load("application.star", "apply_settings")
 load("ifupdown.star", "ifupdown")
 load("links.star", "find_master_kind", "is_v6", "list_links", "sort_lower_first")
 

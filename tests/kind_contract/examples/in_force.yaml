@@ -13,6 +13,7 @@ changes:
   guards_access: it only adds a login after the repair
   undo: it runs only if that login fails
   warning: it only replaces the failure
+  blocks: it only makes the failure come earlier
   help: it is only a part of a message
 texts:
   name: {before: echo old >/srv/c/now, holds: is one cat /srv/c/now}
