@@ -170,7 +170,15 @@ suil_reads_again() {
 		[ "$suil_words" = "$suil_log" ] || break
 	done
 	refuse "$service_unit was reloaded, but it rejects the new configuration and keeps running with the earlier one:
-$(printf '%s\n' "$suil_words" && selinux_denials "$service_begun")"
+$(printf '%s\n' "$suil_words" && suil_explain_own_port && selinux_denials "$service_begun")"
+}
+
+# A reload cannot open a port for all addresses while nginx has it open for one, or the reverse.
+suil_explain_own_port() {
+	for suil_port in $(printf '%s\n' "$suil_words" | sed -n 's/.*bind() to .*:\([0-9]*\) failed (98.*/\1/p' | sort -u); do
+		! ss -Hltnp "sport = :$suil_port" 2>/dev/null | grep -qF "pid=$suil_main," ||
+			echo "it has port $suil_port open itself, for another address: run \`systemctl stop $service_unit\` on the node, and apply again"
+	done
 }
 
 # suil_time_since_start: prints how long ago the service was started, in hundredths of a second; 0 after a reload.

@@ -1,3 +1,4 @@
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "is_release")
 
 # Jails name their ports, such as `ssh`. Without /etc/services of netbase, nftables refuses the rule: a ban has no effect.
@@ -39,6 +40,25 @@ def resources(config):
             warning = "`fail2ban.ignore` replaces a list with further addresses, which can then be banned",
             help = "add them to `ignore`, or remove that line",
         ) if config.ignore else None,
+    ] + other_defaults(config, conf)
+
+# The defaults of the data count for all jails, and a shorter `bantime` ends bans at once.
+def other_defaults(config, conf):
+    wanted = "maxretry=%d findtime=%s bantime=%s banaction=nftables-multiport banaction_allports=nftables-allports" % (config.retries, config.within, config.ban)
+    read = lambda own: assign(jails = " ".join(config.jails), own = own, wanted = wanted) + render("other-defaults.sh")
+    return [
+        in_force(
+            "jails of fail2ban that the data does not name",
+            read = read("0"),
+            blocks = [conf],
+            help = "copy these lines into the jail, or list the jail in `fail2ban.jails`",
+        ),
+        in_force(
+            "earlier defaults of fail2ban",
+            read = read("1"),
+            warning = "the data replaces defaults of fail2ban; a shorter `bantime` ends older bans",
+            help = "to keep them, set `retries`, `within` and `ban`, or the option in the jail",
+        ),
     ]
 
 def other_ssh_ports(config):

@@ -33,3 +33,5 @@ resources:
   - service fail2ban: {enabled: yes, running: yes}
   - in_force jails of fail2ban
   - in_force addresses that fail2ban ignores
+  - in_force jails of fail2ban that the data does not name
+  - in_force earlier defaults of fail2ban

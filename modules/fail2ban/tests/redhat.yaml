@@ -4,3 +4,5 @@ resources:
   - package fail2ban-server
   - file /etc/fail2ban/jail.d/suil.local
   - service fail2ban
+  - in_force jails of fail2ban that the data does not name
+  - in_force earlier defaults of fail2ban

@@ -27,3 +27,5 @@ resources:
         enabled = false
   - service fail2ban
   - in_force jails of fail2ban
+  - in_force jails of fail2ban that the data does not name
+  - in_force earlier defaults of fail2ban

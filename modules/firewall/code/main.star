@@ -53,13 +53,19 @@ def resources(config):
 
 def rules_of_others(config, path, conf, stops):
     allowed = ["%s,%s,%s" % (item.protocol, item.port, item["from"]) for item in config.allow if ":" not in item["from"]]
-    library = assign(path = path, allowed = " ".join(allowed)) + render("read-chains.sh")
+    library = assign(path = path, forward = config.forward, allowed = " ".join(allowed)) + render("read-chains.sh")
     return [
         in_force(
-            "the earlier rules in " + path,
+            "the rules of the earlier firewall",
             read = library + "list_ending_rules",
-            blocks = [conf],
-            help = "suil replaces this file, so they would end at the next boot. Put them into `forwarding` or `redirect`, or load them with a unit of their own. Then remove them from the file",
+            blocks = [conf] + stops,
+            help = "suil replaces that firewall, so they would end at the next boot. Put them into `forwarding` or `redirect`, or load them with a unit of their own. Then remove them from their file",
+        ),
+        in_force(
+            "the limits of the earlier firewall",
+            read = library + "list_ending_limits",
+            warning = "these limits of the earlier firewall end",
+            help = "put those that you need into `allow` with `from`, into `extra`, or set `forward: drop`",
         ),
         in_force(
             "the open ports of the firewall",

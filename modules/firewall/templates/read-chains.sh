@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Reads the rules of others: from the kernel, or from the file `path` that suil replaces.
+# Reads the rules of others: from the kernel, from the file `path` that suil replaces, or from ufw and firewalld.
 
 # Turns rules of nftables into lines with tabs: table, chain, hook, and one statement. Sets stay in their statement.
 split_rules() {
@@ -29,11 +29,33 @@ split_rules() {
         }'
 }
 
-# The module replaces the rules for incoming connections. It knows nothing of the others in the file.
-list_ending_rules() {
+# The rules that the file loads at a boot, unless it is that of suil.
+read_earlier_rules() {
     [ -f "$path" ] && ! grep -q '^# Written by suil' "$path" && systemctl is-enabled --quiet nftables || return 0
-    { unshare -n sh -c "nft -f $path && nft -s list ruleset" 2>/dev/null || cat "$path"; } | split_rules |
-        awk -F '\t' '$3 != "" && $3 != "input" && $4 != "policy accept" && $3 $4 != "forwardpolicy drop" { print $1 ", " $2 ": " $4 }'
+    { unshare -n sh -c "nft -f $path && nft -s list ruleset" 2>/dev/null || cat "$path"; } | split_rules
+}
+
+has_ufw() {
+    grep -qsi '^ENABLED=yes' /etc/ufw/ufw.conf && command -v ufw >/dev/null
+}
+
+# Prints the earlier rules that the data does not replace: all but those for incoming connections.
+list_ending_rules() {
+    read_earlier_rules |
+        awk -F '\t' -v path="$path" '$3 != "" && $3 != "input" && $4 != "policy accept" && $3 $4 != "forwardpolicy drop" { print path ": " $1 ", " $2 ": " $4 }'
+    ! has_ufw || awk '/^\*/ { is_filter = $1 == "*filter" } /^-[AI] / && !is_filter { print FILENAME ":" FNR ": " $0 }' /etc/ufw/before*.rules /etc/ufw/after*.rules
+    [ ! -d /etc/firewalld ] || ! systemctl is-enabled --quiet firewalld ||
+        grep -Hns -e '<masquerade' -e '<forward-port' /etc/firewalld/zones/*.xml /etc/firewalld/policies/*.xml || :
+}
+
+# Prints the earlier rules that shut out certain hosts, or packets that the node would pass on. `forward` is that of the data.
+list_ending_limits() {
+    [ "$forward" = leave ] && grep -qsx 1 /proc/sys/net/ipv4/ip_forward /proc/sys/net/ipv6/conf/all/forwarding && is_router=1 || is_router=0
+    read_earlier_rules | awk -F '\t' -v path="$path" -v is_router="$is_router" '
+        $3 == "input" && $4 ~ /saddr/ || is_router && $3 $4 == "forwardpolicy drop" { print path ": " $1 ", " $2 ": " $4 }'
+    has_ufw || return 0
+    awk '$2 == "tuple" && ($4 !~ /^allow/ || $9 !~ /\/0$/) { sub(/^### tuple ### /, ""); print FILENAME ":" FNR ": " $0 }' /etc/ufw/user*.rules
+    [ "$is_router" = 0 ] || grep -HnE '^DEFAULT_FORWARD_POLICY="?(DROP|REJECT)' /etc/default/ufw || :
 }
 
 # A packet must pass all tables. Prints those that end by dropping, and have no rule for a port of `allowed`, whose items

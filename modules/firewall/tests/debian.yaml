@@ -74,5 +74,6 @@ resources:
   - command load of the firewall's rules
   - command stop of ufw
   - command stop of firewalld
-  - in_force the earlier rules in /etc/nftables.conf
+  - in_force the rules of the earlier firewall
+  - in_force the limits of the earlier firewall
   - in_force the open ports of the firewall

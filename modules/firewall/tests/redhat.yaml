@@ -8,4 +8,5 @@ resources:
   - command load of the firewall's rules
   - command stop of ufw
   - command stop of firewalld
-  - in_force the earlier rules in /etc/sysconfig/nftables.conf
+  - in_force the rules of the earlier firewall
+  - in_force the limits of the earlier firewall

@@ -128,6 +128,9 @@ def resources(config):
             made += part(config)
     return made + (audit(config) if config.audit else [])
 
+# suil sets `all` and `default` by their own keys.
+OTHER_KEYS = """grep -HnsE '^[[:blank:]]*-?(%s)[[:blank:]]*=[[:blank:]]*[^0[:blank:]]' /etc/sysctl.d/*.conf /run/sysctl.d/*.conf | grep -vE 'conf[./](all|default)[./]' || :"""
+
 # The kernel accepts and sends redirects if the value of the interface allows it, whatever `all` is.
 def interfaces(config, active):
     keys = [key.replace(".all.", ".*.") for name in ["redirects", "redirects-ipv6"] if name in active for key in KERNEL[name] if ".all." in key]
@@ -143,6 +146,11 @@ def interfaces(config, active):
             "refusal of redirects on each interface",
             run = 'for path in $(grep -lsvx 0 %s); do echo 0 >"$path"; done' % paths,
             only_if = "grep -qsvx 0 " + paths,
+        ),
+        in_force(
+            "redirects of single interfaces",
+            read = OTHER_KEYS % "|".join([key.replace(".", "[./]").replace("*", "[^ =]+") for key in keys]),
+            help = "remove these lines, or skip the rule. At a boot, the key of an interface wins against suil's pattern",
         ),
     ]
 

@@ -50,10 +50,10 @@ def from_release(config, version):
     url = version.url or URL % (version.release, version.release, version.architecture)
     account = service_account("node_exporter")
     program = archive("/opt/node_exporter", url = url, sha256 = version.sha256, strip = 1)
-    own = unit("node_exporter.service", content = render("node_exporter.service.j2", config, arguments = join_words(arguments(config), quote.unit_command)))
 
-    # The exporter of the package would keep the port.
-    is_usual = config.suil.family == "debian" and config.listen.endswith(":9100")
-    other = service("prometheus-node-exporter", enabled = False, running = False) if is_usual else None
+    # The exporter of the package would keep the port. systemd stops it for a conflict, so it runs again after a rollback.
+    replaced = "prometheus-node-exporter.service" if config.suil.family == "debian" and config.listen.endswith(":9100") else None
+    own = unit("node_exporter.service", content = render("node_exporter.service.j2", config, replaced = replaced, arguments = join_words(arguments(config), quote.unit_command)))
+    other = service("prometheus-node-exporter", enabled = False, running = False, needs = ["service node_exporter"]) if replaced else None
     tools = [] if config.suil.family == "debian" else [package("tar")]
-    return tools + [account, program, own, other] + exporter(config, "node_exporter", [program, own])
+    return tools + [account, program, own] + exporter(config, "node_exporter", [program, own]) + [other]

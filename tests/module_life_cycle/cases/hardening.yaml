@@ -6,7 +6,10 @@ steps:
   - data: "{modules: [hardening], hardening: {password_days: 90, skip: [aslr, ptrace, core-dumps]}}"
     says: [expires the passwords of these users at once, "note: old\n"]
     holds: "has ':90:' getent shadow young"
-  - data: "{modules: [hardening], hardening: {password_days: 365, skip: [aslr, ptrace, core-dumps]}}"
+  - run: echo 'net.ipv4.conf.eth0.accept_redirects = 1' >/etc/sysctl.d/10-old.conf
+    fails: ["/etc/sysctl.d/10-old.conf:1:net.ipv4.conf.eth0.accept_redirects = 1"]
+  - run: rm /etc/sysctl.d/10-old.conf
+    data: "{modules: [hardening], hardening: {password_days: 365, skip: [aslr, ptrace, core-dumps]}}"
     holds: |
       has ':365:' getent shadow young
       lacks 1 cat /proc/sys/net/ipv[46]/conf/eth0/accept_redirects /proc/sys/net/ipv4/conf/eth0/send_redirects

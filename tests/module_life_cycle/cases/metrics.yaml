@@ -15,5 +15,15 @@ steps:
       modules: [metrics]
       metrics: {textfiles: '/srv/a "b" $c 5% it''s'}
     holds: has 'backup_age 7' get 9100
+  # A release that cannot start.
+  - run: |
+      mkdir -p /srv/release/ne; cd /srv/release; echo junk >ne/node_exporter
+      tar --format=ustar --mtime=@0 --owner=0 --group=0 --numeric-owner --mode=755 -cf ne.tar ne/node_exporter
+      systemd-run -q -d python3 -m http.server -b 127.0.0.1 8099; get 8099
+    data: |
+      modules: [metrics]
+      metrics: {version: {release: 1.8.2, url: "http://127.0.0.1:8099/ne.tar", sha256: b4d5bf0b65a1bb0857caf0c58b4649840d41dbb93792c4df1bf8e2cfb6a8e576}}
+    fails: [node_exporter.service]
+    holds: has 'backup_age 7' get 9100; is enabled systemctl is-enabled prometheus-node-exporter
   - data: "{modules: [metrics], metrics: {listen: '127.0.0.1:9200', without: [meminfo]}}"
     holds: lacks backup_age get 9200; lacks node_memory_MemTotal get 9200; lacks :9100 ss -ltn

@@ -50,7 +50,22 @@ steps:
     holds: soon is new get wiki.example http://OWN_ADDRESS/
   - run: echo 'server { listen 192.0.2.7:80; server_name wiki.example; }' >/etc/nginx/sites-enabled/a
     fails: ["because of `listen 192.0.2.7:80`"]
-  - run: rm /etc/nginx/sites-enabled/a
+  - run: echo 'server { listen OWN_ADDRESS:8080; }' >/etc/nginx/sites-enabled/a; systemctl restart nginx; rm /etc/nginx/sites-enabled/a
+    data: |
+      modules: [nginx]
+      nginx:
+        settings: {server_tokens: "", server_names_hash_bucket_size: 128}
+        extra: limit_req_zone $binary_remote_addr zone=one:1m rate=99r/s;
+        sites: [{name: wiki.example, root: /srv/new, listen: 8080}]
+    fails: ["it has port 8080 open itself, for another address: run `systemctl stop nginx.service`"]
+  - run: systemctl stop nginx
+    holds: is new get wiki.example http://OWN_ADDRESS:8080/
+  - data: |
+      modules: [nginx]
+      nginx:
+        settings: {server_tokens: "", server_names_hash_bucket_size: 128}
+        extra: limit_req_zone $binary_remote_addr zone=one:1m rate=99r/s;
+        sites: [{name: wiki.example, root: /srv/new}]
   # A rename that keeps the old name as an alias.
   - data: |
       modules: [nginx]

@@ -27,8 +27,11 @@ steps:
     holds: is 1 log_in legacy x; is 1 log_in report r shop; lacks new sql -l
   - run: sql -c "ALTER USER legacy PASSWORD 'x'"
     fails: ["`report` uses `shop`"]
-  - run: sql -c 'GRANT CONNECT ON DATABASE shop TO readers'
+  - run: sql -c 'GRANT CONNECT ON DATABASE shop TO readers' -c 'CREATE USER exporter IN ROLE pg_monitor'
+    fails: ["`exporter` uses `shop`"]
+  - run: sql -c 'DROP USER exporter'
     fails:
+      - "shuts out: legacy\n"
       - "`listen_addresses` is `*`, not `localhost`, because of /var/lib/postgresql/15/main/postgresql.auto.conf:3"
       - "`max_connections` is `50`, not `120`, because of /etc/postgresql/15/main/postgresql.conf:"
       - data/roles/

@@ -27,6 +27,7 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
+const SHUT_OUT: &str = include_str!("sql/postgresql-shut-out.sql");
 const QUERY: &str = include_str!("sql/postgresql-grant.sql");
 
 /// All roles together.
@@ -226,6 +227,7 @@ impl Resource for GrantResource {
             diff,
             action: self.server.run(&self.database, &statements),
             judged_then: later,
+            remarks: Vec::from_iter(self.list_shut_out(fields, effects).map(|users| ("shuts out", users))),
             ..ResourceChange::default()
         }])
     }
@@ -276,11 +278,26 @@ impl GrantResource {
         let query = format!(
             "{}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
 'granted=' || EXISTS (SELECT FROM granted g WHERE g.kind <> 'd'), 'role=' || CASE WHEN id < 0 THEN 'missing' ELSE '' END,
-'part=' || CASE WHEN EXISTS (SELECT FROM things WHERE rank = {}) THEN '' ELSE 'missing' END FROM who",
+'part=' || CASE WHEN EXISTS (SELECT FROM things WHERE rank = {}) THEN '' ELSE 'missing' END{} FROM who",
             self.query(),
-            if self.table.is_empty() { self.rank() } else { 3 }
+            if self.table.is_empty() { self.rank() } else { 3 },
+            if self.to == EVERYONE { format!(", {}", fill_query(SHUT_OUT, &[])) } else { String::new() }
         );
         self.server.request(&self.database, &query)
+    }
+
+    /// The users who may connect only because everyone may, and to whom the data gives no right of their own.
+    fn list_shut_out(&self, fields: &FactFields, effects: &PlannedEffects) -> Option<String> {
+        let users = fields.text("shut_out").filter(|users| !users.is_empty())?;
+        let grants = effects.declared.iter().filter(|other| other.kind() == KIND.name && other.is_wanted());
+        let is_here = |grant: &PlainValue| {
+            grant.get("on").and_then(PlainValue::as_str).and_then(|on| on.split('.').next()) == Some(&self.database)
+        };
+        let grants: Vec<PlainValue> = grants.map(|grant| grant.wanted()).filter(is_here).collect();
+        let has_grant =
+            |user: &str| grants.iter().any(|grant| grant.get("to").and_then(PlainValue::as_str) == Some(user));
+        Some(users.lines().filter(|user| !has_grant(user)).collect::<Vec<_>>().join(", "))
+            .filter(|users| !users.is_empty())
     }
 
     /// 1 for a database, 2 for a schema, 3 for a table.

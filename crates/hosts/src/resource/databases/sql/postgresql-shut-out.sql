@@ -1,0 +1,10 @@
+-- A column after postgresql-grant.sql: the users who can no longer connect if its steps take that right from everyone.
+'shut_out=' || (
+    SELECT coalesce(string_agg(u.rolname, E'\n' ORDER BY u.rolname), '') FROM pg_roles u, things t
+    WHERE t.kind = 'd' AND u.rolcanlogin AND NOT u.rolsuper
+        AND EXISTS (SELECT FROM steps WHERE step LIKE 'REVOKE CONNECT% ON DATABASE %')
+        AND NOT EXISTS (
+            SELECT FROM aclexplode(t.acl) a
+            WHERE a.privilege_type = 'CONNECT' AND CASE a.grantee WHEN 0 THEN false ELSE pg_has_role(u.oid, a.grantee, 'USAGE') END
+        )
+)
