@@ -2,6 +2,8 @@
 //!
 //! - [`cli`]: arguments in, exit code out, one file per command;
 //! - [`serve`]: the page and the HTTP API;
+//! - `github`: pull requests at GitHub, with a server or in a job of Actions;
+//! - `http`: what the routes of both share;
 //! - [`commands`]: what the commands do; hosts and Terraform meet here;
 //! - [`ui`]: all printing, and the web page.
 //!
@@ -13,5 +15,7 @@
 
 pub mod cli;
 pub mod commands;
+mod github;
+mod http;
 pub mod serve;
 pub mod ui;

@@ -37,7 +37,25 @@ const CRATES: &[(&str, &[Room])] = &[
     ),
     (
         "src",
-        &[("ui", &[]), ("commands", &["ui"]), ("serve", &["commands", "ui"]), ("cli", &["commands", "serve", "ui"])],
+        &[
+            ("ui", &[]),
+            ("commands", &["ui"]),
+            ("http", &["ui"]),
+            ("github", &["commands", "http", "ui"]),
+            ("serve", &["commands", "github", "http", "ui"]),
+            ("cli", &["commands", "github", "serve", "ui"]),
+        ],
+    ),
+    (
+        "src/github",
+        &[
+            ("api", &[]),
+            ("store", &["api"]),
+            ("pull", &["api", "store"]),
+            ("work", &["api", "store", "pull"]),
+            ("actions", &["api", "store", "pull", "work"]),
+            ("server", &["api", "store", "pull", "work"]),
+        ],
     ),
 ];
 
@@ -102,6 +120,7 @@ fn no_room_imports_what_the_table_forbids() {
         for (room, allowed) in *rooms {
             for file in files(&root().join(source)).iter().filter(|file| room_of(file, source) == *room) {
                 let text = fs::read_to_string(file).expect("a source file");
+                let text = if *source == "src/github" { text.replace("crate::github::", "crate::") } else { text };
                 let forbidden = |name: &&String| *name != room && known(name) && !allowed.contains(&name.as_str());
                 for name in imports(&text).iter().filter(forbidden) {
                     wrong.push(format!("{} imports {name}, but {room} may import only {allowed:?}", file.display()));
@@ -117,7 +136,8 @@ fn every_room_is_in_the_table() {
     for (source, rooms) in CRATES {
         for file in files(&root().join(source)) {
             let name = room_of(&file, source);
-            let known = ["droch-shuil", "lib", "main"].contains(&&*name) || rooms.iter().any(|(room, _)| *room == name);
+            let known =
+                ["droch-shuil", "lib", "main", "mod"].contains(&&*name) || rooms.iter().any(|(room, _)| *room == name);
             assert!(known, "{} belongs to no room of {source}", file.display());
         }
     }
@@ -134,6 +154,15 @@ fn room_of(file: &Path, source: &str) -> String {
 fn a_planted_fault_is_seen() {
     let text = "use crate::core::{Place, Problem};\nuse crate::{data::{Map, Value}, ui};\n// crate::cli is only named\nfn f() { crate::run::x() }";
     assert_eq!(imports(text), ["core", "data", "run", "ui"].map(str::to_owned).into());
+}
+
+#[test]
+fn only_the_store_of_github_names_its_tables() {
+    let outside =
+        files(&root().join("src")).into_iter().filter(|file| !file.starts_with(root().join("src/github/store")));
+    let found: Vec<PathBuf> =
+        outside.filter(|file| fs::read_to_string(file).expect("a file").contains("suil.server_")).collect();
+    assert_eq!(found, Vec::<PathBuf>::new());
 }
 
 /// The engine knows kinds only by the rules that they declare.

@@ -1,7 +1,8 @@
 //! `suil serve`.
 
 use crate::commands::{CliContext, CliResult, infra::stack_tree::StackTreeArgs};
-use crate::serve::{self, ServeOptions, github::manage_keys};
+use crate::github::server::manage_keys;
+use crate::serve::{self, ServeOptions};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 

@@ -1,14 +1,15 @@
 //! Caches the graph of the tree for a few seconds, and those of some revisions.
 
-use super::api_response::ApiError;
-use super::github::authentication::VisibleRepos;
-use super::github::github_server::GithubServer;
-use super::github::served_graphs;
 use super::ttl_cache::TtlCache;
 use crate::commands::{
     CliContext,
     infra::{host_workspace::HostWorkspace, layer_options, stack_tree},
 };
+use crate::github::api::repository::Repository;
+use crate::github::server::authentication::VisibleRepos;
+use crate::github::server::served_graphs;
+use crate::github::store::github_server::GithubServer;
+use crate::http::api_response::ApiError;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -35,6 +36,18 @@ pub enum GraphSource {
     Github(Arc<GithubServer>),
 }
 
+/// The graph of the default branch of a repository, or of a revision.
+///
+/// # Errors
+/// The revision is unknown, or its configuration is invalid.
+pub fn read_served_graph(
+    github: &GithubServer,
+    repo: &Repository,
+    revision: Option<&str>,
+) -> Result<Arc<IndexedGraph>, Problems> {
+    Ok(Arc::new(IndexedGraph::new((*served_graphs::read_graph(github, repo, revision)?).clone())))
+}
+
 impl GraphSource {
     /// The root of the tree. Without one, the folder of the clones.
     pub fn root(&self) -> &Path {
@@ -52,7 +65,7 @@ impl GraphSource {
         match self {
             GraphSource::Tree(tree) => tree.current_graph(),
             GraphSource::Github(github) => match served_graphs::list_visible(github, visible)?.first() {
-                Some(repo) => served_graphs::read_graph(github, repo, None),
+                Some(repo) => read_served_graph(github, repo, None),
                 None => Err(Problem::new("no repository has sent a webhook yet").into()),
             },
         }
@@ -67,7 +80,7 @@ impl GraphSource {
             GraphSource::Tree(tree) => Ok(tree.current_graph()?),
             GraphSource::Github(github) => {
                 let repo = served_graphs::find_visible(github, visible, repo)?;
-                Ok(served_graphs::read_graph(github, &repo, None)?)
+                Ok(read_served_graph(github, &repo, None)?)
             }
         }
     }
@@ -85,7 +98,7 @@ impl GraphSource {
             return Err(ApiError::not_found(format!("revision `{name}` does not exist")));
         }
         let repo = served_graphs::find_visible(github, &VisibleRepos::default(), Some(repo))?;
-        Ok(served_graphs::read_graph(github, &repo, Some(name))?)
+        Ok(read_served_graph(github, &repo, Some(name))?)
     }
 }
 

@@ -1,9 +1,9 @@
 //! Metrics for Prometheus, and the health check.
 
-use super::api_response::ApiError;
-use super::github::authentication::VisibleRepos;
-use super::github::github_server::GithubServer;
 use super::server_state::ServerState;
+use crate::github::server::authentication::VisibleRepos;
+use crate::github::store::github_server::GithubServer;
+use crate::http::api_response::ApiError;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};

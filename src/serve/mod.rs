@@ -4,8 +4,6 @@
 //! its script are in the binary, and all other responses are built from values.
 
 mod access_token;
-mod api_response;
-pub mod github;
 mod graph_cache;
 mod host_cache;
 mod limited_listener;
@@ -14,7 +12,6 @@ mod module_routes;
 mod module_versions;
 mod node_routes;
 mod overview;
-mod pagination;
 pub mod router;
 mod run_routes;
 mod server_state;
@@ -26,10 +23,13 @@ use crate::commands::{
     infra::{envelope_keys, stack_tree::StackTreeArgs, tree_root},
     settings::strip_byte_order_mark,
 };
+use crate::github::api::server_settings::{self, ServerSettings};
+use crate::github::server::dispatch_backend::DispatchBackend;
+use crate::github::server::server_threads::ServerThreads;
+use crate::github::server::setup;
+use crate::github::store::github_server::GithubServer;
 use crate::ui::{self, ExitKind};
 use access_token::AccessToken;
-use github::github_server::GithubServer;
-use github::server_settings::{self, ServerSettings};
 use graph_cache::{GraphSource, StackGraphCache};
 use server_state::ServerState;
 use std::net::SocketAddr;
@@ -118,9 +118,10 @@ fn serve_github(args: ServeOptions, environment: &server_settings::Environment, 
         webhook_secrets: app.webhook_secrets.clone(),
     };
     place::reuse_equal_files();
-    let github = Arc::new(GithubServer::open(settings, &app, cancellation.clone())?);
+    let github =
+        Arc::new(GithubServer::open(settings, &app, cancellation.clone(), Arc::new(DispatchBackend::default()))?);
     github.check_app()?;
-    let threads = github::ServerThreads::start(&github)?;
+    let threads = ServerThreads::start(&github)?;
     // The server only connects to GitHub, so it never looks for versions of modules.
     let state = ServerState::new(GraphSource::Github(github), None, None, token, names, true);
     let outcome = run_until_stopped(listen, Arc::new(state), &cancellation, context);
@@ -131,7 +132,7 @@ fn serve_github(args: ServeOptions, environment: &server_settings::Environment, 
 /// Serves the page on which GitHub creates the App.
 fn serve_setup(settings: ServerSettings, write_app: Option<PathBuf>) -> CliResult {
     let listen = settings.listen;
-    let setup = Arc::new(github::setup::SetupServer::new(settings, write_app)?);
+    let setup = Arc::new(setup::SetupServer::new(settings, write_app)?);
     ui::print_stderr(&format!("suil has no GitHub App yet. Create one at {}\n", setup.address()));
     let failed = |e: std::io::Error| Problem::new(format!("cannot listen on `{listen}`: {e}"));
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().map_err(failed)?;
@@ -139,7 +140,7 @@ fn serve_setup(settings: ServerSettings, write_app: Option<PathBuf>) -> CliResul
         let cancellation = Cancellation::default();
         crate::commands::stop_signals::listen_for_stop_signals(&cancellation, || ());
         let listener = tokio::net::TcpListener::bind(listen).await.map_err(failed)?;
-        let server = axum::serve(listener, github::setup::build_setup_router(setup));
+        let server = axum::serve(listener, setup::build_setup_router(setup));
         server.with_graceful_shutdown(async move { cancellation.wait_for_request().await }).await.map_err(failed)?;
         Ok(ExitKind::Done)
     })

@@ -1,11 +1,11 @@
 //! The routes for modules, their users and their versions.
 
-use super::api_response::{ApiError, ApiResponse, ApiResult};
-use super::github::authentication::VisibleRepos;
 use super::graph_cache::IndexedGraph;
 use super::module_versions::ModuleVersions;
-use super::pagination::{PageRequest, PathParams, QueryParams};
 use super::server_state::ServerState;
+use crate::github::server::authentication::VisibleRepos;
+use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
+use crate::http::pagination::{PageRequest, PathParams, QueryParams};
 use axum::extract::State;
 use std::collections::HashMap;
 use std::sync::Arc;

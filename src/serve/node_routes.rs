@@ -1,10 +1,10 @@
 //! The routes for nodes, and for runs over them.
 
-use super::api_response::{ApiError, ApiResponse, ApiResult};
 use super::host_cache::{CachedHostRun, HostSnapshot, NodeOverview};
-use super::pagination::{PageRequest, PathParams, QueryParams, ResultPage};
 use super::server_state::ServerState;
 use crate::commands::workspace::list_nodes::node_row_to_plain_value;
+use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
+use crate::http::pagination::{PageRequest, PathParams, QueryParams, ResultPage};
 use axum::extract::State;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, clock};

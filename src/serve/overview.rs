@@ -1,10 +1,10 @@
 //! The route for the start page: counts, and problems that need attention.
 
-use super::api_response::{ApiError, ApiResponse, ApiResult};
-use super::github::authentication::VisibleRepos;
 use super::node_routes::{host_run_to_plain_value, node_to_plain_value};
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
+use crate::github::server::authentication::VisibleRepos;
+use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
 use axum::extract::State;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problems};

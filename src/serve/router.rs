@@ -1,34 +1,24 @@
 //! The routes of the server, authentication, and the headers of all responses.
 
-use super::api_response::{ApiError, ApiResponse, ApiResult};
-use super::github::authentication::ApiCaller;
 use super::server_state::ServerState;
-use super::{github, metrics, module_routes, node_routes, overview, run_routes, stack_routes};
+use super::{metrics, module_routes, node_routes, overview, run_routes, stack_routes};
+use crate::github::server::authentication;
+use crate::github::server::authentication::ApiCaller;
+use crate::github::server::github_routes;
+use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
+use crate::http::headers::{find_cookie, respond_with_page, set_headers};
 use crate::ui::page;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
+use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
-use axum::response::{Html, IntoResponse, Redirect, Response};
+use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::get;
 use axum::{Extension, Router};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 use suil_base::core::PlainValue;
-
-/// Headers of every response. They forbid framing, caching and MIME sniffing.
-const HEADERS: [(HeaderName, &str); 7] = [
-    (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-    (header::X_FRAME_OPTIONS, "DENY"),
-    (header::REFERRER_POLICY, "no-referrer"),
-    (header::CACHE_CONTROL, "no-store"),
-    (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
-    (HeaderName::from_static("cross-origin-opener-policy"), "same-origin"),
-    (HeaderName::from_static("permissions-policy"), "camera=(), geolocation=(), microphone=(), payment=(), usb=()"),
-];
-/// The policy for responses that are not pages.
-const BARE: &str = "default-src 'none'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'";
 
 const COOKIE: &str = "suil";
 /// The longest form that is accepted, in bytes.
@@ -68,10 +58,8 @@ pub fn build_router(server: Arc<ServerState>) -> Router {
         .route("/v1/nodes/{name}", get(node_routes::get_node))
         .route("/v1/node-runs", get(node_routes::list_host_runs))
         .route("/v1/node-runs/{id}", get(node_routes::get_host_run));
-    let [open, closed] = match server.github() {
-        Some(_) => github::add_routes(open, closed),
-        None => [open, closed],
-    };
+    let [github_open, github_closed] = server.github_api.clone().map(github_routes::build_routes).unwrap_or_default();
+    let (open, closed) = (open.merge(github_open), closed.merge(github_closed));
     let closed = closed.layer(from_fn_with_state(server.clone(), authenticate_request));
     let lost = async || ApiError::not_found("this address does not exist");
     open.merge(closed)
@@ -92,16 +80,6 @@ async fn check_host_and_set_headers(State(server): State<Arc<ServerState>>, requ
     };
     server.count_response(response.status());
     set_headers(response).await
-}
-
-/// Sets the headers that every response needs.
-pub async fn set_headers(mut response: Response) -> Response {
-    let headers = response.headers_mut();
-    for (name, value) in &HEADERS {
-        headers.insert(name, HeaderValue::from_static(value));
-    }
-    headers.entry(header::CONTENT_SECURITY_POLICY).or_insert(HeaderValue::from_static(BARE));
-    response
 }
 
 /// True for an address, for `localhost`, and for the configured names. Another website can point its own name at this
@@ -128,12 +106,10 @@ async fn authenticate_request(State(server): State<Arc<ServerState>>, request: R
     let bearer =
         bearer.map(|(scheme, word)| if scheme.eq_ignore_ascii_case("bearer") { word.trim() } else { "" }.to_owned());
     let (request, next) = match server.github() {
-        Some(github) => {
-            match github::authentication::authenticate_caller(github, bearer.as_deref(), request, next).await {
-                Ok(response) => return response,
-                Err(rest) => rest,
-            }
-        }
+        Some(github) => match authentication::authenticate_caller(github, bearer.as_deref(), request, next).await {
+            Ok(response) => return response,
+            Err(rest) => rest,
+        },
         None if server.token.is_none() => return next.run(request).await,
         None => (request, next),
     };
@@ -173,22 +149,6 @@ fn is_reading(method: &Method) -> bool {
 /// The session id in the cookie.
 fn find_session(headers: &HeaderMap) -> Option<&str> {
     find_cookie(headers, COOKIE)
-}
-
-/// The value of a cookie.
-pub fn find_cookie<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
-    let cookies = headers.get_all(header::COOKIE).iter().filter_map(|value| value.to_str().ok());
-    let mut pairs = cookies.flat_map(|cookies| cookies.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    pairs.find(|(own, _)| *own == name).map(|(_, value)| value)
-}
-
-pub fn respond_with_page(page: &page::HtmlPage) -> Response {
-    let mut response = Html(page.html.clone()).into_response();
-    // The policy contains only words and digests, so this cannot fail.
-    if let Ok(policy) = HeaderValue::from_str(&page.policy) {
-        response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, policy);
-    }
-    response
 }
 
 async fn get_app() -> Response {

@@ -1,11 +1,11 @@
 //! The routes for runs over stacks, the results of their stacks, and the audit log.
 
-use super::api_response::{ApiError, ApiResponse, ApiResult};
-use super::github::authentication::VisibleRepos;
-use super::github::runner_api::{self, RunnerCall};
-use super::pagination::{PageRequest, PathParams, QueryParams, ResultPage, check_fields};
 use super::server_state::ServerState;
 use super::stack_routes;
+use crate::github::server::authentication::VisibleRepos;
+use crate::github::server::runner_api::{self, RunnerCall};
+use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
+use crate::http::pagination::{PageRequest, PathParams, QueryParams, ResultPage, check_fields};
 use axum::Extension;
 use axum::extract::State;
 use std::collections::BTreeMap;
@@ -133,8 +133,8 @@ pub async fn get_run(
     visible: VisibleRepos,
     PathParams(id): PathParams<String>,
 ) -> ApiResult {
-    if let Some(Extension(call)) = caller {
-        return runner_api::get_run(server, call, id).await;
+    if let (Some(Extension(call)), Some(api)) = (caller, &server.github_api) {
+        return runner_api::get_run(api.clone(), call, id).await;
     }
     server.run_blocking(move |server| Ok(ApiResponse(read_run(server, &visible, &id)?))).await
 }

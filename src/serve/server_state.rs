@@ -1,30 +1,27 @@
 //! The state that all requests share: the tree, the store, the hosts and the token.
 
 use super::access_token::AccessToken;
-use super::api_response::ApiError;
-use super::github::authentication::VisibleRepos;
-use super::github::github_server::GithubServer;
-use super::github::module_tags::StoredTags;
-use super::github::runner_token::IssuerKeys;
-use super::github::served_graphs;
 use super::graph_cache::{GraphSource, IndexedGraph};
 use super::host_cache::HostCache;
 use super::module_versions::{ModuleVersionCheck, ModuleVersions};
+use crate::github::server::authentication::VisibleRepos;
+use crate::github::server::github_api::GithubApi;
+use crate::github::server::served_graphs;
+use crate::github::store::github_server::GithubServer;
+use crate::github::work::module_tags::StoredTags;
+use crate::http::api_response::ApiError;
+use crate::http::blocking_pool::BlockingPool;
 use axum::http::StatusCode;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::Problem;
 use suil_terraform::store::{self, DriftRow, Store, StoreLock, StoreServer};
-use tokio::sync::Semaphore;
-
-/// The largest number of requests that read files or the store at once.
-const READERS: usize = 8;
 
 pub struct ServerState {
     pub tree: GraphSource,
-    /// The keys of the runners' tokens.
-    pub issuer_keys: IssuerKeys,
+    /// `None` if a workspace on the disk is served.
+    pub github_api: Option<Arc<GithubApi>>,
     /// `None` without a workspace: then only stacks are shown.
     pub hosts: Option<HostCache>,
     pub lag: ModuleVersionCheck,
@@ -34,7 +31,7 @@ pub struct ServerState {
     /// The database server of the store; `None` for the store in the tree.
     server: Option<StoreServer>,
     store: Mutex<Option<Arc<dyn Store>>>,
-    readers: Semaphore,
+    pool: BlockingPool,
     answers: Mutex<BTreeMap<u16, u64>>,
 }
 
@@ -47,16 +44,21 @@ impl ServerState {
         names: Vec<String>,
         offline: bool,
     ) -> ServerState {
+        let pool = BlockingPool::default();
+        let github_api = match &tree {
+            GraphSource::Tree(_) => None,
+            GraphSource::Github(github) => Some(Arc::new(GithubApi::new(github.clone(), pool.clone()))),
+        };
         ServerState {
             tree,
-            issuer_keys: IssuerKeys::default(),
+            github_api,
             hosts: hosts.map(HostCache::new),
             lag: ModuleVersionCheck::new(offline),
             token,
             names,
             server,
             store: Mutex::default(),
-            readers: Semaphore::new(READERS),
+            pool,
             answers: Mutex::default(),
         }
     }
@@ -90,10 +92,7 @@ impl ServerState {
 
     /// The GitHub server; `None` if a workspace on the disk is served.
     pub fn github(&self) -> Option<&Arc<GithubServer>> {
-        match &self.tree {
-            GraphSource::Tree(_) => None,
-            GraphSource::Github(github) => Some(github),
-        }
+        self.github_api.as_ref().map(|api| &api.server)
     }
 
     /// The names of the repositories whose rows a caller may see; `None` for all rows.
@@ -187,11 +186,7 @@ impl ServerState {
         self: Arc<ServerState>,
         work: impl FnOnce(&Arc<ServerState>) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
-        // The semaphore is never closed.
-        let _permit = self.readers.acquire().await.map_err(|_| ApiError::internal("the server is shutting down"))?;
-        let server = self.clone();
-        let done = tokio::task::spawn_blocking(move || work(&server)).await;
-        done.unwrap_or_else(|_| Err(ApiError::internal("the request failed unexpectedly")))
+        self.pool.clone().run(move || work(&self)).await
     }
 
     pub fn count_response(&self, status: StatusCode) {

@@ -1,11 +1,12 @@
 //! The routes for repositories, their graphs, and stacks.
 
-use super::api_response::{ApiError, ApiResponse, ApiResult, SerializedResponse};
-use super::github::{authentication::VisibleRepos, served_graphs};
 use super::graph_cache::IndexedGraph;
-use super::pagination::{PageRequest, PathParams, QueryParams, check_fields};
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
+use crate::github::server::authentication::VisibleRepos;
+use crate::github::server::served_graphs;
+use crate::http::api_response::{ApiError, ApiResponse, ApiResult, SerializedResponse};
+use crate::http::pagination::{PageRequest, PathParams, QueryParams, check_fields};
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
@@ -76,7 +77,10 @@ pub async fn list_repos(
                 // A repository whose tree cannot be read is left out.
                 Some(github) => {
                     let repos = served_graphs::list_visible(github, &visible)?;
-                    repos.iter().filter_map(|repo| served_graphs::read_graph(github, repo, None).ok()).collect()
+                    repos
+                        .iter()
+                        .filter_map(|repo| super::graph_cache::read_served_graph(github, repo, None).ok())
+                        .collect()
                 }
             };
             page.paginate(graphs, |known| known.graph.repo.clone(), |known| repo_to_plain_value(known))

@@ -4,7 +4,7 @@ use crate::commands::{
     CliContext, CliResult,
     infra::job::run_job::{self, JobMode, JobOptions},
 };
-use crate::serve::github::actions_job::run_actions_job;
+use crate::github::actions::actions_job::run_actions_job;
 use suil_base::core::Problem;
 
 /// Plan, apply or check stacks in a job of GitHub Actions

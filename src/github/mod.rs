@@ -1,0 +1,16 @@
+//! Plans, approves and applies pull requests at GitHub, with a server or in one job of GitHub Actions.
+//!
+//! Webhooks and the calls of runners only write to the store and to the queue. Workers take items from the queue, ask
+//! GitHub for the current state, and do what is missing. So a repeated, late or lost event has no effect on the result.
+//! The server never starts Terraform.
+//!
+//! Each folder imports only those before it: [`api`], [`store`], [`pull`], [`work`], and then either [`actions`] or
+//! [`server`]. These two implement [`store::run_backend::RunBackend`]. Begin reading at `work/event_work.rs`,
+//! `work/pull_work.rs` and `pull/apply_gate.rs`.
+
+pub mod actions;
+pub mod api;
+pub mod pull;
+pub mod server;
+pub mod store;
+pub mod work;

@@ -1,0 +1,12 @@
+//! The rules and texts of a pull request: its stacks, their state, the gate, the checks and the comment.
+
+pub mod apply_gate;
+pub mod check_content;
+pub mod code_owners;
+pub mod comment_command;
+mod host_changes;
+pub mod markdown;
+pub mod open_environments;
+pub mod pull_comment;
+pub mod pull_view;
+pub mod resolve_change;

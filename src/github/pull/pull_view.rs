@@ -1,0 +1,304 @@
+//! The state of each stack of a commit, over all runs that planned or applied it.
+
+use crate::github::store::dispatches::{self, Dispatch, JobPhase, StackJob};
+use crate::github::store::resolved_change::ResolvedChange;
+use crate::github::store::server_database::ServerDatabase;
+use chrono::{DateTime, Utc};
+use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::Problem;
+use suil_terraform::store::{
+    ChangeCounts, ChangedAddresses, StackOutcome, StackPhase, StackRunMode, StackRunRow, StackRunState,
+    StackRunTrigger, StackState, StackStatusRow, Store,
+};
+
+/// A run with everything that is known about its stacks.
+pub struct LoadedRun {
+    pub run: StackRunRow,
+    pub stacks: Vec<StackStatusRow>,
+    pub outcomes: Vec<StackOutcome>,
+    pub jobs: BTreeMap<String, StackJob>,
+    pub dispatches: Vec<Dispatch>,
+}
+
+/// True for an apply that the merge of a pull request has started.
+pub fn applies_merge(run: &StackRunRow) -> bool {
+    run.mode == StackRunMode::Apply && run.trigger == StackRunTrigger::Push
+}
+
+impl LoadedRun {
+    /// # Errors
+    /// The store cannot be read.
+    pub fn load(store: &dyn Store, database: &ServerDatabase, run: StackRunRow) -> Result<LoadedRun, Problem> {
+        Ok(LoadedRun {
+            stacks: store.stacks(&run.id)?,
+            outcomes: store.outcomes(&run.id)?,
+            jobs: dispatches::list_jobs(database, &run.id)?,
+            dispatches: dispatches::list_dispatches(database, &run.id)?,
+            run,
+        })
+    }
+
+    pub fn is_active(&self) -> bool {
+        self.run.state.is_active()
+    }
+
+    /// True for an apply that the merge of a pull request has started.
+    pub fn applies_merge(&self) -> bool {
+        applies_merge(&self.run)
+    }
+
+    /// The workflow run that worked on a stack, and that has its artifacts.
+    pub fn workflow_run(&self, stack: &str) -> Option<i64> {
+        let job = self.jobs.get(stack)?;
+        let own = self.dispatches.iter().find(|dispatch| Some(&dispatch.id) == job.dispatch.as_ref());
+        job.workflow_run.or_else(|| own?.workflow_run)
+    }
+
+    pub fn outcome(&self, stack: &str) -> Option<&StackOutcome> {
+        self.outcomes.iter().find(|outcome| outcome.stack == stack)
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub enum PlanStatus {
+    #[default]
+    Waiting,
+    Planning,
+    Planned,
+    Failed,
+    NoResult,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub enum ApplyStatus {
+    #[default]
+    None,
+    /// Its job waits for a runner.
+    Queued,
+    Applying,
+    /// The environment's reviewers have not answered yet.
+    Approval {
+        url: Option<String>,
+    },
+    Applied,
+    Nothing,
+    Failed,
+    NoResult,
+    /// A stack before it has changed, and its new plan goes beyond the approved one.
+    NewPlan,
+    /// A reviewer of the environment rejected it.
+    Rejected,
+    Blocked {
+        by: String,
+    },
+}
+
+impl ApplyStatus {
+    pub fn is_done(&self) -> bool {
+        matches!(self, ApplyStatus::Applied | ApplyStatus::Nothing)
+    }
+
+    pub fn is_running(&self) -> bool {
+        matches!(self, ApplyStatus::Queued | ApplyStatus::Applying | ApplyStatus::Approval { .. })
+    }
+
+    pub fn has_failed(&self) -> bool {
+        matches!(self, ApplyStatus::Failed | ApplyStatus::NoResult | ApplyStatus::Rejected)
+    }
+}
+
+/// One stack of a commit.
+#[derive(Clone, PartialEq, Debug, Default)]
+pub struct StackView {
+    pub key: String,
+    pub wave: u32,
+    pub environment: String,
+    pub plan_output: String,
+    pub reasons: Vec<String>,
+    /// False for a stack that the commit does not affect, and that someone asked to plan.
+    pub is_affected: bool,
+    pub plan: PlanStatus,
+    pub counts: ChangeCounts,
+    pub addresses: ChangedAddresses,
+    /// True if the plan was made before other stacks had the outputs that it reads.
+    pub is_provisional: bool,
+    /// True if a stack before it has changes, and it is not applied yet: an apply plans it again.
+    pub follows_change: bool,
+    /// When the plan began.
+    pub planned: DateTime<Utc>,
+    pub error: Option<String>,
+    pub plan_run: Option<String>,
+    pub plan_artifact: Option<String>,
+    pub apply: ApplyStatus,
+    pub apply_error: Option<String>,
+    pub apply_run: Option<String>,
+    pub job_url: Option<String>,
+}
+
+impl StackView {
+    /// True if an apply of the plan changes nothing.
+    pub fn is_unchanged(&self) -> bool {
+        self.plan == PlanStatus::Planned && self.counts == ChangeCounts::default() && !self.is_provisional
+    }
+
+    /// True if it is not applied, and an apply may change it.
+    pub fn is_left(&self) -> bool {
+        !self.apply.is_done() && (!self.is_unchanged() || self.follows_change)
+    }
+}
+
+/// The stacks of a commit: the affected ones by wave and key, then others that were planned.
+pub struct CommitView {
+    pub stacks: Vec<StackView>,
+}
+
+impl CommitView {
+    pub fn new<'a>(change: &ResolvedChange, runs: impl IntoIterator<Item = &'a LoadedRun>) -> CommitView {
+        let stacks = change.stacks.iter().map(|stack| StackView {
+            key: stack.key.clone(),
+            wave: stack.wave,
+            environment: stack.environment.clone(),
+            plan_output: stack.plan_output.clone(),
+            reasons: stack.reasons.clone(),
+            is_affected: true,
+            ..StackView::default()
+        });
+        let mut view = CommitView { stacks: stacks.collect() };
+        for run in runs {
+            view.add_run(run);
+        }
+        // The stacks are in the order of their waves.
+        let mut changing = BTreeSet::new();
+        for (stack, known) in view.stacks.iter_mut().zip(&change.stacks) {
+            let follows = known.needs.iter().any(|need| changing.contains(need));
+            stack.follows_change = follows && !stack.apply.is_done();
+            changing
+                .extend((follows || stack.plan == PlanStatus::Planned && !stack.is_unchanged()).then_some(&known.key));
+        }
+        view
+    }
+
+    fn add_run(&mut self, run: &LoadedRun) {
+        for stack in &run.stacks {
+            let at = self.stacks.iter().position(|known| known.key == stack.stack).unwrap_or_else(|| {
+                let key = stack.stack.clone();
+                let environment = stack.environment.clone().unwrap_or_default();
+                self.stacks.push(StackView { key, environment, ..StackView::default() });
+                self.stacks.len() - 1
+            });
+            let Some(known) = self.stacks.get_mut(at) else { continue };
+            match run.run.mode {
+                StackRunMode::Plan => known.set_plan(run, stack),
+                StackRunMode::Apply => known.set_apply(run, stack),
+                StackRunMode::Destroy | StackRunMode::Drift => {}
+            }
+        }
+    }
+
+    pub fn affected(&self) -> impl Iterator<Item = &StackView> {
+        self.stacks.iter().filter(|stack| stack.is_affected)
+    }
+
+    pub fn find(&self, key: &str) -> Option<&StackView> {
+        self.stacks.iter().find(|stack| stack.key == key)
+    }
+}
+
+impl StackView {
+    fn set_plan(&mut self, run: &LoadedRun, stack: &StackStatusRow) {
+        if run.run.state == StackRunState::Superseded && !stack.state.is_settled() {
+            return;
+        }
+        let job = run.jobs.get(&stack.stack);
+        self.plan = match stack.state {
+            StackState::Planned | StackState::Noop | StackState::Applied => PlanStatus::Planned,
+            StackState::Failed | StackState::Blocked => PlanStatus::Failed,
+            StackState::Unknown | StackState::Unconfirmed => PlanStatus::NoResult,
+            _ if job.is_some_and(|job| job.phase == JobPhase::Running) => PlanStatus::Planning,
+            _ => PlanStatus::Waiting,
+        };
+        let outcome = run.outcome(&stack.stack).filter(|outcome| outcome.phase == StackPhase::Plan);
+        self.show_plan(&run.run.id, outcome);
+        self.error = outcome.and_then(|outcome| outcome.error.clone());
+        self.job_url = job.and_then(|job| job.url.clone());
+        // Something else has changed the stack since it was applied, such as another commit.
+        if self.apply.is_done() && self.plan == PlanStatus::Planned && !self.is_unchanged()
+            || self.apply == ApplyStatus::NewPlan
+        {
+            (self.apply, self.apply_run) = (ApplyStatus::None, None);
+        }
+    }
+
+    fn show_plan(&mut self, run: &str, outcome: Option<&StackOutcome>) {
+        self.counts = outcome.map(|outcome| outcome.summary).unwrap_or_default();
+        self.addresses = outcome.map(|outcome| outcome.addresses.clone()).unwrap_or_default();
+        self.is_provisional = outcome.is_some_and(|outcome| !outcome.unknown.is_empty());
+        self.planned = outcome.map(|outcome| outcome.started).unwrap_or_default();
+        self.plan_artifact = outcome.and_then(|outcome| outcome.file.clone());
+        self.plan_run = Some(run.to_owned());
+    }
+
+    fn set_apply(&mut self, run: &LoadedRun, stack: &StackStatusRow) {
+        let job = run.jobs.get(&stack.stack);
+        let phase = job.map(|job| job.phase);
+        let url = job.and_then(|job| job.url.clone());
+        self.apply = match stack.state {
+            StackState::Applied => ApplyStatus::Applied,
+            StackState::Noop => ApplyStatus::Nothing,
+            StackState::Failed if phase == Some(JobPhase::Rejected) => ApplyStatus::Rejected,
+            StackState::Failed => ApplyStatus::Failed,
+            StackState::Unknown | StackState::Unconfirmed => ApplyStatus::NoResult,
+            StackState::Blocked => ApplyStatus::Blocked { by: stack.blocked_by.clone().unwrap_or_default() },
+            StackState::Skipped => ApplyStatus::None,
+            _ if phase == Some(JobPhase::Waiting) => ApplyStatus::Approval { url: url.clone() },
+            StackState::Applying if phase == Some(JobPhase::Queued) => ApplyStatus::Queued,
+            StackState::Applying => ApplyStatus::Applying,
+            _ => ApplyStatus::None,
+        };
+        // The next apply of the user approves this plan.
+        if let Some(new) = run.outcome(&stack.stack).filter(|outcome| outcome.phase == StackPhase::Plan) {
+            self.apply = ApplyStatus::NewPlan;
+            self.show_plan(&run.run.id, Some(new));
+        }
+        let outcome = run.outcome(&stack.stack).filter(|outcome| outcome.phase == StackPhase::Apply);
+        self.apply_error = outcome.and_then(|outcome| outcome.error.clone());
+        self.apply_run = Some(run.run.id.clone());
+        self.job_url = url.or(self.job_url.take());
+    }
+}
+
+/// The changes of a plan in words: `1 to add, 2 to change`, or `no changes`.
+pub fn describe_counts(counts: &ChangeCounts) -> String {
+    let parts = [
+        (counts.adds, "to add"),
+        (counts.changes, "to change"),
+        (counts.replaces, "to replace"),
+        (counts.destroys, "to destroy"),
+        (counts.imports, "to import"),
+        (counts.moves, "to move"),
+        (counts.forgets, "to forget"),
+        (counts.invokes, "to invoke"),
+        (counts.defers, "deferred"),
+        (counts.others, if counts.others == 1 { "other change" } else { "other changes" }),
+        (counts.output_changes, if counts.output_changes == 1 { "output to change" } else { "outputs to change" }),
+    ];
+    let parts: Vec<String> =
+        parts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("{count} {word}")).collect();
+    if parts.is_empty() { "no changes".to_owned() } else { parts.join(", ") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changes_are_named_in_a_fixed_order_without_zeros() {
+        let counts = ChangeCounts { adds: 1, changes: 2, destroys: 1, replaces: 1, ..ChangeCounts::default() };
+        assert_eq!(describe_counts(&counts), "1 to add, 2 to change, 1 to replace, 1 to destroy");
+        assert_eq!(describe_counts(&ChangeCounts::default()), "no changes");
+        assert_eq!(
+            describe_counts(&ChangeCounts { output_changes: 1, ..ChangeCounts::default() }),
+            "1 output to change"
+        );
+    }
+}

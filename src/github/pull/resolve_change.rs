@@ -1,0 +1,230 @@
+//! Finds the stacks that a commit of a pull request affects, and the order in which they run.
+
+use super::check_content::MOST_ANNOTATIONS;
+use super::host_changes::compare_hosts;
+use crate::commands::infra::reconfigured_stacks::watch_changed_settings;
+use crate::github::api::repository::Repository;
+use crate::github::api::repository_api::PullRequest;
+use crate::github::api::work_error::WorkError;
+use crate::github::store::clone_cache::{CloneCache, RootConfigFile, branch_ref};
+use crate::github::store::resolved_change::CheckAnnotation;
+use crate::github::store::resolved_change::{ResolveFailure, ResolvedChange, ResolvedStack};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use suil_base::core::{Problem, Problems};
+use suil_base::git::BareClone;
+use suil_terraform::graph::{self, AffectedQuery, AffectedSet, Graph, ROOT_FILE, Stack, StackOrder, WarningCode};
+
+/// The search for the stacks of one pull request.
+pub struct ChangeResolver<'a> {
+    pub clones: &'a CloneCache,
+    pub clone: &'a BareClone,
+    pub repo: &'a Repository,
+}
+
+impl ChangeResolver<'_> {
+    /// Resolves the head of a pull request, whose commits have been fetched. `base` names the commit that it changes.
+    ///
+    /// # Errors
+    /// Git failed. An invalid configuration is not an error but a part of the result.
+    pub fn resolve(&self, pull: &PullRequest, base: &str) -> Result<ResolvedChange, WorkError> {
+        let base = self.clone.commit(base)?;
+        let merge_base = self.clone.merge_base(&base, &pull.head.sha)?;
+        let changed = self.clone.changed_paths(&merge_base, &pull.head.sha)?;
+        let hosts = compare_hosts(self.clone, &merge_base, &pull.head.sha, &changed)?;
+        let resolved = self.find_stacks(&pull.head.sha, &merge_base, &changed);
+        match resolved {
+            Ok(change) => {
+                let applies_on_merge = self.default_graph()?.policy.mode == "on_merge";
+                let graph = self.clones.graph(self.clone, self.repo, &pull.head.sha, None)?;
+                let annotations = list_warnings(&graph, &changed);
+                Ok(ResolvedChange { merge_base, applies_on_merge, hosts, annotations, ..change })
+            }
+            Err(WorkError::Problems(problems)) => Ok(ResolvedChange {
+                merge_base,
+                hosts,
+                failure: Some(describe_problems(&problems)),
+                annotations: problems.iter().filter_map(annotate_problem).take(MOST_ANNOTATIONS).collect(),
+                ..ResolvedChange::default()
+            }),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// The stacks of the default branch, with its policy. If its configuration is broken, the last valid one is used.
+    ///
+    /// # Errors
+    /// Git failed, or no valid configuration is known.
+    pub fn default_graph(&self) -> Result<Arc<Graph>, WorkError> {
+        let commit = self.clone.commit(&branch_ref(&self.repo.branch))?;
+        let read = self.clones.graph(self.clone, self.repo, &commit, None);
+        match (&read, &self.repo.config) {
+            (Err(WorkError::Problems(_)), Some(config)) => {
+                let config = RootConfigFile(Some(config.clone().into_bytes()));
+                self.clones.graph(self.clone, self.repo, &commit, Some(&config))
+            }
+            _ => read,
+        }
+    }
+
+    fn find_stacks(&self, head: &str, merge_base: &str, changed: &[String]) -> Result<ResolvedChange, WorkError> {
+        let default = self.default_graph()?;
+        let branch = self.clone.commit(&branch_ref(&self.repo.branch))?;
+        let trusted = RootConfigFile(self.clone.read_file(&branch, ROOT_FILE)?);
+        let own = RootConfigFile(self.clone.read_file(head, ROOT_FILE)?);
+        let query = AffectedQuery { changed: changed.to_vec(), requested: Vec::new() };
+        let mut graph = (*self.clones.graph(self.clone, self.repo, head, None)?).clone();
+        if let Some(failure) = find_unreadable_stack(&graph, &default, changed) {
+            return Ok(ResolvedChange { failure: Some(failure), ..ResolvedChange::default() });
+        }
+        if changed.iter().any(|path| path == ROOT_FILE) {
+            let before = self.clones.graph(self.clone, self.repo, merge_base, None).ok();
+            watch_changed_settings(&mut graph, before.as_deref());
+        }
+        let affected = graph::find_affected(&graph, &query);
+        if own == trusted {
+            let notes = describe_left_out(&graph, &default, changed);
+            return Ok(order_stacks(&graph, &default, &trusted, [affected, AffectedSet::default()], notes));
+        }
+        // With its own configuration, a pull request could hide a stack.
+        let checked = self.clones.graph(self.clone, self.repo, head, Some(&trusted))?;
+        let others = graph::find_affected(&checked, &query);
+        let keys = |set: &AffectedSet| set.affected.iter().map(|stack| stack.key.clone()).collect::<BTreeSet<_>>();
+        let (here, there) = (keys(&affected), keys(&others));
+        let notes = here.symmetric_difference(&there).map(|key| {
+            let branch = super::markdown::code_span(&self.repo.branch);
+            match here.contains(key) {
+                true => format!(
+                    "{} is affected only with the `stackorder.yaml` of this pull request",
+                    super::markdown::code_span(key)
+                ),
+                false => format!(
+                    "{} is affected only with the `stackorder.yaml` of {branch}",
+                    super::markdown::code_span(key)
+                ),
+            }
+        });
+        let mut notes: Vec<String> = notes.collect();
+        join_graphs(&mut graph, &checked);
+        notes.extend(describe_left_out(&graph, &default, changed));
+        Ok(order_stacks(&graph, &default, &trusted, [affected, others], notes))
+    }
+}
+
+fn annotate_problem(problem: &Problem) -> Option<CheckAnnotation> {
+    let place = problem.place?;
+    let path = place.path().display().to_string();
+    Some(CheckAnnotation { path, line: place.line, message: problem.what.clone(), is_error: true })
+}
+
+/// The warnings about changed files.
+fn list_warnings(graph: &Graph, changed: &[String]) -> Vec<CheckAnnotation> {
+    let warnings = graph.warnings.iter().filter_map(|warning| {
+        let at = warning.at.as_ref().filter(|at| changed.contains(&at.file))?;
+        Some(CheckAnnotation {
+            path: at.file.clone(),
+            line: at.line,
+            message: warning.message.clone(),
+            is_error: false,
+        })
+    });
+    warnings.take(MOST_ANNOTATIONS).collect()
+}
+
+/// A stack of the default branch that seems to be removed only because a changed file has a syntax error.
+fn find_unreadable_stack(graph: &Graph, default: &Graph, changed: &[String]) -> Option<ResolveFailure> {
+    let known: BTreeSet<&str> = graph.stacks.iter().map(|stack| stack.key.as_str()).collect();
+    let missing = default.stacks.iter().filter(|stack| !stack.external && !known.contains(stack.key.as_str()));
+    let mut errors = missing.filter_map(|stack| graph.find_syntax_error(&stack.path));
+    let error = errors.find(|error| changed.contains(&error.subject))?;
+    Some(ResolveFailure { title: "a stack has a syntax error".to_owned(), details: error.message.clone() })
+}
+
+/// Notes about changed folders that are no stacks in the pull request, since nothing plans them.
+fn describe_left_out(graph: &Graph, default: &Graph, changed: &[String]) -> Vec<String> {
+    let is_changed =
+        |folder: &str| changed.iter().any(|path| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/')));
+    let known: BTreeSet<&str> = graph.stacks.iter().map(|stack| stack.key.as_str()).collect();
+    let removed = default.stacks.iter().filter(|stack| !stack.external && !known.contains(stack.key.as_str()));
+    let removed = removed.filter(|stack| is_changed(&stack.path)).map(|stack| {
+        let key = super::markdown::code_span(&stack.key);
+        format!("{key} is removed, and its resources still exist: `suil infra destroy --removed` destroys them")
+    });
+    let strange = graph.warnings.iter().filter(|warning| warning.code == WarningCode::BackendNotS3);
+    let strange = strange.filter(|warning| is_changed(&warning.subject)).map(|warning| {
+        let folder = super::markdown::code_span(&warning.subject);
+        format!("{folder} is not planned, since its backend is not S3: set `stacks.backends: all` in `stackorder.yaml`")
+    });
+    removed.chain(strange).collect()
+}
+
+/// Adds the stacks and edges of another graph of the same tree.
+fn join_graphs(graph: &mut Graph, other: &Graph) {
+    let known: BTreeSet<String> = graph.stacks.iter().map(|stack| stack.key.clone()).collect();
+    graph.stacks.extend(other.stacks.iter().filter(|stack| !known.contains(&stack.key)).cloned());
+    graph.stacks.sort_by(|a, b| a.key.cmp(&b.key));
+    graph.edges.extend(other.edges.iter().cloned());
+}
+
+/// The stacks of both sets in waves. Policy and environment are those of the default branch, also for a new stack.
+fn order_stacks(
+    graph: &Graph,
+    default: &Graph,
+    config: &RootConfigFile,
+    sets: [AffectedSet; 2],
+    notes: Vec<String>,
+) -> ResolvedChange {
+    let keys: BTreeSet<String> = sets.iter().flat_map(|set| &set.affected).map(|stack| stack.key.clone()).collect();
+    let order = StackOrder::new(graph);
+    let waves = match order.waves(&keys) {
+        Ok(waves) => waves,
+        Err(cycles) => {
+            let details = cycles.iter().map(|cycle| graph::format_cycle(cycle)).collect::<Vec<_>>().join("\n");
+            let failure = ResolveFailure { title: "dependency cycle".to_owned(), details };
+            return ResolvedChange { failure: Some(failure), ..ResolvedChange::default() };
+        }
+    };
+    let mut needs = order.predecessors(&keys);
+    let affected: BTreeMap<&str, &graph::AffectedStack> =
+        sets.iter().flat_map(|set| &set.affected).map(|stack| (stack.key.as_str(), stack)).collect();
+    let trusted: BTreeMap<&str, &Stack> = default.stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect();
+    let stacks = waves.iter().enumerate().flat_map(|(wave, keys)| keys.iter().map(move |key| (wave, key)));
+    let stacks = stacks.filter_map(|(wave, key)| {
+        let found = affected.get(key.as_str())?;
+        let environment = match trusted.get(key.as_str()) {
+            Some(stack) => stack.environment.clone(),
+            None => {
+                let text = config.0.as_deref().unwrap_or_default();
+                let configured = graph::find_configured_environment(text, &found.path, &found.instance);
+                configured.unwrap_or_else(|| found.environment.clone())
+            }
+        };
+        Some(ResolvedStack {
+            key: key.clone(),
+            path: found.path.clone(),
+            instance: found.instance.clone(),
+            workspace: found.workspace.clone(),
+            wave: u32::try_from(wave).unwrap_or(u32::MAX),
+            reasons: found.reasons.iter().map(|reason| reason.name().to_owned()).collect(),
+            via: found.via.clone(),
+            environment,
+            tool: found.tool.clone(),
+            tool_version: found.tool_version.clone(),
+            plan_output: found.plan_output.clone(),
+            needs: needs.remove(key).unwrap_or_default().into_iter().collect(),
+        })
+    });
+    ResolvedChange { stacks: stacks.collect(), notes, ..ResolvedChange::default() }
+}
+
+/// The failure for an invalid configuration.
+fn describe_problems(problems: &Problems) -> ResolveFailure {
+    let lines = problems.iter().map(|problem| match problem.place {
+        Some(place) => format!("{place}: {}", problem.what),
+        None => problem.what.clone(),
+    });
+    let is_root =
+        |problem: &suil_base::core::Problem| problem.place.is_some_and(|place| place.path().ends_with(ROOT_FILE));
+    let title = if problems.iter().any(is_root) { "stackorder.yaml has errors" } else { "the stacks cannot be read" };
+    ResolveFailure { title: title.to_owned(), details: lines.collect::<Vec<_>>().join("\n") }
+}

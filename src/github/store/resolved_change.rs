@@ -1,0 +1,90 @@
+//! The stacks and hosts that a commit of a pull request affects, in the form in which the store keeps them.
+
+use serde::{Deserialize, Serialize};
+
+/// The stacks that a commit affects, compared with the base branch of its pull request. It is stored as JSON.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ResolvedChange {
+    /// By wave, then by key.
+    pub stacks: Vec<ResolvedStack>,
+    /// Why the stacks could not be determined; then `stacks` is empty.
+    pub failure: Option<ResolveFailure>,
+    /// Notes for the comment, as Markdown.
+    pub notes: Vec<String>,
+    /// The common ancestor of the commit and the base branch.
+    pub merge_base: String,
+    /// The changes of hosts, if the repository has a workspace of nodes.
+    pub hosts: Option<HostChanges>,
+    /// True if `apply.mode` of the default branch is `on_merge`.
+    pub applies_on_merge: bool,
+    /// Problems and warnings with a place in the files.
+    pub annotations: Vec<CheckAnnotation>,
+}
+
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ResolveFailure {
+    /// The title of the check.
+    pub title: String,
+    pub details: String,
+}
+
+/// An affected stack with the settings of the default branch.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ResolvedStack {
+    pub key: String,
+    pub path: String,
+    pub instance: String,
+    pub workspace: String,
+    pub wave: u32,
+    pub reasons: Vec<String>,
+    pub via: Vec<String>,
+    pub environment: String,
+    pub tool: String,
+    pub tool_version: String,
+    pub plan_output: String,
+    /// The affected stacks that must run directly before it.
+    pub needs: Vec<String>,
+}
+
+impl ResolvedChange {
+    pub fn stack(&self, key: &str) -> Option<&ResolvedStack> {
+        self.stacks.iter().find(|stack| stack.key == key)
+    }
+
+    pub fn wave_count(&self) -> usize {
+        self.stacks.iter().map(|stack| stack.wave as usize + 1).max().unwrap_or(0)
+    }
+}
+
+/// A message that GitHub shows beside a line of a file.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct CheckAnnotation {
+    pub path: String,
+    /// From 1.
+    pub line: u32,
+    pub message: String,
+    /// False for a warning.
+    pub is_error: bool,
+}
+
+/// The changes of all nodes. It is stored with the change.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HostChanges {
+    /// `3 nodes changed`
+    pub title: String,
+    /// The problems, if the data has errors.
+    pub errors: Option<String>,
+    pub rows: Vec<HostRow>,
+}
+
+/// Nodes that change in the same way.
+#[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct HostRow {
+    pub nodes: Vec<String>,
+    pub changes: Vec<String>,
+}

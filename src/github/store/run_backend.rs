@@ -1,0 +1,58 @@
+//! The one interface between the rules and the two ways in which stacks run: a server, or one job of GitHub Actions.
+
+use super::dispatches::Dispatch;
+use super::github_server::GithubServer;
+use crate::github::api::api_client::GithubError;
+use crate::github::api::repository::Repository;
+use crate::github::api::work_error::WorkError;
+use suil_terraform::store::{StackRunRow, StoreLockAttempt};
+
+/// What a backend supports.
+#[derive(Clone, Copy, Debug)]
+pub struct BackendAbilities {
+    /// True if each stack has a job of its own, which a workflow of the pull request may also start. False if one job
+    /// runs all stacks.
+    pub has_job_for_each_stack: bool,
+    /// True if `apply.mode: on_merge` works.
+    pub applies_merges: bool,
+    pub sees_teams: bool,
+    pub sees_other_repositories: bool,
+    /// True if GitHub reports a click on the button of a check.
+    pub has_buttons: bool,
+    /// The environment of all applies; `None` if each stack has its own.
+    pub apply_environment: Option<&'static str>,
+}
+
+pub trait RunBackend: Send + Sync {
+    fn abilities(&self) -> BackendAbilities;
+
+    /// Starts the stacks of a dispatch exactly once, and stores its new state. The results arrive in the store.
+    ///
+    /// # Errors
+    /// GitHub asks to wait, or the store cannot be written.
+    fn start_stacks(&self, server: &GithubServer, repo: &Repository, dispatch: &mut Dispatch) -> Result<(), WorkError>;
+
+    /// Locks stacks for a run, all or none.
+    ///
+    /// # Errors
+    /// GitHub or the store failed. Then the run has none of the locks.
+    fn take_locks(
+        &self,
+        server: &GithubServer,
+        repo: &Repository,
+        run: &StackRunRow,
+        stacks: &[String],
+    ) -> Result<StoreLockAttempt, WorkError>;
+
+    /// Releases what it keeps of these locks outside the store.
+    ///
+    /// # Errors
+    /// GitHub failed.
+    fn release_locks(&self, server: &GithubServer, repo: &Repository, stacks: &[String]) -> Result<(), WorkError>;
+
+    /// True if a program with another store works on the run, so that this one must leave it alone.
+    fn is_running_elsewhere(&self, run: &str) -> bool;
+
+    /// Takes note that GitHub has refused a check.
+    fn note_refused_check(&self, error: GithubError);
+}

@@ -1,0 +1,169 @@
+//! The apply that a merge starts, if `apply.mode` is `on_merge`.
+
+use super::command_work::{CommandOutcome, CommandRequest};
+use super::gate_request::GateRequest;
+use super::publish;
+use super::pull_work::{PullWork, build_stack_rows};
+use crate::github::api::repository_api::{Account, PullRequest};
+use crate::github::api::work_error::WorkError;
+use crate::github::pull::apply_gate::{GateFailure, GateMoment, describe_failures};
+use crate::github::pull::markdown::code_span;
+use crate::github::pull::pull_view::{CommitView, LoadedRun};
+use crate::github::pull::resolve_change::ChangeResolver;
+use crate::github::store::github_server::RunRequest;
+use crate::github::store::queue_job::WorkScope;
+use crate::github::store::resolved_change::ResolvedChange;
+use suil_base::git::BareClone;
+use suil_terraform::store::{StackRunMode, StackRunRow, StackRunTrigger, StackState};
+
+/// Applies the plans of a merged pull request, with the merge commit.
+///
+/// # Errors
+/// GitHub, git or the store failed.
+pub fn apply_merge(
+    work: &PullWork<'_>,
+    pull: &PullRequest,
+    clone: &BareClone,
+    change: &ResolvedChange,
+) -> Result<(), WorkError> {
+    let (server, repo) = (work.server, work.repo);
+    let runs = work.load_runs(None)?;
+    if runs.iter().any(LoadedRun::applies_merge) {
+        return Ok(());
+    }
+    // A merge queue merges in the name of the person who has queued the pull request.
+    let queued = match pull.merged_by.as_ref().is_some_and(Account::is_person) {
+        true => None,
+        false => server.api(repo).queued_by(work.number)?,
+    };
+    let merger = pull.merged_by.as_ref().map(|user| user.login.as_str());
+    let who = queued.as_deref().or(merger).unwrap_or("ghost");
+    let merge = MergedPull { work, pull, clone, change, runs, who, is_program: false };
+    match merge.check(&[])? {
+        Ok(None) => Ok(()),
+        Ok(Some((run, keys))) => merge.begin(&run, &keys),
+        Err(failures) => {
+            publish::reply(server, repo, work.number, &describe_failures("Merged, but not applied", &failures))
+        }
+    }
+}
+
+/// Applies what the apply of a merge has left. `None` if merges do not apply.
+///
+/// # Errors
+/// As [`apply_merge`].
+pub fn resume_merge(
+    work: &PullWork<'_>,
+    pull: &PullRequest,
+    request: &CommandRequest<'_>,
+) -> Result<Option<CommandOutcome>, WorkError> {
+    let (server, repo) = (work.server, work.repo);
+    if pull.base.branch != repo.branch {
+        return Ok(None);
+    }
+    let clone = server.fetch_clone(repo, None, None)?;
+    let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;
+    if graph.policy.mode != "on_merge" {
+        return Ok(None);
+    }
+    let refused =
+        |failures: &[GateFailure]| Ok(Some(CommandOutcome::Refused(describe_failures("Not applied", failures))));
+    let runs = work.load_runs(None)?;
+    if runs.iter().any(|run| run.applies_merge() && run.is_active()) {
+        return refused(&[GateFailure { code: "in_flight", reason: "the merge is being applied".to_owned() }]);
+    }
+    let change = work.find_merged_change(pull)?;
+    let is_program = request.is_program;
+    let merge = MergedPull { work, pull, clone: &clone, change: &change, runs, who: request.who, is_program };
+    match merge.check(&request.command.keys)? {
+        Ok(None) => Ok(Some(CommandOutcome::Answered("**Nothing to apply**\n".to_owned()))),
+        Ok(Some((run, keys))) => {
+            server.queue.remember_run(request.item, &run.id)?;
+            merge.begin(&run, &keys)?;
+            Ok(Some(CommandOutcome::Started))
+        }
+        Err(failures) => refused(&failures),
+    }
+}
+
+/// Comments that the apply of a merge has failed, since nobody looks at the checks of a merged pull request.
+///
+/// # Errors
+/// The store cannot be written.
+pub fn report_failure(work: &PullWork<'_>, run: &LoadedRun) -> Result<(), WorkError> {
+    let left = run.stacks.iter().filter(|stack| !matches!(stack.state, StackState::Applied | StackState::Noop));
+    let left: String = left.map(|stack| format!("- {}\n", code_span(&stack.stack))).collect();
+    let text = format!(
+        "**Merged, but not applied**\n\n{left}\nComment `suil resume` to apply what is left, or merge a pull request with a fix.\n"
+    );
+    work.request_reply(text)
+}
+
+/// A merged pull request whose plans are to be applied.
+struct MergedPull<'a> {
+    work: &'a PullWork<'a>,
+    pull: &'a PullRequest,
+    clone: &'a BareClone,
+    change: &'a ResolvedChange,
+    runs: Vec<LoadedRun>,
+    who: &'a str,
+    /// True for a program with a key.
+    is_program: bool,
+}
+
+/// A run that is not stored yet, and its stacks.
+type NewRun = (StackRunRow, Vec<String>);
+
+impl MergedPull<'_> {
+    /// The run for what is left to apply of the named stacks or of all, if there is anything, or the rules against it.
+    fn check(&self, keys: &[String]) -> Result<Result<Option<NewRun>, Vec<GateFailure>>, WorkError> {
+        let (server, repo) = (self.work.server, self.work.repo);
+        let Some(commit) = &self.pull.merge_commit_sha else { return Ok(Ok(None)) };
+        let (own, applies): (Vec<&LoadedRun>, Vec<&LoadedRun>) = self
+            .runs
+            .iter()
+            .filter(|run| run.run.commit.as_ref() == Some(&self.pull.head.sha) || run.applies_merge())
+            .partition(|run| !run.applies_merge());
+        let view = CommitView::new(self.change, own.iter().chain(&applies).copied());
+        let mut stacks = match self.work.select(&view, keys) {
+            Ok(stacks) => stacks,
+            Err(failures) => return Ok(Err(failures)),
+        };
+        stacks.retain(|stack| stack.is_left());
+        if stacks.is_empty() {
+            return Ok(Ok(None));
+        }
+        let graph = ChangeResolver { clones: &server.clones, clone: self.clone, repo }.default_graph()?;
+        let gate = GateRequest {
+            server,
+            repo,
+            clone: self.clone,
+            pull: self.pull,
+            change: self.change,
+            runs: &self.runs,
+            stacks: &stacks,
+            graph: &graph,
+            who: self.who,
+            is_program: self.is_program,
+        };
+        let failures = gate.check(GateMoment::AfterMerge)?;
+        if !failures.is_empty() {
+            return Ok(Err(failures));
+        }
+        let request = RunRequest {
+            mode: StackRunMode::Apply,
+            trigger: StackRunTrigger::Push,
+            scope: WorkScope::Pull(self.work.number),
+            commit,
+            who: self.who,
+            reason: format!("merge of #{}", self.work.number),
+        };
+        Ok(Ok(Some((server.create_run(repo, request), stacks.into_iter().map(|stack| stack.key).collect()))))
+    }
+
+    /// Stores the run. It takes its locks when its first jobs begin.
+    fn begin(&self, run: &StackRunRow, keys: &[String]) -> Result<(), WorkError> {
+        let keys: Vec<&str> = keys.iter().map(String::as_str).collect();
+        Ok(self.work.server.store.begin(run, &build_stack_rows(&run.id, self.change, &keys))?)
+    }
+}

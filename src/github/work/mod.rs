@@ -1,0 +1,16 @@
+//! The work that events ask for. It is the same with and without a server.
+
+mod command_work;
+pub mod cross_repo;
+mod drift_work;
+pub mod event_work;
+mod foreign_locks;
+mod gate_request;
+mod merge_apply;
+mod merge_queue;
+pub mod module_tags;
+pub mod plan_history;
+mod protection_rule;
+pub mod publish;
+pub mod pull_work;
+mod run_progress;

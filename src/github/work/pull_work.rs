@@ -1,0 +1,487 @@
+//! The work on a pull request: plans its newest commit, moves its runs on, and cleans up after it was closed.
+
+use super::gate_request::find_outdated_stacks;
+use super::publish;
+use super::run_progress::{NextStep, RunContext};
+use crate::github::api::repository::Repository;
+use crate::github::api::repository_api::PullRequest;
+use crate::github::api::server_settings::to_delta;
+use crate::github::api::work_error::WorkError;
+use crate::github::pull::markdown::code_span;
+use crate::github::pull::open_environments::describe_open_environments;
+use crate::github::pull::pull_view::{CommitView, LoadedRun, applies_merge};
+use crate::github::pull::resolve_change::ChangeResolver;
+use crate::github::store::clone_cache::{branch_ref, pull_ref};
+use crate::github::store::dispatches::{self, DispatchState};
+use crate::github::store::github_server::{GithubServer, RunRequest};
+use crate::github::store::pull_rows::{self, ChangeRow, PullRow, PullState};
+use crate::github::store::queue_job::{QueueJob, WorkScope};
+use crate::github::store::resolved_change::ResolvedChange;
+use chrono::DateTime;
+use std::collections::BTreeSet;
+use suil_base::core::clock;
+use suil_base::git::BareClone;
+use suil_terraform::store::{
+    StackRunFilter, StackRunMode, StackRunRow, StackRunState, StackRunTrigger, StackState, StackStatusRow,
+    StoreLockAttempt,
+};
+
+/// The workflow file with which GitHub itself starts the plans of a pull request.
+const PLAN_WORKFLOW: &str = "stackorder-plan.yml";
+
+/// The work on one pull request.
+pub struct PullWork<'a> {
+    pub server: &'a GithubServer,
+    pub repo: &'a Repository,
+    pub number: i64,
+}
+
+/// A pull request with its clone and the stacks that it affects.
+pub struct OpenPull {
+    pub pull: PullRequest,
+    pub clone: BareClone,
+    pub change: ResolvedChange,
+}
+
+/// A pull request as GitHub has just described it.
+pub struct SeenPull {
+    pub pull: PullRequest,
+    pub state: PullState,
+    /// `None` unless it is open.
+    pub open: Option<OpenPull>,
+}
+
+impl PullWork<'_> {
+    /// Asks GitHub about the pull request, and does what its state requires.
+    ///
+    /// # Errors
+    /// GitHub, git or the store failed. The next call continues where this one ended.
+    pub fn look(&self, who: &str) -> Result<SeenPull, WorkError> {
+        let pull = self.server.api(self.repo).pull(self.number)?;
+        let known = pull_rows::find_pull(&self.server.database, self.repo.id, self.number)?;
+        if let Some(old) = known.as_ref().filter(|old| old.head != pull.head.sha && old.state == PullState::Open) {
+            self.supersede_plans(&old.head)?;
+            let short = pull.head.sha.get(..7).unwrap_or_default();
+            publish::close_checks(self.server, self.repo, &old.head, &format!("superseded by {short}"))?;
+        }
+        let state = PullState::from_pull(&pull);
+        let was_open = known.as_ref().is_none_or(|known| matches!(known.state, PullState::Open | PullState::Fork));
+        let mut open = None;
+        match state {
+            PullState::Open => open = Some(self.ensure_planned(&pull, who)?),
+            PullState::Fork => publish::write_fork_checks(self.server, self.repo, &pull)?,
+            PullState::Merged => self.clean_up_merged(&pull, was_open)?,
+            PullState::Closed => self.clean_up_closed(&pull, was_open)?,
+        }
+        self.put_row(&pull, state)?;
+        self.progress()?;
+        Ok(SeenPull { pull, state, open })
+    }
+
+    /// Stores the state of the pull request, and keeps what belongs to its comment.
+    fn put_row(&self, pull: &PullRequest, state: PullState) -> Result<(), WorkError> {
+        let known = pull_rows::find_pull(&self.server.database, self.repo.id, self.number)?;
+        let known = known.unwrap_or(PullRow {
+            repo: self.repo.id,
+            number: self.number,
+            head: String::new(),
+            state,
+            author: String::new(),
+            comment: None,
+            comment_digest: None,
+            written: DateTime::UNIX_EPOCH,
+            notes: Vec::new(),
+        });
+        let row = PullRow { head: pull.head.sha.clone(), state, author: pull.author().to_owned(), ..known };
+        Ok(pull_rows::put_pull(&self.server.database, &row)?)
+    }
+
+    /// Fetches the commits of a pull request of this repository.
+    fn fetch(&self, pull: &PullRequest) -> Result<BareClone, WorkError> {
+        self.server.fetch_clone(self.repo, Some(&pull.base.branch), Some(self.number))
+    }
+
+    /// Resolves the head and plans it, unless that was done before.
+    ///
+    /// # Errors
+    /// As [`PullWork::look`].
+    pub fn ensure_planned(&self, pull: &PullRequest, who: &str) -> Result<OpenPull, WorkError> {
+        let (database, id, head) = (&self.server.database, (self.repo.id, self.number), pull.head.sha.as_str());
+        let clone = self.fetch(pull)?;
+        if !pull_rows::choose_change(database, id, head, &pull.base.branch)? {
+            let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
+            let mut change = resolver.resolve(pull, &branch_ref(&pull.base.branch))?;
+            if !change.stacks.is_empty() {
+                let policy = &resolver.default_graph()?.policy;
+                change.notes.extend(describe_open_environments(self.server, self.repo, policy, &change)?);
+            }
+            pull_rows::put_change(database, id, head, &pull.base.branch, &change)?;
+        }
+        let row = pull_rows::find_change(database, id.0, id.1, head)?;
+        let row = row.unwrap_or(ChangeRow { change: ResolvedChange::default(), run: None, at: clock::now() });
+        let is_known = match &row.run {
+            Some(run) => self.server.store.run(run)?.is_some(),
+            None => false,
+        };
+        if !is_known && !row.change.stacks.is_empty() {
+            let request = RunRequest {
+                mode: StackRunMode::Plan,
+                trigger: StackRunTrigger::PullRequest,
+                scope: WorkScope::Pull(self.number),
+                commit: head,
+                who,
+                reason: format!("pull request #{}", self.number),
+            };
+            let mut run = self.server.create_run(self.repo, request);
+            // The id is stored first, so that a killed server does not plan the commit twice.
+            run.id = row.run.clone().unwrap_or(run.id);
+            pull_rows::set_change_run(database, id, head, &pull.base.branch, &run.id)?;
+            let keys: Vec<&str> = row.change.stacks.iter().map(|stack| stack.key.as_str()).collect();
+            self.server.store.begin(&run, &build_stack_rows(&run.id, &row.change, &keys))?;
+        }
+        Ok(OpenPull { pull: pull.clone(), clone, change: row.change })
+    }
+
+    /// The rows of the runs of this pull request, the oldest first.
+    fn list_runs(&self) -> Result<Vec<StackRunRow>, WorkError> {
+        let filter = StackRunFilter {
+            repo: Some(self.repo.name.clone()),
+            change: Some(WorkScope::Pull(self.number).to_change_name()),
+            ..StackRunFilter::default()
+        };
+        let mut runs = self.server.store.runs(&filter)?;
+        runs.reverse();
+        Ok(runs)
+    }
+
+    /// The runs of this pull request with their stacks, for one commit or for all; the oldest first.
+    ///
+    /// # Errors
+    /// The store cannot be read.
+    pub fn load_runs(&self, commit: Option<&str>) -> Result<Vec<LoadedRun>, WorkError> {
+        let runs = self.list_runs()?.into_iter();
+        let runs = runs.filter(|run| commit.is_none_or(|commit| run.commit.as_deref() == Some(commit)));
+        let load = |run| LoadedRun::load(&*self.server.store, &self.server.database, run);
+        Ok(runs.map(load).collect::<Result<_, _>>()?)
+    }
+
+    /// Ends the plans of an older commit, and cancels their jobs.
+    fn supersede_plans(&self, head: &str) -> Result<(), WorkError> {
+        for run in self.list_runs()? {
+            let is_open =
+                matches!(run.state, StackRunState::Pending | StackRunState::Planning | StackRunState::Planned);
+            if run.mode == StackRunMode::Plan && run.commit.as_deref() == Some(head) && is_open {
+                self.server.store.advance(&run.id, StackRunState::Superseded)?;
+                self.cancel_workflows(&run.id)?;
+            }
+        }
+        Ok(pull_rows::forget_change_runs(&self.server.database, (self.repo.id, self.number), head)?)
+    }
+
+    /// Cancels the workflow runs of a run at GitHub.
+    ///
+    /// # Errors
+    /// GitHub asks to wait, or the store cannot be read.
+    pub fn cancel_workflows(&self, run: &str) -> Result<(), WorkError> {
+        for dispatch in dispatches::list_dispatches(&self.server.database, run)? {
+            if matches!(dispatch.state, DispatchState::New | DispatchState::Sending) {
+                dispatches::end_dispatch(&self.server.database, &dispatch.id)?;
+            }
+            let Some(workflow) = dispatch.workflow_run.filter(|_| dispatch.state == DispatchState::Sent) else {
+                continue;
+            };
+            match self.server.api(self.repo).cancel_workflow(workflow) {
+                // It has ended already.
+                Ok(()) | Err(crate::github::api::api_client::GithubError::Refused { .. }) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(())
+    }
+
+    /// The stacks that an apply of this pull request has changed, or may have changed.
+    fn list_applied(&self) -> Result<BTreeSet<String>, WorkError> {
+        let mut applied = BTreeSet::new();
+        for run in self.list_runs()?.iter().filter(|run| run.mode == StackRunMode::Apply) {
+            let touched = self.server.store.stacks(&run.id)?.into_iter().filter(|stack| {
+                matches!(
+                    stack.state,
+                    StackState::Applied | StackState::Applying | StackState::Failed | StackState::Unknown
+                )
+            });
+            applied.extend(touched.map(|stack| stack.stack));
+        }
+        Ok(applied)
+    }
+
+    fn is_applying(&self) -> Result<bool, WorkError> {
+        Ok(self.list_runs()?.iter().any(|run| run.mode == StackRunMode::Apply && run.state.is_active()))
+    }
+
+    /// Releases the locks of this pull request: those of `stacks`, or all. Returns their stacks.
+    ///
+    /// # Errors
+    /// The store cannot be written.
+    pub fn release_locks(
+        &self,
+        stacks: Option<&BTreeSet<String>>,
+        who: &str,
+        reason: &str,
+    ) -> Result<Vec<String>, WorkError> {
+        let mut released = Vec::new();
+        for run in self.list_runs()?.iter().filter(|run| run.mode == StackRunMode::Apply) {
+            let some: Option<Vec<String>> = stacks.map(|stacks| stacks.iter().cloned().collect());
+            released.extend(self.server.store.release(&run.id, some.as_deref(), who, reason)?);
+        }
+        released.sort();
+        released.dedup();
+        self.server.backend.release_locks(self.server, self.repo, &released)?;
+        Ok(released)
+    }
+
+    fn clean_up_merged(&self, pull: &PullRequest, was_open: bool) -> Result<(), WorkError> {
+        if !self.is_applying()? {
+            self.release_locks(None, "github", "merged")?;
+        }
+        if !was_open {
+            return Ok(());
+        }
+        let clone = self.server.fetch_clone(self.repo, None, None)?;
+        let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
+        let policy = resolver.default_graph()?.policy.clone();
+        let change = self.find_merged_change(pull)?;
+        if pull.base.branch != self.repo.branch || change.stacks.is_empty() {
+            return Ok(());
+        }
+        // Without a server, the job of a merge may not apply: it has no approvals.
+        if policy.mode == "on_merge" && self.server.backend.abilities().applies_merges {
+            return super::merge_apply::apply_merge(self, pull, &clone, &change);
+        }
+        let runs = self.load_runs(Some(&pull.head.sha))?;
+        let view = CommitView::new(&change, &runs);
+        let left = view.affected().filter(|stack| stack.is_left() && !stack.apply.is_running());
+        let left: Vec<String> = left.map(|stack| format!("- {}\n", code_span(&stack.key))).collect();
+        if !left.is_empty() {
+            let text = format!("**Merged, but not applied**\n\n{}", left.concat());
+            publish::reply(self.server, self.repo, self.number, &text)?;
+        }
+        Ok(())
+    }
+
+    /// The stacks that a merged pull request affects, also if it was merged before the server saw it.
+    ///
+    /// # Errors
+    /// As [`PullWork::look`].
+    pub fn find_merged_change(&self, pull: &PullRequest) -> Result<ResolvedChange, WorkError> {
+        let known = pull_rows::find_change(&self.server.database, self.repo.id, self.number, &pull.head.sha)?;
+        match (known, &pull.merge_commit_sha) {
+            (Some(row), _) => Ok(row.change),
+            (None, Some(merge)) if !pull.is_from_fork() => {
+                let clone = self.fetch(pull)?;
+                let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
+                // The base branch contains the change now, but its parent does not.
+                let change = resolver.resolve(pull, &format!("{merge}^1"))?;
+                let id = (self.repo.id, self.number);
+                pull_rows::put_change(&self.server.database, id, &pull.head.sha, &pull.base.branch, &change)?;
+                Ok(change)
+            }
+            (None, _) => Ok(ResolvedChange::default()),
+        }
+    }
+
+    fn clean_up_closed(&self, pull: &PullRequest, was_open: bool) -> Result<(), WorkError> {
+        self.supersede_plans(&pull.head.sha)?;
+        let applied = self.list_applied()?;
+        if applied.is_empty() {
+            self.release_locks(None, "github", "closed")?;
+        } else if was_open {
+            let stacks: String = applied.iter().map(|key| format!("- {}\n", code_span(key))).collect();
+            let text = format!(
+                "**Closed, but applied**\n\n{stacks}\nTheir locks stay, since the default branch does not have these \
+                 changes. Reopen and merge this pull request, or revert the changes and comment `suil unlock`.\n"
+            );
+            publish::reply(self.server, self.repo, self.number, &text)?;
+        }
+        self.server.clones.open(&self.server.github, self.repo)?.forget(&pull_ref(self.number));
+        Ok(())
+    }
+
+    /// Moves all runs of the pull request on, and updates its checks and its comment.
+    ///
+    /// # Errors
+    /// As [`PullWork::look`].
+    pub fn progress(&self) -> Result<(), WorkError> {
+        let Some(row) = pull_rows::find_pull(&self.server.database, self.repo.id, self.number)? else { return Ok(()) };
+        let change = pull_rows::find_change(&self.server.database, row.repo, row.number, &row.head)?;
+        let Some(ChangeRow { change, at, .. }) = change else { return Ok(()) };
+        let reported = dispatches::list_reported_runs(&self.server.database)?;
+        let mut runs = Vec::new();
+        for run in self.list_runs()? {
+            if run.state.is_active()
+                || applies_merge(&run)
+                || run.commit.as_ref() == Some(&row.head)
+                || reported.contains(&run.id)
+            {
+                runs.push(LoadedRun::load(&*self.server.store, &self.server.database, run)?);
+            }
+        }
+        let is_applying = |run: &LoadedRun| run.run.mode == StackRunMode::Apply && run.is_active();
+        let (max_parallel, barrier) = if runs.iter().any(is_applying) { self.read_pace()? } else { (1, true) };
+        // An apply uses the plans that its rules have checked, and no later ones.
+        let view_before = |at: usize| match runs.get(at) {
+            Some(run) if is_applying(run) => CommitView::new(&change, runs.iter().take(at)),
+            _ => CommitView { stacks: Vec::new() },
+        };
+        let views: Vec<CommitView> = (0..runs.len()).map(view_before).collect();
+        for (run, view) in runs.iter_mut().zip(&views) {
+            let context = RunContext {
+                server: self.server,
+                repo: self.repo,
+                scope: WorkScope::Pull(self.number),
+                change: &change,
+                view,
+                max_parallel,
+                barrier,
+                choose_step: &|run| self.choose_step(run, &row, at),
+            };
+            context.advance(run)?;
+        }
+        if row.state == PullState::Merged && !runs.iter().any(is_applying) {
+            let locks = self.server.store.locks()?;
+            let mut failed = runs.iter().filter(|run| run.applies_merge() && run.run.state == StackRunState::Failed);
+            // It holds its locks until the next step, so this happens once.
+            if let Some(run) = failed.find(|run| locks.iter().any(|lock| lock.run == run.run.id)) {
+                super::merge_apply::report_failure(self, run)?;
+            }
+            self.release_locks(None, "github", "the apply of the merged pull request has ended")?;
+        }
+        publish::Publication { server: self.server, repo: self.repo, pull: &row, change: &change, runs: &runs }.write()
+    }
+
+    /// `apply.max_parallel` and `apply.barrier` of the default branch.
+    fn read_pace(&self) -> Result<(usize, bool), WorkError> {
+        let clone = self.server.open_clone(self.repo)?;
+        let graph = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo }.default_graph();
+        Ok(graph.map_or((1, true), |graph| (graph.policy.max_parallel, graph.policy.barrier)))
+    }
+
+    /// Decides whether new jobs of this run may begin.
+    fn choose_step(
+        &self,
+        run: &LoadedRun,
+        row: &PullRow,
+        resolved: DateTime<chrono::Utc>,
+    ) -> Result<NextStep, WorkError> {
+        if run.run.mode == StackRunMode::Plan {
+            let is_first = run.run.trigger == StackRunTrigger::PullRequest;
+            let waits = is_first
+                && self.server.backend.abilities().has_job_for_each_stack
+                && (self.is_planned_by_github(row, resolved)? || self.has_new_foreign_jobs(run)?);
+            return Ok(if waits { NextStep::Wait } else { NextStep::Begin });
+        }
+        let is_merge = run.applies_merge();
+        if !is_merge {
+            let pull = self.server.api(self.repo).pull(self.number)?;
+            if !(pull.merged || pull.is_open()) || Some(&pull.head.sha) != run.run.commit.as_ref() {
+                return Ok(NextStep::Stop);
+            }
+        }
+        let keys: Vec<String> = run.stacks.iter().map(|stack| stack.stack.clone()).collect();
+        match self.server.backend.take_locks(self.server, self.repo, &run.run, &keys)? {
+            StoreLockAttempt::Taken { .. } => Ok(NextStep::Begin),
+            StoreLockAttempt::Held(_) if !is_merge => Ok(NextStep::Stop),
+            // The apply of a merge waits until other runs have released the locks of its stacks.
+            StoreLockAttempt::Held(_) => {
+                let due = clock::now() + to_delta(self.server.settings.times.reconcile);
+                self.server.request_progress(self.repo.id, WorkScope::Pull(self.number), due)?;
+                Ok(NextStep::Wait)
+            }
+        }
+    }
+
+    /// True if a workflow of GitHub has taken stacks since the run was loaded. Its call has requested the next step.
+    fn has_new_foreign_jobs(&self, run: &LoadedRun) -> Result<bool, WorkError> {
+        let jobs = dispatches::list_jobs(&self.server.database, &run.run.id)?;
+        Ok(jobs.values().any(|job| job.dispatch.is_none() && !run.jobs.contains_key(&job.stack)))
+    }
+
+    /// True if the default branch has a workflow that plans pull requests, and its job may still call.
+    fn is_planned_by_github(&self, row: &PullRow, resolved: DateTime<chrono::Utc>) -> Result<bool, WorkError> {
+        let clone = self.server.open_clone(self.repo)?;
+        let branch = clone.commit(&branch_ref(&self.repo.branch))?;
+        if clone.read_file(&branch, &format!(".github/workflows/{PLAN_WORKFLOW}"))?.is_none() {
+            return Ok(false);
+        }
+        let (now, resend) = (clock::now(), to_delta(self.server.settings.times.resend));
+        let due = resolved + resend;
+        if now < due {
+            self.server.request_progress(self.repo.id, WorkScope::Pull(self.number), due)?;
+            return Ok(true);
+        }
+        let runs = self.server.api(self.repo).workflow_runs(PLAN_WORKFLOW, "pull_request")?;
+        let is_running = runs.iter().any(|run| run.head_sha == row.head && run.status != "completed");
+        if is_running {
+            self.server.request_progress(self.repo.id, WorkScope::Pull(self.number), now + resend)?;
+        }
+        Ok(is_running)
+    }
+
+    /// Updates the notes about the base branch, for the comment.
+    ///
+    /// # Errors
+    /// As [`PullWork::look`].
+    pub fn note_base_changes(&self) -> Result<(), WorkError> {
+        let Some(mut row) = pull_rows::find_pull(&self.server.database, self.repo.id, self.number)? else {
+            return Ok(());
+        };
+        if row.state != PullState::Open {
+            return Ok(());
+        }
+        let pull = self.server.api(self.repo).pull(self.number)?;
+        let open = self.ensure_planned(&pull, pull.author())?;
+        let graph =
+            ChangeResolver { clones: &self.server.clones, clone: &open.clone, repo: self.repo }.default_graph()?;
+        let outdated = find_outdated_stacks(&open.clone, &pull, &graph, &open.change)?;
+        let branch = code_span(&pull.base.branch);
+        let notes = outdated.iter().map(|key| format!("{branch} has newer changes of {}", code_span(key))).collect();
+        if row.notes != notes {
+            row.notes = notes;
+            pull_rows::put_pull(&self.server.database, &row)?;
+            self.server.request_progress(self.repo.id, WorkScope::Pull(self.number), clock::now())?;
+        }
+        Ok(())
+    }
+
+    /// Requests a comment with this text. It is written even if the present work fails afterwards.
+    ///
+    /// # Errors
+    /// The store cannot be written.
+    pub fn request_reply(&self, text: String) -> Result<(), WorkError> {
+        Ok(self.server.request_job(self.repo.id, self.number, &QueueJob::Reply(text))?)
+    }
+}
+
+/// The rows of a new run for some stacks. Waves without any of them are left out.
+pub fn build_stack_rows(run: &str, change: &ResolvedChange, keys: &[&str]) -> Vec<StackStatusRow> {
+    let wave_of = |key: &str| change.stack(key).map_or(0, |stack| stack.wave);
+    let waves: BTreeSet<u32> = keys.iter().map(|key| wave_of(key)).collect();
+    let row = |key: &&str| {
+        let known = change.stack(key);
+        let wave = waves.iter().position(|wave| *wave == wave_of(key)).unwrap_or(0);
+        StackStatusRow {
+            run: run.to_owned(),
+            stack: (*key).to_owned(),
+            wave: u32::try_from(wave).unwrap_or(0),
+            reasons: known.map_or_else(|| vec!["requested".to_owned()], |stack| stack.reasons.clone()),
+            via: known.map(|stack| stack.via.clone()).unwrap_or_default(),
+            environment: known.map(|stack| stack.environment.clone()),
+            state: StackState::Pending,
+            blocked_by: None,
+            started: None,
+            ended: None,
+        }
+    };
+    let mut rows: Vec<StackStatusRow> = keys.iter().map(row).collect();
+    rows.sort_by(|a, b| (a.wave, &a.stack).cmp(&(b.wave, &b.stack)));
+    rows
+}
