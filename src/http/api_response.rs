@@ -107,6 +107,11 @@ impl ApiError {
         ApiError { header, ..ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "invalid", message) }
     }
 
+    /// True if the same request may succeed later.
+    pub fn is_passing(&self) -> bool {
+        self.status.is_server_error()
+    }
+
     pub fn internal(message: impl Into<String>) -> ApiError {
         ApiError::new(StatusCode::INTERNAL_SERVER_ERROR, "internal", message)
     }

@@ -24,7 +24,7 @@ def report_outcome(job, env, server, outcome):
     if env["MODE"] == "resolve":
         return resolve(env, call)
     status, _ = call("POST", "/v1/runs", {"repo": env["GITHUB_REPOSITORY"], "sha": env["SHA"], "mode": env["MODE"], "run_id": env["RUN_ID"],
-                                          "workflow_run_id": int(env["GITHUB_RUN_ID"]), "workflow_run_attempt": 1})
+                                          "stack": env["STACK"], "workflow_run_id": int(env["GITHUB_RUN_ID"]), "workflow_run_attempt": 1})
     if status >= 400:
         return 3
     artifact = f"stackorder-plan-{slug(env['STACK'])}-{env['SHA']}"

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plays a pull request whose jobs run `suil infra job` with real Terraform and states in files. Started by with_terraform/real_jobs.rs.
 
-    real_runner.py resumed|merged
+    real_runner.py resumed|merged|taken_back|overtaken
 """
 import os
 import subprocess
@@ -107,5 +107,47 @@ def resumed():
     return wrong
 
 
+def expect_state(states, value):
+    with open(os.path.join(states, "stacks-net.tfstate")) as file:
+        text = file.read()
+    return [] if f'"{value}"' in text else [f"the state has no {value}: {text[:500]}"]
+
+
+def taken_back():
+    """A change is applied, and then taken back. The check is green only when the state has the old value again."""
+    states, path = tempfile.mkdtemp(), "stacks/net/main.tf"
+    old, new = ({path: stack("stacks/net", states, value)} for value in ("old", "new"))
+    case = {
+        "given": {"stacks": {}, "config": {"stacks": {"backends": "all"}}, "files": old},
+        "steps": [
+            {"do": "open", "pull": 42, "files": new},
+            {"do": "comment", "pull": 42, "body": "suil apply"},
+            {"do": "push", "pull": 42, "files": old},
+            {"expect": {"checks": {"42": {"stackorder/apply": "queued"}}, "comment": {"42": {"has": ["1 to change"]}}}},
+            {"do": "comment", "pull": 42, "body": "suil apply"}],
+        "expect": {"checks": {"42": {"stackorder/apply": "success"}}}}
+    return Real(case).play() + expect_state(states, "old")
+
+
+def overtaken():
+    """The job of a merge is rejected, and a later merge is applied. The first one cannot be resumed."""
+    states, path = tempfile.mkdtemp(), "stacks/net/main.tf"
+    first, second, third = ({path: stack("stacks/net", states, value)} for value in ("v1", "v2", "v3"))
+    config = {"stacks": {"backends": "all"}, "apply": {"mode": "on_merge"}, "environments": {"stacks/": "production"}}
+    case = {
+        "given": {"stacks": {}, "config": config, "files": first, "environments": {"production": ["carl"]}},
+        "steps": [
+            {"do": "open", "pull": 42, "files": second},
+            {"do": "merge", "pull": 42},
+            {"do": "approve", "repo": None, "environment": "production", "state": "rejected"},
+            {"do": "open", "pull": 43, "files": third},
+            {"do": "merge", "pull": 43},
+            {"do": "approve", "repo": None, "environment": "production"},
+            {"do": "comment", "pull": 42, "body": "suil resume"},
+            {"do": "approve", "repo": None, "environment": "production"}],
+        "expect": {"replies": {"42": [["**Merged, but not applied**"], ["- current:"]]}}}
+    return Real(case).play() + expect_state(states, "v3")
+
+
 if __name__ == "__main__":
-    play.run_test({"resumed": resumed, "merged": merged}[sys.argv[1]])
+    play.run_test({"resumed": resumed, "merged": merged, "taken_back": taken_back, "overtaken": overtaken}[sys.argv[1]])

@@ -105,4 +105,25 @@ story_tests! {
     secrets
     syntax_error
     typos
+    applied_then_taken_back
+    applied_then_removed
+    applied_by_another
+    old_merge_resumed
+    fork_with_a_new_stack
+    other_base
+    named_branch
+    merged_without_approval
+    owner_of_a_file
+    pusher_approves
+    late_command
+    moved_stack
+    cancelled_while_waiting
+    cancel_is_lost
+    environment_changed
+    broken_configuration
+    merged_without_a_plan
+    fork_in_the_queue
+    queue_before_the_apply
+    link_to_the_log
+    pushed_while_the_job_starts
 }

@@ -16,6 +16,18 @@ fn a_merge_is_applied_only_if_it_does_what_was_shown() {
 
 #[test]
 #[ignore = "needs terraform and python3"]
+fn a_change_that_is_taken_back_is_applied_back() {
+    run_script("real_runner.py", &["taken_back"]);
+}
+
+#[test]
+#[ignore = "needs terraform and python3"]
+fn an_old_merge_never_overwrites_a_newer_one() {
+    run_script("real_runner.py", &["overtaken"]);
+}
+
+#[test]
+#[ignore = "needs terraform and python3"]
 fn github_actions_alone_plans_and_applies_pull_requests() {
     run_script("actions_alone.py", &[]);
 }

@@ -25,7 +25,7 @@ pub fn explain_stack(stack: &str, tree: &StackTreeArgs, since: &ChangedPathsArgs
     let graph = drawn.as_ref().unwrap_or(&tree.graph);
     let removed = changes.as_ref().map(|changes| tree.removed_stacks(changes)).transpose()?.unwrap_or_default();
     let removed_states = graph::list_removed_state_readers(&removed);
-    let others = OtherChanges { host_data: told.unwrap_or_default(), removed_states };
+    let others = OtherChanges { host_data: told.unwrap_or_default(), removed_states, ..OtherChanges::default() };
     let why = graph::explain_stack(graph, &tree.resolve_stack(stack), changed.as_deref(), &others)?;
     let text = || ui::graph::render_explanation(&why, changed.is_some(), ui::terminal_width(), Paint::ON);
     ui::print_result(context.output, text, || PlainValue::from_serialize(&why))?;

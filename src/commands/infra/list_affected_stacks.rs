@@ -35,7 +35,11 @@ pub fn list_affected_stacks(
         .transpose()?
         .unwrap_or_default();
     let removed = tree.removed_stacks(&changes)?;
-    let others = OtherChanges { host_data: data, removed_states: graph::list_removed_state_readers(&removed) };
+    let others = OtherChanges {
+        host_data: data,
+        removed_states: graph::list_removed_state_readers(&removed),
+        ..OtherChanges::default()
+    };
     let mut affected = graph::find_affected_with(&tree.graph, &query, &others);
     let nodes = host_workspace.as_ref().map(|around| around.affected_nodes(&affected)).transpose()?;
     affected.cached = tree.cached;

@@ -93,7 +93,7 @@ impl StackContext {
                 .transpose()?
                 .unwrap_or_default();
             let removed_states = graph::list_removed_state_readers(&tree.removed_stacks(&changes)?);
-            let others = OtherChanges { host_data: data, removed_states };
+            let others = OtherChanges { host_data: data, removed_states, ..OtherChanges::default() };
             Ok::<_, Problems>(graph::find_affected_with(&tree.graph, &query, &others))
         };
         let affected = changes.map(touched).transpose()?;

@@ -76,6 +76,7 @@ pub struct EventComment {
     pub id: i64,
     pub body: Option<String>,
     pub user: Option<EventAccount>,
+    pub created_at: Option<String>,
 }
 
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]

@@ -3,6 +3,7 @@
 use super::api_client::{GithubClient, GithubError};
 use super::event_payload::EventRepository;
 use super::repository::Repository;
+use chrono::{DateTime, Utc};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -84,6 +85,22 @@ pub struct PullRequestReview {
     pub user: Option<Account>,
     pub state: String,
     pub commit_id: Option<String>,
+    pub submitted_at: Option<String>,
+}
+
+/// A push to a branch, its creation or its deletion.
+#[derive(Clone, Debug, Deserialize)]
+pub struct BranchActivity {
+    pub activity_type: String,
+    pub before: String,
+    pub after: String,
+    pub timestamp: String,
+    pub actor: Option<Account>,
+}
+
+/// Reads a time of the API, which has whole seconds.
+pub fn parse_time(text: &str) -> Option<DateTime<Utc>> {
+    DateTime::parse_from_rfc3339(text).ok().map(|time| time.to_utc())
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -190,6 +207,28 @@ impl RepositoryApi<'_> {
         let mut queued =
             events.iter().filter(|one| one.get("event").and_then(Value::as_str) == Some("added_to_merge_queue"));
         Ok(queued.next_back().and_then(|one| one.get("actor")?.get("login")?.as_str().map(str::to_owned)))
+    }
+
+    /// When a pull request last got another base branch, or that branch was rewritten.
+    pub fn base_changed_at(&self, number: i64) -> Result<Option<DateTime<Utc>>, GithubError> {
+        const CHANGES: [&str; 3] = ["base_ref_changed", "base_ref_force_pushed", "automatic_base_change_succeeded"];
+        let events: Vec<Value> = self.list(&format!("/issues/{number}/timeline"), "")?;
+        let is_change =
+            |one: &&Value| one.get("event").and_then(Value::as_str).is_some_and(|name| CHANGES.contains(&name));
+        Ok(events.iter().filter(is_change).filter_map(|one| parse_time(one.get("created_at")?.as_str()?)).max())
+    }
+
+    /// The pushes that led to the commit `head` of a branch, the newest first. `None` if GitHub does not list that commit.
+    pub fn pushes(&self, head: &PullRequestSide) -> Result<Option<Vec<BranchActivity>>, GithubError> {
+        let path = format!("/activity?ref={}", escape_name(&format!("refs/heads/{}", head.branch)));
+        let all: Vec<BranchActivity> = match self.list(&path, "") {
+            Err(error) if error.is_missing() => return Ok(None),
+            all => all?,
+        };
+        // An earlier branch may have had the same name.
+        let own = all.into_iter().skip_while(|push| push.after != head.sha);
+        let own: Vec<BranchActivity> = own.take_while(|push| push.activity_type != "branch_deletion").collect();
+        Ok(Some(own).filter(|own| !own.is_empty()))
     }
 
     pub fn reviews(&self, number: i64) -> Result<Vec<PullRequestReview>, GithubError> {

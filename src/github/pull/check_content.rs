@@ -147,7 +147,10 @@ impl CheckWriter<'_> {
     pub fn plan(&self, refusal: Option<&str>) -> CheckContent {
         let all = self.view.affected().count();
         let count = |status: PlanStatus| self.view.affected().filter(|stack| stack.plan == status).count();
-        let (planned, failed) = (count(PlanStatus::Planned), count(PlanStatus::Failed) + count(PlanStatus::NoResult));
+        let (planned, failed) = (
+            count(PlanStatus::Planned) + count(PlanStatus::Outdated),
+            count(PlanStatus::Failed) + count(PlanStatus::NoResult),
+        );
         let name = self.name("plan");
         let mut check = match refusal {
             Some(title) => CheckContent::new(name, CheckStatus::ActionRequired, title),
@@ -170,8 +173,8 @@ impl CheckWriter<'_> {
         self.finish(check, self.newest_run(|stack| stack.plan_run.as_ref()))
     }
 
-    /// The check of all applies.
-    pub fn apply(&self) -> CheckContent {
+    /// The check of all applies. `removed` are the stacks that the pull request has applied and still locks, but no longer has.
+    pub fn apply(&self, removed: &[String]) -> CheckContent {
         let stacks: Vec<&StackView> = self.view.affected().collect();
         let count = |is: fn(&StackView) -> bool| stacks.iter().filter(|stack| is(stack)).count();
         let all = stacks.len();
@@ -193,6 +196,13 @@ impl CheckWriter<'_> {
             new(CheckStatus::Failure, format!("{failed} failed{blocked}"))
         } else if new_plans > 0 {
             new(CheckStatus::ActionRequired, format!("{} to approve", format_count(new_plans, "new plan")))
+        } else if !removed.is_empty() {
+            new(
+                CheckStatus::ActionRequired,
+                format!("{} applied, and then removed", format_count(removed.len(), "stack")),
+            )
+        } else if stacks.iter().any(|stack| stack.plan == PlanStatus::Outdated) {
+            new(CheckStatus::Queued, "another commit was applied: comment `suil plan`".to_owned())
         } else if all == 0
             || stacks.iter().all(|stack| stack.is_unchanged() && !matches!(stack.apply, ApplyStatus::Applied))
         {
@@ -222,12 +232,13 @@ impl CheckWriter<'_> {
                 PlanStatus::Planned => Some((CheckStatus::Success, describe_counts(&stack.counts))),
                 PlanStatus::Failed => Some((CheckStatus::Failure, "plan failed".to_owned())),
                 PlanStatus::NoResult => Some((CheckStatus::Failure, "no result".to_owned())),
-                PlanStatus::Waiting | PlanStatus::Planning => None,
+                PlanStatus::Waiting | PlanStatus::Planning | PlanStatus::Outdated => None,
             };
             if let Some((status, title)) = plan.filter(|(status, _)| few || *status == CheckStatus::Failure) {
                 let check = CheckContent::new(self.name(&format!("plan: {}", stack.key)), status, title);
                 let mut check = self.finish(check, stack.plan_run.as_ref());
                 let said = stack.error.clone().or_else(|| text(stack)).filter(|said| !said.is_empty());
+                link_log(&mut check, stack);
                 check.text = said.map(|said| code_block(&cut_lines(&said, MOST, &check.url)));
                 checks.push(check);
             }
@@ -244,6 +255,7 @@ impl CheckWriter<'_> {
             if few || apply.0 == CheckStatus::Failure {
                 let check = CheckContent::new(self.name(&format!("apply: {}", stack.key)), apply.0, apply.1);
                 let mut check = self.finish(check, stack.apply_run.as_ref());
+                link_log(&mut check, stack);
                 check.text = stack.apply_error.as_ref().map(|said| code_block(&cut_lines(said, MOST, &check.url)));
                 checks.push(check);
             }
@@ -252,5 +264,11 @@ impl CheckWriter<'_> {
             checks.truncate(MOST_STACKS);
         }
         checks
+    }
+}
+
+fn link_log(check: &mut CheckContent, stack: &StackView) {
+    if let (CheckStatus::Failure, Some(url)) = (check.status, &stack.job_url) {
+        check.summary = format!("{}: [log of the job]({url})", check.title);
     }
 }

@@ -10,3 +10,6 @@ pub mod open_environments;
 pub mod pull_comment;
 pub mod pull_view;
 pub mod resolve_change;
+
+#[cfg(test)]
+mod rule_model;

@@ -3,7 +3,7 @@
 use super::markdown::format_run_url;
 use super::markdown::{code_block, code_span, cut_lines, escape_html};
 use super::pull_view::{ApplyStatus, CommitView, PlanStatus, StackView, describe_counts};
-use crate::github::store::resolved_change::HostChanges;
+use crate::github::store::resolved_change::{HostChanges, ResolveFailure};
 use crate::ui::terminal_text::format_count;
 use suil_terraform::store::ChangeCounts;
 
@@ -15,6 +15,8 @@ const MOST: usize = 60_000;
 const LEAST_PLAN: usize = 1000;
 /// The number of addresses for each stack if plans do not fit.
 const ADDRESSES: usize = 20;
+/// The number of links to logs of failed jobs.
+const LOGS: usize = 20;
 /// The number of rows if not all fit.
 const ROWS: usize = 200;
 
@@ -26,6 +28,8 @@ pub struct CommentWriter<'a> {
     pub commit: &'a str,
     /// The changes of hosts.
     pub hosts: Option<&'a HostChanges>,
+    /// Why the stacks are not known.
+    pub failure: Option<&'a ResolveFailure>,
     pub base_url: &'a str,
     /// False if the merge applies, or if the pull request is closed.
     pub can_apply: bool,
@@ -65,6 +69,11 @@ impl CommentWriter<'_> {
     }
 
     fn compose(&self, table: &str, details: &str) -> String {
+        let short = self.commit.get(..7).unwrap_or(self.commit);
+        if let Some(ResolveFailure { title, details }) = self.failure {
+            let details = code_block(&cut_lines(details, MOST / 2, self.base_url));
+            return format!("{MARKER}\n## Not planned: {title}\n\n{details}\nCommit {short} · push a repair\n");
+        }
         let count = self.view.affected().count();
         let hosts = self.hosts.filter(|hosts| !hosts.rows.is_empty());
         let title = match (count, hosts) {
@@ -74,9 +83,12 @@ impl CommentWriter<'_> {
         };
         let hosts = hosts.map(|hosts| format!("\n{}", hosts.table())).unwrap_or_default();
         let table = &format!("{table}{hosts}");
-        let notes: String = self.notes.iter().map(|note| format!("> {note}\n")).collect();
+        let failed = self.view.stacks.iter().filter(|stack| stack.has_failed());
+        let logs = failed
+            .filter_map(|stack| Some(format!("{} failed: [log]({})", code_span(&stack.key), stack.job_url.as_ref()?)));
+        let notes: String =
+            self.notes.iter().cloned().chain(logs.take(LOGS)).map(|note| format!("> {note}\n")).collect();
         let notes = if notes.is_empty() { notes } else { format!("{notes}\n") };
-        let short = self.commit.get(..7).unwrap_or(self.commit);
         let run =
             self.view.stacks.iter().filter_map(|stack| stack.apply_run.as_ref().max(stack.plan_run.as_ref())).max();
         let run = run.map(|run| format!(" · [run]({})", self.run_url(run))).unwrap_or_default();
@@ -88,7 +100,7 @@ impl CommentWriter<'_> {
     /// The command that the user can write next.
     fn choose_hint(&self) -> &'static str {
         let has = |is: fn(&StackView) -> bool| self.view.affected().any(is);
-        if has(|stack| matches!(stack.plan, PlanStatus::Failed | PlanStatus::NoResult)) {
+        if has(|stack| matches!(stack.plan, PlanStatus::Failed | PlanStatus::NoResult | PlanStatus::Outdated)) {
             " · to plan again, comment `suil plan`"
         } else if has(|stack| stack.apply.has_failed()) {
             " · to continue, comment `suil resume`"
@@ -111,11 +123,7 @@ impl CommentWriter<'_> {
         }
         let left_out = stacks.len().saturating_sub(most);
         if left_out > 0 {
-            stacks.sort_by_key(|stack| {
-                let has_failed =
-                    matches!(stack.plan, PlanStatus::Failed | PlanStatus::NoResult) || stack.apply.has_failed();
-                (!has_failed, stack.counts == ChangeCounts::default())
-            });
+            stacks.sort_by_key(|stack| (!stack.has_failed(), stack.counts == ChangeCounts::default()));
             stacks.truncate(most);
         }
         let mut table = "| stack | wave | environment | plan | apply |\n| --- | --- | --- | --- | --- |\n".to_owned();
@@ -195,6 +203,7 @@ pub fn describe_plan(stack: &StackView) -> String {
         PlanStatus::Planned => describe_counts(&stack.counts),
         PlanStatus::Failed => "failed".to_owned(),
         PlanStatus::NoResult => "no result".to_owned(),
+        PlanStatus::Outdated => "outdated: another commit was applied".to_owned(),
     }
 }
 

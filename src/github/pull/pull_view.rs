@@ -12,6 +12,7 @@ use suil_terraform::store::{
 };
 
 /// A run with everything that is known about its stacks.
+#[derive(Clone)]
 pub struct LoadedRun {
     pub run: StackRunRow,
     pub stacks: Vec<StackStatusRow>,
@@ -23,6 +24,11 @@ pub struct LoadedRun {
 /// True for an apply that the merge of a pull request has started.
 pub fn applies_merge(run: &StackRunRow) -> bool {
     run.mode == StackRunMode::Apply && run.trigger == StackRunTrigger::Push
+}
+
+/// True for the runs that make the state of a pull request with this head: its own, and those of its merge commit.
+pub fn counts_for_head(run: &StackRunRow, head: &str) -> bool {
+    run.commit.as_deref() == Some(head) || run.trigger == StackRunTrigger::Push
 }
 
 impl LoadedRun {
@@ -54,6 +60,15 @@ impl LoadedRun {
         job.workflow_run.or_else(|| own?.workflow_run)
     }
 
+    /// The address of the log of a stack's job. A job may have sent it, so it is checked.
+    fn find_log(&self, stack: &str) -> Option<String> {
+        let job = self.jobs.get(stack)?;
+        let own = self.dispatches.iter().find(|dispatch| Some(&dispatch.id) == job.dispatch.as_ref());
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "/:._-?=&#%".contains(c);
+        let url = job.url.clone().or_else(|| own?.url.clone());
+        url.filter(|url| (url.starts_with("https://") || url.starts_with("http://")) && url.chars().all(is_plain))
+    }
+
     pub fn outcome(&self, stack: &str) -> Option<&StackOutcome> {
         self.outcomes.iter().find(|outcome| outcome.stack == stack)
     }
@@ -67,6 +82,8 @@ pub enum PlanStatus {
     Planned,
     Failed,
     NoResult,
+    /// The state matched the commit, but another commit has been applied since.
+    Outdated,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -126,6 +143,8 @@ pub struct StackView {
     pub follows_change: bool,
     /// When the plan began.
     pub planned: DateTime<Utc>,
+    /// The start of the last run that has seen its state.
+    pub seen: DateTime<Utc>,
     pub error: Option<String>,
     pub plan_run: Option<String>,
     pub plan_artifact: Option<String>,
@@ -141,6 +160,10 @@ impl StackView {
         self.plan == PlanStatus::Planned && self.counts == ChangeCounts::default() && !self.is_provisional
     }
 
+    pub fn has_failed(&self) -> bool {
+        matches!(self.plan, PlanStatus::Failed | PlanStatus::NoResult) || self.apply.has_failed()
+    }
+
     /// True if it is not applied, and an apply may change it.
     pub fn is_left(&self) -> bool {
         !self.apply.is_done() && (!self.is_unchanged() || self.follows_change)
@@ -153,7 +176,12 @@ pub struct CommitView {
 }
 
 impl CommitView {
-    pub fn new<'a>(change: &ResolvedChange, runs: impl IntoIterator<Item = &'a LoadedRun>) -> CommitView {
+    /// `runs` are those of the commit, the oldest first. `others` are the applies of other commits.
+    pub fn new<'a>(
+        change: &ResolvedChange,
+        runs: impl IntoIterator<Item = &'a LoadedRun>,
+        others: &[LoadedRun],
+    ) -> CommitView {
         let stacks = change.stacks.iter().map(|stack| StackView {
             key: stack.key.clone(),
             wave: stack.wave,
@@ -167,6 +195,7 @@ impl CommitView {
         for run in runs {
             view.add_run(run);
         }
+        view.stacks.iter_mut().for_each(|stack| stack.note_other_applies(others));
         // The stacks are in the order of their waves.
         let mut changing = BTreeSet::new();
         for (stack, known) in view.stacks.iter_mut().zip(&change.stacks) {
@@ -220,12 +249,32 @@ impl StackView {
         let outcome = run.outcome(&stack.stack).filter(|outcome| outcome.phase == StackPhase::Plan);
         self.show_plan(&run.run.id, outcome);
         self.error = outcome.and_then(|outcome| outcome.error.clone());
-        self.job_url = job.and_then(|job| job.url.clone());
+        self.job_url = run.find_log(&stack.stack);
+        if self.plan == PlanStatus::Planned {
+            self.seen = run.run.started;
+        }
         // Something else has changed the stack since it was applied, such as another commit.
         if self.apply.is_done() && self.plan == PlanStatus::Planned && !self.is_unchanged()
             || self.apply == ApplyStatus::NewPlan
         {
             (self.apply, self.apply_run) = (ApplyStatus::None, None);
+        }
+    }
+
+    /// Takes back the result that the state matches the commit, if one of `others` may have changed it since.
+    fn note_other_applies(&mut self, others: &[LoadedRun]) {
+        let has_changed = |run: &LoadedRun| {
+            let is_later =
+                |stack: &StackStatusRow| stack.stack == self.key && stack.ended.is_none_or(|end| end > self.seen);
+            run.stacks.iter().any(|stack| is_later(stack) && may_have_changed(run, stack))
+        };
+        if (self.apply.is_done() || self.is_unchanged()) && others.iter().any(has_changed) {
+            if self.apply.is_done() {
+                (self.apply, self.apply_run) = (ApplyStatus::None, None);
+            }
+            if self.plan == PlanStatus::Planned {
+                self.plan = PlanStatus::Outdated;
+            }
         }
     }
 
@@ -239,9 +288,11 @@ impl StackView {
     }
 
     fn set_apply(&mut self, run: &LoadedRun, stack: &StackStatusRow) {
-        let job = run.jobs.get(&stack.stack);
-        let phase = job.map(|job| job.phase);
-        let url = job.and_then(|job| job.url.clone());
+        let phase = run.jobs.get(&stack.stack).map(|job| job.phase);
+        let url = run.find_log(&stack.stack);
+        if stack.state == StackState::Applied {
+            self.seen = run.run.started;
+        }
         self.apply = match stack.state {
             StackState::Applied => ApplyStatus::Applied,
             StackState::Noop => ApplyStatus::Nothing,
@@ -265,6 +316,25 @@ impl StackView {
         self.apply_run = Some(run.run.id.clone());
         self.job_url = url.or(self.job_url.take());
     }
+}
+
+/// True if the job of a stack in an apply has begun, or may begin at any moment, and is not known to have changed nothing.
+fn may_have_changed(run: &LoadedRun, stack: &StackStatusRow) -> bool {
+    let never_began =
+        run.jobs.get(&stack.stack).is_some_and(|job| matches!(job.phase, JobPhase::Rejected | JobPhase::Withdrawn));
+    let is_empty = |outcome: &StackOutcome| outcome.summary == ChangeCounts::default();
+    match stack.state {
+        StackState::Applied => !run.outcome(&stack.stack).is_some_and(is_empty),
+        StackState::Applying | StackState::Failed | StackState::Unknown => !never_began,
+        _ => false,
+    }
+}
+
+/// The stacks that the applies among `runs` have changed, may have changed, or may still change.
+pub fn list_applied(runs: &[LoadedRun]) -> BTreeSet<String> {
+    let applies = runs.iter().filter(|run| run.run.mode == StackRunMode::Apply);
+    let stacks = applies.flat_map(|run| run.stacks.iter().filter(|stack| may_have_changed(run, stack)));
+    stacks.map(|stack| stack.stack.clone()).collect()
 }
 
 /// The changes of a plan in words: `1 to add, 2 to change`, or `no changes`.

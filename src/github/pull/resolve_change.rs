@@ -4,7 +4,6 @@ use super::check_content::MOST_ANNOTATIONS;
 use super::host_changes::compare_hosts;
 use crate::commands::infra::reconfigured_stacks::watch_changed_settings;
 use crate::github::api::repository::Repository;
-use crate::github::api::repository_api::PullRequest;
 use crate::github::api::work_error::WorkError;
 use crate::github::store::clone_cache::{CloneCache, RootConfigFile, branch_ref};
 use crate::github::store::resolved_change::CheckAnnotation;
@@ -13,7 +12,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems};
 use suil_base::git::BareClone;
-use suil_terraform::graph::{self, AffectedQuery, AffectedSet, Graph, ROOT_FILE, Stack, StackOrder, WarningCode};
+use suil_terraform::graph::{
+    self, AffectedQuery, AffectedSet, Graph, OtherChanges, ROOT_FILE, Stack, StackOrder, WarningCode,
+};
+
+/// The number of commits of the default branch in which a valid configuration is searched for.
+const HISTORY: usize = 50;
 
 /// The search for the stacks of one pull request.
 pub struct ChangeResolver<'a> {
@@ -23,22 +27,22 @@ pub struct ChangeResolver<'a> {
 }
 
 impl ChangeResolver<'_> {
-    /// Resolves the head of a pull request, whose commits have been fetched. `base` names the commit that it changes.
+    /// Resolves a commit that has been fetched. `base` names the commit that it changes. The stacks `applied` count as
+    /// affected. [`ChangeResolver::read_rules`] completes the result.
     ///
     /// # Errors
     /// Git failed. An invalid configuration is not an error but a part of the result.
-    pub fn resolve(&self, pull: &PullRequest, base: &str) -> Result<ResolvedChange, WorkError> {
+    pub fn resolve(&self, head: &str, base: &str, applied: &[String]) -> Result<ResolvedChange, WorkError> {
         let base = self.clone.commit(base)?;
-        let merge_base = self.clone.merge_base(&base, &pull.head.sha)?;
-        let changed = self.clone.changed_paths(&merge_base, &pull.head.sha)?;
-        let hosts = compare_hosts(self.clone, &merge_base, &pull.head.sha, &changed)?;
-        let resolved = self.find_stacks(&pull.head.sha, &merge_base, &changed);
+        let merge_base = self.clone.merge_base(&base, head)?;
+        let changed = self.clone.changed_paths(&merge_base, head)?;
+        let hosts = compare_hosts(self.clone, &merge_base, head, &changed)?;
+        let resolved = self.find_stacks(head, &merge_base, &changed, applied);
         match resolved {
             Ok(change) => {
-                let applies_on_merge = self.default_graph()?.policy.mode == "on_merge";
-                let graph = self.clones.graph(self.clone, self.repo, &pull.head.sha, None)?;
+                let graph = self.clones.graph(self.clone, self.repo, head, None)?;
                 let annotations = list_warnings(&graph, &changed);
-                Ok(ResolvedChange { merge_base, applies_on_merge, hosts, annotations, ..change })
+                Ok(ResolvedChange { merge_base, applied: applied.to_vec(), hosts, annotations, ..change })
             }
             Err(WorkError::Problems(problems)) => Ok(ResolvedChange {
                 merge_base,
@@ -51,26 +55,76 @@ impl ChangeResolver<'_> {
         }
     }
 
+    /// Sets what the default branch decides, as it is now: the mode, whether a pull request into `base` may be applied,
+    /// and the environments.
+    ///
+    /// # Errors
+    /// As [`ChangeResolver::default_graph`].
+    pub fn read_rules(&self, change: &mut ResolvedChange, base: &str) -> Result<(), WorkError> {
+        if change.failure.is_some() {
+            return Ok(());
+        }
+        let (default, config) = self.read_default_branch()?;
+        change.applies_on_merge = default.policy.mode == "on_merge";
+        change.is_only_planned = !default.policy.applies_into(base, &self.repo.branch);
+        let trusted: BTreeMap<&str, &Stack> = default.stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect();
+        let text = config.0.as_deref().unwrap_or_default();
+        for stack in &mut change.stacks {
+            let known = trusted.get(stack.former_key.as_ref().unwrap_or(&stack.key).as_str());
+            let environment = known.map(|known| known.environment.clone());
+            let environment =
+                environment.or_else(|| graph::find_configured_environment(text, &stack.path, &stack.instance));
+            stack.environment = environment.unwrap_or_else(|| stack.environment.clone());
+        }
+        Ok(())
+    }
+
     /// The stacks of the default branch, with its policy. If its configuration is broken, the last valid one is used.
     ///
     /// # Errors
     /// Git failed, or no valid configuration is known.
     pub fn default_graph(&self) -> Result<Arc<Graph>, WorkError> {
         let commit = self.clone.commit(&branch_ref(&self.repo.branch))?;
-        let read = self.clones.graph(self.clone, self.repo, &commit, None);
-        match (&read, &self.repo.config) {
-            (Err(WorkError::Problems(_)), Some(config)) => {
-                let config = RootConfigFile(Some(config.clone().into_bytes()));
-                self.clones.graph(self.clone, self.repo, &commit, Some(&config))
-            }
-            _ => read,
+        match self.clones.graph(self.clone, self.repo, &commit, None) {
+            Err(WorkError::Problems(problems)) => self.find_valid_config(&commit, problems).map(|(graph, _)| graph),
+            read => read,
         }
     }
 
-    fn find_stacks(&self, head: &str, merge_base: &str, changed: &[String]) -> Result<ResolvedChange, WorkError> {
-        let default = self.default_graph()?;
-        let branch = self.clone.commit(&branch_ref(&self.repo.branch))?;
-        let trusted = RootConfigFile(self.clone.read_file(&branch, ROOT_FILE)?);
+    /// The same with the configuration that counts.
+    fn read_default_branch(&self) -> Result<(Arc<Graph>, RootConfigFile), WorkError> {
+        let commit = self.clone.commit(&branch_ref(&self.repo.branch))?;
+        match self.clones.graph(self.clone, self.repo, &commit, None) {
+            Err(WorkError::Problems(problems)) => self.find_valid_config(&commit, problems),
+            read => Ok((read?, RootConfigFile(self.clone.read_file(&commit, ROOT_FILE)?))),
+        }
+    }
+
+    /// The graph of `commit` with the newest valid configuration of its history, or else with the stored one.
+    fn find_valid_config(&self, commit: &str, problems: Problems) -> Result<(Arc<Graph>, RootConfigFile), WorkError> {
+        let earlier = (1..=HISTORY).map_while(|back| self.clone.commit(&format!("{commit}~{back}")).ok());
+        let earlier = earlier.map_while(|commit| self.clone.read_file(&commit, ROOT_FILE).ok().flatten());
+        let mut tried = Vec::new();
+        for text in earlier.chain(self.repo.config.clone().map(String::into_bytes)) {
+            let config = RootConfigFile(Some(text));
+            if !tried.contains(&config) {
+                match self.clones.graph(self.clone, self.repo, commit, Some(&config)) {
+                    Err(WorkError::Problems(_)) => tried.push(config),
+                    graph => return Ok((graph?, config)),
+                }
+            }
+        }
+        Err(problems.into())
+    }
+
+    fn find_stacks(
+        &self,
+        head: &str,
+        merge_base: &str,
+        changed: &[String],
+        applied: &[String],
+    ) -> Result<ResolvedChange, WorkError> {
+        let (default, trusted) = self.read_default_branch()?;
         let own = RootConfigFile(self.clone.read_file(head, ROOT_FILE)?);
         let query = AffectedQuery { changed: changed.to_vec(), requested: Vec::new() };
         let mut graph = (*self.clones.graph(self.clone, self.repo, head, None)?).clone();
@@ -78,17 +132,19 @@ impl ChangeResolver<'_> {
             return Ok(ResolvedChange { failure: Some(failure), ..ResolvedChange::default() });
         }
         if changed.iter().any(|path| path == ROOT_FILE) {
-            let before = self.clones.graph(self.clone, self.repo, merge_base, None).ok();
+            let read = |config| self.clones.graph(self.clone, self.repo, merge_base, config).ok();
+            let before = read(None).or_else(|| read(Some(&trusted)));
             watch_changed_settings(&mut graph, before.as_deref());
         }
-        let affected = graph::find_affected(&graph, &query);
+        let earlier = OtherChanges { applied: applied.to_vec(), ..OtherChanges::default() };
+        let affected = graph::find_affected_with(&graph, &query, &earlier);
         if own == trusted {
             let notes = describe_left_out(&graph, &default, changed);
-            return Ok(order_stacks(&graph, &default, &trusted, [affected, AffectedSet::default()], notes));
+            return Ok(order_stacks(&graph, &default, [affected, AffectedSet::default()], notes));
         }
         // With its own configuration, a pull request could hide a stack.
         let checked = self.clones.graph(self.clone, self.repo, head, Some(&trusted))?;
-        let others = graph::find_affected(&checked, &query);
+        let others = graph::find_affected_with(&checked, &query, &earlier);
         let keys = |set: &AffectedSet| set.affected.iter().map(|stack| stack.key.clone()).collect::<BTreeSet<_>>();
         let (here, there) = (keys(&affected), keys(&others));
         let notes = here.symmetric_difference(&there).map(|key| {
@@ -107,7 +163,7 @@ impl ChangeResolver<'_> {
         let mut notes: Vec<String> = notes.collect();
         join_graphs(&mut graph, &checked);
         notes.extend(describe_left_out(&graph, &default, changed));
-        Ok(order_stacks(&graph, &default, &trusted, [affected, others], notes))
+        Ok(order_stacks(&graph, &default, [affected, others], notes))
     }
 }
 
@@ -146,7 +202,8 @@ fn describe_left_out(graph: &Graph, default: &Graph, changed: &[String]) -> Vec<
         |folder: &str| changed.iter().any(|path| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/')));
     let known: BTreeSet<&str> = graph.stacks.iter().map(|stack| stack.key.as_str()).collect();
     let removed = default.stacks.iter().filter(|stack| !stack.external && !known.contains(stack.key.as_str()));
-    let removed = removed.filter(|stack| is_changed(&stack.path)).map(|stack| {
+    let is_moved = |stack: &Stack| list_states(graph).any(|(state, _)| Some(state) == stack.state.as_deref());
+    let removed = removed.filter(|stack| is_changed(&stack.path) && !is_moved(stack)).map(|stack| {
         let key = super::markdown::code_span(&stack.key);
         format!("{key} is removed, and its resources still exist: `suil infra destroy --removed` destroys them")
     });
@@ -158,6 +215,15 @@ fn describe_left_out(graph: &Graph, default: &Graph, changed: &[String]) -> Vec<
     removed.chain(strange).collect()
 }
 
+/// The places of the states of a graph, each with the key of its stack.
+fn list_states(graph: &Graph) -> impl Iterator<Item = (&str, &str)> {
+    graph
+        .stacks
+        .iter()
+        .filter(|stack| !stack.external)
+        .filter_map(|stack| Some((stack.state.as_deref()?, stack.key.as_str())))
+}
+
 /// Adds the stacks and edges of another graph of the same tree.
 fn join_graphs(graph: &mut Graph, other: &Graph) {
     let known: BTreeSet<String> = graph.stacks.iter().map(|stack| stack.key.clone()).collect();
@@ -166,14 +232,8 @@ fn join_graphs(graph: &mut Graph, other: &Graph) {
     graph.edges.extend(other.edges.iter().cloned());
 }
 
-/// The stacks of both sets in waves. Policy and environment are those of the default branch, also for a new stack.
-fn order_stacks(
-    graph: &Graph,
-    default: &Graph,
-    config: &RootConfigFile,
-    sets: [AffectedSet; 2],
-    notes: Vec<String>,
-) -> ResolvedChange {
+/// The stacks of both sets in waves.
+fn order_stacks(graph: &Graph, default: &Graph, sets: [AffectedSet; 2], notes: Vec<String>) -> ResolvedChange {
     let keys: BTreeSet<String> = sets.iter().flat_map(|set| &set.affected).map(|stack| stack.key.clone()).collect();
     let order = StackOrder::new(graph);
     let waves = match order.waves(&keys) {
@@ -187,18 +247,13 @@ fn order_stacks(
     let mut needs = order.predecessors(&keys);
     let affected: BTreeMap<&str, &graph::AffectedStack> =
         sets.iter().flat_map(|set| &set.affected).map(|stack| (stack.key.as_str(), stack)).collect();
-    let trusted: BTreeMap<&str, &Stack> = default.stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect();
+    let known: BTreeSet<(&str, &str)> = list_states(default).collect();
+    let former: BTreeMap<&str, &str> = known.iter().copied().collect();
+    let new = list_states(graph).filter(|pair| !known.contains(pair));
+    let moved: BTreeMap<&str, &str> = new.filter_map(|(state, key)| Some((key, *former.get(state)?))).collect();
     let stacks = waves.iter().enumerate().flat_map(|(wave, keys)| keys.iter().map(move |key| (wave, key)));
     let stacks = stacks.filter_map(|(wave, key)| {
         let found = affected.get(key.as_str())?;
-        let environment = match trusted.get(key.as_str()) {
-            Some(stack) => stack.environment.clone(),
-            None => {
-                let text = config.0.as_deref().unwrap_or_default();
-                let configured = graph::find_configured_environment(text, &found.path, &found.instance);
-                configured.unwrap_or_else(|| found.environment.clone())
-            }
-        };
         Some(ResolvedStack {
             key: key.clone(),
             path: found.path.clone(),
@@ -207,7 +262,8 @@ fn order_stacks(
             wave: u32::try_from(wave).unwrap_or(u32::MAX),
             reasons: found.reasons.iter().map(|reason| reason.name().to_owned()).collect(),
             via: found.via.clone(),
-            environment,
+            environment: found.environment.clone(),
+            former_key: moved.get(key.as_str()).map(|key| (*key).to_owned()),
             tool: found.tool.clone(),
             tool_version: found.tool_version.clone(),
             plan_output: found.plan_output.clone(),

@@ -184,12 +184,12 @@ async fn post_command(
         let lost = || ApiError::not_found(format!("run `{id}` does not exist"));
         let run = github.store.run(&id)?.ok_or_else(lost)?;
         require_scope(caller.as_deref(), scope, Some(&run.repo)).map_err(|_| lost())?;
-        let repo = find_repository_by_name(&github.database, &run.repo)?.ok_or_else(lost)?;
+        let (repo, who) = find_repo(github, caller.clone(), scope, &run.repo)?;
         let Some(number) = run.pull_request() else {
             return Err(ApiError::invalid("the run belongs to no pull request"));
         };
-        let (who, is_program) = caller.as_deref().map(|caller| (caller.name(), !caller.is_user())).unwrap_or_default();
-        let command = QueuedCommand { verb: verb.to_owned(), keys: Vec::new(), who: who.to_owned(), is_program };
+        let is_program = caller.is_some_and(|caller| !caller.is_user());
+        let command = QueuedCommand { verb: verb.to_owned(), keys: Vec::new(), who, is_program, commit: run.commit };
         github.request_job(repo.id, number, &QueueJob::Command(command))?;
         Ok(respond(StatusCode::ACCEPTED, PlainValue::from_iter([("queued", PlainValue::from(true))])))
     })

@@ -48,6 +48,8 @@ struct Runner<'a> {
 pub struct RegisterRequest {
     sha: String,
     run_id: Option<String>,
+    /// The stack of the job. Runners of earlier releases do not send it.
+    stack: Option<String>,
 }
 
 /// The result of a named check.
@@ -124,6 +126,33 @@ impl<'a> Runner<'a> {
                 Err(ApiError::conflict("conflict", "another workflow run works on these stacks"))
             }
             [one, ..] => Ok((*one).clone()),
+        }
+    }
+
+    /// Records that the job of an apply begins, or that it is refused and so changes nothing.
+    fn begin_job(&self, run: &StackRunRow, dispatch: Option<&Dispatch>, stack: Option<&str>) -> Result<(), ApiError> {
+        let allowed = self.check_may_begin(run, dispatch);
+        let Some(dispatch) = dispatch.filter(|_| run.mode == StackRunMode::Apply && self.claims.attempt() <= 1) else {
+            return allowed;
+        };
+        let own =
+            dispatch.stacks.iter().map(|one| one.key.as_str()).filter(|key| stack.is_none_or(|stack| stack == *key));
+        let own: Vec<&str> = own.collect();
+        match own.as_slice() {
+            [] => return Err(ApiError::forbidden("the job does not belong to this run")),
+            // An error of the store may end, and then the job asks again.
+            [key] if !allowed.as_ref().is_err_and(ApiError::is_passing) => {
+                let phase = if allowed.is_ok() { JobPhase::Running } else { JobPhase::Withdrawn };
+                dispatches::put_phase(&self.server.database, &run.id, key, phase, None)?;
+                self.server.request_progress(self.repo.id, dispatch.scope, clock::now())?;
+            }
+            _ => {}
+        }
+        allowed?;
+        let jobs = dispatches::list_jobs(&self.server.database, &run.id)?;
+        match own.iter().any(|key| jobs.get(*key).is_some_and(|job| job.phase == JobPhase::Withdrawn)) {
+            true => Err(ApiError::conflict("superseded", "the apply was cancelled")),
+            false => Ok(()),
         }
     }
 
@@ -267,7 +296,7 @@ pub async fn register(state: Arc<GithubApi>, call: RunnerCall, request: Register
         match (runner.claims.pull_request(), &request.run_id) {
             (_, Some(id)) => {
                 let (run, dispatch) = runner.find_run(id, None)?;
-                runner.check_may_begin(&run, dispatch.as_ref())?;
+                runner.begin_job(&run, dispatch.as_ref(), request.stack.as_deref())?;
                 respond_with_run(runner.server, run, &request.sha).map(Ok)
             }
             (Some(number), None) => {

@@ -250,6 +250,8 @@ suil_terraform::words! {
         Gone = "gone",
         /// A reviewer rejected it.
         Rejected = "rejected",
+        /// It was refused or cancelled before it began, so it has changed nothing.
+        Withdrawn = "withdrawn",
     }
 }
 
@@ -295,6 +297,15 @@ pub fn put_phase(
     let sql = "UPDATE suil.server_jobs SET phase = $1, url = COALESCE($2, url), seen = $3 WHERE run = $4 AND stack = $5 \
                AND phase IN ('queued', 'waiting', 'running', 'gone')";
     database.execute(sql, &fields).map(drop)
+}
+
+/// Withdraws the jobs of a run that wait for a runner or for reviewers.
+///
+/// # Errors
+/// The store cannot be written.
+pub fn withdraw_waiting_jobs(database: &ServerDatabase, run: &str) -> Result<(), Problem> {
+    let sql = "UPDATE suil.server_jobs SET phase = 'withdrawn' WHERE run = $1 AND phase IN ('queued', 'waiting')";
+    database.execute(sql, &[run.into()]).map(drop)
 }
 
 /// Adds jobs that the server did not start itself.

@@ -76,6 +76,9 @@ pub struct QueuedCommand {
     /// True for a program with a key.
     #[serde(default)]
     pub is_program: bool,
+    /// The commit of the check or run at which it was given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<String>,
 }
 
 impl QueueJob {

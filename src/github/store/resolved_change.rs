@@ -18,6 +18,10 @@ pub struct ResolvedChange {
     pub hosts: Option<HostChanges>,
     /// True if `apply.mode` of the default branch is `on_merge`.
     pub applies_on_merge: bool,
+    /// True if the base branch is none whose pull requests may be applied.
+    pub is_only_planned: bool,
+    /// The stacks that the pull request had applied when these were determined. Those that exist stay affected.
+    pub applied: Vec<String>,
     /// Problems and warnings with a place in the files.
     pub annotations: Vec<CheckAnnotation>,
 }
@@ -47,11 +51,19 @@ pub struct ResolvedStack {
     pub plan_output: String,
     /// The affected stacks that must run directly before it.
     pub needs: Vec<String>,
+    /// The key under which the default branch has the same state, if that is another one.
+    pub former_key: Option<String>,
 }
 
 impl ResolvedChange {
     pub fn stack(&self, key: &str) -> Option<&ResolvedStack> {
         self.stacks.iter().find(|stack| stack.key == key)
+    }
+
+    /// The keys with their former keys: a stack that was moved keeps its lock.
+    pub fn add_former_keys(&self, keys: &[String]) -> Vec<String> {
+        let former = keys.iter().filter_map(|key| self.stack(key)?.former_key.as_ref());
+        keys.iter().chain(former).cloned().collect()
     }
 
     pub fn wave_count(&self) -> usize {

@@ -4,7 +4,9 @@ use super::gate_request::GateRequest;
 use super::publish;
 use super::pull_work::{OpenPull, PullWork, SeenPull, build_stack_rows};
 use crate::github::api::work_error::WorkError;
-use crate::github::pull::apply_gate::{GateFailure, GateMoment, describe_failures, describe_lock, describe_state};
+use crate::github::pull::apply_gate::{
+    CommandOrigin, GateFailure, GateMoment, describe_failures, describe_lock, describe_state,
+};
 use crate::github::pull::comment_command::{CommandVerb, CommentCommand, HELP};
 use crate::github::pull::markdown::code_span;
 use crate::github::pull::pull_view::{CommitView, LoadedRun, StackView};
@@ -31,6 +33,7 @@ pub struct CommandRequest<'a> {
     pub is_program: bool,
     /// The comment that gets the reactions.
     pub comment: Option<i64>,
+    pub origin: CommandOrigin,
     pub trigger: StackRunTrigger,
     /// The item of the queue. It remembers the run that the command starts.
     pub item: &'a WorkItem,
@@ -143,7 +146,10 @@ impl PullWork<'_> {
     fn unlock(&self, keys: &[String], who: &str) -> Result<CommandOutcome, WorkError> {
         let runs = self.load_runs(None)?;
         if runs.iter().any(|run| run.run.mode == StackRunMode::Apply && run.is_active()) {
-            let failure = GateFailure { code: "in_flight", reason: "its apply is still running".to_owned() };
+            let failure = GateFailure {
+                code: "in_flight",
+                reason: "its apply is still running; wait, or comment `suil cancel`".to_owned(),
+            };
             return Ok(CommandOutcome::Refused(describe_failures("Not unlocked", &[failure])));
         }
         let known: BTreeSet<String> =
@@ -166,8 +172,9 @@ impl PullWork<'_> {
         let mut cancelled = 0;
         for run in runs.into_iter().filter(LoadedRun::is_active) {
             cancelled += 1;
-            if run.run.mode == StackRunMode::Plan {
-                self.cancel_workflows(&run.run.id)?;
+            match run.run.mode {
+                StackRunMode::Plan => self.cancel_workflows(&run.run.id)?,
+                _ => self.withdraw_jobs(&run.run.id)?,
             }
             let mut rest: Vec<_> = run.stacks.into_iter().filter(|stack| stack.state == StackState::Pending).collect();
             rest.iter_mut().for_each(|stack| (stack.state, stack.ended) = (StackState::Skipped, Some(clock::now())));
@@ -196,11 +203,16 @@ impl PullWork<'_> {
     fn plan_again(&self, request: &CommandRequest<'_>, keys: &[String]) -> Result<CommandOutcome, WorkError> {
         let refused =
             |failures: &[GateFailure]| Ok(CommandOutcome::Refused(describe_failures("Not planned", failures)));
-        let OpenPull { pull, clone, change } = match require_open(self.look(request.who)?) {
-            Ok(open) => open,
-            Err(failure) => return refused(&[failure]),
+        let seen = self.look(request.who)?;
+        let merge = seen.pull.merge_commit_sha.clone().filter(|_| seen.state == PullState::Merged);
+        let merged =
+            merge.as_ref().map(|_| super::merge_apply::find_merge_to_apply(self, &seen.pull)).transpose()?.flatten();
+        let (commit, trigger, clone, change) = match (merge.zip(merged), require_open(seen)) {
+            (Some((commit, (clone, change))), _) => (commit, StackRunTrigger::Push, clone, change),
+            (None, Ok(OpenPull { pull, clone, change })) => (pull.head.sha, request.trigger, clone, change),
+            (None, Err(failure)) => return refused(&[failure]),
         };
-        let graph = self.server.clones.graph(&clone, self.repo, &pull.head.sha, None)?;
+        let graph = self.server.clones.graph(&clone, self.repo, &commit, None)?;
         let all: Vec<&str> = change.stacks.iter().map(|stack| stack.key.as_str()).collect();
         let known = graph.stacks.iter().filter(|stack| !stack.external).map(|stack| stack.key.as_str());
         let known: BTreeSet<&str> = known.chain(all.iter().copied()).collect();
@@ -218,8 +230,10 @@ impl PullWork<'_> {
         if wanted.is_empty() {
             return Ok(CommandOutcome::Answered("This pull request affects no stacks\n".to_owned()));
         }
-        self.replace_active_plans(&pull.head.sha, &wanted)?;
-        let run = self.server.create_run(self.repo, self.build_request(request, StackRunMode::Plan, &pull.head.sha));
+        self.replace_active_plans(&commit, &wanted)?;
+        let run = self
+            .server
+            .create_run(self.repo, RunRequest { trigger, ..self.build_request(request, StackRunMode::Plan, &commit) });
         self.server.queue.remember_run(request.item, &run.id)?;
         self.server.store.begin(&run, &build_stack_rows(&run.id, &change, &wanted))?;
         Ok(CommandOutcome::Started)
@@ -260,7 +274,6 @@ impl PullWork<'_> {
             |failures: &[GateFailure]| Ok(CommandOutcome::Refused(describe_failures("Not applied", failures)));
         let seen = self.look(request.who)?;
         if seen.state == PullState::Merged
-            && self.server.backend.abilities().applies_merges
             && let Some(outcome) = super::merge_apply::resume_merge(self, &seen.pull, request)?
         {
             return Ok(outcome);
@@ -270,8 +283,8 @@ impl PullWork<'_> {
             Err(failure) => return refused(&[failure]),
         };
         let head = open.pull.head.sha.as_str();
-        let runs = self.load_runs(Some(head))?;
-        let view = CommitView::new(&open.change, &runs);
+        let runs = self.load_runs(None)?;
+        let view = self.view_commit(&open.change, head, &runs)?;
         let stacks = match self.select(&view, keys) {
             Ok(stacks) => stacks,
             Err(failures) => return refused(&failures),
@@ -294,6 +307,7 @@ impl PullWork<'_> {
             graph: &graph,
             who: request.who,
             is_program: request.is_program,
+            origin: request.origin.clone(),
         };
         let failures = gate.check(GateMoment::BeforeMerge)?;
         if !failures.is_empty() {
@@ -304,12 +318,14 @@ impl PullWork<'_> {
         let keys: Vec<String> = stacks.iter().map(|stack| stack.key.clone()).collect();
         let names: Vec<&str> = keys.iter().map(String::as_str).collect();
         self.server.store.begin(&run, &build_stack_rows(&run.id, &open.change, &names))?;
-        if let StoreLockAttempt::Held(locks) = self.server.backend.take_locks(self.server, self.repo, &run, &keys)? {
+        if let StoreLockAttempt::Held(locks) =
+            self.server.backend.take_locks(self.server, self.repo, &run, &open.change.add_former_keys(&keys))?
+        {
             // Another run was faster than this one.
             self.server.store.advance(&run.id, StackRunState::Failed)?;
             let holders = locks.iter().map(|lock| GateFailure {
                 code: "lock",
-                reason: describe_lock(&lock.stack, &super::foreign_locks::describe_holder(self.server, lock)),
+                reason: describe_lock(&lock.stack, &super::pull_locks::describe_holder(self.server, lock)),
             });
             return refused(&holders.collect::<Vec<_>>());
         }
@@ -328,7 +344,7 @@ fn require_open(seen: SeenPull) -> Result<OpenPull, GateFailure> {
     match &open.change.failure {
         Some(failure) => {
             let line = failure.details.lines().next().unwrap_or(&failure.title);
-            Err(GateFailure { code: "resolve", reason: code_span(line) })
+            Err(GateFailure { code: "resolve", reason: format!("{}; push a repair", code_span(line)) })
         }
         None => Ok(open),
     }

@@ -118,7 +118,7 @@ pub fn progress_plans(server: &GithubServer, repo: &Repository) -> Result<(), Wo
 /// The comment about stacks that would change; `None` if there are none.
 fn describe_plans(server: &GithubServer, repo: &Repository, run: &LoadedRun) -> Option<String> {
     let change = crate::github::store::resolved_change::ResolvedChange::default();
-    let view = CommitView::new(&change, [run]);
+    let view = CommitView::new(&change, [run], &[]);
     let lines = view.stacks.iter().filter(|stack| !stack.is_unchanged()).map(|stack| {
         let result = match stack.plan {
             PlanStatus::Planned => describe_counts(&stack.counts),

@@ -66,6 +66,7 @@ pub fn advance_branch_run(
         max_parallel: usize::MAX,
         barrier: true,
         choose_step: &|_| Ok(NextStep::Begin),
+        is_superseded: &|_| Ok(false),
     };
     context.advance(&mut run)?;
     Ok(run)

@@ -5,8 +5,10 @@ use super::pull_work::PullWork;
 use crate::commands::infra::stack_context;
 use crate::github::api::event_payload::{EventJob, EventPayload, EventRepository};
 use crate::github::api::repository::Repository;
+use crate::github::api::repository_api::parse_time;
 use crate::github::api::server_settings::to_delta;
 use crate::github::api::work_error::WorkError;
+use crate::github::pull::apply_gate::CommandOrigin;
 use crate::github::pull::comment_command::{CommandVerb, CommentCommand, parse_command};
 use crate::github::pull::resolve_change::ChangeResolver;
 use crate::github::store::clone_cache::{RootConfigFile, branch_ref};
@@ -106,6 +108,7 @@ pub fn handle_item(server: &GithubServer, item: &WorkItem) -> Result<(), WorkErr
                 who: &queued.who,
                 is_program: queued.is_program,
                 comment: None,
+                origin: queued.commit.map_or(CommandOrigin::None, CommandOrigin::Commit),
                 trigger: StackRunTrigger::Rerequest,
                 item,
             })
@@ -199,6 +202,7 @@ fn handle_comment(work: &PullWork<'_>, item: &WorkItem, payload: &EventPayload) 
         who: &author.login,
         is_program: false,
         comment: Some(comment.id),
+        origin: CommandOrigin::Comment(comment.created_at.as_deref().and_then(parse_time).unwrap_or(item.received)),
         trigger: StackRunTrigger::Comment,
         item,
     })
@@ -219,7 +223,13 @@ fn handle_button(server: &GithubServer, repo: &Repository, payload: &EventPayloa
         (None, None) if name == "apply" => ("resume", Vec::new()),
         _ => ("plan", Vec::new()),
     };
-    let command = QueuedCommand { verb: verb.to_owned(), keys, who: sender.login.clone(), is_program: false };
+    let command = QueuedCommand {
+        verb: verb.to_owned(),
+        keys,
+        who: sender.login.clone(),
+        is_program: false,
+        commit: Some(head.to_owned()),
+    };
     Ok(server.request_job(repo.id, pull.number, &QueueJob::Command(command))?)
 }
 

@@ -1,22 +1,22 @@
 //! Collects the facts for the rules of an apply from GitHub, git and the store. It asks only for what the policy needs.
 
-use super::foreign_locks::{describe_holder, find_foreign_locks};
+use super::pull_locks::{describe_holder, find_foreign_locks};
 use crate::github::api::repository::Repository;
-use crate::github::api::repository_api::{PullRequest, PullRequestReview};
+use crate::github::api::repository_api::{BranchActivity, PullRequest, PullRequestReview, parse_time};
 use crate::github::api::work_error::WorkError;
 use crate::github::pull::apply_gate::{
-    GateFacts, GateFailure, GateMoment, OwnedStacks, PullFacts, ReviewFacts, StackFacts,
+    CommandOrigin, GateFacts, GateFailure, GateMoment, OwnedStacks, PullFacts, ReviewFacts, StackFacts,
 };
 use crate::github::pull::code_owners::CodeOwners;
 use crate::github::pull::pull_view::{LoadedRun, PlanStatus, StackView};
 use crate::github::store::clone_cache::branch_ref;
 use crate::github::store::github_server::GithubServer;
 use crate::github::store::pull_rows::PullState;
-use crate::github::store::resolved_change::ResolvedChange;
+use crate::github::store::resolved_change::{ResolvedChange, ResolvedStack};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use suil_base::git::BareClone;
-use suil_terraform::graph::{self, AffectedQuery, AffectedReason, Graph};
+use suil_terraform::graph::{self, AffectedQuery, AffectedReason, Graph, ROOT_FILE};
 use suil_terraform::store::{StackCheckState, StackRunMode};
 
 /// How long GitHub may take to determine whether a pull request can be merged.
@@ -29,6 +29,7 @@ pub struct GateRequest<'a> {
     pub clone: &'a BareClone,
     pub pull: &'a PullRequest,
     pub change: &'a ResolvedChange,
+    /// All runs of the pull request.
     pub runs: &'a [LoadedRun],
     /// The stacks to apply.
     pub stacks: &'a [StackView],
@@ -37,6 +38,7 @@ pub struct GateRequest<'a> {
     pub who: &'a str,
     /// True for a program with a key.
     pub is_program: bool,
+    pub origin: CommandOrigin,
 }
 
 impl GateRequest<'_> {
@@ -46,8 +48,7 @@ impl GateRequest<'_> {
     /// GitHub, git or the store failed.
     pub fn check(&self, moment: GateMoment) -> Result<Vec<GateFailure>, WorkError> {
         let policy = &self.graph.policy;
-        let is_before = moment == GateMoment::BeforeMerge;
-        let needs_reviews = is_before && (policy.require_approvals > 0 || policy.require_codeowner_review);
+        let needs_reviews = policy.require_approvals > 0 || policy.require_codeowner_review || policy.four_eyes;
         let find_active = |mode| self.runs.iter().find(|run| run.run.mode == mode && run.is_active());
         let count_left = |run: &LoadedRun| run.stacks.iter().filter(|stack| !stack.state.is_settled()).count();
         let mut facts = GateFacts {
@@ -55,11 +56,12 @@ impl GateRequest<'_> {
             moment,
             applies_merges: self.server.backend.abilities().applies_merges,
             requester: (!self.is_program).then_some(self.who),
-            pull: self.read_pull()?,
+            origin: self.origin.clone(),
+            pull: self.read_pull(needs_reviews)?,
             reviews: if needs_reviews { self.read_reviews()? } else { Vec::new() },
             members: None,
             owned: if policy.require_codeowner_review { self.read_owners()? } else { None },
-            stacks: self.read_stacks(moment)?,
+            stacks: self.read_stacks()?,
             running_plans: find_active(StackRunMode::Plan).map(|run| (count_left(run), run.stacks.len())),
             applier: find_active(StackRunMode::Apply).map(|run| run.run.who.clone()),
         };
@@ -69,7 +71,7 @@ impl GateRequest<'_> {
         Ok(facts.list_failures())
     }
 
-    fn read_pull(&self) -> Result<PullFacts, WorkError> {
+    fn read_pull(&self, needs_pushers: bool) -> Result<PullFacts, WorkError> {
         let (mut pull, state) = (self.pull.clone(), PullState::from_pull(self.pull));
         for _ in 0..MERGE_TRIES {
             if pull.mergeable.is_some() || state != PullState::Open {
@@ -78,7 +80,15 @@ impl GateRequest<'_> {
             std::thread::sleep(Duration::from_secs(1).min(self.server.settings.times.resend));
             pull = self.server.api(self.repo).pull(pull.number)?;
         }
+        let api = self.server.api(self.repo);
+        let pushes = api.pushes(&self.pull.head)?;
+        // If GitHub does not list the push, it was shortly before the first plan.
+        let planned = self.runs.iter().find(|run| run.run.commit.as_ref() == Some(&self.pull.head.sha));
+        let pushed = pushes.iter().flatten().next().and_then(|push| parse_time(&push.timestamp));
         Ok(PullFacts {
+            pushed: pushed.or(planned.map(|run| run.run.started)).unwrap_or_default(),
+            base_changed: api.base_changed_at(self.pull.number)?,
+            pushers: pushes.filter(|_| needs_pushers).map(|pushes| self.list_pushers(&pushes)).transpose()?,
             state,
             is_draft: self.pull.draft,
             has_conflict: pull.mergeable == Some(false) || pull.mergeable_state.as_deref() == Some("dirty"),
@@ -101,28 +111,44 @@ impl GateRequest<'_> {
         }
         let mut reviews = Vec::new();
         for (login, review) in last {
-            if review.state.eq_ignore_ascii_case("APPROVED") && api.may_push(&login)? {
-                let has_same_diff = self.is_same_change(review.commit_id.as_deref().unwrap_or_default())?;
-                reviews.push(ReviewFacts { login, is_approval: true, has_same_diff });
+            let is_approval = review.state.eq_ignore_ascii_case("APPROVED");
+            if (is_approval || review.state.eq_ignore_ascii_case("CHANGES_REQUESTED")) && api.may_push(&login)? {
+                let has_same_diff =
+                    self.has_same_diff(review.commit_id.as_deref().unwrap_or_default(), &self.pull.head.sha)?;
+                let submitted = review.submitted_at.as_deref().and_then(parse_time).unwrap_or_default();
+                reviews.push(ReviewFacts { login, is_approval, has_same_diff, submitted });
             }
         }
         Ok(reviews)
     }
 
-    /// True for the head, and for an older commit that changes the same in its merge base.
-    fn is_same_change(&self, commit: &str) -> Result<bool, WorkError> {
-        let head = &self.pull.head.sha;
-        if commit == head {
-            return Ok(true);
+    /// Leaves out pushes that only bring the base branch in.
+    fn list_pushers(&self, pushes: &[BranchActivity]) -> Result<Vec<String>, WorkError> {
+        let mut pushers = vec![self.pull.author().to_owned()];
+        for push in pushes {
+            let Some(actor) = push.actor.as_ref().filter(|actor| !pushers.contains(&actor.login)) else { continue };
+            if !self.has_same_diff(&push.before, &push.after)? {
+                pushers.push(actor.login.clone());
+            }
         }
-        if !self.clone.has_commit(commit) {
-            return Ok(false);
-        }
-        let base = self.clone.commit(&branch_ref(&self.pull.base.branch))?;
-        let digest = |commit: &str| self.clone.digest_changes(&self.clone.merge_base(&base, commit)?, commit);
-        Ok(digest(commit)? == digest(head)?)
+        Ok(pushers)
     }
 
+    /// True if two commits change the same in their merge bases.
+    fn has_same_diff(&self, first: &str, second: &str) -> Result<bool, WorkError> {
+        if first == second || !self.clone.has_commit(first) || !self.clone.has_commit(second) {
+            return Ok(first == second);
+        }
+        // The base branch contains the commits of a merged pull request.
+        let base = match self.pull.merged {
+            true => self.change.merge_base.clone(),
+            false => self.clone.commit(&branch_ref(&self.pull.base.branch))?,
+        };
+        let digest = |commit: &str| self.clone.digest_changes(&self.clone.merge_base(&base, commit)?, commit);
+        Ok(digest(first)? == digest(second)?)
+    }
+
+    /// A stack needs the owners of its folder, and those of each changed file that affects it.
     fn read_owners(&self) -> Result<Option<Vec<OwnedStacks>>, WorkError> {
         let branch = self.clone.commit(&branch_ref(&self.repo.branch))?;
         let Some(rules) = CodeOwners::read(self.clone, &branch)? else { return Ok(None) };
@@ -131,18 +157,40 @@ impl GateRequest<'_> {
             let path = graph::stack_key::split_key(&stack.key).0;
             owned.entry(rules.find(&format!("{path}/main.tf"))).or_default().push(stack.key.clone());
         }
-        let owned = owned.into_iter().filter(|(owners, _)| !owners.is_empty()).map(|(owners, keys)| OwnedStacks {
-            owners: owners.iter().map(|owner| owner.trim_start_matches('@').to_owned()).collect(),
-            keys,
-        });
-        Ok(Some(owned.collect()))
+        let commit = find_own_commit(self.pull);
+        let mut files: BTreeMap<Vec<String>, Vec<String>> = BTreeMap::new();
+        for path in self.clone.changed_paths(&self.change.merge_base, commit)? {
+            files.entry(rules.find(&path)).or_default().push(path);
+        }
+        let own = self.server.clones.graph(self.clone, self.repo, commit, None)?;
+        for (owners, changed) in files {
+            let affects_all = changed.iter().any(|path| path == ROOT_FILE);
+            // With its own configuration, a pull request could hide a file.
+            let keys: Vec<String> =
+                [&*own, self.graph].iter().flat_map(|graph| list_changed(graph, changed.clone())).collect();
+            let affected =
+                self.stacks.iter().filter(|stack| affects_all || self.list_keys(stack).any(|key| keys.contains(&key)));
+            owned.entry(owners).or_default().extend(affected.map(|stack| stack.key.clone()));
+        }
+        let owned = owned.into_iter().filter(|(owners, keys)| !owners.is_empty() && !keys.is_empty());
+        let to_names =
+            |owners: Vec<String>| owners.iter().map(|owner| owner.trim_start_matches('@').to_owned()).collect();
+        Ok(Some(owned.map(|(owners, keys)| OwnedStacks { owners: to_names(owners), keys }).collect()))
+    }
+
+    /// The key of a stack, and its former one.
+    fn list_keys(&self, stack: &StackView) -> impl Iterator<Item = String> {
+        self.change.add_former_keys(std::slice::from_ref(&stack.key)).into_iter()
     }
 
     /// Asks about the requester for the teams of stacks, and about the reviewers for the teams among the owners. A team
     /// without an organisation belongs to the owner of the repository.
     fn read_members(&self, facts: &GateFacts<'_>) -> Result<BTreeSet<(String, String)>, WorkError> {
-        let allowed =
-            facts.stacks.iter().flat_map(|stack| &stack.teams).filter_map(|team| Some((team, facts.requester?)));
+        let allowed = facts
+            .stacks
+            .iter()
+            .flat_map(|stack| stack.teams.iter().flatten())
+            .filter_map(|team| Some((team, facts.requester?)));
         let owners = facts.owned.iter().flatten().flat_map(|owned| &owned.owners).filter(|owner| owner.contains('/'));
         let reviewing = owners.flat_map(|team| facts.reviews.iter().map(move |review| (team, review.login.as_str())));
         let mut members = BTreeSet::new();
@@ -155,20 +203,17 @@ impl GateRequest<'_> {
         Ok(members)
     }
 
-    fn read_stacks(&self, moment: GateMoment) -> Result<Vec<StackFacts>, WorkError> {
+    fn read_stacks(&self) -> Result<Vec<StackFacts>, WorkError> {
         let policy = &self.graph.policy;
         let without_file = if policy.from_plan { self.find_missing_artifacts()? } else { Vec::new() };
-        let behind = match policy.require_current && moment == GateMoment::BeforeMerge {
-            true => find_outdated_stacks(self.clone, self.pull, self.graph, self.change)?,
-            false => Vec::new(),
-        };
+        let behind = find_outdated_stacks(self.clone, self.pull, self.graph, self.change)?;
         let locks = find_foreign_locks(self.server, self.repo, self.pull.number)?;
         let plans: BTreeSet<&String> = self.stacks.iter().filter_map(|stack| stack.plan_run.as_ref()).collect();
         let checks =
             plans.into_iter().map(|run| self.server.store.checks(run)).collect::<Result<Vec<_>, _>>()?.concat();
         let read = |stack: &StackView| StackFacts {
             key: stack.key.clone(),
-            teams: find_teams(self.graph, &stack.key).to_vec(),
+            teams: self.list_keys(stack).map(|key| find_teams(self.graph, &key).to_vec()).collect(),
             is_planned: stack.plan == PlanStatus::Planned,
             lacks_plan_file: without_file.contains(&stack.key),
             is_behind: behind.contains(&stack.key),
@@ -179,7 +224,7 @@ impl GateRequest<'_> {
                 .collect(),
             lock_holder: locks
                 .iter()
-                .find(|lock| lock.stack == stack.key)
+                .find(|lock| self.list_keys(stack).any(|key| key == lock.stack))
                 .map(|lock| describe_holder(self.server, lock)),
         };
         Ok(self.stacks.iter().map(read).collect())
@@ -218,7 +263,7 @@ fn find_teams<'a>(graph: &'a Graph, key: &str) -> &'a [String] {
     known.map_or(&graph.policy.allowed_teams, |stack| &stack.config.allowed_teams)
 }
 
-/// The affected stacks that the base branch has changed since the merge base.
+/// The affected stacks that the base branch has changed since the merge base, or since the merge.
 ///
 /// # Errors
 /// Git failed.
@@ -229,12 +274,27 @@ pub fn find_outdated_stacks(
     change: &ResolvedChange,
 ) -> Result<Vec<String>, WorkError> {
     let base = clone.commit(&branch_ref(&pull.base.branch))?;
-    let merge_base = clone.merge_base(&base, &pull.head.sha)?;
-    if merge_base == base {
+    let since = match pull.merge_commit_sha.clone().filter(|_| pull.merged) {
+        Some(merge) => merge,
+        None => clone.merge_base(&base, &pull.head.sha)?,
+    };
+    if since == base {
         return Ok(Vec::new());
     }
-    let query = AffectedQuery { changed: clone.changed_paths(&merge_base, &base)?, requested: Vec::new() };
-    let affected = graph::find_affected(graph, &query).affected.into_iter();
+    let changed = list_changed(graph, clone.changed_paths(&since, &base)?);
+    let is_changed =
+        |stack: &&ResolvedStack| changed.iter().any(|key| *key == stack.key || Some(key) == stack.former_key.as_ref());
+    Ok(change.stacks.iter().filter(is_changed).map(|stack| stack.key.clone()).collect())
+}
+
+/// The stacks that these paths affect, without those that only depend on others.
+pub fn list_changed(graph: &Graph, changed: Vec<String>) -> Vec<String> {
+    let affected = graph::find_affected(graph, &AffectedQuery { changed, requested: Vec::new() }).affected.into_iter();
     let direct = affected.filter(|stack| stack.reasons.iter().any(|reason| *reason != AffectedReason::Dependent));
-    Ok(direct.map(|stack| stack.key).filter(|key| change.stack(key).is_some()).collect())
+    direct.map(|stack| stack.key).collect()
+}
+
+/// The commit with the changes of a pull request. That of a fork is never fetched, but its merge is in the repository.
+pub fn find_own_commit(pull: &PullRequest) -> &str {
+    pull.merge_commit_sha.as_ref().filter(|_| pull.merged && pull.is_from_fork()).unwrap_or(&pull.head.sha)
 }

@@ -6,9 +6,9 @@ use super::publish;
 use super::pull_work::{PullWork, build_stack_rows};
 use crate::github::api::repository_api::{Account, PullRequest};
 use crate::github::api::work_error::WorkError;
-use crate::github::pull::apply_gate::{GateFailure, GateMoment, describe_failures};
+use crate::github::pull::apply_gate::{CommandOrigin, GateFailure, GateMoment, describe_failures};
 use crate::github::pull::markdown::code_span;
-use crate::github::pull::pull_view::{CommitView, LoadedRun};
+use crate::github::pull::pull_view::LoadedRun;
 use crate::github::pull::resolve_change::ChangeResolver;
 use crate::github::store::github_server::RunRequest;
 use crate::github::store::queue_job::WorkScope;
@@ -48,6 +48,20 @@ pub fn apply_merge(
     }
 }
 
+/// The clone and the stacks of a merged pull request; `None` if its merge applies nothing.
+///
+/// # Errors
+/// As [`apply_merge`].
+pub fn find_merge_to_apply(
+    work: &PullWork<'_>,
+    pull: &PullRequest,
+) -> Result<Option<(BareClone, ResolvedChange)>, WorkError> {
+    if !work.server.backend.abilities().applies_merges {
+        return Ok(None);
+    }
+    Ok(Some(work.find_merged_change(pull)?).filter(|(_, change)| change.applies_on_merge && !change.is_only_planned))
+}
+
 /// Applies what the apply of a merge has left. `None` if merges do not apply.
 ///
 /// # Errors
@@ -57,28 +71,16 @@ pub fn resume_merge(
     pull: &PullRequest,
     request: &CommandRequest<'_>,
 ) -> Result<Option<CommandOutcome>, WorkError> {
-    let (server, repo) = (work.server, work.repo);
-    if pull.base.branch != repo.branch {
-        return Ok(None);
-    }
-    let clone = server.fetch_clone(repo, None, None)?;
-    let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;
-    if graph.policy.mode != "on_merge" {
-        return Ok(None);
-    }
+    let Some((clone, change)) = find_merge_to_apply(work, pull)? else { return Ok(None) };
     let refused =
         |failures: &[GateFailure]| Ok(Some(CommandOutcome::Refused(describe_failures("Not applied", failures))));
     let runs = work.load_runs(None)?;
-    if runs.iter().any(|run| run.applies_merge() && run.is_active()) {
-        return refused(&[GateFailure { code: "in_flight", reason: "the merge is being applied".to_owned() }]);
-    }
-    let change = work.find_merged_change(pull)?;
     let is_program = request.is_program;
     let merge = MergedPull { work, pull, clone: &clone, change: &change, runs, who: request.who, is_program };
     match merge.check(&request.command.keys)? {
         Ok(None) => Ok(Some(CommandOutcome::Answered("**Nothing to apply**\n".to_owned()))),
         Ok(Some((run, keys))) => {
-            server.queue.remember_run(request.item, &run.id)?;
+            work.server.queue.remember_run(request.item, &run.id)?;
             merge.begin(&run, &keys)?;
             Ok(Some(CommandOutcome::Started))
         }
@@ -119,12 +121,7 @@ impl MergedPull<'_> {
     fn check(&self, keys: &[String]) -> Result<Result<Option<NewRun>, Vec<GateFailure>>, WorkError> {
         let (server, repo) = (self.work.server, self.work.repo);
         let Some(commit) = &self.pull.merge_commit_sha else { return Ok(Ok(None)) };
-        let (own, applies): (Vec<&LoadedRun>, Vec<&LoadedRun>) = self
-            .runs
-            .iter()
-            .filter(|run| run.run.commit.as_ref() == Some(&self.pull.head.sha) || run.applies_merge())
-            .partition(|run| !run.applies_merge());
-        let view = CommitView::new(self.change, own.iter().chain(&applies).copied());
+        let view = self.work.view_commit(self.change, &self.pull.head.sha, &self.runs)?;
         let mut stacks = match self.work.select(&view, keys) {
             Ok(stacks) => stacks,
             Err(failures) => return Ok(Err(failures)),
@@ -133,6 +130,10 @@ impl MergedPull<'_> {
         if stacks.is_empty() {
             return Ok(Ok(None));
         }
+        // A later merge has taken these over, and must not hold up the others. If they are all, the rules refuse them.
+        let overtaken = self.work.list_overtaken(self.pull, self.change)?;
+        let (left_out, rest): (Vec<_>, Vec<_>) = stacks.into_iter().partition(|stack| overtaken.contains(&stack.key));
+        let (stacks, left_out) = if rest.is_empty() { (left_out, rest) } else { (rest, left_out) };
         let graph = ChangeResolver { clones: &server.clones, clone: self.clone, repo }.default_graph()?;
         let gate = GateRequest {
             server,
@@ -145,10 +146,18 @@ impl MergedPull<'_> {
             graph: &graph,
             who: self.who,
             is_program: self.is_program,
+            origin: CommandOrigin::None,
         };
         let failures = gate.check(GateMoment::AfterMerge)?;
         if !failures.is_empty() {
             return Ok(Err(failures));
+        }
+        if !left_out.is_empty() {
+            let keys: String = left_out.iter().map(|stack| format!("- {}\n", code_span(&stack.key))).collect();
+            let base = code_span(&self.pull.base.branch);
+            self.work.request_reply(format!(
+                "**Left out**\n\n{keys}\n{base} has newer changes of these stacks; apply them with the pull request that made them.\n"
+            ))?;
         }
         let request = RunRequest {
             mode: StackRunMode::Apply,

@@ -1,19 +1,20 @@
 //! The checks of a merge queue: GitHub waits for them on the commit of the queue.
 
+use super::fork_checks::list_fork_checks;
+use super::gate_request::list_changed;
 use super::publish::sync_check;
+use super::pull_locks::list_removed_stacks;
 use super::pull_work::PullWork;
 use crate::github::api::event_payload::EventPayload;
 use crate::github::api::repository::Repository;
 use crate::github::api::work_error::WorkError;
 use crate::github::pull::check_content::{CheckContent, CheckStatus, CheckWriter};
-use crate::github::pull::pull_view::CommitView;
 use crate::github::pull::resolve_change::ChangeResolver;
 use crate::github::store::clone_cache::branch_ref;
 use crate::github::store::github_server::GithubServer;
-use crate::github::store::pull_rows::{self, ChangeRow};
+use crate::github::store::pull_rows::{self, ChangeRow, PullState};
 use crate::github::store::resolved_change::ResolvedChange;
 use suil_base::git::BareClone;
-use suil_terraform::graph::{self, AffectedQuery, AffectedReason};
 
 /// Writes the conclusions of the pull request on the commit of the queue.
 ///
@@ -22,18 +23,28 @@ use suil_terraform::graph::{self, AffectedQuery, AffectedReason};
 pub fn check_merge_group(server: &GithubServer, repo: &Repository, payload: &EventPayload) -> Result<(), WorkError> {
     let Some(group) = &payload.merge_group else { return Ok(()) };
     let prefix = &server.settings.checks;
-    let write = |plan: CheckContent, apply: CheckContent| {
-        sync_check(server, repo, &group.head_sha, &plan)?;
-        sync_check(server, repo, &group.head_sha, &apply)
+    let write = |checks: Vec<CheckContent>| {
+        checks.iter().try_for_each(|check| sync_check(server, repo, &group.head_sha, check))
     };
+    let applies_on_merge =
+        ChangeResolver { clones: &server.clones, clone: &server.open_clone(repo)?, repo }.default_graph()?.policy.mode
+            == "on_merge";
+    // If the merge applies, the check of the apply exists only after it.
+    let count = if applies_on_merge { 1 } else { 2 };
     let fail = |title: &str| {
-        let [plan, apply] =
-            ["plan", "apply"].map(|name| CheckContent::new(format!("{prefix}/{name}"), CheckStatus::Failure, title));
-        write(plan, apply)
+        let new = |name: &str| CheckContent::new(format!("{prefix}/{name}"), CheckStatus::Failure, title);
+        write(["plan", "apply"].into_iter().take(count).map(new).collect())
     };
     let Some(number) = parse_queued_pull(&group.head_ref) else { return fail("unknown merge group") };
     server.database.set_value(&format!("queue {} {}", repo.id, group.head_sha), &number.to_string())?;
     let pull = pull_rows::find_pull(&server.database, repo.id, number)?;
+    if pull.as_ref().is_some_and(|pull| pull.state == PullState::Fork) {
+        let checks = list_fork_checks(server, repo, number)?;
+        return match checks.iter().all(|check| check.status == CheckStatus::Success) {
+            true => write(checks),
+            false => fail("Not run: pull request from a fork"),
+        };
+    }
     let change = match &pull {
         Some(pull) => pull_rows::find_change(&server.database, repo.id, number, &pull.head)?,
         None => None,
@@ -51,8 +62,8 @@ pub fn check_merge_group(server: &GithubServer, repo: &Repository, payload: &Eve
             ),
         );
     }
-    let runs = PullWork { server, repo, number }.load_runs(Some(&pull.head))?;
-    let view = CommitView::new(&change, &runs);
+    let work = PullWork { server, repo, number };
+    let view = work.view_commit(&change, &pull.head, &work.load_runs(Some(&pull.head))?)?;
     let writer = CheckWriter {
         prefix,
         view: &view,
@@ -66,7 +77,8 @@ pub fn check_merge_group(server: &GithubServer, repo: &Repository, payload: &Eve
         }
         check
     };
-    write(close(writer.plan(None)), close(writer.apply()))
+    let removed = list_removed_stacks(server, repo, number, &change)?;
+    write([writer.plan(None), writer.apply(&removed)].into_iter().take(count).map(close).collect())
 }
 
 /// True if a pull request before this one in the queue changes one of its stacks.
@@ -82,11 +94,7 @@ fn is_changed_before(
         return Ok(false);
     }
     let graph = ChangeResolver { clones: &server.clones, clone, repo }.default_graph()?;
-    let query = AffectedQuery { changed: clone.changed_paths(&branch, base)?, requested: Vec::new() };
-    let affected = graph::find_affected(&graph, &query).affected;
-    let mut direct =
-        affected.iter().filter(|stack| stack.reasons.iter().any(|reason| *reason != AffectedReason::Dependent));
-    Ok(direct.any(|stack| change.stack(&stack.key).is_some()))
+    Ok(list_changed(&graph, clone.changed_paths(&branch, base)?).iter().any(|key| change.stack(key).is_some()))
 }
 
 /// The number in `refs/heads/gh-readonly-queue/main/pr-42-<commit>`.

@@ -7,8 +7,8 @@ use crate::github::api::api_client::GithubError;
 use crate::github::api::event_payload::EventPayload;
 use crate::github::api::repository::Repository;
 use crate::github::api::work_error::WorkError;
-use crate::github::pull::apply_gate::{GateMoment, describe_failures};
-use crate::github::pull::pull_view::{CommitView, applies_merge};
+use crate::github::pull::apply_gate::{CommandOrigin, GateMoment, describe_failures};
+use crate::github::pull::pull_view::applies_merge;
 use crate::github::pull::resolve_change::ChangeResolver;
 use crate::github::store::github_server::GithubServer;
 use crate::github::store::server_keys::list_keys;
@@ -66,9 +66,9 @@ fn find_refusal(server: &GithubServer, repo: &Repository, run: &StackRunRow) -> 
         return Ok(Some("the pull request was closed or has a newer commit".to_owned()));
     }
     let open = work.ensure_planned(&pull, &run.who)?;
-    let runs = work.load_runs(Some(&pull.head.sha))?;
+    let runs = work.load_runs(None)?;
     let own: Vec<String> = server.store.stacks(&run.id)?.into_iter().map(|stack| stack.stack).collect();
-    let mut view = CommitView::new(&open.change, &runs);
+    let mut view = work.view_commit(&open.change, &pull.head.sha, &runs)?;
     view.stacks.retain(|stack| own.contains(&stack.key));
     let resolver = ChangeResolver { clones: &server.clones, clone: &open.clone, repo };
     let is_key = |name: &str| {
@@ -84,6 +84,7 @@ fn find_refusal(server: &GithubServer, repo: &Repository, run: &StackRunRow) -> 
         stacks: &view.stacks,
         graph: &*resolver.default_graph()?,
         who: &run.who,
+        origin: CommandOrigin::None,
         is_program: run.trigger == StackRunTrigger::Rerequest
             && is_key(&run.who)
             && !server.api(repo).may_push(&run.who)?,

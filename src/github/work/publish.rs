@@ -1,9 +1,8 @@
 //! Writes the checks and the comment of a pull request, if they differ from what GitHub has.
 
-use super::foreign_locks::{describe_holder, find_foreign_locks};
+use super::pull_locks::{describe_holder, find_foreign_locks, list_removed_stacks};
 use crate::github::api::api_client::GithubError;
 use crate::github::api::repository::Repository;
-use crate::github::api::repository_api::PullRequest;
 use crate::github::api::server_settings::to_delta;
 use crate::github::api::work_error::WorkError;
 use crate::github::pull::apply_gate::describe_lock;
@@ -11,7 +10,7 @@ use crate::github::pull::check_content::{ANNOTATIONS_AT_ONCE, CheckContent, Chec
 use crate::github::pull::markdown::format_run_url;
 use crate::github::pull::markdown::{code_block, code_span};
 use crate::github::pull::pull_comment::{CommentWriter, MARKER};
-use crate::github::pull::pull_view::{CommitView, LoadedRun, StackView};
+use crate::github::pull::pull_view::{CommitView, LoadedRun, StackView, counts_for_head};
 use crate::github::store::github_server::GithubServer;
 use crate::github::store::known_checks::{KnownCheck, find_known_check, list_open_checks, put_known_check};
 use crate::github::store::pull_rows::{self, PullRow, PullState};
@@ -20,7 +19,7 @@ use crate::github::store::resolved_change::CheckAnnotation;
 use crate::github::store::resolved_change::ResolvedChange;
 use serde_json::{Value, json};
 use suil_base::core::{clock, digest};
-use suil_terraform::graph::{self, AffectedQuery};
+use suil_terraform::graph::AffectedReason;
 use suil_terraform::store::{StackCheckState, StackPhase, StackRunMode};
 
 /// The number of refused checks of stacks after which the others wait. Each attempt counts towards GitHub's limits.
@@ -33,6 +32,7 @@ pub struct Publication<'a> {
     pub pull: &'a PullRow,
     pub change: &'a ResolvedChange,
     pub runs: &'a [LoadedRun],
+    pub view: &'a CommitView,
 }
 
 impl Publication<'_> {
@@ -45,29 +45,25 @@ impl Publication<'_> {
         if clock::now() < due {
             return Ok(self.server.request_progress(self.repo.id, WorkScope::Pull(self.pull.number), due)?);
         }
-        let own: Vec<&LoadedRun> = self
-            .runs
-            .iter()
-            .filter(|run| run.run.commit.as_ref() == Some(&self.pull.head) || run.applies_merge())
-            .collect();
-        let view = self.view_of(&own);
+        let own: Vec<&LoadedRun> = self.runs.iter().filter(|run| counts_for_head(&run.run, &self.pull.head)).collect();
+        let view = self.view;
         if matches!(self.pull.state, PullState::Open) {
-            self.write_summary_checks(&view, &own)?;
+            self.write_summary_checks(view, &own)?;
         }
         self.write_merge_checks()?;
-        let row = self.write_comment(&view, &own)?;
+        let row = self.write_comment(view, &own)?;
         if row != *self.pull {
             pull_rows::put_pull(&self.server.database, &row)?;
         }
         // GitHub limits how many can be created in a minute, so these come last.
         if self.pull.state == PullState::Open && self.change.failure.is_none() {
-            self.write_stack_checks(&view, &own)?;
+            self.write_stack_checks(view, &own)?;
         }
         Ok(())
     }
 
-    fn view_of(&self, runs: &[&LoadedRun]) -> CommitView {
-        CommitView::new(self.change, runs.iter().copied())
+    fn applies_before_merge(&self) -> bool {
+        !self.change.applies_on_merge && !self.change.is_only_planned
     }
 
     fn table(&self, view: &CommitView) -> String {
@@ -81,8 +77,9 @@ impl Publication<'_> {
             notes,
             commit: &self.pull.head,
             hosts: self.change.hosts.as_ref(),
+            failure: self.change.failure.as_ref(),
             base_url: &self.server.settings.base_url,
-            can_apply: self.pull.state == PullState::Open && !mode && !self.change.applies_on_merge,
+            can_apply: self.pull.state == PullState::Open && !mode && self.applies_before_merge(),
         }
     }
 
@@ -112,8 +109,8 @@ impl Publication<'_> {
         let mut plan = writer.plan(refusal.and_then(|text| text.lines().next()));
         plan.summary = refusal.map_or(plan.summary, str::to_owned);
         sync(plan)?;
-        if !self.change.applies_on_merge {
-            sync(writer.apply())?;
+        if self.applies_before_merge() {
+            sync(writer.apply(&list_removed_stacks(server, self.repo, self.pull.number, self.change)?))?;
         }
         Ok(())
     }
@@ -165,11 +162,9 @@ impl Publication<'_> {
     fn write_merge_checks(&self) -> Result<(), WorkError> {
         let newest = self.runs.iter().rev().find(|run| run.applies_merge());
         let Some(revision) = newest.and_then(|run| run.run.commit.clone()) else { return Ok(()) };
-        let runs = self.runs.iter().filter(|run| run.run.mode == StackRunMode::Plan || run.applies_merge());
-        let view = self.view_of(&runs.collect::<Vec<_>>());
-        let (table, prefix) = (self.table(&view), self.server.settings.checks.as_str());
-        let writer = CheckWriter { prefix, view: &view, table: &table, base_url: &self.server.settings.base_url };
-        sync_check(self.server, self.repo, &revision, &writer.apply())
+        let (table, prefix) = (self.table(self.view), self.server.settings.checks.as_str());
+        let writer = CheckWriter { prefix, view: self.view, table: &table, base_url: &self.server.settings.base_url };
+        sync_check(self.server, self.repo, &revision, &writer.apply(&[]))
     }
 
     /// The notes of the comment: locks of others, the change itself, the base branch.
@@ -180,6 +175,7 @@ impl Publication<'_> {
                 let check = format!("{}/plan", self.server.settings.checks);
                 notes.push(format!("{title}: the check {} says what to do", code_span(&check)));
             }
+            notes.extend(self.list_rule_notes()?);
             for lock in find_foreign_locks(self.server, self.repo, self.pull.number)? {
                 if self.change.stack(&lock.stack).is_some() {
                     notes.push(describe_lock(&lock.stack, &describe_holder(self.server, &lock)));
@@ -197,6 +193,26 @@ impl Publication<'_> {
         }
         notes.extend(self.change.notes.iter().chain(&self.pull.notes).cloned());
         Ok(notes)
+    }
+
+    /// Says why stacks are in the comment or cannot be applied, if the diff does not show that.
+    fn list_rule_notes(&self) -> Result<Vec<String>, WorkError> {
+        let kept = self
+            .change
+            .stacks
+            .iter()
+            .filter(|stack| stack.reasons.iter().any(|reason| reason == AffectedReason::Requested.name()));
+        let kept = kept.map(|stack| {
+            format!("{} stays affected, since an earlier commit was applied to it", code_span(&stack.key))
+        });
+        let removed = list_removed_stacks(self.server, self.repo, self.pull.number, self.change)?.into_iter().map(|key| {
+            let key = code_span(&key);
+            format!("{key} was applied, and is no longer in the code: restore it, or destroy it and comment `suil unlock` with its key")
+        });
+        let planned =
+            format!("pull requests into other branches than {} are only planned", code_span(&self.repo.branch));
+        let planned = Some(planned).filter(|_| self.change.is_only_planned && !self.change.stacks.is_empty());
+        Ok(kept.chain(removed).chain(planned).collect())
     }
 
     /// Creates or changes the comment. Returns the new row of the pull request.
@@ -378,36 +394,6 @@ pub fn close_checks(server: &GithubServer, repo: &Repository, revision: &str, ti
         sync_check(server, repo, revision, &check)?;
     }
     Ok(())
-}
-
-/// Writes the checks of a pull request from a fork. Its code is never fetched; GitHub names the changed files.
-///
-/// # Errors
-/// GitHub, git or the store failed.
-pub fn write_fork_checks(server: &GithubServer, repo: &Repository, pull: &PullRequest) -> Result<(), WorkError> {
-    let clone = server.fetch_clone(repo, None, None)?;
-    let graph = crate::github::pull::resolve_change::ChangeResolver { clones: &server.clones, clone: &clone, repo }
-        .default_graph()?;
-    let changed = server.api(repo).changed_files(pull.number)?;
-    // GitHub lists up to 3,000 files, so with more of them any stack may be affected.
-    let is_whole = changed.len() < 3000;
-    let affected = graph::find_affected(&graph, &AffectedQuery { changed, requested: Vec::new() });
-    let prefix = &server.settings.checks;
-    let url = server.settings.base_url.clone();
-    let write = |name: &str, status, title: &str| {
-        let check = CheckContent { url: url.clone(), ..CheckContent::new(format!("{prefix}/{name}"), status, title) };
-        sync_check(server, repo, &pull.head.sha, &check)
-    };
-    if affected.affected.is_empty() && is_whole {
-        write("plan", CheckStatus::Success, "no stacks affected")?;
-        return match graph.policy.mode == "on_merge" {
-            true => Ok(()),
-            false => write("apply", CheckStatus::Success, "nothing to apply"),
-        };
-    }
-    // A neutral check lets a merge pass. If the merge applies, there must be a plan.
-    let status = if graph.policy.mode == "on_merge" { CheckStatus::Failure } else { CheckStatus::Neutral };
-    write("plan", status, "Not run: pull request from a fork")
 }
 
 /// Writes a comment of its own, exactly once.

@@ -1,6 +1,6 @@
 //! The work on a pull request: plans its newest commit, moves its runs on, and cleans up after it was closed.
 
-use super::gate_request::find_outdated_stacks;
+use super::gate_request::{find_outdated_stacks, find_own_commit};
 use super::publish;
 use super::run_progress::{NextStep, RunContext};
 use crate::github::api::repository::Repository;
@@ -9,10 +9,10 @@ use crate::github::api::server_settings::to_delta;
 use crate::github::api::work_error::WorkError;
 use crate::github::pull::markdown::code_span;
 use crate::github::pull::open_environments::describe_open_environments;
-use crate::github::pull::pull_view::{CommitView, LoadedRun, applies_merge};
+use crate::github::pull::pull_view::{CommitView, LoadedRun, counts_for_head, list_applied};
 use crate::github::pull::resolve_change::ChangeResolver;
 use crate::github::store::clone_cache::{branch_ref, pull_ref};
-use crate::github::store::dispatches::{self, DispatchState};
+use crate::github::store::dispatches::{self, Dispatch, DispatchState, JobPhase};
 use crate::github::store::github_server::{GithubServer, RunRequest};
 use crate::github::store::pull_rows::{self, ChangeRow, PullRow, PullState};
 use crate::github::store::queue_job::{QueueJob, WorkScope};
@@ -60,7 +60,7 @@ impl PullWork<'_> {
         let pull = self.server.api(self.repo).pull(self.number)?;
         let known = pull_rows::find_pull(&self.server.database, self.repo.id, self.number)?;
         if let Some(old) = known.as_ref().filter(|old| old.head != pull.head.sha && old.state == PullState::Open) {
-            self.supersede_plans(&old.head)?;
+            self.supersede_runs(&old.head)?;
             let short = pull.head.sha.get(..7).unwrap_or_default();
             publish::close_checks(self.server, self.repo, &old.head, &format!("superseded by {short}"))?;
         }
@@ -69,7 +69,7 @@ impl PullWork<'_> {
         let mut open = None;
         match state {
             PullState::Open => open = Some(self.ensure_planned(&pull, who)?),
-            PullState::Fork => publish::write_fork_checks(self.server, self.repo, &pull)?,
+            PullState::Fork => super::fork_checks::write_fork_checks(self.server, self.repo, &pull)?,
             PullState::Merged => self.clean_up_merged(&pull, was_open)?,
             PullState::Closed => self.clean_up_closed(&pull, was_open)?,
         }
@@ -108,17 +108,29 @@ impl PullWork<'_> {
     pub fn ensure_planned(&self, pull: &PullRequest, who: &str) -> Result<OpenPull, WorkError> {
         let (database, id, head) = (&self.server.database, (self.repo.id, self.number), pull.head.sha.as_str());
         let clone = self.fetch(pull)?;
-        if !pull_rows::choose_change(database, id, head, &pull.base.branch)? {
-            let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
-            let mut change = resolver.resolve(pull, &branch_ref(&pull.base.branch))?;
-            if !change.stacks.is_empty() {
-                let policy = &resolver.default_graph()?.policy;
-                change.notes.extend(describe_open_environments(self.server, self.repo, policy, &change)?);
-            }
+        let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
+        let applied: Vec<String> = list_applied(&self.load_runs(None)?).into_iter().collect();
+        let known = match pull_rows::choose_change(database, id, head, &pull.base.branch)? {
+            true => pull_rows::find_change(database, id.0, id.1, head)?.map(|row| row.change),
+            false => None,
+        };
+        // The commit may have been the head before.
+        let known =
+            known.filter(|known| applied.iter().all(|key| known.applied.contains(key) || known.stack(key).is_some()));
+        let mut change = match &known {
+            Some(known) => known.clone(),
+            None => resolver.resolve(head, &branch_ref(&pull.base.branch), &applied)?,
+        };
+        resolver.read_rules(&mut change, &pull.base.branch)?;
+        if known.is_none() && !change.stacks.is_empty() && !change.is_only_planned {
+            let policy = &resolver.default_graph()?.policy;
+            change.notes.extend(describe_open_environments(self.server, self.repo, policy, &change)?);
+        }
+        if known.as_ref() != Some(&change) {
             pull_rows::put_change(database, id, head, &pull.base.branch, &change)?;
         }
         let row = pull_rows::find_change(database, id.0, id.1, head)?;
-        let row = row.unwrap_or(ChangeRow { change: ResolvedChange::default(), run: None, at: clock::now() });
+        let row = row.unwrap_or(ChangeRow { change, run: None, at: clock::now() });
         let is_known = match &row.run {
             Some(run) => self.server.store.run(run)?.is_some(),
             None => false,
@@ -165,9 +177,54 @@ impl PullWork<'_> {
         Ok(runs.map(load).collect::<Result<_, _>>()?)
     }
 
-    /// Ends the plans of an older commit, and cancels their jobs.
-    fn supersede_plans(&self, head: &str) -> Result<(), WorkError> {
+    /// The state of the stacks of the commit `head`. `runs` may also be those of other commits.
+    ///
+    /// # Errors
+    /// The store cannot be read.
+    pub fn view_commit(
+        &self,
+        change: &ResolvedChange,
+        head: &str,
+        runs: &[LoadedRun],
+    ) -> Result<CommitView, WorkError> {
+        let own: Vec<&LoadedRun> = runs.iter().filter(|run| counts_for_head(&run.run, head)).collect();
+        let Some(first) = own.first() else { return Ok(CommitView::new(change, own, &[])) };
+        let filter = StackRunFilter {
+            repo: Some(self.repo.name.clone()),
+            mode: Some(StackRunMode::Apply),
+            ..StackRunFilter::default()
+        };
+        let others = self.server.store.runs(&filter)?.into_iter().filter(|run| {
+            run.ended.is_none_or(|end| end > first.run.started) && !own.iter().any(|known| known.run.id == run.id)
+        });
+        let others = others.map(|run| LoadedRun::load(&*self.server.store, &self.server.database, run));
+        let others = others.collect::<Result<Vec<_>, _>>()?;
+        Ok(CommitView::new(change, own, &others))
+    }
+
+    /// Withdraws the jobs of an apply that have not begun. A workflow run with no other job is cancelled at GitHub.
+    ///
+    /// # Errors
+    /// GitHub asks to wait, or the store cannot be written.
+    pub fn withdraw_jobs(&self, run: &str) -> Result<(), WorkError> {
+        // Without a server, another job does the whole apply.
+        if !self.server.backend.abilities().has_job_for_each_stack {
+            return Ok(());
+        }
+        dispatches::withdraw_waiting_jobs(&self.server.database, run)?;
+        let jobs = dispatches::list_jobs(&self.server.database, run)?;
+        let has_begun = |key: &String| jobs.get(key).is_some_and(|job| job.phase == JobPhase::Running);
+        let mut idle = dispatches::list_dispatches(&self.server.database, run)?;
+        idle.retain(|dispatch| !dispatch.stacks.iter().any(|stack| has_begun(&stack.key)));
+        self.cancel_dispatches(idle)
+    }
+
+    /// Ends the plans of an older commit, and what its applies have not begun.
+    fn supersede_runs(&self, head: &str) -> Result<(), WorkError> {
         for run in self.list_runs()? {
+            if run.mode == StackRunMode::Apply && run.commit.as_deref() == Some(head) && run.state.is_active() {
+                self.withdraw_jobs(&run.id)?;
+            }
             let is_open =
                 matches!(run.state, StackRunState::Pending | StackRunState::Planning | StackRunState::Planned);
             if run.mode == StackRunMode::Plan && run.commit.as_deref() == Some(head) && is_open {
@@ -183,7 +240,11 @@ impl PullWork<'_> {
     /// # Errors
     /// GitHub asks to wait, or the store cannot be read.
     pub fn cancel_workflows(&self, run: &str) -> Result<(), WorkError> {
-        for dispatch in dispatches::list_dispatches(&self.server.database, run)? {
+        self.cancel_dispatches(dispatches::list_dispatches(&self.server.database, run)?)
+    }
+
+    fn cancel_dispatches(&self, some: Vec<Dispatch>) -> Result<(), WorkError> {
+        for dispatch in some {
             if matches!(dispatch.state, DispatchState::New | DispatchState::Sending) {
                 dispatches::end_dispatch(&self.server.database, &dispatch.id)?;
             }
@@ -197,21 +258,6 @@ impl PullWork<'_> {
             }
         }
         Ok(())
-    }
-
-    /// The stacks that an apply of this pull request has changed, or may have changed.
-    fn list_applied(&self) -> Result<BTreeSet<String>, WorkError> {
-        let mut applied = BTreeSet::new();
-        for run in self.list_runs()?.iter().filter(|run| run.mode == StackRunMode::Apply) {
-            let touched = self.server.store.stacks(&run.id)?.into_iter().filter(|stack| {
-                matches!(
-                    stack.state,
-                    StackState::Applied | StackState::Applying | StackState::Failed | StackState::Unknown
-                )
-            });
-            applied.extend(touched.map(|stack| stack.stack));
-        }
-        Ok(applied)
     }
 
     fn is_applying(&self) -> Result<bool, WorkError> {
@@ -246,23 +292,21 @@ impl PullWork<'_> {
         if !was_open {
             return Ok(());
         }
-        let clone = self.server.fetch_clone(self.repo, None, None)?;
-        let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
-        let policy = resolver.default_graph()?.policy.clone();
-        let change = self.find_merged_change(pull)?;
-        if pull.base.branch != self.repo.branch || change.stacks.is_empty() {
+        let (clone, change) = self.find_merged_change(pull)?;
+        if change.is_only_planned || change.stacks.is_empty() {
             return Ok(());
         }
-        // Without a server, the job of a merge may not apply: it has no approvals.
-        if policy.mode == "on_merge" && self.server.backend.abilities().applies_merges {
+        if change.applies_on_merge && self.server.backend.abilities().applies_merges {
             return super::merge_apply::apply_merge(self, pull, &clone, &change);
         }
-        let runs = self.load_runs(Some(&pull.head.sha))?;
-        let view = CommitView::new(&change, &runs);
+        let view = self.view_commit(&change, &pull.head.sha, &self.load_runs(None)?)?;
         let left = view.affected().filter(|stack| stack.is_left() && !stack.apply.is_running());
         let left: Vec<String> = left.map(|stack| format!("- {}\n", code_span(&stack.key))).collect();
         if !left.is_empty() {
-            let text = format!("**Merged, but not applied**\n\n{}", left.concat());
+            let text = format!(
+                "**Merged, but not applied**\n\n{}\nApply a new pull request that changes these stacks.\n",
+                left.concat()
+            );
             publish::reply(self.server, self.repo, self.number, &text)?;
         }
         Ok(())
@@ -272,26 +316,37 @@ impl PullWork<'_> {
     ///
     /// # Errors
     /// As [`PullWork::look`].
-    pub fn find_merged_change(&self, pull: &PullRequest) -> Result<ResolvedChange, WorkError> {
-        let known = pull_rows::find_change(&self.server.database, self.repo.id, self.number, &pull.head.sha)?;
-        match (known, &pull.merge_commit_sha) {
-            (Some(row), _) => Ok(row.change),
-            (None, Some(merge)) if !pull.is_from_fork() => {
-                let clone = self.fetch(pull)?;
-                let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
-                // The base branch contains the change now, but its parent does not.
-                let change = resolver.resolve(pull, &format!("{merge}^1"))?;
-                let id = (self.repo.id, self.number);
-                pull_rows::put_change(&self.server.database, id, &pull.head.sha, &pull.base.branch, &change)?;
-                Ok(change)
-            }
-            (None, _) => Ok(ResolvedChange::default()),
+    pub fn find_merged_change(&self, pull: &PullRequest) -> Result<(BareClone, ResolvedChange), WorkError> {
+        let (database, id) = (&self.server.database, (self.repo.id, self.number));
+        let own = Some(self.number).filter(|_| !pull.is_from_fork());
+        let clone = self.server.fetch_clone(self.repo, None, own)?;
+        let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
+        // Another base branch may have been deleted since.
+        if !resolver.default_graph()?.policy.applies_into(&pull.base.branch, &self.repo.branch) {
+            return Ok((clone, ResolvedChange { is_only_planned: true, ..ResolvedChange::default() }));
         }
+        if pull.base.branch != self.repo.branch {
+            self.server.fetch_clone(self.repo, Some(&pull.base.branch), None)?;
+        }
+        let is_known = pull_rows::choose_change(database, id, &pull.head.sha, &pull.base.branch)?;
+        let known = pull_rows::find_change(database, id.0, id.1, &pull.head.sha)?.filter(|_| is_known);
+        let mut change = match (known, &pull.merge_commit_sha) {
+            (Some(row), _) => row.change,
+            (None, Some(merge)) => {
+                let applied: Vec<String> = list_applied(&self.load_runs(None)?).into_iter().collect();
+                // The base branch contains the change now, but its parent does not.
+                resolver.resolve(find_own_commit(pull), &format!("{merge}^1"), &applied)?
+            }
+            (None, None) => ResolvedChange::default(),
+        };
+        resolver.read_rules(&mut change, &pull.base.branch)?;
+        pull_rows::put_change(database, id, &pull.head.sha, &pull.base.branch, &change)?;
+        Ok((clone, change))
     }
 
     fn clean_up_closed(&self, pull: &PullRequest, was_open: bool) -> Result<(), WorkError> {
-        self.supersede_plans(&pull.head.sha)?;
-        let applied = self.list_applied()?;
+        self.supersede_runs(&pull.head.sha)?;
+        let applied = list_applied(&self.load_runs(None)?);
         if applied.is_empty() {
             self.release_locks(None, "github", "closed")?;
         } else if was_open {
@@ -317,11 +372,7 @@ impl PullWork<'_> {
         let reported = dispatches::list_reported_runs(&self.server.database)?;
         let mut runs = Vec::new();
         for run in self.list_runs()? {
-            if run.state.is_active()
-                || applies_merge(&run)
-                || run.commit.as_ref() == Some(&row.head)
-                || reported.contains(&run.id)
-            {
+            if run.state.is_active() || counts_for_head(&run, &row.head) || reported.contains(&run.id) {
                 runs.push(LoadedRun::load(&*self.server.store, &self.server.database, run)?);
             }
         }
@@ -329,7 +380,9 @@ impl PullWork<'_> {
         let (max_parallel, barrier) = if runs.iter().any(is_applying) { self.read_pace()? } else { (1, true) };
         // An apply uses the plans that its rules have checked, and no later ones.
         let view_before = |at: usize| match runs.get(at) {
-            Some(run) if is_applying(run) => CommitView::new(&change, runs.iter().take(at)),
+            Some(run) if is_applying(run) => {
+                CommitView::new(&change, runs.iter().take(at).filter(|run| counts_for_head(&run.run, &row.head)), &[])
+            }
             _ => CommitView { stacks: Vec::new() },
         };
         let views: Vec<CommitView> = (0..runs.len()).map(view_before).collect();
@@ -342,9 +395,16 @@ impl PullWork<'_> {
                 view,
                 max_parallel,
                 barrier,
-                choose_step: &|run| self.choose_step(run, &row, at),
+                choose_step: &|run| self.choose_step(run, &row, (&change, at)),
+                is_superseded: &|run| {
+                    Ok(!counts_for_head(&run.run, &self.server.api(self.repo).pull(self.number)?.head.sha))
+                },
             };
+            let before: Vec<StackState> = run.stacks.iter().map(|stack| stack.state).collect();
             context.advance(run)?;
+            if run.run.mode == StackRunMode::Apply && !run.stacks.iter().map(|stack| stack.state).eq(before) {
+                self.update_other_pulls(run)?;
+            }
         }
         if row.state == PullState::Merged && !runs.iter().any(is_applying) {
             let locks = self.server.store.locks()?;
@@ -355,7 +415,21 @@ impl PullWork<'_> {
             }
             self.release_locks(None, "github", "the apply of the merged pull request has ended")?;
         }
-        publish::Publication { server: self.server, repo: self.repo, pull: &row, change: &change, runs: &runs }.write()
+        let view = &self.view_commit(&change, &row.head, &runs)?;
+        publish::Publication { server: self.server, repo: self.repo, pull: &row, change: &change, runs: &runs, view }
+            .write()
+    }
+
+    /// Requests new checks for the other open pull requests with stacks of this apply, whose states it changes.
+    fn update_other_pulls(&self, run: &LoadedRun) -> Result<(), WorkError> {
+        let pulls = pull_rows::list_pulls(&self.server.database, self.repo.id)?.into_iter();
+        for pull in pulls.filter(|pull| pull.state == PullState::Open && pull.number != self.number) {
+            let row = pull_rows::find_change(&self.server.database, self.repo.id, pull.number, &pull.head)?;
+            if row.is_some_and(|row| run.stacks.iter().any(|stack| row.change.stack(&stack.stack).is_some())) {
+                self.server.request_job(self.repo.id, pull.number, &QueueJob::Progress)?;
+            }
+        }
+        Ok(())
     }
 
     /// `apply.max_parallel` and `apply.barrier` of the default branch.
@@ -370,7 +444,7 @@ impl PullWork<'_> {
         &self,
         run: &LoadedRun,
         row: &PullRow,
-        resolved: DateTime<chrono::Utc>,
+        (change, resolved): (&ResolvedChange, DateTime<chrono::Utc>),
     ) -> Result<NextStep, WorkError> {
         if run.run.mode == StackRunMode::Plan {
             let is_first = run.run.trigger == StackRunTrigger::PullRequest;
@@ -380,13 +454,17 @@ impl PullWork<'_> {
             return Ok(if waits { NextStep::Wait } else { NextStep::Begin });
         }
         let is_merge = run.applies_merge();
-        if !is_merge {
-            let pull = self.server.api(self.repo).pull(self.number)?;
-            if !(pull.merged || pull.is_open()) || Some(&pull.head.sha) != run.run.commit.as_ref() {
+        let pull = self.server.api(self.repo).pull(self.number)?;
+        let keys: Vec<String> = run.stacks.iter().map(|stack| stack.stack.clone()).collect();
+        if is_merge {
+            // While it has no locks, the apply of a later merge can come first.
+            if run.dispatches.is_empty() && self.list_overtaken(&pull, change)?.iter().any(|key| keys.contains(key)) {
                 return Ok(NextStep::Stop);
             }
+        } else if !(pull.merged || pull.is_open()) || Some(&pull.head.sha) != run.run.commit.as_ref() {
+            return Ok(NextStep::Stop);
         }
-        let keys: Vec<String> = run.stacks.iter().map(|stack| stack.stack.clone()).collect();
+        let keys = change.add_former_keys(&keys);
         match self.server.backend.take_locks(self.server, self.repo, &run.run, &keys)? {
             StoreLockAttempt::Taken { .. } => Ok(NextStep::Begin),
             StoreLockAttempt::Held(_) if !is_merge => Ok(NextStep::Stop),
@@ -397,6 +475,16 @@ impl PullWork<'_> {
                 Ok(NextStep::Wait)
             }
         }
+    }
+
+    /// The stacks of a merged pull request that its base branch has changed since.
+    ///
+    /// # Errors
+    /// GitHub or git failed.
+    pub fn list_overtaken(&self, pull: &PullRequest, change: &ResolvedChange) -> Result<Vec<String>, WorkError> {
+        let clone = self.server.fetch_clone(self.repo, Some(&pull.base.branch), None)?;
+        let graph = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo }.default_graph()?;
+        find_outdated_stacks(&clone, pull, &graph, change)
     }
 
     /// True if a workflow of GitHub has taken stacks since the run was loaded. Its call has requested the next step.

@@ -34,6 +34,8 @@ pub struct RunContext<'a> {
     pub barrier: bool,
     /// Decides whether new jobs may begin. GitHub is asked before each wave of an apply.
     pub choose_step: &'a dyn Fn(&LoadedRun) -> Result<NextStep, WorkError>,
+    /// True if the pull request has another head than this apply.
+    pub is_superseded: &'a dyn Fn(&LoadedRun) -> Result<bool, WorkError>,
 }
 
 /// The decision about new jobs of a run.
@@ -114,8 +116,12 @@ impl RunContext<'_> {
                         known.phase = JobPhase::Ended;
                     }
                 }
-                (None, JobPhase::Gone | JobPhase::Rejected) if !stack.state.is_settled() => {
-                    stack.state = if job.phase == JobPhase::Gone { StackState::Unknown } else { StackState::Failed };
+                (None, JobPhase::Gone | JobPhase::Rejected | JobPhase::Withdrawn) if !stack.state.is_settled() => {
+                    stack.state = match job.phase {
+                        JobPhase::Gone => StackState::Unknown,
+                        JobPhase::Withdrawn => StackState::Skipped,
+                        _ => StackState::Failed,
+                    };
                     stack.ended = Some(clock::now());
                     self.server.store.put_stacks(std::slice::from_ref(stack))?;
                 }
@@ -381,11 +387,12 @@ impl RunContext<'_> {
         let is_apply = run.run.mode == StackRunMode::Apply;
         let has = |states: &[StackState]| run.stacks.iter().any(|stack| states.contains(&stack.state));
         let state = if run.stacks.iter().all(|stack| stack.state.is_settled()) {
-            let has_failed = has(&[StackState::Failed, StackState::Blocked, StackState::Unknown, StackState::Skipped]);
-            match (has_failed, is_apply) {
-                (true, _) => StackRunState::Failed,
-                (false, true) => StackRunState::Applied,
-                (false, false) => StackRunState::Planned,
+            let has_failed = has(&[StackState::Failed, StackState::Blocked, StackState::Unknown]);
+            match (has_failed, has(&[StackState::Skipped]), is_apply) {
+                (false, true, true) if (self.is_superseded)(run)? => StackRunState::Superseded,
+                (true, _, _) | (_, true, _) => StackRunState::Failed,
+                (false, false, true) => StackRunState::Applied,
+                (false, false, false) => StackRunState::Planned,
             }
         } else if has(&[StackState::Planning, StackState::Applying]) {
             if is_apply { StackRunState::Applying } else { StackRunState::Planning }

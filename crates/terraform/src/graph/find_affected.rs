@@ -30,6 +30,8 @@ pub struct OtherChanges {
     pub host_data: Vec<String>,
     /// The stacks that read a state of a removed stack: the key of each, and that of the removed one.
     pub removed_states: Vec<(String, String)>,
+    /// The keys of stacks whose states may differ from their code, because another commit was applied.
+    pub applied: Vec<String>,
 }
 
 /// The same with other changes besides paths.
@@ -58,6 +60,11 @@ fn mark_affected<'a>(
         }
     }
     marks.mark_by_modules();
+    for (number, _) in graph.stacks.iter().enumerate().filter(|(_, stack)| others.applied.contains(&stack.key)) {
+        if !marks.is_marked(number) {
+            marks.mark(number, AffectedReason::Requested);
+        }
+    }
     if graph.policy.dependents {
         marks.mark_dependents(order);
     }

@@ -405,6 +405,17 @@ pub struct StackRunPolicy {
     /// `apply.allowed_teams`, for stacks without teams of their own.
     #[serde(default)]
     pub allowed_teams: Vec<String>,
+    /// `apply.branches`: patterns of the branches, besides the default one, whose pull requests may be applied.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub branches: Vec<String>,
+}
+
+impl StackRunPolicy {
+    /// True if a pull request into `base` may be applied.
+    pub fn applies_into(&self, base: &str, default_branch: &str) -> bool {
+        let matches = |pattern: &String| super::PathGlob::new(pattern).is_ok_and(|glob| glob.matches(base));
+        base == default_branch || self.branches.iter().any(matches)
+    }
 }
 
 fn default_barrier() -> bool {
@@ -428,6 +439,7 @@ impl Default for StackRunPolicy {
             barrier: true,
             plans_other_repos: false,
             allowed_teams: Vec::new(),
+            branches: Vec::new(),
         }
     }
 }

@@ -162,6 +162,7 @@ impl StackJob<'_> {
             "sha": self.head,
             "mode": self.options.mode.word(),
             "run_id": self.options.run,
+            "stack": self.options.stack,
             "workflow_run_id": number("GITHUB_RUN_ID"),
             "workflow_run_attempt": number("GITHUB_RUN_ATTEMPT"),
         });

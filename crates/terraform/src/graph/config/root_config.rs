@@ -68,7 +68,7 @@ const KEYS: [&str; 14] = [
     "watch",
 ];
 const STACKS: [&str; 7] = ["discover", "include", "exclude", "ignore", "ignore_lockfile", "instances", "backends"];
-const APPLY: [&str; 9] = [
+const APPLY: [&str; 10] = [
     "mode",
     "require_approvals",
     "require_codeowner_review",
@@ -78,6 +78,7 @@ const APPLY: [&str; 9] = [
     "max_parallel",
     "require_current",
     "barrier",
+    "branches",
 ];
 
 const LOCKFILE: &str = "**/.terraform.lock.hcl";
@@ -233,6 +234,7 @@ impl RootConfig {
         policy.barrier = reader.bool("barrier", true);
         policy.from_plan = reader.bool("from_plan", true);
         policy.max_parallel = reader.number("max_parallel", 1, policy.max_parallel);
+        policy.branches = reader.texts("branches").unwrap_or_default().into_iter().map(|t| t.text).collect();
         self.allowed_teams = reader.texts("allowed_teams").unwrap_or_default().into_iter().map(|t| t.text).collect();
         self.policy.allowed_teams.clone_from(&self.allowed_teams);
     }

@@ -1,9 +1,10 @@
-//! The locks of other pull requests and runs.
+//! The locks that concern a pull request: those of others, and its own ones of stacks that it no longer has.
 
 use crate::github::api::repository::Repository;
 use crate::github::api::work_error::WorkError;
 use crate::github::pull::markdown::code_span;
 use crate::github::store::github_server::GithubServer;
+use crate::github::store::resolved_change::ResolvedChange;
 use suil_terraform::store::StoreLock;
 
 /// The holder of a lock, for users.
@@ -28,4 +29,29 @@ pub fn find_foreign_locks(server: &GithubServer, repo: &Repository, pull: i64) -
         }
     }
     Ok(held)
+}
+
+/// The stacks that a pull request has applied and still locks, but that its head no longer has.
+///
+/// # Errors
+/// The store cannot be read.
+pub fn list_removed_stacks(
+    server: &GithubServer,
+    repo: &Repository,
+    pull: i64,
+    change: &ResolvedChange,
+) -> Result<Vec<String>, WorkError> {
+    let is_gone =
+        |key: &&String| !change.stacks.iter().any(|stack| stack.key == **key || stack.former_key.as_ref() == Some(key));
+    let mut removed = Vec::new();
+    for key in change.applied.iter().filter(is_gone) {
+        let lock = server
+            .store
+            .locks()?
+            .into_iter()
+            .find(|lock| lock.stack == *key && lock.repo.eq_ignore_ascii_case(&repo.name));
+        let run = lock.map(|lock| server.store.run(&lock.run)).transpose()?.flatten();
+        removed.extend(run.filter(|run| run.pull_request() == Some(pull)).map(|_| key.clone()));
+    }
+    Ok(removed)
 }
