@@ -43,19 +43,22 @@ class World:
     def do(self, verb, **words):
         return self.github.do(verb, repo=REPO, **words)
 
-    def job(self, event, pull=None, code=0, **env):
-        """Runs the job for the newest event of this name, and returns its output."""
+    def job(self, event, pull=None, code=0, mode="here", commit=None, **env):
+        """Runs a job for the newest event of this name, and returns its output. The job of a command has no checkout."""
         payload = next((one["payload"] for one in reversed(self.github.deliveries) if one["event"] == event), {"repository": self.repo.json()})
         self.runs += 1
         with tempfile.TemporaryDirectory() as room:
             checkout, file = os.path.join(room, "checkout"), os.path.join(room, "event.json")
             with open(file, "w") as text:
                 json.dump({key: value for key, value in payload.items() if key != "installation"}, text)
-            self.repo.check_out(self.repo.pulls[pull]["head"] if pull else "origin/main", checkout)
+            if mode == "command":
+                os.mkdir(checkout)
+            else:
+                self.repo.check_out(commit or (self.repo.pulls[pull]["head"] if pull else "origin/main"), checkout)
             env = os.environ | {
                 "GITHUB_ACTIONS": "true", "GITHUB_TOKEN": TOKEN, "GITHUB_REPOSITORY": REPO, "GITHUB_RUN_ID": str(self.runs), "GITHUB_EVENT_NAME": event,
                 "GITHUB_EVENT_PATH": file, "GITHUB_API_URL": self.github.base, "GITHUB_SERVER_URL": self.github.base, "RUNNER_TEMP": room} | env
-            done = subprocess.run([os.environ["SUIL"], "infra", "job", "here"], cwd=checkout, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            done = subprocess.run([os.environ["SUIL"], "infra", "job", mode], cwd=checkout, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         if done.returncode != code:
             self.wrong.append(f"job {self.runs} ({event}) ended with {done.returncode}:\n{done.stdout[-4000:]}")
         return done.stdout

@@ -19,3 +19,9 @@ fn a_merge_is_applied_only_if_it_does_what_was_shown() {
 fn github_actions_alone_plans_and_applies_pull_requests() {
     run_script("actions_alone.py", &[]);
 }
+
+#[test]
+#[ignore = "needs terraform and python3"]
+fn only_an_accepted_apply_gets_the_credentials_for_applies() {
+    run_script("apply_credentials.py", &[]);
+}

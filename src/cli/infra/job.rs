@@ -4,12 +4,12 @@ use crate::commands::{
     CliContext, CliResult,
     infra::job::run_job::{self, JobMode, JobOptions},
 };
-use crate::github::actions::actions_job::run_actions_job;
+use crate::github::actions::{actions_job::run_actions_job, job_backend::JobPart};
 use suil_base::core::Problem;
 
 /// Plan, apply or check stacks in a job of GitHub Actions
 ///
-/// A suil server starts the job and gets its result; SUIL_SERVER_URL is its address. `here` needs no server.
+/// A suil server starts the job and gets its result; SUIL_SERVER_URL is its address. `here`, `command` and `accepted` need no server.
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 Example: suil infra job plan --run \"$RUN\" --stack \"$STACK\"
@@ -20,8 +20,14 @@ pub struct Args {
 }
 
 pub fn run(Args { options }: Args, context: &CliContext) -> CliResult {
-    if options.mode == JobMode::Here {
-        return run_actions_job(&options.tree, context);
+    let part = match options.mode {
+        JobMode::Here => Some(JobPart::Whole),
+        JobMode::Command => Some(JobPart::Command),
+        JobMode::Accepted => Some(JobPart::AcceptedApply),
+        JobMode::Plan | JobMode::Apply | JobMode::Drift | JobMode::Resolve => None,
+    };
+    if let Some(part) = part {
+        return run_actions_job(part, &options.tree, context);
     }
     if options.mode != JobMode::Resolve && (options.run.is_empty() || options.stack.is_empty()) {
         return Err(Problem::usage("`--run ID` and `--stack KEY` are missing")

@@ -1,13 +1,17 @@
-//! `suil infra job here`: the work on a pull request without a server, in one job of GitHub Actions.
+//! `suil infra job here`, `command` and `accepted`: the work on a pull request without a server, in GitHub Actions.
 //!
 //! The job handles the event that started it as a server would: it finds the affected stacks, checks the rules, and writes
 //! the checks and the comment. But it runs the stacks itself, in one run. Its store ends with the job, so the runs of the pull
 //! request and the locks are in git refs of the repository.
+//!
+//! A comment takes two jobs, so that only an accepted apply gets the credentials for applies. The first has no credentials, and
+//! checks the rules. The second checks them again, since it may have waited for reviewers.
 
-use super::job_backend::JobBackend;
+use super::job_backend::{JobBackend, JobPart};
 use super::lock_refs::load_locks;
 use super::stored_pull;
 use crate::commands::infra::job::job_result::JobResult;
+use crate::commands::infra::job::run_job::write_outputs;
 use crate::commands::infra::job::stack_work::{StackResult, StackWork};
 use crate::commands::infra::stack_tree::{self, StackTreeArgs};
 use crate::commands::settings::{self, read_variable};
@@ -17,13 +21,15 @@ use crate::github::api::event_payload::EventPayload;
 use crate::github::api::repository::Repository;
 use crate::github::api::server_settings::{Environment, ServerSettings};
 use crate::github::api::work_error::WorkError;
-use crate::github::pull::comment_command::parse_command;
+use crate::github::pull::apply_gate::{GateFailure, describe_failures};
+use crate::github::pull::comment_command::{CommandVerb, parse_command};
 use crate::github::store::dispatches::{self, Dispatch};
 use crate::github::store::github_server::GithubServer;
 use crate::github::store::queue_job::{QueueJob, WorkScope};
 use crate::github::store::repositories;
 use crate::github::work::event_work::{EventInterest, choose_interest, choose_subject, handle_item};
 use crate::github::work::plan_history::describe_approved;
+use crate::github::work::publish;
 use crate::ui::{self, ExitKind};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -85,6 +91,25 @@ impl JobEnvironment {
         comment.is_some_and(|text| parse_command(text).is_none()).then_some("the comment is not a command of suil")
     }
 
+    /// The verb of the comment that started the job.
+    fn verb(&self) -> Option<CommandVerb> {
+        parse_command(self.payload.comment.as_ref()?.body.as_deref()?).map(|command| command.verb)
+    }
+
+    /// Refuses an event that is not for this part of the work.
+    fn check_part(&self, part: JobPart) -> Result<(), Problem> {
+        let what = match part {
+            JobPart::Command if self.event != "issue_comment" => {
+                "`suil infra job command` needs the event of a comment"
+            }
+            JobPart::AcceptedApply if !matches!(self.verb(), Some(CommandVerb::Apply | CommandVerb::Resume)) => {
+                "`suil infra job accepted` needs a comment `suil apply` or `suil resume`"
+            }
+            _ => return Ok(()),
+        };
+        Err(Problem::usage(what).help("set `if` of the job as in the workflow of suil's manual"))
+    }
+
     /// The settings of the server inside the job. Its files are in `folder`.
     fn build_settings(&self, folder: &std::path::Path) -> Result<ServerSettings, Problems> {
         let address = |name: &str, usual: &str| read_variable(name).unwrap_or_else(|| usual.to_owned());
@@ -118,9 +143,10 @@ struct JobWork<'a> {
     context: &'a CliContext,
 }
 
-/// Does all that the event of this job asks for.
-pub fn run_actions_job(tree: &StackTreeArgs, context: &CliContext) -> CliResult {
+/// Does a part of what the event of this job asks for.
+pub fn run_actions_job(part: JobPart, tree: &StackTreeArgs, context: &CliContext) -> CliResult {
     let environment = JobEnvironment::read()?;
+    environment.check_part(part)?;
     if let Some(reason) = environment.find_reason_to_end() {
         ui::print_stdout(&format!("{reason}\n"))?;
         return Ok(ExitKind::Done);
@@ -129,12 +155,24 @@ pub fn run_actions_job(tree: &StackTreeArgs, context: &CliContext) -> CliResult 
     let folder = file::create_temporary_folder(&parent, "suil-job-");
     let folder = folder.map_err(|e| Problem::io("make a folder in", &parent, &e))?;
     let settings = environment.build_settings(folder.path())?;
-    let job = &Arc::new(JobBackend::new(environment.workflow_run));
+    let plans = part == JobPart::Whole && environment.verb().is_none_or(|verb| verb == CommandVerb::Plan);
+    let job = &Arc::new(JobBackend::new(environment.workflow_run, part, plans));
     let server = GithubServer::for_job(settings, environment.token.clone(), job.clone())?;
     let pull = environment.payload.pull_number();
     let repo = find_repository(&server, &environment.repo).map_err(|error| describe_error(&error))?;
     let work = JobWork { server: &server, job, repo: &repo, pull, tree, context };
     Ok(work.run(&environment).map_err(|error| describe_error(&error))?)
+}
+
+/// Writes the outputs of the step that start the next job: `next` and `head`.
+fn request_next_job(next: &str, head: &str) -> Result<(), Problem> {
+    let lines = format!("next={next}\nhead={head}\n");
+    write_outputs(&lines)?;
+    ui::print_stdout(&lines)
+}
+
+fn shorten_commit(commit: &str) -> &str {
+    commit.get(..7).unwrap_or(commit)
 }
 
 fn describe_error(error: &WorkError) -> Problem {
@@ -166,6 +204,13 @@ fn find_repository(server: &GithubServer, name: &str) -> Result<Repository, Work
 impl JobWork<'_> {
     fn run(&self, environment: &JobEnvironment) -> Result<ExitKind, WorkError> {
         let queue = &self.server.queue;
+        match (self.job.part, self.pull) {
+            (JobPart::Command, Some(number)) if environment.verb() == Some(CommandVerb::Plan) => {
+                return self.request_plan_job(environment, number).map(|()| ExitKind::Done);
+            }
+            (JobPart::AcceptedApply, Some(number)) if self.refuse_other_head(number)? => return Ok(ExitKind::Refused),
+            _ => {}
+        }
         match self.pull {
             Some(number) => {
                 stored_pull::load_pull(self.server, self.job, self.repo, number)?;
@@ -187,6 +232,9 @@ impl JobWork<'_> {
         if let Some(refusal) = self.job.refusal.get() {
             return Err(refusal.clone().into());
         }
+        if let Some(commit) = self.job.accepted.get() {
+            request_next_job("apply", commit)?;
+        }
         let filter = StackRunFilter { repo: Some(self.repo.name.clone()), ..StackRunFilter::default() };
         for run in self.server.store.runs(&filter)? {
             let is_of_pull = run.pull_request() == self.pull;
@@ -195,6 +243,39 @@ impl JobWork<'_> {
             }
         }
         Ok(ExitKind::Done)
+    }
+
+    /// Leaves `suil plan` to a job with the credentials for plans, if its author may push.
+    fn request_plan_job(&self, environment: &JobEnvironment, number: i64) -> Result<(), WorkError> {
+        let api = self.server.api(self.repo);
+        let author = environment.payload.comment.as_ref().and_then(|comment| comment.user.as_ref());
+        let Some(author) = author.filter(|author| author.is_person()) else { return Ok(()) };
+        if api.may_push(&author.login)? {
+            let pull = api.pull(number)?;
+            // The code of a fork is never fetched.
+            request_next_job("plan", if pull.is_from_fork() { "" } else { &pull.head.sha })?;
+        }
+        Ok(())
+    }
+
+    /// Answers with a refusal and returns true if the pull request has another commit than the accepted one.
+    fn refuse_other_head(&self, number: i64) -> Result<bool, WorkError> {
+        let head = self.server.api(self.repo).pull(number)?.head.sha;
+        if self.read_checkout()?.1.as_ref() == Some(&head) {
+            return Ok(false);
+        }
+        let reason = format!("{} was pushed after the command; comment again to apply it", shorten_commit(&head));
+        let text = describe_failures("Not applied", &[GateFailure { code: "pull_request", reason }]);
+        publish::reply(self.server, self.repo, number, &text)?;
+        ui::print_stdout(&text)?;
+        Ok(true)
+    }
+
+    /// The root of the checkout, and its commit.
+    fn read_checkout(&self) -> Result<(PathBuf, Option<String>), Problems> {
+        let (root, _) = stack_tree::find_root_and_repo(self.tree, self.context)?;
+        let head = GitRepository::containing(&root).refs()?.and_then(|refs| refs.head);
+        Ok((root, head))
     }
 
     /// Handles the event and everything that follows from it.
@@ -254,13 +335,13 @@ impl JobWork<'_> {
 
     /// Plans, applies or checks the stacks in the checkout, with a store of its own.
     fn run_stacks(&self, run: &StackRunRow, dispatch: &Dispatch) -> Result<Vec<StackResult>, Problems> {
-        let (root, _) = stack_tree::find_root_and_repo(self.tree, self.context)?;
-        let head = GitRepository::containing(&root).refs()?.and_then(|refs| refs.head);
+        let (root, head) = self.read_checkout()?;
         if head.as_deref() != Some(&dispatch.revision) {
-            let short = |commit: &str| commit.get(..7).unwrap_or(commit).to_owned();
-            let found =
-                head.as_deref().map_or_else(|| "no commit".to_owned(), |head| format!("commit {}", short(head)));
-            let problem = Problem::new(format!("the checkout has {found}, expected {}", short(&dispatch.revision)));
+            let found = head
+                .as_deref()
+                .map_or_else(|| "no commit".to_owned(), |head| format!("commit {}", shorten_commit(head)));
+            let problem =
+                Problem::new(format!("the checkout has {found}, expected {}", shorten_commit(&dispatch.revision)));
             return Err(problem
                 .help("set `ref` of `actions/checkout` as in the workflow of suil's manual; after a push, try again")
                 .into());

@@ -11,7 +11,23 @@ use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Mutex, OnceLock, PoisonError};
 use suil_terraform::store::{StackRunRow, StoreLockAttempt};
 
+/// The part of the work that a job does. Each has other credentials.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum JobPart {
+    /// All that its event asks for.
+    Whole,
+    /// The answer to a command. It runs no stacks, and names the job that must follow.
+    Command,
+    /// An apply that the job of the command has accepted.
+    AcceptedApply,
+}
+
 pub struct JobBackend {
+    pub part: JobPart,
+    /// True if its event asks for plans.
+    plans: bool,
+    /// The commit whose apply is left to the next job.
+    pub accepted: OnceLock<String>,
     /// GitHub's id of the workflow run.
     pub workflow_run: i64,
     /// The dispatches that the job has not run yet.
@@ -23,8 +39,16 @@ pub struct JobBackend {
 }
 
 impl JobBackend {
-    pub fn new(workflow_run: i64) -> JobBackend {
-        JobBackend { workflow_run, dispatches: Mutex::default(), elsewhere: Mutex::default(), refusal: OnceLock::new() }
+    pub fn new(workflow_run: i64, part: JobPart, plans: bool) -> JobBackend {
+        JobBackend {
+            part,
+            plans,
+            accepted: OnceLock::new(),
+            workflow_run,
+            dispatches: Mutex::default(),
+            elsewhere: Mutex::default(),
+            refusal: OnceLock::new(),
+        }
     }
 
     pub fn next_dispatch(&self) -> Option<Dispatch> {
@@ -48,6 +72,17 @@ impl RunBackend for JobBackend {
             // As in the workflow of the manual.
             apply_environment: Some("apply"),
         }
+    }
+
+    fn starts_plans(&self) -> bool {
+        self.plans
+    }
+
+    fn hand_over_apply(&self, commit: &str) -> bool {
+        if self.part == JobPart::Command {
+            self.accepted.get_or_init(|| commit.to_owned());
+        }
+        self.part == JobPart::Command
     }
 
     fn start_stacks(&self, server: &GithubServer, _: &Repository, dispatch: &mut Dispatch) -> Result<(), WorkError> {

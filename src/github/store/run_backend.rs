@@ -26,6 +26,16 @@ pub struct BackendAbilities {
 pub trait RunBackend: Send + Sync {
     fn abilities(&self) -> BackendAbilities;
 
+    /// False if a commit without a plan must stay without one, since the credentials here are not those for plans.
+    fn starts_plans(&self) -> bool {
+        true
+    }
+
+    /// Takes note that the rules accept an apply of a commit. Returns true if another job does it, and takes the locks.
+    fn hand_over_apply(&self, _commit: &str) -> bool {
+        false
+    }
+
     /// Starts the stacks of a dispatch exactly once, and stores its new state. The results arrive in the store.
     ///
     /// # Errors

@@ -299,6 +299,9 @@ impl PullWork<'_> {
         if !failures.is_empty() {
             return refused(&failures);
         }
+        if self.server.backend.hand_over_apply(head) {
+            return Ok(CommandOutcome::Started);
+        }
         let run = self.server.create_run(self.repo, self.build_request(request, StackRunMode::Apply, head));
         self.server.queue.remember_run(request.item, &run.id)?;
         let keys: Vec<String> = stacks.iter().map(|stack| stack.key.clone()).collect();

@@ -123,7 +123,7 @@ impl PullWork<'_> {
             Some(run) => self.server.store.run(run)?.is_some(),
             None => false,
         };
-        if !is_known && !row.change.stacks.is_empty() {
+        if !is_known && !row.change.stacks.is_empty() && self.server.backend.starts_plans() {
             let request = RunRequest {
                 mode: StackRunMode::Plan,
                 trigger: StackRunTrigger::PullRequest,

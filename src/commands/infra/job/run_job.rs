@@ -39,6 +39,10 @@ pub enum JobMode {
     Resolve,
     /// Do all work of a pull request in this job, without a server
     Here,
+    /// Answer the command of a comment without a server or credentials, and name the job that must follow
+    Command,
+    /// Do the apply that `command` has accepted, and nothing else
+    Accepted,
 }
 
 impl JobMode {
@@ -49,6 +53,8 @@ impl JobMode {
             JobMode::Drift => "drift",
             JobMode::Resolve => "resolve",
             JobMode::Here => "here",
+            JobMode::Command => "command",
+            JobMode::Accepted => "accepted",
         }
     }
 }
@@ -99,7 +105,7 @@ fn resolve_stacks(options: &JobOptions, context: &CliContext) -> CliResult {
 }
 
 /// Adds lines to the outputs of the step.
-fn write_outputs(lines: &str) -> Result<(), Problem> {
+pub fn write_outputs(lines: &str) -> Result<(), Problem> {
     let Some(outputs) = read_variable("GITHUB_OUTPUT") else { return Ok(()) };
     let written = std::fs::OpenOptions::new().append(true).create(true).open(&outputs);
     let written = written.and_then(|mut outputs| outputs.write_all(lines.as_bytes()));
@@ -216,7 +222,7 @@ impl StackJob<'_> {
             mode: match mode {
                 JobMode::Plan => StackRunMode::Plan,
                 JobMode::Apply => StackRunMode::Apply,
-                JobMode::Drift | JobMode::Resolve | JobMode::Here => StackRunMode::Drift,
+                _ => StackRunMode::Drift,
             },
             tree: StackTreeArgs { repo_root: Some(self.root.clone()), repo: Some(self.repo.clone()) },
             stacks: vec![stack.clone()],
