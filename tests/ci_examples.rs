@@ -49,6 +49,8 @@ impl Site {
         }
         symlink(suil_binary(), site.at("bin/suil")).expect("suil");
         site.tool("gh", "[ \"$1 $2\" = 'pr comment' ] && cp \"$5\" \"$SITE/comment.md\"");
+        site.tool("ssh-agent", AGENT);
+        site.tool("ssh-add", "cat >\"$SITE/agent\"");
         site.tool("curl", "for word; do case $word in body@*) cp \"${word#body@}\" \"$SITE/comment.md\" ;; esac; done");
         site.desk("data/common.yaml", COMMON);
         site.desk("data/roles/web.yaml", "modules: [demo]\ndemo: {text: one}\n");
@@ -151,6 +153,9 @@ impl Site {
     }
 }
 
+/// An agent whose key is in the file `agent`.
+const AGENT: &str =
+    "if [ \"$1\" = -k ]; then rm \"$SITE/agent\"; else echo 'SSH_AUTH_SOCK=socket; SSH_AGENT_PID=1'; fi";
 const COMMON: &str = "deployment: {transport: local, sudo: false}\nhierarchy: [all.yaml, \"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n";
 
 fn example(name: &str) -> Value {
@@ -168,10 +173,16 @@ fn github(site: &Site, job: &str, branch: &str) -> (bool, String) {
     let job = &file["jobs"][job];
     let output = site.at("output");
     fs::write(&output, "").expect("the outputs");
+    fs::write(site.at("variables"), "").expect("the variables");
+    // The runner has files of its own.
+    fs::create_dir_all(site.at("home/.ssh")).expect("a folder");
+    let own = ["home/.ssh/id_ed25519", "home/.ssh/known_hosts"].map(|path| site.at(path));
+    own.iter().for_each(|path| fs::write(path, "own\n").expect("a file of the runner"));
     let mut base: BTreeMap<String, String> = [
         ("GITHUB_BASE_REF", "main".to_owned()),
         ("GITHUB_SHA", site.head(branch)),
         ("GITHUB_OUTPUT", output.display().to_string()),
+        ("GITHUB_ENV", site.at("variables").display().to_string()),
         ("GITHUB_STEP_SUMMARY", site.at("summary.md").display().to_string()),
     ]
     .map(|(name, value)| (name.to_owned(), value))
@@ -197,12 +208,15 @@ fn github(site: &Site, job: &str, branch: &str) -> (bool, String) {
         }
         let Some(script) = step["run"].as_str().filter(|_| wanted) else { continue };
         let mut variables = base.clone();
+        let exported = fs::read_to_string(site.at("variables")).expect("the variables");
+        variables.extend(exported.lines().filter_map(|line| line.split_once('=')).map(|(a, b)| (a.into(), b.into())));
         add(&mut variables, &step["env"]);
         let ran = site.shell("runner", &variables.into_iter().collect::<Vec<_>>(), script);
         well &= ran.status == 0;
         said.push_str(&ran.said);
     }
-    assert!(!site.at("home/.ssh/id_ed25519").exists(), "the job left the key behind");
+    assert!(!site.at("agent").exists(), "the job left the key behind");
+    assert_eq!(own.map(|path| fs::read_to_string(path).unwrap_or_default()), ["own\n", "own\ngiven\n"]);
     (well, said)
 }
 
@@ -334,4 +348,36 @@ fn the_gitlab_example_refuses_a_plan_that_is_no_longer_true() {
     let refused = gitlab(&site, "apply", "main", &["plan.json", "facts"]).expect(3);
     assert!(refused.said.contains("web-1"), "{}", refused.said);
     assert_eq!(site.nodes(), ["none", "by hand\n", "none"]);
+}
+
+#[test]
+fn the_action_installs_only_a_tarball_with_the_right_digest() {
+    let site = Site::new();
+    fs::remove_file(site.at("bin/curl")).expect("the stand-in for curl");
+    fs::create_dir_all(site.at("suil-1.2.3/bin")).expect("a folder");
+    write_program(&site.at("suil-1.2.3/bin/suil"), "#!/bin/sh\necho started >>\"$SITE/starts\"\n");
+    let packed = site.shell(".", &[], "tar -czf release.tar.gz suil-1.2.3 && sha256sum release.tar.gz").expect(0).said;
+    let digest = packed.split(' ').next().expect("a digest");
+    let action = example("../../../action.yml");
+    let install = |file: &str, digest: &str| {
+        let url = if file.is_empty() { String::new() } else { format!("file://{}", site.at(file).display()) };
+        let path = |name: &str| site.at(name).display().to_string();
+        let variables =
+            [("URL", url), ("SHA256", digest.to_owned()), ("RUNNER_TEMP", path("run")), ("GITHUB_PATH", path("path"))];
+        let script = text(&action["runs"]["steps"][0]["run"]);
+        site.shell(".", &variables.map(|(name, value)| (name.to_owned(), value)), &script)
+    };
+    for (file, digest, message) in [
+        ("release.tar.gz", "0".repeat(64).as_str(), "the download has the digest"),
+        ("release.tar.gz", "", "must have 64 hex digits"),
+        ("missing.tar.gz", digest, "cannot be downloaded"),
+        ("", digest, "url is empty"),
+    ] {
+        let said = install(file, digest).expect(1).said;
+        assert!(said.contains(message), "{said}");
+        assert!(!site.at("path").exists() && !site.at("starts").exists(), "{message}");
+    }
+    install("release.tar.gz", &digest.to_uppercase()).expect(0);
+    let folder = fs::read_to_string(site.at("path")).expect("the folder for PATH");
+    assert!(Path::new(folder.trim_end()).join("suil").is_file(), "{folder}");
 }

@@ -1,27 +1,33 @@
-# .github/workflows/suil.yml: a pull request is planned, a merge is applied. docs/automation/ci.md says what it needs.
-name: suil
+# .github/workflows/suil-hosts.yml: a pull request is planned, a merge is applied. docs/automation/ci.md says what it needs.
+# Replace YOUR_ORG/suil@COMMIT with a repository that has suil's action.yml, and one of its commits.
+name: suil hosts
 on:
   pull_request:
   push:
     branches: [main]
 
-# One run at a time touches the nodes; none is broken off in the middle.
+# One run at a time touches the nodes; none is broken off in the middle. Without `queue`, a new plan cancels an apply that waits.
 concurrency:
-  group: suil
+  group: suil-hosts
   cancel-in-progress: false
+  queue: max
 
 jobs:
   plan:
     # A plan reads the nodes with what the pull request says: only from branches of this repository.
     if: github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name == github.repository
-    # A runner that reaches the nodes and has suil, git and ssh.
-    runs-on: [self-hosted, suil]
+    # The runner must reach the nodes.
+    runs-on: ubuntu-latest
     permissions:
       contents: read
       pull-requests: write
     env:
       SUIL_AGE_KEY: ${{ secrets.SUIL_AGE_KEY }}
     steps:
+      - uses: YOUR_ORG/suil@COMMIT
+        with:
+          url: ${{ vars.SUIL_URL }}
+          sha256: ${{ vars.SUIL_SHA256 }}
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
@@ -30,10 +36,12 @@ jobs:
           SSH_KEY: ${{ secrets.SSH_KEY }}
           KNOWN_HOSTS: ${{ vars.KNOWN_HOSTS }}
         run: |
+          eval "$(ssh-agent -s)"
+          printf '%s\n' "SSH_AUTH_SOCK=$SSH_AUTH_SOCK" "SSH_AGENT_PID=$SSH_AGENT_PID" >>"$GITHUB_ENV"
+          printf '%s\n' "$SSH_KEY" | ssh-add -
           umask 077
           mkdir -p ~/.ssh
-          printf '%s\n' "$SSH_KEY" >~/.ssh/id_ed25519
-          printf '%s\n' "$KNOWN_HOSTS" >~/.ssh/known_hosts
+          printf '%s\n' "$KNOWN_HOSTS" >>~/.ssh/known_hosts
       - name: Validate
         run: suil validate
       - name: Plan
@@ -60,11 +68,11 @@ jobs:
             plan.xml
       - name: Remove the key
         if: always()
-        run: rm -f ~/.ssh/id_ed25519
+        run: '[ -z "$SSH_AGENT_PID" ] || ssh-agent -k'
 
   apply:
     if: github.event_name == 'push'
-    runs-on: [self-hosted, suil]
+    runs-on: ubuntu-latest
     # Who may approve, and which secrets it has, is said in the settings of this environment.
     environment: production
     permissions:
@@ -72,16 +80,22 @@ jobs:
     env:
       SUIL_AGE_KEY: ${{ secrets.SUIL_AGE_KEY }}
     steps:
+      - uses: YOUR_ORG/suil@COMMIT
+        with:
+          url: ${{ vars.SUIL_URL }}
+          sha256: ${{ vars.SUIL_SHA256 }}
       - uses: actions/checkout@v4
       - name: Keys
         env:
           SSH_KEY: ${{ secrets.SSH_KEY }}
           KNOWN_HOSTS: ${{ vars.KNOWN_HOSTS }}
         run: |
+          eval "$(ssh-agent -s)"
+          printf '%s\n' "SSH_AUTH_SOCK=$SSH_AUTH_SOCK" "SSH_AGENT_PID=$SSH_AGENT_PID" >>"$GITHUB_ENV"
+          printf '%s\n' "$SSH_KEY" | ssh-add -
           umask 077
           mkdir -p ~/.ssh
-          printf '%s\n' "$SSH_KEY" >~/.ssh/id_ed25519
-          printf '%s\n' "$KNOWN_HOSTS" >~/.ssh/known_hosts
+          printf '%s\n' "$KNOWN_HOSTS" >>~/.ssh/known_hosts
       - name: Apply
         # All nodes: what an earlier merge left undone is done now, and a node that matches costs one round trip.
         run: |
@@ -101,4 +115,4 @@ jobs:
           include-hidden-files: true
       - name: Remove the key
         if: always()
-        run: rm -f ~/.ssh/id_ed25519
+        run: '[ -z "$SSH_AGENT_PID" ] || ssh-agent -k'

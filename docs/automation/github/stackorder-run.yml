@@ -1,4 +1,5 @@
 # .github/workflows/stackorder-run.yml on the default branch: the jobs that a suil server starts. docs/automation/github.md says more.
+# Replace YOUR_ORG/suil@COMMIT with a repository that has suil's action.yml, and one of its commits.
 name: stackorder run
 run-name: stackorder ${{ inputs.mode }} ${{ inputs.run_id }} wave ${{ inputs.wave }}
 on:
@@ -17,11 +18,10 @@ jobs:
       fail-fast: false
       matrix:
         include: ${{ fromJSON(inputs.stacks) }}
-    # A runner with suil, git, and Terraform or OpenTofu.
-    runs-on: [self-hosted, suil]
+    runs-on: ubuntu-latest
     environment:
       name: ${{ matrix.environment }}
-      # GitHub does not list plans as deployments.
+      # GitHub does not list plans as deployments. Remove this line if `default` has an App as protection rule.
       deployment: ${{ inputs.mode == 'apply' }}
     concurrency:
       group: stackorder-${{ inputs.mode == 'apply' && 'stack' || inputs.run_id }}-${{ matrix.key }}
@@ -34,6 +34,15 @@ jobs:
       actions: read
       checks: write
     steps:
+      - uses: YOUR_ORG/suil@COMMIT
+        with:
+          url: ${{ vars.SUIL_URL }}
+          sha256: ${{ vars.SUIL_SHA256 }}
+      - uses: hashicorp/setup-terraform@v3
+        with:
+          terraform_version: 1.11.4
+          # The wrapper changes the output and the exit codes that suil reads.
+          terraform_wrapper: false
       - uses: actions/checkout@v5
         with:
           ref: ${{ inputs.sha }}

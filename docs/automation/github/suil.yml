@@ -1,4 +1,5 @@
 # .github/workflows/suil.yml on the default branch: plans and applies pull requests without a server. docs/automation/github-actions.md says more.
+# Replace YOUR_ORG/suil@COMMIT with a repository that has suil's action.yml, and one of its commits.
 name: suil
 on:
   pull_request:
@@ -17,7 +18,7 @@ jobs:
       github.event_name == 'issue_comment' && github.event.issue.pull_request && github.event.comment.user.type == 'User'
       && contains(fromJSON('["OWNER", "MEMBER", "COLLABORATOR"]'), github.event.comment.author_association)
       && (contains(github.event.comment.body, 'suil') || contains(github.event.comment.body, 'stackorder'))
-    runs-on: [self-hosted, suil]
+    runs-on: ubuntu-latest
     # One job at a time for each pull request. Without `queue`, GitHub drops the second job that waits.
     concurrency:
       group: suil-${{ github.event.issue.number }}
@@ -32,6 +33,10 @@ jobs:
       next: ${{ steps.command.outputs.next }}
       head: ${{ steps.command.outputs.head }}
     steps:
+      - uses: YOUR_ORG/suil@COMMIT
+        with:
+          url: ${{ vars.SUIL_URL }}
+          sha256: ${{ vars.SUIL_SHA256 }}
       - id: command
         run: suil infra job command
         env:
@@ -44,7 +49,7 @@ jobs:
     if: >-
       !cancelled() && (needs.command.outputs.next == 'plan' || github.event_name == 'schedule'
       || github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name == github.repository)
-    runs-on: [self-hosted, suil]
+    runs-on: ubuntu-latest
     environment: default
     concurrency:
       group: suil-${{ github.event.pull_request.number || github.event.issue.number || 'drift' }}
@@ -58,6 +63,15 @@ jobs:
       actions: read
       id-token: write
     steps:
+      - uses: YOUR_ORG/suil@COMMIT
+        with:
+          url: ${{ vars.SUIL_URL }}
+          sha256: ${{ vars.SUIL_SHA256 }}
+      - uses: hashicorp/setup-terraform@v3
+        with:
+          terraform_version: 1.11.4
+          # The wrapper changes the output and the exit codes that suil reads.
+          terraform_wrapper: false
       - uses: actions/checkout@v5
         with:
           # The head of the pull request. The default branch for drift, and for a comment on a fork's pull request.
@@ -72,7 +86,7 @@ jobs:
   apply:
     needs: command
     if: needs.command.outputs.next == 'apply'
-    runs-on: [self-hosted, suil]
+    runs-on: ubuntu-latest
     environment: apply
     concurrency:
       group: suil-${{ github.event.issue.number }}
@@ -85,6 +99,15 @@ jobs:
       actions: read
       id-token: write
     steps:
+      - uses: YOUR_ORG/suil@COMMIT
+        with:
+          url: ${{ vars.SUIL_URL }}
+          sha256: ${{ vars.SUIL_SHA256 }}
+      - uses: hashicorp/setup-terraform@v3
+        with:
+          terraform_version: 1.11.4
+          # The wrapper changes the output and the exit codes that suil reads.
+          terraform_wrapper: false
       - uses: actions/checkout@v5
         with:
           ref: ${{ needs.command.outputs.head }}
