@@ -57,17 +57,19 @@ impl GraphSource {
         }
     }
 
-    /// The graph of the tree, or of the first repository that the caller may see.
+    /// The graph of the tree, or of the first repository that the caller may see and whose configuration is valid.
     ///
     /// # Errors
     /// The configuration is invalid, or there is no repository.
     pub fn first_graph(&self, visible: &VisibleRepos) -> Result<Arc<IndexedGraph>, Problems> {
         match self {
             GraphSource::Tree(tree) => tree.current_graph(),
-            GraphSource::Github(github) => match served_graphs::list_visible(github, visible)?.first() {
-                Some(repo) => read_served_graph(github, repo, None),
-                None => Err(Problem::new("no repository has sent a webhook yet").into()),
-            },
+            GraphSource::Github(github) => {
+                let repos = served_graphs::list_visible(github, visible)?;
+                let mut graphs = repos.iter().map(|repo| read_served_graph(github, repo, None));
+                let first = graphs.next().ok_or_else(|| Problem::new("no repository has sent a webhook yet"))?;
+                first.or_else(|problems| graphs.find_map(Result::ok).ok_or(problems))
+            }
         }
     }
 
@@ -79,8 +81,8 @@ impl GraphSource {
         match self {
             GraphSource::Tree(tree) => Ok(tree.current_graph()?),
             GraphSource::Github(github) => {
-                let repo = served_graphs::find_visible(github, visible, repo)?;
-                Ok(read_served_graph(github, &repo, None)?)
+                let found = served_graphs::find_visible(github, visible, repo)?;
+                Ok(if repo.is_some() { read_served_graph(github, &found, None) } else { self.first_graph(visible) }?)
             }
         }
     }

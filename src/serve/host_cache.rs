@@ -1,12 +1,13 @@
 //! Caches the nodes of the workspace, and the runs over them.
 
 use super::ttl_cache::TtlCache;
+use crate::commands::{CliContext, workspace::describe_node};
 use chrono::{DateTime, Utc};
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use suil_base::core::{Problem, Problems};
+use suil_base::core::{PlainValue, Problem, Problems};
 use suil_hosts::catalogue::{NodeRow, Workspace};
 use suil_hosts::run::{
     RunHistory, RunRecord,
@@ -46,13 +47,14 @@ pub struct HostSnapshot {
 
 pub struct HostCache {
     root: PathBuf,
+    context: CliContext,
     last: TtlCache<HostSnapshot>,
     ended: Mutex<HashMap<String, Arc<CachedHostRun>>>,
 }
 
 impl HostCache {
-    pub fn new(root: PathBuf) -> HostCache {
-        HostCache { root, last: TtlCache::new(FRESH), ended: Mutex::default() }
+    pub fn new(root: PathBuf, context: CliContext) -> HostCache {
+        HostCache { root, context, last: TtlCache::new(FRESH), ended: Mutex::default() }
     }
 
     pub fn root(&self) -> &Path {
@@ -65,6 +67,14 @@ impl HostCache {
     /// The inventory or the folder of runs cannot be read.
     pub fn snapshot(&self) -> Result<Arc<HostSnapshot>, Problems> {
         self.last.get(|| self.read_snapshot())
+    }
+
+    /// The modules of a node, with their data and resources. They are not cached.
+    ///
+    /// # Errors
+    /// The workspace or the node's data cannot be read.
+    pub fn describe_modules(&self, node: &str) -> Result<PlainValue, Problems> {
+        describe_node::describe_modules(&self.context.load_workspace_without_keys()?, node)
     }
 
     fn read_snapshot(&self) -> Result<HostSnapshot, Problems> {

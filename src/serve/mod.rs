@@ -12,6 +12,7 @@ mod module_routes;
 mod module_versions;
 mod node_routes;
 mod overview;
+mod repo_scope;
 pub mod router;
 mod run_routes;
 mod server_state;
@@ -86,7 +87,7 @@ pub fn serve(args: ServeOptions, context: &CliContext) -> CliResult {
         args.tree.repo,
         context.clone(),
     );
-    let hosts = context.find_workspace_root().ok();
+    let hosts = context.find_workspace_root().ok().map(|root| host_cache::HostCache::new(root, context.clone()));
     // The same files are read again and again while the server is running.
     place::reuse_equal_files();
     let server = Arc::new(ServerState::new(

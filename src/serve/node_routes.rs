@@ -1,6 +1,6 @@
 //! The routes for nodes, and for runs over them.
 
-use super::host_cache::{CachedHostRun, HostSnapshot, NodeOverview};
+use super::host_cache::{CachedHostRun, HostCache, HostSnapshot, NodeOverview};
 use super::server_state::ServerState;
 use crate::commands::workspace::list_nodes::node_row_to_plain_value;
 use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
@@ -10,16 +10,21 @@ use std::sync::Arc;
 use suil_base::core::{PlainValue, clock};
 use suil_terraform::graph::VertexKind;
 
+fn find_hosts(server: &ServerState) -> Result<&HostCache, ApiError> {
+    server.hosts.as_ref().ok_or_else(|| ApiError::not_found("this server has no nodes: it does not serve a workspace"))
+}
+
+fn find_node<'a>(snapshot: &'a HostSnapshot, name: &str) -> Result<&'a NodeOverview, ApiError> {
+    let found = snapshot.nodes.iter().find(|one| one.row.name == name);
+    found.ok_or_else(|| ApiError::not_found(format!("node `{name}` does not exist")))
+}
+
 /// The cached data about hosts.
 ///
 /// # Errors
 /// There is no workspace, or it cannot be read.
 fn read_host_snapshot(server: &ServerState) -> Result<Arc<HostSnapshot>, ApiError> {
-    let hosts = server
-        .hosts
-        .as_ref()
-        .ok_or_else(|| ApiError::not_found("this server has no nodes: it does not serve a workspace"))?;
-    Ok(hosts.snapshot()?)
+    Ok(find_hosts(server)?.snapshot()?)
 }
 
 /// `{id, state, started, …}` of a run. If its record is broken, that is in the value.
@@ -79,9 +84,7 @@ pub async fn get_node(State(server): State<Arc<ServerState>>, PathParams(name): 
     server
         .run_blocking(move |server| {
             let seen = read_host_snapshot(server)?;
-            let found = seen.nodes.iter().find(|one| one.row.name == name);
-            let found = found.ok_or_else(|| ApiError::not_found(format!("node `{name}` does not exist")))?;
-            let mut node = node_to_plain_value(found, &seen);
+            let mut node = node_to_plain_value(find_node(&seen, &name)?, &seen);
             let runs = seen.runs.iter().filter_map(|past| {
                 let (_, end) = past.ends.iter().find(|(node, _)| *node == name)?;
                 let mut row = host_run_to_plain_value(past);
@@ -97,6 +100,19 @@ pub async fn get_node(State(server): State<Arc<ServerState>>, PathParams(name): 
             node.set("depends_on", needs.into_iter().map(PlainValue::from_serialize).collect::<PlainValue>());
             node.set("depended_on_by", users.into_iter().map(PlainValue::from_serialize).collect::<PlainValue>());
             Ok(ApiResponse(node))
+        })
+        .await
+}
+
+/// The modules of a node, with their public data and their resources.
+pub async fn list_node_modules(
+    State(server): State<Arc<ServerState>>,
+    PathParams(name): PathParams<String>,
+) -> ApiResult {
+    server
+        .run_blocking(move |server| {
+            find_node(&*read_host_snapshot(server)?, &name)?;
+            Ok(ApiResponse(PlainValue::from_iter([("modules", find_hosts(server)?.describe_modules(&name)?)])))
         })
         .await
 }

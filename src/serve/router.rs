@@ -1,10 +1,10 @@
 //! The routes of the server, authentication, and the headers of all responses.
 
 use super::server_state::ServerState;
-use super::{metrics, module_routes, node_routes, overview, run_routes, stack_routes};
+use super::{metrics, module_routes, node_routes, overview, repo_scope, run_routes, stack_routes};
 use crate::github::server::authentication;
-use crate::github::server::authentication::ApiCaller;
-use crate::github::server::github_routes;
+use crate::github::server::authentication::{ApiCaller, VisibleRepos};
+use crate::github::server::{github_routes, served_graphs};
 use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
 use crate::http::headers::{find_cookie, respond_with_page, set_headers};
 use crate::ui::page;
@@ -56,8 +56,10 @@ pub fn build_router(server: Arc<ServerState>) -> Router {
         .route("/v1/audit", get(run_routes::list_audit))
         .route("/v1/nodes", get(node_routes::list_nodes))
         .route("/v1/nodes/{name}", get(node_routes::get_node))
+        .route("/v1/nodes/{name}/modules", get(node_routes::list_node_modules))
         .route("/v1/node-runs", get(node_routes::list_host_runs))
-        .route("/v1/node-runs/{id}", get(node_routes::get_host_run));
+        .route("/v1/node-runs/{id}", get(node_routes::get_host_run))
+        .layer(from_fn_with_state(server.clone(), repo_scope::limit_to_repository));
     let [github_open, github_closed] = server.github_api.clone().map(github_routes::build_routes).unwrap_or_default();
     let (open, closed) = (open.merge(github_open), closed.merge(github_closed));
     let closed = closed.layer(from_fn_with_state(server.clone(), authenticate_request));
@@ -155,12 +157,18 @@ async fn get_app() -> Response {
     respond_with_page(&APP)
 }
 
+fn respond_with_login(server: &ServerState, is_wrong: bool) -> Response {
+    let has_github = server.github().is_some_and(|github| github.settings.oauth.is_some());
+    let has_token = server.token.is_some() || !has_github;
+    respond_with_page(&page::render_login_page(page::LoginChoices { has_github, has_token, is_wrong }))
+}
+
 async fn get_login(State(server): State<Arc<ServerState>>, request: Request) -> Response {
     match &server.token {
         Some(token) if !find_session(request.headers()).is_some_and(|session| token.has_session(session)) => {
-            respond_with_page(&page::render_login_page(false))
+            respond_with_login(&server, false)
         }
-        None if server.github().is_some() => respond_with_page(&page::render_login_page(false)),
+        None if server.github().is_some() => respond_with_login(&server, false),
         _ => Redirect::to("/").into_response(),
     }
 }
@@ -177,7 +185,7 @@ async fn log_in(State(server): State<Arc<ServerState>>, request: Request) -> Res
     let word = read_token_field(request.into_body()).await?;
     if !token.matches(word.trim()) {
         tokio::time::sleep(WRONG).await;
-        return Ok((StatusCode::FORBIDDEN, respond_with_page(&page::render_login_page(true))).into_response());
+        return Ok((StatusCode::FORBIDDEN, respond_with_login(&server, true)).into_response());
     }
     let session = token.begin_session().ok_or_else(|| ApiError::internal("the system's random numbers failed"))?;
     let secure = if secure { "; Secure" } else { "" };
@@ -207,13 +215,23 @@ fn decode_form_value(text: &str) -> String {
     percent_encoding::percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned()
 }
 
-/// Tells whether the server requires a token, and who signed in.
-async fn get_login_state(State(server): State<Arc<ServerState>>, caller: Option<Extension<ApiCaller>>) -> ApiResult {
+/// Tells whether the server requires a token, who signed in, and which repositories the caller may see.
+async fn get_login_state(
+    State(server): State<Arc<ServerState>>,
+    visible: VisibleRepos,
+    caller: Option<Extension<ApiCaller>>,
+) -> ApiResult {
+    let list = move |server: &Arc<ServerState>| {
+        Ok(server.github().map(|github| served_graphs::list_visible(github, &visible)).transpose()?)
+    };
+    let repos = server.clone().run_blocking(list).await?;
+    let repos = repos.map(|repos| repos.into_iter().map(|repo| PlainValue::from(repo.name)).collect::<PlainValue>());
     let user = caller.filter(|caller| caller.is_user()).map(|caller| caller.name().to_owned());
     Ok(ApiResponse(PlainValue::from_iter([
         ("token", PlainValue::from(server.token.is_some() || server.github().is_some())),
         ("login", PlainValue::from(user)),
         ("github", PlainValue::from(server.github().map(|github| github.settings.web_url.clone()))),
+        ("repos", PlainValue::from(repos)),
     ])))
 }
 

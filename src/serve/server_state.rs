@@ -13,7 +13,6 @@ use crate::http::api_response::ApiError;
 use crate::http::blocking_pool::BlockingPool;
 use axum::http::StatusCode;
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::Problem;
 use suil_terraform::store::{self, DriftRow, Store, StoreLock, StoreServer};
@@ -38,7 +37,7 @@ pub struct ServerState {
 impl ServerState {
     pub fn new(
         tree: GraphSource,
-        hosts: Option<PathBuf>,
+        hosts: Option<HostCache>,
         server: Option<StoreServer>,
         token: Option<AccessToken>,
         names: Vec<String>,
@@ -52,7 +51,7 @@ impl ServerState {
         ServerState {
             tree,
             github_api,
-            hosts: hosts.map(HostCache::new),
+            hosts,
             lag: ModuleVersionCheck::new(offline),
             token,
             names,

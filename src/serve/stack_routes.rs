@@ -134,7 +134,8 @@ pub async fn get_graph(
                 (None, _) => PlainValue::Null,
                 (Some(id), None) => return Err(ApiError::not_found(format!("run `{id}` does not exist"))),
                 (Some(id), Some(store)) => {
-                    let run = store.run(id)?.filter(|run| visible.contains(&run.repo));
+                    let own = server.repo_filter(&repo);
+                    let run = store.run(id)?.filter(|run| own.is_none_or(|own| own.eq_ignore_ascii_case(&run.repo)));
                     let run = run.ok_or_else(|| ApiError::not_found(format!("run `{id}` does not exist")))?;
                     let mut told = runs_to_plain_value(&**store, std::slice::from_ref(&run))?.pop().unwrap_or_default();
                     told.set(
@@ -235,7 +236,7 @@ pub async fn list_stacks(
 /// repositories; then the first one counts.
 ///
 /// # Errors
-/// No stack has this id.
+/// No stack has this id, or it may be in a repository whose configuration is invalid.
 pub fn find_stack(
     server: &ServerState,
     visible: &VisibleRepos,
@@ -245,8 +246,15 @@ pub fn find_stack(
         None => vec![None],
         Some(github) => served_graphs::list_visible(github, visible)?.into_iter().map(|repo| Some(repo.name)).collect(),
     };
+    let mut unreadable = None;
     for name in names {
-        let indexed_graph = server.tree.graph(visible, name.as_deref())?;
+        let indexed_graph = match server.tree.graph(visible, name.as_deref()) {
+            Ok(indexed_graph) => indexed_graph,
+            Err(error) => {
+                unreadable.get_or_insert(error);
+                continue;
+            }
+        };
         if indexed_graph.stack(id).is_some() {
             return Ok((indexed_graph, id.to_owned()));
         }
@@ -255,7 +263,7 @@ pub fn find_stack(
             return Ok((indexed_graph, one.key));
         }
     }
-    Err(ApiError::not_found(format!("stack `{id}` does not exist")))
+    Err(unreadable.unwrap_or_else(|| ApiError::not_found(format!("stack `{id}` does not exist"))))
 }
 
 /// A stack: its dependencies, the stacks that depend on it, the last result of each phase, its drift results, and its
@@ -354,8 +362,13 @@ pub async fn list_drift(
             let drift = server.store()?.map(|store| server.drift(&*store, &visible)).transpose()?.unwrap_or_default();
             let mut found: Vec<DriftRow> =
                 drift.into_iter().filter(|one| state.is_none_or(|state| one.state.word() == state)).collect();
-            found.sort_by(|a, b| a.stack.cmp(&b.stack));
-            page.paginate(found, |one| one.stack.clone(), PlainValue::from_serialize).into_api_result("drift")
+            // Several repositories may have the same key.
+            let name = |one: &DriftRow| match server.github() {
+                Some(_) => format!("{}//{}", one.repo, one.stack),
+                None => one.stack.clone(),
+            };
+            found.sort_by_key(name);
+            page.paginate(found, name, PlainValue::from_serialize).into_api_result("drift")
         })
         .await
 }

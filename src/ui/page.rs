@@ -71,14 +71,32 @@ pub fn render_app_page() -> HtmlPage {
     HtmlPage { html: render_document("suil", "", &body), policy: build_policy(rest, &script) }
 }
 
-/// The login page. `wrong` is true after a wrong token.
-pub fn render_login_page(wrong: bool) -> HtmlPage {
+/// The ways to log in that a server offers.
+#[derive(Clone, Copy)]
+pub struct LoginChoices {
+    pub has_github: bool,
+    pub has_token: bool,
+    /// True after a wrong token.
+    pub is_wrong: bool,
+}
+
+/// The login page.
+pub fn render_login_page(choices: LoginChoices) -> HtmlPage {
     let rest = "default-src 'none'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
-    let told = if wrong { "<p class=\"warning\" role=\"alert\">The token is wrong.</p>" } else { "" };
+    let parts = [
+        // A link, since the policy does not let a form lead to GitHub.
+        (choices.has_github, "<a class=\"main\" href=\"/auth/login\">Sign in with GitHub</a>"),
+        (choices.is_wrong, "<p class=\"warning\" role=\"alert\">The token is wrong.</p>"),
+        (
+            choices.has_token,
+            "<input name=\"username\" value=\"suil\" autocomplete=\"username\" hidden><label for=\"token\">Token</label><input \
+             id=\"token\" name=\"token\" type=\"password\" required autofocus autocomplete=\"current-password\"><button \
+             class=\"main\">Log in</button>",
+        ),
+    ];
+    let parts: String = parts.into_iter().filter_map(|(is_shown, html)| is_shown.then_some(html)).collect();
     let body = format!(
-        "<div id=\"page\"><form class=\"login\" method=\"post\" action=\"/login\"><span class=\"brand\">suil</span>{told}\
-         <input name=\"username\" value=\"suil\" autocomplete=\"username\" hidden><label for=\"token\">Token</label><input id=\"token\" name=\"token\" type=\"password\" required autofocus \
-         autocomplete=\"current-password\"><button class=\"main\">Log in</button></form></div>"
+        "<div id=\"page\"><form class=\"login\" method=\"post\" action=\"/login\"><span class=\"brand\">suil</span>{parts}</form></div>"
     );
     HtmlPage { html: render_document("Log in to suil", "", &body), policy: build_policy(rest, "") }
 }

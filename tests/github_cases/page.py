@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Uses the page of a GitHub server in a real browser: signs in, plans again, applies, unlocks. Started by github_cases.rs.
+"""Uses the page of a GitHub server in a real browser: signs in, plans again, applies, unlocks, changes the repository, signs out. Started by github_cases.rs.
 
     page.py [FOLDER FOR SCREENSHOTS]
 """
@@ -70,6 +70,53 @@ class Browser:
         self.process.wait()
 
 
+def keep_apart(story, browser, folder, run):
+    """Adds `acme/api`, which comes first and has the same stack. `run` and a lock belong to `acme/infra`. Ends on the page of locks."""
+    wrong = []
+
+    def show(place, title, repo, has=(), lacks=()):
+        """Loads the address as a new page, as a link from elsewhere does."""
+        browser.call("POST", "/url", {"url": "about:blank"})
+        browser.call("POST", "/url", {"url": story.server + "/" + place})
+        check(title, repo, has, lacks)
+
+    def check(title, repo, has=(), lacks=()):
+        browser.wait("document.querySelector('.body')?.innerText && !document.querySelector('.body').innerText.includes('Loading')"
+                     " && (document.querySelector('h1, .whole')?.innerText ?? '').includes(arguments[0])", title)
+        seen, chosen, place = browser.run("return [document.querySelector('main').innerText, document.querySelector('.top select').value, location.hash]")
+        wrong.extend(f"{place} has no {one!r}: {seen[:300]!r}" for one in has if one not in seen)
+        wrong.extend(f"{place} has {one!r}" for one in lacks if one in seen)
+        links = browser.run("return [location.hash, ...[...document.querySelectorAll('a[href^=\"#/\"]')].map((one) => one.hash)]")
+        wrong.extend(f"{place} shows {chosen}, and links to {one}" for one in links if chosen != repo or "repo=" + repo.replace("/", "%2F") not in one)
+
+    def status(path):
+        return play.ask("GET", story.server + path)[0]
+    story.do("repo", repo="acme/api", files=story.main, people={"anna": "admin"})
+    story.step({"do": "push", "repo": "acme/api", "files": {"README.md": "new"}})
+    # A session lists its repositories when it begins.
+    browser.call("DELETE", "/cookie")
+    show("#/", "acme/api", "acme/api", lacks=["stacks/a", "applied"])
+    browser.run("const select = document.querySelector('.top select'); select.value = 'acme/infra'; select.dispatchEvent(new Event('change'))")
+    check("acme/infra", "acme/infra", has=["stacks/a", "applied"])
+    browser.picture(folder, "two-repositories")
+    show("#/runs/" + run, "plan", "acme/infra", has=["acme/infra", "Plan again"])
+    browser.run("[...document.querySelectorAll('a')].find((one) => one.textContent === 'On the graph').click()")
+    check("Leave the run", "acme/infra")
+    show("#/stacks/stacks%2Fa?repo=acme%2Finfra", "stacks/a", "acme/infra", has=["Locked by anna"])
+    show("#/stacks/stacks%2Fa?repo=acme%2Fapi", "stacks/a", "acme/api", has=["No run yet"], lacks=["Locked"])
+    show("#/locks?repo=acme%2Fapi", "Locks", "acme/api", has=["No stack is locked"])
+    show("#/runs?repo=acme%2Fapi", "Runs", "acme/api", has=["No run matches"])
+    wanted = {f"/v1/repos/acme/api/graph?run={run}": 404, "/v1/locks?repo=acme/none": 404, "/v1/locks?repo=acme/api&sate=x": 400}
+    wrong += [f"{path}: {status(path)}" for path, code in wanted.items() if status(path) != code]
+    story.step({"do": "push", "repo": "acme/api", "files": {"stackorder.yaml": "version: [\n"}})
+    wanted = {"/v1/stacks/stacks%2Fa": 200, "/v1/modules": 200, "/v1/modules?repo=acme/api": 503}
+    wrong += [f"{path}: {status(path)}" for path, code in wanted.items() if status(path) != code]
+    show("#/?repo=acme%2Fapi", "acme/api", "acme/api", has=["stackorder.yaml"])
+    show("#/locks?repo=acme%2Finfra", "Locks", "acme/infra", has=["stacks/a", "GitHub Actions"])
+    column = browser.run(f"return {BUTTON}.closest('td').dataset.label", "Unlock")
+    return wrong + ([f"Unlock is in the column {column}"] if column else [])
+
+
 def use(story, browser, folder):
     text = "document.body.innerText.includes(arguments[0])"
     story.step({"do": "open", "pull": 42, "touch": ["stacks/a"]})
@@ -92,6 +139,7 @@ def use(story, browser, folder):
     browser.go("#/locks")
     browser.wait(text, "stacks/a")
     browser.picture(folder, "locks")
+    wrong += keep_apart(story, browser, folder, run)
     browser.press("Unlock", confirm=True)
     story.settle()
     browser.go("#/access")
@@ -107,6 +155,12 @@ def use(story, browser, folder):
     browser.wait(text, "Plan again")
     browser.picture(folder, "phone")
     wide = browser.run("return document.documentElement.scrollWidth - document.documentElement.clientWidth")
+    browser.run(f"{BUTTON}.click()", "Log out")
+    browser.wait(text, "Sign in with GitHub")
+    browser.picture(folder, "login")
+    wrong += [] if not browser.run("return document.querySelector('#token')") else ["a server without a token asks for one"]
+    browser.run("document.querySelector('a.main').click()")
+    browser.wait(text, "Log out")
     return wrong + story.judge({"locks": {}}) + ([f"the page is {wide} pixels too wide for a phone"] if wide > 0 else [])
 
 

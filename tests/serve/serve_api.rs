@@ -1,9 +1,10 @@
 //! Compares answers of the API with docs/reference/api.md.
 
 use crate::common::{
+    files::write_file,
     key_tables::{KeyPath, KeyTables, key_paths},
     served_workspace::{self, CANARY, ServedWorkspace},
-    web_server::WebServer,
+    web_server::{WebServer, serve_command},
 };
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::PlainValue;
@@ -37,6 +38,7 @@ fn calls(workspace: &ServedWorkspace, node_run: &str) -> Vec<(&'static str, Stri
         ("`GET /v1/audit`", "/v1/audit".to_owned()),
         ("`GET /v1/nodes`", "/v1/nodes".to_owned()),
         ("`GET /v1/nodes/NAME`", "/v1/nodes/here.example.com".to_owned()),
+        ("`GET /v1/nodes/NAME/modules`", "/v1/nodes/here.example.com/modules".to_owned()),
         ("`GET /v1/node-runs`", "/v1/node-runs".to_owned()),
         ("`GET /v1/node-runs/ID`", format!("/v1/node-runs/{node_run}")),
     ];
@@ -125,6 +127,58 @@ fn the_api_tells_what_its_manual_says_and_no_plaintext() {
             .map(|section| format!("{section} is never asked")),
     );
     assert!(wrong.is_empty(), "{} faults\n{}", wrong.len(), wrong.join("\n"));
+}
+
+#[test]
+fn a_node_shows_the_origin_of_each_value_and_no_secret_even_with_a_key() {
+    let workspace = served_workspace::nodes_and_stacks();
+    let (root, key) = (workspace.path(), workspace.path().join("demo-key.txt"));
+    let mut encrypt = std::process::Command::new(env!("CARGO_BIN_EXE_suil"));
+    encrypt.args(["encrypt", CANARY]).current_dir(&root).env_clear().env("HOME", &root).env("SUIL_AGE_KEY_FILE", &key);
+    let marker = String::from_utf8(encrypt.output().expect("suil ends").stdout).expect("text");
+    assert!(marker.starts_with("!ENC["), "{marker}");
+    let schema = "Config = schema(\n    port = t.int(default = 80),\n    names = t.list(t.string()),\n    token = t.secret(),\n)\n";
+    let code = "def resources(config):\n    return [file(\"/etc/shop\", content = config.token), file(\"/etc/\" + config.token.upper(), content = \"\")]\n";
+    for (path, text) in [
+        ("modules/shop/code/config.star", schema),
+        ("modules/shop/code/main.star", code),
+        ("modules/broken/code/config.star", "Config = schema(token = t.secret())\n"),
+        ("modules/broken/code/main.star", "def resources(config):\n    fail(config.token)\n"),
+        ("data/roles/shop.yaml", "modules: [broken, shop]\nshop:\n  names: [one]\n"),
+        (
+            "data/nodes/shop.example.com.yaml",
+            &format!("role: shop\nshop:\n  names: [two]\n  token: {marker}broken:\n  token: {marker}"),
+        ),
+    ] {
+        write_file(&root, path, text);
+    }
+    let mut command = serve_command(&root, &["--listen", "127.0.0.1:0", "--output", "json"]);
+    command.env("SUIL_AGE_KEY_FILE", &key);
+    let server = WebServer::of(command);
+    let reply = server.get("/v1/nodes/shop.example.com/modules");
+    assert!(!reply.body.to_lowercase().contains(CANARY) && !reply.body.contains("ENC["), "{}", reply.body);
+    let answer = reply.json();
+    let module = |name: &str| list(&answer, "modules").iter().find(|one| text(one, "name") == name).expect(name);
+    let describe = |row: &PlainValue| {
+        let field = |path: &[&str]| row.get_path(path).expect("a field").to_json_line();
+        let fields: [&[&str]; 6] =
+            [&["key"], &["value"], &["secret"], &["default"], &["place", "file"], &["place", "line"]];
+        fields.map(field).join(" ").replace('"', "")
+    };
+    let mut rows: Vec<String> = list(module("shop"), "data").iter().map(describe).collect();
+    rows.sort();
+    assert_eq!(
+        rows,
+        [
+            "shop.names.0 one false false data/roles/shop.yaml 3",
+            "shop.names.1 two false false data/nodes/shop.example.com.yaml 3",
+            "shop.port 80 false true modules/shop/code/config.star 2",
+            "shop.token null true false data/nodes/shop.example.com.yaml 4",
+        ]
+    );
+    assert_eq!(text(&list(module("shop"), "resources")[0], "resource"), "file /etc/shop");
+    assert_eq!((list(module("broken"), "data").len(), list(module("broken"), "problems").len()), (1, 1));
+    assert_eq!(server.get("/v1/nodes/*/modules").status, 404);
 }
 
 fn list<'a>(value: &'a PlainValue, key: &str) -> &'a [PlainValue] {

@@ -9,7 +9,7 @@ use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, Paint, TextTable};
 use std::sync::OnceLock;
 use suil_base::core::{PlainValue, Problem, Problems, problem::ProblemKind};
-use suil_hosts::catalogue::{self, Catalogue, NodeEntry, NodeSelection, ValueExplanation};
+use suil_hosts::catalogue::{self, Catalogue, NodeEntry, NodeSelection, NodeSystem, ValueExplanation};
 use suil_hosts::plan::resource_explanation::{self, ConfigValueSource, InfluencingValue, ResourceExplanation};
 
 /// Note on problems of module code that a placeholder for a secret may have caused.
@@ -98,17 +98,7 @@ fn leave_out_unknown_modules(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Nod
         return entry.clone();
     }
     let systems = OnceLock::new();
-    let with_modules = |modules: Vec<String>| {
-        let mut changed = entry.clone();
-        changed.modules = modules.into();
-        changed
-    };
-    // A problem in the data does not depend on the probe.
-    let is_unknown = |name: &String| {
-        let alone = with_modules(vec![name.clone()]);
-        let fails = |problems: Problems| problems.iter().any(|problem| problem.kind != ProblemKind::Warning);
-        fails(check_node(loaded, &alone)) && !fails(check_probed_or_not(loaded, &alone, &systems))
-    };
+    let is_unknown = |name: &String| needs_probe(loaded, entry, name, &systems);
     let (unknown, known): (Vec<String>, Vec<String>) = entry.modules.iter().cloned().partition(is_unknown);
     if !unknown.is_empty() {
         let names = unknown.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(", ");
@@ -116,7 +106,25 @@ fn leave_out_unknown_modules(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Nod
         let help = format!("`suil facts --node {}` probes it", entry.name);
         ui::print_warnings(&[Problem::warning(what).help(help)], &loaded.mask);
     }
-    with_modules(known)
+    with_modules(entry, known)
+}
+
+fn with_modules(entry: &NodeEntry, modules: Vec<String>) -> NodeEntry {
+    let mut changed = entry.clone();
+    changed.modules = modules.into();
+    changed
+}
+
+/// True if a module fails only because the node was never probed. A problem in the data does not depend on the probe.
+pub(super) fn needs_probe(
+    loaded: &LoadedWorkspace,
+    entry: &NodeEntry,
+    module: &str,
+    systems: &OnceLock<Vec<NodeSystem>>,
+) -> bool {
+    let alone = with_modules(entry, vec![module.to_owned()]);
+    let fails = |problems: Problems| problems.iter().any(|problem| problem.kind != ProblemKind::Warning);
+    entry.provisional && fails(check_node(loaded, &alone)) && !fails(check_probed_or_not(loaded, &alone, systems))
 }
 
 /// Returns all layers of the values that affect `line`.

@@ -24,10 +24,25 @@ impl CliContext {
     /// # Errors
     /// There is no workspace, or a setting is invalid.
     pub fn load_workspace(&self) -> Result<LoadedWorkspace, Problems> {
+        self.load_with_vault(Settings::vault)
+    }
+
+    /// Opens the workspace as if no key were set, so that no secret is decrypted.
+    ///
+    /// # Errors
+    /// As [`CliContext::load_workspace`].
+    pub fn load_workspace_without_keys(&self) -> Result<LoadedWorkspace, Problems> {
+        self.load_with_vault(|_, mask| Ok(Vault::new(None, mask.clone())))
+    }
+
+    fn load_with_vault(
+        &self,
+        open_vault: impl FnOnce(&Settings, &Mask) -> Result<Vault, Problems>,
+    ) -> Result<LoadedWorkspace, Problems> {
         let root = self.find_workspace_root()?;
         let settings = self.settings(&root)?;
         let mask = Mask::new();
-        let vault = settings.vault(&mask)?;
+        let vault = open_vault(&settings, &mask)?;
         let workspace = Workspace::open(&root)?.with_schemas(find_schema_defaults);
         let modules = ModuleSet::open(workspace.library());
         Ok(LoadedWorkspace { context: self.clone(), workspace, settings, vault, mask, modules })

@@ -2,6 +2,7 @@
 
 pub mod compare_revisions;
 pub mod create_workspace;
+pub mod describe_node;
 pub mod explain_key;
 pub mod explain_resource;
 pub mod export_schemas;

@@ -56,6 +56,10 @@ impl ApiCaller {
 pub struct VisibleRepos(Option<Arc<BTreeSet<String>>>);
 
 impl VisibleRepos {
+    pub fn only(name: &str) -> VisibleRepos {
+        VisibleRepos(Some(Arc::new([name.to_lowercase()].into())))
+    }
+
     pub fn contains(&self, name: &str) -> bool {
         self.0.as_ref().is_none_or(|names| names.contains(&name.to_lowercase()))
     }

@@ -237,7 +237,7 @@ async fn post_sign_out(State(api): State<Arc<GithubApi>>, headers: HeaderMap) ->
             crate::github::store::login_rows::remove_session(&github.database, &session)?;
         }
         let cookie = format_cookie(github, sign_in::COOKIE, "", 0);
-        Ok(([(header::SET_COOKIE, cookie)], Redirect::to("/")).into_response())
+        Ok(([(header::SET_COOKIE, cookie)], Redirect::to("/login")).into_response())
     })
     .await
 }

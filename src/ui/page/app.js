@@ -18,7 +18,7 @@
     return { value, text };
   }
   // Who signed in, and the address of GitHub; both are null for a server that only reads.
-  let me = { login: null, github: null };
+  let me = { login: null, github: null, repos: null };
   async function act(button, path, body, question, method = "POST") {
     if (question && !confirm(question)) return;
     button.disabled = true;
@@ -34,17 +34,26 @@
   const action = (label, path, body, question, method) => h("button.main.quiet", { type: "button", onclick: (event) => act(event.currentTarget, path, body, question, method) }, label);
   // The key that was just made. It is shown until the user leaves the page.
   let madeKey = null;
-  // The repository that the graph and the list of stacks show.
-  let repo = "-/-";
+  // The repository that every view of a GitHub server shows. It is a part of each address and request.
+  let repo = null;
   const part = encodeURIComponent;
   const query = (pairs) => { const text = Object.entries(pairs).filter(([, value]) => value).map(([name, value]) => part(name) + "=" + part(value)).join("&"); return text ? "?" + text : ""; };
+  const findRepo = (name) => me.repos?.find((one) => one.toLowerCase() === name.toLowerCase());
+  const repoPath = () => "repos/" + (repo ?? "-/-").split("/").map(part).join("/");
+  // A request or an address of the page, within the repository.
+  const scoped = (path, pairs) => path + query({ repo, ...pairs });
+  const place = (path, pairs) => "#/" + scoped(path, pairs);
 
   // --- pieces
 
-  const link = { stack: (key) => "#/stacks/" + part(key), run: (id) => "#/runs/" + part(id), node: (name) => "#/nodes/" + part(name), nodeRun: (id) => "#/node-runs/" + part(id) };
+  const link = {
+    // The key of a stack in another repository is `OWNER/NAME//KEY`.
+    stack(key) { const [name, own] = key.split("//"), other = own && findRepo(name); return other ? place("stacks/" + part(own), { repo: other }) : place("stacks/" + part(key)); },
+    run: (id) => place("runs/" + part(id)), module: (key) => place("modules/" + part(key)), node: (name) => place("nodes/" + part(name)), nodeRun: (id) => place("node-runs/" + part(id)),
+  };
   const stackLink = (key) => h("a", { href: link.stack(key) }, key);
   // One end of an edge.
-  const end = ({ kind, key }) => kind === "stack" ? stackLink(key) : h("a", { href: kind === "node" ? link.node(key) : "#/modules/" + part(key) }, key);
+  const end = ({ kind, key }) => kind === "stack" ? stackLink(key) : h("a", { href: kind === "node" ? link.node(key) : link.module(key) }, key);
   const shortId = (id) => id.length > 13 ? id.slice(0, 8) + "…" + id.slice(-4) : id;
   const runLink = (id) => h("a.id", { href: link.run(id), title: id }, shortId(id));
   const stateChip = (state) => chip(state, STATES[state] ?? { clean: "good", drifted: "bad", pass: "good", fail: "bad", warn: "warn", superseded: "quiet", unconfirmed: "warn",
@@ -81,7 +90,7 @@
   // A list that grows page by page.
   function paged(path, key, filters, build, none) {
     return async () => {
-      const first = await api(path + query(filters()));
+      const first = await api(scoped(path, filters()));
       return { text: first.text, soon: first.value.looked_up === null, build: () => {
         const host = h("div"), value = first.value;
         if (!value[key].length) return none();
@@ -89,7 +98,7 @@
         let next = value.next;
         const more = h("button.main.quiet.next", { type: "button", onclick: async () => {
           more.disabled = true;
-          try { const page = (await api(path + query({ ...filters(), cursor: next }))).value; host.querySelector("tbody").append(...build(page[key], page).querySelectorAll("tbody tr")); next = page.next; more.hidden = !next; }
+          try { const page = (await api(scoped(path, { ...filters(), cursor: next }))).value; host.querySelector("tbody").append(...build(page[key], page).querySelectorAll("tbody tr")); next = page.next; more.hidden = !next; }
           catch (error) { host.append(failure(error)); }
           more.disabled = false;
         } }, "Show more");
@@ -108,26 +117,27 @@
   const nodeRunRows = (runs) => table(["Run", "What", "State", "Nodes", "By", "Started"], runs.map((run) => [h("a.id", { href: link.nodeRun(run.id) }, run.id), run.mode || "–", stateChip(run.problem ? "broken" : run.state),
     h("span", Object.entries(run.counts ?? {}).map(([word, n]) => [h("span.tally", stateChip(word), " ", n), " "])), h("span", run.by ?? "", h("small", run.reason || run.command || run.problem || "")), when(run.started)]));
   const pullLink = (repo, pr) => pr ? h("a", { href: me.github ? `${me.github}/${repo}/pull/${pr}` : null, rel: "noreferrer" }, "#" + pr) : null;
-  const lockRows = (locks) => table(["Stack", "Held by", "Since", "Run", "Process", "Reason"], locks.map((lock) => [stackLink(lock.stack), h("span", lock.who, " ", pullLink(lock.repo, lock.pr)), when(lock.taken), runLink(lock.run),
-    lock.process.host === "github" ? (me.login ? action("Unlock", "unlock", { repo: lock.repo, stack_key: lock.stack, reason: "on the page" }, `Release the lock of ${lock.stack}?`) : "GitHub Actions")
-      : h("span", `${lock.process.pid} on ${lock.process.host} `, chip(lock.process.life === "gone" ? "gone" : lock.process.life, { alive: "good", gone: "warn" }[lock.process.life])), lock.reason || "–"]));
+  const lockRows = (locks) => table(["Stack", "Held by", "Since", "Run", "Process", "Reason", ...(me.login ? [""] : [])], locks.map((lock) => [stackLink(lock.stack), h("span", lock.who, " ", pullLink(lock.repo, lock.pr)), when(lock.taken), runLink(lock.run),
+    lock.process.host === "github" ? "GitHub Actions"
+      : h("span", `${lock.process.pid} on ${lock.process.host} `, chip(lock.process.life === "gone" ? "gone" : lock.process.life, { alive: "good", gone: "warn" }[lock.process.life])), lock.reason || "–",
+    ...(me.login ? [action("Unlock", "unlock", { repo: lock.repo, stack_key: lock.stack, reason: "on the page" }, `Release the lock of ${lock.stack} in ${lock.repo}?`)] : [])]));
   const driftRows = (rows) => table(["Stack", "State", "Difference", "Since", "Checked"], rows.map((one) => [stackLink(one.stack), stateChip(one.state), one.error ? h("small", one.error.split("\n")[0]) : sums(one.summary), when(one.since), when(one.at)]));
 
   const views = {
     async overview() {
-      const { value, text } = await api("overview");
+      const { value, text } = await api(scoped("overview"));
       overview = value;
       return { text, build() {
         const { infra, hosts } = value, stacks = infra.stacks ?? 0;
         const seen = stacks > 0 || infra.problems.length || infra.runs.length || infra.locks.count;
-        return h("div", head(infra.repo || value.name, infra.sha ? h("code.sha", { title: infra.sha }, infra.sha.slice(0, 10)) : null),
+        return h("div", head(repo || infra.repo || value.name, infra.sha ? h("code.sha", { title: infra.sha }, infra.sha.slice(0, 10)) : null),
           problems(infra.problems), problems(hosts?.problems),
-          infra.cycles ? h("div.problem", h("b", `${plural(infra.cycles, "cycle")} in the graph: these stacks cannot be ordered.`), " ", h("a", { href: "#/graph" }, "See the graph")) : null,
+          infra.cycles ? h("div.problem", h("b", `${plural(infra.cycles, "cycle")} in the graph: these stacks cannot be ordered.`), " ", h("a", { href: place("graph") }, "See the graph")) : null,
           h("div.tiles",
-            seen ? tile("Stacks", stacks, infra.environments ? plural(infra.environments, "environment") + ", " + plural(infra.waves, "wave") : null, "#/graph") : null,
-            seen ? tile("Drifted", infra.drift.count, infra.drift.looked_at ? `of ${infra.drift.looked_at} checked` : "never checked", "#/drift", infra.drift.count ? "bad" : null) : null,
-            seen ? tile("Locked", infra.locks.count, infra.locks.left_over ? `${infra.locks.left_over} left over` : null, "#/locks", infra.locks.left_over ? "warn" : null) : null,
-            seen ? tile("Modules", infra.modules, infra.warnings ? plural(infra.warnings, "warning") : null, "#/modules") : null,
+            seen ? tile("Stacks", stacks, infra.environments ? plural(infra.environments, "environment") + ", " + plural(infra.waves, "wave") : null, place("graph")) : null,
+            seen ? tile("Drifted", infra.drift.count, infra.drift.looked_at ? `of ${infra.drift.looked_at} checked` : "never checked", place("drift"), infra.drift.count ? "bad" : null) : null,
+            seen ? tile("Locked", infra.locks.count, infra.locks.left_over ? `${infra.locks.left_over} left over` : null, place("locks"), infra.locks.left_over ? "warn" : null) : null,
+            seen ? tile("Modules", infra.modules, infra.warnings ? plural(infra.warnings, "warning") : null, place("modules")) : null,
             hosts ? tile("Nodes", hosts.nodes, hosts.never_read ? `${hosts.never_read} never read` : null, "#/nodes") : null,
             hosts ? tile("Failed nodes", hosts.failed, "in their last run", "#/nodes", hosts.failed ? "bad" : null) : null),
           infra.drift.first.length ? h("section", h("h2", "Drifted stacks"), driftRows(infra.drift.first)) : null,
@@ -140,7 +150,7 @@
     },
 
     graph: { whole: true, async load(_, asked) {
-      const { value, text } = await api(`repos/${repo}/graph` + query({ run: asked.get("run"), ref: asked.get("ref") }));
+      const { value, text } = await api(repoPath() + "/graph" + query({ run: asked.get("run"), ref: asked.get("ref") }));
       return { text, build: () => drawing(value, asked), same: (other) => other.value.tree_hash === value.tree_hash && JSON.stringify([other.value.nodes, other.value.edges.length]) === JSON.stringify([value.nodes, value.edges.length]) && JSON.stringify(other.value.run) === JSON.stringify(value.run), value };
     } },
 
@@ -150,15 +160,15 @@
 
     async run(id) {
       const { value, text } = await api("runs/" + part(id));
-      return { text, title: value.mode + " " + shortId(id), build: () => runPage(value), done: ["applied", "failed", "superseded", "unconfirmed"].includes(value.state) };
+      return { text, repo: value.repo, title: value.mode + " " + shortId(id), build: () => runPage(value), done: ["applied", "failed", "superseded", "unconfirmed"].includes(value.state) };
     },
 
     stacks: listView("Stacks", () => [searcher("Filter stacks", "q")],
-      () => paged(`repos/${repo}/stacks`, "stacks", () => filters("q"), (stacks) => table(["Stack", "Environment", "Wave", "State", "Drift", "Lock"], stacks.map((stack) => [stackLink(stack.key), stack.environment, stack.wave ?? "–",
+      () => paged(repoPath() + "/stacks", "stacks", () => filters("q"), (stacks) => table(["Stack", "Environment", "Wave", "State", "Drift", "Lock"], stacks.map((stack) => [stackLink(stack.key), stack.environment, stack.wave ?? "–",
         stack.state ? h("code", stack.state) : h("span.muted", "not known"), stack.drift ? stateChip(stack.drift.state) : h("span.muted", "–"), stack.lock ? chip(stack.lock.who, "warn") : h("span.muted", "–")])), () => nothing("No stack matches."))()),
 
     async stack(key) {
-      const { value, text } = await api("stacks/" + part(key));
+      const { value, text } = await api(scoped("stacks/" + part(key)));
       return { text, title: value.key, build: () => stackPage(value) };
     },
 
@@ -169,14 +179,14 @@
 
     modules: listView("Modules", () => [searcher("Filter modules", "q"), selector("Kind", "kind", ["local", "git", "registry"])],
       () => paged("modules", "modules", () => filters("q", "kind"), (modules) => table(["Module", "Kind", "Pinned", "Newest", "Behind", "Used by"], modules.map((module) => [
-        h("a", { href: "#/modules/" + part(module.key) }, module.key), module.kind, module.ref ? h("code", module.ref) : h("span.muted", "–"),
+        h("a", { href: link.module(module.key) }, module.key), module.kind, module.ref ? h("code", module.ref) : h("span.muted", "–"),
         module.latest ? h("code", module.latest) : h("span.muted", module.kind === "local" ? "–" : (module.standing ?? "not_looked_up").replaceAll("_", " ")),
         module.behind ? chip(plural(module.behind, "release"), "warn") : module.standing === "current" ? chip("newest", "good") : h("span.muted", "–"),
         plural(module.stacks, "stack") + (module.modules ? ", " + plural(module.modules, "module") : "")])), () => nothing("No module matches."))()),
 
     async module(id) {
-      const { value, text } = await api("modules/" + part(id));
-      return { text, title: value.key, build: () => h("div", head(copied(value.key, "key"), h("span.note", value.kind + " module"), h("a.main.quiet", { href: "#/graph?" + "select=" + part("module:" + value.key) }, "On the graph")),
+      const { value, text } = await api(scoped("modules/" + part(id)));
+      return { text, title: value.key, build: () => h("div", head(copied(value.key, "key"), h("span.note", value.kind + " module"), h("a.main.quiet", { href: place("graph", { select: "module:" + value.key }) }, "On the graph")),
         h("dl", fact("source", value.source), fact("folder", value.kind === "local" ? value.path : null), fact("pinned", value.ref), fact("newest", value.latest), fact("behind", value.behind ? plural(value.behind, "release") : null)),
         h("section", h("h2", "Used by ", h("span.count", value.used_by.length)), value.used_by.length ? table(["Who", "As", "Where"], value.used_by.map((edge) => [end(edge.from), h("code", edge.meta.source ?? ""), edge.at ? h("code", `${edge.at.file}:${edge.at.line}`) : ""])) : nothing("Nobody uses it.")),
         value.uses.length ? h("section", h("h2", "Uses ", h("span.count", value.uses.length)), table(["Module", "Where"], value.uses.map((edge) => [end(edge.to), edge.at ? h("code", `${edge.at.file}:${edge.at.line}`) : ""]))) : null) };
@@ -185,12 +195,14 @@
     nodes: listView("Nodes", () => [searcher("Filter nodes", "q")], () => paged("nodes", "nodes", () => filters("q"), nodeRows, () => nothing("No node matches."))()),
 
     async node(name) {
-      const { value, text } = await api("nodes/" + part(name));
-      return { text, title: name, build: () => h("div", head(copied(value.name, "name"), value.last_run ? stateChip(value.last_run.outcome) : null),
+      const path = "nodes/" + part(name);
+      const [{ value, text }, modules] = await Promise.all([api(path), api(path + "/modules").catch((error) => ({ error, text: error.message }))]);
+      return { text: text + modules.text, title: name, build: () => h("div", head(copied(value.name, "name"), value.last_run ? stateChip(value.last_run.outcome) : null),
         h("dl", fact("role", (value.roles ?? []).join(", ")), fact("system", value.family ? `${value.family} ${value.release ?? ""}` : "never probed"), fact("facts read", when(value.facts)), fact("file", h("code", value.file))),
         (value.last_run?.problems ?? []).map((text) => h("div.problem", text)),
         [["Reads outputs of", value.depends_on, "to"], ["Read by", value.depended_on_by, "from"]].map(([title, list, other]) => list.length ? h("section", h("h2", title, " ", h("span.count", list.length)),
           table(["Stack", "What", "Where"], list.map((edge) => [end(edge[other]), h("code", (edge.meta.fields ?? "").split(" ").join(", ")), edge.at ? h("code", `${edge.at.file}:${edge.at.line}`) : ""]))) : null),
+        modules.error ? failure(modules.error) : nodeModules(modules.value.modules),
         h("section", h("h2", "Runs"), value.runs.length ? table(["Run", "What", "Outcome", "Operations", "By", "Started"], value.runs.map((run) => [h("a.id", { href: link.nodeRun(run.id) }, run.id), run.mode || "–", stateChip(run.outcome), run.operations, run.by ?? "", when(run.started)])) : nothing("No run yet."))) };
     },
 
@@ -200,7 +212,7 @@
     },
 
     async access() {
-      const rules = await api(`repos/${repo}/access`);
+      const rules = await api(repoPath() + "/access");
       const keys = rules.value.permission === "admin" ? await api("keys") : { value: { keys: [] }, text: "" };
       const own = keys.value.keys.filter((key) => key.repos.some((name) => name.toLowerCase() === rules.value.repo.toLowerCase()));
       return { text: rules.text + keys.text + madeKey, build: () => accessPage(rules.value, own) };
@@ -237,9 +249,22 @@
       node.last_run ? h("span", stateChip(node.last_run.outcome), node.last_run.operations ? h("small", plural(node.last_run.operations, "operation")) : null) : ""]));
   }
 
+  // The modules of a node in run order. An open one stays open when the page is updated.
+  function nodeModules(modules) {
+    const opened = current.opened ??= new Set();
+    const at = (place) => place ? h("code", `${place.file}:${place.line}:${place.column}`) : null;
+    const shown = (one) => one.secret ? chip("secret", "quiet") : h("code", typeof one.value === "string" && one.value ? one.value : JSON.stringify(one.value));
+    const module = ({ name, data, resources, problems: found }) => h("details.module", { open: opened.has(name), ontoggle: (event) => event.target.open ? opened.add(name) : opened.delete(name) },
+      h("summary", h("b", name), " ", h("span.muted", `${plural(data.length, "value")}, ${plural(resources.length, "resource")}`), " ", found.length ? chip("incomplete", "warn") : null), problems(found),
+      data.length ? table(["Key", "Value", "Origin"], data.map((one) => [h("code", one.key), shown(one), h("span", at(one.place), one.default ? h("span.muted", " default") : null)])) : null,
+      resources.length ? table(["Resource", "Made at"], resources.map((one) => [h("code", one.resource), at(one.place)])) : null);
+    return h("section", h("h2", "Modules ", h("span.count", modules.length)), modules.length ? modules.map(module) : nothing("It has no modules."));
+  }
+
   // Filters of a list live in its address.
   function filters(...names) { const { asked } = route(); return Object.fromEntries(names.map((name) => [name, asked.get(name) ?? ""])); }
-  function set(name, value) { const { path, asked } = route(); if (value) asked.set(name, value); else asked.delete(name); const text = asked.toString(); history.replaceState(null, "", "#/" + path.map(part).join("/") + (text ? "?" + text : "")); refresh(true); }
+  function setInAddress(name, value) { const { path, asked } = route(); history.replaceState(null, "", "#/" + path.map(part).join("/") + query({ ...Object.fromEntries(asked), [name]: value })); }
+  function set(name, value) { setInAddress(name, value); refresh(true); }
   function selector(label, name, values) {
     const now = filters(name)[name];
     const select = h("select", { "aria-label": label, onchange: () => set(name, select.value) }, h("option", { value: "" }, label + ": all"), values.map((value) => h("option", { value, selected: value === now }, value)));
@@ -288,8 +313,8 @@
       cards.set(stack.stack, button);
       return button;
     };
-    const page = h("div", head([run.mode, " ", h("span.id", shortId(run.id))], stateChip(run.state), h("span.space"), me.login && run.pr ? runActions(run) : null, h("a.main.quiet", { href: "#/graph?run=" + part(run.id) }, "On the graph")),
-      row(fact("run", copied(run.id, "id")), fact("pull request", pullLink(run.repo, run.pr)), fact("by", run.who), fact("started by", run.trigger), fact("started", when(run.started)), fact("took", took(run.started, run.ended)), fact("commit", run.commit ? h("code", { title: run.commit }, run.commit.slice(0, 10)) : null),
+    const page = h("div", head([run.mode, " ", h("span.id", shortId(run.id))], stateChip(run.state), h("span.space"), me.login && run.pr ? runActions(run) : null, h("a.main.quiet", { href: place("graph", { run: run.id }) }, "On the graph")),
+      row(fact("run", copied(run.id, "id")), fact("repository", repo), fact("pull request", pullLink(run.repo, run.pr)), fact("by", run.who), fact("started by", run.trigger), fact("started", when(run.started)), fact("took", took(run.started, run.ended)), fact("commit", run.commit ? h("code", { title: run.commit }, run.commit.slice(0, 10)) : null),
         fact("reason", run.reason), fact("process", run.ended || run.process.host === "github" ? null : `${run.process.pid} on ${run.process.host} (${run.process.life})`), fact("followed by", run.successor ? runLink(run.successor) : null)),
       h("p", counted(run.counts)),
       !run.ended && run.process.life === "gone" ? h("div.problem", h("b", "Its process no longer exists."), command("suil infra resume " + run.id)) : null,
@@ -302,8 +327,8 @@
   function runActions(run) {
     const path = "runs/" + part(run.id) + "/", active = ["pending", "planning", "applying"].includes(run.state);
     return [active ? action("Cancel", path + "cancel", null, "Cancel what has not begun?") : action("Plan again", path + "rerun"),
-      run.mode === "plan" && run.state === "planned" ? action("Apply", path + "apply", null, `Apply the plans of #${run.pr}?`) : null,
-      run.mode === "apply" && run.state === "failed" ? action("Resume", path + "resume", null, `Apply what is left of #${run.pr}?`) : null];
+      run.mode === "plan" && run.state === "planned" ? action("Apply", path + "apply", null, `Apply the plans of ${run.repo}#${run.pr}?`) : null,
+      run.mode === "apply" && run.state === "failed" ? action("Resume", path + "resume", null, `Apply what is left of ${run.repo}#${run.pr}?`) : null];
   }
 
   // The text of a plan, coloured by the first sign of each line.
@@ -317,7 +342,7 @@
     const edges = (title, list, other, none) => h("section", h("h2", title, " ", h("span.count", list.length)), list.length ? table(["What", "How", "Where"], list.map((edge) => [end(edge[other]), h("span", h("i", { class: "line " + (edge.type === "uses_module" ? "dotted" : edge.inferred ? "dashed" : "plain") }), edge.type + (edge.inferred ? " (inferred)" : "")),
       edge.at ? h("code", `${edge.at.file}:${edge.at.line}`) : ""])) : h("p.muted", none));
     const last = (phase) => { const one = stack.last[phase]; return one ? tile("Last " + phase, one.error ? "failed" : SIGNS.map(([name, sign]) => one.summary[name] ? sign + one.summary[name] : "").filter(Boolean).join(" ") || "no changes", ago(one.ended), link.run(one.run), one.error ? "bad" : null) : tile("Last " + phase, "never"); };
-    return h("div", head(copied(stack.key, "key"), stack.environment ? h("span.note", stack.environment) : null, stack.lock ? chip("locked", "warn") : null, stack.drift ? stateChip(stack.drift.state) : null, h("span.space"), h("a.main.quiet", { href: "#/graph?select=" + part("stack:" + stack.key) }, "On the graph")),
+    return h("div", head(copied(stack.key, "key"), stack.environment ? h("span.note", stack.environment) : null, stack.lock ? chip("locked", "warn") : null, stack.drift ? stateChip(stack.drift.state) : null, h("span.space"), h("a.main.quiet", { href: place("graph", { select: "stack:" + stack.key }) }, "On the graph")),
       stack.seen?.removed_at ? h("div.problem", h("b", "It was removed from the tree"), " since ", when(stack.seen.removed_at), ". Its state may still exist.", command("suil infra destroy --removed --stacks " + stack.key)) : null,
       stack.lock ? h("div.problem", h("b", `Locked by ${stack.lock.who}`), " ", when(stack.lock.taken), stack.lock.reason ? ": " + stack.lock.reason : "", " in run ", runLink(stack.lock.run), stack.lock.process.life === "gone" ? command(`suil infra unlock ${stack.key} --reason TEXT`) : null) : null,
       (stack.warnings ?? []).map((one) => h("p.warning", one.message, one.at ? h("span.at", `${one.at.file}:${one.at.line}`) : null)),
@@ -343,14 +368,14 @@
     const look = { ...looks.graph, selected: asked.get("select") ?? looks.graph.selected ?? null };
     if (asked.get("q") !== null) look.text = asked.get("q");
     const view = graphView(graph, { run, look, link: link.stack, nodeLink: link.node, locks: new Map(graph.locks.map((lock) => [lock.stack, lock])), drift: new Map(graph.drift.map((one) => [one.stack, one])),
-      chosen: (id) => { const kept = new URLSearchParams(); for (const name of ["run", "ref"]) if (asked.get(name)) kept.set(name, asked.get(name)); if (id && !id.startsWith("group:")) kept.set("select", id); const text = kept.toString(); history.replaceState(null, "", "#/graph" + (text ? "?" + text : "")); } });
+      chosen: (id) => history.replaceState(null, "", place("graph", { run: asked.get("run"), ref: asked.get("ref"), select: id?.startsWith("group:") ? null : id })) });
     looks.graph = view.wish;
     current.close = () => view.close();
     window.suil = { view, graph };
     const ref = asked.get("ref"), then = graph.run?.commit;
-    const at = ref ? h("span", "at ", h("code", { title: graph.sha }, ref.slice(0, 40)), " ", h("a", { href: "#/graph" + query({ run: asked.get("run") }) }, "Back to the present"))
-      : typeof then === "string" && then ? h("a", { href: "#/graph" + query({ run: graph.run.id, ref: then }) }, "The tree at that time") : null;
-    const banner = graph.run ? h("div.banner", h("span", graph.run.mode, " ", runLink(graph.run.id)), stateChip(graph.run.state), counted(graph.run.stacks.reduce((sum, one) => ({ ...sum, [one.state]: (sum[one.state] ?? 0) + 1 }), {})), h("span.space"), at, h("a", { href: "#/graph" }, "Leave the run"))
+    const at = ref ? h("span", "at ", h("code", { title: graph.sha }, ref.slice(0, 40)), " ", h("a", { href: place("graph", { run: asked.get("run") }) }, "Back to the present"))
+      : typeof then === "string" && then ? h("a", { href: place("graph", { run: graph.run.id, ref: then }) }, "The tree at that time") : null;
+    const banner = graph.run ? h("div.banner", h("span", graph.run.mode, " ", runLink(graph.run.id)), stateChip(graph.run.state), counted(graph.run.stacks.reduce((sum, one) => ({ ...sum, [one.state]: (sum[one.state] ?? 0) + 1 }), {})), h("span.space"), at, h("a", { href: place("graph") }, "Leave the run"))
       : ref ? h("div.banner", at)
       : graph.cycles.length ? h("div.banner.bad", "Cycle: " + graph.cycles.map((cycle) => cycle.join(" → ")).join("; ")) : null;
     return h("div.whole", banner, view.element);
@@ -371,13 +396,23 @@
     return { name: views[name] && !Object.values(detail).includes(name) ? name : null, tab: first ?? "", argument: null, asked };
   }
 
+  function chooseRepo(name) {
+    if (!me.github || !name) return;
+    const chosen = findRepo(name) ?? name;
+    if (chosen !== repo) looks.graph = {};
+    repos.value = repo = chosen;
+    setInAddress("repo", repo);
+    for (const tab of top.querySelectorAll("a")) tab.href = place(tab.dataset.tab ?? "");
+  }
+
   async function go() {
     const aim = target(), mine = ++serial;
+    chooseRepo(aim.asked.get("repo") || repo || me.repos?.[0]);
     current?.close?.();
     current = { aim, text: null, body: h("div.body"), built: null };
     if (aim.name !== "run") looks.run = null;
     if (aim.name !== "access") madeKey = null;
-    for (const tab of tabs.querySelectorAll("a")) tab.toggleAttribute("aria-current", tab.getAttribute("href") === "#/" + aim.tab);
+    for (const tab of tabs.querySelectorAll("a")) tab.toggleAttribute("aria-current", tab.dataset.tab === aim.tab);
     tabs.querySelector("[aria-current]")?.scrollIntoView?.({ block: "nearest", inline: "nearest" });
     const view = views[aim.name];
     main.classList.toggle("edge", Boolean(view?.whole));
@@ -398,6 +433,8 @@
       const made = await (typeof view === "function" ? view(aim.argument, aim.asked) : view.load(aim.argument, aim.asked));
       if (mine !== serial) return;
       lost.hidden = true;
+      // The link in a comment names only the run.
+      if (made.repo) chooseRepo(made.repo);
       own.finished = made.done;
       // What the server looks up meanwhile is there in a moment.
       if (made.soon && (own.tries = (own.tries ?? 0) + 1) <= 5) setTimeout(() => { if (own === current) refresh(false); }, 1500);
@@ -418,24 +455,24 @@
   }
 
   const TABS = [["", "Overview"], ["graph", "Graph"], ["stacks", "Stacks"], ["runs", "Runs"], ["locks", "Locks"], ["drift", "Drift"], ["modules", "Modules"], ["nodes", "Nodes"], ["audit", "Audit"], ["access", "Access"]];
-  const tabs = h("nav.tabs", { "aria-label": "Pages" }, TABS.map(([name, label]) => h("a", { href: "#/" + name }, label)));
+  const tabs = h("nav.tabs", { "aria-label": "Pages" }, TABS.map(([name, label]) => h("a", { href: "#/" + name, "data-tab": name }, label)));
   const lost = h("div.lost", { hidden: true, role: "status" }, "The server does not answer; this page may be outdated.");
   const out = h("form", { method: "post", action: "/logout", hidden: true }, h("button.link", "Log out"));
-  const repos = h("select", { "aria-label": "Repository", hidden: true, onchange: () => { repo = repos.value; go(); } });
-  document.getElementById("page").append(h("header.top", h("a.brand", { href: "#/" }, "suil"), tabs, h("span.space"), repos, out), lost, main, live);
+  const repos = h("select", { "aria-label": "Repository", hidden: true, onchange: () => { location.hash = place(current.aim.tab, { repo: repos.value }); } });
+  const top = h("header.top", h("a.brand", { href: "#/" }, "suil"), tabs, h("span.space"), repos, out);
+  document.getElementById("page").append(top, lost, main, live);
 
   (async () => {
     try {
       me = { ...me, ...(await api("me")).value };
       if (me.github) {
-        const names = (await api("repos?limit=500")).value.repos.map((one) => one.repo);
-        repos.append(...names.map((name) => h("option", { value: name.split("/").map(part).join("/") }, name)));
-        repos.hidden = names.length < 2;
+        repos.append(...me.repos.map((name) => h("option", name)));
+        repos.hidden = me.repos.length < 2;
         out.action = me.login ? "/auth/logout" : "/logout";
       }
       overview = (await api("overview")).value;
       const { infra, hosts } = overview, stacks = infra.stacks || infra.problems.length || infra.runs.length || infra.locks.count;
-      const hide = (name) => { tabs.querySelector(`[href="#/${name}"]`).hidden = true; };
+      const hide = (name) => { tabs.querySelector(`[data-tab="${name}"]`).hidden = true; };
       if (!stacks && hosts) ["graph", "stacks", "runs", "locks", "drift", "modules", "audit"].forEach(hide);
       if (!hosts) hide("nodes");
       if (!me.github) hide("access");

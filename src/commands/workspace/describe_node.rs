@@ -1,0 +1,130 @@
+//! The modules of one node with their public data and their resources, for the page.
+
+use super::explain_resource::needs_probe;
+use super::loaded_workspace::{LoadedWorkspace, MissingKeyPolicy};
+use crate::ui::output::problem_to_plain_value;
+use std::sync::{Arc, OnceLock};
+use suil_base::core::{Place, PlainValue, Problem, Problems, problem::ProblemKind};
+use suil_base::data::{YamlKind, YamlValue, trace};
+use suil_hosts::catalogue::{Catalogue, NodeEntry, NodeSelection};
+use suil_hosts::module::{Module, ModuleConfig};
+use suil_hosts::plan::resource_explanation::place_to_plain_value;
+
+/// Returns the modules of a node in run order. A module with problems does not hide the others.
+///
+/// # Errors
+/// The node does not exist, or its layers cannot be merged.
+pub fn describe_modules(loaded: &LoadedWorkspace, node: &str) -> Result<PlainValue, Problems> {
+    let catalogue = Catalogue::build(&loaded.workspace, &NodeSelection::node(node))?;
+    let entry = catalogue.entries.iter().find(|entry| &*entry.name == node);
+    let entry = entry.ok_or_else(|| Problem::new(format!("node `{node}` does not exist")))?;
+    let systems = OnceLock::new();
+    let describe = |module: &Module| {
+        let (mut data, mut resources) = (Vec::new(), Vec::new());
+        let listed = list_data(loaded, entry, module, &mut data);
+        let listed = listed.and_then(|()| list_resources(loaded, entry, module, &mut resources));
+        let mut problems = listed.err().unwrap_or_default();
+        if !problems.is_empty() && needs_probe(loaded, entry, module.name(), &systems) {
+            let warning = Problem::warning("the node was never probed, so the resources are not known");
+            problems = warning.help(format!("`suil facts --node {node}` probes it")).into();
+        }
+        PlainValue::from_iter([
+            ("name", PlainValue::from(module.name())),
+            ("data", PlainValue::List(data)),
+            ("resources", PlainValue::List(resources)),
+            ("problems", problems.iter().map(|problem| problem_to_plain_value(problem, &loaded.mask)).collect()),
+        ])
+    };
+    Ok(entry.modules.iter().filter_map(|name| loaded.modules.get(name)).map(describe).collect())
+}
+
+fn list_data(
+    loaded: &LoadedWorkspace,
+    entry: &NodeEntry,
+    module: &Module,
+    rows: &mut Vec<PlainValue>,
+) -> Result<(), Problems> {
+    let config = loaded.config(entry, module, MissingKeyPolicy::Mark)?;
+    let mut walk = ConfigWalk { module, config: &config, written: entry.slice(module.name()), rows };
+    for (key, value) in config.public.as_map().into_iter().flatten().filter(|(key, _)| *key != "suil") {
+        walk.add_values(&[key], value);
+    }
+    Ok(())
+}
+
+fn list_resources(
+    loaded: &LoadedWorkspace,
+    entry: &NodeEntry,
+    module: &Module,
+    rows: &mut Vec<PlainValue>,
+) -> Result<(), Problems> {
+    let config = Arc::new(loaded.config(entry, module, MissingKeyPolicy::Pretend)?);
+    if !config.is_complete {
+        return Err(config.explain_unread_facts(module.name()).kind(ProblemKind::Warning).into());
+    }
+    let note = |problem: Problem| match config.has_secrets() {
+        true => problem.note("a placeholder replaces every secret here, and the module may reject it"),
+        false => problem,
+    };
+    let resources = module.resources(&config).map_err(|found| found.into_iter().map(note).collect::<Problems>())?;
+    rows.extend(resources.iter().map(|resource| {
+        PlainValue::from_iter([
+            ("resource", PlainValue::from(config.mask().apply(resource.id().as_str()))),
+            ("place", place_to_plain_value(resource.place())),
+        ])
+    }));
+    Ok(())
+}
+
+/// A walk over the single values of a config.
+struct ConfigWalk<'a> {
+    module: &'a Module,
+    config: &'a ModuleConfig,
+    /// The merged data, before the schema has added defaults.
+    written: Option<YamlValue>,
+    rows: &'a mut Vec<PlainValue>,
+}
+
+impl ConfigWalk<'_> {
+    fn add_values(&mut self, path: &[&str], value: &PlainValue) {
+        match value {
+            PlainValue::Map(map) if !map.is_empty() => {
+                map.iter().for_each(|(key, value)| self.add_values(&[path, &[key.as_str()]].concat(), value));
+            }
+            PlainValue::List(list) if !list.is_empty() => {
+                for (at, value) in list.iter().enumerate() {
+                    self.add_values(&[path, &[at.to_string().as_str()]].concat(), value);
+                }
+            }
+            value => self.add_row(path, value),
+        }
+    }
+
+    fn add_row(&mut self, path: &[&str], value: &PlainValue) {
+        let written = self.find_written(path);
+        if written.is_none() && value.is_null() {
+            return;
+        }
+        let rule = || list_prefixes(path).find_map(|path| self.module.rule_place(path).ok().flatten());
+        let is_secret = self.config.is_secret(path);
+        self.rows.push(PlainValue::from_iter([
+            ("key", PlainValue::from(format!("{}.{}", self.module.name(), path.join(".")))),
+            ("value", if is_secret { PlainValue::Null } else { self.config.mask().apply_to_plain_value(value) }),
+            ("secret", PlainValue::from(is_secret)),
+            ("default", PlainValue::from(written.is_none())),
+            ("place", place_to_plain_value(written.or_else(rule))),
+        ]));
+    }
+
+    /// The place of a value in the data, or of a short form from which the schema has made it.
+    fn find_written(&self, path: &[&str]) -> Option<Place> {
+        let data = self.written.as_ref()?;
+        let (depth, value) = list_prefixes(path).find_map(|path| Some((path.len(), trace::get_path(data, path)?)))?;
+        (depth == path.len() || !matches!(value.kind, YamlKind::Map(_) | YamlKind::List(_))).then_some(value.place)
+    }
+}
+
+/// The path itself, and then the paths above it.
+fn list_prefixes<'a>(path: &'a [&'a str]) -> impl Iterator<Item = &'a [&'a str]> {
+    (1..=path.len()).rev().filter_map(|length| path.get(..length))
+}
