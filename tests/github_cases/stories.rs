@@ -89,6 +89,7 @@ story_tests! {
     clones_deleted
     clones_out_of_date
     command_runs_once
+    drift_comes_back
     foreign_workflow
     hosts
     merge_apply_fails

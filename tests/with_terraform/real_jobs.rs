@@ -25,3 +25,21 @@ fn github_actions_alone_plans_and_applies_pull_requests() {
 fn only_an_accepted_apply_gets_the_credentials_for_applies() {
     run_script("apply_credentials.py", &[]);
 }
+
+#[test]
+#[ignore = "needs terraform and python3"]
+fn a_plan_job_stops_if_its_server_does_not_answer() {
+    run_script("job_failures.py", &["no_server"]);
+}
+
+#[test]
+#[ignore = "needs terraform and python3"]
+fn an_expired_plan_file_is_reported_or_not_needed() {
+    run_script("job_failures.py", &["expired"]);
+}
+
+#[test]
+#[ignore = "needs terraform, providers and python3"]
+fn files_that_a_plan_writes_reach_its_apply() {
+    run_script("job_failures.py", &["written"]);
+}

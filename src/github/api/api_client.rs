@@ -1,6 +1,6 @@
 //! Requests to GitHub's API: tokens, rate limits, retries and redirects.
 
-use super::rate_limit::{CreationPace, RateLimit};
+use super::rate_limit::{CreationPace, CreationPriority, RateLimit};
 use super::server_settings::{AppSettings, ServerSettings};
 use crate::commands::http_agent::create_agent;
 use chrono::{DateTime, TimeDelta, Utc};
@@ -311,7 +311,8 @@ impl GithubClient {
         // Held during a write.
         let mut pace = (*method != Method::GET).then(|| lock(&access.pace));
         if *method == Method::POST
-            && let Some(until) = pace.as_mut().and_then(|pace| pace.reserve(clock::now()))
+            && let Some(until) =
+                pace.as_mut().and_then(|pace| pace.reserve(CreationPriority::of_request(path, body), clock::now()))
         {
             return Err(GithubError::Limited { until });
         }

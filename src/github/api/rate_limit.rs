@@ -1,6 +1,7 @@
 //! GitHub's limits for an installation: when it asked to wait, and how fast things may be created.
 
 use chrono::{DateTime, TimeDelta, Utc};
+use serde_json::Value;
 use std::collections::VecDeque;
 use ureq::http::HeaderMap;
 
@@ -10,6 +11,8 @@ const LONGEST: TimeDelta = TimeDelta::hours(1);
 /// GitHub allows 80 creations in a minute and 500 in an hour.
 const PER_MINUTE: usize = 60;
 const PER_HOUR: usize = 450;
+/// The part of an hour's creations that checks of single stacks leave for dispatches, replies and required checks.
+const RESERVE: usize = 200;
 
 /// A wait that GitHub asked for, and what it still allows.
 #[derive(Default)]
@@ -57,6 +60,27 @@ impl RateLimit {
     }
 }
 
+/// How soon a creation is needed.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum CreationPriority {
+    /// Work or a person waits for it.
+    Urgent,
+    /// The check of a single stack, whose result is also in the comment.
+    Low,
+}
+
+impl CreationPriority {
+    /// The priority of a POST. The check of a stack has a name such as `stackorder/plan: KEY`.
+    pub fn of_request(path: &str, body: Option<&Value>) -> CreationPriority {
+        let name = body.and_then(|body| body.get("name")?.as_str()).unwrap_or_default();
+        if path.ends_with("/check-runs") && name.contains(": ") {
+            CreationPriority::Low
+        } else {
+            CreationPriority::Urgent
+        }
+    }
+}
+
 /// The times of recent creations.
 #[derive(Default)]
 pub struct CreationPace {
@@ -65,13 +89,14 @@ pub struct CreationPace {
 
 impl CreationPace {
     /// Records a creation, or returns the time when the next one is allowed.
-    pub fn reserve(&mut self, now: DateTime<Utc>) -> Option<DateTime<Utc>> {
+    pub fn reserve(&mut self, priority: CreationPriority, now: DateTime<Utc>) -> Option<DateTime<Utc>> {
         while self.recent.front().is_some_and(|at| *at <= now - TimeDelta::hours(1)) {
             self.recent.pop_front();
         }
         let nth_last = |count: usize| self.recent.len().checked_sub(count).and_then(|at| self.recent.get(at));
         let minute = nth_last(PER_MINUTE).map(|at| *at + TimeDelta::minutes(1));
-        let hour = nth_last(PER_HOUR).map(|at| *at + TimeDelta::hours(1));
+        let per_hour = if priority == CreationPriority::Low { PER_HOUR - RESERVE } else { PER_HOUR };
+        let hour = nth_last(per_hour).map(|at| *at + TimeDelta::hours(1));
         let until = minute.max(hour).filter(|until| *until > now);
         if until.is_none() {
             self.recent.push_back(now);
@@ -82,6 +107,7 @@ impl CreationPace {
 
 #[cfg(test)]
 mod tests {
+    use super::CreationPriority::Urgent;
     use super::*;
 
     fn headers(pairs: &[(&'static str, &str)]) -> HeaderMap {
@@ -110,10 +136,29 @@ mod tests {
     fn creations_are_spread_over_minutes_and_hours() {
         let mut pace = CreationPace::default();
         let start = DateTime::from_timestamp(1_000_000, 0).expect("a time");
-        let made = (0..7200).filter(|second| pace.reserve(start + TimeDelta::seconds(*second)).is_none()).count();
+        let made =
+            (0..7200).filter(|second| pace.reserve(Urgent, start + TimeDelta::seconds(*second)).is_none()).count();
         assert_eq!(made, 900);
         let mut pace = CreationPace::default();
-        assert!((0..60).all(|_| pace.reserve(start).is_none()));
-        assert_eq!(pace.reserve(start), Some(start + TimeDelta::minutes(1)));
+        assert!((0..60).all(|_| pace.reserve(Urgent, start).is_none()));
+        assert_eq!(pace.reserve(Urgent, start), Some(start + TimeDelta::minutes(1)));
+    }
+
+    #[test]
+    fn checks_of_stacks_leave_a_reserve_for_other_creations() {
+        let mut pace = CreationPace::default();
+        let mut now = DateTime::from_timestamp(1_000_000, 0).expect("a time");
+        let mut count_made = |path: &str, name: &str, tries: usize| {
+            let priority = CreationPriority::of_request(path, Some(&serde_json::json!({ "name": name })));
+            let is_made = |_: &usize| {
+                now += TimeDelta::seconds(2);
+                pace.reserve(priority, now).is_none()
+            };
+            (0..tries).filter(is_made).count()
+        };
+        assert_eq!(count_made("/repos/a/b/check-runs", "stackorder/plan: stacks/a", 500), 250);
+        assert_eq!(count_made("/repos/a/b/check-runs", "stackorder/apply", 50), 50);
+        assert_eq!(count_made("/repos/a/b/issues/1/comments", "", 50), 50);
+        assert_eq!(count_made("/repos/a/b/actions/workflows/run.yml/dispatches", "", 150), 100);
     }
 }

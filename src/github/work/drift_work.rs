@@ -26,6 +26,8 @@ use suil_terraform::store::{
 const OPEN: &str = "drift open ";
 /// The label of the issues.
 const LABEL: &str = "stackorder-drift";
+/// The end of an issue whose stack was clean at the last check.
+const CLEAN: &str = "<!-- stackorder:clean -->";
 
 /// The stacks of the default branch as a change that affects all of them at once.
 pub fn describe_all(graph: &Graph) -> ResolvedChange {
@@ -198,24 +200,28 @@ fn update_issue(
     let number = known.and_then(|issue| issue.get("number")?.as_i64());
     let is_open = known.is_some_and(|issue| text(issue, "state") == "open");
     let body = write_issue(server, &marker, row, run.outcome(&row.stack));
+    let old = known.map(|issue| text(issue, "body")).unwrap_or_default();
+    let was_clean = old.trim_end().ends_with(CLEAN);
     match (row.state, number) {
         (DriftState::Drifted, None) => {
             let title = format!("Drift detected in {}", row.stack);
             api.create_issue(&json!({ "title": title, "body": body, "labels": [LABEL] })).map(drop)?;
         }
         (DriftState::Drifted, Some(number)) => {
-            let old = known.map(|issue| text(issue, "body")).unwrap_or_default();
             let addresses = |body: &str| body.split("```").nth(1).map(str::to_owned);
             if is_open && old != body {
                 api.change_issue(number, &json!({ "body": body }))?;
-            } else if !is_open && addresses(&old) != addresses(&body) {
-                // Someone closed it, and now other resources have drifted.
+            } else if !is_open && (was_clean || addresses(&old) != addresses(&body)) {
+                // It stays closed only for the drift that a person has seen and accepted.
                 api.change_issue(number, &json!({ "body": body, "state": "open" }))?;
             }
         }
-        (DriftState::Clean, Some(number)) if is_open => {
-            api.create_comment(number, "The stack no longer differs from its code.")?;
-            api.change_issue(number, &json!({ "state": "closed" }))?;
+        (DriftState::Clean, Some(number)) if is_open || !was_clean => {
+            if is_open {
+                api.create_comment(number, "The stack no longer differs from its code.")?;
+            }
+            let body = if was_clean { old } else { format!("{old}\n{CLEAN}\n") };
+            api.change_issue(number, &json!({ "body": body, "state": "closed" }))?;
         }
         _ => {}
     }

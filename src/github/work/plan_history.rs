@@ -20,17 +20,16 @@ pub fn describe_approved(
     plan: Option<&StackOutcome>,
 ) -> Result<ApprovedSource, Problem> {
     let Some(plan) = plan else { return Ok(ApprovedSource::default()) };
-    let mut shown = None;
-    if plan.file.is_none() {
-        let text = server.store.plan_text(&plan.run, stack, StackPhase::Plan)?;
-        let ApprovedPlan { summary, unknown, .. } = ApprovedPlan::from_outcome(&StackOutcome { text, ..plan.clone() });
-        shown = Some(ShownPlan { summary, unknown });
-    }
+    let text = server.store.plan_text(&plan.run, stack, StackPhase::Plan)?;
+    let ApprovedPlan { summary, unknown, .. } = ApprovedPlan::from_outcome(&StackOutcome { text, ..plan.clone() });
+    let stored = Some(ShownPlan { summary, unknown });
+    let (shown, fallback) = if plan.file.is_none() { (stored, None) } else { (None, stored) };
     let needs = list_needs(server, run, stack)?;
     Ok(ApprovedSource {
         attempted: was_attempted(server, run, stack, &plan.run)?,
         outdated: is_outdated(server, run, &needs, plan.started)?,
         shown,
+        fallback,
     })
 }
 

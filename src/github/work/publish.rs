@@ -126,6 +126,10 @@ impl Publication<'_> {
         let mut refusals = 0;
         for check in checks {
             let written = write_check(server, self.repo, &self.pull.head, &check);
+            if let Err(WorkError::Github(GithubError::Limited { until })) = written {
+                // Only these checks wait, and not the command or the event that has led here.
+                return Ok(server.request_progress(self.repo.id, WorkScope::Pull(self.pull.number), until)?);
+            }
             refusals += usize::from(report_refusal(server, &check, written)?);
             if refusals == MOST_REFUSALS {
                 break;

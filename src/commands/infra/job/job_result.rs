@@ -140,6 +140,8 @@ pub struct ApprovedSource {
     pub outdated: bool,
     /// The plan itself, if it has no plan file.
     pub shown: Option<ShownPlan>,
+    /// The plan itself, for an apply that does not need the plan file and cannot get it.
+    pub fallback: Option<ShownPlan>,
 }
 
 /// A plan without its file. An apply makes a new one, and compares the two.

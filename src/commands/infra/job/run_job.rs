@@ -118,50 +118,62 @@ pub fn run_job(options: &JobOptions, context: &CliContext) -> CliResult {
         return resolve_stacks(options, context);
     }
     let client = Arc::new(ServerClient::from_environment()?);
-    let (root, repo) = stack_tree::find_root_and_repo(&options.tree, context)?;
-    let head = GitRepository::containing(&root).refs()?.and_then(|refs| refs.head);
-    let head =
-        head.ok_or_else(|| Problem::new("the checkout has no commit").help("use `actions/checkout` before this step"))?;
-    let mut job = StackJob { options, context, client, root, repo, head, recipient: None };
-    match job.register() {
-        Ok(answer) => {
-            let recipient = answer.get("run").and_then(|run| run.get("plan_recipient")?.as_str());
-            job.recipient = recipient.map(str::to_owned);
-        }
-        // A plan changes nothing, so it goes on; an apply needs its lock.
-        Err(failure @ CallFailure::Unreachable(_)) if options.mode != JobMode::Apply => {
-            let problem = failure
-                .to_problem()
-                .note("the stack is planned, but nobody will see the result")
-                .kind(ProblemKind::Warning);
-            ui::print_warnings(&[problem], &suil_base::core::Mask::new());
-        }
-        Err(failure) => return Err(failure.to_problem().into()),
-    }
-    let (approved, is_merge) = if options.mode == JobMode::Apply { job.fetch_plan()? } else { Default::default() };
     let begun = clock::instant();
-    let is_done = Arc::new(AtomicBool::new(false));
-    let heartbeat = job.start_heartbeat(is_done.clone());
-    let ended = job.work(approved, is_merge);
-    is_done.store(true, Ordering::Relaxed);
-    heartbeat.thread().unpark();
+    let ended = match StackJob::open(options, context, client.clone()) {
+        Ok(mut job) => {
+            // Only the server knows whether it has started this job, with this commit and in this environment.
+            job.register().map_err(|failure| failure.to_problem())?;
+            job.work_with_heartbeat()
+        }
+        Err(problems) => Err(problems),
+    };
     let result =
         ended.as_ref().map_or_else(|problems| JobResult::from_problems(problems), |(_, result)| result.clone());
-    job.report(result, begun.elapsed())?;
-    ended.map(|(exit, _)| exit)
+    match (ended, report_result(options, &client, result, begun.elapsed())) {
+        (Ok((exit, _)), reported) => Ok(reported.map(|()| exit)?),
+        (Err(problems), reported) => Err(problems.into_iter().chain(reported.err()).collect()),
+    }
 }
 
-impl StackJob<'_> {
-    fn run_path(&self, rest: &str) -> String {
-        format!("/v1/runs/{}{rest}", self.options.run)
+/// Tells the server the result.
+fn report_result(
+    options: &JobOptions,
+    client: &ServerClient,
+    result: JobResult,
+    elapsed: Duration,
+) -> Result<(), Problem> {
+    let duration_ms = Some(i64::try_from(elapsed.as_millis()).unwrap_or(i64::MAX));
+    let body = json!(JobResult { mode: options.mode.word().to_owned(), duration_ms, ..result });
+    let path = options.stack_path("result");
+    let sent = match options.mode {
+        JobMode::Apply => client.call_patiently(&Method::POST, &path, &body, PATIENCE),
+        _ => client.call(&Method::POST, &path, Some(&body)),
+    };
+    sent.map(drop).map_err(|failure| failure.to_problem().note("the work itself has ended; its result is above"))
+}
+
+impl JobOptions {
+    fn run_path(&self) -> String {
+        format!("/v1/runs/{}", self.run)
     }
 
     fn stack_path(&self, rest: &str) -> String {
-        let key = percent_encoding::utf8_percent_encode(&self.options.stack, percent_encoding::NON_ALPHANUMERIC);
-        self.run_path(&format!("/stacks/{key}/{rest}"))
+        let key = percent_encoding::utf8_percent_encode(&self.stack, percent_encoding::NON_ALPHANUMERIC);
+        format!("{}/stacks/{key}/{rest}", self.run_path())
+    }
+}
+
+impl<'a> StackJob<'a> {
+    fn open(options: &'a JobOptions, context: &'a CliContext, client: Arc<ServerClient>) -> Result<Self, Problems> {
+        let (root, repo) = stack_tree::find_root_and_repo(&options.tree, context)?;
+        let head = GitRepository::containing(&root).refs()?.and_then(|refs| refs.head);
+        let head = head.ok_or_else(|| {
+            Problem::new("the checkout has no commit").help("use `actions/checkout` before this step")
+        })?;
+        Ok(StackJob { options, context, client, root, repo, head, recipient: None })
     }
 
-    fn register(&self) -> Result<Value, CallFailure> {
+    fn register(&mut self) -> Result<(), CallFailure> {
         let number = |name: &str| read_variable(name).and_then(|text| text.parse::<i64>().ok());
         let body = json!({
             "repo": read_variable("GITHUB_REPOSITORY"),
@@ -171,7 +183,28 @@ impl StackJob<'_> {
             "workflow_run_id": number("GITHUB_RUN_ID"),
             "workflow_run_attempt": number("GITHUB_RUN_ATTEMPT"),
         });
-        self.client.call(&Method::POST, "/v1/runs", Some(&body))
+        let answer = self.client.call(&Method::POST, "/v1/runs", Some(&body))?;
+        self.recipient = answer.get("run").and_then(|run| run.get("plan_recipient")?.as_str()).map(str::to_owned);
+        Ok(())
+    }
+
+    fn work_with_heartbeat(&self) -> Result<(ExitKind, JobResult), Problems> {
+        let is_done = Arc::new(AtomicBool::new(false));
+        let heartbeat = self.start_heartbeat(is_done.clone());
+        let plan = if self.options.mode == JobMode::Apply { self.fetch_plan() } else { Ok(Default::default()) };
+        let ended = plan.and_then(|(approved, is_merge)| self.work(approved, is_merge));
+        is_done.store(true, Ordering::Relaxed);
+        heartbeat.thread().unpark();
+        ended
+    }
+
+    fn tree_args(&self) -> StackTreeArgs {
+        StackTreeArgs { repo_root: Some(self.root.clone()), repo: Some(self.repo.clone()) }
+    }
+
+    /// The value of `apply.from_plan`.
+    fn needs_plan_file(&self) -> Result<bool, Problems> {
+        Ok(stack_tree::open(&self.tree_args(), None, self.context)?.0.graph.policy.from_plan)
     }
 
     /// The files of the plan in the checkout.
@@ -181,7 +214,8 @@ impl StackJob<'_> {
 
     /// Downloads the approved plan. Returns what the server knows about it, and whether a merge has started the apply.
     fn fetch_plan(&self) -> Result<(ApprovedSource, bool), Problems> {
-        let run = self.client.call(&Method::GET, &self.run_path(""), None).map_err(|failure| failure.to_problem())?;
+        let run =
+            self.client.call(&Method::GET, &self.options.run_path(), None).map_err(|failure| failure.to_problem())?;
         let stacks = run.get("stacks").and_then(Value::as_array).into_iter().flatten();
         let own =
             stacks.into_iter().find(|stack| stack.get("key").and_then(Value::as_str) == Some(&self.options.stack));
@@ -189,22 +223,30 @@ impl StackJob<'_> {
         // An older server sends only `attempted`.
         let attempted = field("attempted").and_then(Value::as_bool).unwrap_or(false);
         let approved = field("approved").and_then(|approved| serde_json::from_value(approved.clone()).ok());
-        let approved = ApprovedSource { attempted, ..approved.unwrap_or_default() };
+        let mut approved = ApprovedSource { attempted, ..approved.unwrap_or_default() };
         if approved.shown.is_none() {
             let artifact = field("plan_artifact").and_then(Value::as_str);
             let Some((name, workflow)) = artifact.zip(field("plan_workflow_run").and_then(Value::as_i64)) else {
                 let problem = Problem::new(format!("the server knows no plan of stack `{}`", self.options.stack));
                 return Err(problem.help("comment `suil plan`, then `suil apply`").kind(ProblemKind::Refused).into());
             };
-            let bundle = decrypt_plan(download_plan(workflow, name)?, field("plan_key").and_then(Value::as_str))?;
-            read_plan_bundle(bundle.as_slice(), &self.plan_files(), &self.options.stack, &self.head)?;
+            match download_plan(workflow, name) {
+                Ok(sealed) => {
+                    let bundle = decrypt_plan(sealed, field("plan_key").and_then(Value::as_str))?;
+                    read_plan_bundle(bundle.as_slice(), &self.plan_files(), &self.options.stack, &self.head)?;
+                }
+                Err(_) if approved.fallback.is_some() && !self.needs_plan_file()? => {
+                    approved.shown = approved.fallback.take();
+                }
+                Err(problem) => return Err(problem.into()),
+            }
         }
         Ok((approved, run.get("merged").and_then(Value::as_bool).unwrap_or(false)))
     }
 
     /// Tells the server that the job is alive, until it is done.
     fn start_heartbeat(&self, is_done: Arc<AtomicBool>) -> std::thread::JoinHandle<()> {
-        let (client, path) = (self.client.clone(), self.stack_path("heartbeat"));
+        let (client, path) = (self.client.clone(), self.options.stack_path("heartbeat"));
         std::thread::spawn(move || {
             while !is_done.load(Ordering::Relaxed) {
                 // A missing sign of life only makes the server ask GitHub.
@@ -224,7 +266,7 @@ impl StackJob<'_> {
                 JobMode::Apply => StackRunMode::Apply,
                 _ => StackRunMode::Drift,
             },
-            tree: StackTreeArgs { repo_root: Some(self.root.clone()), repo: Some(self.repo.clone()) },
+            tree: self.tree_args(),
             stacks: vec![stack.clone()],
             reason: format!("run {run}"),
             histories: approved.into_histories(stack, is_merge),
@@ -252,20 +294,5 @@ impl StackJob<'_> {
         write_plan_bundle(&files, &file)?;
         encrypt_plan(&file, recipient)?;
         Ok(write_outputs(&format!("artifact={}\nfile={}\n", files.name(), file.display()))?)
-    }
-
-    /// Tells the server the result.
-    fn report(&self, result: JobResult, elapsed: Duration) -> Result<(), Problems> {
-        let duration_ms = Some(i64::try_from(elapsed.as_millis()).unwrap_or(i64::MAX));
-        let body = json!(JobResult { mode: self.options.mode.word().to_owned(), duration_ms, ..result });
-        let path = self.stack_path("result");
-        let sent = match self.options.mode {
-            JobMode::Apply => self.client.call_patiently(&Method::POST, &path, &body, PATIENCE),
-            _ => self.client.call(&Method::POST, &path, Some(&body)),
-        };
-        match sent {
-            Ok(_) => Ok(()),
-            Err(failure) => Err(failure.to_problem().note("the work itself has ended; its result is above").into()),
-        }
     }
 }
