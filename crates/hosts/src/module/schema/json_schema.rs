@@ -35,7 +35,7 @@ pub(super) fn is_required(field: &SchemaField) -> bool {
 fn to_json_property(field: &SchemaField) -> PlainValue {
     let mut out = to_json_type(&field.kind);
     // A layer may leave a key to higher layers, so an optional field may be null.
-    if field.optional && !matches!(field.kind, SchemaType::Any) {
+    if field.optional && !matches!(field.kind, SchemaType::Any { .. }) {
         out = PlainValue::from_iter([("anyOf", PlainValue::List(vec![out, build_type_schema("null")]))]);
     }
     add_description(out, field)
@@ -54,7 +54,7 @@ pub(super) fn add_description(mut out: PlainValue, field: &SchemaField) -> Plain
 
 fn to_json_type(kind: &SchemaType) -> PlainValue {
     match kind {
-        SchemaType::Any => PlainValue::map(),
+        SchemaType::Any { .. } => PlainValue::map(),
         SchemaType::Bool => build_type_schema("boolean"),
         SchemaType::Int(range) => add_range(build_type_schema("integer"), range, "minimum", "maximum"),
         SchemaType::Float(range) => add_range(build_type_schema("number"), range, "minimum", "maximum"),

@@ -22,7 +22,7 @@ fn to_layer_property(field: &SchemaField) -> PlainValue {
 
 fn to_layer_type(kind: &SchemaType) -> PlainValue {
     match kind {
-        SchemaType::Any => PlainValue::map(),
+        SchemaType::Any { .. } => PlainValue::map(),
         SchemaType::Bool => editor_schema::boolean(),
         SchemaType::Int(range) => add_range(editor_schema::integer(), range),
         SchemaType::Float(range) => add_range(editor_schema::number(), range),

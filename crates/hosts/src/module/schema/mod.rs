@@ -52,7 +52,10 @@ pub struct SchemaField {
 
 #[derive(Clone, Debug)]
 pub enum SchemaType {
-    Any,
+    /// With `secrets`, the value and its parts may be secrets.
+    Any {
+        secrets: bool,
+    },
     Bool,
     Int(SchemaRange<i64>),
     Float(SchemaRange<f64>),
@@ -127,7 +130,7 @@ impl SchemaType {
     /// Describes the accepted values, as the text after the word `expected`.
     pub fn describe(&self) -> String {
         match self {
-            SchemaType::Any => "a value".to_owned(),
+            SchemaType::Any { .. } => "a value".to_owned(),
             SchemaType::Bool => "`true` or `false`".to_owned(),
             SchemaType::Int(range) => format!("a whole number{}", range.describe()),
             SchemaType::Float(range) => format!("a number{}", range.describe()),

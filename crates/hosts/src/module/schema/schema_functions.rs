@@ -75,7 +75,7 @@ macro_rules! types {
 }
 
 types! {
-    "any" => |args, here| finish_type(SchemaType::Any, args, here),
+    "any" => |mut args, here| { let secrets = args.flag("secrets")?; finish_type(SchemaType::Any { secrets }, args, here) },
     "bool" => |args, here| finish_type(SchemaType::Bool, args, here),
     "int" => declare_int,
     "float" => declare_float,

@@ -120,7 +120,7 @@ fn every_breach_is_told_with_its_place_and_its_rule() {
         (
             "extra: {a: [!ENC[YWJj]]}\n",
             "module `app`: `a[0]` is a secret inside a value of any type\n  at data/n1.yaml:1:13\n  expected a value in \
-             plain text\n  help: declare it as `t.secret()` in the schema\n",
+             plain text\n  help: declare it as `t.secret()` or `t.any(secrets = True)` in the schema\n",
         ),
         (
             "suil: {node: x}\n",

@@ -232,7 +232,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
 
     fn value(&mut self, field: &SchemaField, value: &YamlValue) -> Option<CheckedValue> {
         if let data::YamlKind::Scalar(YamlScalar { resolved: ResolvedScalar::Null, .. }) = &value.kind
-            && !matches!(field.kind, SchemaType::Any)
+            && !matches!(field.kind, SchemaType::Any { .. })
         {
             if field.optional {
                 return Some(PlainValue::Null.into());
@@ -240,7 +240,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             return self.report_wrong_value(field, value, "is empty");
         }
         if let (data::YamlKind::Secret(_), false) =
-            (&value.kind, matches!(field.kind, SchemaType::Secret | SchemaType::Any))
+            (&value.kind, matches!(field.kind, SchemaType::Secret | SchemaType::Any { .. }))
         {
             let problem = self.problem("is a secret, but its type is not").at(value.place);
             let problem = problem.expected(format!("expected {}", field.kind.describe()));
@@ -259,7 +259,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             return None;
         }
         match &field.kind {
-            SchemaType::Any => Some(self.raw(value, false)),
+            SchemaType::Any { secrets } => Some(self.raw(value, *secrets)),
             SchemaType::Secret => self.secret(field, value),
             SchemaType::List { item, length, unique } => self.list(field, value, item, *length, *unique),
             SchemaType::Map { key, value: rule } => self.map(field, value, key.as_deref(), rule),

@@ -88,7 +88,7 @@ impl SchemaValidator<'_, '_> {
         CheckedValue { plain: PlainValue::from(plaintext), public: PlainValue::Str(digest) }
     }
 
-    /// Accepts a value unchanged. Secrets are decrypted only if the module has no schema.
+    /// Accepts a value unchanged. A secret in it is an error, unless `secrets` is set.
     pub fn raw(&mut self, value: &YamlValue, secrets: bool) -> CheckedValue {
         if self.path.len() >= DEPTH {
             let problem = self.problem("is nested too deep").at(value.place);
@@ -105,7 +105,7 @@ impl SchemaValidator<'_, '_> {
             data::YamlKind::Secret(_) => {
                 let problem = self.problem("is a secret inside a value of any type").at(value.place);
                 let problem = problem.expected("expected a value in plain text");
-                self.problems.push(problem.help("declare it as `t.secret()` in the schema"));
+                self.problems.push(problem.help("declare it as `t.secret()` or `t.any(secrets = True)` in the schema"));
                 PlainValue::Null.into()
             }
             data::YamlKind::List(items) => {
