@@ -17,12 +17,15 @@ pub struct Args {
     /// Take the hosts, groups and variables of an inventory: a file, or the folder of the playbooks
     #[arg(long, value_name = "DIR")]
     from_ansible: Option<PathBuf>,
+    /// Decrypt Ansible's vaults with the password in this file, and encrypt their values for you. May be repeated
+    #[arg(long, value_name = "FILE", requires = "from_ansible", conflicts_with = "host")]
+    vault_password_file: Vec<PathBuf>,
 }
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {
     let folder = args.folder.unwrap_or_else(|| PathBuf::from("."));
     match args.from_ansible {
-        Some(source) => from_ansible::create_from_ansible(&source, &folder, context),
+        Some(source) => from_ansible::create_from_ansible(&source, &args.vault_password_file, &folder, context),
         None => create_workspace::create_workspace(&folder, args.host.as_ref(), context),
     }
 }

@@ -73,7 +73,7 @@ pub fn generate_key(name: Option<&str>, context: &CliContext) -> CliResult {
 }
 
 /// A file outside of the workspace, so that it is not committed with it.
-fn find_default_key_file() -> Result<PathBuf, Problem> {
+pub fn find_default_key_file() -> Result<PathBuf, Problem> {
     let folders = read_variable("XDG_CONFIG_HOME").map(PathBuf::from).into_iter();
     let folder = folders.chain([expand_home("~/.config")]).find(|folder| folder.is_absolute());
     folder.map(|folder| folder.join("suil/age.key")).ok_or_else(|| {

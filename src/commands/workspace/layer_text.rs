@@ -3,35 +3,52 @@
 use suil_base::core::PlainValue;
 use suil_base::data::{ResolvedScalar, scalar_resolution::resolve_scalar};
 
-/// A key with its value, in a layer.
-pub struct LayerEntry {
-    pub key: String,
-    pub value: LayerValue,
-    /// Why the value is missing.
-    pub comment: String,
-}
-
+/// A value in a layer.
+#[derive(Clone, PartialEq, Debug)]
 pub enum LayerValue {
     Plain(PlainValue),
-    /// A list or a mapping that replaces that of lower layers, as in Ansible.
-    Replace(PlainValue),
-    /// `!VALUE`
-    Reference(String),
-    /// `!delete`
-    Missing,
+    List(Vec<LayerValue>),
+    Map(Vec<(String, LayerValue)>),
+    /// A list or a mapping that replaces that of lower layers.
+    Replace(Box<LayerValue>),
+    /// A tag with its argument, as it is written: `!VALUE vars.root`.
+    Tagged(String),
+    /// `!delete`, with a comment.
+    Missing(String),
 }
 
 /// Appends `key: value`.
-pub fn write_entry(out: &mut String, indent: usize, entry: &LayerEntry) {
-    out.push_str(&format!("{:indent$}{}:", "", quote(&entry.key)));
-    match &entry.value {
+pub fn write_entry(out: &mut String, indent: usize, key: &str, value: &LayerValue) {
+    out.push_str(&format!("{:indent$}{}:", "", quote(key)));
+    write_layer_value(out, indent, value);
+}
+
+/// Appends a value after its key or dash, with the end of the line.
+fn write_layer_value(out: &mut String, indent: usize, value: &LayerValue) {
+    match value {
         LayerValue::Plain(value) => write_value(out, indent, value),
+        LayerValue::List(items) if items.is_empty() => out.push_str(" []\n"),
+        LayerValue::Map(entries) if entries.is_empty() => out.push_str(" {}\n"),
+        LayerValue::List(items) => {
+            out.push('\n');
+            for item in items {
+                let mut text = String::new();
+                write_layer_value(&mut text, indent + 2, item);
+                out.push_str(&format!("{:indent$}  - {}", "", text.trim_start()));
+            }
+        }
+        LayerValue::Map(entries) => {
+            out.push('\n');
+            entries.iter().for_each(|(key, value)| write_entry(out, indent + 2, key, value));
+        }
         LayerValue::Replace(value) => {
             out.push_str(" !replace");
-            write_value(out, indent, value);
+            write_layer_value(out, indent, value);
         }
-        LayerValue::Reference(path) => out.push_str(&format!(" !VALUE {path}\n")),
-        LayerValue::Missing => out.push_str(&format!(" !delete # {}\n", entry.comment)),
+        LayerValue::Tagged(text) => out.push_str(&format!(" {text}\n")),
+        LayerValue::Missing(comment) => {
+            out.push_str(&format!(" !delete # {}\n", comment.replace(char::is_control, " ")))
+        }
     }
 }
 
@@ -122,11 +139,7 @@ mod tests {
         )
         .expect("JSON");
         let mut out = String::new();
-        write_entry(
-            &mut out,
-            0,
-            &LayerEntry { key: "all".to_owned(), value: LayerValue::Plain(value.clone()), comment: String::new() },
-        );
+        write_entry(&mut out, 0, "all", &LayerValue::Plain(value.clone()));
         let read = load_data_file(Path::new("x.yaml"), out.as_bytes()).unwrap_or_else(|e| panic!("{e:?}\n{out}"));
         let read = read.and_then(|file| file.get("all")?.value.resolve_tags().ok()?).expect("a value");
         assert_eq!(read.to_plain_value(&mut |_, _| PlainValue::Null), value, "{out}");

@@ -10,7 +10,7 @@ pub struct UntakenItem {
     pub line: usize,
     pub name: String,
     pub why: String,
-    /// True for a secret, which suil must not decrypt.
+    /// True if the item is a secret, or reads one.
     pub is_secret: bool,
 }
 

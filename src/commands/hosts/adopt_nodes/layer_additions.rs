@@ -1,6 +1,6 @@
 //! Adds values to the text of a layer. Everything that it contains stays as it is, with its comments.
 
-use crate::commands::workspace::layer_text::{LayerEntry, LayerValue, write_entry, write_flow, write_items};
+use crate::commands::workspace::layer_text::{LayerValue, write_entry, write_flow, write_items};
 use std::path::Path;
 use suil_base::core::{Place, PlainValue, Problems};
 use suil_base::data::{TaggedValue, load_data_file};
@@ -68,7 +68,7 @@ fn write_plain_entry(out: &mut String, indent: usize, key: &str, value: &PlainVa
         out.push('\n');
     }
     let value = LayerValue::Plain(value.clone());
-    write_entry(out, indent, &LayerEntry { key: key.to_owned(), value, comment: String::new() });
+    write_entry(out, indent, key, &value);
 }
 
 fn collect_insertions(lines: &[String], old: &TaggedValue, new: &PlainValue, depth: usize, out: &mut Vec<Insertion>) {

@@ -1,7 +1,7 @@
 //! An Ansible inventory: hosts, groups and their variables, in Ansible's order of precedence.
 
 use super::ansible_value::AnsibleValue;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 /// A variable with the place where it was written.
@@ -11,6 +11,14 @@ pub struct AnsibleVariable {
     pub value: Rc<AnsibleValue>,
     /// Relative to the folder of the inventory or the playbooks.
     pub file: Rc<str>,
+    /// True if its mappings are merged over those of a lower variable: `hash_behaviour = merge`.
+    pub merges: bool,
+}
+
+impl AnsibleVariable {
+    pub fn new(name: &str, value: AnsibleValue, file: &Rc<str>) -> AnsibleVariable {
+        AnsibleVariable { name: name.to_owned(), value: Rc::new(value), file: file.clone(), merges: false }
+    }
 }
 
 /// Variables in the order of their files. No name is there twice.
@@ -19,7 +27,12 @@ pub struct AnsibleVariables(Vec<AnsibleVariable>);
 
 impl AnsibleVariables {
     /// Adds a variable, in place of an earlier one of that name.
-    pub fn set(&mut self, variable: AnsibleVariable) {
+    pub fn set(&mut self, mut variable: AnsibleVariable) {
+        let is_merged =
+            |lower: &&AnsibleVariable| variable.merges && lower.value.map().and(variable.value.map()).is_some();
+        if let Some(lower) = self.get(&variable.name).filter(is_merged) {
+            variable.value = Rc::new(variable.value.merge_over(&lower.value, &lower.file));
+        }
         self.0.retain(|known| known.name != variable.name);
         self.0.push(variable);
     }
@@ -43,8 +56,10 @@ impl AnsibleVariables {
 
 #[derive(Clone, Debug, Default)]
 pub struct AnsibleGroup {
-    pub children: BTreeSet<String>,
-    pub hosts: BTreeSet<String>,
+    /// In the order of the inventory. A name may be there twice.
+    pub children: Vec<String>,
+    /// Each host with its position in the group.
+    pub hosts: BTreeMap<String, usize>,
     /// From the inventory file.
     pub variables: AnsibleVariables,
 }
@@ -58,6 +73,7 @@ pub struct AnsibleInventory {
 }
 
 pub const ALL: &str = "all";
+pub const UNGROUPED: &str = "ungrouped";
 
 impl AnsibleInventory {
     pub fn group(&mut self, name: &str) -> &mut AnsibleGroup {
@@ -65,7 +81,9 @@ impl AnsibleInventory {
     }
 
     pub fn add_host(&mut self, group: &str, host: &str) -> &mut AnsibleVariables {
-        self.group(group).hosts.insert(host.to_owned());
+        let hosts = &mut self.group(group).hosts;
+        let position = hosts.len();
+        hosts.entry(host.to_owned()).or_insert(position);
         self.hosts.entry(host.to_owned()).or_default()
     }
 
@@ -74,22 +92,46 @@ impl AnsibleInventory {
     pub fn groups_of(&self, host: &str) -> Vec<&str> {
         let parents = self.find_parents();
         let mut found: BTreeSet<&str> = BTreeSet::new();
-        let mut open: Vec<&str> =
-            self.groups.iter().filter(|(_, group)| group.hosts.contains(host)).map(|(name, _)| name.as_str()).collect();
+        let mut open: Vec<&str> = self
+            .groups
+            .iter()
+            .filter(|(_, group)| group.hosts.contains_key(host))
+            .map(|(name, _)| name.as_str())
+            .collect();
         while let Some(name) = open.pop() {
             if name != ALL && found.insert(name) {
                 open.extend(parents.get(name).into_iter().flatten());
             }
+        }
+        // Exactly the hosts without another group are in `ungrouped`.
+        found.remove(UNGROUPED);
+        if found.is_empty() {
+            found.insert(UNGROUPED);
         }
         let mut groups: Vec<&str> = found.into_iter().collect();
         groups.sort_by_key(|name| (self.depth(name, &parents, 0), self.priority(name), *name));
         groups
     }
 
+    /// The hosts of a group in Ansible's order: its own, then those of its children, level by level.
+    pub fn list_hosts(&self, name: &str) -> Vec<&str> {
+        let (mut open, mut seen) = (VecDeque::from([name]), BTreeSet::from([name]));
+        let (mut hosts, mut known) = (Vec::new(), BTreeSet::new());
+        while let Some(group) = open.pop_front().and_then(|name| self.groups.get(name)) {
+            let mut own: Vec<(&String, &usize)> = group.hosts.iter().collect();
+            own.sort_by_key(|(_, position)| **position);
+            hosts.extend(own.into_iter().map(|(host, _)| host.as_str()).filter(|host| known.insert(*host)));
+            open.extend(group.children.iter().map(String::as_str).filter(|child| seen.insert(*child)));
+        }
+        hosts
+    }
+
     fn find_parents(&self) -> BTreeMap<&str, Vec<&str>> {
         let mut parents: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, group) in &self.groups {
-            group.children.iter().for_each(|child| parents.entry(child).or_default().push(name));
+            for child in group.children.iter().collect::<BTreeSet<_>>() {
+                parents.entry(child).or_default().push(name);
+            }
         }
         parents
     }
@@ -119,11 +161,11 @@ mod tests {
         inventory.add_host("web", "n1");
         inventory.add_host("berlin", "n1");
         inventory.add_host("db", "n2");
-        inventory.group("zoo").children.insert("web".to_owned());
-        inventory.group("all").children.insert("zoo".to_owned());
+        inventory.group("zoo").children.push("web".to_owned());
+        inventory.group("all").children.push("zoo".to_owned());
         assert_eq!(inventory.groups_of("n1"), ["berlin", "zoo", "web"]);
         assert_eq!(inventory.groups_of("n2"), ["db"]);
-        inventory.group("web").children.insert("zoo".to_owned());
+        inventory.group("web").children.push("zoo".to_owned());
         assert_eq!(inventory.groups_of("n1").len(), 3);
     }
 }

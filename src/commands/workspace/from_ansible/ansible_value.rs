@@ -1,5 +1,6 @@
 //! Values of Ansible's files, with their lines.
 
+use std::rc::Rc;
 use suil_base::core::PlainValue;
 
 /// A value in an inventory or a file of variables.
@@ -8,28 +9,53 @@ pub struct AnsibleValue {
     pub kind: AnsibleValueKind,
     /// From 1.
     pub line: usize,
+    /// Set for a part that was merged in from another file than that of its variable.
+    pub file: Option<Rc<str>>,
 }
 
 #[derive(Clone, PartialEq, Debug)]
 pub enum AnsibleValueKind {
-    /// Anything but a list, a mapping and a secret.
+    /// A text in it may be an expression.
     Scalar(PlainValue),
     List(Vec<AnsibleValue>),
     /// In the order of the file. No key is there twice.
     Map(Vec<(String, AnsibleValue)>),
-    /// `!vault`
-    Secret,
-}
-
-/// Why suil cannot take over a value.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum UntakenValue {
-    Expression(String),
-    Secret,
-    Null,
+    /// A text that Ansible does not evaluate: `!unsafe`.
+    Literal(String),
+    /// `!vault`, with its ciphertext.
+    Vault(String),
+    /// A value of a vault as `!ENC[…]`.
+    Secret {
+        marker: String,
+        is_number: bool,
+    },
+    /// A value of a vault that cannot be a secret of suil, with the reason.
+    Withheld(&'static str),
 }
 
 impl AnsibleValue {
+    pub fn new(kind: AnsibleValueKind, line: usize) -> AnsibleValue {
+        AnsibleValue { kind, line, file: None }
+    }
+
+    /// This value over one of `lower_file`, with `hash_behaviour = merge`.
+    pub fn merge_over(&self, lower: &AnsibleValue, lower_file: &Rc<str>) -> AnsibleValue {
+        let lower_file = lower.file.as_ref().unwrap_or(lower_file);
+        let (Some(below), Some(above)) = (lower.map(), self.map()) else {
+            return self.clone();
+        };
+        let merge = |(key, value): &(String, AnsibleValue)| match self.get(key) {
+            Some(own) => (key.clone(), own.merge_over(value, lower_file)),
+            None => {
+                let file = value.file.clone().or_else(|| Some(lower_file.clone()));
+                (key.clone(), AnsibleValue { file, ..value.clone() })
+            }
+        };
+        let added = above.iter().filter(|(key, _)| lower.get(key).is_none()).cloned();
+        let kind = AnsibleValueKind::Map(below.iter().map(merge).chain(added).collect());
+        AnsibleValue { kind, line: self.line, file: self.file.clone() }
+    }
+
     pub fn map(&self) -> Option<&[(String, AnsibleValue)]> {
         match &self.kind {
             AnsibleValueKind::Map(entries) => Some(entries),
@@ -60,38 +86,23 @@ impl AnsibleValue {
     pub fn to_text(&self) -> Option<String> {
         match &self.kind {
             AnsibleValueKind::Scalar(PlainValue::Null) => None,
-            AnsibleValueKind::Scalar(PlainValue::Str(text)) => Some(text.clone()),
+            AnsibleValueKind::Scalar(PlainValue::Str(text)) | AnsibleValueKind::Literal(text) => Some(text.clone()),
             AnsibleValueKind::Scalar(value) => Some(value.to_json_line()),
             _ => None,
         }
     }
 
-    /// The variable `name`, if the whole value is `{{ name }}`.
-    pub fn reference(&self) -> Option<&str> {
-        let name = self.text()?.trim().strip_prefix("{{")?.strip_suffix("}}")?.trim();
-        let is_name = name.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
-            && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-        is_name.then_some(name)
-    }
-
-    /// The value without lines.
-    ///
-    /// # Errors
-    /// It contains an expression, a secret or null.
-    pub fn to_plain_value(&self) -> Result<PlainValue, UntakenValue> {
+    /// The value in one line; what is no plain data is named.
+    #[cfg(test)]
+    pub fn describe(&self) -> String {
+        let join = |parts: Vec<String>| parts.join(",");
         match &self.kind {
-            AnsibleValueKind::Scalar(PlainValue::Null) => Err(UntakenValue::Null),
-            AnsibleValueKind::Scalar(PlainValue::Str(text)) if text.contains("{{") || text.contains("{%") => {
-                Err(UntakenValue::Expression(text.split_whitespace().collect::<Vec<_>>().join(" ")))
-            }
-            AnsibleValueKind::Scalar(value) => Ok(value.clone()),
-            AnsibleValueKind::List(items) => items.iter().map(AnsibleValue::to_plain_value).collect(),
+            AnsibleValueKind::Scalar(value) => value.to_json_line(),
+            AnsibleValueKind::List(items) => format!("[{}]", join(items.iter().map(Self::describe).collect())),
             AnsibleValueKind::Map(entries) => {
-                let entry =
-                    |(key, value): &(String, AnsibleValue)| value.to_plain_value().map(|value| (key.clone(), value));
-                entries.iter().map(entry).collect()
+                format!("{{{}}}", join(entries.iter().map(|(key, v)| format!("{key:?}:{}", v.describe())).collect()))
             }
-            AnsibleValueKind::Secret => Err(UntakenValue::Secret),
+            other => format!("{other:?}"),
         }
     }
 }
@@ -104,7 +115,7 @@ pub fn parse_python_literal(text: &str, line: usize) -> AnsibleValue {
         rest.is_empty() || rest.starts_with('#')
     });
     let as_text = || AnsibleValueKind::Scalar(PlainValue::from(text));
-    value.unwrap_or_else(|| AnsibleValue { kind: as_text(), line })
+    value.unwrap_or_else(|| AnsibleValue::new(as_text(), line))
 }
 
 struct LiteralReader<'a> {
@@ -140,7 +151,7 @@ impl LiteralReader<'_> {
             AnsibleValueKind::Scalar(self.scalar()?)
         };
         self.depth -= 1;
-        Some(AnsibleValue { kind, line: self.line })
+        Some(AnsibleValue::new(kind, self.line))
     }
 
     fn items(&mut self, end: char) -> Option<Vec<AnsibleValue>> {
@@ -221,10 +232,7 @@ mod tests {
 
     #[test]
     fn only_python_literals_are_more_than_text() {
-        let shown = |text: &str| {
-            let value = parse_python_literal(text, 1);
-            value.to_plain_value().map_or_else(|why| format!("{why:?}"), |value| value.to_json_line())
-        };
+        let shown = |text: &str| parse_python_literal(text, 1).describe();
         for (text, want) in [
             ("80", "80"),
             ("yes", "\"yes\""),
@@ -238,8 +246,8 @@ mod tests {
             ("12 # twelve", "12"),
             ("a, b", "\"a, b\""),
             ("['a'", "\"['a'\""),
-            ("None", "Null"),
-            ("{{ x }}", "Expression(\"{{ x }}\")"),
+            ("None", "null"),
+            ("{{ x }}", "\"{{ x }}\""),
         ] {
             assert_eq!(shown(text), want, "{text}");
         }

@@ -3,6 +3,7 @@
 use super::ansible_value::{AnsibleValue, AnsibleValueKind};
 use granit_parser::{Event, Parser, ScalarStyle, Span, StrInput};
 use std::collections::HashMap;
+use suil_base::core::PlainValue;
 use suil_base::data::{ResolvedScalar, YamlScalar, scalar_resolution::resolve_scalar};
 
 /// The deepest nesting, and the largest number of values with aliases expanded.
@@ -50,6 +51,12 @@ impl<'a> AnsibleYamlReader<'a> {
         let line = span.start.line();
         let before = self.values;
         self.count(1, line)?;
+        let is_unsafe = match &event {
+            Event::Scalar(.., tag) | Event::SequenceStart(.., tag) | Event::MappingStart(.., tag) => {
+                tag.as_ref().is_some_and(|tag| tag.original() == "!unsafe")
+            }
+            _ => false,
+        };
         let (kind, id) = match event {
             Event::Scalar(text, style, id, tag) => {
                 let tag = tag.map(|tag| tag.original()).unwrap_or_default();
@@ -76,7 +83,17 @@ impl<'a> AnsibleYamlReader<'a> {
             }
             _ => return Err((line, "a value is missing".to_owned())),
         };
-        let value = AnsibleValue { kind, line };
+        let mut value = AnsibleValue::new(kind, line);
+        // `ansible-inventory --list` writes the two tags so.
+        match value.map() {
+            Some([(key, text)]) if matches!(key.as_str(), "__ansible_vault" | "__ansible_unsafe") => {
+                let text = text.to_text().unwrap_or_default();
+                let is_vault = key == "__ansible_vault";
+                value.kind = if is_vault { AnsibleValueKind::Vault(text) } else { AnsibleValueKind::Literal(text) };
+            }
+            _ if is_unsafe => mark_literal(&mut value),
+            _ => {}
+        }
         if id != 0 {
             self.anchors.insert(id, (value.clone(), self.values - before));
         }
@@ -123,9 +140,18 @@ impl<'a> AnsibleYamlReader<'a> {
     }
 }
 
+fn mark_literal(value: &mut AnsibleValue) {
+    match &mut value.kind {
+        AnsibleValueKind::Scalar(PlainValue::Str(text)) => value.kind = AnsibleValueKind::Literal(std::mem::take(text)),
+        AnsibleValueKind::List(items) => items.iter_mut().for_each(mark_literal),
+        AnsibleValueKind::Map(entries) => entries.iter_mut().for_each(|(_, entry)| mark_literal(entry)),
+        _ => {}
+    }
+}
+
 fn read_scalar(text: &str, plain: bool, tag: &str) -> AnsibleValueKind {
     if tag.contains("vault") {
-        return AnsibleValueKind::Secret;
+        return AnsibleValueKind::Vault(text.to_owned());
     }
     let is_text = !plain || !tag.is_empty();
     let resolved = if is_text { ResolvedScalar::Str } else { resolve_scalar(text).unwrap_or(ResolvedScalar::Str) };
@@ -139,9 +165,7 @@ mod tests {
 
     fn shown(text: &str) -> String {
         match parse_yaml(text) {
-            Ok(Some(value)) => {
-                value.to_plain_value().map_or_else(|why| format!("{why:?}"), |value| value.to_json_line())
-            }
+            Ok(Some(value)) => value.describe(),
             Ok(None) => "nothing".to_owned(),
             Err((line, words)) => format!("{line}: {words}"),
         }
@@ -152,10 +176,11 @@ mod tests {
         assert_eq!(shown("- {hosts: all, gather_facts: no}"), r#"[{"hosts":"all","gather_facts":false}]"#);
         assert_eq!(shown("a: &x {b: 1, c: 2}\nd:\n  <<: *x\n  c: 3"), r#"{"a":{"b":1,"c":2},"d":{"c":3,"b":1}}"#);
         assert_eq!(shown("a: 1\na: 2"), r#"{"a":2}"#);
-        assert_eq!(shown("a: !vault |\n  $ANSIBLE_VAULT;1.1;AES256\n  6162"), "Secret");
-        assert_eq!(shown("a:"), "Null");
+        assert_eq!(shown("!vault 61x"), r#"Vault("61x")"#);
+        assert_eq!(shown("!unsafe ['{{ a }}']"), r#"[Literal("{{ a }}")]"#);
+        assert_eq!(shown("a:"), r#"{"a":null}"#);
         assert_eq!(shown("# nothing"), "nothing");
-        assert_eq!(shown("---\n"), "Null");
+        assert_eq!(shown("---\n"), "null");
         assert!(shown("a: [1").starts_with('1'), "{}", shown("a: [1"));
     }
 }

@@ -1,6 +1,7 @@
 //! Ansible's connection variables as suil's settings under `deployment`.
 
 use super::ansible_inventory::{AnsibleVariable, AnsibleVariables};
+use super::expression::is_template;
 use crate::commands::workspace::untaken::{UntakenItem, UntakenItems};
 use suil_base::core::{PlainValue, shell};
 
@@ -10,12 +11,26 @@ pub const PREFIX: &str = "ansible_";
 /// Options that suil sets itself.
 const OWN_OPTIONS: [&str; 5] = ["controlmaster", "controlpath", "controlpersist", "batchmode", "requesttty"];
 
+/// The variables whose options for ssh add up.
+pub const OPTION_VARIABLES: [&str; 3] = ["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"];
+
+/// The setting that has the value of this variable.
+pub fn find_setting(variable: &str) -> Option<&'static str> {
+    match variable {
+        "ansible_host" | "ansible_ssh_host" => Some("ssh_host"),
+        "ansible_port" | "ansible_ssh_port" => Some("ssh_port"),
+        "ansible_user" | "ansible_ssh_user" => Some("ssh_user"),
+        "ansible_ssh_private_key_file" | "ansible_private_key_file" => Some("ssh_key"),
+        _ => None,
+    }
+}
+
 /// The settings of one layer, in the order of their first use.
 #[derive(Default)]
 pub struct ConnectionSettings {
     pub settings: Vec<(&'static str, PlainValue)>,
-    /// Settings whose value is that of a variable.
-    pub references: Vec<(&'static str, String)>,
+    /// Settings whose variable is no plain value.
+    pub expressions: Vec<(&'static str, AnsibleVariable)>,
 }
 
 impl ConnectionSettings {
@@ -32,27 +47,28 @@ impl ConnectionSettings {
         found
     }
 
-    pub fn is_empty(&self) -> bool {
-        self.settings.is_empty() && self.references.is_empty()
+    pub fn get(&self, key: &str) -> Option<&PlainValue> {
+        self.settings.iter().find(|(known, _)| *known == key).map(|(_, value)| value)
+    }
+
+    fn remove(&mut self, key: &str) {
+        self.settings.retain(|(known, _)| *known != key);
+        self.expressions.retain(|(known, _)| *known != key);
     }
 
     fn set(&mut self, key: &'static str, value: impl Into<PlainValue>) {
-        self.settings.retain(|(known, _)| *known != key);
+        self.remove(key);
         self.settings.push((key, value.into()));
     }
 
     /// Adds the setting of a variable, or says why it has none.
     fn add(&mut self, variable: &AnsibleVariable) -> Result<(), String> {
         let name = variable.name.as_str();
-        let key = match name {
-            "ansible_host" | "ansible_ssh_host" => "ssh_host",
-            "ansible_port" | "ansible_ssh_port" => "ssh_port",
-            "ansible_user" | "ansible_ssh_user" => "ssh_user",
-            "ansible_ssh_private_key_file" | "ansible_private_key_file" => "ssh_key",
-            _ => "",
-        };
-        if let Some(other) = variable.value.reference().filter(|_| !key.is_empty()) {
-            self.references.push((key, other.to_owned()));
+        let key = find_setting(name).unwrap_or_default();
+        let text = variable.value.to_text().filter(|text| !is_template(text));
+        if text.is_none() && !key.is_empty() {
+            self.remove(key);
+            self.expressions.push((key, variable.clone()));
             return Ok(());
         }
         if let "ansible_password" | "ansible_ssh_pass" = name {
@@ -61,7 +77,6 @@ impl ConnectionSettings {
         if let "ansible_become_password" | "ansible_become_pass" | "ansible_sudo_pass" = name {
             return Err("suil asks for this password once, or takes it from SUIL_SUDO_PASSWORD".to_owned());
         }
-        let text = variable.value.to_text().filter(|text| !text.contains("{{"));
         let text = text.ok_or("it is no plain value: write the setting under `deployment`")?;
         let is_yes = matches!(text.to_lowercase().as_str(), "yes" | "true" | "1" | "on");
         match name {
@@ -94,9 +109,14 @@ impl ConnectionSettings {
             },
             "ansible_become_user" if text == "root" => {}
             "ansible_become_user" => return Err("suil always works as root".to_owned()),
-            "ansible_ssh_common_args" | "ansible_ssh_extra_args" | "ansible_ssh_args" => {
-                return self.add_options(&text);
+            "ansible_host_key_checking" | "ansible_ssh_host_key_checking" => {
+                self.set("ssh_accept_unknown_hosts", !is_yes)
             }
+            "ansible_timeout" | "ansible_ssh_timeout" => match text.parse::<u16>() {
+                Ok(seconds @ 1..=600) => self.set("connect_timeout", i64::from(seconds)),
+                _ => return Err("write `connect_timeout` under `deployment`".to_owned()),
+            },
+            _ if OPTION_VARIABLES.contains(&name) => return self.add_options(&text),
             _ => return Err("a setting of Ansible itself".to_owned()),
         }
         Ok(())
@@ -126,8 +146,8 @@ impl ConnectionSettings {
                 _ => unknown.push(word.clone()),
             }
         }
-        let mut kept: Vec<PlainValue> = match self.settings.iter().find(|(key, _)| *key == "ssh_options") {
-            Some((_, PlainValue::List(known))) => known.clone(),
+        let mut kept: Vec<PlainValue> = match self.get("ssh_options") {
+            Some(PlainValue::List(known)) => known.clone(),
             _ => Vec::new(),
         };
         for option in options {
@@ -159,19 +179,17 @@ impl ConnectionSettings {
 mod tests {
     use super::super::ansible_value::parse_python_literal;
     use super::*;
-    use std::rc::Rc;
 
     #[test]
     fn connection_variables_become_settings() {
         let convert = |pairs: &[(&str, &str)]| {
             let mut variables = AnsibleVariables::default();
             for (name, value) in pairs {
-                let value = Rc::new(parse_python_literal(value, 3));
-                variables.set(AnsibleVariable { name: (*name).to_owned(), value, file: "hosts".into() });
+                variables.set(AnsibleVariable::new(name, parse_python_literal(value, 3), &"hosts".into()));
             }
             let mut untaken = UntakenItems::default();
             let found = ConnectionSettings::read(&variables, &mut untaken);
-            let refs = found.references.iter().map(|(key, name)| (*key, PlainValue::from(format!("={name}"))));
+            let refs = found.expressions.iter().map(|(key, variable)| (*key, PlainValue::from(variable.value.text())));
             let settings = found.settings.iter().cloned().chain(refs).collect::<PlainValue>().to_json_line();
             let untaken: Vec<String> = untaken.into_sorted().into_iter().map(|item| item.why).collect();
             (settings, untaken.join("; "))
@@ -188,7 +206,7 @@ mod tests {
         assert_eq!(
             settings,
             "{\"ssh_host\":\"192.0.2.1\",\"ssh_port\":2222,\"ssh_accept_unknown_hosts\":true,\
-             \"ssh_options\":[\"ProxyCommand=ssh -W %h:%p gate\",\"ProxyJump=a,b\"],\"sudo\":\"doas\",\"ssh_user\":\"=admin\"}"
+             \"ssh_options\":[\"ProxyCommand=ssh -W %h:%p gate\",\"ProxyJump=a,b\"],\"sudo\":\"doas\",\"ssh_user\":\"{{ admin }}\"}"
         );
         assert_eq!(untaken, "suil takes only options of ssh, not `-F x`");
         let (settings, untaken) = convert(&[("ansible_connection", "docker"), ("ansible_password", "x")]);

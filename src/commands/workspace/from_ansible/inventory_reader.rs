@@ -1,19 +1,23 @@
 //! Reads an inventory: INI or YAML, a file or a folder of them, with `group_vars` and `host_vars`.
 
-use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, AnsibleVariables};
+use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, AnsibleVariables, UNGROUPED};
 use super::ansible_value::{AnsibleValue, AnsibleValueKind, parse_python_literal};
+use super::ansible_vault::{AnsibleVault, VAULT_HEADER, VaultFailure};
 use super::ansible_yaml::parse_yaml;
 use super::host_range::{expand_hosts, split_port};
 use crate::commands::workspace::untaken::{UntakenItem, UntakenItems};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use suil_base::core::source_text::{decode_source_text, normalize_source_text};
-use suil_base::core::{PlainValue, Problem, file, shell};
+use suil_base::core::{PlainValue, Problem, Problems, file, shell};
 
 /// The endings of files with variables, in Ansible's order.
 const ENDINGS: [&str; 4] = ["", ".yml", ".yaml", ".json"];
+
+/// The endings of files that Ansible skips in the folder of an inventory.
+const IGNORED: [&str; 11] = [".bak", ".cfg", ".md", ".orig", ".pyc", ".pyo", ".retry", ".rpm", ".rst", ".swp", ".txt"];
 
 const SOPS: &str = "encrypted: `sops --decrypt` shows it, `suil encrypt` encrypts each value again";
 
@@ -29,29 +33,81 @@ pub struct InventoryReader<'a> {
     pub root: &'a Path,
     pub inventory: AnsibleInventory,
     pub untaken: &'a mut UntakenItems,
+    /// True for `hash_behaviour = merge`.
+    pub merges: bool,
+    /// `None` without a password.
+    pub vault: Option<&'a AnsibleVault>,
+    /// The vaults that could not be converted.
+    pub vault_problems: Problems,
 }
 
 impl InventoryReader<'_> {
     fn show(&self, path: &Path) -> Rc<str> {
-        path.strip_prefix(self.root).unwrap_or(path).display().to_string().into()
+        let real = find_real_folder(path.parent().unwrap_or(path)).join(path.file_name().unwrap_or_default());
+        let below = path.strip_prefix(self.root).or_else(|_| real.strip_prefix(find_real_folder(self.root)));
+        below.unwrap_or(path).display().to_string().into()
     }
 
-    /// Reads an inventory file, or all files of a folder.
+    fn to_variable(&self, name: &str, value: AnsibleValue, shown: &Rc<str>) -> AnsibleVariable {
+        AnsibleVariable { merges: self.merges, ..AnsibleVariable::new(name, value, shown) }
+    }
+
+    /// Parses a file, and converts its `!vault` values if there is a password.
+    fn parse_yaml(&mut self, text: &str, shown: &str) -> Result<Option<AnsibleValue>, (usize, String)> {
+        let mut root = parse_yaml(text)?;
+        if let Some(Err(failure)) = self.vault.zip(root.as_mut()).map(|(vault, root)| vault.convert_value(root, false))
+        {
+            self.report_vault(shown, failure);
+        }
+        Ok(root)
+    }
+
+    fn report_vault(&mut self, shown: &str, (line, why): VaultFailure) {
+        let place = UntakenItem::new(shown, line, "", "").place();
+        let problem = Problem::new(format!("cannot take over the vault `{place}`: {why}")).note("nothing was written");
+        self.vault_problems.push(problem.help("if the vaults have several passwords, repeat `--vault-password-file`"));
+    }
+
+    /// Reads an inventory file, or all files of a folder and its subfolders. As Ansible does, it goes on after a file
+    /// of a folder that is no inventory; that file is listed.
     ///
     /// # Errors
-    /// The file cannot be read, or is not an inventory.
+    /// No file is an inventory with hosts, and one cannot be read.
     pub fn read(&mut self, path: &Path) -> Result<(), Problem> {
         if !path.is_dir() {
             return self.read_file(path);
         }
-        for entry in list_folder(path)? {
-            let name = entry.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
-            let ignored = [".orig", ".cfg", ".retry", ".pyc", ".bak", ".md", "~"].iter().any(|end| name.ends_with(end));
-            if entry.is_file() && !ignored {
-                self.read_file(&entry)?;
+        let mut first = None;
+        for file in self.list_inventory_files(path, 0)? {
+            let before = self.inventory.clone();
+            if let Err(problem) = self.read_file(&file) {
+                self.inventory = before;
+                let shown = self.show(&file);
+                self.untaken.add(&shown, 0, shown.rsplit('/').next().unwrap_or_default(), &problem.what);
+                first.get_or_insert(problem);
             }
         }
-        Ok(())
+        first.filter(|_| self.inventory.hosts.is_empty()).map_or(Ok(()), Err)
+    }
+
+    fn list_inventory_files(&mut self, folder: &Path, depth: usize) -> Result<Vec<PathBuf>, Problem> {
+        let mut files = Vec::new();
+        for path in list_folder(folder)? {
+            let name = path.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
+            let why = match name.as_str() {
+                "group_vars" | "host_vars" if depth == 0 => continue,
+                "group_vars" | "host_vars" => "Ansible does not read it in a subfolder of an inventory either",
+                "vars_plugins" => "plugins may add variables or change them, and suil runs none",
+                _ if IGNORED.iter().any(|end| name.ends_with(end)) => continue,
+                _ if path.is_dir() && depth >= 8 => "the folders are nested too deeply",
+                _ => {
+                    files.extend(if path.is_dir() { self.list_inventory_files(&path, depth + 1)? } else { vec![path] });
+                    continue;
+                }
+            };
+            self.untaken.add(&self.show(&path), 0, &name, why);
+        }
+        Ok(files)
     }
 
     fn read_file(&mut self, path: &Path) -> Result<(), Problem> {
@@ -62,6 +118,10 @@ impl InventoryReader<'_> {
             return Err(Problem::new(what).help(format!(
                 "save its result, and convert that: `ansible-inventory -i {shown} --list --yaml >inventory.yaml`"
             )));
+        }
+        if text.starts_with(VAULT_HEADER) {
+            return Err(Problem::new(format!("`{shown}` is an encrypted inventory"))
+                .help("the names of hosts are no secrets in suil: move the secrets to `group_vars`, and decrypt it"));
         }
         let ending = path.extension().map(|end| end.to_string_lossy().to_lowercase()).unwrap_or_default();
         let looks_like_yaml =
@@ -77,7 +137,7 @@ impl InventoryReader<'_> {
     fn read_yaml(&mut self, text: &str, shown: &Rc<str>) -> Result<(), Problem> {
         let wrong =
             |line: usize, words: &str| Problem::new(format!("`{shown}` is not an inventory: line {line}: {words}"));
-        let root = parse_yaml(text).map_err(|(line, words)| wrong(line, &words))?;
+        let root = self.parse_yaml(text, shown).map_err(|(line, words)| wrong(line, &words))?;
         let Some(root) = root else { return Ok(()) };
         let Some(groups) = root.map() else {
             return Err(wrong(root.line, "expected groups, such as `web: {hosts: {…}}`"));
@@ -119,13 +179,13 @@ impl InventoryReader<'_> {
             match key.as_str() {
                 "vars" => {
                     for (variable, value) in entries {
-                        let variable = to_variable(variable, value.clone(), shown);
+                        let variable = self.to_variable(variable, value.clone(), shown);
                         self.inventory.group(name).variables.set(variable);
                     }
                 }
                 "children" => {
                     for (child, group) in entries {
-                        self.inventory.group(name).children.insert(child.clone());
+                        self.inventory.group(name).children.push(child.clone());
                         self.read_yaml_group(child, group, shown, depth + 1)?;
                     }
                 }
@@ -133,9 +193,9 @@ impl InventoryReader<'_> {
                     let one = part.text().map(|host| (host.to_owned(), part.clone()));
                     for (pattern, variables) in entries.iter().chain(&one) {
                         for host in self.add_hosts(name, pattern, shown, part.line)? {
-                            let own = self.inventory.add_host(name, &host);
                             for (variable, value) in variables.map().unwrap_or_default() {
-                                own.set(to_variable(variable, value.clone(), shown));
+                                let variable = self.to_variable(variable, value.clone(), shown);
+                                self.inventory.add_host(name, &host).set(variable);
                             }
                         }
                     }
@@ -159,7 +219,7 @@ impl InventoryReader<'_> {
         for host in &hosts {
             let own = self.inventory.add_host(group, host);
             if let Some(port) = port {
-                own.set(to_variable("ansible_port", parse_python_literal(port, line), shown));
+                own.set(AnsibleVariable::new("ansible_port", parse_python_literal(port, line), shown));
             }
         }
         Ok(hosts)
@@ -191,13 +251,13 @@ impl InventoryReader<'_> {
             match kind.as_str() {
                 "vars" => {
                     let (name, value) = line.split_once('=').ok_or_else(|| wrong("expected `name=value`"))?;
-                    let variable = to_variable(name.trim(), parse_python_literal(value.trim(), number), shown);
+                    let variable = self.to_variable(name.trim(), parse_python_literal(value.trim(), number), shown);
                     self.inventory.group(&group).variables.set(variable);
                 }
                 "children" => {
                     let child = line.split('#').next().unwrap_or_default().trim().to_owned();
                     self.inventory.group(&child);
-                    self.inventory.group(&group).children.insert(child);
+                    self.inventory.group(&group).children.push(child);
                 }
                 _ => {
                     let line = line.split(" #").next().unwrap_or_default();
@@ -207,7 +267,7 @@ impl InventoryReader<'_> {
                     for word in variables {
                         let (name, value) = word.split_once('=').ok_or_else(|| wrong("expected `host name=value`"))?;
                         for host in &hosts {
-                            let variable = to_variable(name, parse_python_literal(value, number), shown);
+                            let variable = self.to_variable(name, parse_python_literal(value, number), shown);
                             self.inventory.add_host(&group, host).set(variable);
                         }
                     }
@@ -223,8 +283,9 @@ impl InventoryReader<'_> {
     /// A folder cannot be read.
     pub fn read_variable_files(&mut self, folder: &Path) -> Result<VariableFiles, Problem> {
         let mut found = VariableFiles::default();
-        let groups: Vec<String> = self.inventory.groups.keys().cloned().chain([ALL.to_owned()]).collect();
-        let hosts: Vec<String> = self.inventory.hosts.keys().cloned().collect();
+        let groups: BTreeSet<String> =
+            self.inventory.groups.keys().cloned().chain([ALL, UNGROUPED].map(str::to_owned)).collect();
+        let hosts: BTreeSet<String> = self.inventory.hosts.keys().cloned().collect();
         found.groups = self.read_variable_folder(&folder.join("group_vars"), &groups, "group")?;
         found.hosts = self.read_variable_folder(&folder.join("host_vars"), &hosts, "host")?;
         Ok(found)
@@ -233,7 +294,7 @@ impl InventoryReader<'_> {
     fn read_variable_folder(
         &mut self,
         folder: &Path,
-        names: &[String],
+        names: &BTreeSet<String>,
         kind: &str,
     ) -> Result<BTreeMap<String, AnsibleVariables>, Problem> {
         let mut all = BTreeMap::new();
@@ -277,18 +338,25 @@ impl InventoryReader<'_> {
                 return self.untaken.add(&shown, line, &name, &why);
             }
         };
-        if text.starts_with("$ANSIBLE_VAULT") {
-            let why = "encrypted: `ansible-vault view` shows it, `suil encrypt` encrypts each value again";
-            return self.untaken.push(UntakenItem { is_secret: true, ..UntakenItem::new(&shown, 0, &name, why) });
-        }
-        match parse_yaml(&text) {
+        let parsed = match (text.starts_with(VAULT_HEADER), self.vault) {
+            (false, _) => self.parse_yaml(&text, &shown),
+            (true, Some(vault)) => match vault.convert_file(&text) {
+                Ok(root) => Ok(root),
+                Err(failure) => return self.report_vault(&shown, failure),
+            },
+            (true, None) => {
+                let why = "encrypted: `--vault-password-file` takes it over";
+                return self.untaken.push(UntakenItem { is_secret: true, ..UntakenItem::new(&shown, 0, &name, why) });
+            }
+        };
+        match parsed {
             Ok(None) => {}
             Ok(Some(root)) => match root.map() {
                 Some(_) if root.get("sops").is_some() => {
                     self.untaken.push(UntakenItem { is_secret: true, ..UntakenItem::new(&shown, 0, &name, SOPS) });
                 }
                 Some(entries) => {
-                    entries.iter().for_each(|(key, value)| variables.set(to_variable(key, value.clone(), &shown)))
+                    entries.iter().for_each(|(key, value)| variables.set(self.to_variable(key, value.clone(), &shown)))
                 }
                 None if matches!(root.kind, AnsibleValueKind::Scalar(PlainValue::Null)) => {}
                 None => self.untaken.add(&shown, root.line, &name, "not a mapping of variables"),
@@ -304,8 +372,9 @@ fn read_source_text(path: &Path, shown: &str) -> Result<String, Problem> {
     decode_source_text(Path::new(shown), &bytes).map(|text| normalize_source_text(text).into_owned())
 }
 
-fn to_variable(name: &str, value: AnsibleValue, shown: &Rc<str>) -> AnsibleVariable {
-    AnsibleVariable { name: name.to_owned(), value: Rc::new(value), file: shown.clone() }
+/// The path of a folder without links and dots. An empty path is the current folder.
+pub fn find_real_folder(folder: &Path) -> PathBuf {
+    Path::new(".").join(folder).canonicalize().unwrap_or_else(|_| folder.to_owned())
 }
 
 /// The files and folders in a folder by name, without hidden ones.

@@ -1,8 +1,10 @@
 //! Finds the inventory in a folder of Ansible files.
 
-use super::inventory_reader::list_folder;
+use super::ansible_config::AnsibleConfig;
+use super::inventory_reader::{find_real_folder, list_folder};
+use super::playbook_roles::read_plays;
 use std::path::{Path, PathBuf};
-use suil_base::core::{Problem, file};
+use suil_base::core::Problem;
 
 /// An inventory, and the folder of the playbooks that belong to it.
 pub struct FoundInventory {
@@ -11,21 +13,32 @@ pub struct FoundInventory {
     pub playbooks: PathBuf,
 }
 
+impl FoundInventory {
+    fn at(path: &Path) -> FoundInventory {
+        let own = if path.is_dir() { path } else { path.parent().unwrap_or(path) };
+        let playbooks = find_playbook_folder(own).unwrap_or_else(|| find_real_folder(own));
+        FoundInventory { paths: vec![path.to_owned()], playbooks }
+    }
+}
+
 /// Finds the only inventory at or below `source`: what `ansible.cfg` names, or else a file with a usual name.
 ///
 /// # Errors
 /// There is none, or there are several.
 pub fn find_inventory(source: &Path) -> Result<FoundInventory, Problem> {
     if source.is_file() {
-        return Ok(FoundInventory { playbooks: find_playbook_folder(source), paths: vec![source.to_owned()] });
+        return Ok(FoundInventory::at(source));
     }
     if !source.is_dir() {
         return Err(Problem::new(format!("`{}` does not exist", source.display()))
             .help("name the folder with Ansible's playbooks, or an inventory file"));
     }
-    let named = read_configured_inventory(source);
+    let named = AnsibleConfig::read(source).list_inventories();
     if !named.is_empty() {
         return Ok(FoundInventory { paths: named, playbooks: source.to_owned() });
+    }
+    if is_inventory_folder(source) {
+        return Ok(FoundInventory::at(source));
     }
     let mut level = vec![source.to_owned()];
     for _ in 0..4 {
@@ -33,11 +46,21 @@ pub fn find_inventory(source: &Path) -> Result<FoundInventory, Problem> {
         for folder in &level {
             found.extend(list_folder(folder)?.into_iter().filter(|path| is_inventory_file(path)));
         }
+        if found.is_empty() {
+            let below = level.iter().flat_map(|folder| list_folder(folder).unwrap_or_default());
+            found.extend(below.filter(|path| path.is_dir() && has_inventory_name(path) && is_inventory_folder(path)));
+        }
         match found.as_slice() {
             [] => {}
             [one] => {
-                let playbooks = if level.len() == 1 { source.to_owned() } else { find_playbook_folder(one) };
-                return Ok(FoundInventory { playbooks, paths: found });
+                let folder = one.parent().filter(|folder| one.is_file() && is_inventory_folder(folder));
+                let inventory = FoundInventory::at(folder.unwrap_or(one));
+                let is_beside = one.parent() == Some(source) && one.is_dir() && source.join("group_vars").is_dir();
+                return Ok(if is_beside {
+                    FoundInventory { playbooks: source.to_owned(), ..inventory }
+                } else {
+                    inventory
+                });
             }
             several => {
                 let names: Vec<String> = several.iter().take(12).map(|path| format!("`{}`", path.display())).collect();
@@ -71,29 +94,38 @@ fn is_inventory_file(path: &Path) -> bool {
     path.is_file() && is_named && matches!(ending, "" | "ini" | "yml" | "yaml" | "cfg")
 }
 
-/// The value of `inventory` in `ansible.cfg`, if it exists.
-fn read_configured_inventory(folder: &Path) -> Vec<PathBuf> {
-    let text = file::read_text(&folder.join("ansible.cfg")).unwrap_or_default();
-    let mut in_defaults = false;
-    for line in text.lines().map(str::trim) {
-        if line.starts_with('[') {
-            in_defaults = line.starts_with("[defaults]");
-        } else if in_defaults && let Some((name, value)) = line.split_once('=') {
-            if !matches!(name.trim(), "inventory" | "hostfile") {
-                continue;
-            }
-            let value = value.split([';', '#']).next().unwrap_or_default();
-            let paths = value.split(',').map(|path| folder.join(path.trim().trim_start_matches("./")));
-            return paths.filter(|path| path.exists() && path != folder).collect();
-        }
-    }
-    Vec::new()
+fn has_inventory_name(folder: &Path) -> bool {
+    find_real_folder(folder).file_name().is_some_and(|name| name == "inventory" || name == "hosts")
 }
 
-/// The nearest folder above an inventory that looks like that of the playbooks.
-fn find_playbook_folder(inventory: &Path) -> PathBuf {
-    let own = inventory.parent().filter(|path| !path.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    let is_root =
-        |path: &&Path| ["ansible.cfg", "roles", "site.yml", "playbooks"].iter().any(|n| path.join(n).exists());
-    own.ancestors().take(4).filter(|path| !path.as_os_str().is_empty()).find(is_root).unwrap_or(own).to_owned()
+/// True if all files of the folder are one inventory, and not several to choose from.
+fn is_inventory_folder(folder: &Path) -> bool {
+    if is_playbook_folder(folder) {
+        return false;
+    }
+    let playbooks = find_playbook_folder(folder);
+    let configured = playbooks.iter().flat_map(|playbooks| AnsibleConfig::read(playbooks).list_inventories());
+    if configured.map(|path| find_real_folder(&path)).any(|path| path == find_real_folder(folder)) {
+        return true;
+    }
+    let list = |folder: &Path| list_folder(folder).unwrap_or_default();
+    let (folders, files): (Vec<PathBuf>, Vec<PathBuf>) =
+        list(folder).into_iter().filter(|path| !is_skipped(path)).partition(|path| path.is_dir());
+    if folders.iter().any(|below| below.join("group_vars").exists() || is_playbook_folder(below)) {
+        return false;
+    }
+    let all: Vec<PathBuf> = folders.iter().flat_map(|below| list(below)).chain(files).collect();
+    let has_ini = all.iter().any(|path| path.extension().is_some_and(|end| end == "ini"));
+    let named = all.iter().filter(|path| is_inventory_file(path)).count();
+    has_inventory_name(folder) || named <= 1 && (has_ini || playbooks.is_some())
+}
+
+fn is_playbook_folder(folder: &Path) -> bool {
+    ["ansible.cfg", "roles", "site.yml", "playbooks"].iter().any(|name| folder.join(name).exists())
+        || list_folder(folder).unwrap_or_default().iter().any(|path| !read_plays(path).is_empty())
+}
+
+/// The nearest folder, from that of an inventory upwards, that looks like that of the playbooks.
+fn find_playbook_folder(folder: &Path) -> Option<PathBuf> {
+    find_real_folder(folder).ancestors().take(4).find(|path| is_playbook_folder(path)).map(Path::to_owned)
 }

@@ -1,28 +1,39 @@
 //! `suil init --from-ansible`: makes a workspace from an Ansible inventory.
 //!
 //! Groups become roles, connection variables become `deployment`, and all other variables the data of a small module of
-//! the workspace. Nothing is evaluated or decrypted: expressions and secrets are listed instead.
+//! the workspace. Simple expressions become tags, and vaults become secrets. Nothing is run: all else is listed.
 
+mod ansible_config;
 mod ansible_inventory;
 mod ansible_value;
+mod ansible_vault;
 mod ansible_yaml;
 mod connection_variables;
+mod expression;
 mod host_range;
 mod inventory_reader;
 mod inventory_search;
+mod looked_up_file;
 mod playbook_roles;
+mod value_converter;
+mod value_shape;
+mod variable_module;
 mod workspace_layers;
+mod workspace_writer;
 
 use super::create_workspace::{CreatedFile, create_files};
 use super::untaken::{UntakenItem, UntakenItems, render_untaken_items};
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, terminal_text::format_count};
-use ansible_inventory::{AnsibleInventory, AnsibleVariables};
+use ansible_config::AnsibleConfig;
+use ansible_inventory::{ALL, AnsibleInventory, AnsibleVariables};
+use ansible_vault::AnsibleVault;
 use inventory_reader::{InventoryReader, VariableFiles};
+use inventory_search::FoundInventory;
 use playbook_roles::PlaybookRole;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use suil_base::core::{PlainValue, Problem, shell};
+use suil_base::core::{PlainValue, Problem, Problems, shell};
 use workspace_layers::WorkspaceLayers;
 
 /// The file with the whole list of what was not taken over.
@@ -32,34 +43,30 @@ const LIST: &str = "from-ansible.md";
 const SHOWN: usize = 20;
 
 /// Makes a workspace in `root` from the inventory in `source`, and prints what it could not take over.
-pub fn create_from_ansible(source: &Path, root: &Path, context: &CliContext) -> CliResult {
+pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Path, context: &CliContext) -> CliResult {
     let found = inventory_search::find_inventory(source)?;
+    let vault = (!password_files.is_empty()).then(|| AnsibleVault::new(password_files, root)).transpose()?;
+    let (config, plays) = (AnsibleConfig::read(&found.playbooks), playbook_roles::find_plays(&found.playbooks));
     let mut untaken = UntakenItems::default();
-    let mut reader =
-        InventoryReader { root: &found.playbooks, inventory: AnsibleInventory::default(), untaken: &mut untaken };
-    for path in &found.paths {
-        reader.read(path)?;
+    // Every variable of the inventory overrides these.
+    let mut lowest = config.to_variables(&mut untaken);
+    if let Some(user) = playbook_roles::find_login_user(&plays, config.get("remote_user"), &mut untaken) {
+        lowest.set(user);
     }
-    if reader.inventory.hosts.is_empty() {
-        return Err(Problem::new(format!("`{}` has no hosts", format_paths(&found.paths)))
-            .help("name the file with the hosts: `suil init --from-ansible FILE NEW-FOLDER`")
-            .into());
-    }
-    // Ansible reads variables beside the inventory, then beside the playbooks.
-    let mut files: [VariableFiles; 2] = Default::default();
-    let mut folders: Vec<PathBuf> = found.paths.iter().map(|path| folder_of(path)).collect();
-    folders.dedup();
-    for folder in &folders {
-        let more = reader.read_variable_files(folder)?;
-        extend_all(&mut files[0].groups, &more.groups);
-        extend_all(&mut files[0].hosts, &more.hosts);
-    }
-    if !folders.iter().any(|folder| is_same_folder(folder, &found.playbooks)) {
-        files[1] = reader.read_variable_files(&found.playbooks)?;
-    }
-    let layers = WorkspaceLayers::new(reader.inventory, files);
-    let written = layers.write(&mut untaken);
-    let roles = playbook_roles::find_playbook_roles(&found.playbooks, &mut untaken);
+    let mut inventory = AnsibleInventory::default();
+    inventory.group(ALL).variables = lowest;
+    let reader = InventoryReader {
+        root: &found.playbooks,
+        inventory,
+        untaken: &mut untaken,
+        merges: config.get("hash_behaviour") == Some("merge"),
+        vault: vault.as_ref(),
+        vault_problems: Problems::new(),
+    };
+    let layers = read_layers(reader, &found)?;
+    let recipients = vault.map(|vault| vault.recipients.names()).unwrap_or_default();
+    let written = workspace_writer::write_workspace(&layers, &found.playbooks, &recipients, &mut untaken);
+    let roles = playbook_roles::find_playbook_roles(&plays, &mut untaken);
     let untaken = untaken.into_sorted();
     let list = write_list(&format_paths(&found.paths), &untaken, &roles);
     let mut new: Vec<CreatedFile> = written.into_iter().map(|(path, text)| CreatedFile { path, text }).collect();
@@ -79,7 +86,8 @@ pub fn create_from_ansible(source: &Path, root: &Path, context: &CliContext) -> 
             let module = role.module.unwrap_or_default();
             text.push_str(&format!("  {}: {} -> {module}\n", role.hosts, role.role));
         }
-        text + &format!("next: cd {folder} && suil validate, then read {LIST}\n")
+        let keygen = if recipients.is_empty() { "" } else { "suil keygen && " };
+        text + &format!("next: cd {folder} && {keygen}suil validate, then read {LIST}\n")
     };
     let value = || {
         PlainValue::from_iter([
@@ -95,17 +103,41 @@ pub fn create_from_ansible(source: &Path, root: &Path, context: &CliContext) -> 
     Ok(ExitKind::Done)
 }
 
+fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<WorkspaceLayers, Problems> {
+    for path in &found.paths {
+        reader.read(path)?;
+    }
+    if reader.inventory.hosts.is_empty() {
+        return Err(Problem::new(format!("`{}` has no hosts", format_paths(&found.paths)))
+            .help("name the file with the hosts: `suil init --from-ansible FILE NEW-FOLDER`")
+            .into());
+    }
+    // Ansible reads variables beside the inventory, then beside the playbooks.
+    let folders = [
+        found.paths.iter().map(|path| folder_of(path)).collect(),
+        vec![found.playbooks.clone(), found.playbooks.join("playbooks")],
+    ];
+    let (mut files, mut seen): ([VariableFiles; 2], BTreeSet<_>) = Default::default();
+    for (files, folders) in files.iter_mut().zip(folders) {
+        let to_real = |folder: &Path| ["group_vars", "host_vars"].map(|name| folder.join(name).canonicalize().ok());
+        for folder in folders.iter().filter(|folder| seen.insert(to_real(folder))) {
+            let more = reader.read_variable_files(folder)?;
+            extend_all(&mut files.groups, &more.groups);
+            extend_all(&mut files.hosts, &more.hosts);
+        }
+    }
+    match reader.vault_problems.is_empty() {
+        true => Ok(WorkspaceLayers::new(reader.inventory, files)),
+        false => Err(reader.vault_problems),
+    }
+}
+
 fn format_paths(paths: &[PathBuf]) -> String {
     paths.iter().map(|path| path.display().to_string()).collect::<Vec<_>>().join(", ")
 }
 
 fn folder_of(path: &Path) -> PathBuf {
     if path.is_dir() { path.to_owned() } else { path.parent().unwrap_or(Path::new("")).to_owned() }
-}
-
-fn is_same_folder(a: &Path, b: &Path) -> bool {
-    let real = |path: &Path| if path.as_os_str().is_empty() { Path::new(".") } else { path }.canonicalize().ok();
-    real(a) == real(b)
 }
 
 fn extend_all(all: &mut BTreeMap<String, AnsibleVariables>, more: &BTreeMap<String, AnsibleVariables>) {

@@ -1,7 +1,9 @@
-//! The roles that playbooks give to groups, and the stock modules that do the same.
+//! The plays of the playbooks: their login user, their roles, and the stock modules that do the same.
 
+use super::ansible_inventory::AnsibleVariable;
 use super::ansible_value::AnsibleValue;
 use super::ansible_yaml::parse_yaml;
+use super::expression::is_template;
 use super::inventory_reader::list_folder;
 use crate::commands::workspace::untaken::UntakenItems;
 use std::path::Path;
@@ -75,22 +77,61 @@ impl PlaybookRole {
     }
 }
 
-/// Reads the playbooks in a folder and in its folder `playbooks`. Their own variables are not taken over.
-pub fn find_playbook_roles(folder: &Path, untaken: &mut UntakenItems) -> Vec<PlaybookRole> {
-    let mut found = Vec::new();
-    for folder in [folder.to_owned(), folder.join("playbooks")] {
-        for path in list_folder(&folder).unwrap_or_default() {
-            let is_yaml = path.extension().is_some_and(|end| end == "yml" || end == "yaml");
-            let Some(text) = file::read_text(&path).ok().filter(|_| is_yaml && path.is_file()) else { continue };
-            // Other files are no playbooks, so their mistakes do not matter here.
-            let Ok(Some(root)) = parse_yaml(&text) else { continue };
-            let shown = path.strip_prefix(&folder).unwrap_or(&path).display().to_string();
-            let shown = if folder.ends_with("playbooks") { format!("playbooks/{shown}") } else { shown };
-            for play in root.list().unwrap_or_default().iter().filter(|play| play.get("hosts").is_some()) {
-                read_play(play, &shown, &mut found, untaken);
-            }
+pub struct AnsiblePlay {
+    file: String,
+    value: AnsibleValue,
+}
+
+/// The plays of a file. Other files are no playbooks, so their mistakes do not matter here.
+pub fn read_plays(path: &Path) -> Vec<AnsibleValue> {
+    let is_yaml = path.extension().is_some_and(|end| end == "yml" || end == "yaml") && path.is_file();
+    let root = is_yaml.then(|| parse_yaml(&file::read_text(path).ok()?).ok()?).flatten();
+    root.iter().filter_map(AnsibleValue::list).flatten().filter(|play| play.get("hosts").is_some()).cloned().collect()
+}
+
+/// Reads the playbooks in a folder, and in and below its folder `playbooks`.
+pub fn find_plays(root: &Path) -> Vec<AnsiblePlay> {
+    let (mut plays, mut level) = (Vec::new(), vec![root.to_owned()]);
+    for _ in 0..5 {
+        let paths: Vec<_> = level.iter().flat_map(|folder| list_folder(folder).unwrap_or_default()).collect();
+        for path in &paths {
+            let file = path.strip_prefix(root).unwrap_or(path).display().to_string();
+            plays.extend(read_plays(path).into_iter().map(|value| AnsiblePlay { file: file.clone(), value }));
+        }
+        let has_plays = |path: &Path| path.starts_with(root.join("playbooks")) && !path.ends_with("roles");
+        level = paths.into_iter().filter(|path| path.is_dir() && has_plays(path)).collect();
+    }
+    plays
+}
+
+/// The `remote_user` that all plays share. If they differ, those that are not the `configured` user are listed.
+pub fn find_login_user(
+    plays: &[AnsiblePlay],
+    configured: Option<&str>,
+    untaken: &mut UntakenItems,
+) -> Option<AnsibleVariable> {
+    let is_remote = |play: &&AnsiblePlay| {
+        !matches!(play.value.get("hosts").and_then(AnsibleValue::text), Some("localhost" | "127.0.0.1"))
+    };
+    let users: Vec<_> = plays.iter().filter(is_remote).map(|play| (play, play.value.get("remote_user"))).collect();
+    let (play, user) = users.iter().find_map(|(play, user)| Some((play, (*user)?)))?;
+    let shared = user.text().filter(|name| !is_template(name));
+    if shared.is_some() && users.iter().all(|(_, user)| user.map_or(configured, AnsibleValue::text) == shared) {
+        return Some(AnsibleVariable::new("ansible_ssh_user", user.clone(), &play.file.as_str().into()));
+    }
+    for (play, user) in users {
+        if let Some(user) = user.filter(|user| user.text() != configured) {
+            let why = "the plays have no common login user: set `ssh_user` under `deployment`";
+            untaken.add(&play.file, user.line, "remote_user", why);
         }
     }
+    None
+}
+
+/// The roles of the plays. The variables of plays are not taken over.
+pub fn find_playbook_roles(plays: &[AnsiblePlay], untaken: &mut UntakenItems) -> Vec<PlaybookRole> {
+    let mut found = Vec::new();
+    plays.iter().for_each(|play| read_play(&play.value, &play.file, &mut found, untaken));
     found
 }
 
@@ -99,6 +140,9 @@ fn read_play(play: &AnsibleValue, file: &str, found: &mut Vec<PlaybookRole>, unt
         if let Some(value) = play.get(key) {
             untaken.add(file, value.line, key, "variables of a play: they override those of the inventory");
         }
+    }
+    if let Some(port) = play.get("port") {
+        untaken.add(file, port.line, "port", "the port of a play: set `ssh_port` under `deployment`");
     }
     let hosts = play.get("hosts").map(|hosts| match hosts.list() {
         Some(items) => items.iter().filter_map(AnsibleValue::to_text).collect::<Vec<_>>().join(", "),
