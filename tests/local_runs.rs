@@ -2,12 +2,15 @@
 //! root.
 
 mod adopted_nodes;
+mod ansible_templates;
 mod broken_nodes;
 mod changes_while_waiting;
 mod changing_commands;
 mod command_attempts;
 mod data_of_others;
+mod declared_facts;
 mod failed_runs;
+mod fresh_lookups;
 mod interrupted_runs;
 mod large_trees;
 mod leftovers;
@@ -25,4 +28,5 @@ mod rolling_runs;
 mod run_command;
 mod shrinking_lookups;
 mod triggers;
+mod unrunnable_code;
 mod values_in_force;

@@ -92,7 +92,7 @@ fn each_strategy_is_named_with_what_it_makes() {
         (
             "a.pool",
             "[\"one\",\"192.0.2.2\",\"two\"]|data/roles/r.yaml:7:3   set: [\"one\",\"!LOOKUP b.ip\",\"two\"]|\
-             data/roles/r.yaml:7:15  lookup: [\"one\",\"192.0.2.2\",\"two\"]",
+             data/roles/r.yaml:7:15  lookup: [\"one\",\"192.0.2.2\",\"two\"]|b.ip of other: data/nodes/other.yaml:2:9",
         ),
         ("modules", "[\"a\",\"b\"]|data/roles/r.yaml:1:1  set: [\"a\"]|data/nodes/n.yaml:2:1  !append: [\"a\",\"b\"]"),
         ("role", "r|data/nodes/n.yaml:1:1  set: r"),

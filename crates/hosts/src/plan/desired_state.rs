@@ -190,6 +190,7 @@ impl DesiredState {
         plan.has_unknown_facts = !warnings.is_empty();
         plan.warnings = warnings;
         plan.warnings.extend(self.list_warnings(&plan, facts));
+        plan.warnings.extend(self.parts.iter().flat_map(|module_state| module_state.config.list_warnings()));
         super::kept_originals::choose_originals(&mut plan, facts);
         if !problems.is_empty() {
             plan.problems.extend(problems);
@@ -466,7 +467,7 @@ pub fn build_header(entry: &NodeEntry, ssh_user: &str) -> ModuleConfigHeader {
         node: entry.name.to_string(),
         role: entry.roles.first().unwrap_or_default().to_owned(),
         roles: entry.roles.iter().map(str::to_owned).collect(),
-        identity: entry.system.identity.clone(),
+        identity: entry.system.identity.to_plain_value(),
         os_layer_note: entry.lacks_os_layer.then(|| match entry.family() {
             Some(family) => {
                 format!("`data/` has OS layers, but none for {family} {}", entry.release().unwrap_or_default())

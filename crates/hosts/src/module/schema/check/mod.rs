@@ -150,6 +150,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             others: Default::default(),
             data: None,
             mask: self.mask,
+            warnings: Default::default(),
         })
     }
 
