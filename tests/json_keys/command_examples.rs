@@ -182,8 +182,10 @@ impl ExampleRecorder {
         let made = Sandbox::new();
         self.record(&made, "`suil init`", &["init", "."], &[0, 1], false);
         self.record(&made, "`suil keygen`", &["keygen"], &[0], false);
-        let ansible =
-            Sandbox::with(&[("hosts", "[web]\nn1 x='{{ y }}'\n"), ("site.yml", "- {hosts: web, roles: [nginx]}\n")]);
+        let ansible = Sandbox::with(&[
+            ("hosts", "[web]\nn1 x='{{ y }}' a=1 b='{{ a + 1 }}'\n"),
+            ("site.yml", "- {hosts: web, roles: [nginx]}\n"),
+        ]);
         self.record(&ansible, "`suil init --from-ansible`", &["init", "--from-ansible", ".", "new"], &[0, 1], false);
         let code = Sandbox::with(&[("envs/dev/main.tf", "terraform {\n  backend \"local\" {}\n}\n")]);
         self.record(&code, "`suil infra init`", &["infra", "init"], &[0, 1], false);

@@ -1,6 +1,11 @@
 //! `suil init --from-ansible`. The inventories here are small ones of our own, in the layouts that people use.
 
+mod ansible_vaults;
+mod converted_values;
+mod inventory_layouts;
+
 use crate::common::sandbox::Sandbox;
+use serde_json::Value;
 use std::fs;
 
 /// Converts the inventory `source` to the folder `new`, which `validate` must accept, and returns what was printed.
@@ -24,6 +29,22 @@ fn config(sandbox: &Sandbox, node: &str) -> String {
     let left = sandbox.run(&["config", "--workspace", "new", "--merged", "--node", node, "--output", "json"]);
     assert_eq!(left.status, 0, "{left:?}");
     left.stdout.split_whitespace().collect()
+}
+
+/// The final data of a node: `deployment`, and the variables as `vars`.
+#[track_caller]
+fn read_final_data(sandbox: &Sandbox, node: &str) -> Value {
+    let left = sandbox.run(&["config", "--workspace", "new", "--node", node, "--output", "json"]);
+    assert_eq!(left.status, 0, "{left:?}");
+    let node = &serde_json::from_str::<Value>(&left.stdout).expect("JSON")["nodes"][0];
+    serde_json::json!({"deployment": node["deployment"], "vars": node["config"]["vars"]})
+}
+
+/// The names in one section of the list.
+fn list_section(sandbox: &Sandbox, title: &str) -> Vec<String> {
+    let list = file(sandbox, "from-ansible.md");
+    let section = list.split("\n## ").find(|section| section.starts_with(title)).unwrap_or_default();
+    section.lines().filter_map(|line| line.split('`').nth(1)).map(str::to_owned).collect()
 }
 
 #[test]

@@ -46,6 +46,10 @@ impl UntakenItems {
         self.0.push(item);
     }
 
+    pub fn has_whole_file(&self) -> bool {
+        self.0.iter().any(|item| item.line == 0 || item.file.rsplit('/').next() == Some(&item.name))
+    }
+
     /// The items by place, each once.
     pub fn into_sorted(mut self) -> Vec<UntakenItem> {
         self.0.sort();

@@ -25,6 +25,7 @@ mod template_header;
 mod tojson_filter;
 mod unknown_names;
 
+pub use ansible::{VariableEvaluation, VariableTemplate};
 pub use module_files::{LoadScope, ModuleFiles, ModuleFinder, check_relative_path, list_loaded_modules};
 pub use module_templates::{ModuleTemplates, RenderRequest, RenderedText, TemplateDialect};
 pub use source_map::TemplateSpan;

@@ -88,8 +88,8 @@ impl AnsibleConfig {
         let mut variables = AnsibleVariables::default();
         for ConfigSetting { section, name, value, line } in &self.settings {
             let variable = match (section.as_str(), name.as_str()) {
-                ("defaults", "remote_user") => "ansible_ssh_user",
-                ("defaults", "remote_port") => "ansible_ssh_port",
+                ("defaults", "remote_user") => "ansible_user",
+                ("defaults", "remote_port") => "ansible_port",
                 ("defaults", "private_key_file") => "ansible_private_key_file",
                 ("defaults", "transport") => "ansible_connection",
                 ("defaults" | "ssh_connection", "host_key_checking") => "ansible_host_key_checking",

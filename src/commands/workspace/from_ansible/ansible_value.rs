@@ -31,11 +31,28 @@ pub enum AnsibleValueKind {
     },
     /// A value of a vault that cannot be a secret of suil, with the reason.
     Withheld(&'static str),
+    /// A value that suil's data cannot have, with the reason.
+    Unsupported(&'static str),
 }
+
+pub const TOO_LARGE: AnsibleValueKind =
+    AnsibleValueKind::Unsupported("a number that suil's data cannot have: quote it");
 
 impl AnsibleValue {
     pub fn new(kind: AnsibleValueKind, line: usize) -> AnsibleValue {
         AnsibleValue { kind, line, file: None }
+    }
+
+    /// A result of an expression. Ansible does not evaluate its texts again.
+    pub fn from_result(value: PlainValue, line: usize) -> AnsibleValue {
+        let convert = |part| AnsibleValue::from_result(part, line);
+        let kind = match value {
+            PlainValue::Str(text) => AnsibleValueKind::Literal(text),
+            PlainValue::List(items) => AnsibleValueKind::List(items.into_iter().map(convert).collect()),
+            PlainValue::Map(map) => AnsibleValueKind::Map(map.into_iter().map(|(key, v)| (key, convert(v))).collect()),
+            scalar => AnsibleValueKind::Scalar(scalar),
+        };
+        AnsibleValue::new(kind, line)
     }
 
     /// This value over one of `lower_file`, with `hash_behaviour = merge`.
@@ -103,153 +120,6 @@ impl AnsibleValue {
                 format!("{{{}}}", join(entries.iter().map(|(key, v)| format!("{key:?}:{}", v.describe())).collect()))
             }
             other => format!("{other:?}"),
-        }
-    }
-}
-
-/// Reads a value of an INI inventory: a Python literal, or else text.
-pub fn parse_python_literal(text: &str, line: usize) -> AnsibleValue {
-    let mut reader = LiteralReader { rest: text.trim(), line, depth: 0 };
-    let value = reader.value().filter(|_| {
-        let rest = reader.rest.trim_start();
-        rest.is_empty() || rest.starts_with('#')
-    });
-    let as_text = || AnsibleValueKind::Scalar(PlainValue::from(text));
-    value.unwrap_or_else(|| AnsibleValue::new(as_text(), line))
-}
-
-struct LiteralReader<'a> {
-    rest: &'a str,
-    line: usize,
-    depth: usize,
-}
-
-impl LiteralReader<'_> {
-    fn take(&mut self, token: char) -> bool {
-        self.rest = self.rest.trim_start();
-        match self.rest.strip_prefix(token) {
-            Some(rest) => {
-                self.rest = rest;
-                true
-            }
-            None => false,
-        }
-    }
-
-    fn value(&mut self) -> Option<AnsibleValue> {
-        self.depth += 1;
-        if self.depth > 64 {
-            return None;
-        }
-        let kind = if self.take('[') {
-            AnsibleValueKind::List(self.items(']')?)
-        } else if self.take('(') {
-            AnsibleValueKind::List(self.items(')')?)
-        } else if self.take('{') {
-            AnsibleValueKind::Map(self.entries()?)
-        } else {
-            AnsibleValueKind::Scalar(self.scalar()?)
-        };
-        self.depth -= 1;
-        Some(AnsibleValue::new(kind, self.line))
-    }
-
-    fn items(&mut self, end: char) -> Option<Vec<AnsibleValue>> {
-        let mut items = Vec::new();
-        while !self.take(end) {
-            items.push(self.value()?);
-            if !self.take(',') {
-                return self.take(end).then_some(items);
-            }
-        }
-        Some(items)
-    }
-
-    fn entries(&mut self) -> Option<Vec<(String, AnsibleValue)>> {
-        let mut entries: Vec<(String, AnsibleValue)> = Vec::new();
-        while !self.take('}') {
-            let key = self.value()?.to_text()?;
-            if !self.take(':') {
-                return None;
-            }
-            let value = self.value()?;
-            entries.retain(|(known, _)| *known != key);
-            entries.push((key, value));
-            if !self.take(',') {
-                return self.take('}').then_some(entries);
-            }
-        }
-        Some(entries)
-    }
-
-    fn scalar(&mut self) -> Option<PlainValue> {
-        self.rest = self.rest.trim_start();
-        if let Some(quote) = self.rest.chars().next().filter(|c| matches!(c, '"' | '\'')) {
-            let body = self.rest.get(1..)?;
-            let mut out = String::new();
-            let mut chars = body.char_indices();
-            while let Some((at, c)) = chars.next() {
-                match c {
-                    c if c == quote => {
-                        self.rest = body.get(at + 1..)?;
-                        return Some(PlainValue::Str(out));
-                    }
-                    '\\' => match chars.next()?.1 {
-                        'n' => out.push('\n'),
-                        't' => out.push('\t'),
-                        c @ ('\\' | '\'' | '"') => out.push(c),
-                        c => out.extend(['\\', c]),
-                    },
-                    c => out.push(c),
-                }
-            }
-            return None;
-        }
-        let end = self.rest.find([',', ']', ')', '}', ':', '#', ' ']).unwrap_or(self.rest.len());
-        let (word, rest) = self.rest.split_at(end);
-        let digits = word.trim_start_matches(['-', '+']);
-        // Python refuses numbers such as 0644, so they stay text.
-        let is_octal = digits.len() > 1 && digits.starts_with('0') && !digits.starts_with("0.");
-        let value = match word {
-            "True" => PlainValue::Bool(true),
-            "False" => PlainValue::Bool(false),
-            "None" => PlainValue::Null,
-            _ if is_octal || !digits.starts_with(|c: char| c.is_ascii_digit()) => return None,
-            _ => match (word.parse::<i64>(), word.parse::<f64>()) {
-                (Ok(number), _) => PlainValue::Int(number),
-                (_, Ok(number)) => PlainValue::Float(number),
-                _ => return None,
-            },
-        };
-        self.rest = rest;
-        Some(value)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_python_literals_are_more_than_text() {
-        let shown = |text: &str| parse_python_literal(text, 1).describe();
-        for (text, want) in [
-            ("80", "80"),
-            ("yes", "\"yes\""),
-            ("True", "true"),
-            ("0644", "\"0644\""),
-            ("1.5", "1.5"),
-            ("'a b'", "\"a b\""),
-            ("['a', 2,]", "[\"a\",2]"),
-            ("{'a': [1], 'b': ()}", "{\"a\":[1],\"b\":[]}"),
-            ("10.0.0.1", "\"10.0.0.1\""),
-            ("12 # twelve", "12"),
-            ("a, b", "\"a, b\""),
-            ("['a'", "\"['a'\""),
-            ("None", "null"),
-            ("{{ x }}", "\"{{ x }}\""),
-        ] {
-            assert_eq!(shown(text), want, "{text}");
         }
     }
 }

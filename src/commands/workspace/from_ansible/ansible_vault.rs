@@ -83,7 +83,7 @@ impl AnsibleVault {
             }
             AnsibleValueKind::Scalar(PlainValue::Int(number)) => encrypt(number.to_string().as_bytes(), true)?,
             AnsibleValueKind::Scalar(PlainValue::Null) => return Ok(()),
-            AnsibleValueKind::Scalar(_) => {
+            AnsibleValueKind::Scalar(_) | AnsibleValueKind::Unsupported(_) => {
                 AnsibleValueKind::Withheld("encrypted, and not a text: `ansible-vault view` shows it")
             }
             AnsibleValueKind::Secret { .. } | AnsibleValueKind::Withheld(_) => return Ok(()),

@@ -1,6 +1,6 @@
 //! Reads Ansible's YAML files. suil's own reader refuses much of what they may contain: null, unknown tags, lists.
 
-use super::ansible_value::{AnsibleValue, AnsibleValueKind};
+use super::ansible_value::{AnsibleValue, AnsibleValueKind, TOO_LARGE};
 use granit_parser::{Event, Parser, ScalarStyle, Span, StrInput};
 use std::collections::HashMap;
 use suil_base::core::PlainValue;
@@ -20,7 +20,8 @@ pub fn parse_yaml(text: &str) -> Result<Option<AnsibleValue>, (usize, String)> {
     options.flow_nesting_limit = MAX_DEPTH;
     options.block_nesting_limit = MAX_DEPTH;
     let parser = Parser::new_from_str_with_options(text, options);
-    let mut reader = AnsibleYamlReader { parser, anchors: HashMap::new(), values: 0 };
+    let is_json = serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok();
+    let mut reader = AnsibleYamlReader { parser, anchors: HashMap::new(), values: 0, is_json };
     loop {
         let (event, span) = reader.next_event()?;
         match event {
@@ -36,6 +37,8 @@ struct AnsibleYamlReader<'a> {
     /// The values of anchors, each with its size.
     anchors: HashMap<usize, (AnsibleValue, usize)>,
     values: usize,
+    /// Ansible tries JSON first, in which `1e3` is a number.
+    is_json: bool,
 }
 
 impl<'a> AnsibleYamlReader<'a> {
@@ -60,7 +63,7 @@ impl<'a> AnsibleYamlReader<'a> {
         let (kind, id) = match event {
             Event::Scalar(text, style, id, tag) => {
                 let tag = tag.map(|tag| tag.original()).unwrap_or_default();
-                (read_scalar(&text, style == ScalarStyle::Plain, &tag), id)
+                (read_scalar(&text, style == ScalarStyle::Plain, &tag, self.is_json), id)
             }
             Event::SequenceStart(_, id, _) => {
                 let mut items = Vec::new();
@@ -114,10 +117,12 @@ impl<'a> AnsibleYamlReader<'a> {
             if matches!(event, Event::MappingEnd | Event::StreamEnd) {
                 break;
             }
+            let written = if let Event::Scalar(text, ..) = &event { Some(text.to_string()) } else { None };
             let key = self.value(event, &span)?;
+            let is_unsupported = matches!(key.kind, AnsibleValueKind::Unsupported(_));
             let (event, span) = self.next_event()?;
             let value = self.value(event, &span)?;
-            let Some(name) = key.to_text() else {
+            let Some(name) = written.filter(|_| is_unsupported).or_else(|| key.to_text()) else {
                 return Err((key.line, "a key is not text".to_owned()));
             };
             // The line of a block text is that of its first line, so the key's line says more.
@@ -149,14 +154,45 @@ fn mark_literal(value: &mut AnsibleValue) {
     }
 }
 
-fn read_scalar(text: &str, plain: bool, tag: &str) -> AnsibleValueKind {
-    if tag.contains("vault") {
-        return AnsibleValueKind::Vault(text.to_owned());
-    }
-    let is_text = !plain || !tag.is_empty();
-    let resolved = if is_text { ResolvedScalar::Str } else { resolve_scalar(text).unwrap_or(ResolvedScalar::Str) };
-    let scalar = YamlScalar { text: text.into(), plain, resolved };
-    AnsibleValueKind::Scalar(scalar.to_plain_value())
+/// Follows PyYAML, also where suil's own files have other rules.
+fn read_scalar(text: &str, plain: bool, tag: &str, is_json: bool) -> AnsibleValueKind {
+    let is_text = match tag {
+        "" => !plain,
+        "!vault" | "!vault-encrypted" => return AnsibleValueKind::Vault(text.to_owned()),
+        "!" | "!!str" | "!unsafe" => true,
+        _ => return AnsibleValueKind::Unsupported("it has a tag of YAML: write the value without it"),
+    };
+    let resolved = match resolve_scalar(text) {
+        _ if is_text => ResolvedScalar::Str,
+        Ok(ResolvedScalar::Float(_)) if !is_json && !is_float_of_pyyaml(text) => ResolvedScalar::Str,
+        Ok(ResolvedScalar::Float(number)) if !number.is_finite() => return TOO_LARGE,
+        Ok(ResolvedScalar::Str) if is_base_sixty(text) => {
+            return AnsibleValueKind::Unsupported("Ansible reads it as a number in base 60: quote it");
+        }
+        Ok(resolved) => resolved,
+        Err(_) => return TOO_LARGE,
+    };
+    AnsibleValueKind::Scalar(YamlScalar { text: text.into(), plain, resolved }.to_plain_value())
+}
+
+/// False for `1e3`, `1.5e3` and `-.5`.
+fn is_float_of_pyyaml(text: &str) -> bool {
+    let has_signed_exponent = text.split_once(['e', 'E']).is_none_or(|(_, power)| power.starts_with(['-', '+']));
+    let lacks_digit = ["-.", "+."].iter().any(|start| text.starts_with(start)) && !text.ends_with(['f', 'F']);
+    text.contains('.') && has_signed_exponent && !lacks_digit
+}
+
+/// True for `22:22` and `0:30.5`.
+fn is_base_sixty(text: &str) -> bool {
+    let is_number = |part: &str| part.chars().all(|c| c.is_ascii_digit() || c == '_');
+    let text = text.strip_prefix(['-', '+']).unwrap_or(text);
+    let (whole, fraction) = text.split_once('.').map_or((text, None), |(whole, rest)| (whole, Some(rest)));
+    whole.split_once(':').is_some_and(|(first, rest)| {
+        first.starts_with(|c: char| c.is_ascii_digit() && (c != '0' || fraction.is_some()))
+            && is_number(first)
+            && fraction.is_none_or(is_number)
+            && rest.split(':').all(|part| part.len() <= 2 && is_number(part) && part.parse().is_ok_and(|n: u8| n < 60))
+    })
 }
 
 #[cfg(test)]

@@ -25,6 +25,11 @@ pub fn find_setting(variable: &str) -> Option<&'static str> {
     }
 }
 
+/// True if the host also has the name with `ssh_` for this setting. Ansible prefers that one, in whatever layer.
+pub fn is_shadowed(name: &str, variables: &AnsibleVariables) -> bool {
+    find_setting(name).is_some() && variables.get(&name.replacen(PREFIX, "ansible_ssh_", 1)).is_some()
+}
+
 /// The settings of one layer, in the order of their first use.
 #[derive(Default)]
 pub struct ConnectionSettings {
@@ -37,7 +42,9 @@ impl ConnectionSettings {
     /// Converts the connection variables of a layer. What suil has no setting for is added to `untaken`.
     pub fn read(variables: &AnsibleVariables, untaken: &mut UntakenItems) -> ConnectionSettings {
         let mut found = ConnectionSettings::default();
-        for variable in variables.iter().filter(|variable| variable.name.starts_with(PREFIX)) {
+        for variable in
+            variables.iter().filter(|one| one.name.starts_with(PREFIX) && !is_shadowed(&one.name, variables))
+        {
             if let Err(why) = found.add(variable) {
                 let is_secret = variable.name.contains("pass");
                 let item = UntakenItem::new(&variable.file, variable.value.line, &variable.name, &why);
@@ -177,7 +184,7 @@ impl ConnectionSettings {
 
 #[cfg(test)]
 mod tests {
-    use super::super::ansible_value::parse_python_literal;
+    use super::super::python_literal::parse_python_literal;
     use super::*;
 
     #[test]

@@ -41,6 +41,15 @@ pub fn is_template(text: &str) -> bool {
     ["{{", "{%", "{#"].iter().any(|start| text.contains(start))
 }
 
+/// The words in the tags of a text that may be variables.
+pub fn list_names(text: &str) -> Vec<&str> {
+    let tags = text.split("{{").flat_map(|part| part.split("{%")).skip(1);
+    let code = tags.filter_map(|tag| tag.split("}}").next()?.split("%}").next());
+    let outside_strings = code.flat_map(|code| code.split(['\'', '"']).step_by(2));
+    let paths = outside_strings.flat_map(|code| code.split(|c: char| !c.is_alphanumeric() && !"_.".contains(c)));
+    paths.filter_map(|path| path.split('.').next()).filter(|name| !name.is_empty()).collect()
+}
+
 /// Splits a text into its pieces. Returns `None` if it has any other Jinja.
 pub fn parse_template(text: &str) -> Option<Vec<TemplatePiece>> {
     // Jinja changes line ends, and Ansible adds a last one only if the value before it has none.

@@ -1,10 +1,11 @@
 //! Reads an inventory: INI or YAML, a file or a folder of them, with `group_vars` and `host_vars`.
 
 use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, AnsibleVariables, UNGROUPED};
-use super::ansible_value::{AnsibleValue, AnsibleValueKind, parse_python_literal};
+use super::ansible_value::{AnsibleValue, AnsibleValueKind};
 use super::ansible_vault::{AnsibleVault, VAULT_HEADER, VaultFailure};
 use super::ansible_yaml::parse_yaml;
 use super::host_range::{expand_hosts, split_port};
+use super::python_literal::parse_python_literal;
 use crate::commands::workspace::untaken::{UntakenItem, UntakenItems};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -129,8 +130,12 @@ impl InventoryReader<'_> {
         let is_yaml = matches!(ending.as_str(), "yml" | "yaml" | "json")
             || looks_like_yaml.is_some_and(|line| line == "---" || line.ends_with(':') && !line.contains(' '));
         match is_yaml {
-            true => self.read_yaml(&text, &shown),
-            false => self.read_ini(&text, &shown),
+            true => self.read_yaml(&text, &shown)?,
+            false => self.read_ini(&text, &shown)?,
+        }
+        match self.inventory.groups.keys().find(|name| !is_file_name(name)) {
+            Some(name) => Err(Problem::new(format!("`{shown}`: the group `{name}` cannot be the name of a role"))),
+            None => Ok(()),
         }
     }
 
@@ -213,7 +218,7 @@ impl InventoryReader<'_> {
             let what = format!("`{shown}`, line {line}: `{pattern}` is not a valid range of hosts");
             return Err(Problem::new(what).help("write it as `web[01:20]` or `db-[a:f]`"));
         };
-        if let Some(host) = hosts.iter().find(|host| host.is_empty() || host.starts_with('.') || host.contains('/')) {
+        if let Some(host) = hosts.iter().find(|host| !is_file_name(host)) {
             return Err(Problem::new(format!("`{shown}`, line {line}: `{host}` cannot be the name of a node")));
         }
         for host in &hosts {
@@ -260,8 +265,7 @@ impl InventoryReader<'_> {
                     self.inventory.group(&group).children.push(child);
                 }
                 _ => {
-                    let line = line.split(" #").next().unwrap_or_default();
-                    let words = shell::split(line).ok_or_else(|| wrong("a quote is not closed"))?;
+                    let words = split_host_line(line).ok_or_else(|| wrong("a quote is not closed"))?;
                     let Some((pattern, variables)) = words.split_first() else { continue };
                     let hosts = self.add_hosts(&group, pattern, shown, number)?;
                     for word in variables {
@@ -364,6 +368,31 @@ impl InventoryReader<'_> {
             Err((line, words)) => self.untaken.add(&shown, line, &name, &format!("not valid YAML: {words}")),
         }
     }
+}
+
+fn is_file_name(name: &str) -> bool {
+    !name.is_empty() && !name.starts_with('.') && !name.contains('/')
+}
+
+/// Splits as Python's `shlex` does: any `#` outside of quotes begins a comment, and `"\$"` keeps its backslash.
+fn split_host_line(line: &str) -> Option<Vec<String>> {
+    let (mut kept, mut quote, mut chars) = (String::new(), None, line.chars());
+    while let Some(c) = chars.next() {
+        match (quote, c) {
+            (None, '#') => break,
+            (None, '"' | '\'') => quote = Some(c),
+            (Some(open), _) if c == open => quote = None,
+            (None | Some('"'), '\\') => {
+                let next = chars.next()?;
+                kept.push_str(if quote.is_some() && matches!(next, '$' | '`') { r"\\" } else { r"\" });
+                kept.push(next);
+                continue;
+            }
+            _ => {}
+        }
+        kept.push(c);
+    }
+    shell::split(&kept)
 }
 
 /// Reads a file that a person wrote; `shown` is its path in messages.

@@ -1,7 +1,7 @@
 //! `suil init --from-ansible`: makes a workspace from an Ansible inventory.
 //!
 //! Groups become roles, connection variables become `deployment`, and all other variables the data of a small module of
-//! the workspace. Simple expressions become tags, and vaults become secrets. Nothing is run: all else is listed.
+//! the workspace. Expressions become tags or their results, and vaults become secrets. All else is listed.
 
 mod ansible_config;
 mod ansible_inventory;
@@ -15,6 +15,9 @@ mod inventory_reader;
 mod inventory_search;
 mod looked_up_file;
 mod playbook_roles;
+mod python_literal;
+mod role_variables;
+mod value_computer;
 mod value_converter;
 mod value_shape;
 mod variable_module;
@@ -26,12 +29,13 @@ use super::untaken::{UntakenItem, UntakenItems, render_untaken_items};
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, terminal_text::format_count};
 use ansible_config::AnsibleConfig;
-use ansible_inventory::{ALL, AnsibleInventory, AnsibleVariables};
+use ansible_inventory::{ALL, AnsibleInventory};
 use ansible_vault::AnsibleVault;
-use inventory_reader::{InventoryReader, VariableFiles};
+use inventory_reader::InventoryReader;
 use inventory_search::FoundInventory;
 use playbook_roles::PlaybookRole;
-use std::collections::{BTreeMap, BTreeSet};
+use role_variables::RoleVariables;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use suil_base::core::{PlainValue, Problem, Problems, shell};
 use workspace_layers::WorkspaceLayers;
@@ -55,21 +59,29 @@ pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Pat
     }
     let mut inventory = AnsibleInventory::default();
     inventory.group(ALL).variables = lowest;
+    let merges = config.get("hash_behaviour") == Some("merge");
     let reader = InventoryReader {
         root: &found.playbooks,
         inventory,
         untaken: &mut untaken,
-        merges: config.get("hash_behaviour") == Some("merge"),
+        merges,
         vault: vault.as_ref(),
         vault_problems: Problems::new(),
     };
-    let layers = read_layers(reader, &found)?;
+    let mut layers = read_layers(reader, &found)?;
+    let of_roles = RoleVariables::read(&found.playbooks);
+    // A file or a plugin that is not taken over may set any variable.
+    let is_complete = !untaken.has_whole_file() && config.get("vars_plugins").is_none();
+    if !merges {
+        layers.add_defaults(of_roles.find_read_defaults(layers.merge_host_variables().values()));
+    }
     let recipients = vault.map(|vault| vault.recipients.names()).unwrap_or_default();
-    let written = workspace_writer::write_workspace(&layers, &found.playbooks, &recipients, &mut untaken);
+    let of_roles = is_complete.then_some(&of_roles);
+    let written = workspace_writer::write_workspace(&layers, &found.playbooks, of_roles, &recipients, &mut untaken);
     let roles = playbook_roles::find_playbook_roles(&plays, &mut untaken);
-    let untaken = untaken.into_sorted();
-    let list = write_list(&format_paths(&found.paths), &untaken, &roles);
-    let mut new: Vec<CreatedFile> = written.into_iter().map(|(path, text)| CreatedFile { path, text }).collect();
+    let (untaken, fixed) = (untaken.into_sorted(), written.fixed.into_sorted());
+    let list = write_list(&format_paths(&found.paths), &untaken, &fixed, &roles);
+    let mut new: Vec<CreatedFile> = written.files.into_iter().map(|(path, text)| CreatedFile { path, text }).collect();
     new.push(CreatedFile { path: LIST.to_owned(), text: list });
     let paths = create_files(root, new, context)?;
     let counts =
@@ -78,6 +90,10 @@ pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Pat
         let folder = shell::quote(&root.to_string_lossy());
         let mut text = format!("created a workspace in {} with {counts}\n", root.display());
         text.push_str(&render_items(&untaken));
+        if !fixed.is_empty() {
+            let count = format_count(fixed.len(), "expression");
+            text.push_str(&format!("taken over as fixed values: {count}, listed in {LIST}\n"));
+        }
         let known: Vec<&PlaybookRole> = roles.iter().filter(|role| role.module.is_some()).collect();
         if !known.is_empty() {
             text.push_str("stock modules for roles of the playbooks:\n");
@@ -96,6 +112,7 @@ pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Pat
             ("nodes", PlainValue::from(layers.count_nodes())),
             ("roles", PlainValue::from(layers.count_roles())),
             ("not_taken", untaken.iter().map(UntakenItem::to_plain_value).collect()),
+            ("fixed", fixed.iter().map(UntakenItem::to_plain_value).collect()),
             ("playbook_roles", roles.iter().map(PlaybookRole::to_plain_value).collect()),
         ])
     };
@@ -113,19 +130,12 @@ fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<Wo
             .into());
     }
     // Ansible reads variables beside the inventory, then beside the playbooks.
-    let folders = [
-        found.paths.iter().map(|path| folder_of(path)).collect(),
-        vec![found.playbooks.clone(), found.playbooks.join("playbooks")],
-    ];
-    let (mut files, mut seen): ([VariableFiles; 2], BTreeSet<_>) = Default::default();
-    for (files, folders) in files.iter_mut().zip(folders) {
-        let to_real = |folder: &Path| ["group_vars", "host_vars"].map(|name| folder.join(name).canonicalize().ok());
-        for folder in folders.iter().filter(|folder| seen.insert(to_real(folder))) {
-            let more = reader.read_variable_files(folder)?;
-            extend_all(&mut files.groups, &more.groups);
-            extend_all(&mut files.hosts, &more.hosts);
-        }
-    }
+    let folders = found.paths.iter().map(|path| folder_of(path));
+    let folders = folders.chain([found.playbooks.clone(), found.playbooks.join("playbooks")]);
+    let to_real = |folder: &Path| ["group_vars", "host_vars"].map(|name| folder.join(name).canonicalize().ok());
+    let mut seen = BTreeSet::new();
+    let files = folders.filter(|folder| seen.insert(to_real(folder))).map(|folder| reader.read_variable_files(&folder));
+    let files = files.collect::<Result<_, _>>()?;
     match reader.vault_problems.is_empty() {
         true => Ok(WorkspaceLayers::new(reader.inventory, files)),
         false => Err(reader.vault_problems),
@@ -140,12 +150,6 @@ fn folder_of(path: &Path) -> PathBuf {
     if path.is_dir() { path.to_owned() } else { path.parent().unwrap_or(Path::new("")).to_owned() }
 }
 
-fn extend_all(all: &mut BTreeMap<String, AnsibleVariables>, more: &BTreeMap<String, AnsibleVariables>) {
-    for (name, variables) in more {
-        all.entry(name.clone()).or_default().extend(variables);
-    }
-}
-
 fn render_items(untaken: &[UntakenItem]) -> String {
     match untaken {
         [] => "everything in the inventory was taken over\n".to_owned(),
@@ -154,16 +158,18 @@ fn render_items(untaken: &[UntakenItem]) -> String {
 }
 
 /// The list as a page, for a checklist.
-fn write_list(source: &str, untaken: &[UntakenItem], roles: &[PlaybookRole]) -> String {
+fn write_list(source: &str, untaken: &[UntakenItem], fixed: &[UntakenItem], roles: &[PlaybookRole]) -> String {
     let cell = |text: &str| text.replace('|', "\\|").replace('\n', " ");
     let mut text =
         format!("# From Ansible\n\nThis workspace was made from `{source}`. Remove this file when you are done.\n");
     let (secrets, others): (Vec<_>, Vec<_>) = untaken.iter().partition(|item| item.is_secret);
-    for (title, items) in [("Not taken over", others), ("Secrets", secrets)] {
+    let fixed =
+        ("Fixed values", "the expression, whose result no longer follows what it reads", fixed.iter().collect());
+    for (title, column, items) in [("Not taken over", "why", others), ("Secrets", "why", secrets), fixed] {
         if items.is_empty() {
             continue;
         }
-        text.push_str(&format!("\n## {title}\n\n| place | name | why |\n| --- | --- | --- |\n"));
+        text.push_str(&format!("\n## {title}\n\n| place | name | {column} |\n| --- | --- | --- |\n"));
         for item in items {
             text.push_str(&format!("| {} | `{}` | {} |\n", cell(&item.place()), cell(&item.name), cell(&item.why)));
         }

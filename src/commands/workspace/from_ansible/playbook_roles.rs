@@ -117,7 +117,7 @@ pub fn find_login_user(
     let (play, user) = users.iter().find_map(|(play, user)| Some((play, (*user)?)))?;
     let shared = user.text().filter(|name| !is_template(name));
     if shared.is_some() && users.iter().all(|(_, user)| user.map_or(configured, AnsibleValue::text) == shared) {
-        return Some(AnsibleVariable::new("ansible_ssh_user", user.clone(), &play.file.as_str().into()));
+        return Some(AnsibleVariable::new("ansible_user", user.clone(), &play.file.as_str().into()));
     }
     for (play, user) in users {
         if let Some(user) = user.filter(|user| user.text() != configured) {

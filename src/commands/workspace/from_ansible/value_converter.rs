@@ -1,32 +1,40 @@
 //! Converts the variables of one host. An expression becomes a tag only if the tag gives Ansible's value on this host.
+//! Otherwise it becomes its result, if that is known.
 
 use super::ansible_inventory::{AnsibleInventory, AnsibleVariable, AnsibleVariables};
 use super::ansible_value::{AnsibleValue, AnsibleValueKind};
-use super::connection_variables::{PREFIX, find_setting};
+use super::connection_variables::{PREFIX, find_setting, is_shadowed};
 use super::expression::{Expression, PathStep, TemplatePiece, is_template, parse_template};
 use super::looked_up_file::read_looked_up_file;
+use super::role_variables::RoleVariables;
+use super::value_computer::ValueComputer;
 use super::value_shape::{ValueShape, format_steps};
 use super::workspace_layers::{MODULE, is_data};
 use crate::commands::workspace::layer_text::{LayerValue, quote};
 use crate::commands::workspace::untaken::UntakenItem;
-use std::collections::BTreeMap;
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::rc::Rc;
 use suil_base::core::PlainValue;
+use suil_base::template::VariableTemplate;
 
 /// Ansible's facts without their prefix, and suil's.
-const FACTS: [(&str, &str, ValueShape); 7] = [
+const FACTS: [(&str, &str, ValueShape); 8] = [
     ("architecture", "architecture", ValueShape::Text),
     ("default_ipv4.address", "address", ValueShape::Text),
     ("default_ipv6.address", "address6", ValueShape::Optional),
     ("distribution_release", "codename", ValueShape::Text),
     ("fqdn", "fqdn", ValueShape::Text),
     ("hostname", "hostname", ValueShape::Text),
+    ("machine", "architecture", ValueShape::Text),
     ("processor_vcpus", "cpus", ValueShape::Int),
 ];
 
+const SEE_LIST: &str = "see from-ansible.md";
+
 /// The largest number of variables of which each reads the next.
-const MAX_CHAIN: usize = 40;
+pub const MAX_CHAIN: usize = 40;
 
 /// What the expressions of all hosts can read.
 pub struct ExpressionScope<'a> {
@@ -34,6 +42,33 @@ pub struct ExpressionScope<'a> {
     /// The final variables of each host.
     pub hosts: &'a BTreeMap<String, AnsibleVariables>,
     pub playbooks: &'a Path,
+    /// The variables that only the inventory sets, for any host.
+    own_names: BTreeSet<&'a str>,
+    templates: RefCell<BTreeMap<String, Option<Rc<VariableTemplate>>>>,
+}
+
+impl<'a> ExpressionScope<'a> {
+    /// `roles` is `None` if something that was not read may set any variable.
+    pub fn new(
+        inventory: &'a AnsibleInventory,
+        hosts: &'a BTreeMap<String, AnsibleVariables>,
+        playbooks: &'a Path,
+        roles: Option<&RoleVariables>,
+    ) -> ExpressionScope<'a> {
+        let names = hosts.values().flat_map(AnsibleVariables::iter).map(|variable| variable.name.as_str());
+        let own_names = names.filter(|name| is_data(name) && roles.is_some_and(|roles| !roles.may_set(name))).collect();
+        ExpressionScope { inventory, hosts, playbooks, own_names, templates: RefCell::default() }
+    }
+
+    /// True if a host that lacks this variable in the inventory also lacks it in a play.
+    pub fn is_left_unset(&self, name: &str) -> bool {
+        self.own_names.contains(name)
+    }
+
+    pub fn compile(&self, text: &str) -> Option<Rc<VariableTemplate>> {
+        let mut templates = self.templates.borrow_mut();
+        templates.entry(text.to_owned()).or_insert_with(|| VariableTemplate::new(text).map(Rc::new)).clone()
+    }
 }
 
 /// A variable as one host gets it.
@@ -46,6 +81,8 @@ pub struct ConvertedVariable {
 #[derive(Default)]
 pub struct ConversionNotes {
     pub untaken: Vec<UntakenItem>,
+    /// The expressions that have become their results, and no longer follow what they read.
+    pub fixed: Vec<UntakenItem>,
     /// The files that `!FILE` reads: the path in the workspace, and the text.
     pub files: Vec<(String, String)>,
 }
@@ -72,12 +109,20 @@ pub struct ValueConverter<'a> {
     /// The variables that are being converted.
     trail: Vec<String>,
     notes: ConversionNotes,
+    computer: ValueComputer<'a>,
 }
 
 impl<'a> ValueConverter<'a> {
-    pub fn new(scope: &'a ExpressionScope<'a>, variables: &'a AnsibleVariables) -> ValueConverter<'a> {
+    pub fn new(scope: &'a ExpressionScope<'a>, host: Option<&'a str>, variables: &'a AnsibleVariables) -> Self {
         let (converted, trail, notes) = Default::default();
-        ValueConverter { scope, variables, converted, trail, notes }
+        ValueConverter {
+            scope,
+            variables,
+            converted,
+            trail,
+            notes,
+            computer: ValueComputer::new(scope, host, variables),
+        }
     }
 
     /// True if the host gets exactly this value.
@@ -112,11 +157,25 @@ impl<'a> ValueConverter<'a> {
         let item = |why: &str, is_secret| UntakenItem { is_secret, ..UntakenItem::new(file, value.line, path, why) };
         let (comment, untaken) = match &value.kind {
             AnsibleValueKind::Scalar(PlainValue::Str(text)) if is_template(text) => {
-                let refusal = match self.convert_template(text, path.ends_with(']')) {
-                    Ok(converted) => return converted,
+                let short: String = text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(100).collect();
+                let is_nested = self.trail.last().is_none_or(|name| name != path);
+                let mut refusal = match self.convert_template(text, path.ends_with(']')) {
+                    Ok((value, shape)) => {
+                        let is_optional = is_nested && matches!(shape, ValueShape::Optional);
+                        self.notes.untaken.extend(is_optional.then(|| item("if it is null, it is left out", false)));
+                        self.notes.fixed.extend(self.has_fixed_group(text).then(|| item(&short, false)));
+                        return (value, shape);
+                    }
                     Err(refusal) => refusal,
                 };
-                let short: String = text.split_whitespace().collect::<Vec<_>>().join(" ").chars().take(100).collect();
+                match self.computer.compute(text) {
+                    Ok(computed) => {
+                        self.notes.fixed.extend((!computed.is_constant).then(|| item(&short, false)));
+                        return self.convert_value(&AnsibleValue::from_result(computed.value, value.line), file, path);
+                    }
+                    Err(why) if refusal.why.is_empty() => refusal.why = why,
+                    Err(_) => {}
+                }
                 let reason = if refusal.why.is_empty() { String::new() } else { format!("; {}", refusal.why) };
                 let untaken = item(&format!("an expression: {short}{reason}"), refusal.is_secret);
                 (short, untaken)
@@ -127,6 +186,11 @@ impl<'a> ValueConverter<'a> {
             }
             AnsibleValueKind::Scalar(PlainValue::Null) => {
                 ("null".to_owned(), item("null, which suil's data has not: it is left out", false))
+            }
+            AnsibleValueKind::Scalar(PlainValue::Str(text)) | AnsibleValueKind::Literal(text)
+                if text.trim_start().starts_with("!ENC[") =>
+            {
+                (SEE_LIST.to_owned(), item("in suil, only a secret starts with `!ENC[`", false))
             }
             AnsibleValueKind::Scalar(plain) => return (LayerValue::Plain(plain.clone()), ValueShape::of_scalar(plain)),
             AnsibleValueKind::Literal(text) => return (LayerValue::Plain(text.into()), ValueShape::Text),
@@ -150,6 +214,7 @@ impl<'a> ValueConverter<'a> {
             AnsibleValueKind::Vault(_) => {
                 ("a secret of ansible-vault".to_owned(), item("encrypted: `--vault-password-file` takes it over", true))
             }
+            AnsibleValueKind::Unsupported(why) => (SEE_LIST.to_owned(), item(why, false)),
             AnsibleValueKind::Withheld(why) => {
                 self.notes.untaken.push(item(why, true));
                 let comment = "a secret of ansible-vault".to_owned();
@@ -191,7 +256,7 @@ impl<'a> ValueConverter<'a> {
                 let (path, shape) = self.find_path(name, steps)?;
                 (format!("!VALUE {}", quote(&path)), shape)
             }
-            Expression::Group(group, name) => self.convert_group(group, name.as_deref())?,
+            Expression::Group(group, name) => return self.convert_group(group, name.as_deref()),
             Expression::HostVariable(host, name) => {
                 let (options, shape) = self.find_host_variable(host, name)?;
                 (format!("!LOOKUP {{{options}}}"), shape)
@@ -306,23 +371,40 @@ impl<'a> ValueConverter<'a> {
     }
 
     /// The lookup of the names of a group's hosts, or of a variable of each.
-    fn convert_group(&self, group: &str, name: Option<&str>) -> Result<(String, ValueShape), Refusal> {
+    fn convert_group(&self, group: &str, name: Option<&str>) -> Conversion {
         let hosts = self.scope.inventory.list_hosts(group);
         if hosts.is_empty() || matches!(group, "all" | "ungrouped") {
             return Err(format!("no host has the role `{group}`").into());
         }
-        let (mut field, mut shapes) = ("suil.node".to_owned(), Vec::new());
-        for host in &hosts {
-            let found = name.map(|name| self.find_plain_variable(host, name)).transpose()?;
-            let (path, shape) = found.unwrap_or((field, ValueShape::Text));
-            field = path;
-            shapes.push(shape);
+        let convert = |host: &&str| match name {
+            Some(name) => self
+                .find_host_variable(host, name)
+                .map(|(options, shape)| (LayerValue::Tagged(format!("!LOOKUP {{{options}}}")), shape)),
+            None => Ok((LayerValue::Plain((*host).into()), ValueShape::Text)),
+        };
+        let (values, shapes) = hosts.iter().map(convert).collect::<Result<Vec<_>, _>>()?.into_iter().unzip();
+        let field = match name.zip(hosts.first()) {
+            Some((name, host)) => self.find_plain_variable(host, name)?.0,
+            None => "suil.node".to_owned(),
+        };
+        // A lookup has the order of the names.
+        let value = match hosts.is_sorted() {
+            true => LayerValue::Tagged(format!("!LOOKUP {{field: {}, role: {}}}", quote(&field), quote(group))),
+            false => LayerValue::List(values),
+        };
+        Ok((value, ValueShape::of_list(shapes)))
+    }
+
+    /// True if the converted text names the hosts of a group one by one.
+    fn has_fixed_group(&self, text: &str) -> bool {
+        fn is_fixed(expression: &Expression, inventory: &AnsibleInventory) -> bool {
+            match expression {
+                Expression::Group(group, _) => !inventory.list_hosts(group).is_sorted(),
+                Expression::Sum(parts) | Expression::List(parts) => parts.iter().any(|part| is_fixed(part, inventory)),
+                _ => false,
+            }
         }
-        let tag = format!("!LOOKUP {{field: {}, role: {}}}", quote(&field), quote(group));
-        match hosts.is_sorted() {
-            true => Ok((tag, ValueShape::of_list(shapes))),
-            false => Err(format!("`{tag}` gives these hosts in another order, by name").into()),
-        }
+        matches!(parse_template(text).as_deref(), Some([TemplatePiece::Expression(one)]) if is_fixed(one, self.scope.inventory))
     }
 }
 
@@ -331,8 +413,6 @@ fn to_data_path(variables: &AnsibleVariables, path: &str) -> Option<String> {
     if is_data(path) {
         return Some(format!("{MODULE}.{path}"));
     }
-    // Of two names for one setting, the later counts.
-    let key = find_setting(path).filter(|key| *key != "ssh_port")?;
-    let last = variables.iter().filter(|variable| find_setting(&variable.name) == Some(key)).last()?;
-    (last.name == path).then(|| format!("deployment.{key}"))
+    let key = find_setting(path).filter(|key| *key != "ssh_port" && !is_shadowed(path, variables))?;
+    Some(format!("deployment.{key}"))
 }

@@ -19,18 +19,22 @@ pub fn is_data(name: &str) -> bool {
 /// The variables of groups, in Ansible's order of precedence. The group `all` has those of all hosts.
 struct GroupVariables {
     inventory: BTreeMap<String, AnsibleVariables>,
-    /// Of `group_vars` beside the inventory, then of those beside the playbooks.
-    files: [BTreeMap<String, AnsibleVariables>; 2],
+    /// Of each `group_vars`: beside the inventories, then beside the playbooks.
+    files: Vec<BTreeMap<String, AnsibleVariables>>,
 }
 
 /// A layer for all hosts, or one for each group.
 pub struct LayerPlan {
     /// `all.yaml`, or `roles/{role}.yaml`.
-    pub pattern: &'static str,
+    pub pattern: String,
     pub groups: BTreeMap<String, AnsibleVariables>,
 }
 
 impl LayerPlan {
+    fn new(pattern: &str, groups: BTreeMap<String, AnsibleVariables>) -> LayerPlan {
+        LayerPlan { pattern: pattern.to_owned(), groups }
+    }
+
     /// Those layers of the plan that a host with these groups reads, by group.
     pub fn select<'a>(&'a self, groups: &[&str]) -> Vec<(&'a String, &'a AnsibleVariables)> {
         let names = if self.pattern.contains("{role}") { groups } else { &[ALL] };
@@ -49,14 +53,15 @@ pub struct WorkspaceLayers {
 }
 
 impl WorkspaceLayers {
-    /// `files` has the variables beside the inventory, then those beside the playbooks.
-    pub fn new(inventory: AnsibleInventory, files: [VariableFiles; 2]) -> WorkspaceLayers {
+    /// `files` has the variables beside the inventories, then those beside the playbooks.
+    pub fn new(inventory: AnsibleInventory, files: Vec<VariableFiles>) -> WorkspaceLayers {
         let mut of_hosts = inventory.hosts.clone();
         for (host, more) in files.iter().flat_map(|files| &files.hosts) {
             of_hosts.entry(host.clone()).or_default().extend(more);
         }
         let of_groups = inventory.groups.iter().map(|(name, group)| (name.clone(), group.variables.clone()));
-        let variables = GroupVariables { inventory: of_groups.collect(), files: files.map(|files| files.groups) };
+        let files = files.into_iter().map(|files| files.groups).collect();
+        let variables = GroupVariables { inventory: of_groups.collect(), files };
         let simple = build_simple_plans(&variables);
         let exact = build_exact_plans(&variables);
         let same = inventory.hosts.keys().all(|host| {
@@ -70,6 +75,20 @@ impl WorkspaceLayers {
         let groups = inventory.groups.keys().map(String::as_str).filter(|name| ![ALL, UNGROUPED].contains(name));
         let roles = groups.chain(has_data(UNGROUPED).then_some(UNGROUPED)).map(str::to_owned).collect();
         WorkspaceLayers { inventory, plans, hosts: of_hosts, roles }
+    }
+
+    /// Adds variables below all others.
+    pub fn add_defaults(&mut self, mut defaults: AnsibleVariables) {
+        if defaults.is_empty() {
+            return;
+        }
+        if self.plans.first().is_none_or(|plan| plan.pattern == ROLE_PATTERN) {
+            self.plans.insert(0, LayerPlan::new("inventory.yaml", BTreeMap::new()));
+        }
+        if let Some(lowest) = self.plans.first_mut().map(|plan| plan.groups.entry(ALL.to_owned()).or_default()) {
+            defaults.extend(lowest);
+            *lowest = defaults;
+        }
     }
 
     pub fn count_nodes(&self) -> usize {
@@ -98,7 +117,7 @@ fn build_simple_plans(variables: &GroupVariables) -> Vec<LayerPlan> {
         merged.entry(group.clone()).or_default().extend(more);
     }
     let all = merged.remove_entry(ALL).into_iter().collect();
-    vec![LayerPlan { pattern: "all.yaml", groups: all }, LayerPlan { pattern: ROLE_PATTERN, groups: merged }]
+    vec![LayerPlan::new("all.yaml", all), LayerPlan::new(ROLE_PATTERN, merged)]
 }
 
 /// Ansible reads the variables of all groups in the inventory file before those in `group_vars`, so one of a parent in
@@ -110,17 +129,18 @@ fn build_exact_plans(variables: &GroupVariables) -> Vec<LayerPlan> {
     };
     let one = |variables: AnsibleVariables| BTreeMap::from([(ALL.to_owned(), variables)]);
     let (all, roles) = split(&variables.inventory);
-    let [beside_inventory, beside_playbooks] = &variables.files;
-    let (mut all_files, groups) = split(beside_inventory);
-    let (more, playbook_groups) = split(beside_playbooks);
-    all_files.extend(&more);
-    let plans = vec![
-        LayerPlan { pattern: "inventory.yaml", groups: one(all) },
-        LayerPlan { pattern: ROLE_PATTERN, groups: roles },
-        LayerPlan { pattern: "all.yaml", groups: one(all_files) },
-        LayerPlan { pattern: "groups/{role}.yaml", groups },
-        LayerPlan { pattern: "playbook-groups/{role}.yaml", groups: playbook_groups },
+    let (of_all, of_groups): (Vec<_>, Vec<_>) = variables.files.iter().map(split).unzip();
+    let mut all_files = AnsibleVariables::default();
+    of_all.iter().for_each(|more| all_files.extend(more));
+    let mut plans = vec![
+        LayerPlan::new("inventory.yaml", one(all)),
+        LayerPlan::new(ROLE_PATTERN, roles),
+        LayerPlan::new("all.yaml", one(all_files)),
     ];
+    for (number, groups) in (1..).zip(of_groups.into_iter().filter(|groups| !groups.is_empty())) {
+        let folder = if number == 1 { "groups".to_owned() } else { format!("groups-{number}") };
+        plans.push(LayerPlan::new(&format!("{folder}/{{role}}.yaml"), groups));
+    }
     let is_used = |plan: &LayerPlan| plan.pattern.starts_with("roles/") || plan.groups.values().any(|v| !v.is_empty());
     plans.into_iter().filter(is_used).collect()
 }

@@ -4,7 +4,8 @@
 //! it lacks a variable, gets its own value in its node file.
 
 use super::ansible_inventory::{AnsibleVariable, AnsibleVariables};
-use super::connection_variables::{ConnectionSettings, OPTION_VARIABLES, find_setting};
+use super::connection_variables::{ConnectionSettings, OPTION_VARIABLES, find_setting, is_shadowed};
+use super::role_variables::RoleVariables;
 use super::value_converter::{ConvertedVariable, ExpressionScope, ValueConverter};
 use super::variable_module::{MAIN, VariableField, write_schema};
 use super::workspace_layers::{LayerPlan, MODULE, ROLE_PATTERN, WorkspaceLayers, is_data};
@@ -17,15 +18,23 @@ use suil_base::core::PlainValue;
 /// The converted variables of a layer, by name.
 type LayerValues = BTreeMap<String, LayerValue>;
 
-/// Returns the files of the workspace by their paths. What cannot be taken over is added to `untaken`.
+pub struct ImportedWorkspace {
+    /// Paths and texts.
+    pub files: Vec<(String, String)>,
+    /// The expressions that have become their results.
+    pub fixed: UntakenItems,
+}
+
+/// What cannot be taken over is added to `untaken`.
 pub fn write_workspace(
     layers: &WorkspaceLayers,
     playbooks: &Path,
+    roles: Option<&RoleVariables>,
     recipients: &[String],
     untaken: &mut UntakenItems,
-) -> Vec<(String, String)> {
+) -> ImportedWorkspace {
     let hosts = layers.merge_host_variables();
-    let scope = ExpressionScope { inventory: &layers.inventory, hosts: &hosts, playbooks };
+    let scope = ExpressionScope::new(&layers.inventory, &hosts, playbooks, roles);
     let mut fields: BTreeMap<String, VariableField> = BTreeMap::new();
     let all = layers.plans.iter().flat_map(|plan| plan.groups.values()).chain(layers.hosts.values());
     for variable in all.flat_map(AnsibleVariables::iter) {
@@ -37,18 +46,19 @@ pub fn write_workspace(
             untaken.add(&variable.file, variable.value.line, "suil", "suil uses this name itself: rename the variable");
         }
     }
-    let mut writer = WorkspaceWriter { layers, fields, untaken, written: BTreeMap::new(), copies: BTreeMap::new() };
+    let (fixed, written, copies) = Default::default();
+    let mut writer = WorkspaceWriter { layers, fields, untaken, fixed, written, copies };
     let mut hosts: Vec<ImportedHost> = hosts
         .iter()
         .map(|(name, variables)| ImportedHost {
             name,
             groups: layers.inventory.groups_of(name),
-            converter: ValueConverter::new(&scope, variables),
+            converter: ValueConverter::new(&scope, Some(name), variables),
         })
         .collect();
     let mut files = vec![("data/common.yaml".to_owned(), write_common(&layers.plans, recipients))];
     for plan in &layers.plans {
-        let names: Vec<&String> = match plan.pattern {
+        let names: Vec<&String> = match plan.pattern.as_str() {
             ROLE_PATTERN => layers.roles.iter().collect(),
             _ => plan.groups.iter().filter(|(_, variables)| !variables.is_empty()).map(|(name, _)| name).collect(),
         };
@@ -63,7 +73,7 @@ pub fn write_workspace(
         files.push((format!("modules/{MODULE}/code/main.star"), MAIN.to_owned()));
     }
     files.extend(writer.copies);
-    files
+    ImportedWorkspace { files, fixed: writer.fixed }
 }
 
 struct ImportedHost<'a> {
@@ -76,8 +86,9 @@ struct WorkspaceWriter<'a> {
     layers: &'a WorkspaceLayers,
     fields: BTreeMap<String, VariableField>,
     untaken: &'a mut UntakenItems,
+    fixed: UntakenItems,
     /// The layers of groups, by pattern and group.
-    written: BTreeMap<(&'static str, String), LayerValues>,
+    written: BTreeMap<(String, String), LayerValues>,
     /// The files that `!FILE` reads.
     copies: BTreeMap<String, String>,
 }
@@ -97,13 +108,14 @@ impl WorkspaceWriter<'_> {
         for variable in list_converted(&variables) {
             let has_users = members.iter().any(|host| host.converter.is_final(variable));
             let users = members.iter_mut().filter(|host| !has_users || host.converter.is_final(variable));
-            let best = users.map(|host| host.converter.convert(variable)).min_by_key(|one| one.notes.untaken.len());
-            let best = best.unwrap_or_else(|| ValueConverter::new(scope, &variables).convert(variable));
+            let converted = users.map(|host| host.converter.convert(variable));
+            let best = converted.min_by_key(|one| (one.notes.untaken.len(), one.notes.fixed.len()));
+            let best = best.unwrap_or_else(|| ValueConverter::new(scope, None, &variables).convert(variable));
             values.insert(variable.name.clone(), self.record(variable, &best));
         }
         let mut text = if plan.pattern == ROLE_PATTERN { self.write_modules() } else { String::new() };
         text.push_str(&self.write_variables(&variables, &values, false));
-        self.written.insert((plan.pattern, group.to_owned()), values);
+        self.written.insert((plan.pattern.clone(), group.to_owned()), values);
         text.trim_start().to_owned()
     }
 
@@ -119,7 +131,9 @@ impl WorkspaceWriter<'_> {
         let own = layers.hosts.get(host.name).cloned().unwrap_or_default();
         let mut below = Vec::new();
         for plan in &layers.plans {
-            below.extend(plan.select(&host.groups).into_iter().map(|(name, all)| ((plan.pattern, name.clone()), all)));
+            below.extend(
+                plan.select(&host.groups).into_iter().map(|(name, all)| ((plan.pattern.clone(), name.clone()), all)),
+            );
         }
         let (all, mut values) = (host.converter.variables, LayerValues::new());
         let mut variables = own.clone();
@@ -137,6 +151,14 @@ impl WorkspaceWriter<'_> {
                 values.insert(variable.name.clone(), wanted);
             } else if let Some(written) = written {
                 values.insert(variable.name.clone(), written.value.clone());
+            }
+        }
+        // A higher layer may have the name that Ansible does not prefer.
+        for shadowed in all.iter().filter(|variable| is_shadowed(&variable.name, all)) {
+            let mut same = all.iter().filter(|other| find_setting(&other.name) == find_setting(&shadowed.name));
+            if let Some(preferred) = same.next().filter(|first| first.name != shadowed.name) {
+                variables.set(preferred.clone());
+                values.insert(preferred.name.clone(), host.converter.convert(preferred).value.clone());
             }
         }
         // The options of different variables add up, but a layer has only its own.
@@ -158,6 +180,7 @@ impl WorkspaceWriter<'_> {
     /// Keeps what the list, the schema and the copies need of a value that is written.
     fn record(&mut self, variable: &AnsibleVariable, converted: &ConvertedVariable) -> LayerValue {
         converted.notes.untaken.iter().for_each(|item| self.untaken.push(item.clone()));
+        converted.notes.fixed.iter().for_each(|item| self.fixed.push(item.clone()));
         self.copies.extend(converted.notes.files.iter().cloned());
         if let Some(field) = self.fields.get_mut(&variable.name) {
             field.types.extend(converted.shape.to_schema_type());

@@ -16,10 +16,12 @@ mod source_edits;
 mod tests;
 mod text_filters;
 mod value_tests;
+mod variable_template;
 mod yaml_text;
 
 pub use magic_variables::{Omit, explain_missing_name, find_variable, warn_of_rounded_memory};
 pub use source_edits::collect_edits;
+pub use variable_template::{VariableEvaluation, VariableTemplate};
 
 use super::render_context::RenderState;
 use super::template_header::find_header;
@@ -173,8 +175,11 @@ pub fn finish_text(mut text: String, source: &[u8], syntax: &SyntaxConfig, state
     }
     // A string ends in at least as many line ends as its template.
     if !state.is_no_string(&text) {
-        let count = |text: &str| text.len() - text.trim_end_matches('\n').len();
-        text.push_str(&"\n".repeat(count(&source).saturating_sub(count(&text))));
+        text.push_str(&"\n".repeat(count_line_ends(&source).saturating_sub(count_line_ends(&text))));
     }
     text
+}
+
+fn count_line_ends(text: &str) -> usize {
+    text.len() - text.trim_end_matches('\n').len()
 }
