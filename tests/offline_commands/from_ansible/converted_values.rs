@@ -127,7 +127,7 @@ fn scalars_have_the_types_that_ansible_gives_them() {
         ("a/hosts", "h ports=80,443 quoted=\"x #y\" dollar=\"a\\$b\" hex=0x1F huge=99999999999999999999 cut=x#y\n"),
         (
             "a/group_vars/all.yml",
-            "commit: 1234e56\nfloat: 1.5e+3\nmap: 80:80\nsixty: 22:22\ninf: .inf\nint: !!int '3'\n",
+            "commit: 1234e56\nfloat: 1.5e+3\nmap: 80:80\nsixty: 22:22\ninf: .inf\nint: !!int '3'\n1:30: key\n",
         ),
         ("a/host_vars/h.json", "{\"json\": 1e3}"),
     ]);
@@ -139,5 +139,5 @@ fn scalars_have_the_types_that_ansible_gives_them() {
         "commit": "1234e56", "float": 1500.0, "map": "80:80", "json": 1000.0,
     });
     assert_eq!(vars, want);
-    assert_eq!(list_section(&sandbox, "Not taken over"), ["sixty", "inf", "int", "huge"]);
+    assert_eq!(list_section(&sandbox, "Not taken over"), ["sixty", "inf", "int", "1:30", "huge"]);
 }

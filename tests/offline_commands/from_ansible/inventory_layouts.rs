@@ -6,17 +6,29 @@ use serde_json::json;
 
 #[test]
 fn subfolders_of_an_inventory_are_read() {
-    for top in ["a/inventory/hosts.ini", "a/inventory/us/web.ini"] {
+    for source in ["a", "a/inventory"] {
+        for top in ["a/inventory/hosts.ini", "a/inventory/us/web.ini"] {
+            let sandbox = Sandbox::with(&[(top, "[web]\nw1\n"), ("a/inventory/eu/db.ini", "[db]\nd1\n")]);
+            assert!(convert(&sandbox, source).contains("with 2 nodes and 2 roles"), "{source} {top}");
+        }
         let sandbox = Sandbox::with(&[
-            (top, "[web]\nw1\n"),
+            ("a/inventory/hosts.ini", "[web]\nw1\n"),
             ("a/inventory/eu/db.ini", "[db]\nd1 size=2\n"),
             ("a/inventory/eu/group_vars/db.yml", "size: 3\n"),
             ("a/inventory/eu/notes", "these are [no hosts\n"),
         ]);
-        assert!(convert(&sandbox, "a").contains("with 2 nodes and 2 roles"), "{top}");
+        convert(&sandbox, source);
         assert_eq!(read_final_data(&sandbox, "d1")["vars"], json!({"size": 2}));
         assert_eq!(list_section(&sandbox, "Not taken over"), ["group_vars", "notes"]);
     }
+}
+
+#[test]
+fn files_that_the_search_passes_over_are_listed() {
+    let sandbox =
+        Sandbox::with(&[("a/hosts", "w1\n"), ("a/eu/hosts", "d1\n"), ("a/test.ini", "t1\n"), ("a/roles/r/x.ini", "")]);
+    assert!(convert(&sandbox, "a").contains("with 1 node"));
+    assert_eq!(list_section(&sandbox, "Not taken over"), ["hosts", "test.ini"]);
 }
 
 #[test]

@@ -126,7 +126,7 @@ impl<'a> AnsibleYamlReader<'a> {
                 return Err((key.line, "a key is not text".to_owned()));
             };
             // The line of a block text is that of its first line, so the key's line says more.
-            let value = AnsibleValue { line: key.line, ..value };
+            let value = AnsibleValue { line: key.line, ..if is_unsupported { key } else { value } };
             match name.as_str() {
                 "<<" => merged.push(value),
                 _ => {

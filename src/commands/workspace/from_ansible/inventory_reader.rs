@@ -69,6 +69,11 @@ impl InventoryReader<'_> {
         self.vault_problems.push(problem.help("if the vaults have several passwords, repeat `--vault-password-file`"));
     }
 
+    pub fn report_other_inventory(&mut self, path: &Path) {
+        let (shown, why) = (self.show(path), "it may be an inventory too: `inventory` in ansible.cfg can name several");
+        self.untaken.add(&shown, 0, shown.rsplit('/').next().unwrap_or_default(), why);
+    }
+
     /// Reads an inventory file, or all files of a folder and its subfolders. As Ansible does, it goes on after a file
     /// of a folder that is no inventory; that file is listed.
     ///

@@ -11,13 +11,15 @@ pub struct FoundInventory {
     /// Files and folders that Ansible reads together.
     pub paths: Vec<PathBuf>,
     pub playbooks: PathBuf,
+    /// Files that may be inventories too, if suil has chosen a single file.
+    pub others: Vec<PathBuf>,
 }
 
 impl FoundInventory {
     fn at(path: &Path) -> FoundInventory {
         let own = if path.is_dir() { path } else { path.parent().unwrap_or(path) };
         let playbooks = find_playbook_folder(own).unwrap_or_else(|| find_real_folder(own));
-        FoundInventory { paths: vec![path.to_owned()], playbooks }
+        FoundInventory { paths: vec![path.to_owned()], playbooks, others: Vec::new() }
     }
 }
 
@@ -35,7 +37,7 @@ pub fn find_inventory(source: &Path) -> Result<FoundInventory, Problem> {
     }
     let named = AnsibleConfig::read(source).list_inventories();
     if !named.is_empty() {
-        return Ok(FoundInventory { paths: named, playbooks: source.to_owned() });
+        return Ok(FoundInventory { paths: named, playbooks: source.to_owned(), others: Vec::new() });
     }
     if is_inventory_folder(source) {
         return Ok(FoundInventory::at(source));
@@ -54,13 +56,13 @@ pub fn find_inventory(source: &Path) -> Result<FoundInventory, Problem> {
             [] => {}
             [one] => {
                 let folder = one.parent().filter(|folder| one.is_file() && is_inventory_folder(folder));
-                let inventory = FoundInventory::at(folder.unwrap_or(one));
-                let is_beside = one.parent() == Some(source) && one.is_dir() && source.join("group_vars").is_dir();
-                return Ok(if is_beside {
-                    FoundInventory { playbooks: source.to_owned(), ..inventory }
-                } else {
-                    inventory
-                });
+                let mut inventory = FoundInventory::at(folder.unwrap_or(one));
+                if one.parent() == Some(source) && one.is_dir() && source.join("group_vars").is_dir() {
+                    inventory.playbooks = source.to_owned();
+                }
+                inventory.others = list_possible_inventories(source, 0);
+                inventory.others.retain(|other| !other.starts_with(folder.unwrap_or(one)));
+                return Ok(inventory);
             }
             several => {
                 let names: Vec<String> = several.iter().take(12).map(|path| format!("`{}`", path.display())).collect();
@@ -77,6 +79,17 @@ pub fn find_inventory(source: &Path) -> Result<FoundInventory, Problem> {
     }
     Err(Problem::new(format!("`{}` has no inventory", source.display()))
         .help("name the file with the hosts: `suil init --from-ansible FILE NEW-FOLDER`"))
+}
+
+fn list_possible_inventories(folder: &Path, depth: usize) -> Vec<PathBuf> {
+    let list = |path: PathBuf| match path.is_dir() {
+        true if depth < 3 && !is_skipped(&path) && !path.ends_with("files") => {
+            list_possible_inventories(&path, depth + 1)
+        }
+        false if is_inventory_file(&path) || path.extension().is_some_and(|end| end == "ini") => vec![path],
+        _ => Vec::new(),
+    };
+    list_folder(folder).unwrap_or_default().into_iter().flat_map(list).collect()
 }
 
 /// Folders that never contain the inventory of the user's own hosts.
@@ -111,6 +124,9 @@ fn is_inventory_folder(folder: &Path) -> bool {
     let list = |folder: &Path| list_folder(folder).unwrap_or_default();
     let (folders, files): (Vec<PathBuf>, Vec<PathBuf>) =
         list(folder).into_iter().filter(|path| !is_skipped(path)).partition(|path| path.is_dir());
+    if has_inventory_name(folder) && files.iter().any(|path| is_inventory_file(path)) {
+        return true;
+    }
     if folders.iter().any(|below| below.join("group_vars").exists() || is_playbook_folder(below)) {
         return false;
     }

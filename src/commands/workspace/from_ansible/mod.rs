@@ -124,6 +124,7 @@ fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<Wo
     for path in &found.paths {
         reader.read(path)?;
     }
+    found.others.iter().for_each(|path| reader.report_other_inventory(path));
     if reader.inventory.hosts.is_empty() {
         return Err(Problem::new(format!("`{}` has no hosts", format_paths(&found.paths)))
             .help("name the file with the hosts: `suil init --from-ansible FILE NEW-FOLDER`")
