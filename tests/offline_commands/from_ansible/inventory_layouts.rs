@@ -1,4 +1,4 @@
-//! Where Ansible finds hosts, variables and settings.
+//! The places in which Ansible finds hosts, variables and settings.
 
 use super::{convert, list_section, read_final_data};
 use crate::common::sandbox::Sandbox;

@@ -36,7 +36,7 @@ const SEE_LIST: &str = "see from-ansible.md";
 /// The largest number of variables of which each reads the next.
 pub const MAX_CHAIN: usize = 40;
 
-/// What the expressions of all hosts can read.
+/// The data that the expressions of all hosts can read.
 pub struct ExpressionScope<'a> {
     pub inventory: &'a AnsibleInventory,
     /// The final variables of each host.
@@ -408,7 +408,7 @@ impl<'a> ValueConverter<'a> {
     }
 }
 
-/// Where suil's data has a variable of a host, or a part of it.
+/// The path in suil's data of a host's variable, or of a part of it.
 fn to_data_path(variables: &AnsibleVariables, path: &str) -> Option<String> {
     if is_data(path) {
         return Some(format!("{MODULE}.{path}"));

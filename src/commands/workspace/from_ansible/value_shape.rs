@@ -1,4 +1,4 @@
-//! What is known about the final value of a variable, and the schema that fits it.
+//! The type and the gaps of a variable's final value, and the schema that fits it.
 
 use super::expression::PathStep;
 use std::collections::BTreeSet;

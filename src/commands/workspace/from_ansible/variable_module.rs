@@ -17,7 +17,7 @@ pub const MAIN: &str = "# This module only holds values. To use one in a module 
                     # resources here: `config.NAME` is the value on the node, and None if it has none.\n\
                     def resources(config):\n    return []\n";
 
-/// What the schema needs to know of a variable.
+/// The uses of a variable, for its field in the schema.
 #[derive(Default)]
 pub struct VariableField {
     pub types: BTreeSet<&'static str>,

@@ -25,7 +25,7 @@ pub struct ImportedWorkspace {
     pub fixed: UntakenItems,
 }
 
-/// What cannot be taken over is added to `untaken`.
+/// Converts the layers to files, and adds everything that it cannot take over to `untaken`.
 pub fn write_workspace(
     layers: &WorkspaceLayers,
     playbooks: &Path,
@@ -242,7 +242,7 @@ fn mark_replaced(value: &LayerValue, merges: bool) -> LayerValue {
     }
 }
 
-/// What suil makes of two layers whose mappings merge.
+/// The value that suil gets from two layers whose mappings merge.
 fn merge_values(lower: Option<LayerValue>, upper: &LayerValue) -> LayerValue {
     let (Some(LayerValue::Map(mut entries)), LayerValue::Map(above)) = (lower, upper) else { return upper.clone() };
     for (key, value) in above {
