@@ -10,7 +10,7 @@ pub struct UntakenItem {
     pub line: usize,
     pub name: String,
     pub why: String,
-    /// True for a secret, which suil must not decrypt.
+    /// True if the item is a secret, or reads one.
     pub is_secret: bool,
 }
 
@@ -44,6 +44,10 @@ impl UntakenItems {
 
     pub fn push(&mut self, item: UntakenItem) {
         self.0.push(item);
+    }
+
+    pub fn has_whole_file(&self) -> bool {
+        self.0.iter().any(|item| item.line == 0 || item.file.rsplit('/').next() == Some(&item.name))
     }
 
     /// The items by place, each once.

@@ -1,28 +1,43 @@
 //! `suil init --from-ansible`: makes a workspace from an Ansible inventory.
 //!
 //! Groups become roles, connection variables become `deployment`, and all other variables the data of a small module of
-//! the workspace. Nothing is evaluated or decrypted: expressions and secrets are listed instead.
+//! the workspace. Expressions become tags or their results, and vaults become secrets. All else is listed.
 
+mod ansible_config;
 mod ansible_inventory;
 mod ansible_value;
+mod ansible_vault;
 mod ansible_yaml;
 mod connection_variables;
+mod expression;
 mod host_range;
 mod inventory_reader;
 mod inventory_search;
+mod looked_up_file;
 mod playbook_roles;
+mod python_literal;
+mod role_variables;
+mod value_computer;
+mod value_converter;
+mod value_shape;
+mod variable_module;
 mod workspace_layers;
+mod workspace_writer;
 
 use super::create_workspace::{CreatedFile, create_files};
 use super::untaken::{UntakenItem, UntakenItems, render_untaken_items};
 use crate::commands::{CliContext, CliResult};
 use crate::ui::{self, ExitKind, terminal_text::format_count};
-use ansible_inventory::{AnsibleInventory, AnsibleVariables};
-use inventory_reader::{InventoryReader, VariableFiles};
+use ansible_config::AnsibleConfig;
+use ansible_inventory::{ALL, AnsibleInventory};
+use ansible_vault::AnsibleVault;
+use inventory_reader::InventoryReader;
+use inventory_search::FoundInventory;
 use playbook_roles::PlaybookRole;
-use std::collections::BTreeMap;
+use role_variables::RoleVariables;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use suil_base::core::{PlainValue, Problem, shell};
+use suil_base::core::{PlainValue, Problem, Problems, shell};
 use workspace_layers::WorkspaceLayers;
 
 /// The file with the whole list of what was not taken over.
@@ -32,37 +47,41 @@ const LIST: &str = "from-ansible.md";
 const SHOWN: usize = 20;
 
 /// Makes a workspace in `root` from the inventory in `source`, and prints what it could not take over.
-pub fn create_from_ansible(source: &Path, root: &Path, context: &CliContext) -> CliResult {
+pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Path, context: &CliContext) -> CliResult {
     let found = inventory_search::find_inventory(source)?;
+    let vault = (!password_files.is_empty()).then(|| AnsibleVault::new(password_files, root)).transpose()?;
+    let (config, plays) = (AnsibleConfig::read(&found.playbooks), playbook_roles::find_plays(&found.playbooks));
     let mut untaken = UntakenItems::default();
-    let mut reader =
-        InventoryReader { root: &found.playbooks, inventory: AnsibleInventory::default(), untaken: &mut untaken };
-    for path in &found.paths {
-        reader.read(path)?;
+    // Every variable of the inventory overrides these.
+    let mut lowest = config.to_variables(&mut untaken);
+    if let Some(user) = playbook_roles::find_login_user(&plays, config.get("remote_user"), &mut untaken) {
+        lowest.set(user);
     }
-    if reader.inventory.hosts.is_empty() {
-        return Err(Problem::new(format!("`{}` has no hosts", format_paths(&found.paths)))
-            .help("name the file with the hosts: `suil init --from-ansible FILE NEW-FOLDER`")
-            .into());
+    let mut inventory = AnsibleInventory::default();
+    inventory.group(ALL).variables = lowest;
+    let merges = config.get("hash_behaviour") == Some("merge");
+    let reader = InventoryReader {
+        root: &found.playbooks,
+        inventory,
+        untaken: &mut untaken,
+        merges,
+        vault: vault.as_ref(),
+        vault_problems: Problems::new(),
+    };
+    let mut layers = read_layers(reader, &found)?;
+    let of_roles = RoleVariables::read(&found.playbooks);
+    // A file or a plugin that is not taken over may set any variable.
+    let is_complete = !untaken.has_whole_file() && config.get("vars_plugins").is_none();
+    if !merges {
+        layers.add_defaults(of_roles.find_read_defaults(layers.merge_host_variables().values()));
     }
-    // Ansible reads variables beside the inventory, then beside the playbooks.
-    let mut files: [VariableFiles; 2] = Default::default();
-    let mut folders: Vec<PathBuf> = found.paths.iter().map(|path| folder_of(path)).collect();
-    folders.dedup();
-    for folder in &folders {
-        let more = reader.read_variable_files(folder)?;
-        extend_all(&mut files[0].groups, &more.groups);
-        extend_all(&mut files[0].hosts, &more.hosts);
-    }
-    if !folders.iter().any(|folder| is_same_folder(folder, &found.playbooks)) {
-        files[1] = reader.read_variable_files(&found.playbooks)?;
-    }
-    let layers = WorkspaceLayers::new(reader.inventory, files);
-    let written = layers.write(&mut untaken);
-    let roles = playbook_roles::find_playbook_roles(&found.playbooks, &mut untaken);
-    let untaken = untaken.into_sorted();
-    let list = write_list(&format_paths(&found.paths), &untaken, &roles);
-    let mut new: Vec<CreatedFile> = written.into_iter().map(|(path, text)| CreatedFile { path, text }).collect();
+    let recipients = vault.map(|vault| vault.recipients.names()).unwrap_or_default();
+    let of_roles = is_complete.then_some(&of_roles);
+    let written = workspace_writer::write_workspace(&layers, &found.playbooks, of_roles, &recipients, &mut untaken);
+    let roles = playbook_roles::find_playbook_roles(&plays, &mut untaken);
+    let (untaken, fixed) = (untaken.into_sorted(), written.fixed.into_sorted());
+    let list = write_list(&format_paths(&found.paths), &untaken, &fixed, &roles);
+    let mut new: Vec<CreatedFile> = written.files.into_iter().map(|(path, text)| CreatedFile { path, text }).collect();
     new.push(CreatedFile { path: LIST.to_owned(), text: list });
     let paths = create_files(root, new, context)?;
     let counts =
@@ -71,6 +90,10 @@ pub fn create_from_ansible(source: &Path, root: &Path, context: &CliContext) -> 
         let folder = shell::quote(&root.to_string_lossy());
         let mut text = format!("created a workspace in {} with {counts}\n", root.display());
         text.push_str(&render_items(&untaken));
+        if !fixed.is_empty() {
+            let count = format_count(fixed.len(), "expression");
+            text.push_str(&format!("taken over as fixed values: {count}, listed in {LIST}\n"));
+        }
         let known: Vec<&PlaybookRole> = roles.iter().filter(|role| role.module.is_some()).collect();
         if !known.is_empty() {
             text.push_str("stock modules for roles of the playbooks:\n");
@@ -79,7 +102,8 @@ pub fn create_from_ansible(source: &Path, root: &Path, context: &CliContext) -> 
             let module = role.module.unwrap_or_default();
             text.push_str(&format!("  {}: {} -> {module}\n", role.hosts, role.role));
         }
-        text + &format!("next: cd {folder} && suil validate, then read {LIST}\n")
+        let keygen = if recipients.is_empty() { "" } else { "suil keygen && " };
+        text + &format!("next: cd {folder} && {keygen}suil validate, then read {LIST}\n")
     };
     let value = || {
         PlainValue::from_iter([
@@ -88,11 +112,35 @@ pub fn create_from_ansible(source: &Path, root: &Path, context: &CliContext) -> 
             ("nodes", PlainValue::from(layers.count_nodes())),
             ("roles", PlainValue::from(layers.count_roles())),
             ("not_taken", untaken.iter().map(UntakenItem::to_plain_value).collect()),
+            ("fixed", fixed.iter().map(UntakenItem::to_plain_value).collect()),
             ("playbook_roles", roles.iter().map(PlaybookRole::to_plain_value).collect()),
         ])
     };
     ui::print_result(context.output, text, value)?;
     Ok(ExitKind::Done)
+}
+
+fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<WorkspaceLayers, Problems> {
+    for path in &found.paths {
+        reader.read(path)?;
+    }
+    found.others.iter().for_each(|path| reader.report_other_inventory(path));
+    if reader.inventory.hosts.is_empty() {
+        return Err(Problem::new(format!("`{}` has no hosts", format_paths(&found.paths)))
+            .help("name the file with the hosts: `suil init --from-ansible FILE NEW-FOLDER`")
+            .into());
+    }
+    // Ansible reads variables beside the inventory, then beside the playbooks.
+    let folders = found.paths.iter().map(|path| folder_of(path));
+    let folders = folders.chain([found.playbooks.clone(), found.playbooks.join("playbooks")]);
+    let to_real = |folder: &Path| ["group_vars", "host_vars"].map(|name| folder.join(name).canonicalize().ok());
+    let mut seen = BTreeSet::new();
+    let files = folders.filter(|folder| seen.insert(to_real(folder))).map(|folder| reader.read_variable_files(&folder));
+    let files = files.collect::<Result<_, _>>()?;
+    match reader.vault_problems.is_empty() {
+        true => Ok(WorkspaceLayers::new(reader.inventory, files)),
+        false => Err(reader.vault_problems),
+    }
 }
 
 fn format_paths(paths: &[PathBuf]) -> String {
@@ -103,17 +151,6 @@ fn folder_of(path: &Path) -> PathBuf {
     if path.is_dir() { path.to_owned() } else { path.parent().unwrap_or(Path::new("")).to_owned() }
 }
 
-fn is_same_folder(a: &Path, b: &Path) -> bool {
-    let real = |path: &Path| if path.as_os_str().is_empty() { Path::new(".") } else { path }.canonicalize().ok();
-    real(a) == real(b)
-}
-
-fn extend_all(all: &mut BTreeMap<String, AnsibleVariables>, more: &BTreeMap<String, AnsibleVariables>) {
-    for (name, variables) in more {
-        all.entry(name.clone()).or_default().extend(variables);
-    }
-}
-
 fn render_items(untaken: &[UntakenItem]) -> String {
     match untaken {
         [] => "everything in the inventory was taken over\n".to_owned(),
@@ -122,16 +159,18 @@ fn render_items(untaken: &[UntakenItem]) -> String {
 }
 
 /// The list as a page, for a checklist.
-fn write_list(source: &str, untaken: &[UntakenItem], roles: &[PlaybookRole]) -> String {
+fn write_list(source: &str, untaken: &[UntakenItem], fixed: &[UntakenItem], roles: &[PlaybookRole]) -> String {
     let cell = |text: &str| text.replace('|', "\\|").replace('\n', " ");
     let mut text =
         format!("# From Ansible\n\nThis workspace was made from `{source}`. Remove this file when you are done.\n");
     let (secrets, others): (Vec<_>, Vec<_>) = untaken.iter().partition(|item| item.is_secret);
-    for (title, items) in [("Not taken over", others), ("Secrets", secrets)] {
+    let fixed =
+        ("Fixed values", "the expression, whose result no longer follows what it reads", fixed.iter().collect());
+    for (title, column, items) in [("Not taken over", "why", others), ("Secrets", "why", secrets), fixed] {
         if items.is_empty() {
             continue;
         }
-        text.push_str(&format!("\n## {title}\n\n| place | name | why |\n| --- | --- | --- |\n"));
+        text.push_str(&format!("\n## {title}\n\n| place | name | {column} |\n| --- | --- | --- |\n"));
         for item in items {
             text.push_str(&format!("| {} | `{}` | {} |\n", cell(&item.place()), cell(&item.name), cell(&item.why)));
         }
