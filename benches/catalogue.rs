@@ -4,6 +4,8 @@
 //! `cargo bench --bench catalogue`, or `-- 1000` for one size. Needs `python3`, which makes the workspaces. Each size
 //! is measured in its own process, so that its memory can be measured, too. Times are processor times, which other work
 //! on the machine hardly changes.
+//!
+//! With `-- 1000 against=PROGRAM`, it compares commands of this build with those of another suil instead.
 #![allow(clippy::print_stdout, clippy::disallowed_methods, reason = "a benchmark measures, starts and prints")]
 
 use std::path::Path;
@@ -40,6 +42,10 @@ fn main() {
             .expect("python3");
         assert!(made.success());
         println!("{size} nodes");
+        if let Some(other) = args.iter().find_map(|arg| arg.strip_prefix("against=")) {
+            compare_programs(folder.path(), &Path::new(other).canonicalize().expect("the other suil"));
+            continue;
+        }
         let text = ["child", "memory"].map(|mode| itself(mode, folder.path())).concat();
         print!("{text}");
         let build =
@@ -49,6 +55,32 @@ fn main() {
     if let [(small, first), .., (large, last)] = per_node.as_slice() {
         println!("a node of {large} costs {:.2} x a node of {small} (1 is linear)", last / first);
     }
+}
+
+/// Compares the processor times of two programs for commands that build the whole catalogue, in turns.
+fn compare_programs(folder: &Path, other: &Path) {
+    for command in [&["validate"][..], &["config", "--merged", "--node", "*"]] {
+        let measure = |program: &Path| {
+            let before = time_of_children();
+            let ended =
+                Command::new(program).args(command).current_dir(folder).stdout(Stdio::null()).output().expect("suil");
+            assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
+            time_of_children().saturating_sub(before)
+        };
+        let rounds: Vec<[Duration; 2]> =
+            (0..2 * ROUNDS).map(|_| [Path::new(env!("CARGO_BIN_EXE_suil")), other].map(measure)).collect();
+        let [own, others] =
+            [0, 1].map(|side| rounds.iter().map(|round| ms(round[side])).sum::<f64>() / rounds.len() as f64);
+        println!("  suil {}: {own:.0} ms, the other {others:.0} ms, {:.2} x", command.join(" "), own / others);
+    }
+}
+
+/// Returns the processor time of all child processes that have ended, in steps of 10 ms.
+fn time_of_children() -> Duration {
+    let stat = std::fs::read_to_string("/proc/self/stat").expect("stat");
+    // After the name of the program, cutime and cstime are the 14th and 15th field.
+    let fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace().skip(13).take(2);
+    Duration::from_millis(fields.map(|ticks| 10 * ticks.parse::<u64>().expect("ticks")).sum())
 }
 
 /// Returns the output of another process of this benchmark.

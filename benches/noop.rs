@@ -7,6 +7,8 @@
 //!
 //! `fleet up 20`, then `FLEET_DIR=… cargo bench --bench noop`, or `-- 10` for fewer nodes. On nodes without systemd
 //! (`fleet up 40 --light`), no service is checked. Both sides use the same user and key.
+//!
+//! With `-- against=PROGRAM`, it compares this build with another suil instead.
 #![allow(clippy::print_stdout, clippy::disallowed_methods, reason = "a benchmark measures, starts and prints")]
 
 use std::fs;
@@ -14,6 +16,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+const OWN: &str = env!("CARGO_BIN_EXE_suil");
 const ROUNDS: usize = 7;
 /// The number of nodes whose sshd logs every channel.
 const WATCHED: usize = 3;
@@ -50,8 +53,11 @@ const QUICK_EXCHANGE: &str = "KexAlgorithms=curve25519-sha256";
 
 fn main() {
     let wanted = std::env::args().filter_map(|arg| arg.parse().ok()).next().unwrap_or(20);
+    if let Some(other) = std::env::args().find_map(|arg| arg.strip_prefix("against=").map(PathBuf::from)) {
+        return compare_programs(wanted, &other.canonicalize().expect("the other suil"));
+    }
     let starts: Vec<f64> =
-        (0..20).map(|_| seconds(|| ended(&mut suil().arg("--version").spawn().expect("suil")))).collect();
+        (0..20).map(|_| seconds(|| ended(&mut suil(Path::new(OWN)).arg("--version").spawn().expect("suil")))).collect();
     println!("suil --version            {:7.1} ms (median of {}; target 10)", median(&starts) * 1e3, starts.len());
 
     let bench = Bench::new(wanted, "noop");
@@ -59,6 +65,23 @@ fn main() {
     if bench.has_systemd {
         compare(&Bench::new(wanted, "base"));
     }
+}
+
+/// Compares this build with another one, in turns. Each has its own workspace, since their stored facts may differ.
+fn compare_programs(wanted: usize, other: &Path) {
+    let benches = [Bench::new(wanted, "noop"), Bench { program: other.to_owned(), ..Bench::new(wanted, "noop") }];
+    println!("module noop, {wanted} nodes, medians of {} rounds: this build, then {}", 3 * ROUNDS, other.display());
+    for (run, time) in [("cold", "no"), ("warm", "60s")] {
+        for bench in &benches {
+            bench.configure(time, QUICK_EXCHANGE);
+            bench.apply();
+        }
+        let rounds: Vec<[(f64, f64); 2]> = (0..3 * ROUNDS).map(|_| benches.each_ref().map(Bench::measured)).collect();
+        let [own, others] =
+            [0, 1].map(|side| median(&rounds.iter().map(|round| round[side].0).collect::<Vec<_>>()) * 1e3);
+        println!("  {run}: {own:.0} ms and {others:.0} ms, {:.2} x", own / others);
+    }
+    benches[0].clean();
 }
 
 /// Compares suil with ssh, in turns.
@@ -115,6 +138,7 @@ fn compare(bench: &Bench) {
 }
 
 struct Bench {
+    program: PathBuf,
     module: &'static str,
     workspace: tempfile::TempDir,
     fleet: PathBuf,
@@ -124,8 +148,8 @@ struct Bench {
     has_systemd: bool,
 }
 
-fn suil() -> Command {
-    let mut suil = Command::new(env!("CARGO_BIN_EXE_suil"));
+fn suil(program: &Path) -> Command {
+    let mut suil = Command::new(program);
     suil.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
     suil
 }
@@ -170,8 +194,14 @@ impl Bench {
         }
         nodes.truncate(wanted);
         assert_eq!(nodes.len(), wanted, "`fleet up {wanted}` makes the nodes");
-        let mut bench =
-            Bench { module, workspace: tempfile::tempdir().expect("a folder"), fleet, nodes, has_systemd: false };
+        let mut bench = Bench {
+            program: OWN.into(),
+            module,
+            workspace: tempfile::tempdir().expect("a folder"),
+            fleet,
+            nodes,
+            has_systemd: false,
+        };
         bench.has_systemd = bench.on(&bench.nodes[0].1, "ls -d /run/systemd/system").contains("system");
         // A container uses the clock of its host.
         let more = if module == "base" { "time: {client: none}\n" } else { "" };
@@ -211,7 +241,7 @@ impl Bench {
     }
 
     fn apply(&self) {
-        let mut suil = suil();
+        let mut suil = suil(&self.program);
         ended(
             &mut suil
                 .current_dir(self.workspace.path())
@@ -224,7 +254,7 @@ impl Bench {
     /// Returns the time of an apply that does nothing, and the processor time of suil itself.
     fn measured(&self) -> (f64, f64) {
         let begun = Instant::now();
-        let mut suil = suil();
+        let mut suil = suil(&self.program);
         let mut child = suil
             .current_dir(self.workspace.path())
             .args(["apply", "--role", "web", "--confirm"])

@@ -90,7 +90,7 @@ fn a_wrong_tag_is_refused_at_its_place() {
         ("it: !FILE hidden", "leads to a private file"),
         ("it: !FILE outside", "outside the workspace"),
         ("it: !FILE key", "contains a private key"),
-        ("it: !FILE missing", "cannot read"),
+        ("it: !FILE missing", "help: create the file"),
     ] {
         let sandbox = create_sandbox(data);
         sandbox.write(".private", "text");
@@ -106,7 +106,7 @@ fn a_wrong_tag_is_refused_at_its_place() {
 #[test]
 fn a_node_that_is_left_out_is_named() {
     for (data, wanted, words) in [
-        ("it: !LOOKUP {field: app.port}", json!(["81"]), "leaves out nodes `b`, `c`, because the value is a default"),
+        ("it: !LOOKUP {field: app.port}", json!(["81"]), "leaves out nodes `b` and `c`, because the value is a default"),
         (
             "it: !LOOKUP {role: web, field: suil.address}",
             json!(["192.0.2.1"]),
@@ -170,4 +170,41 @@ fn diff_follows_a_text_to_its_file() {
     sandbox.write("keys/one", "new\n");
     let said = sandbox.diff(&["HEAD"]).stdout;
     assert!(said.contains("is old") && said.contains("is new"), "{said}");
+}
+
+#[test]
+fn a_misspelt_key_of_a_lookup_is_one_error() {
+    for lookup in ["{feilds: {port: app.port}}", "{feild: app.port}"] {
+        let told = create_sandbox(&format!("it: !LOOKUP {lookup}")).run(&["validate"]).expect(1).stderr;
+        assert!(told.contains("did you mean `field") && !told.contains("has no `field`"), "{told}");
+    }
+}
+
+#[test]
+fn diff_says_that_it_uses_stored_facts() {
+    let takes_facts =
+        "def facts(config):\n    return {'it': exists('/a')}\ndef resources(config, facts):\n    return []\n";
+    for (value, main) in
+        [("!LOOKUP {field: suil.address, nodes: r, one: yes}", ""), ("!VALUE suil.address", ""), ("x", takes_facts)]
+    {
+        let sandbox = GitSandbox::new();
+        let write = |more| {
+            sandbox.write("data/nodes/r.yaml", &format!("modules: [reader]\nreader: {{it: {value}, more: {more}}}\n"));
+        };
+        sandbox.write("modules/reader/code/config.star", "Config = schema(it = t.any(), more = t.any())\n");
+        sandbox.write(
+            "modules/reader/code/main.star",
+            if main.is_empty() { "def resources(config):\n    return []\n" } else { main },
+        );
+        sandbox.write("facts/r/suil.yaml", PROBE);
+        sandbox.write("facts/r/reader.yaml", "facts: {it: true}\ntimestamp: '2020-01-01T00:00:00Z'\n");
+        write(1);
+        sandbox.commit("reader");
+        write(2);
+        let told = sandbox.suil(&["diff", "HEAD", "--node", "r"]).expect(0).stderr;
+        assert!(
+            told.contains("the comparison uses stored facts of node") && told.contains("days ago"),
+            "{value}: {told}"
+        );
+    }
 }

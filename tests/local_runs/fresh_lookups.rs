@@ -82,6 +82,27 @@ fn each_source_is_logged_in_to_once_and_an_unselected_one_is_not_changed() {
 }
 
 #[test]
+fn a_lookup_over_a_thousand_nodes_reads_each_once() {
+    let sandbox = create_sandbox();
+    let mut nodes: Vec<String> = (2..1000).map(|number| format!("n{number:03}")).collect();
+    nodes.iter().for_each(|node| add_node(&sandbox, node, "app"));
+    nodes.splice(..0, ["a", "b"].map(str::to_owned));
+    add_node(&sandbox, "t", "store");
+    let logged = "def facts(config):\n    return {\"key\": output(\"echo %s | tee -a @/reads\" % config.suil.node)}\n";
+    sandbox.module("client", "", logged);
+    apply(&sandbox, "[st]").expect(0);
+    let list_sources = |log| {
+        let text = sandbox.read_node_file(log);
+        let mut lines: Vec<String> =
+            text.lines().filter(|node| !["s", "t"].contains(node)).map(str::to_owned).collect();
+        lines.sort();
+        lines
+    };
+    assert_eq!([list_sources("logins"), list_sources("reads")], [nodes.clone(), nodes.clone()]);
+    assert_eq!([sandbox.read_node_file("at-s"), sandbox.read_node_file("at-t")], [nodes.join(" "), nodes.join(" ")]);
+}
+
+#[test]
 fn a_source_that_is_down_is_named_and_never_dropped() {
     let sandbox = create_sandbox();
     apply(&sandbox, "*").expect(0);
@@ -100,6 +121,13 @@ fn a_source_that_is_down_is_named_and_never_dropped() {
         assert!(ran.stderr.contains("`client.key` is not known for node `b`"), "{}", ran.stderr);
         assert_eq!(sandbox.read_node_file("at-s"), "of-a of-b");
     }
+    // Facts that are older than the field do not say that the node has no value.
+    sandbox.write("facts/b/client.yaml", "facts: {other: x}\n");
+    sandbox.write("modules/server/data/server.yaml", "server: {of: null}\n");
+    let ran = apply(&sandbox, "s").expect(1);
+    assert!(ran.stderr.contains("is not known for node `b`") && !ran.stderr.contains("layer"), "{}", ran.stderr);
+    forget_facts(&sandbox);
+    apply(&sandbox, "a").expect(0);
     assert!(sandbox.suil(&["validate"]).expect(0).stderr.contains("`client.key` of node `b` was never read"));
 }
 

@@ -17,7 +17,7 @@ fn sandbox(code: &str) -> LayerSandbox {
         ("data/nodes/web-02.example.com.yaml", "role: web\nfront: {port: 8081, addresses: [192.0.2.2]}\n"),
         ("data/nodes/db-01.example.com.yaml", "role: db\nfront: {port: 5432, addresses: [192.0.2.3]}\n"),
         ("modules/front/requires.yaml", "requires: []\n"),
-        ("facts/db-01.example.com/front.yaml", "facts: {disk: {serial: S-77}}\n"),
+        ("facts/db-01.example.com/front.yaml", "facts: {disk: {serial: S-77}}\ntimestamp: 2020-01-01T00:00:00Z\n"),
         ("stacks/kiln/base/main.tf", code),
         ("stacks/kiln/layers/harbor/.keep", ""),
     ])
@@ -37,10 +37,27 @@ fn refused(code: &str) -> String {
 fn a_template_looks_up_what_hosts_are_told() {
     assert_eq!(rendered("{{ lookup(\"front.port\") }}"), "['5432', '8080', '8081']");
     let code = r#"{{ jsonencode(lookup("front.addresses", role="web", ip="v4", format="{node}={value}")) }}
-{{ lookup("front.port", nodes="db-*")[0] | int + 1 }} {{ lookup("front.disk.serial", **{"from": "facts"}) | join }}
+{{ lookup("front.port", nodes="db-*")[0] | int + 1 }} {{ lookup("front.disk.serial", role="db", **{"from": "facts"}) | join }}
 {{ lookup("front.gone", required=false) | length }}"#;
     let want = "[\"web-01.example.com=192.0.2.1\", \"web-02.example.com=192.0.2.2\"]\n5433 S-77\n0";
     assert_eq!(rendered(code), want);
+}
+
+#[test]
+fn a_render_says_that_facts_are_stored_and_fails_without_those_of_a_node() {
+    let code = "{{ lookup('front.disk.serial', role='db', from='facts') }}";
+    let told = sandbox(code).suil(LAYER, &["render", "--init=never"]).expect(0).stderr;
+    let warning =
+        "the lookup of `front.disk.serial` in a layer uses stored facts of node `db-01.example.com`; they were read";
+    assert!(told.contains(warning) && told.contains("days ago"), "{told}");
+    let nodes = "nodes `web-01.example.com` and `web-02.example.com`";
+    for more in ["required=true", "required=false"] {
+        let code = code.replace("role='db'", more);
+        let told = refused(&code);
+        assert!(told.contains(&format!("is not known for {nodes}")) && told.contains("main.tf:1:"), "{told}");
+        let told = sandbox(&code).suil(LAYER, &["lint"]).expect(0).stderr;
+        assert!(told.contains(&format!("of {nodes} was never read")), "{told}");
+    }
 }
 
 /// Uses the example of the manual without changes.

@@ -1,7 +1,7 @@
 //! Tests Terraform layers that a node holds by its role, from the data to the check after the apply.
 
 mod deferred_layers;
-mod outdated_outputs;
+mod fresh_outputs;
 
 use crate::common::{
     node_sandbox::{NODE, NodeSandbox, give_to_nobody},

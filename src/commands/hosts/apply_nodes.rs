@@ -360,7 +360,7 @@ impl ApplyRound<'_> {
         let (operations, most) = (planned_run.plan.operations(), planned_run.plan.rollout.most_failures);
         let layered = layer_runner::find_nodes_with_layers(&planned_run.plan);
         let host_run = &*self.host_run;
-        let states = (operations > 0).then(|| PlannedStates::new(&planned_run));
+        let states = (operations > 0).then(|| PlannedStates::new(host_run.context(), &planned_run));
         let run::HostRunResult { mut outcomes, mut problems } = host_run.perform(planned_run, &record.recorder);
         let failures = outcomes.iter().filter(|(_, outcome)| outcome.is_failure()).count();
         let halted = host_run.cancellation.is_requested() || most.is_some_and(|most| failures > most);

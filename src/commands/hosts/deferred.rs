@@ -2,13 +2,13 @@
 
 mod deferred_layers;
 mod fact_readers;
+mod state_outputs;
 
 pub use deferred_layers::{BlockedLayer, DeferralCheck};
 
 use super::host_run::HostRun;
 use crate::commands::SelectionArgs;
 use crate::commands::workspace::loaded_workspace::LoadedWorkspace;
-use crate::commands::workspace::workspace_comparison::find_layer_modules;
 use deferred_layers::{DeferredLayers, LayerDependency, LayerSelection};
 use std::collections::BTreeSet;
 use suil_base::core::{PlainValue, Problem, Problems, problem};
@@ -41,7 +41,7 @@ impl DeferredWork {
     ) -> Result<(catalogue::NodeSelection, DeferredWork), Problems> {
         let workspace = &loaded.workspace;
         let needs =
-            fact_dependency::find_fact_dependencies(workspace, &selection, &find_layer_modules(&loaded.modules))?;
+            fact_dependency::find_fact_dependencies(workspace, &selection, loaded.modules.list_layer_modules())?;
         if let Some(problem) = fact_dependency::find_cycle(&needs) {
             return Err(problem.into());
         }
@@ -227,8 +227,8 @@ fn find_deferred_layers(
     needs: &[FactDependency],
     blocked: &[BlockedLayer],
 ) -> Result<DeferredLayers, Problems> {
-    let modules = find_layer_modules(&loaded.modules);
-    let selection = LayerSelection { loaded, nodes: selected, modules: &modules, arguments: asked };
+    let modules = loaded.modules.list_layer_modules();
+    let selection = LayerSelection { loaded, nodes: selected, modules, arguments: asked };
     DeferredLayers::find(&selection, needs, blocked)
 }
 
@@ -245,7 +245,7 @@ impl HostRun {
         outcomes: &[(String, run::NodeOutcome)],
         blocked: &[BlockedLayer],
     ) -> Vec<String> {
-        let modules = find_layer_modules(&self.context().modules);
+        let modules = self.context().modules.list_layer_modules();
         let well = |node: &&String| {
             outcomes.iter().any(|(name, outcome)| name == *node && matches!(outcome, run::NodeOutcome::Done { .. }))
         };
@@ -256,7 +256,7 @@ impl HostRun {
             blocked.chain(held).any(|layer| layer.node == node && layer.name == name)
         };
         let has = |node: &&String| {
-            layer_runner::has_unfinished_layers(self.root(), node, &modules, &|name| stays(node, name))
+            layer_runner::has_unfinished_layers(self.workspace().facts(), node, modules, &|name| stays(node, name))
         };
         unfinished.filter(has).cloned().collect()
     }
@@ -268,9 +268,9 @@ impl HostRun {
     pub fn prepare(&mut self) -> Result<Vec<PreparedNode>, Problems> {
         let catalogue = std::mem::take(&mut self.catalogue);
         self.catalogue = self.complete_lookups(catalogue, true)?;
-        let (mut rest, mut problems) = self.deferred.problems(self.workspace());
-        rest.entries.retain(|entry| !entry.has_unread_facts());
-        problems.extend(run::prepare_nodes(self.context(), &rest, &self.options).err().unwrap_or_default());
+        self.read_template_facts()?;
+        let (rest, mut problems) = self.deferred.problems(self.workspace());
+        problems.extend(run::check_waiting_nodes(self.context(), rest, &self.options));
         match run::prepare_usable_nodes(self.context(), &self.catalogue, &self.options) {
             Ok((prepared, broken))
                 if problems.is_empty() && (!prepared.is_empty() || broken.is_empty() || !self.deferred.is_empty()) =>
@@ -302,6 +302,7 @@ impl HostRun {
         mut tell: impl FnMut(&HostRun, &Catalogue, &[PreparedNode]) -> Result<(), Problem>,
     ) -> Result<Vec<DeferredNode>, Problems> {
         while !self.cancellation.is_requested() {
+            self.publish_awaited_facts(planned_run);
             let ready = self.deferred.take_ready(planned_run);
             if !ready.is_empty() {
                 let more = self.build_nodes(ready.iter().map(String::as_str).collect());
@@ -317,6 +318,7 @@ impl HostRun {
                 let found = self.plan_nodes(prepared, "reading facts")?;
                 planned_run.join(found);
                 self.catalogue.join(more);
+                self.publish_awaited_facts(planned_run);
             }
             let free = self.deferred.deferred_layers.release(planned_run);
             if ready.is_empty() && free.is_empty() {

@@ -4,7 +4,6 @@ use super::confirm_apply::confirm_apply;
 use super::deferred::{BlockedLayer, DeferralCheck, DeferredWork};
 use super::login_prompts::build_session_context;
 use super::node_layers::NodeLayers;
-use super::outdated_outputs::warn_of_outdated_outputs;
 use super::plan_args::PlanArgs;
 use crate::commands::secrets::digest_key;
 use crate::commands::settings::read_variable;
@@ -37,6 +36,9 @@ pub struct HostRun {
     pub options: Arc<HostRunOptions>,
     pub cancellation: Cancellation,
     pub deferred: DeferredWork,
+    pub(super) cli_context: CliContext,
+    /// The nodes and outputs that a warning has named, because they cannot be read.
+    pub(super) failed_sources: BTreeSet<String>,
     /// Selected nodes with invalid data. The next plan contains them as failed.
     broken: Mutex<Vec<BrokenNode>>,
     run_context: Arc<HostRunContext>,
@@ -89,7 +91,7 @@ impl HostRun {
     fn from_catalogue(
         args: &PlanArgs,
         loaded: LoadedWorkspace,
-        (mut catalogue, broken): (Catalogue, Vec<BrokenNode>),
+        (catalogue, broken): (Catalogue, Vec<BrokenNode>),
         deferred: DeferredWork,
     ) -> Result<HostRun, Problems> {
         let PlanArgs { ref selection, force, prune, parallel, .. } = *args;
@@ -98,7 +100,6 @@ impl HostRun {
             selection.check_modules(catalogue.entries.iter().flat_map(|e| e.modules.iter().map(|m| &**m)))?;
         }
         digest_key::create_if_missing(&loaded, &catalogue);
-        catalogue.warnings.extend(warn_of_outdated_outputs(&loaded, selection, &catalogue, &deferred));
         let options = HostRunOptions {
             modules: selection.modules.iter().cloned().collect(),
             force,
@@ -170,6 +171,7 @@ impl HostRun {
     ) -> Result<HostRun, Problems> {
         let cancellation = Cancellation::default();
         let screen = Arc::new(ui::host_progress::HostProgressView::new(&cancellation));
+        let cli_context = CliContext { workspace: Some(loaded.workspace.root().to_owned()), ..loaded.context.clone() };
         let run_context = Arc::new(build_context(loaded, &screen, cancellation.clone(), deferred.deferral_check()));
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
         let runtime = runtime.map_err(|e| Problem::new(format!("cannot start the threads of the run: {e}")))?;
@@ -180,6 +182,8 @@ impl HostRun {
             options: Arc::new(options),
             cancellation,
             deferred,
+            cli_context,
+            failed_sources: BTreeSet::new(),
             broken: Mutex::default(),
             run_context,
             screen,
@@ -223,6 +227,7 @@ impl HostRun {
             observer,
             cancellation: self.cancellation.clone(),
             restarts: Arc::default(),
+            lookups: Arc::default(),
         }
     }
 
@@ -321,18 +326,18 @@ impl HostRun {
         Ok(replies)
     }
 
-    /// Reads the facts that lookups need. Unknown hosts are handled as in [`HostRun::run_command`]. Returns the
-    /// warnings about nodes that cannot be read.
+    /// Reads the facts that lookups need. Unknown hosts are handled as in [`HostRun::run_command`].
     ///
     /// # Errors
     /// As [`HostRun::plan_nodes`].
-    pub fn read_sources(&self, requests: SourceRequests) -> Result<Problems, Problems> {
+    pub fn read_sources(&self, requests: SourceRequests) -> Result<(), Problems> {
         let targets = requests.build_targets(&self.run_context, self.options.login_user.as_deref());
         let requests = Arc::new(requests);
         let work = |targets| self.block_on(self.runner(self.screen.clone()).read_sources(targets, &requests));
         let results =
             self.ask_nodes(targets, "reading facts for lookups", work, |one| (&one.node, one.answer.as_ref().err()))?;
-        Ok(requests.finish(&self.run_context, results))
+        requests.finish(&self.run_context, results);
+        Ok(())
     }
 
     /// Ends the sessions of nodes that were read for lookups, and not planned.
@@ -561,7 +566,8 @@ fn build_context(
 ) -> HostRunContext {
     let LoadedWorkspace { context, workspace, settings, vault, mask, modules } = loaded;
     let run_context = build_session_context(settings.sudo_password, &mask, screen, &cancellation);
-    let layers = Arc::new(NodeLayers::new(&context, workspace.root(), vault.mask(), cancellation, back));
+    let layers = NodeLayers::new(&context, workspace.root(), vault.mask(), cancellation, back);
+    let layers = Arc::new(layers.with_facts(workspace.facts()));
     HostRunContext {
         workspace,
         modules,

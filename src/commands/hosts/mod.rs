@@ -15,7 +15,6 @@ pub mod login_args;
 pub mod login_prompts;
 pub mod node_layers;
 pub mod open_session;
-mod outdated_outputs;
 pub mod pick_roles;
 pub mod plan_args;
 pub mod plan_file;

@@ -5,7 +5,7 @@ use super::{layer_options, layer_run, workspace_lookup};
 use crate::commands::CliContext;
 use crate::commands::workspace::{
     loaded_workspace::LoadedWorkspace,
-    workspace_comparison::{NodeLayer, find_layer_modules, find_node_layers},
+    workspace_comparison::{NodeLayer, find_node_layers},
 };
 use crate::ui::{self, Paint, TextTable};
 use std::collections::{BTreeMap, BTreeSet};
@@ -150,12 +150,12 @@ impl HostWorkspace {
             return Ok(nodes);
         }
         let loaded = self.loaded()?;
-        let modules = find_layer_modules(&loaded.modules);
+        let modules = loaded.modules.list_layer_modules();
         // The prefixes of outputs in the facts, by node: in `begins` those of affected layers, in `held` those of all
         // layers. If a node reads an affected output, its own layers are affected, too.
         let mut begins: BTreeSet<(String, String)> = BTreeSet::new();
         let mut held: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        for (holding, key) in self.node_layers(&modules)? {
+        for (holding, key) in self.node_layers(modules)? {
             held.entry(holding.node.clone()).or_default().insert(holding.output_prefix());
             if keys.contains(key.as_str()) {
                 begins.insert((holding.node.clone(), holding.output_prefix()));
@@ -165,7 +165,7 @@ impl HostWorkspace {
         if held.is_empty() {
             return Ok(nodes);
         }
-        let needs = fact_dependency::find_fact_dependencies(&loaded.workspace, &NodeSelection::default(), &modules)?;
+        let needs = fact_dependency::find_fact_dependencies(&loaded.workspace, &NodeSelection::default(), modules)?;
         loop {
             let reads = |need: &&FactDependency| {
                 begins.iter().any(|(node, field)| *node == need.provider && need.field.starts_with(field.as_str()))
@@ -200,12 +200,12 @@ impl HostWorkspace {
     pub fn add_nodes(&self, graph: Graph) -> Result<Graph, Problems> {
         let loaded = self.loaded()?;
         let workspace = &loaded.workspace;
-        let modules = find_layer_modules(&loaded.modules);
-        let held = self.node_layers(&modules)?;
+        let modules = loaded.modules.list_layer_modules();
+        let held = self.node_layers(modules)?;
         let needs = if held.is_empty() {
             Vec::new()
         } else {
-            fact_dependency::find_fact_dependencies(workspace, &NodeSelection::default(), &modules)?
+            fact_dependency::find_fact_dependencies(workspace, &NodeSelection::default(), modules)?
         };
         let mut edges: BTreeMap<(Vertex, EdgeKind, Vertex), Edge> = BTreeMap::new();
         // All fields that one reads of another form one edge, with the place of the first.

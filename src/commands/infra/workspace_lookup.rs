@@ -1,7 +1,8 @@
 //! Answers `lookup()` of templates from the data of a workspace.
 
 use crate::commands::{CliContext, Settings};
-use std::collections::HashMap;
+use crate::ui;
+use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use suil_base::core::{
@@ -12,7 +13,7 @@ use suil_base::data::{
     yaml::{self, LOOKUP_OPTIONS},
 };
 use suil_base::template::layer_template::NodeLookup;
-use suil_hosts::catalogue::{self, SecretOpener, TemplateLookups, Workspace};
+use suil_hosts::catalogue::{self, FactStore, SecretOpener, TemplateAnswer, TemplateLookups, Workspace};
 use suil_terraform::layer::{NodeLookupResult, NodeLookupSource};
 
 /// The key of the marker to which a lookup is converted, and the file name in its place.
@@ -25,6 +26,10 @@ pub struct WorkspaceLookup {
     tree: PathBuf,
     mask: Mask,
     revision: Option<Arc<dyn FileTree>>,
+    /// The facts of the run over nodes that renders the templates.
+    run: Option<Arc<FactStore>>,
+    /// False if no warning says that facts are stored or missing.
+    warns: bool,
     opened: OnceLock<Result<WorkspaceLookupState, Problems>>,
 }
 
@@ -48,7 +53,7 @@ pub fn find_workspace_lookup(tree: &Path, context: &CliContext, mask: &Mask) -> 
         Some(root) => root.clone(),
         None => catalogue::find_workspace(tree)?,
     };
-    Some(new_workspace_lookup(&root, tree, mask, None))
+    Some(Arc::new(WorkspaceLookup { warns: true, ..WorkspaceLookup::new(&root, tree, mask) }))
 }
 
 /// The data of the workspace at `root` in a revision, for a layered tree.
@@ -58,16 +63,43 @@ pub fn new_workspace_lookup(
     mask: &Mask,
     revision: Option<Arc<dyn FileTree>>,
 ) -> Arc<dyn NodeLookupSource> {
-    let (root, tree, mask) = (root.to_owned(), tree.to_owned(), mask.clone());
-    Arc::new(WorkspaceLookup { root, tree, mask, revision, opened: OnceLock::new() })
+    Arc::new(WorkspaceLookup { revision, ..WorkspaceLookup::new(root, tree, mask) })
+}
+
+/// The data of the workspace at `root`, with the facts that a run over its nodes reads.
+pub fn new_run_lookup(
+    root: &Path,
+    tree: &Path,
+    mask: &Mask,
+    run: &Arc<FactStore>,
+    warns: bool,
+) -> Arc<dyn NodeLookupSource> {
+    Arc::new(WorkspaceLookup { run: Some(run.clone()), warns, ..WorkspaceLookup::new(root, tree, mask) })
 }
 
 impl WorkspaceLookup {
+    fn new(root: &Path, tree: &Path, mask: &Mask) -> WorkspaceLookup {
+        let (root, tree, mask) = (root.to_owned(), tree.to_owned(), mask.clone());
+        WorkspaceLookup { root, tree, mask, revision: None, run: None, warns: false, opened: OnceLock::new() }
+    }
+
+    /// Prints the warnings of a lookup once, although a layer is rendered several times with new host data.
+    fn warn(&self, lookup: &str, warnings: Problems) {
+        static WARNED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+        let is_new = || WARNED.lock().unwrap_or_else(PoisonError::into_inner).insert(lookup.to_owned());
+        if self.warns && !warnings.is_empty() && is_new() {
+            ui::print_warnings(&remove_marker_place(warnings), &self.mask);
+        }
+    }
+
     fn open(&self) -> Result<WorkspaceLookupState, Problems> {
         let vault = Settings::read(&self.root)?.vault(&self.mask)?;
         let mut workspace = Workspace::open(&self.root)?.with_schemas(suil_hosts::plan::find_schema_defaults);
         if let Some(revision) = &self.revision {
             workspace = workspace.with_tree(revision.clone())?;
+        }
+        if let Some(run) = &self.run {
+            workspace = workspace.with_facts_of_run(run);
         }
         let secrets: Arc<Mutex<Vec<String>>> = Arc::default();
         let opened = secrets.clone();
@@ -85,7 +117,7 @@ impl WorkspaceLookup {
 }
 
 impl NodeLookupSource for WorkspaceLookup {
-    fn lookup(&self, asked: &NodeLookup) -> Result<NodeLookupResult, Problems> {
+    fn lookup(&self, asked: &NodeLookup, needs_all_nodes: bool) -> Result<NodeLookupResult, Problems> {
         let opened = self.opened.get_or_init(|| self.open()).as_ref().map_err(Problems::clone)?;
         let text = to_lookup_marker(asked)?;
         let mut asking = opened.asking.lock().unwrap_or_else(PoisonError::into_inner);
@@ -93,11 +125,13 @@ impl NodeLookupSource for WorkspaceLookup {
             Some(known) => known.clone(),
             None => {
                 let read = parse_lookup_marker(&text).map_err(remove_marker_place)?;
-                asking.known.insert(text, read.clone());
+                asking.known.insert(text.clone(), read.clone());
                 read
             }
         };
-        let found = asking.questions.ask(&opened.workspace, &lookup, place).map_err(remove_marker_place)?;
+        let answer = asking.questions.ask(&opened.workspace, &lookup, place, needs_all_nodes);
+        let TemplateAnswer { values: found, warnings } = answer.map_err(remove_marker_place)?;
+        self.warn(&text, warnings);
         // A cached answer decrypts nothing again, but contains the same secrets.
         let secrets = opened.secrets.lock().unwrap_or_else(PoisonError::into_inner);
         let texts: Vec<JsonValue> =
@@ -117,8 +151,7 @@ impl NodeLookupSource for WorkspaceLookup {
         };
         // If the workspace is above the tree, the revision of the tree does not contain it.
         let revision = same(&self.root, &self.tree).then_some(revision);
-        let (root, tree) = (self.root.clone(), self.tree.clone());
-        Arc::new(WorkspaceLookup { root, tree, mask: self.mask.clone(), revision, opened: OnceLock::new() })
+        new_workspace_lookup(&self.root, &self.tree, &self.mask, revision)
     }
 }
 

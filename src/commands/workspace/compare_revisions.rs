@@ -23,6 +23,7 @@ pub fn compare_revisions(
     let comparison = WorkspaceComparison::new(&loaded, from.version(), after, &selection.select_nodes(&loaded)?)?;
     ui::print_warnings(&comparison.both.after.warnings, &loaded.mask);
     let nodes = comparison.impacts(&|name| selection.has_module(name));
+    ui::print_warnings(comparison.warn_of_stored_facts().as_slice(), &loaded.mask);
     let broken = comparison.problems();
     if nodes.is_empty() && !broken.is_empty() {
         // It is unknown whether something differs.

@@ -1,9 +1,6 @@
 //! The check of the whole workspace, without a connection.
 
-use super::{
-    loaded_workspace::{LoadedWorkspace, MissingKeyPolicy},
-    workspace_comparison::find_layer_modules,
-};
+use super::loaded_workspace::{LoadedWorkspace, MissingKeyPolicy};
 use crate::commands::hosts::{
     deferred::{DeferralCheck, DeferredWork},
     node_layers::NodeLayers,
@@ -14,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 use suil_base::core::{Cancellation, PlainValue, Problem, Problems, parallel_map::parallel_map};
 use suil_hosts::catalogue::{self, Catalogue, NodeEntry, NodeSystem};
 use suil_hosts::library::ModuleOrigin;
-use suil_hosts::plan::{CollectorKind, module_conflicts, module_input::ModuleInput};
+use suil_hosts::plan::{module_conflicts, module_input::ModuleInput};
 use suil_hosts::run::layer_runner;
 
 /// Prints every problem of the workspace. Without a problem, prints its size.
@@ -78,10 +75,7 @@ fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems,
     problems.extend(check_nodes(loaded, &catalogue.entries));
     let unprobed = workspace.count_without_os_layers(&catalogue.entries);
     // Not in parallel, because the order of nodes decides which of two gets the problem of a shared layer.
-    let with_layers = find_layer_modules(&loaded.modules);
-    let has_layers = |entry: &&NodeEntry| entry.modules.iter().any(|name| with_layers.contains(name));
-    let holders = catalogue.entries.iter().filter(has_layers);
-    problems.extend(holders.flat_map(|entry| check_node_layers(loaded, &layers, entry)));
+    problems.extend(catalogue.entries.iter().flat_map(|entry| check_node_layers(loaded, &layers, entry)));
     let all = DeferredWork::split(loaded, &SelectionArgs::default(), catalogue::NodeSelection::default(), &[]);
     problems.extend(all.err().unwrap_or_default());
     (problems, unprobed)
@@ -175,10 +169,8 @@ fn warn_of_unchecked_module(module: &str) -> Problem {
 
 /// Returns the problems of the layers that a node holds. Broken configs are skipped, because they are reported already.
 fn check_node_layers(loaded: &LoadedWorkspace, layers: &NodeLayers, entry: &NodeEntry) -> Problems {
-    let modules = entry.modules.iter().filter_map(|name| loaded.modules.get(name));
-    let with_layers = modules.filter(
-        |module| matches!(module.collector(), Ok(Some(collector)) if collector.language == CollectorKind::Layers),
-    );
+    let names = entry.modules.iter().filter(|name| loaded.modules.list_layer_modules().contains(*name));
+    let with_layers = names.filter_map(|name| loaded.modules.get(name));
     let configs =
         with_layers.filter_map(|module| Some((module, loaded.config(entry, module, MissingKeyPolicy::Pretend).ok()?)));
     configs

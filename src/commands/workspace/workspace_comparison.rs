@@ -4,19 +4,19 @@ mod changed_layers;
 
 use super::loaded_workspace::LoadedWorkspace;
 use changed_layers::ChangedLayers;
-pub use changed_layers::{NodeLayer, find_layer_modules, find_node_layers};
+pub use changed_layers::{NodeLayer, find_node_layers};
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::{
-    Problems,
+    Problem, Problems,
     file_tree::{FileTree, note_revision},
     parallel_map::parallel_map,
     problem,
 };
 use suil_base::git::GitRepository;
 use suil_hosts::catalogue::{
-    NodeSelection, Workspace,
+    self, FactSource, NodeSelection, Workspace,
     entry_impact::{ComparedCatalogues, NodeEntryImpact},
 };
 use suil_hosts::library::{LOCK_FILE, ModuleOrigin};
@@ -225,6 +225,16 @@ impl<'a> WorkspaceComparison<'a> {
     /// The number of nodes that are compared without their OS layers, because they were never probed.
     pub fn count_without_os_layers(&self) -> usize {
         self.after.workspace.count_without_os_layers(&self.both.after.entries)
+    }
+
+    /// The warning about the stored facts that the comparison has used so far.
+    pub fn warn_of_stored_facts(&self) -> Option<Problem> {
+        let store = self.loaded.workspace.facts();
+        let mut used = store.list_loaded();
+        let facts =
+            [&self.both.before, &self.both.after].into_iter().flat_map(|side| FactSource::list_used(&side.entries));
+        used.extend(facts.map(|fact| (fact.node.to_string(), fact.module().to_owned())));
+        catalogue::warn_of_stored_facts(store, "the comparison", &used)
     }
 
     pub fn revisions(&self) -> ComparedRevisions {

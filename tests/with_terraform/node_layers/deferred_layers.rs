@@ -190,7 +190,44 @@ fn a_saved_plan_has_no_part_of_a_layer_that_waits_and_one_that_was_made_after_ha
     assert_eq!(texts(&sandbox), json!("one"));
 }
 
-/// If a node is not part of the run, its last facts count.
+#[test]
+#[ignore = "needs Terraform"]
+fn a_template_gets_fresh_facts_of_nodes_that_are_not_selected() {
+    let sandbox = yard(&[("site-1", "one"), ("site-2", "two")], READS);
+    let ran = all(&sandbox, &["--confirm"]).expect(0);
+    assert!(!ran.stderr.contains("stored"), "{}", ran.stderr);
+    let forget_facts = || fs::remove_dir_all(sandbox.path().join("facts")).expect("facts");
+    for (text, is_new_clone) in [("second", false), ("third", true)] {
+        sandbox.write_node_file("site-2", text);
+        if is_new_clone {
+            forget_facts();
+        }
+        assert_eq!(sandbox.apply(&["--confirm"]).expect(0).stderr, "");
+        assert_eq!(
+            (texts(&sandbox), sandbox.read_node_file("site-2")),
+            (json!(format!("one+{text}")), text.to_owned())
+        );
+    }
+
+    // The state of the layer is found only with the facts that its template reads.
+    forget_facts();
+    let lookup = "!LOOKUP {from: facts, field: infra.yard/harbor.texts, one: yes}";
+    sandbox.module("page", "text = t.string()", SITE);
+    sandbox.write("data/nodes/page.yaml", &format!("modules: [page]\npage: {{text: {lookup}}}\n"));
+    assert_eq!(sandbox.suil(&["apply", "--node", "page", "--confirm"]).expect(0).stderr, "");
+    assert_eq!(sandbox.read_node_file("page"), "one+third\n");
+
+    let down = "deployment: {transport: exec, exec: \"false\"}\n";
+    sandbox.write("data/nodes/site-2.yaml", &(sandbox.read("data/nodes/site-2.yaml") + down));
+    let ran = sandbox.apply(&["--dry-run", "--detailed-exitcode"]).expect(0);
+    let warning = "node `site-2` cannot be read, so lookups use its facts that were stored";
+    assert_eq!(ran.stderr.matches(warning).count(), 1, "{}", ran.stderr);
+    forget_facts();
+    let ran = sandbox.apply(&["--confirm"]).expect(1);
+    assert!(ran.stderr.contains("`site.text` is not known for node `site-2`"), "{}", ran.stderr);
+}
+
+/// If a node that is not part of the run cannot be read, its last facts count.
 #[test]
 #[ignore = "needs Terraform"]
 fn a_node_that_is_not_selected_is_not_waited_for_and_one_that_cannot_be_reached_is() {

@@ -3,13 +3,13 @@
 //! A script may quote a secret several times: for sed, for the shell of another user, and as an argument. So this mask
 //! compares texts without the characters that quoting adds.
 
+use super::secret_digest::HIDDEN_SECRET;
 use super::secret_digest::{DigestForm, restate};
 use super::{SubstringSet, mask::mask_url_passwords};
 use regex::Regex;
 use std::sync::{LazyLock, OnceLock, PoisonError, RwLock};
 
 const QUOTING: [char; 5] = ['\\', '\'', '"', '%', '$'];
-const PLACEHOLDER: &str = "‹secret›";
 /// Shorter texts occur everywhere.
 const SHORTEST: usize = 3;
 
@@ -67,11 +67,11 @@ impl LogMask {
             let [start, end] = [range.start, range.end].map(|at| offsets.get(at).copied().unwrap_or(text.len()));
             // The quotes on both sides may be a part of the secret.
             out.push_str(text.get(done..start).unwrap_or_default().trim_end_matches(QUOTING));
-            out.push_str(PLACEHOLDER);
+            out.push_str(HIDDEN_SECRET);
             done = end;
         }
         out.push_str(text.get(done..).unwrap_or_default());
-        self.literal.iter().fold(out, |out, form| out.replace(form, PLACEHOLDER))
+        self.literal.iter().fold(out, |out, form| out.replace(form, HIDDEN_SECRET))
     }
 }
 

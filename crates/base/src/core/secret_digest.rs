@@ -12,6 +12,9 @@ use std::hash::{BuildHasher, RandomState};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use zeroize::Zeroizing;
 
+/// The text in place of a secret that has no digest.
+pub const HIDDEN_SECRET: &str = "‹secret›";
+
 /// The start of a keyed digest.
 const KEYED: &str = "hmac-sha256";
 const PLAIN: &str = "sha256";
@@ -192,7 +195,7 @@ fn push_digest(out: &mut String, known: &SecretDigest, length: usize, form: &Dig
         (DigestForm::Plain, _) => (PLAIN, known.plain.clone()),
         (DigestForm::Hidden, Some(public)) => (PLAIN, public.clone()),
         (DigestForm::Hidden, None) if placeholder => return out.truncate(out.len() - 1),
-        (DigestForm::Hidden, None) => return out.push_str("‹secret›"),
+        (DigestForm::Hidden, None) => return out.push_str(HIDDEN_SECRET),
     };
     if !placeholder && (named.is_some() || name == KEYED) {
         out.push_str(name);

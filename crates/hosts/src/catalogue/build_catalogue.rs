@@ -1,7 +1,7 @@
 //! Builds the catalogue: one entry for every selected node. The problems of all nodes are reported together.
 
 use super::layer_set::LayerSet;
-use super::lookup::{LookupCache, LookupResult, NodeLookups, OwnData, warn_of_unread_facts};
+use super::lookup::{FactSource, LookupCache, LookupResult, NodeLookups, OwnData, warn_of_unread_facts};
 use super::node_entry::{NodeEntry, has_secret};
 use super::node_file::NodeFile;
 use super::node_layers::MergedNode;
@@ -10,7 +10,7 @@ use super::node_system::NodeSystem;
 use super::workspace::Workspace;
 use super::yaml_layer::collect_problems;
 use std::collections::HashSet;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::{Problems, Result, problem};
 
 /// The entries of the selected nodes.
@@ -83,7 +83,7 @@ impl Catalogue {
         problems.append(&mut answers.problems);
         warnings.append(&mut answers.warnings);
         if !workspace.facts().is_for_run() {
-            warnings.extend(warn_of_unread_facts(&entries));
+            warnings.extend(warn_of_unread_facts(FactSource::list_used(&entries)));
         }
         problem::sort(&mut problems);
         // The cached probes have been read only now, so their warnings are new.
@@ -106,19 +106,47 @@ impl Catalogue {
     /// # Errors
     /// All problems of the node, those of its OS layers included.
     pub fn rebuild(&mut self, workspace: &Workspace, node: &str, system: NodeSystem) -> Result<()> {
-        let node_file = workspace.node_file(node)?;
-        let mut answers = LookupCache::default();
-        let entry = build_node_entry(workspace, &node_file, system, &mut answers)?;
-        if !answers.problems.is_empty() {
-            problem::sort(&mut answers.problems);
-            return Err(answers.problems);
-        }
+        let entry = rebuild_entry(workspace, node, system, &mut LookupCache::default())?;
         match self.entries.binary_search_by(|known| (*known.name).cmp(node)) {
             Ok(at) => self.entries.splice(at..=at, [entry]).for_each(drop),
             Err(at) => self.entries.insert(at, entry),
         }
         Ok(())
     }
+}
+
+/// The answers to lookups for entries that are built one by one, so that each lookup is answered once for all of them.
+/// An answer has the facts of the time when the first entry needed it.
+#[derive(Default)]
+pub struct SharedLookups(Mutex<LookupCache>);
+
+impl SharedLookups {
+    /// Builds the entry of one node after a fresh probe.
+    ///
+    /// # Errors
+    /// As [`Catalogue::rebuild`].
+    pub fn build_entry(&self, workspace: &Workspace, node: &str, system: NodeSystem) -> Result<NodeEntry> {
+        let shared =
+            rebuild_entry(workspace, node, system.clone(), &mut self.0.lock().unwrap_or_else(PoisonError::into_inner))?;
+        // Only the first entry gets the problems of a shared answer.
+        match shared.found.has_broken_answer() {
+            true => rebuild_entry(workspace, node, system, &mut LookupCache::default()),
+            false => Ok(shared),
+        }
+    }
+}
+
+fn rebuild_entry(
+    workspace: &Workspace,
+    node: &str,
+    system: NodeSystem,
+    answers: &mut LookupCache,
+) -> Result<NodeEntry> {
+    let node_file = workspace.node_file(node)?;
+    let entry = build_node_entry(workspace, &node_file, system, answers);
+    let mut problems = std::mem::take(&mut answers.problems);
+    problem::sort(&mut problems);
+    entry.and_then(|entry| if problems.is_empty() { Ok(entry) } else { Err(problems) })
 }
 
 /// Builds the entries of the selected nodes with `build`, and separates the nodes with problems.

@@ -1,16 +1,14 @@
 //! The facts that data and module code read: those that this run has read, or else those in `facts/`.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use suil_base::core::{PlainValue, Problem, clock, file_tree::TreeBounds};
 use zeroize::Zeroizing;
 
 /// The name under which the probe is stored, beside the facts of modules.
 pub const PROBE: &str = "suil";
-
-/// The value of a secret fact, for all but the code of its module.
-pub const SECRET_FACT: &str = "‹secret›";
 
 /// The facts of one module on one node.
 #[derive(Clone, Default)]
@@ -32,19 +30,27 @@ impl ModuleFacts {
 /// The facts of all nodes of a workspace.
 pub struct FactStore {
     root: PathBuf,
-    run: Mutex<RunReadings>,
+    has_begun: AtomicBool,
+    run: Arc<Mutex<RunReadings>>,
+    /// The nodes and modules whose files were used.
+    loaded: Mutex<BTreeSet<(String, String)>>,
 }
 
 #[derive(Default)]
 struct RunReadings {
-    has_begun: bool,
-    /// By node and module: the facts, or why they cannot be read.
+    /// By node and module: the facts, or why they cannot be read. An output that was read from the state of its layer
+    /// has its whole path in place of the module.
     by_module: HashMap<(String, String), Result<Arc<ModuleFacts>, String>>,
 }
 
 impl FactStore {
     pub(super) fn new(root: &Path) -> FactStore {
-        FactStore { root: root.to_owned(), run: Mutex::default() }
+        FactStore { root: root.to_owned(), has_begun: false.into(), run: Arc::default(), loaded: Mutex::default() }
+    }
+
+    /// A store with all that this run reads, in which stored facts replace those that it has not tried to read.
+    pub(super) fn share_readings(&self) -> FactStore {
+        FactStore { run: self.run.clone(), ..FactStore::new(&self.root) }
     }
 
     fn lock(&self) -> MutexGuard<'_, RunReadings> {
@@ -58,11 +64,11 @@ impl FactStore {
 
     /// From now on, lookups use stored facts only after the run has failed to read them.
     pub fn begin_run(&self) {
-        self.lock().has_begun = true;
+        self.has_begun.store(true, Ordering::Relaxed);
     }
 
     pub(super) fn is_for_run(&self) -> bool {
-        self.lock().has_begun
+        self.has_begun.load(Ordering::Relaxed)
     }
 
     /// True if a run has begun, and has not tried to read these facts yet.
@@ -79,9 +85,17 @@ impl FactStore {
         self.lock().by_module.insert((node.to_owned(), module.to_owned()), Ok(Arc::new(facts)));
     }
 
-    /// Records why the run cannot read these facts.
-    pub fn add_failure(&self, node: &str, module: &str, reason: String) {
+    /// Records why the run cannot read these facts: the first problem, with its first note.
+    pub fn add_failure(&self, node: &str, module: &str, problems: &[Problem]) {
+        let first = problems.first().into_iter();
+        let texts = first.flat_map(|one| [&one.what].into_iter().chain(one.notes.first().map(|note| &note.text)));
+        let reason = texts.map(String::as_str).collect::<Vec<_>>().join(": ");
         self.lock().by_module.insert((node.to_owned(), module.to_owned()), Err(reason));
+    }
+
+    /// The nodes and modules whose stored facts were used so far.
+    pub fn list_loaded(&self) -> BTreeSet<(String, String)> {
+        self.loaded.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     pub fn find_failure(&self, node: &str, module: &str) -> Option<String> {
@@ -98,9 +112,14 @@ impl FactStore {
     /// # Errors
     /// Their file is damaged.
     pub fn read(&self, node: &str, module: &str) -> Result<Option<Arc<ModuleFacts>>, Problem> {
-        if let Some(fresh) = self.find_fresh(node, module) {
-            return Ok(Some(fresh));
-        }
+        self.find_fresh(node, module).map_or_else(|| self.read_stored(node, module), |fresh| Ok(Some(fresh)))
+    }
+
+    /// The facts in `facts/`; `None` if it has none.
+    ///
+    /// # Errors
+    /// Their file is damaged.
+    pub fn read_stored(&self, node: &str, module: &str) -> Result<Option<Arc<ModuleFacts>>, Problem> {
         let shown = Path::new("facts").join(node).join(format!("{module}.yaml"));
         let text =
             match TreeBounds::of_workspace(&self.root).and_then(|bounds| bounds.read_text(&self.root.join(&shown))) {
@@ -112,6 +131,7 @@ impl FactStore {
             Problem::new(format!("the facts in `{}` are not valid: {words}", shown.display()))
                 .help(format!("`suil facts --node {node}` reads them again"))
         })?;
+        self.loaded.lock().unwrap_or_else(PoisonError::into_inner).insert((node.to_owned(), module.to_owned()));
         let timestamp = document.get("timestamp").and_then(PlainValue::as_str).map(str::to_owned);
         let values = document.get("facts").cloned().unwrap_or_default();
         Ok(Some(Arc::new(ModuleFacts { values, timestamp, ..ModuleFacts::default() })))

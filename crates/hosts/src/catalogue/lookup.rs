@@ -15,13 +15,13 @@ mod own_value;
 mod template_lookups;
 mod workspace_file;
 
-pub use fact_sources::{FactSource, warn_of_unread_facts};
+pub use fact_sources::{FactSource, warn_of_failed_sources, warn_of_stored_facts, warn_of_unread_facts};
 pub use lookup_answer::LookupAnswer;
 pub use lookup_cache::LookupCache;
-pub use lookup_formatter::SecretOpener;
+pub use lookup_formatter::{SecretOpener, join_names};
 pub use lookup_result::LookupResult;
 pub use node_values::OwnData;
-pub use template_lookups::TemplateLookups;
+pub use template_lookups::{TemplateAnswer, TemplateLookups};
 
 use super::node_file::NodeFile;
 use super::workspace::Workspace;

@@ -49,15 +49,18 @@ mod workspace_lists;
 mod yaml_layer;
 
 pub use batch_hooks::{BatchHook, BatchHooks};
-pub use build_catalogue::{BrokenNode, Catalogue};
+pub use build_catalogue::{BrokenNode, Catalogue, SharedLookups};
 pub use data_files::{DIGEST_KEY_FILE, DataFile};
 pub use deployment::deployment_schema;
 pub use explain::{ExplanationStep, ItemSource, ValueExplanation, explain_value};
 pub use fact_dependency::FactDependency;
-pub use fact_store::{FactStore, ModuleFacts, PROBE, SECRET_FACT};
+pub use fact_store::{FactStore, ModuleFacts, PROBE};
 pub use hierarchy::Hierarchy;
 pub use layer_pattern::LayerPattern;
-pub use lookup::{FactSource, LookupResult, SecretOpener, TemplateLookups};
+pub use lookup::{
+    FactSource, LookupResult, SecretOpener, TemplateAnswer, TemplateLookups, join_names, warn_of_failed_sources,
+    warn_of_stored_facts,
+};
 pub use module_graph::ModuleGraph;
 pub use name_glob::NameGlob;
 pub use node_entry::NodeEntry;

@@ -24,7 +24,7 @@ pub trait SchemaDefaults: Debug + Send + Sync {
     /// The top-level keys of the schema.
     fn keys(&self, module: &str) -> Vec<String>;
 
-    /// True if the facts of the module are Terraform layers. Only a run of their node reads them.
+    /// True if the facts of the module are Terraform layers.
     fn has_layers(&self, module: &str) -> bool;
 }
 

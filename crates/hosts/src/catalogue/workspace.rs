@@ -101,6 +101,12 @@ impl Workspace {
         self.with_tree(Arc::new(OverlayTree { below: self.tree.clone(), files }))
     }
 
+    /// The same workspace with the facts that a run reads. Stored facts replace all others.
+    #[must_use]
+    pub fn with_facts_of_run(self, run: &FactStore) -> Workspace {
+        Workspace { facts: Arc::new(run.share_readings()), ..self }
+    }
+
     fn read(root: &Path, tree: Arc<dyn FileTree>, beside: Option<&Workspace>) -> Result<Workspace> {
         let common = CommonFile::read(&*tree)?;
         let mut problems = Problems::new();

@@ -1,6 +1,7 @@
 //! The config of a module: its validated data.
 
-use super::wrong_declaration;
+use super::{DeclaredFact, wrong_declaration};
+use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem};
 use suil_base::data::{Ciphertext, YamlValue};
 use zeroize::{Zeroize, Zeroizing};
@@ -18,6 +19,8 @@ pub struct ModuleConfig {
     pub is_complete: bool,
     /// The public configs of the modules that its code reads; null for those that the node does not have.
     pub others: std::collections::BTreeMap<String, PlainValue>,
+    /// The result of `facts()`, if it was called for this config already.
+    pub(super) declared: Option<Arc<[DeclaredFact]>>,
     /// The data as written, for the places of its values.
     pub(super) data: Option<YamlValue>,
     /// The secrets in `plain`, to mask messages of the module's code.

@@ -45,6 +45,9 @@ impl Module {
     /// # Errors
     /// As [`Module::resources`].
     pub fn declare_facts(&self, config: &Arc<ModuleConfig>) -> Result<Vec<DeclaredFact>> {
+        if let Some(declared) = &config.declared {
+            return Ok(declared.to_vec());
+        }
         if !self.inner.declares_facts() {
             return Ok(Vec::new());
         }
@@ -96,8 +99,9 @@ impl Module {
         secrets: &BTreeMap<String, Zeroizing<String>>,
     ) -> Result<ModuleConfig> {
         let config = Arc::new(config);
-        let declared = self.declare_facts(&config)?;
+        let declared: Arc<[DeclaredFact]> = self.declare_facts(&config)?.into();
         let mut config = Arc::unwrap_or_clone(config);
+        config.declared = Some(declared.clone());
         let Some(found) = found.filter(|found| declared.iter().all(|fact| found.get(&fact.name).is_some())) else {
             config.is_complete = declared.is_empty() && self.collector()?.is_none();
             return Ok(config);

@@ -6,12 +6,9 @@ use crate::library::{self, ModuleDir, ModuleLibrary};
 use crate::module::{CollectorKind, Module, ModuleConfig, RevealedSecret, SecretRevealer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
-use suil_base::core::Result;
+use suil_base::core::{Result, secret_digest::HIDDEN_SECRET};
 use suil_base::data::YamlValue;
 use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder};
-
-/// The text that a module finds in place of another module's secret.
-const HIDDEN_SECRET: &str = "‹secret›";
 
 /// The modules of a run. Each is compiled once for all nodes.
 pub struct ModuleSet {
@@ -54,10 +51,9 @@ impl ModuleSet {
     ) -> Result<ModuleConfig> {
         let header = build_header(entry, ssh_user);
         let mut config = module.config(entry.slice(module.name()).as_ref(), &header, reveal)?;
-        let mut hide = |_: &_, _, _: &str| Ok(RevealedSecret::Marker(HIDDEN_SECRET.to_owned()));
         for name in module.list_read_modules() {
             let other = self.get(name).filter(|_| entry.modules.contains(name));
-            let read = other.map(|other| other.config(entry.slice(name).as_ref(), &header, &mut hide)).transpose()?;
+            let read = other.map(|other| ModuleSet::build_hidden_config(entry, other, ssh_user)).transpose()?;
             config.is_complete &= read.as_ref().is_none_or(|other| other.is_complete);
             config.others.insert(name.clone(), read.map(|other| other.public).unwrap_or_default());
         }
@@ -70,8 +66,24 @@ impl ModuleSet {
         }
     }
 
+    /// The config of a module on a node, with a placeholder for each secret.
+    ///
+    /// # Errors
+    /// As [`Module::config`].
+    pub fn build_hidden_config(entry: &NodeEntry, module: &Module, ssh_user: &str) -> Result<ModuleConfig> {
+        let mut hide = |_: &_, _, _: &str| Ok(RevealedSecret::Marker(HIDDEN_SECRET.to_owned()));
+        module.config(entry.slice(module.name()).as_ref(), &build_header(entry, ssh_user), &mut hide)
+    }
+
     pub fn iter(&self) -> impl Iterator<Item = &Module> {
         self.modules.values()
+    }
+
+    /// The names of the modules whose facts are Terraform layers.
+    pub fn list_layer_modules(&self) -> &BTreeSet<String> {
+        let has =
+            |module: &&Module| matches!(module.collector(), Ok(Some(own)) if own.language == CollectorKind::Layers);
+        self.with_layers.get_or_init(|| self.iter().filter(has).map(|module| module.name().to_owned()).collect())
     }
 }
 
@@ -98,12 +110,7 @@ impl SchemaDefaults for ModuleSet {
     }
 
     fn has_layers(&self, module: &str) -> bool {
-        let find = || {
-            let has =
-                |module: &&Module| matches!(module.collector(), Ok(Some(own)) if own.language == CollectorKind::Layers);
-            self.iter().filter(has).map(|module| module.name().to_owned()).collect()
-        };
-        self.with_layers.get_or_init(find).contains(module)
+        self.list_layer_modules().contains(module)
     }
 }
 

@@ -1,7 +1,7 @@
 //! `facts/<node>/`: the last facts of a node, one file per module, and the probe.
 
 use crate::plan::ModuleState;
-use chrono::{DateTime, TimeDelta, Utc};
+use chrono::{DateTime, Utc};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{Read, Seek, SeekFrom};
@@ -87,23 +87,6 @@ impl FactsFolder {
         }
     }
 
-    /// The last facts of a module; `None` if the folder has no facts of it.
-    pub fn read_facts(&self, module: &str) -> Option<PlainValue> {
-        let text = self.read(&self.path.join(format!("{module}.yaml"))).ok()?;
-        PlainValue::from_yaml(&text).ok()?.get("facts").cloned()
-    }
-
-    /// When the facts of a module were last read; `None` if that never happened. The timestamp has whole seconds, so
-    /// the file's modification time gives the fraction. If that is later or has no fraction, the end of the second
-    /// counts.
-    pub fn find_read_time(&self, module: &str) -> Option<DateTime<Utc>> {
-        let path = self.path.join(format!("{module}.yaml"));
-        let start = read_timestamp(&path)?;
-        let end = start + TimeDelta::seconds(1);
-        let modified = fs::metadata(&path).and_then(|found| found.modified()).ok().map(DateTime::<Utc>::from);
-        Some(modified.filter(|at| at.timestamp_subsec_nanos() != 0).map_or(end, |at| at.clamp(start, end)))
-    }
-
     /// Writes the probe to `suil.yaml`.
     pub fn write_probe(&self, probe: PlainValue) -> Result<(), Problem> {
         self.write("suil", &PlainValue::from_iter([("facts", probe), build_timestamp()]))
@@ -135,19 +118,55 @@ impl FactsFolder {
     /// # Errors
     /// The module's record cannot be read or written.
     pub fn add_pending_trigger(&self, module: &str, id: &str, why: &str, mask: &Mask) -> Result<(), Problem> {
-        let path = self.path.join(format!("{module}.yaml"));
-        let mut document = match self.read(&path) {
-            Ok(text) => PlainValue::from_yaml(&text)
-                .map_err(|_| Problem::new(format!("{} is no longer valid YAML", path.display())).help("remove it"))?,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                PlainValue::from_iter([("facts", PlainValue::map()), build_timestamp()])
-            }
-            Err(error) => return Err(Problem::io("read", &path, &error)),
-        };
+        let mut document = self.read_document(module)?;
         let mut owed = document.get("owed").cloned().unwrap_or_else(PlainValue::map);
         owed.set(id, why);
         document.set("owed", owed);
         self.write(module, &mask.apply_to_plain_value(&document))
+    }
+
+    /// Replaces the outputs of one layer, and the names of the sensitive ones. If the file has other layers, it keeps
+    /// their timestamp.
+    ///
+    /// # Errors
+    /// The module's record cannot be read or written.
+    pub fn write_outputs(
+        &self,
+        module: &str,
+        layer: &str,
+        outputs: PlainValue,
+        sensitive: Vec<PlainValue>,
+    ) -> Result<(), Problem> {
+        let mut document = self.read_document(module)?;
+        let copy = |value: &PlainValue, key: &str| value.get(key).cloned().unwrap_or_else(PlainValue::map);
+        let mut facts = copy(&document, "facts");
+        if facts.as_map().into_iter().flatten().all(|(key, _)| key == layer || key == "layers") {
+            let (key, now) = build_timestamp();
+            document.set(key, now);
+        }
+        let mut states = copy(&facts, "layers");
+        let mut state = copy(&states, layer);
+        if !sensitive.is_empty() || state.get("sensitive").is_some() {
+            state.set("sensitive", sensitive);
+            states.set(layer, state);
+        }
+        facts.set(layer, outputs);
+        facts.set("layers", states);
+        document.set("facts", facts);
+        self.write(module, &document)
+    }
+
+    /// The whole file of a module, or one without facts.
+    fn read_document(&self, module: &str) -> Result<PlainValue, Problem> {
+        let path = self.path.join(format!("{module}.yaml"));
+        match self.read(&path) {
+            Ok(text) => PlainValue::from_yaml(&text)
+                .map_err(|_| Problem::new(format!("{} is no longer valid YAML", path.display())).help("remove it")),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
+                Ok(PlainValue::from_iter([("facts", PlainValue::map()), build_timestamp()]))
+            }
+            Err(error) => Err(Problem::io("read", &path, &error)),
+        }
     }
 
     fn write(&self, name: &str, document: &PlainValue) -> Result<(), Problem> {

@@ -1,27 +1,13 @@
 //! Hands the facts that a run has read to data and module code.
 
 use super::facts_folder::FactsFolder;
-use super::plan_nodes::PlannedNode;
-use super::{HostRunContext, fact_requests};
+use super::plan_nodes::{PlannedNode, PlannedRun, UnplannedNode};
+use super::{HostRunContext, fact_requests, layer_runner};
 use crate::catalogue::{ModuleFacts, NodeEntry, PROBE};
-use crate::node::{NodeFacts, NodeFailure, NodeSession, node_description::NodeDescription};
+use crate::node::{NodeFacts, NodeSession, node_description::NodeDescription};
 use crate::plan::{CollectedFacts, DesiredState, FactRequest, Facts, ModuleFilter, ModuleState};
+use std::collections::BTreeSet;
 use suil_base::core::{PlainValue, Problem, Problems};
-
-/// Why the resources of a node cannot be completed.
-pub(super) enum CompletionFailure {
-    Connection(NodeFailure),
-    Data(Problems),
-}
-
-impl From<CompletionFailure> for Problems {
-    fn from(failure: CompletionFailure) -> Problems {
-        match failure {
-            CompletionFailure::Connection(failure) => vec![*failure.problem],
-            CompletionFailure::Data(problems) => problems,
-        }
-    }
-}
 
 impl HostRunContext {
     /// True if a lookup or the module itself needs its facts after each reading.
@@ -43,6 +29,24 @@ impl HostRunContext {
         Ok(())
     }
 
+    /// Makes the facts known that the plans of these nodes have read for these modules.
+    pub fn publish_planned_facts(&self, planned_run: &PlannedRun, wanted: &BTreeSet<(&str, &str)>) {
+        let store = self.workspace.facts();
+        let planned = planned_run.nodes.iter().filter_map(|(_, planned)| planned.as_ref().ok());
+        for PlannedNode { node, desired, facts, collected, .. } in planned {
+            let parts = desired.parts.iter().filter(|part| wanted.contains(&(node.as_str(), part.name.as_str())));
+            for part in parts.filter(|part| !layer_runner::has_undecided_layers(collected, &part.name)) {
+                match part.to_module_facts(node, facts, collected) {
+                    Ok(mut found) => {
+                        found.values = self.vault.mask().apply_to_plain_value(&found.values);
+                        store.add_facts(node, &part.name, found);
+                    }
+                    Err(problem) => store.add_failure(node, &part.name, &[problem]),
+                }
+            }
+        }
+    }
+
     /// Makes a probe known to the run, and stores it. A run warns about a folder that it cannot write with its plan.
     pub(super) fn publish_probe(&self, node: &str, probe: PlainValue) {
         let _ = FactsFolder::new(self.workspace.root(), node).write_probe(probe.clone());
@@ -56,23 +60,19 @@ impl HostRunContext {
         entry: &NodeEntry,
         desired: &mut DesiredState,
         survey: &mut NodeFacts,
-    ) -> Result<(), CompletionFailure> {
-        let invalid = CompletionFailure::Data;
+    ) -> Result<(), UnplannedNode> {
         for part in desired.parts.iter().filter(|part| part.uses_own_facts()) {
-            self.publish_facts(&entry.name, part, &survey.facts, &survey.collected)
-                .map_err(|problem| invalid(problem.into()))?;
+            self.publish_facts(&entry.name, part, &survey.facts, &survey.collected)?;
         }
         if !desired.takes_facts() {
             return Ok(());
         }
         let modules: ModuleFilter = desired.parts.iter().map(|part| part.name.clone()).collect();
-        desired.parts = DesiredState::evaluate(entry, &self.modules, &self.vault, &desired.ssh_user, &modules)
-            .map_err(invalid)?
-            .parts;
+        desired.parts = DesiredState::evaluate(entry, &self.modules, &self.vault, &desired.ssh_user, &modules)?.parts;
         let mut requests = fact_requests::build_fact_requests(desired);
         requests.retain(|request| survey.facts.get(request).is_none());
         if !requests.is_empty() {
-            let more = session.read_facts(&requests, &[]).await.map_err(CompletionFailure::Connection)?;
+            let more = session.read_facts(&requests, &[]).await?;
             survey.facts.answers.extend(more.facts.answers);
         }
         Ok(())

@@ -3,16 +3,14 @@
 
 use super::HostRunner;
 use super::apply_node::NodeRun;
-use super::facts_folder::FactsFolder;
 use super::observer::{HostRunEvent, HostRunObserver};
 use super::plan_nodes::PlannedRun;
-use crate::catalogue::NodeEntry;
+use crate::catalogue::{FactStore, NodeEntry};
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
 use crate::plan::{
     CollectedFacts, CollectorKind, ModuleState, NodePlan, Plan, SavedLayerPlan, trigger_list::TriggerListUpdate,
 };
 use std::collections::BTreeSet;
-use std::path::Path;
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem, Problems};
 use tokio::sync::mpsc;
@@ -157,7 +155,7 @@ pub(super) fn warn_of_waiting_layers(node: &str, collected: &CollectedFacts) -> 
 /// True if layers of a node could not be planned before others were applied, and were not part of the plan. `stays` is
 /// true for layers that this run does not apply.
 pub fn has_unfinished_layers(
-    root: &Path,
+    store: &FactStore,
     node: &str,
     modules: &BTreeSet<String>,
     stays: &dyn Fn(&str) -> bool,
@@ -166,8 +164,8 @@ pub fn has_unfinished_layers(
         !stays(name) && (layer.get("waits").is_some() || layer.get("waited").is_some())
     };
     modules.iter().any(|module| {
-        let facts = FactsFolder::new(root, node).read_facts(module).unwrap_or_default();
-        facts.get("layers").and_then(PlainValue::as_map).is_some_and(|layers| layers.iter().any(waits))
+        let facts = store.read_stored(node, module).ok().flatten().unwrap_or_default();
+        facts.values.get("layers").and_then(PlainValue::as_map).is_some_and(|layers| layers.iter().any(waits))
     })
 }
 

@@ -63,7 +63,7 @@ pub use layer_runner::{LayerRequest, TerraformLayerRunner};
 pub use node_outcome::NodeOutcome;
 pub use observer::{HostRunEvent, HostRunObserver, ObserverPair};
 pub use plan_nodes::PlannedRun;
-pub use prepare::{PreparedNode, build_target, prepare_nodes, prepare_usable_nodes};
+pub use prepare::{PreparedNode, build_target, check_waiting_nodes, prepare_usable_nodes};
 pub use remote_command::{CommandReply, RemoteCommand, build_targets};
 pub use restart_machine::RestartQueue;
 pub use run_history::{RunHistory, RunRecord};
@@ -71,7 +71,7 @@ pub use run_recorder::{NewRunRecord, NodeRecord, RunMetadata, RunRecorder};
 pub use suil_base::core::Cancellation as HostRunCancellation;
 pub use unlock_nodes::{LockStatus, UnlockResult};
 
-use crate::catalogue::{NodeEntry, Workspace};
+use crate::catalogue::{NodeEntry, SharedLookups, Workspace};
 use suil_base::core::PlainValue;
 
 use crate::node::{RevisionCache, SessionContext};
@@ -100,6 +100,7 @@ pub struct HostRunner {
     pub observer: Arc<dyn HostRunObserver>,
     pub cancellation: HostRunCancellation,
     pub restarts: Arc<RestartQueue>,
+    pub lookups: Arc<SharedLookups>,
 }
 
 /// The options of a run.

@@ -3,7 +3,6 @@
 use super::fact_requests;
 use super::facts_folder::{FactsFolder, ModuleRecord};
 use super::find_leftovers;
-use super::fresh_facts::CompletionFailure;
 use super::layer_runner;
 use super::node_outcome::NodeOutcome;
 use super::observer::HostRunEvent;
@@ -12,7 +11,7 @@ use super::prepare::PreparedNode;
 use super::remote_revisions;
 use super::unselected_listener::{self, UnselectedListener};
 use super::{HostRunOptions, HostRunner, usual_login};
-use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeSystem, Workspace};
+use crate::catalogue::{BrokenNode, NodeEntry, NodeSystem};
 use crate::node::{NodeFacts, NodeFailure, NodeFailureReason, NodeSession};
 use crate::plan::{
     CollectedFacts, DesiredState, Facts, ForceReason, ModuleHistory, ModuleState, NodePlan, Plan, secret_content,
@@ -157,7 +156,7 @@ impl PlannedRun {
 }
 
 /// A node that could not be planned.
-struct UnplannedNode {
+pub(super) struct UnplannedNode {
     outcome: Box<NodeOutcome>,
     /// The node for a second attempt, which makes sense after its host key was accepted.
     again: Option<Box<PreparedNode>>,
@@ -182,12 +181,9 @@ impl From<Problems> for UnplannedNode {
     }
 }
 
-impl From<CompletionFailure> for UnplannedNode {
-    fn from(failure: CompletionFailure) -> UnplannedNode {
-        match failure {
-            CompletionFailure::Connection(failure) => failure.into(),
-            CompletionFailure::Data(problems) => problems.into(),
-        }
+impl From<UnplannedNode> for Problems {
+    fn from(node: UnplannedNode) -> Problems {
+        node.outcome.problems().into_iter().cloned().collect()
     }
 }
 
@@ -263,7 +259,8 @@ async fn read_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
         _ => {
             // If the facts cannot be written, `plan_from_facts` warns about it.
             let _ = folder.write_probe(probe.clone());
-            let entry = rebuild_entry(&context.workspace, &node, system)?;
+            let entry = runner.lookups.build_entry(&context.workspace, &node, system)?;
+            entry.check_lookups_are_complete(context.workspace.facts())?;
             let desired = context.build_desired_state(&entry.without_module_facts(), &target, options)?;
             observer.event(&HostRunEvent::Phase { node: &node, phase: "reading facts" });
             let collectors = fact_requests::build_collector_jobs(&desired.parts);
@@ -360,14 +357,6 @@ async fn connect_node(
         }
         None => NodeSession::open(target, context).await.map(|session| (session, None)),
     }
-}
-
-/// Builds the entry again, with the OS layer for the new probe.
-pub(super) fn rebuild_entry(workspace: &Workspace, node: &str, system: NodeSystem) -> Result<NodeEntry, Problems> {
-    let mut alone = Catalogue::default();
-    alone.rebuild(workspace, node, system)?;
-    let entry = alone.entries.pop();
-    entry.ok_or_else(|| Problem::new(format!("node `{node}` is not in the catalogue")).into())
 }
 
 impl PlannedNode {

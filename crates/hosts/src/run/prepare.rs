@@ -14,22 +14,17 @@ pub struct PreparedNode {
     pub desired: Option<DesiredState>,
 }
 
-/// Prepares all nodes of the catalogue, on all cores: module code depends only on its config.
-///
-/// # Errors
-/// All problems of all nodes.
-pub fn prepare_nodes(
-    context: &HostRunContext,
-    catalogue: &Catalogue,
-    options: &HostRunOptions,
-) -> Result<Vec<PreparedNode>> {
-    let (prepared, broken) = prepare_usable_nodes(context, catalogue, options)?;
-    let mut problems: Problems = broken.into_iter().flat_map(|node| node.problems).collect();
-    problem::sort(&mut problems);
-    if problems.is_empty() { Ok(prepared) } else { Err(problems) }
+/// The problems of nodes that wait for layers. Those with a value that is not known yet are checked later.
+pub fn check_waiting_nodes(context: &HostRunContext, mut catalogue: Catalogue, options: &HostRunOptions) -> Problems {
+    catalogue.entries.retain(|entry| !entry.has_unread_facts());
+    match prepare_usable_nodes(context, &catalogue, options) {
+        Ok((_, broken)) => broken.into_iter().flat_map(|node| node.problems).collect(),
+        Err(problems) => problems,
+    }
 }
 
-/// Prepares the nodes of the catalogue with valid data, and returns the others with their problems.
+/// Prepares the nodes of the catalogue with valid data, and returns the others with their problems. It uses all cores:
+/// module code depends only on its config.
 ///
 /// # Errors
 /// Several nodes have the same layer.
@@ -38,16 +33,19 @@ pub fn prepare_usable_nodes(
     catalogue: &Catalogue,
     options: &HostRunOptions,
 ) -> Result<(Vec<PreparedNode>, Vec<BrokenNode>)> {
-    let found = parallel_map(&catalogue.entries, |entry| prepare_node(context, entry, options));
+    let found = parallel_map(&catalogue.entries, |entry| {
+        entry.check_lookups_are_complete(context.workspace.facts())?;
+        prepare_node(context, entry, options).map_err(|mut problems| {
+            add_replaced_values(&context.workspace, &entry.name, &mut problems);
+            problems
+        })
+    });
     let mut prepared = Vec::with_capacity(found.len());
     let mut broken = Vec::new();
     for (entry, node) in catalogue.entries.iter().zip(found) {
         match node {
             Ok(node) => prepared.push(node),
-            Err(mut problems) => {
-                add_replaced_values(&context.workspace, &entry.name, &mut problems);
-                broken.push(BrokenNode { name: entry.name.to_string(), problems });
-            }
+            Err(problems) => broken.push(BrokenNode { name: entry.name.to_string(), problems }),
         }
     }
     let mut problems = Problems::new();
@@ -74,7 +72,6 @@ fn prepare_node(context: &HostRunContext, entry: &NodeEntry, options: &HostRunOp
     if !unrunnable.is_empty() && !options.only_reads_facts {
         return Err(unrunnable);
     }
-    entry.check_lookups_are_complete(context.workspace.facts())?;
     let desired = match entry.system.is_known() && !entry.awaits_probe() {
         true => {
             let build =
@@ -132,7 +129,6 @@ impl HostRunContext {
         target: &NodeTarget,
         options: &HostRunOptions,
     ) -> Result<DesiredState> {
-        entry.check_lookups_are_complete(self.workspace.facts())?;
         let user = target.usual_user.clone().unwrap_or_default();
         DesiredState::evaluate(entry, &self.modules, &self.vault, &user, &options.modules)
     }

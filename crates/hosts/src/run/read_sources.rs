@@ -2,9 +2,8 @@
 
 use super::facts_folder::FactsFolder;
 use super::for_each_node::NodeResult;
-use super::plan_nodes::rebuild_entry;
 use super::{HostRunContext, HostRunner, build_target, fact_requests};
-use crate::catalogue::{Catalogue, FactSource, NodeEntry, NodeSelection, PROBE};
+use crate::catalogue::{BrokenNode, Catalogue, FactSource, NodeSelection, PROBE};
 use crate::node::{NodeFailure, NodeSession, NodeTarget};
 use crate::plan::{DesiredState, ModuleFilter};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -35,34 +34,37 @@ impl IdleSessions {
 
 /// The facts that a run has to read for lookups.
 pub struct SourceRequests {
-    /// For each node and module, one of the markers that need it.
-    by_node: BTreeMap<String, BTreeMap<String, FactSource>>,
+    /// The modules of each node.
+    by_node: BTreeMap<String, BTreeSet<String>>,
     /// The nodes that the run will plan.
     selected: BTreeSet<String>,
 }
 
 impl SourceRequests {
-    /// The facts that these entries need, and that the run has not tried to read; `None` if that is none.
-    pub fn find(
-        context: &HostRunContext,
-        entries: &[NodeEntry],
-        selected: &BTreeSet<String>,
-    ) -> Option<SourceRequests> {
-        let mut by_node: BTreeMap<String, BTreeMap<String, FactSource>> = BTreeMap::new();
-        for fact in FactSource::list_unread(entries).filter(|fact| !fact.is_of_layers) {
-            if context.workspace.facts().is_awaited(&fact.node, fact.module()) {
-                by_node.entry(fact.node.to_string()).or_default().insert(fact.module().to_owned(), fact.clone());
-            }
+    /// Those of `facts` that come from nodes, and that the run has not tried to read; `None` if that is none.
+    pub fn find(context: &HostRunContext, facts: &[FactSource], selected: &BTreeSet<String>) -> Option<SourceRequests> {
+        let mut by_node: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        for fact in facts.iter().filter(|fact| !fact.is_of_layers && fact.is_awaited(context.workspace.facts())) {
+            by_node.entry(fact.node.to_string()).or_default().insert(fact.module().to_owned());
         }
         (!by_node.is_empty()).then(|| SourceRequests { by_node, selected: selected.clone() })
+    }
+
+    /// The facts that the connection settings of the nodes read, such as an address that is an output of a layer.
+    pub fn list_connection_facts(&self, context: &HostRunContext) -> Vec<FactSource> {
+        let entries = self.build_connections(context).map(|(catalogue, _)| catalogue.entries).unwrap_or_default();
+        FactSource::list_needed(&entries).cloned().collect()
+    }
+
+    fn build_connections(&self, context: &HostRunContext) -> Result<(Catalogue, Vec<BrokenNode>), Problems> {
+        Catalogue::build_connections(&context.workspace, &NodeSelection::names(self.by_node.keys().map(String::as_str)))
     }
 
     /// The connection settings of the nodes. `login_user` holds only for the selected ones. A node without valid
     /// settings counts as unreachable.
     pub fn build_targets(&self, context: &HostRunContext, login_user: Option<&str>) -> Vec<NodeTarget> {
-        let names = NodeSelection::names(self.by_node.keys().map(String::as_str));
         let mut targets = Vec::new();
-        match Catalogue::build_connections(&context.workspace, &names) {
+        match self.build_connections(context) {
             Ok((catalogue, broken)) => {
                 broken.iter().for_each(|node| self.add_failure(context, &node.name, &node.problems));
                 for entry in &catalogue.entries {
@@ -81,35 +83,19 @@ impl SourceRequests {
         targets
     }
 
-    /// Records the nodes that were not reached. Returns a warning for each node whose stored facts are used instead.
-    pub fn finish(&self, context: &HostRunContext, results: Vec<NodeResult<()>>) -> Problems {
+    /// Records the nodes that were not reached.
+    pub fn finish(&self, context: &HostRunContext, results: Vec<NodeResult<()>>) {
         for NodeResult { node, answer, .. } in results {
             answer.err().into_iter().for_each(|failure| self.add_failure(context, &node, &[*failure.problem]));
         }
-        let store = context.workspace.facts();
-        let warn = |fact: &FactSource| {
-            let reason = store.find_failure(&fact.node, fact.module())?;
-            let age = store.read(&fact.node, fact.module()).ok()??.describe_age();
-            let what = format!("node `{}` cannot be read, so lookups use its facts that were stored {age}", fact.node);
-            Some(Problem::warning(what).at(fact.place).note(reason))
-        };
-        self.by_node.values().filter_map(|modules| modules.values().find_map(warn)).collect()
     }
 
     fn add_failure(&self, context: &HostRunContext, node: &str, problems: &[Problem]) {
-        let modules = self.by_node.get(node).into_iter().flat_map(BTreeMap::keys);
         let store = context.workspace.facts();
-        for module in modules.filter(|module| store.is_awaited(node, module)) {
-            store.add_failure(node, module, describe_failure(problems));
+        for module in self.by_node.get(node).into_iter().flatten().filter(|module| store.is_awaited(node, module)) {
+            store.add_failure(node, module, problems);
         }
     }
-}
-
-fn describe_failure(problems: &[Problem]) -> String {
-    let first = problems.first().into_iter();
-    let texts =
-        first.flat_map(|problem| [&problem.what].into_iter().chain(problem.notes.first().map(|note| &note.text)));
-    texts.map(String::as_str).collect::<Vec<_>>().join(": ")
 }
 
 impl HostRunner {
@@ -130,14 +116,14 @@ async fn read_source(
     if session.unfinished_work().is_some() {
         session.wait_for_unfinished_work(runner.options.operation_limit).await?;
     }
-    let modules = requests.by_node.get(&node).into_iter().flat_map(BTreeMap::keys);
+    let modules = requests.by_node.get(&node).into_iter().flatten();
     let modules: Vec<String> = modules.filter(|module| *module != PROBE).cloned().collect();
     match session.probe() {
         Ok(probe) => {
             context.publish_probe(&node, probe.to_plain_value());
             for module in modules {
-                if let Err(problems) = read_module(context, &mut session, &module).await {
-                    context.workspace.facts().add_failure(&node, &module, describe_failure(&problems));
+                if let Err(problems) = read_module(&runner, &mut session, &module).await {
+                    context.workspace.facts().add_failure(&node, &module, &problems);
                 }
             }
         }
@@ -151,9 +137,10 @@ async fn read_source(
 }
 
 /// Reads one module. Its config may lack values, even those that wait for these facts.
-async fn read_module(context: &HostRunContext, session: &mut NodeSession, module: &str) -> Result<(), Problems> {
+async fn read_module(runner: &HostRunner, session: &mut NodeSession, module: &str) -> Result<(), Problems> {
+    let context = &*runner.context;
     let (node, user) = (session.node().to_owned(), session.target().usual_user.clone().unwrap_or_default());
-    let entry = rebuild_entry(&context.workspace, &node, context.workspace.probe(&node)?)?;
+    let entry = runner.lookups.build_entry(&context.workspace, &node, context.workspace.probe(&node)?)?;
     let only = ModuleFilter::from([module.to_owned()]);
     let mut desired =
         DesiredState::evaluate(&entry.without_module_facts(), &context.modules, &context.vault, &user, &only)?;

@@ -11,8 +11,12 @@ use suil_base::core::parallel_map::parallel_map;
 pub struct PlannedStates(BTreeMap<String, (String, DesiredSnapshot)>);
 
 impl PlannedStates {
-    pub fn new(planned_run: &PlannedRun) -> PlannedStates {
-        let planned = planned_run.nodes.iter().filter_map(|(_, planned)| planned.as_ref().ok());
+    /// Leaves out nodes without operations if the run has read no facts for data or code: nothing can outdate these.
+    pub fn new(context: &HostRunContext, planned_run: &PlannedRun) -> PlannedStates {
+        let has_readings = context.workspace.facts().has_readings();
+        let nodes = planned_run.nodes.iter().zip(&planned_run.plan.nodes);
+        let nodes = nodes.filter(|(_, plan)| has_readings || !plan.operations.is_empty());
+        let planned = nodes.filter_map(|((_, planned), _)| planned.as_ref().ok());
         let states = planned.map(|one| (one.node.clone(), (one.desired.ssh_user.clone(), one.desired.take_snapshot())));
         PlannedStates(states.collect())
     }
@@ -26,7 +30,7 @@ impl PlannedStates {
     ) -> Vec<String> {
         let well =
             outcomes.iter().filter(|(_, outcome)| matches!(outcome, NodeOutcome::Done { .. } | NodeOutcome::Nothing));
-        let names: Vec<&str> = well.map(|(node, _)| node.as_str()).collect();
+        let names: Vec<&str> = well.map(|(node, _)| node.as_str()).filter(|node| self.0.contains_key(*node)).collect();
         if names.is_empty() || !context.workspace.facts().has_readings() {
             return Vec::new();
         }

@@ -174,7 +174,7 @@ impl JinjaResolver for LayerResolver {
             self.notes.lock().notes.push("host data is in `data/` of the root, or of a folder above it".to_owned());
             return Err("no host data exists".to_owned());
         };
-        match hosts.lookup(asked) {
+        match hosts.lookup(asked, self.context.needs_all_nodes) {
             Ok(NodeLookupResult { value, secrets }) => Ok(self.answer(value, &secrets)),
             Err(problems) => Err(self.note_problems(&problems)),
         }

@@ -6,11 +6,11 @@ use suil_base::template::layer_template::NodeLookup;
 
 /// Answers `lookup()` from host data, offline.
 pub trait NodeLookupSource: Send + Sync {
-    /// The list of values for a lookup.
+    /// The list of values for a lookup. With `needs_all_nodes`, it must not lack a node whose facts were never read.
     ///
     /// # Errors
     /// The lookup is invalid, a value cannot be looked up, or a required value does not exist.
-    fn lookup(&self, asked: &NodeLookup) -> Result<NodeLookupResult>;
+    fn lookup(&self, asked: &NodeLookup, needs_all_nodes: bool) -> Result<NodeLookupResult>;
 
     /// The same for a revision of the layered tree.
     fn of_revision(&self, revision: Arc<dyn FileTree>) -> Arc<dyn NodeLookupSource>;

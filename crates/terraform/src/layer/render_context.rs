@@ -2,7 +2,7 @@
 
 use super::envelope_opener::EnvelopeOpener;
 use super::layer_variables::LayerVariables;
-use super::remote_state::StateCache;
+use super::remote_state::{LayerChain, RemoteStateReader, StateCache, StateReadError};
 use super::source_tree::{SourceEntryKind, SourceTree};
 use super::{LayerSettingsReader, NodeLookupSource, StackLayer, TreeOptions};
 use crate::layer::envelope::EnvelopeKeys;
@@ -26,6 +26,8 @@ pub struct RenderContext {
     pub(super) reads: bool,
     /// Answers `lookup()`; `None` without host data.
     pub hosts: Option<Arc<dyn NodeLookupSource>>,
+    /// False if `lookup()` may lack nodes whose facts were never read, because the result is only compared or checked.
+    pub(super) needs_all_nodes: bool,
     /// Reads the settings for Terraform in the configuration of layers.
     pub settings: LayerSettingsReader,
     /// True if suil starts Terraform in the folders that it renders.
@@ -59,23 +61,24 @@ impl RenderContext {
             states: Arc::clone(&self.states),
             present: Some(Arc::clone(self)),
             reads: self.reads,
+            needs_all_nodes: false,
             settings: self.settings.clone(),
             ..context
         }
     }
 
-    /// The same run, in which envelopes without a key stay encrypted.
+    /// The same run, in which envelopes without a key stay encrypted, and lookups may lack facts.
     #[must_use]
     pub fn lenient(self) -> RenderContext {
         let secrets = self.secrets.lenient();
-        RenderContext { secrets, ..self }
+        RenderContext { secrets, needs_all_nodes: false, ..self }
     }
 
     /// The same run, in which an envelope without a key is a problem.
     #[must_use]
     pub fn strict(self) -> RenderContext {
         let secrets = self.secrets.strict();
-        RenderContext { secrets, ..self }
+        RenderContext { secrets, needs_all_nodes: true, ..self }
     }
 
     /// The same run, in which templates that read states fail, so that no program is started.
@@ -94,6 +97,7 @@ impl RenderContext {
             reads: true,
             is_for_terraform: false,
             hosts: None,
+            needs_all_nodes: true,
             settings: LayerSettingsReader::default(),
             environments: OnceLock::new(),
             plain: Mutex::new(HashMap::new()),
@@ -154,6 +158,20 @@ impl RenderContext {
         });
         self.plain.lock().unwrap_or_else(PoisonError::into_inner).insert(layer.path.clone(), found.clone());
         found
+    }
+
+    /// The outputs in the state of a layer, as `terraform output -json` has them. No folder of the layer is written.
+    ///
+    /// # Errors
+    /// The layer cannot be rendered, or Terraform cannot read its state.
+    pub fn read_outputs(self: &Arc<RenderContext>, layer: &StackLayer) -> Result<JsonValue, Problem> {
+        let state = RemoteStateReader::new(self, layer, &LayerChain::new(layer));
+        state.and_then(|state| state.read_outputs().cloned()).map_err(|error| match error {
+            StateReadError::Cycle(labels) => {
+                Problem::new(format!("layers read each other: `{}`", labels.join("` -> `")))
+            }
+            StateReadError::Message(what, notes) => notes.into_iter().fold(Problem::new(what), Problem::note),
+        })
     }
 
     /// The text of a file for templates, with LF instead of CRLF.

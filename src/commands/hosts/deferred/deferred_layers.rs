@@ -1,6 +1,7 @@
 //! Layers that a run plans later: their templates read facts of nodes that the same run reads or changes, or they
 //! depend on a layer that is assigned to another node.
 
+use super::state_outputs::list_template_lookups;
 use crate::commands::SelectionArgs;
 use crate::commands::hosts::node_layers::LayerDeferral;
 use crate::commands::infra::{layer_options, stack_tree};
@@ -12,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::{FileId, Place, Problem, Problems, digraph::find_cycles, file};
-use suil_hosts::catalogue::{Catalogue, FactDependency, NodeSelection, fact_dependency};
+use suil_base::data::LookupQuery;
+use suil_hosts::catalogue::{Catalogue, FactDependency, NodeSelection, fact_dependency, join_names};
 use suil_hosts::run::{PlannedRun, layer_runner};
 use suil_terraform::graph::{self, Edge, Graph, VertexKind};
 use suil_terraform::layer::TreeOptions;
@@ -63,6 +65,8 @@ pub struct DeferredLayers {
     /// Layers for which it is not known yet whether they must wait.
     open: BTreeSet<NodeLayerId>,
     back: DeferralCheck,
+    /// The lookups in the templates of all layers of the run.
+    pub lookups: Vec<Arc<LookupQuery>>,
 }
 
 /// Tells whether a layer is deferred, and why. All clones share the answers.
@@ -138,6 +142,7 @@ impl DeferredLayers {
             let opened = NodeLayerTree::new(root, loaded, &options)?;
             for holding in &of_tree {
                 deferred_layers.holds.extend(opened.fact_dependencies(selection, holding, &holdings));
+                deferred_layers.lookups.extend(list_template_lookups(&opened.graph, &opened.key(holding)));
                 let (others, own) = opened.layer_dependencies(holding, &of_tree);
                 deferred_layers.holds.extend(others);
                 within.extend(own);
@@ -227,6 +232,14 @@ impl LayerDependency {
         }
     }
 
+    /// The path of the fact on which it depends.
+    pub(super) fn field(&self) -> Option<&str> {
+        match &self.what {
+            LayerDependencyKind::Fact(field) | LayerDependencyKind::Output(field, _) => Some(field),
+            LayerDependencyKind::Layer(..) => None,
+        }
+    }
+
     /// The layer of the other node on which it depends.
     fn needed_layer(&self) -> Option<NodeLayerId> {
         match &self.what {
@@ -246,21 +259,6 @@ impl LayerDependencyKind {
             }
             LayerDependencyKind::Layer(_, name) => format!("it needs layer `{name}`"),
         }
-    }
-}
-
-/// The largest number of names in a message.
-const NAMES: usize = 3;
-
-fn join_names(names: &[&str]) -> String {
-    let mut words: Vec<String> = names.iter().take(NAMES).map(|name| format!("`{name}`")).collect();
-    if names.len() > NAMES {
-        words.push(format!("{} more", names.len() - NAMES));
-    }
-    match words.pop() {
-        Some(last) if !words.is_empty() => format!("{} and {last}", words.join(", ")),
-        Some(last) => last,
-        None => String::new(),
     }
 }
 

@@ -3,10 +3,14 @@
 use super::DeferredWork;
 use crate::commands::hosts::host_run::HostRun;
 use crate::ui;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
 use suil_base::core::{Problems, digraph::Digraph};
-use suil_hosts::catalogue::{BrokenNode, Catalogue, FactDependency, FactSource, NodeEntry, NodeSelection, PROBE};
-use suil_hosts::run::read_sources::SourceRequests;
+use suil_base::data::LookupQuery;
+use suil_hosts::catalogue::{
+    self, BrokenNode, Catalogue, FactDependency, FactSource, NodeEntry, NodeSelection, PROBE, TemplateLookups,
+};
+use suil_hosts::run::{PlannedRun, read_sources::SourceRequests};
 
 impl HostRun {
     /// Returns the catalogue with fresh facts in its lookups. With `may_defer`, it lacks the readers that must wait.
@@ -19,8 +23,7 @@ impl HostRun {
         mut may_defer: bool,
     ) -> Result<Catalogue, Problems> {
         // A fact may decide which other facts are needed.
-        while let Some(requests) = SourceRequests::find(self.context(), &catalogue.entries, &self.deferred.selected) {
-            ui::print_warnings(&self.read_sources(requests)?, &self.mask());
+        while self.read_awaited_facts(FactSource::list_needed(&catalogue.entries).cloned().collect())? {
             if std::mem::take(&mut may_defer) {
                 self.deferred.defer_readers(&catalogue.entries);
             }
@@ -29,7 +32,71 @@ impl HostRun {
             next.join(Catalogue { warnings: catalogue.warnings, ..Catalogue::default() });
             catalogue = next;
         }
+        self.warn_of_failed_sources(FactSource::list_needed(&catalogue.entries));
         Ok(catalogue)
+    }
+
+    /// Reads the facts that the templates of the run's layers need, except those of plans that the layers wait for.
+    ///
+    /// # Errors
+    /// As [`HostRun::plan_nodes`].
+    pub(super) fn read_template_facts(&mut self) -> Result<(), Problems> {
+        let lookups = std::mem::take(&mut self.deferred.deferred_layers.lookups);
+        while self.read_awaited_facts(self.list_template_facts(&lookups))? {}
+        Ok(())
+    }
+
+    fn list_template_facts(&self, lookups: &[Arc<LookupQuery>]) -> Vec<FactSource> {
+        if lookups.is_empty() {
+            return Vec::new();
+        }
+        let planned: BTreeSet<(&str, &str)> = self.list_layer_needs().collect();
+        let mut facts = TemplateLookups::list_facts(self.workspace(), lookups);
+        facts.retain(|fact| !planned.contains(&(&*fact.node, &*fact.field)));
+        facts
+    }
+
+    /// The nodes and fields that deferred layers wait for.
+    fn list_layer_needs(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.layer_dependencies().iter().filter_map(|hold| Some((hold.provider.as_str(), hold.field()?)))
+    }
+
+    /// Hands the facts of the plans so far to the nodes and layers that wait for them.
+    pub(super) fn publish_awaited_facts(&self, planned_run: &PlannedRun) {
+        let outputs = self.deferred.needs.iter().map(|need| (need.provider.as_str(), need.field.as_str()));
+        let all = outputs.chain(self.list_layer_needs());
+        let wanted: BTreeSet<_> =
+            all.map(|(node, field)| (node, field.split('.').next().unwrap_or_default())).collect();
+        if !wanted.is_empty() {
+            self.context().publish_planned_facts(planned_run, &wanted);
+        }
+    }
+
+    /// Reads those of `facts` that the run has not tried to read. False if that is none.
+    fn read_awaited_facts(&mut self, mut facts: Vec<FactSource>) -> Result<bool, Problems> {
+        facts.retain(|fact| fact.is_awaited(self.workspace().facts()));
+        let layers = self.find_wanted_layers(&facts);
+        // Only a rendered layer tells where its state is.
+        self.read_facts_of_nodes(&self.list_template_facts(&self.list_lookups_of_layers(&layers)))?;
+        self.read_states(&layers);
+        self.read_facts_of_nodes(&facts)?;
+        Ok(!facts.is_empty())
+    }
+
+    fn read_facts_of_nodes(&mut self, facts: &[FactSource]) -> Result<(), Problems> {
+        let Some(requests) = SourceRequests::find(self.context(), facts, &self.deferred.selected) else {
+            return Ok(());
+        };
+        let addresses = requests.list_connection_facts(self.context());
+        self.read_states(&self.find_wanted_layers(&addresses));
+        self.warn_of_failed_sources(addresses.iter());
+        self.read_sources(requests)
+    }
+
+    fn warn_of_failed_sources<'a>(&mut self, facts: impl Iterator<Item = &'a FactSource>) {
+        let store = self.workspace().facts().clone();
+        let warnings = catalogue::warn_of_failed_sources(&store, facts, &mut self.failed_sources);
+        ui::print_warnings(&warnings, &self.mask());
     }
 
     /// Builds the entries of these nodes. The next plan contains those with invalid data as failed.
@@ -47,27 +114,55 @@ impl HostRun {
     }
 }
 
+/// The selected nodes that share the answer of a lookup, and those whose facts it reads; each with its number.
+struct SharedAnswer<'a> {
+    readers: Vec<(usize, &'a NodeEntry)>,
+    sources: Vec<(usize, &'a FactSource)>,
+}
+
 impl DeferredWork {
     /// Defers each node that reads a fact of a module on another selected node. Nodes that read each other cannot
     /// wait, and names and addresses seldom change: for these, a second plan follows if the run changes the facts.
     fn defer_readers(&mut self, entries: &[NodeEntry]) {
         let Some(fact_needs) = &mut self.fact_needs else { return };
         let numbers: BTreeMap<&str, usize> = self.selected.iter().map(String::as_str).zip(0..).collect();
-        let to_edge = |reader: &str, provider: &str| Some((*numbers.get(reader)?, *numbers.get(provider)?));
-        let list_reads = || {
-            let all = entries.iter().flat_map(|entry| entry.list_looked_up_facts().map(move |fact| (entry, fact)));
-            let of_modules = all.filter(|(_, fact): &(_, &FactSource)| fact.module() != PROBE && !fact.is_of_layers);
-            of_modules.filter_map(|(entry, fact)| Some((to_edge(&entry.name, &fact.node)?, entry, fact)))
-        };
-        let outputs = self.needs.iter().filter_map(|need| to_edge(&need.reader, &need.provider));
-        let graph = Digraph::new(numbers.len(), list_reads().map(|(edge, ..)| edge).chain(outputs));
-        let groups = graph.strong_components().into_iter().enumerate();
-        let components: BTreeMap<usize, usize> =
+        let number = |node: &str| numbers.get(node).copied();
+        let mut edges: Vec<(usize, usize)> =
+            self.needs.iter().filter_map(|need| number(&need.reader).zip(number(&need.provider))).collect();
+        // Each answer is a vertex between its readers and its sources, so that nodes which all read each other do not
+        // give a square of edges.
+        let (mut vertices, mut answers) = (HashMap::new(), Vec::<SharedAnswer<'_>>::new());
+        for (reader, entry) in entries.iter().filter_map(|entry| Some((number(&entry.name)?, entry))) {
+            for facts in entry.list_looked_up_facts().filter(|facts| !facts.is_empty()) {
+                let at = *vertices.entry(facts.as_ptr()).or_insert_with(|| {
+                    let of_modules = facts.iter().filter(|fact| fact.module() != PROBE && !fact.is_of_layers);
+                    let sources = of_modules.filter_map(|fact| Some((number(&fact.node)?, fact))).collect();
+                    answers.push(SharedAnswer { readers: Vec::new(), sources });
+                    answers.len() - 1
+                });
+                answers.get_mut(at).into_iter().for_each(|answer| answer.readers.push((reader, entry)));
+            }
+        }
+        for (answer, vertex) in answers.iter().zip(numbers.len()..) {
+            edges.extend(answer.readers.iter().map(|(reader, _)| (*reader, vertex)));
+            edges.extend(answer.sources.iter().map(|(source, _)| (vertex, *source)));
+        }
+        let groups = Digraph::new(numbers.len() + answers.len(), edges).strong_components().into_iter().enumerate();
+        let components: HashMap<usize, usize> =
             groups.flat_map(|(component, nodes)| nodes.into_iter().map(move |node| (node, component))).collect();
-        for (_, entry, fact) in list_reads().filter(|((from, to), ..)| components.get(from) != components.get(to)) {
-            let [reader, provider, field] = [&entry.name, &fact.node, &fact.field].map(|text| text.to_string());
-            self.nodes.insert(reader.clone());
-            fact_needs.push(FactDependency { reader, provider, key: String::new(), field, place: fact.place });
+        for SharedAnswer { readers, sources } in &answers {
+            let mut by_component: BTreeMap<_, Vec<&FactSource>> = BTreeMap::new();
+            sources
+                .iter()
+                .for_each(|(source, fact)| by_component.entry(components.get(source)).or_default().push(fact));
+            for (number, entry) in readers {
+                let others = by_component.iter().filter(|(component, _)| **component != components.get(number));
+                for fact in others.flat_map(|(_, facts)| facts) {
+                    let [reader, provider, field] = [&entry.name, &fact.node, &fact.field].map(|text| text.to_string());
+                    self.nodes.insert(reader.clone());
+                    fact_needs.push(FactDependency { reader, provider, key: String::new(), field, place: fact.place });
+                }
+            }
         }
         fact_needs.sort_by(|a, b| (&a.reader, &a.provider, &a.field).cmp(&(&b.reader, &b.provider, &b.field)));
         fact_needs.dedup_by(|a, b| (&a.reader, &a.provider, &a.field) == (&b.reader, &b.provider, &b.field));

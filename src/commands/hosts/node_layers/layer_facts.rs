@@ -64,8 +64,8 @@ pub fn read_plan(shown: &Value, folder: &str, mask: &Mask) -> LayerFacts {
 /// The current outputs by name, with digests of sensitive ones, and the names of the latter.
 #[derive(Default)]
 pub struct LayerOutputs {
-    values: PlainValue,
-    sensitive: Vec<PlainValue>,
+    pub values: PlainValue,
+    pub sensitive: Vec<PlainValue>,
 }
 
 /// Reads the result of `terraform output -json`; `None` if it is something else. Sensitive outputs are added to `mask`.

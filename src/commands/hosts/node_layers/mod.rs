@@ -3,13 +3,13 @@
 //! Input: the config of the module `infra` for one node. Output: for each layer its outputs, with digests of sensitive
 //! ones, and its planned changes; and a plan file for each layer with changes, until it is applied or suil ends.
 
-mod layer_facts;
+pub(super) mod layer_facts;
 mod layer_order;
 mod layer_tree;
 
 use super::deferred::DeferralCheck;
 use crate::commands::CliContext;
-use crate::commands::infra::layer_options;
+use crate::commands::infra::{layer_options, workspace_lookup};
 use crate::ui;
 use layer_facts::LayerFacts;
 use layer_tree::{LayerTree, LayerWork};
@@ -20,6 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use suil_base::core::{
     Cancellation, Mask, Place, PlainValue, Problem, Problems, Result, nearest::find_nearest, problem::ProblemKind,
 };
+use suil_hosts::catalogue::FactStore;
 use suil_hosts::plan::SavedLayerPlan;
 use suil_hosts::run::{LayerRequest, TerraformLayerRunner};
 use suil_terraform::layer::{StackLayer, TreeOptions};
@@ -40,6 +41,8 @@ pub struct NodeLayers {
     workspace: PathBuf,
     context: CliContext,
     mask: Mask,
+    /// The facts of the run, for templates.
+    facts: Option<Arc<FactStore>>,
     /// The layers that wait for facts of nodes.
     deferrals: DeferralCheck,
     /// Interrupts Terraform while it only reads. A layer that is being applied is completed.
@@ -195,6 +198,7 @@ impl NodeLayers {
             // The workspace is this one, even if a tree is outside it.
             context: CliContext { workspace: Some(root.to_owned()), ..context.clone() },
             mask: mask.clone(),
+            facts: None,
             deferrals,
             cancellation,
             applied: AtomicBool::new(false),
@@ -207,12 +211,36 @@ impl NodeLayers {
         }
     }
 
+    /// The same, with the facts that a run reads for the lookups of templates.
+    #[must_use]
+    pub fn with_facts(self, facts: &Arc<FactStore>) -> NodeLayers {
+        NodeLayers { facts: Some(facts.clone()), ..self }
+    }
+
+    /// Makes the templates that `environment` renders use the facts of the run. Without `warns`, no warning says that
+    /// they use stored ones.
+    fn hand_over_facts(&self, environment: &mut StackEnvironment, warns: bool) {
+        let Some(facts) = self.facts.clone() else { return };
+        let (workspace, root, mask) = (self.workspace.clone(), environment.root.clone(), self.mask.clone());
+        let begin = environment.layers.begin.clone();
+        environment.layers.begin = Arc::new(move || {
+            let mut render_context = begin()?;
+            // The context is new, so nothing shares it yet.
+            if let Some(own) = Arc::get_mut(&mut render_context) {
+                own.hosts = Some(workspace_lookup::new_run_lookup(&workspace, &root, &mask, &facts, warns));
+            }
+            Ok(render_context)
+        });
+    }
+
     fn open_tree(&self, root: &Path) -> Result<Arc<LayerTree>> {
         let mut trees = lock(&self.trees);
         if let Some(tree) = trees.get(root) {
             return Ok(tree.clone());
         }
-        let tree = Arc::new(LayerTree::open(root, &self.workspace.join(".suil/held"), &self.mask, &self.context)?);
+        let mut tree = LayerTree::open(root, &self.workspace.join(".suil/held"), &self.mask, &self.context)?;
+        self.hand_over_facts(&mut tree.context.environment, true);
+        let tree = Arc::new(tree);
         trees.insert(root.to_owned(), tree.clone());
         Ok(tree)
     }
@@ -269,25 +297,7 @@ impl NodeLayers {
     }
 
     fn layer(&self, node: &str, name: &str, root: &Path, options: &TreeOptions) -> Result<StackLayer, Problem> {
-        let odd = Path::new(name).components().any(|part| !matches!(part, Component::Normal(_)));
-        let parts = name.split_once('/').filter(|(_, layer)| !odd && !layer.contains('/'));
-        let Some((stack, layer)) = parts else {
-            return Err(
-                Problem::new(format!("`{name}` is not the name of a layer")).expected("expected `<stack>/<layer>`")
-            );
-        };
-        let folder = root.join(&options.stacks).join(stack).join(&options.layers).join(layer);
-        if !folder.is_dir() {
-            let shown = root.strip_prefix(&self.workspace).unwrap_or(root);
-            let problem = Problem::new(format!("layer `{name}` does not exist in `{}`", shown.display()));
-            let known = list_layers(root, options);
-            return Err(match find_nearest(name, known.iter().map(String::as_str)) {
-                Some(near) => problem.help(format!("did you mean `{near}`?")),
-                None if known.is_empty() => problem.help("set `root` of the module `infra` to the tree of layers"),
-                None => problem.help("`suil infra render --all` renders all layers"),
-            });
-        }
-        let found = StackLayer::find(&folder, options)?;
+        let found = find_layer(&self.workspace, root, name, options)?;
         let mut holders = lock(&self.holders);
         match holders.entry(found.path.clone()).or_insert_with(|| node.to_owned()) {
             holder if holder == node => Ok(found),
@@ -300,6 +310,32 @@ impl NodeLayers {
     fn display_folder(&self, layer: &StackLayer) -> String {
         layer.output.strip_prefix(&self.workspace).unwrap_or(&layer.output).display().to_string()
     }
+}
+
+/// The layer `<stack>/<layer>` in the tree at `root`.
+pub(super) fn find_layer(
+    workspace: &Path,
+    root: &Path,
+    name: &str,
+    options: &TreeOptions,
+) -> Result<StackLayer, Problem> {
+    let odd = Path::new(name).components().any(|part| !matches!(part, Component::Normal(_)));
+    let parts = name.split_once('/').filter(|(_, layer)| !odd && !layer.contains('/'));
+    let Some((stack, layer)) = parts else {
+        return Err(Problem::new(format!("`{name}` is not the name of a layer")).expected("expected `<stack>/<layer>`"));
+    };
+    let folder = root.join(&options.stacks).join(stack).join(&options.layers).join(layer);
+    if !folder.is_dir() {
+        let shown = root.strip_prefix(workspace).unwrap_or(root);
+        let problem = Problem::new(format!("layer `{name}` does not exist in `{}`", shown.display()));
+        let known = list_layers(root, options);
+        return Err(match find_nearest(name, known.iter().map(String::as_str)) {
+            Some(near) => problem.help(format!("did you mean `{near}`?")),
+            None if known.is_empty() => problem.help("set `root` of the module `infra` to the tree of layers"),
+            None => problem.help("`suil infra render --all` renders all layers"),
+        });
+    }
+    StackLayer::find(&folder, options)
 }
 
 fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -348,7 +384,11 @@ impl LayerReader<'_> {
         let NodeLayers { mask, .. } = self.node_layers;
         let read = || {
             self.node_layers.was_deferred(layer, true);
-            layer_facts::read_outputs(&self.begin_work(name, layer).ok()?.read_outputs()?, mask)
+            let mut work = self.begin_work(name, layer).ok()?;
+            // The render only finds the state, so the age of its facts does not matter.
+            work.environment.layers = self.tree.context.environment.layers.clone();
+            self.node_layers.hand_over_facts(&mut work.environment, false);
+            layer_facts::read_outputs(&work.read_outputs()?, mask)
         };
         // An open one will be read again.
         let outputs = if wait.open { None } else { read() };

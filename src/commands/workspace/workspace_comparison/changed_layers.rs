@@ -11,10 +11,7 @@ use suil_base::git::GitRepository;
 use suil_hosts::catalogue::{
     FactDependency, NodeEntry, NodeSelection, entry_impact::ComparedCatalogues, fact_dependency,
 };
-use suil_hosts::plan::{
-    CollectorKind, ModuleSet,
-    node_impact::{LayerChange, LayerImpact, LayerRead},
-};
+use suil_hosts::plan::node_impact::{LayerChange, LayerImpact, LayerRead};
 use suil_terraform::graph;
 use suil_terraform::layer::{
     RenderContext, TreeOptions,
@@ -42,6 +39,19 @@ pub struct NodeLayer {
 }
 
 impl NodeLayer {
+    /// The layers in the config of a module of `node`, in the workspace at `workspace`.
+    pub fn list(workspace: &Path, node: &str, module: &str, config: &PlainValue) -> Vec<NodeLayer> {
+        let root = workspace.join(config.get("root").and_then(PlainValue::as_str).unwrap_or("infra"));
+        let names = config.get("layers").and_then(PlainValue::as_list).unwrap_or_default();
+        let to_layer = |layer: &str| NodeLayer {
+            root: root.clone(),
+            node: node.into(),
+            module: module.into(),
+            layer: layer.into(),
+        };
+        names.iter().filter_map(PlainValue::as_str).map(to_layer).collect()
+    }
+
     /// The key of the layer in the graph of a tree with the stacks folder `stacks`.
     pub fn key(&self, stacks: &Path) -> String {
         let (stack, layer) = self.layer.split_once('/').unwrap_or_default();
@@ -69,7 +79,7 @@ impl ChangedLayers {
         before: WorkspaceVersion,
         after: WorkspaceVersion,
     ) -> Result<ChangedLayers, Problems> {
-        let modules = |version: WorkspaceVersion| find_layer_modules(version.modules);
+        let modules = |version: WorkspaceVersion| version.modules.list_layer_modules().clone();
         let names: BTreeSet<String> = modules(before).union(&modules(after)).cloned().collect();
         let mut holders: BTreeSet<String> =
             fact_dependency::find_nodes_with_modules(after.workspace, &names).into_iter().collect();
@@ -188,14 +198,6 @@ impl ChangedLayers {
     }
 }
 
-/// The names of the modules whose facts are layers.
-pub fn find_layer_modules(modules: &ModuleSet) -> BTreeSet<String> {
-    let with = modules
-        .iter()
-        .filter(|module| matches!(module.collector(), Ok(Some(found)) if found.language == CollectorKind::Layers));
-    with.map(|module| module.name().to_owned()).collect()
-}
-
 /// The layers of a node. An invalid config has no layers, and is reported elsewhere.
 pub fn find_node_layers(
     loaded: &LoadedWorkspace,
@@ -208,17 +210,9 @@ pub fn find_node_layers(
         let module = version.modules.get(name)?;
         Some((name, loaded.config(entry, module, MissingKeyPolicy::Pretend).ok()?.public))
     });
-    let of = |(module, config): (&String, PlainValue)| {
-        let root = config.get("root").and_then(PlainValue::as_str).unwrap_or("infra").to_owned();
-        let root = loaded.workspace.root().join(root);
-        let layers = config.get("layers").and_then(PlainValue::as_list).unwrap_or_default().to_vec();
-        let holding = |layer: &PlainValue| {
-            let layer = layer.as_str()?.to_owned();
-            Some(NodeLayer { root: root.clone(), node: entry.name.to_string(), module: module.clone(), layer })
-        };
-        layers.iter().filter_map(holding).collect::<Vec<_>>()
-    };
-    configs.flat_map(of).collect()
+    configs
+        .flat_map(|(module, config)| NodeLayer::list(loaded.workspace.root(), &entry.name, module, &config))
+        .collect()
 }
 
 /// The tree at `root` in a version, with its host data.

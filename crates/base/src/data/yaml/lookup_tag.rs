@@ -153,6 +153,10 @@ impl LookupParser<'_> {
 
     fn field(&mut self) -> String {
         if self.node.get("field").is_none() {
+            let is_misspelt = |name: &str| matches!(find_nearest(name, LOOKUP_OPTIONS), Some("field" | "fields"));
+            if self.node.members().iter().any(|(name, _)| !LOOKUP_OPTIONS.contains(&&**name) && is_misspelt(name)) {
+                return String::new();
+            }
             self.problems.push(
                 Problem::new(format!("the lookup at `{}` has no `field`", self.key))
                     .at(self.place)

@@ -1,6 +1,6 @@
 //! The facts that the data of a node depends on, and those of them that are not read.
 
-use super::super::fact_store::{FactStore, PROBE};
+use super::super::fact_store::{FactStore, ModuleFacts, PROBE};
 use super::super::node_entry::NodeEntry;
 use super::lookup_formatter::name_nodes;
 use super::{LookupAnswer, NodeLookups};
@@ -26,15 +26,41 @@ impl FactSource {
         self.field.split('.').next().unwrap_or_default()
     }
 
-    /// The facts that these entries need and that are not read. Those of a shared lookup are listed once.
-    pub fn list_unread(entries: &[NodeEntry]) -> impl Iterator<Item = &FactSource> {
-        let mut seen = HashSet::new();
-        let answers = entries.iter().flat_map(|entry| entry.found.list_answers());
-        let shared = answers.filter(move |answer| seen.insert(Arc::as_ptr(answer))).flat_map(|answer| &answer.unread);
-        // A run probes the node itself in any case.
-        let own = entries.iter().flat_map(|entry| &entry.found.own_facts);
-        shared.chain(own.filter(|fact| !fact.is_read && fact.module() != PROBE))
+    /// The name under which a run keeps its reading. It reads only the layers whose outputs it needs.
+    pub(super) fn reading_name(&self) -> &str {
+        if self.is_of_layers { &self.field } else { self.module() }
     }
+
+    pub(super) fn find_fresh(&self, store: &FactStore) -> Option<Arc<ModuleFacts>> {
+        let planned = || self.is_of_layers.then(|| store.find_fresh(&self.node, self.module())).flatten();
+        store.find_fresh(&self.node, self.reading_name()).or_else(planned)
+    }
+
+    pub(super) fn find_failure(&self, store: &FactStore) -> Option<String> {
+        store.find_failure(&self.node, self.reading_name()).filter(|_| self.find_fresh(store).is_none())
+    }
+
+    /// True if a run has begun, and has not tried to read the fact yet.
+    pub fn is_awaited(&self, store: &FactStore) -> bool {
+        store.is_awaited(&self.node, self.reading_name()) && self.find_fresh(store).is_none()
+    }
+
+    /// The facts that the data of these entries reads. Those of a shared lookup are listed once.
+    pub fn list_used(entries: &[NodeEntry]) -> impl Iterator<Item = &FactSource> {
+        list_shared(entries).chain(entries.iter().flat_map(|entry| &entry.found.own_facts))
+    }
+
+    /// The same without the probes of the entries themselves, which their plans read in any case.
+    pub fn list_needed(entries: &[NodeEntry]) -> impl Iterator<Item = &FactSource> {
+        let own = entries.iter().flat_map(|entry| &entry.found.own_facts);
+        list_shared(entries).chain(own.filter(|fact| fact.module() != PROBE))
+    }
+}
+
+fn list_shared(entries: &[NodeEntry]) -> impl Iterator<Item = &FactSource> {
+    let mut seen = HashSet::new();
+    let answers = entries.iter().flat_map(|entry| entry.found.list_answers());
+    answers.filter(move |answer| seen.insert(Arc::as_ptr(answer))).flat_map(|answer| &answer.facts)
 }
 
 impl NodeLookups {
@@ -49,9 +75,9 @@ impl NodeLookups {
 }
 
 impl NodeEntry {
-    /// The facts that its lookups read, in no order.
-    pub fn list_looked_up_facts(&self) -> impl Iterator<Item = &FactSource> {
-        self.found.list_answers().flat_map(|answer| &answer.facts)
+    /// The facts of each of its lookups, in no order. Entries that share an answer get the same slice.
+    pub fn list_looked_up_facts(&self) -> impl Iterator<Item = &[FactSource]> {
+        self.found.list_answers().map(|answer| answer.facts.as_slice())
     }
 
     /// True if a value depends on facts that are not read.
@@ -69,39 +95,76 @@ impl NodeEntry {
     /// # Errors
     /// One problem for each marker, with the nodes.
     pub fn check_lookups_are_complete(&self, store: &FactStore) -> Result<()> {
-        // With `required: false`, the data asks for an empty list until a layer is applied.
-        let shared = self
-            .found
-            .by_marker
-            .values()
-            .flat_map(|(lookup, answer)| answer.unread.iter().filter(|fact| lookup.required || !fact.is_of_layers));
+        let shared = self.found.list_answers().flat_map(|answer| &answer.unread);
         let own = self.found.own_facts.iter().filter(|fact| !fact.is_read && fact.module() != PROBE);
-        let explain = |(first, nodes): (&FactSource, String)| {
-            let problem = Problem::new(format!("`{}` is not known for {nodes}", first.field)).at(first.place);
-            match store.find_failure(&first.node, first.module()) {
-                Some(reason) => problem
-                    .note(reason)
-                    .note("`facts/` has no earlier facts of it, and a plan without them would drop that node")
-                    .help("repair the node, or take it out of the data"),
-                None => problem.help(format!("`suil facts --node {}` reads it", first.node)),
-            }
-        };
-        let problems: Problems = group_by_marker(shared.chain(own)).map(explain).collect();
-        if problems.is_empty() { Ok(()) } else { Err(problems) }
+        refuse_unread_facts(store, shared.chain(own))
     }
 }
 
+/// One problem for each marker of these facts, with the nodes.
+pub(super) fn refuse_unread_facts<'a>(store: &FactStore, facts: impl Iterator<Item = &'a FactSource>) -> Result<()> {
+    let explain = |(first, nodes): (&FactSource, String)| {
+        let problem = Problem::new(format!("`{}` is not known for {nodes}", first.field)).at(first.place);
+        match first.find_failure(store) {
+            Some(reason) if first.is_of_layers => problem
+                .note(reason)
+                .note("`facts/` has no earlier value of it")
+                .help(format!("`suil plan --node {}` shows all problems of its layers", first.node)),
+            Some(reason) => problem
+                .note(reason)
+                .note("`facts/` has no earlier facts of it, and a plan without them would drop that node")
+                .help("repair the node, or take it out of the data"),
+            None => problem.help(format!("`suil facts --node {}` reads it", first.node)),
+        }
+    };
+    let problems: Problems = group_by_marker(facts).map(explain).collect();
+    if problems.is_empty() { Ok(()) } else { Err(problems) }
+}
+
 /// Warns of each marker that has no value, or lacks nodes, because their facts were never read.
-pub fn warn_of_unread_facts(entries: &[NodeEntry]) -> Problems {
-    let probes = entries.iter().flat_map(|entry| &entry.found.own_facts).filter(|fact| !fact.is_read);
+pub fn warn_of_unread_facts<'a>(facts: impl Iterator<Item = &'a FactSource>) -> Problems {
     let warn = |(first, nodes): (&FactSource, String)| {
         Problem::warning(format!("`{}` of {nodes} was never read, so this value is incomplete", first.field))
             .at(first.place)
             .help(format!("`suil facts --node {}` reads it", first.node))
     };
-    let mut warnings = group_by_marker(FactSource::list_unread(entries).chain(probes)).map(warn).collect();
+    let mut warnings = group_by_marker(facts.filter(|fact| !fact.is_read)).map(warn).collect();
     problem::sort(&mut warnings);
     warnings
+}
+
+/// Warns of each node and each output that the run cannot read, and whose stored facts it uses. `reported` has
+/// those that earlier warnings have named.
+pub fn warn_of_failed_sources<'a>(
+    store: &FactStore,
+    facts: impl Iterator<Item = &'a FactSource>,
+    reported: &mut BTreeSet<String>,
+) -> Problems {
+    let warn = |fact: &FactSource| {
+        let reason = fact.find_failure(store)?;
+        let (subject, object) = match fact.is_of_layers {
+            true => (format!("`{}` of node `{}`", fact.field, fact.node), "the value that was"),
+            false => (format!("node `{}`", fact.node), "its facts that were"),
+        };
+        reported.insert(subject.clone()).then_some(())?;
+        let age = store.read_stored(&fact.node, fact.module()).ok()??.describe_age();
+        let warning = Problem::warning(format!("{subject} cannot be read, so lookups use {object} stored {age}"));
+        Some(warning.at(fact.place).note(reason))
+    };
+    let mut warnings: Problems = facts.filter(|fact| fact.is_read).filter_map(warn).collect();
+    problem::sort(&mut warnings);
+    warnings
+}
+
+/// The warning that `reader` uses the stored facts of these nodes and modules, with the age of the oldest.
+pub fn warn_of_stored_facts(store: &FactStore, reader: &str, used: &BTreeSet<(String, String)>) -> Option<Problem> {
+    let read = |(node, module): &(String, String)| store.read_stored(node, module).ok().flatten();
+    let stored: Vec<_> = used.iter().filter_map(|key| Some((key.0.as_str(), read(key)?))).collect();
+    let (node, oldest) = stored.iter().min_by_key(|(_, facts)| &facts.timestamp)?;
+    let nodes = name_nodes(stored.iter().map(|(node, _)| *node).collect::<BTreeSet<_>>())?;
+    let which = if stored.len() == 1 { "they were" } else { "the oldest were" };
+    let what = format!("{reader} uses stored facts of {nodes}; {which} read {}", oldest.describe_age());
+    Some(Problem::warning(what).help(format!("`suil facts --node {node}` reads them again")))
 }
 
 /// For each marker, its first fact and the names of all nodes.

@@ -34,7 +34,8 @@ impl LookupAnswer {
 
     /// True if the lookup must find something, and can do so only after a run has read more facts.
     pub(super) fn is_unknown(&self, lookup: &LookupQuery, node: u32) -> bool {
-        lookup.required && self.count(node, lookup.self_) == 0 && self.unread.iter().any(|fact| !fact.is_of_layers)
+        let may_come = |fact: &FactSource| !fact.is_of_layers || !self.uses_stored_facts;
+        lookup.required && self.count(node, lookup.self_) == 0 && self.unread.iter().any(may_come)
     }
 
     /// The number of the node of each value.

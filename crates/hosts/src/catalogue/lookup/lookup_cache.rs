@@ -33,6 +33,7 @@ pub struct LookupCache {
     /// The values in the data of nodes, by field and node. Only the fields: the sections around them would take several
     /// times the memory of the node files.
     fields: HashMap<String, HashMap<u32, Option<YamlValue>>>,
+    /// By node and [`FactSource::reading_name`].
     pub(super) facts: HashMap<(u32, String), Option<Arc<ModuleFacts>>>,
     /// The files of `!FILE`, by path.
     pub(super) files: HashMap<String, YamlValue>,
@@ -150,7 +151,7 @@ impl LookupCache {
             near: may_be_misspelt.then(|| self.suggest_field(&query.field)).flatten(),
             plain: unread.is_empty() && values.iter().all(|value| value.scalar().is_some()),
             broken: used.is_broken || self.problems.len() > known,
-            uses_stored_facts: !workspace.facts().is_for_run() || facts.iter().any(|fact| fact.is_of_layers),
+            uses_stored_facts: !workspace.facts().is_for_run(),
             values: Arc::new(values),
             nodes,
             facts,
@@ -288,7 +289,8 @@ impl LookupCache {
     fn suggest_field(&self, field: &str) -> Option<String> {
         let (module, _) = field.split_once('.').unwrap_or((field, ""));
         let mut fields = BTreeSet::new();
-        for facts in self.facts.iter().filter(|((_, name), _)| name == module).filter_map(|(_, facts)| facts.as_ref()) {
+        let of_module = self.facts.iter().filter(|((_, name), _)| name.split('.').next() == Some(module));
+        for facts in of_module.filter_map(|(_, facts)| facts.as_ref()) {
             // The node knows the name, and has no value for it yet.
             if fact_path::find_fact(&facts.values, field.split_at(module.len()).1).is_some() {
                 return None;

@@ -144,12 +144,20 @@ pub fn sensitive_output_problem(field: &str, node: &str, layer: &str, output: &s
 
 /// Such as "node `a`" or "nodes `a`, `b`, `c` and 2 more"; `None` without a name.
 pub fn name_nodes<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<String> {
-    let names: Vec<String> = names.into_iter().map(|name| format!("`{name}`")).collect();
-    match names.as_slice() {
-        [] => None,
-        [one] => Some(format!("node {one}")),
-        [first, second, third, _, ..] => Some(format!("nodes {first}, {second}, {third} and {} more", names.len() - 3)),
-        few => Some(format!("nodes {}", few.join(", "))),
+    let names: Vec<&str> = names.into_iter().collect();
+    (!names.is_empty()).then(|| format!("{} {}", if names.len() == 1 { "node" } else { "nodes" }, join_names(&names)))
+}
+
+/// Such as "`a` and `b`" or "`a`, `b`, `c` and 2 more".
+pub fn join_names(names: &[&str]) -> String {
+    const NAMED: usize = 3;
+    let mut words: Vec<String> = names.iter().take(NAMED).map(|name| format!("`{name}`")).collect();
+    if names.len() > NAMED {
+        words.push(format!("{} more", names.len() - NAMED));
+    }
+    match words.pop() {
+        Some(last) if !words.is_empty() => format!("{} and {last}", words.join(", ")),
+        last => last.unwrap_or_default(),
     }
 }
 

@@ -2,7 +2,7 @@
 //! half of its members unnoticed.
 
 use super::super::workspace::Workspace;
-use super::{FactSource, LookupAnswer};
+use super::LookupAnswer;
 use std::sync::Arc;
 use suil_base::core::{Place, Problem};
 use suil_base::data::{
@@ -23,11 +23,6 @@ pub struct LookupResult {
 impl LookupResult {
     pub fn query(&self) -> &LookupQuery {
         &self.lookup
-    }
-
-    /// The facts that the result depends on.
-    pub fn facts(&self) -> &[FactSource] {
-        &self.answer.facts
     }
 
     pub fn place(&self) -> Place {

@@ -1,14 +1,15 @@
 //! The final values of one node: its data with the defaults of its modules, and its facts.
 
-use super::super::fact_store::{PROBE, SECRET_FACT};
+use super::super::fact_store::{ModuleFacts, PROBE};
 use super::super::node_file::NodeFile;
 use super::super::node_system::NodeSystem;
 use super::super::workspace::Workspace;
 use super::super::yaml_layer::collect_problems;
 use super::fact_sources::FactSource;
 use super::{LookupCache, NodeLookups, fact_path, lookup_formatter};
+use std::collections::hash_map::Entry;
 use std::sync::Arc;
-use suil_base::core::{Place, PlainValue, Problem, Problems, nearest::find_nearest};
+use suil_base::core::{Place, PlainValue, Problem, Problems, nearest::find_nearest, secret_digest::HIDDEN_SECRET};
 use suil_base::data::{LookupQuery, YamlKind, YamlValue};
 
 /// The names under `suil` that need no probe.
@@ -158,18 +159,38 @@ impl<'a> NodeValues<'a> {
             None => collect_problems(workspace.probe(node).map_err(Problems::from), &mut self.problems),
         };
         let system = system.filter(|system| system.find_fact(name).is_some());
-        self.add_source(&format!("{PROBE}.{name}"), place, system.is_some());
+        let source = self.describe_source(&format!("{PROBE}.{name}"), place);
+        self.lookups.own_facts.push(FactSource { is_read: system.is_some(), ..source });
         system
     }
 
-    fn add_source(&mut self, field: &str, place: Place, is_read: bool) {
-        let is_of_layers = self.has_layers(field.split('.').next().unwrap_or_default());
-        let node = self.node_file.name.clone();
-        self.lookups.own_facts.push(FactSource { node, field: field.into(), place, is_read, is_of_layers });
+    fn describe_source(&self, field: &str, place: Place) -> FactSource {
+        let module = field.split('.').next().unwrap_or_default();
+        let is_of_layers =
+            module != PROBE && self.workspace.schema_defaults().is_some_and(|all| all.has_layers(module));
+        FactSource { node: self.node_file.name.clone(), field: field.into(), place, is_read: false, is_of_layers }
     }
 
-    fn has_layers(&self, module: &str) -> bool {
-        module != PROBE && self.workspace.schema_defaults().is_some_and(|modules| modules.has_layers(module))
+    /// The newest facts for `source`; `None` if they were never read, or if a run must read them first.
+    fn load_facts(&mut self, source: &FactSource, can_be_read: bool) -> Result<Option<Arc<ModuleFacts>>, Problem> {
+        let (store, key) = (self.workspace.facts(), (self.node_file.number, source.reading_name().to_owned()));
+        if let Some(fresh) = source.find_fresh(store) {
+            self.cache.facts.insert(key, Some(fresh.clone()));
+            return Ok(Some(fresh));
+        }
+        let is_awaited = can_be_read && source.is_awaited(store);
+        // Stored outputs let a run check the data of a node that waits for their layer.
+        if is_awaited && !source.is_of_layers {
+            return Ok(None);
+        }
+        let stored = match self.cache.facts.entry(key) {
+            Entry::Occupied(known) => known.get().clone(),
+            Entry::Vacant(slot) => slot.insert(store.read_stored(&source.node, source.module())?).clone(),
+        };
+        // Stored facts may be older than the field, so they cannot tell a run that the node has no value for it.
+        let path = source.field.split_once('.').map_or("", |(_, path)| path);
+        let must_have_field = is_awaited || source.find_failure(store).is_some();
+        Ok(stored.filter(|facts| !must_have_field || fact_path::find_fact(&facts.values, path).is_some()))
     }
 
     /// Reads a path below `suil`.
@@ -202,18 +223,11 @@ impl<'a> NodeValues<'a> {
             return FoundValue::NoModule;
         }
         let can_be_read = is_module || module == PROBE;
-        let key = (self.node_file.number, module.to_owned());
-        if !self.cache.facts.contains_key(&key) {
-            let facts = match can_be_read && workspace.facts().is_awaited(node, module) && !self.has_layers(module) {
-                true => Ok(None),
-                false => workspace.facts().read(node, module).map_err(Problems::from),
-            };
-            let Some(facts) = collect_problems(facts, &mut self.problems) else { return FoundValue::Empty };
-            self.cache.facts.insert(key.clone(), facts);
-        }
-        let facts = self.cache.facts.get(&key).cloned().flatten();
+        let source = self.describe_source(field, place);
+        let loaded = self.load_facts(&source, can_be_read).map_err(Problems::from);
+        let Some(facts) = collect_problems(loaded, &mut self.problems) else { return FoundValue::Empty };
         if can_be_read {
-            self.add_source(field, place, facts.is_some());
+            self.lookups.own_facts.push(FactSource { is_read: facts.is_some(), ..source });
         }
         let Some(facts) = facts else { return if can_be_read { FoundValue::Unknown } else { FoundValue::NoKey } };
         let Some((found, way)) = fact_path::find_fact(&facts.values, rest) else { return FoundValue::NoKey };
@@ -221,7 +235,7 @@ impl<'a> NodeValues<'a> {
             [layer, output, ..] if fact_path::is_sensitive(&facts.values, layer, output) => {
                 lookup_formatter::sensitive_output_problem(field, node, layer, output, place)
             }
-            _ if found.to_json_line().contains(SECRET_FACT) => {
+            _ if found.to_json_line().contains(HIDDEN_SECRET) => {
                 Problem::new(format!("`{field}` of node `{node}` is a secret fact"))
                     .at(place)
                     .expected("expected a fact without `secret = True`")

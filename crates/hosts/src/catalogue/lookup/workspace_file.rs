@@ -32,7 +32,12 @@ impl NodeValues<'_> {
 /// The text becomes public data, so files that may hold the keys of the workspace are refused.
 fn read_text(tree: &dyn FileTree, path: &str) -> Result<YamlValue, Problem> {
     let refuse = |what: &str| Problem::new(format!("`!FILE {path}` {what}"));
-    let explain = |error| Problem::io("read", Path::new(path), &error);
+    let explain = |error: std::io::Error| match (error.kind(), Problem::io("read", Path::new(path), &error)) {
+        (std::io::ErrorKind::NotFound, problem) => {
+            problem.help("create the file, or write its path from the folder that contains `data/`")
+        }
+        (_, problem) => problem,
+    };
     let real = tree.resolve_links(path).map_err(explain)?;
     if !is_visible_path(&real) || real.starts_with("facts/") {
         return Err(refuse("leads to a private file").expected("expected a file of the workspace that git can have"));

@@ -1,13 +1,14 @@
 //! The parts of a desired state that come from the node: the facts that its modules declare and use.
 
 use super::{CollectedFacts, DesiredState, ModuleState};
-use crate::catalogue::{ModuleFacts, SECRET_FACT};
+use crate::catalogue::ModuleFacts;
 use crate::module::{DeclaredFact, ModuleConfig};
 use crate::resource::{FactRequest, Facts, Resource};
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problem};
+use suil_base::core::{PlainValue, Problem, secret_digest::HIDDEN_SECRET};
 
 /// The configs and resources of a node, to find out later whether new facts change them.
+#[derive(PartialEq)]
 pub struct DesiredSnapshot(Vec<ModuleSnapshot>);
 
 struct ModuleSnapshot {
@@ -34,12 +35,6 @@ impl DesiredState {
         let copy =
             |part: &ModuleState| ModuleSnapshot { config: part.config.clone(), resources: part.resources.clone() };
         DesiredSnapshot(self.parts.iter().map(copy).collect())
-    }
-}
-
-impl PartialEq for DesiredSnapshot {
-    fn eq(&self, other: &DesiredSnapshot) -> bool {
-        self.0 == other.0
     }
 }
 
@@ -92,7 +87,7 @@ impl ModuleState {
     pub fn add_declared_values(&self, facts: &Facts, values: &mut PlainValue) {
         for fact in &self.declared {
             match fact.read(facts) {
-                Ok(PlainValue::Str(_)) if fact.is_secret => values.set(&fact.name, SECRET_FACT),
+                Ok(PlainValue::Str(_)) if fact.is_secret => values.set(&fact.name, HIDDEN_SECRET),
                 Ok(value) => values.set(&fact.name, value),
                 Err(_) => {}
             }

@@ -78,6 +78,14 @@ impl RemoteStateReader {
     /// # Errors
     /// Terraform cannot read the state.
     pub fn output(&self, name: &str) -> Result<StateValue, StateReadError> {
+        Ok(StateValue::output(self.read_outputs()?, name, &self.label))
+    }
+
+    /// The result of `terraform output -json`.
+    ///
+    /// # Errors
+    /// Terraform cannot read the state.
+    pub fn read_outputs(&self) -> Result<&JsonValue, StateReadError> {
         let read = || {
             let ready = match self.whole.get() {
                 Some(Ok(whole)) => whole,
@@ -92,11 +100,7 @@ impl RemoteStateReader {
                 }
             })
         };
-        Ok(StateValue::output(
-            self.outputs.get_or_init(read).as_ref().map_err(StateReadError::clone)?,
-            name,
-            &self.label,
-        ))
+        self.outputs.get_or_init(read).as_ref().map_err(StateReadError::clone)
     }
 
     /// The attributes of the resource at this address.

@@ -148,6 +148,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             revealed: self.revealed,
             is_complete: true,
             others: Default::default(),
+            declared: None,
             data: None,
             mask: self.mask,
             warnings: Default::default(),
