@@ -106,7 +106,11 @@ fn a_wrong_tag_is_refused_at_its_place() {
 #[test]
 fn a_node_that_is_left_out_is_named() {
     for (data, wanted, words) in [
-        ("it: !LOOKUP {field: app.port}", json!(["81"]), "leaves out nodes `b` and `c`, because the value is a default"),
+        (
+            "it: !LOOKUP {field: app.port}",
+            json!(["81"]),
+            "leaves out nodes `b` and `c`, because the value is a default",
+        ),
         (
             "it: !LOOKUP {role: web, field: suil.address}",
             json!(["192.0.2.1"]),

@@ -123,12 +123,29 @@ fn a_source_that_is_down_is_named_and_never_dropped() {
     }
     // Facts that are older than the field do not say that the node has no value.
     sandbox.write("facts/b/client.yaml", "facts: {other: x}\n");
-    sandbox.write("modules/server/data/server.yaml", "server: {of: null}\n");
+    let one = LOOKUP.replace("role: app", "nodes: b, one: yes");
+    sandbox.module("server", "of = t.list(t.string()), one = t.string()", SERVER);
+    sandbox.write("modules/server/data/server.yaml", "server: {of: [], one: x}\n");
+    sandbox.write("data/nodes/s.yaml", &format!("{}server: {{one: {one}}}\n", sandbox.read("data/nodes/s.yaml")));
     let ran = apply(&sandbox, "s").expect(1);
     assert!(ran.stderr.contains("is not known for node `b`") && !ran.stderr.contains("layer"), "{}", ran.stderr);
     forget_facts(&sandbox);
     apply(&sandbox, "a").expect(0);
     assert!(sandbox.suil(&["validate"]).expect(0).stderr.contains("`client.key` of node `b` was never read"));
+}
+
+#[test]
+fn a_lookup_in_an_os_layer_works_in_the_first_run() {
+    let sandbox = create_sandbox();
+    let common = sandbox.read("data/common.yaml").replace("hierarchy: [", "hierarchy: [\"os/{family}.yaml\", ");
+    sandbox.write("data/common.yaml", &common);
+    sandbox.write("data/roles/store.yaml", "modules: [server]\n");
+    for family in ["debian", "redhat", "suse", "alpine", "arch"] {
+        sandbox.write(&format!("data/os/{family}.yaml"), &format!("server: {{of: !replace [{LOOKUP}]}}\n"));
+    }
+    sandbox.write_node_file("key-a", "new");
+    apply(&sandbox, "s").expect(0);
+    assert_eq!(sandbox.read_node_file("at-s"), "new");
 }
 
 #[test]

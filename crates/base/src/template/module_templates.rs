@@ -117,8 +117,8 @@ impl ModuleTemplates {
         }
         if request.dialect == TemplateDialect::Ansible {
             text = ansible::finish_text(text, &source.bytes, engine.environment.syntax(), &state);
-            let rounded = ansible::warn_of_rounded_memory(source.file, request.vars);
-            warnings.extend(rounded.map(|one| Problem { what: self.describe(request.name) + &one.what, ..one }));
+            let differing = ansible::warn_of_differing_facts(source.file, request.vars).into_iter();
+            warnings.extend(differing.map(|one| Problem { what: self.describe(request.name) + &one.what, ..one }));
         }
         Ok(RenderedText { text, warnings })
     }

@@ -7,9 +7,12 @@ use super::node_hardware::NodeHardware;
 use super::node_identity::NodeIdentity;
 use super::node_system::NodeSystem;
 use super::workspace::Workspace;
+use super::yaml_layer::YamlLayer;
 use crate::library::ModuleDir;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use suil_base::core::PlainValue;
+use suil_base::data::{TaggedValue, YamlKind};
 
 /// The pattern of the OS layers in a module.
 pub(super) const MODULE_OS_LAYER: &str = "data/os/{family}/{release}.yaml";
@@ -59,19 +62,27 @@ impl Workspace {
         systems.into_iter().map(system).collect()
     }
 
-    /// True if an OS layer may set the value at `rest` in the data of a module. Then it depends on a node's system.
-    pub(super) fn has_os_value(&self, module: &str, rest: &str) -> bool {
-        let layers = self.os_layers.get_or_init(|| {
+    fn load_os_layers(&self) -> &[Arc<YamlLayer>] {
+        self.os_layers.get_or_init(|| {
             let own = self.os_layer_files().into_iter().map(|path| self.layer(&path, YamlLayerKind::Other));
             let of_modules = self
                 .library()
                 .iter()
                 .flat_map(|module| list_os_files(module).into_iter().map(move |path| self.module_file(module, &path)));
             own.chain(of_modules).flatten().flatten().collect()
-        });
+        })
+    }
+
+    /// True if an OS layer has a marker that may read facts. Then only a probe tells which facts a node needs.
+    pub(super) fn has_os_lookups(&self) -> bool {
+        self.load_os_layers().iter().any(|layer| may_read_facts(&layer.data))
+    }
+
+    /// True if an OS layer may set the value at `rest` in the data of a module. Then it depends on a node's system.
+    pub(super) fn has_os_value(&self, module: &str, rest: &str) -> bool {
         let leads_to_value =
             |key: &str| rest.strip_prefix(key).is_some_and(|below| below.is_empty() || below.starts_with('.'));
-        layers.iter().filter_map(|layer| layer.data.get(module)).any(|member| {
+        self.load_os_layers().iter().filter_map(|layer| layer.data.get(module)).any(|member| {
             rest.is_empty()
                 || member.value.tag.is_some()
                 || member.value.members().keys().any(|key| leads_to_value(key))
@@ -88,6 +99,17 @@ impl Workspace {
         let with = self.library().iter().filter(|module| !list_os_files(module).is_empty());
         let with: BTreeSet<&str> = with.map(|module| module.name.as_str()).collect();
         unprobed.filter(|entry| any || entry.modules.iter().any(|name| with.contains(name.as_str()))).count()
+    }
+}
+
+fn may_read_facts(value: &TaggedValue) -> bool {
+    let is_marker = |kind: &YamlKind| matches!(kind, YamlKind::Lookup(one) if one.reads_other_nodes() || one.field.contains("facts."));
+    match value.plain() {
+        Some(plain) => plain.any(&is_marker),
+        None if value.tag.is_some() => may_read_facts(&value.clone().with_tag(None)),
+        None => {
+            value.members().values().any(|one| may_read_facts(&one.value)) || value.items().iter().any(may_read_facts)
+        }
     }
 }
 

@@ -22,18 +22,26 @@ impl HostRun {
         mut catalogue: Catalogue,
         mut may_defer: bool,
     ) -> Result<Catalogue, Problems> {
+        if self.read_awaited_facts(FactSource::list_needed_probes(self.workspace(), &catalogue.entries))? {
+            catalogue = self.rebuild_nodes(catalogue);
+        }
         // A fact may decide which other facts are needed.
         while self.read_awaited_facts(FactSource::list_needed(&catalogue.entries).cloned().collect())? {
             if std::mem::take(&mut may_defer) {
                 self.deferred.defer_readers(&catalogue.entries);
             }
-            let names = catalogue.entries.iter().map(|entry| &*entry.name).filter(|name| !self.deferred.has_node(name));
-            let mut next = self.build_nodes(names.collect());
-            next.join(Catalogue { warnings: catalogue.warnings, ..Catalogue::default() });
-            catalogue = next;
+            catalogue = self.rebuild_nodes(catalogue);
         }
         self.warn_of_failed_sources(FactSource::list_needed(&catalogue.entries));
         Ok(catalogue)
+    }
+
+    /// Builds the entries again with the newest facts, without the nodes that wait.
+    fn rebuild_nodes(&self, catalogue: Catalogue) -> Catalogue {
+        let names = catalogue.entries.iter().map(|entry| &*entry.name).filter(|name| !self.deferred.has_node(name));
+        let mut next = self.build_nodes(names.collect());
+        next.join(Catalogue { warnings: catalogue.warnings, ..Catalogue::default() });
+        next
     }
 
     /// Reads the facts that the templates of the run's layers need, except those of plans that the layers wait for.

@@ -48,6 +48,7 @@ const DISTRIBUTIONS: Words = &[
 /// By the words of `systemd-detect-virt`.
 const VIRTUALIZATIONS: Words = &[
     ("amazon", "kvm"),
+    ("container-other", "container"),
     ("docker", "docker"),
     ("google", "kvm"),
     ("kvm", "kvm"),
@@ -57,6 +58,7 @@ const VIRTUALIZATIONS: Words = &[
     ("oracle", "virtualbox"),
     ("podman", "podman"),
     ("qemu", "kvm"),
+    ("systemd-nspawn", "container"),
     ("vmware", "VMware"),
     ("xen", "xen"),
 ];
@@ -144,12 +146,27 @@ pub fn explain_missing_name(name: &str) -> Option<&'static str> {
     }
 }
 
-/// The warning for a template that uses the node's memory, which suil rounds.
-pub fn warn_of_rounded_memory(file: FileId, vars: &PlainValue) -> Option<Problem> {
-    const FACT: &str = "memtotal_mb";
-    let text = file.text();
-    let is_given = |name| vars.get(name).is_some();
-    let at = text.find(FACT).filter(|_| !is_given("ansible_memtotal_mb") && !is_given("ansible_facts"))?;
-    let warning = Problem::warning(format!("`{FACT}` is rounded up to a multiple of 64, unlike in Ansible"));
-    Some(warning.at(find_place(file, &text, at..at + FACT.len())?).help("write `suil.memory` to accept that"))
+/// The warnings for a template that uses facts for which Ansible may have another value.
+pub fn warn_of_differing_facts(file: FileId, vars: &PlainValue) -> Vec<Problem> {
+    let has_ipv6 = vars.get_path(&["suil", "address6"]).is_some_and(|address| !address.is_null());
+    let differences = [
+        Some(("memtotal_mb", "is rounded up to a multiple of 64", "memory")),
+        Some(("all_ipv6_addresses", "has no link-local and no temporary address", "addresses")),
+        has_ipv6.then_some((
+            "default_ipv6",
+            "has an address even if the node has no default route for IPv6",
+            "address6",
+        )),
+    ];
+    let (text, is_given) = (file.text(), |name: &str| vars.get(name).is_some());
+    let warn = |(fact, difference, own): (&str, &str, &str)| {
+        let at = text.find(fact).filter(|_| !is_given(&format!("ansible_{fact}")) && !is_given("ansible_facts"))?;
+        let warning = Problem::warning(format!("`{fact}` {difference}, unlike in Ansible"));
+        Some(
+            warning
+                .at(find_place(file, &text, at..at + fact.len())?)
+                .help(format!("write `suil.{own}` to accept that")),
+        )
+    };
+    differences.into_iter().flatten().filter_map(warn).collect()
 }

@@ -18,7 +18,7 @@ mod text_filters;
 mod value_tests;
 mod yaml_text;
 
-pub use magic_variables::{Omit, explain_missing_name, find_variable, warn_of_rounded_memory};
+pub use magic_variables::{Omit, explain_missing_name, find_variable, warn_of_differing_facts};
 pub use source_edits::collect_edits;
 
 use super::render_context::RenderState;

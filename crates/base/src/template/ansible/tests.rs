@@ -88,6 +88,19 @@ fn facts_have_the_names_of_ansible_and_missing_ones_are_left_out() {
     assert_eq!(render(&cases, "{{ ansible_facts }}", &unprobed).expect("rendered").text, "{'system': 'Linux'}");
 }
 
+/// `ansible -m setup` in a container of systemd-nspawn gives `container` and `guest`, lists its link-local address, and
+/// has no `default_ipv6.address` without a default route.
+#[test]
+fn facts_of_a_container_are_those_of_ansible_or_give_a_warning() {
+    let vars = "suil: {address6: 'fd00::5', addresses: ['fd00::5'], virtualization: systemd-nspawn}";
+    let render =
+        |template| render(&read_cases(), template, &PlainValue::from_yaml(vars).expect("YAML")).expect("rendered");
+    assert_eq!(render("{{ ansible_virtualization_type }} {{ ansible_virtualization_role }}").text, "container guest");
+    for template in ["{{ ansible_all_ipv6_addresses }}", "{{ ansible_facts.default_ipv6.address }}"] {
+        assert_eq!(render(template).warnings.len(), 1, "{template}");
+    }
+}
+
 #[test]
 fn places_are_those_of_the_text_before_its_rewrites() {
     let cases = read_cases();

@@ -2,6 +2,7 @@
 
 use super::super::fact_store::{FactStore, ModuleFacts, PROBE};
 use super::super::node_entry::NodeEntry;
+use super::super::workspace::Workspace;
 use super::lookup_formatter::name_nodes;
 use super::{LookupAnswer, NodeLookups};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -43,6 +44,19 @@ impl FactSource {
     /// True if a run has begun, and has not tried to read the fact yet.
     pub fn is_awaited(&self, store: &FactStore) -> bool {
         store.is_awaited(&self.node, self.reading_name()) && self.find_fresh(store).is_none()
+    }
+
+    /// The probes of those entries that were never probed, if their OS layers may bring lookups.
+    pub fn list_needed_probes(workspace: &Workspace, entries: &[NodeEntry]) -> Vec<FactSource> {
+        let to_source = |entry: &NodeEntry| FactSource {
+            node: entry.name.clone(),
+            field: PROBE.into(),
+            place: entry.place,
+            is_read: false,
+            is_of_layers: false,
+        };
+        let probes: Vec<FactSource> = entries.iter().filter(|entry| entry.provisional).map(to_source).collect();
+        if !probes.is_empty() && workspace.has_os_lookups() { probes } else { Vec::new() }
     }
 
     /// The facts that the data of these entries reads. Those of a shared lookup are listed once.
