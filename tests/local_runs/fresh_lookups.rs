@@ -82,6 +82,27 @@ fn each_source_is_logged_in_to_once_and_an_unselected_one_is_not_changed() {
 }
 
 #[test]
+fn a_lookup_over_a_thousand_nodes_reads_each_once() {
+    let sandbox = create_sandbox();
+    let mut nodes: Vec<String> = (2..1000).map(|number| format!("n{number:03}")).collect();
+    nodes.iter().for_each(|node| add_node(&sandbox, node, "app"));
+    nodes.splice(..0, ["a", "b"].map(str::to_owned));
+    add_node(&sandbox, "t", "store");
+    let logged = "def facts(config):\n    return {\"key\": output(\"echo %s | tee -a @/reads\" % config.suil.node)}\n";
+    sandbox.module("client", "", logged);
+    apply(&sandbox, "[st]").expect(0);
+    let list_sources = |log| {
+        let text = sandbox.read_node_file(log);
+        let mut lines: Vec<String> =
+            text.lines().filter(|node| !["s", "t"].contains(node)).map(str::to_owned).collect();
+        lines.sort();
+        lines
+    };
+    assert_eq!([list_sources("logins"), list_sources("reads")], [nodes.clone(), nodes.clone()]);
+    assert_eq!([sandbox.read_node_file("at-s"), sandbox.read_node_file("at-t")], [nodes.join(" "), nodes.join(" ")]);
+}
+
+#[test]
 fn a_source_that_is_down_is_named_and_never_dropped() {
     let sandbox = create_sandbox();
     apply(&sandbox, "*").expect(0);
@@ -100,7 +121,31 @@ fn a_source_that_is_down_is_named_and_never_dropped() {
         assert!(ran.stderr.contains("`client.key` is not known for node `b`"), "{}", ran.stderr);
         assert_eq!(sandbox.read_node_file("at-s"), "of-a of-b");
     }
+    // Facts that are older than the field do not say that the node has no value.
+    sandbox.write("facts/b/client.yaml", "facts: {other: x}\n");
+    let one = LOOKUP.replace("role: app", "nodes: b, one: yes");
+    sandbox.module("server", "of = t.list(t.string()), one = t.string()", SERVER);
+    sandbox.write("modules/server/data/server.yaml", "server: {of: [], one: x}\n");
+    sandbox.write("data/nodes/s.yaml", &format!("{}server: {{one: {one}}}\n", sandbox.read("data/nodes/s.yaml")));
+    let ran = apply(&sandbox, "s").expect(1);
+    assert!(ran.stderr.contains("is not known for node `b`") && !ran.stderr.contains("layer"), "{}", ran.stderr);
+    forget_facts(&sandbox);
+    apply(&sandbox, "a").expect(0);
     assert!(sandbox.suil(&["validate"]).expect(0).stderr.contains("`client.key` of node `b` was never read"));
+}
+
+#[test]
+fn a_lookup_in_an_os_layer_works_in_the_first_run() {
+    let sandbox = create_sandbox();
+    let common = sandbox.read("data/common.yaml").replace("hierarchy: [", "hierarchy: [\"os/{family}.yaml\", ");
+    sandbox.write("data/common.yaml", &common);
+    sandbox.write("data/roles/store.yaml", "modules: [server]\n");
+    for family in ["debian", "redhat", "suse", "alpine", "arch"] {
+        sandbox.write(&format!("data/os/{family}.yaml"), &format!("server: {{of: !replace [{LOOKUP}]}}\n"));
+    }
+    sandbox.write_node_file("key-a", "new");
+    apply(&sandbox, "s").expect(0);
+    assert_eq!(sandbox.read_node_file("at-s"), "new");
 }
 
 #[test]

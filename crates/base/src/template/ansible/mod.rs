@@ -19,7 +19,7 @@ mod value_tests;
 mod variable_template;
 mod yaml_text;
 
-pub use magic_variables::{Omit, explain_missing_name, find_variable, warn_of_rounded_memory};
+pub use magic_variables::{Omit, explain_missing_name, find_variable, warn_of_differing_facts};
 pub use source_edits::collect_edits;
 pub use variable_template::{VariableEvaluation, VariableTemplate};
 
