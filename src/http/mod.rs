@@ -1,4 +1,4 @@
-//! What all routes share: responses and errors, queries and pages of results, headers, and threads for blocking work.
+//! The parts that all routes share: responses and errors, queries and pages of results, headers, and threads for blocking work.
 
 pub mod api_response;
 pub mod blocking_pool;

@@ -279,7 +279,7 @@ mod tests {
     fn the_session_is_found_among_other_cookies() {
         let mut headers = HeaderMap::new();
         assert_eq!(find_session(&headers), None);
-        headers.insert(header::COOKIE, HeaderValue::from_static("xsuil=1; suil=abc; suil2=2"));
+        headers.insert(header::COOKIE, header::HeaderValue::from_static("xsuil=1; suil=abc; suil2=2"));
         assert_eq!(find_session(&headers), Some("abc"));
     }
 }

@@ -1,6 +1,6 @@
 //! The work without a server, in one job of GitHub Actions. Runs and locks are in git refs.
 
 pub mod actions_job;
-mod job_backend;
+pub mod job_backend;
 mod lock_refs;
 mod stored_pull;

@@ -23,7 +23,7 @@ pub enum GateMoment {
     AfterMerge,
 }
 
-/// What ties a command to the commit that its author has seen.
+/// The link between a command and the commit that its author has seen.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum CommandOrigin {
     /// A comment, with the time at which it was written.

@@ -243,6 +243,7 @@ mod tests {
 
     fn write(view: &CommitView, text: &str) -> String {
         let writer = CommentWriter {
+            failure: None,
             view,
             notes: &["`a` is locked by #41".to_owned()],
             commit: "1a2b3c4d5e",

@@ -1,4 +1,4 @@
-//! What suil keeps about GitHub: tables, queue, keys and clones, and the context that all work shares.
+//! The stored state of the work on GitHub: tables, queue, keys and clones, and the context that all work shares.
 
 pub mod clone_cache;
 pub mod dispatches;

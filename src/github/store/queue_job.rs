@@ -1,9 +1,9 @@
-//! The jobs that the server gives itself, and what they are about. Their names and payloads are stored in the queue.
+//! The jobs that the server gives itself, and their subjects. Their names and payloads are stored in the queue.
 
 use serde::{Deserialize, Serialize};
 use suil_base::core::Problem;
 
-/// What a run or a job is about, within its repository.
+/// The subject of a run or a job within its repository.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum WorkScope {
     Pull(i64),

@@ -7,7 +7,7 @@ use crate::github::api::repository::Repository;
 use crate::github::api::work_error::WorkError;
 use suil_terraform::store::{StackRunRow, StoreLockAttempt};
 
-/// What a backend supports.
+/// The features that a backend supports.
 #[derive(Clone, Copy, Debug)]
 pub struct BackendAbilities {
     /// True if each stack has a job of its own, which a workflow of the pull request may also start. False if one job

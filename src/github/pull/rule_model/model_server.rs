@@ -37,7 +37,7 @@ enum ModelWebhook {
     Apply(DateTime<Utc>, ModelCommit, bool),
 }
 
-/// What suil has stored about a pull request.
+/// The stored state of a pull request.
 #[derive(Default)]
 struct StoredModelPull {
     /// The head and the base that it has seen last.
