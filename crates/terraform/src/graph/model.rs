@@ -406,7 +406,7 @@ pub struct StackRunPolicy {
     #[serde(default)]
     pub allowed_teams: Vec<String>,
     /// `apply.branches`: patterns of the branches, besides the default one, whose pull requests may be applied.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default)]
     pub branches: Vec<String>,
 }
 
