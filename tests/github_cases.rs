@@ -61,6 +61,25 @@ fn three_processes_refuse_a_second_apply() {
     play_with_three_processes("apply_twice", "POST */reactions");
 }
 
+/// Opens an archive of `released_stores/`. `more` has the address of an empty PostgreSQL database, or nothing.
+fn open_released_store(name: &str, more: &[&str]) {
+    let archive = folder().join("released_stores").join(name).display().to_string();
+    run_script("released_store.py", &[&["open", &archive], more].concat());
+}
+
+#[test]
+#[ignore = "needs python3"]
+fn the_pull_request_of_a_released_store_is_applied_with_sqlite() {
+    open_released_store("aeb2717-sqlite.tar.gz", &[]);
+}
+
+#[test]
+#[ignore = "needs python3 and PostgreSQL"]
+fn the_pull_request_of_a_released_store_is_applied_with_postgresql() {
+    let server = postgres_server::shared_server();
+    open_released_store("aeb2717-postgresql.tar.gz", &[&server.url(&server.database())]);
+}
+
 #[test]
 #[ignore = "needs python3"]
 fn people_and_programs_see_and_do_what_they_may() {

@@ -2,6 +2,7 @@
 
 use super::server_state::ServerState;
 use super::stack_routes;
+use crate::github::pull::pull_view::LoadedRun;
 use crate::github::server::authentication::VisibleRepos;
 use crate::github::server::runner_api::{self, RunnerCall};
 use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
@@ -150,8 +151,12 @@ fn read_run(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<Pl
         checks.entry(check.stack.clone()).or_default().push(check);
     }
     let counts = store.counts(&[id.to_owned()])?;
+    let jobs = server.github().map(|github| LoadedRun::load(&*store, &github.database, run.clone())).transpose()?;
     let stacks = store.stacks(id)?.into_iter().map(|stack| {
         let mut row = PlainValue::from_serialize(&stack);
+        if let Some(log) = jobs.as_ref().and_then(|jobs| jobs.find_log(&stack.stack)) {
+            row.set("log", PlainValue::from(log));
+        }
         let of = phases.remove(&stack.stack).unwrap_or_default();
         row.set("phases", of.iter().map(PlainValue::from_serialize).collect::<PlainValue>());
         row.set(

@@ -45,7 +45,9 @@ class World:
 
     def job(self, event, pull=None, code=0, mode="here", commit=None, **env):
         """Runs a job for the newest event of this name, and returns its output. The job of a command has no checkout."""
-        payload = next((one["payload"] for one in reversed(self.github.deliveries) if one["event"] == event), {"repository": self.repo.json()})
+        # What a job writes starts no job.
+        events = [one["payload"] for one in self.github.deliveries if one["event"] == event and one["payload"]["sender"]["type"] != "Bot"]
+        payload = events[-1] if events else {"repository": self.repo.json()}
         self.runs += 1
         with tempfile.TemporaryDirectory() as room:
             checkout, file = os.path.join(room, "checkout"), os.path.join(room, "event.json")

@@ -90,7 +90,7 @@ def main():
     world.same("locks before the second job", "locks" in world.refs(), False)
     world.do("review", pull=42, by="bert", state="DISMISSED")
     world.follow(42, outputs)
-    expect("reply", world.reply(42), "**Not applied**\n\n- approvals: 0 of 1\n")
+    expect("reply", world.reply(42), "**Not applied**\n\n- approvals: 0 of 1 approvals")
     world.do("review", pull=42, by="bert")
     outputs = world.ask(42, "suil apply")
     world.do("push", pull=42, files=files("two"))

@@ -129,6 +129,8 @@ def use(story, browser, folder):
     browser.press("Plan again")
     story.settle()
     browser.wait(text, "#42")
+    browser.run("document.querySelector('button.card').click()")
+    browser.wait("[...document.querySelectorAll('.drawer a')].some((one) => one.textContent === 'Log of the job' && one.href.includes('/job'))")
     browser.picture(folder, "run")
     run = play.ask("GET", story.server + "/v1/runs")[1]["runs"][0]["id"]
     browser.go("#/runs/" + run)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Plays a pull request whose jobs run `suil infra job` with real Terraform and states in files. Started by with_terraform/real_jobs.rs.
 
-    real_runner.py resumed|merged|taken_back|overtaken
+    real_runner.py resumed|merged|taken_back|overtaken|drift_returns|fork_adds
 """
 import os
 import subprocess
@@ -149,5 +149,42 @@ def overtaken():
     return Real(case).play() + expect_state(states, "v3")
 
 
+def drift_returns():
+    """A state differs from the code, is applied, and is lost. Its issue is opened, closed, and opened again."""
+    states, path = tempfile.mkdtemp(), "stacks/net/main.tf"
+    old, new = ({path: stack("stacks/net", states, value)} for value in ("old", "new"))
+    drift = {"call": "POST /v1/drift", "body": {"repo": "acme/infra"}, "answer": 202}
+    opened, closed = ({"issues": [[state, "Drift detected in stacks/net"]]} for state in ("open", "closed"))
+    story = Real({
+        "given": {"stacks": {}, "config": {"stacks": {"backends": "all"}, "drift": {"open_issue": True}}, "files": old},
+        "steps": [
+            drift,
+            {"expect": opened},
+            {"do": "open", "pull": 42, "files": new},
+            {"do": "comment", "pull": 42, "body": "suil apply"},
+            {"do": "merge", "pull": 42},
+            drift],
+        "expect": closed})
+    wrong = story.play()
+    os.remove(os.path.join(states, "stacks-net.tfstate"))
+    return wrong + story.step(drift) + story.judge(opened)
+
+
+def fork_adds():
+    """A fork adds a stack. Nothing is green or applied, and the step that the comment of the merge names works."""
+    states, path = tempfile.mkdtemp(), "stacks/net/main.tf"
+    case = {
+        "given": {"stacks": {}, "config": {"stacks": {"backends": "all"}}},
+        "steps": [
+            {"do": "open", "pull": 42, "files": {path: stack("stacks/net", states, "fork")}, "fork": "eve/infra", "by": "eve"},
+            {"expect": {"checks": {"42": {"stackorder/plan": "neutral", "stackorder/apply": None}}}},
+            {"do": "merge", "pull": 42},
+            {"expect": {"replies": {"42": [["**Merged, but not applied**", "`stacks/net`"]]}, "dispatches": []}},
+            {"do": "open", "pull": 43, "files": {path: stack("stacks/net", states, "fork") + "# apply\n"}},
+            {"do": "comment", "pull": 43, "body": "suil apply"}],
+        "expect": {"checks": {"43": {"stackorder/apply": "success"}}}}
+    return Real(case).play() + expect_state(states, "fork")
+
+
 if __name__ == "__main__":
-    play.run_test({"resumed": resumed, "merged": merged, "taken_back": taken_back, "overtaken": overtaken}[sys.argv[1]])
+    play.run_test({story.__name__: story for story in (resumed, merged, taken_back, overtaken, drift_returns, fork_adds)}[sys.argv[1]])

@@ -1,33 +1,24 @@
 //! The dialects of templates, and fields that are not set, from the module's code to the file on the node.
 
-use crate::common::sandbox::Sandbox;
+use crate::common::node_sandbox::NodeSandbox;
 
-const SCHEMA: &str = "Config = schema(b = t.string(optional = True), free = t.any(optional = True), \
-    sites = t.list(t.object(name = t.string(), port = t.port(optional = True)), default = []))\n";
+const SCHEMA: &str = "b = t.string(optional = True), free = t.any(optional = True), \
+    sites = t.list(t.object(name = t.string(), port = t.port(optional = True)), default = [])";
 
 /// A workspace whose module writes `out` with the arguments `content`, after the line `first`.
-fn build_workspace(first: &str, content: &str, template: &str) -> Sandbox {
-    let node = "modules: [app]\napp: {free: {n: 0}, sites: [{name: a, port: 81}, {name: b}]}\n";
-    let sandbox = Sandbox::with(&[
-        (
-            "data/common.yaml",
-            "deployment: {transport: local, sudo: no}\nhierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n",
-        ),
-        ("data/nodes/web.example.com.yaml", node),
-        ("modules/app/code/config.star", SCHEMA),
-        ("modules/app/templates/t.j2", template),
-    ]);
-    let out = sandbox.path().join("out");
-    let main = format!("{first}\ndef resources(config):\n    return file(\"{}\", {content})\n", out.display());
-    sandbox.write("modules/app/code/main.star", &main);
+fn build_workspace(first: &str, content: &str, template: &str) -> NodeSandbox {
+    let sandbox = NodeSandbox::new(&["app"]);
+    sandbox.data("app: {free: {n: 0}, sites: [{name: a, port: 81}, {name: b}]}\n");
+    sandbox.module("app", SCHEMA, &format!("{first}\ndef resources(config):\n    return file(\"@/out\", {content})\n"));
+    sandbox.write("modules/app/templates/t.j2", template);
     sandbox
 }
 
 /// Returns the file and the messages of an apply.
-fn apply(sandbox: &Sandbox) -> (String, String) {
-    let done = sandbox.run(&["apply", "--node", "*", "--confirm"]);
+fn apply(sandbox: &NodeSandbox) -> (String, String) {
+    let done = sandbox.apply(&["--confirm"]);
     assert_eq!(done.status, 0, "{}", done.stderr);
-    (std::fs::read_to_string(sandbox.path().join("out")).expect("written"), done.stderr)
+    (sandbox.read_node_file("out"), done.stderr)
 }
 
 #[test]
@@ -54,7 +45,7 @@ fn another_dialect_is_a_variable_if_a_template_uses_it_and_else_an_error() {
         ("", content, "the dialect `mysql` is unknown"),
         ("template_dialect = \"ansibel\"", "template = \"t.j2\"", "`template_dialect` is not a dialect"),
     ] {
-        let done = build_workspace(first, content, "text").run(&["validate"]);
+        let done = build_workspace(first, content, "text").suil(&["validate"]);
         assert!(done.status == 1 && done.stderr.contains(want), "{}", done.stderr);
     }
 }
@@ -75,7 +66,7 @@ fn an_unset_field_is_missing_for_default_and_defined_in_both_dialects() {
 fn printing_an_unset_field_is_a_warning_at_its_place() {
     for (first, want) in [("", "x\n[None]\n"), ("template_dialect = \"ansible\"", "x\n[]\n")] {
         let sandbox = build_workspace(first, "template = \"t.j2\"", "{{ b | default('x') }}\n[{{ b }}]\n");
-        let checked = sandbox.run(&["validate"]);
+        let checked = sandbox.suil(&["validate"]);
         let (text, messages) = apply(&sandbox);
         assert_eq!((text.as_str(), checked.status), (want, 0));
         for messages in [messages, checked.stderr] {
@@ -94,7 +85,7 @@ fn an_unknown_name_gets_the_near_one_or_the_dialect() {
         ("template_dialect = \"ansible\"", "{{ 1 | regex_replce }}", "did you mean `regex_replace`?"),
         ("template_dialect = \"ansible\"", "{{ hostvars.a }}", "!LOOKUP"),
     ] {
-        let done = build_workspace(first, "template = \"t.j2\"", template).run(&["validate"]);
+        let done = build_workspace(first, "template = \"t.j2\"", template).suil(&["validate"]);
         assert!(done.status == 1 && done.stderr.contains(want), "{}", done.stderr);
     }
 }

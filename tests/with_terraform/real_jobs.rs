@@ -28,6 +28,18 @@ fn an_old_merge_never_overwrites_a_newer_one() {
 
 #[test]
 #[ignore = "needs terraform and python3"]
+fn real_drift_that_comes_back_opens_its_issue_again() {
+    run_script("real_runner.py", &["drift_returns"]);
+}
+
+#[test]
+#[ignore = "needs terraform and python3"]
+fn the_new_stack_of_a_fork_is_applied_by_another_pull_request() {
+    run_script("real_runner.py", &["fork_adds"]);
+}
+
+#[test]
+#[ignore = "needs terraform and python3"]
 fn github_actions_alone_plans_and_applies_pull_requests() {
     run_script("actions_alone.py", &[]);
 }

@@ -6,7 +6,6 @@ use crate::github::api::work_error::WorkError;
 use crate::github::store::github_server::{GithubServer, RunRequest};
 use crate::github::store::pull_rows::{self, PullRow, PullState};
 use crate::github::store::queue_job::WorkScope;
-use crate::github::store::resolved_change::ResolveFailure;
 use crate::github::store::resolved_change::ResolvedChange;
 use crate::github::work::publish::learn_checks;
 use crate::github::work::pull_work::PullWork;
@@ -125,8 +124,7 @@ pub fn load_pull(server: &GithubServer, job: &JobBackend, repo: &Repository, num
     if let Some(run) = &stored.plan {
         let id = (repo.id, number);
         // The affected stacks are searched for again: only the run counts.
-        let unknown = ResolvedChange { failure: Some(ResolveFailure::default()), ..ResolvedChange::default() };
-        pull_rows::put_change(&server.database, id, &stored.head, &stored.base, &unknown)?;
+        pull_rows::put_change(&server.database, id, &stored.head, &stored.base, &ResolvedChange::unresolved())?;
         pull_rows::set_change_run(&server.database, id, &stored.head, &stored.base, run)?;
     }
     for run in stored.runs {

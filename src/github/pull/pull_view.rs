@@ -61,7 +61,7 @@ impl LoadedRun {
     }
 
     /// The address of the log of a stack's job. A job may have sent it, so it is checked.
-    fn find_log(&self, stack: &str) -> Option<String> {
+    pub fn find_log(&self, stack: &str) -> Option<String> {
         let job = self.jobs.get(stack)?;
         let own = self.dispatches.iter().find(|dispatch| Some(&dispatch.id) == job.dispatch.as_ref());
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "/:._-?=&#%".contains(c);

@@ -7,7 +7,7 @@ mod model_world;
 
 use model_server::{MissingRepair, ModelServer};
 
-const STEPS: usize = 120;
+const STEPS: usize = 160;
 
 /// Returns the first broken promise with its seed, and the numbers of applied stacks and of green checks before it.
 fn play(sequences: u64, missing: Option<MissingRepair>) -> (Option<String>, [usize; 2]) {

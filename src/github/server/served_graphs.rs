@@ -3,7 +3,6 @@
 use super::authentication::VisibleRepos;
 use crate::github::api::repository::Repository;
 use crate::github::api::work_error::WorkError;
-use crate::github::pull::resolve_change::ChangeResolver;
 use crate::github::store::clone_cache::branch_ref;
 use crate::github::store::github_server::GithubServer;
 use crate::github::store::repositories;
@@ -43,13 +42,9 @@ pub fn find_visible(server: &GithubServer, visible: &VisibleRepos, name: Option<
 pub fn read_graph(server: &GithubServer, repo: &Repository, revision: Option<&str>) -> Result<Arc<Graph>, Problems> {
     let read = || {
         let clone = server.open_clone(repo)?;
-        match revision {
-            None => ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph(),
-            Some(name) => {
-                let commit = clone.commit(&branch_ref(name)).or_else(|_| clone.commit(name))?;
-                server.clones.graph(&clone, repo, &commit, None)
-            }
-        }
+        let name = revision.unwrap_or(&repo.branch);
+        let commit = clone.commit(&branch_ref(name)).or_else(|_| clone.commit(name))?;
+        server.clones.graph(&clone, repo, &commit, None)
     };
     read().map_err(|error: WorkError| match error {
         WorkError::Problems(problems) => problems,

@@ -56,6 +56,11 @@ pub struct ResolvedStack {
 }
 
 impl ResolvedChange {
+    /// The change of a commit whose runs are known, but whose stacks have not been searched for.
+    pub fn unresolved() -> ResolvedChange {
+        ResolvedChange { failure: Some(ResolveFailure::default()), ..ResolvedChange::default() }
+    }
+
     pub fn stack(&self, key: &str) -> Option<&ResolvedStack> {
         self.stacks.iter().find(|stack| stack.key == key)
     }

@@ -369,6 +369,9 @@ impl PullWork<'_> {
         let Some(row) = pull_rows::find_pull(&self.server.database, self.repo.id, self.number)? else { return Ok(()) };
         let change = pull_rows::find_change(&self.server.database, row.repo, row.number, &row.head)?;
         let Some(ChangeRow { change, at, .. }) = change else { return Ok(()) };
+        if change == ResolvedChange::unresolved() {
+            return if row.state == PullState::Open { self.look(&row.author).map(drop) } else { Ok(()) };
+        }
         let reported = dispatches::list_reported_runs(&self.server.database)?;
         let mut runs = Vec::new();
         for run in self.list_runs()? {

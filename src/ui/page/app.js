@@ -292,6 +292,7 @@
       const words = h("div.plans");
       fill(drawer, h("button.close", { type: "button", "aria-label": "Close", onclick: () => { open(null); cards.get(stack.stack)?.focus(); } }, "×"),
         h("p.kind", "wave ", stack.wave, stack.environment ? [" in ", h("b", stack.environment)] : null), h("h2", stackLink(stack.stack)), h("p", stateChip(stack.state), " ", h("span.muted", took(stack.started, stack.ended))),
+        stack.log ? h("p", h("a", { href: stack.log, rel: "noreferrer" }, "Log of the job")) : null,
         stack.blocked_by ? h("p.warning", "Blocked by ", stackLink(stack.blocked_by)) : null,
         h("section", h("h3", "Why"), stack.reasons.length ? h("ul.plain", stack.reasons.map((reason) => h("li", chip(reason, "accent"), " ", REASONS[reason] ?? ""))) : h("p.muted", "not recorded"),
           stack.via.length ? [h("h4", "via"), h("ul.plain", stack.via.map((key) => h("li", h("code", key))))] : null),
