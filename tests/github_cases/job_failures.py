@@ -10,7 +10,7 @@ import tempfile
 
 import play
 from loopback import DEADLINE
-from real_runner import Real, stack
+from real_runner import Real, stack, use_provider_mirror
 
 KEY = "stacks/a"
 OPEN = {"do": "open", "pull": 42}
@@ -70,9 +70,7 @@ resource "terraform_data" "function" {
   }
 }
 ''')
-    with open(os.path.join(tempfile.mkdtemp(), "terraformrc"), "w") as file:
-        file.write(f'provider_installation {{\n  filesystem_mirror {{ path = "{os.environ["PROVIDER_MIRROR"]}" }}\n}}\n')
-    os.environ["TF_CLI_CONFIG_FILE"] = file.name
+    use_provider_mirror()
     return Real(case | {"steps": case["steps"] + [APPLY], "expect": APPLIED}).play()
 
 

@@ -149,25 +149,28 @@ def overtaken():
     return Real(case).play() + expect_state(states, "v3")
 
 
+def use_provider_mirror():
+    with open(os.path.join(tempfile.mkdtemp(), "terraformrc"), "w") as file:
+        file.write(f'provider_installation {{\n  filesystem_mirror {{ path = "{os.environ["PROVIDER_MIRROR"]}" }}\n}}\n')
+    os.environ["TF_CLI_CONFIG_FILE"] = file.name
+
+
 def drift_returns():
-    """A state differs from the code, is applied, and is lost. Its issue is opened, closed, and opened again."""
-    states, path = tempfile.mkdtemp(), "stacks/net/main.tf"
-    old, new = ({path: stack("stacks/net", states, value)} for value in ("old", "new"))
-    drift = {"call": "POST /v1/drift", "body": {"repo": "acme/infra"}, "answer": 202}
-    opened, closed = ({"issues": [[state, "Drift detected in stacks/net"]]} for state in ("open", "closed"))
+    """A file is changed by hand, restored, and changed again. It needs the provider `local`."""
+    use_provider_mirror()
+    states = tempfile.mkdtemp()
+    code = stack("stacks/net", states, "new") + f'resource "local_file" "it" {{\n  filename = "{states}/it"\n  content = "right"\n}}\n'
     story = Real({
-        "given": {"stacks": {}, "config": {"stacks": {"backends": "all"}, "drift": {"open_issue": True}}, "files": old},
-        "steps": [
-            drift,
-            {"expect": opened},
-            {"do": "open", "pull": 42, "files": new},
-            {"do": "comment", "pull": 42, "body": "suil apply"},
-            {"do": "merge", "pull": 42},
-            drift],
-        "expect": closed})
+        "given": {"stacks": {}, "config": {"stacks": {"backends": "all"}, "drift": {"open_issue": True}}},
+        "steps": [{"do": "open", "pull": 42, "files": {"stacks/net/main.tf": code}}, {"do": "comment", "pull": 42, "body": "suil apply"}, {"do": "merge", "pull": 42}],
+        "expect": {"issues": []}})
     wrong = story.play()
-    os.remove(os.path.join(states, "stacks-net.tfstate"))
-    return wrong + story.step(drift) + story.judge(opened)
+    for content, state in (("wrong", "open"), ("right", "closed"), ("wrong", "open")):
+        with open(states + "/it", "w") as file:
+            file.write(content)
+        wrong += story.step({"call": "POST /v1/drift", "body": {"repo": "acme/infra"}, "answer": 202})
+        wrong += story.judge({"issues": [[state, "Drift detected in stacks/net"]]})
+    return wrong
 
 
 def fork_adds():

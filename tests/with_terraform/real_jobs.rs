@@ -27,7 +27,7 @@ fn an_old_merge_never_overwrites_a_newer_one() {
 }
 
 #[test]
-#[ignore = "needs terraform and python3"]
+#[ignore = "needs terraform, providers and python3"]
 fn real_drift_that_comes_back_opens_its_issue_again() {
     run_script("real_runner.py", &["drift_returns"]);
 }

@@ -18,9 +18,8 @@ def resources(config):
 def join(u, admins, usual, family):
     groups = u.groups + ([admins] if u.admin and admins not in u.groups else [])
 
-    # The groups that `admin` gave the user before. The file of sudo rules shows that it did. A user who is in the group for
-    # another reason stays in it.
-    left = [] if u.admin else [name for name in ([admins] if admins == usual else [admins, usual]) if name not in groups and name != u.group]
+    # The node's list may not know who added the user to these groups. Then the file of sudo rules shows that `admin` did.
+    left = [] if u.admin != False else [name for name in ([admins] if admins == usual else [admins, usual]) if name not in groups and name != u.group]
     account = user(
         u.name,
         uid = u.uid,
@@ -31,6 +30,7 @@ def join(u, admins, usual, family):
         comment = u.comment,
         home = u.home,
         shell = u.shell,
+        initial_shell = None if u.shell else "/bin/bash",
         password = u.password,
         expires = u.expires,
         password_days = u.password_days,
@@ -43,7 +43,7 @@ def join(u, admins, usual, family):
         # By default, sudo asks for the password of root there.
         rules.append("Defaults:%s !targetpw" % u.name)
     rules += u.sudo
-    rights = sudoer(rules_of(u), rule = rules) if rules else sudoer(rules_of(u), ensure = "absent")
+    rights = sudoer(rules_of(u), rule = rules) if rules else sudoer(rules_of(u), ensure = "absent", only_managed = u.admin == None or None)
     return key_label(u) + [account] + keys + [rights]
 
 # With SELinux, sshd reads keys only in the usual homes. The rule comes first, so that a moved home works at once.

@@ -1,9 +1,9 @@
 about: who is no administrator any more leaves the group into which `admin` had put them, and nobody else does
 config:
   users:
-    - {name: erika, groups: [adm]}
+    - {name: erika, groups: [adm], admin: no}
     - {name: operator, groups: [sudo]}
-    - {name: kim}
+    - {name: kim, admin: no}
 facts:
   - user erika: {groups: [adm, sudo], shell: /bin/bash}
   - user operator: {groups: [sudo], shell: /bin/bash}

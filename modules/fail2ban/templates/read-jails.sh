@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154,SC3013
 # Prints the value of each option in `values`, from the files in the order of fail2ban. An option of a jail wins against the
-# default; those in jail.conf belong to their jails, and do not count. The client is slow, so the server is asked only if a
-# file has changed since its start.
+# default; those in jail.conf belong to their jails, and do not count, also in a copy. The client is slow, so the server is
+# asked only if a file has changed since its start.
 is_old=''
-set --
+set -- /etc/fail2ban/jail.conf
+[ -f "$1" ] || set --
 for file in /etc/fail2ban /etc/fail2ban/jail.d /etc/fail2ban/jail.d/*.conf /etc/fail2ban/jail.local /etc/fail2ban/jail.d/*.local; do
     ! [ "$file" -nt /run/fail2ban/fail2ban.pid ] || is_old=yes
     [ ! -f "$file" ] || set -- "$@" "$file"
@@ -36,6 +37,9 @@ printf '%s\n' "$values" | awk -F '\t' -v OFS='\t' -v is_old="$is_old" '
         name = value = $0
         sub(/[ \t]*[=:].*/, "", name)
         gsub(/^[^=:]*[=:][ \t]*|([ \t]+;.*|[ \t\r]*)$/, "", value)
+        if (FILENAME == "/etc/fail2ban/jail.conf") { packaged[section "." name] = value; next }
+        is_copy = section != "DEFAULT" && FILENAME !~ /\/suil\.local$/ && (section "." name) in packaged && packaged[section "." name] == value
+        if (is_copy && name ~ /^(maxretry|findtime|bantime)$/ && !((section "." name) in last)) next
         last[section "." name] = value
         place[section "." name] = FILENAME ":" FNR
     }' "$@" is_asked=1 -

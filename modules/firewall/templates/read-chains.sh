@@ -42,7 +42,11 @@ has_ufw() {
 # Prints the earlier rules that the data does not replace: all but those for incoming connections.
 list_ending_rules() {
     read_earlier_rules |
-        awk -F '\t' -v path="$path" '$3 != "" && $3 != "input" && $4 != "policy accept" && $3 $4 != "forwardpolicy drop" { print path ": " $1 ", " $2 ": " $4 }'
+        awk -F '\t' -v path="$path" '
+            $3 == "" || $3 == "input" || $4 == "policy accept" || $3 $4 == "forwardpolicy drop" { next }
+            # Such a rule matters only beside one that drops, which is printed.
+            $3 != "forward" && $4 ~ /(^| )(accept|counter)( comment .*)?$/ && $4 !~ / set / { next }
+            { print path ": " $1 ", " $2 ": " $4 }'
     ! has_ufw || awk '/^\*/ { is_filter = $1 == "*filter" } /^-[AI] / && !is_filter { print FILENAME ":" FNR ": " $0 }' /etc/ufw/before*.rules /etc/ufw/after*.rules
     [ ! -d /etc/firewalld ] || ! systemctl is-enabled --quiet firewalld ||
         grep -Hns -e '<masquerade' -e '<forward-port' /etc/firewalld/zones/*.xml /etc/firewalld/policies/*.xml || :
@@ -62,8 +66,8 @@ list_ending_limits() {
 # are PROTOCOL,PORTS,SOURCE.
 list_dropping_tables() {
     nft -s list ruleset 2>/dev/null | split_rules | awk -F '\t' -v allowed="$allowed" '
-        function has_port(table, port, count, items, ends, at) {
-            for (count = split(numbers[table], items, " "); ++at <= count; ) {
+        function has_port(ports, port, count, items, ends, at) {
+            for (count = split(ports, items, " "); ++at <= count; ) {
                 if (split(items[at], ends, "-") == 1) ends[2] = ends[1]
                 if (ends[1] + 0 <= port && port <= ends[2] + 0) return 1
             }
@@ -73,12 +77,15 @@ list_dropping_tables() {
         $3 == "input" && $4 ~ /^(counter |log (prefix "[^"]*" )?)*(policy drop|drop|reject|xt target "REJECT")/ { dropping[$1] = $2 }
         $3 == "input" && $4 ~ /^(counter )?accept/ || $4 ~ /xt match "(multiport|set)"/ { is_unknown[$1] = 1 }
         $4 ~ /dport|^elements/ {
-            for (at = split($4, words, /[ ,]+/); at > 0; at--) if (words[at] ~ /^[0-9]+(-[0-9]+)?$/) numbers[$1] = numbers[$1] " " words[at]
+            for (at = split($4, words, /[ ,]+/); at > 0; at--) if (words[at] ~ /^[0-9]+(-[0-9]+)?$/) {
+                for_some[$1] = for_some[$1] " " words[at]
+                if ($4 !~ /saddr [^!]/ || $4 ~ /saddr 0\.0\.0\.0\/0/) for_all[$1] = for_all[$1] " " words[at]
+            }
         }
         END {
             for (table in dropping) for (at = split(allowed, rules, " "); at > 0 && !(table in is_unknown); at--) {
                 split(rules[at], rule, ",")
-                if (!has_port(table, rule[2] + 0) && !index(all[table], " " rule[3] " "))
+                if (!has_port(rule[3] == "any" ? for_all[table] : for_some[table], rule[2] + 0) && !index(all[table], " " rule[3] " "))
                     print "the " toupper(rule[1]) " port `" rule[2] "` stays closed: " dropping[table] " of " table " drops it"
             }
         }' | sort

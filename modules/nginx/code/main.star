@@ -57,7 +57,7 @@ def resources(config):
     # The module `php` has this command, so that nginx never passes requests to a pool that does not listen yet.
     pools = ["command start new pools beside the old ones"] if [site for site in config.sites if site.php] else []
     server = service("nginx", enabled = True, running = True, reload_on = changing + certificates + others + pools)
-    return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + changing + [server] + readings(config, folder, changing + [server])
+    return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + changing + [server] + readings(config, folder, changing + [server]) + [first_sites(config, folder, sites)]
 
 # nginx may also listen on the ports of caches, such as 8080, and read the other kinds of web content.
 READABLE = ["httpd_sys_rw_content_t", "httpd_sys_ra_content_t", "httpd_user_content_t", "public_content_t", "public_content_rw_t"]
@@ -116,6 +116,19 @@ def readings(config, folder, needs):
         help = "add the module `php` or `certificates` with an item of that name",
         needs = needs,
     )] if wanted else [])
+
+# Without `default_server`, the first site of a port answers for all other names. A new file may come before it.
+def first_sites(config, folder, files):
+    list_ports = lambda site: [site.listen] + ([443] if site.certificate else [])
+    taken = [port for site in config.sites if site.default_site for port in list_ports(site)]
+    pairs = ["%s,%d" % (path(site.name, folder), port) for site in config.sites for port in list_ports(site) if port not in taken]
+    gone = [path(name, folder) for name in config.absent_sites]
+    return in_force(
+        "default sites of nginx",
+        read = assign(pairs = " ".join(pairs), gone = " ".join(gone), folder = folder) + render("read-first-sites.sh"),
+        blocks = files,
+        help = "add `default_server` to that `listen`, or set `default_site` for a site of the data",
+    ) if pairs else None
 
 # After a pool got another name or user, the folders for uploads still belong to the earlier one.
 def folders_of_others(sites, needs):

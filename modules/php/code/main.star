@@ -43,7 +43,17 @@ def resources(config):
         needs = packages + changing + [server],
     )
     booleans = php_booleans(config.suil.family) if pools else []
-    return packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, in_use]
+    return packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, in_use, pools_of_others(config, at)]
+
+# Such a pool is not in the data, and a setting of its own is its right.
+def pools_of_others(config, at):
+    gone = " ".join([name + ".conf" for name in list(config.absent_pools) + [pool.name for pool in config.pools]])
+    return in_force(
+        "settings of other pools of PHP",
+        read = assign(pools = at.pools, gone = gone, names = " ".join(config.settings.keys())) + render("read-pools.sh"),
+        warning = "other pools have values of their own for `php.settings`",
+        help = "remove these lines, or put the pool into `php.pools`",
+    ) if config.settings else None
 
 # FPM does not start without a pool. Pools that suil did not write keep it running.
 def stop_without_pools(config, at):

@@ -1,3 +1,4 @@
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "base_system", "for_system")
 
 # The version of PostgreSQL in each release of Debian and Ubuntu.
@@ -29,13 +30,15 @@ def resources(config):
         fail("postgresql: the family `%s` is not supported, expected debian or redhat" % config.suil.family)
     before, folder, programs, unit = system(config)
 
+    find_data = assign(programs = programs[0], folder = folder) + render("find-data.sh")
+
     listen = ",".join(config.listen)
     if config.settings.get("listen_addresses", listen).replace(" ", "") != listen:
         fail("postgresql: `settings.listen_addresses` has a field of its own, expected the addresses in `listen`")
     settings = sized(config) | dict(config.settings.items()) | {"listen_addresses": listen}
 
     # root may run the server only if `-C` comes first.
-    check = "%s/postgres -C port -D %s -c config_file=%%s" % programs
+    check = "%s/postgres -C port -D %s -c config_file=%%s" % (programs[0], folder)
     at_start = conf(folder + "/conf.d/suil-start.conf", {k: v for k, v in settings.items() if k in AT_START}, check)
     others = conf(folder + "/conf.d/suil.conf", {k: v for k, v in settings.items() if k not in AT_START}, check)
     access = file(
@@ -47,13 +50,13 @@ def resources(config):
     )
 
     # Another module or a program on the node renews the files of TLS. After a reload, the server only logs one that it cannot use.
-    tls = list_tls_files(config, programs[1])
-    readable = "! (\n%s) | grep ." % render("check-tls.sh.j2", programs = programs[0], data = programs[1], folder = folder, files = tls) if tls else None
-    reloading = [others, access] + ["file " + path for path in tls]
+    tls = list_tls_files(config)
+    readable = "! (\n%s%s) | grep ." % (find_data, render("check-tls.sh.j2", files = tls)) if tls else None
+    reloading = [others, access] + ["file " + (path if path.startswith("/") else programs[1] + "/" + path) for path in tls]
     server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = reloading, check = readable)
     in_use = in_force(
         "settings of PostgreSQL",
-        read = ask(programs, "settings.sql", rows = [[in_sql(key), in_sql(settings[key])] for key in settings]),
+        read = find_data + ask("settings.sql", rows = [[in_sql(key), in_sql(settings[key])] for key in settings]),
         values = settings,
         repair = "systemctl reload %s\nsleep 1" % unit,
         help = "change the data, or remove the other setting and restart PostgreSQL. `ALTER SYSTEM RESET NAME` removes it from postgresql.auto.conf",
@@ -62,17 +65,16 @@ def resources(config):
     logins = ending_logins(folder + "/pg_hba.conf", server)
     port = settings.get("port", "5432")
     before += [selinux_port(port, type = "postgresql_port_t")] if port.isdigit() and int(port) not in [0, 5432] else []
-    return before + [at_start, others, access, server, in_use, open_addresses(config, programs, [at_start, server])] + content(config) + [logins, refused_logins(config, programs, access)]
+    return before + [at_start, others, access, server, in_use, open_addresses(config, find_data, [at_start, server])] + content(config) + [logins, refused_logins(config, find_data, access)]
 
 # An administrator may have closed an account on purpose, and suil knows no password outside the data. So it changes neither,
 # and fails. If the plan would close a login that works, it fails before that.
-def refused_logins(config, programs, access):
+def refused_logins(config, find_data, access):
     users = [u for u in config.users if not u.absent and "nologin" not in u.options]
     databases = [d for d in config.databases if not d.absent]
     if not users and not config.access and not databases:
         return None
     query = ask(
-        programs,
         "refused-logins.sql",
         users = ",".join([u.name for u in users]),
         closed = ",".join([u.name for u in config.users if u not in users]),
@@ -83,7 +85,7 @@ def refused_logins(config, programs, access):
     )
     return in_force(
         "logins of the users of PostgreSQL",
-        read = "[ -f %s/postmaster.pid ] || exit 0\n%s" % (programs[1], query),
+        read = find_data + '[ -f "$data/postmaster.pid" ] || exit 0\n' + query,
         blocks = [access] + ["grant " + CLOSING + d.name for d in databases],
         help = "change the account on the server, or the data",
     )
@@ -91,23 +93,22 @@ def refused_logins(config, programs, access):
 # The title of the grant that takes the right to connect from everyone.
 CLOSING = "others do not use "
 
-def ask(programs, query, **values):
-    return render("ask.sh.j2", folder = quote.shell(programs[1]), query = render(query + ".j2", values))
+def ask(query, **values):
+    return render("ask.sh.j2", query = render(query + ".j2", values))
 
 # The server only logs an address that it cannot open.
-def open_addresses(config, programs, needs):
+def open_addresses(config, find_data, needs):
     addresses = [address for address in config.listen if address.replace(".", "").isdigit()]
     return in_force(
         "addresses of PostgreSQL",
-        read = render("read-addresses.sh.j2", data = programs[1], addresses = addresses),
+        read = find_data + render("read-addresses.sh.j2", addresses = addresses),
         help = "correct this, and then restart PostgreSQL",
         needs = needs,
     ) if addresses else None
 
-def list_tls_files(config, data):
+def list_tls_files(config):
     has_tls = config.settings.get("ssl", "on").lower() not in ["off", "false", "no", "0"]
-    paths = [config.settings[key] for key in ["ssl_cert_file", "ssl_key_file", "ssl_ca_file"] if has_tls and config.settings.get(key)]
-    return [path if path.startswith("/") else data + "/" + path for path in paths]
+    return [config.settings[key] for key in ["ssl_cert_file", "ssl_key_file", "ssl_ca_file"] if has_tls and config.settings.get(key)]
 
 # The escapes of the server's files are those of its strings with `E`.
 def in_sql(text):

@@ -78,7 +78,7 @@ def resources(config):
     # sshd still follows a file of others after it is gone.
     others = ["file /etc/ssh/sshd_config.d/*"] if config.drop_in else []
     running = service(unit, enabled = True, running = True, reload_on = ports + files + others)
-    return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config, pairs)]
+    return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config, pairs), closed_logins(config, files)]
 
 # A `Match` block of others wins against the data. People may depend on it for their login, so suil leaves it and fails.
 def exceptions(config, pairs):
@@ -92,6 +92,16 @@ def exceptions(config, pairs):
         read = define_list_lines(config) + assign(wanted = wanted) + render("read-exceptions.sh"),
         help = "remove these lines, and reload sshd. To keep an exception, put its condition and option into `ssh.match`",
     )
+
+# A user must pass all lists, also those of another name than that in the data.
+def closed_logins(config, needs):
+    users = [user.rsplit("@", 1)[0] for user in config.allow_users]
+    return in_force(
+        "logins that the data allows",
+        read = define_list_lines(config) + assign(users = " ".join(users), groups = " ".join(config.allow_groups)) + render("read-lists.sh"),
+        help = "change that line and reload sshd, or change the groups of the user",
+        needs = needs,
+    ) if users or config.allow_groups else None
 
 def define_list_lines(config):
     return assign(own = DROP_IN, marker = "" if config.drop_in else MARKER) + render("list-lines.sh")

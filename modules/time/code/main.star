@@ -67,9 +67,22 @@ def chrony(config):
         return [package("chrony"), without("systemd-timesyncd", family), service(daemon, enabled = True, running = True), without_servers(config)]
 
     # From 25.04 on, Ubuntu has its pools in sources.d, with `prefer` (Ubuntu Server documentation, "Synchronize time using Chrony").
-    conf = file(path, content = render("chrony.conf.j2", config, folder = family in ("debian", "alpine"), other_sources = family == "debian" and not is_release(config, "ubuntu 25", "ubuntu 26")))
+    conf = file(path, content = render("chrony.conf.j2", config, folder = family in ("debian", "alpine"), parts = to_parts(family), other_sources = family == "debian" and not is_release(config, "ubuntu 25", "ubuntu 26")))
     keeper = service(daemon, enabled = True, running = True, restart_on = [conf])
-    return [package("chrony"), without("systemd-timesyncd", family), conf, keeper]
+    return [package("chrony"), without("systemd-timesyncd", family), conf, keeper, served_time(
+        "grep -qsx '# Written by suil.' %s || list_lines %s" % (path, path),
+        blocks = [conf],
+        help = "suil replaces this file. Move these lines into a file `%s/NAME.conf`" % to_parts(family),
+    )]
+
+# The folder for the settings of others. That of openSUSE has the pools of the distribution, so suil does not use it.
+def to_parts(family):
+    return "/etc/chrony/conf.d" if family == "debian" else "/etc/chrony.conf.d"
+
+# The data has no field for serving the time, or for a clock of the node's own.
+def served_time(read, blocks, help):
+    library = "list_lines() { grep -HnsiE '^[[:blank:]]*(allow|broadcast|local|peer|refclock)([[:blank:]]|$)' \"$@\" || :; }\n"
+    return in_force("settings of chrony that would end", read = library + read, blocks = blocks, help = help)
 
 def timesyncd(config):
     conf = file("/etc/systemd/timesyncd.conf.d/suil.conf", content = render("timesyncd.conf.j2", config))
@@ -77,7 +90,12 @@ def timesyncd(config):
 
     # On Arch, it is a part of systemd.
     packages = [] if config.suil.family == "arch" else [package("systemd-timesyncd"), without("chrony", config.suil.family)]
-    return packages + [directory("/etc/systemd/timesyncd.conf.d"), conf, keeper]
+    server = served_time(
+        "! command -v chronyd >/dev/null || list_lines /etc/chrony/chrony.conf /etc/chrony/conf.d/*.conf",
+        blocks = packages,
+        help = "timesyncd would replace chrony. Set `client: chrony`, or `client: timesyncd` to end them",
+    ) if config.suil.family == "debian" and config.client != "timesyncd" else None
+    return packages + [directory("/etc/systemd/timesyncd.conf.d"), conf, keeper, server]
 
 # Debian allows only one of them to be installed. Naming the other keeps apt from choosing packages to remove.
 def without(other, family):

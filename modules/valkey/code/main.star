@@ -54,7 +54,19 @@ def resources(config):
     changing = [own, drop_in] + ([without_old_password(config, main, installed)] if config.password else [])
     running = service(name, enabled = True, running = True, restart_on = changing)
     ports = [selinux_port(str(config.port), type = "redis_port_t")] if config.port != 6379 else []
-    return [installed] + ports + [keep] + changing + [running] + readings(config, server, main, changing + [running])
+    return [installed] + ports + [keep] + changing + [running] + readings(config, server, main, changing + [running]) + [
+        other_server(config, server, [installed, running]),
+    ]
+
+# An upgrade of the system keeps Redis. Valkey would neither get its port nor find its keys.
+def other_server(config, server, blocks):
+    other = "redis" if server == "valkey" else "valkey"
+    return in_force(
+        "port of " + server,
+        read = assign(other = other + ("-server" if config.suil.family == "debian" else ""), port = str(config.port)) + render("read-port.sh"),
+        blocks = blocks,
+        help = "set `server: %s` to keep it and its keys, or stop it first" % other,
+    )
 
 # CONFIG REWRITE writes the password of that time into a line that wins against `requirepass`.
 def without_old_password(config, main, installed):

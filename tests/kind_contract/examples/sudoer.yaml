@@ -6,6 +6,7 @@ changes:
   rule: {to: "anna ALL=(root) /usr/bin/env", holds: has /usr/bin/env sudo -l -U anna}
   content: {to: "anna ALL=(root) /usr/bin/who\n", with: {rule: null}, holds: has /usr/bin/who sudo -l -U anna}
   ensure: {to: absent, with: {content: null}, holds: has 'not allowed' sudo -l -U anna}
+  only_managed: the life cycle of the module `accounts` has a file of others and one of suil
   source: the module reads it to a content
   template: the module renders it to a content
 texts:

@@ -2,15 +2,16 @@
 before: |
   useradd -m -s /bin/bash -G adm anna; echo kept >/home/anna/a
   echo 'PasswordAuthentication yes' >/etc/ssh/sshd_config.d/00-local.conf; systemctl reload ssh
-whole: is kept cat /home/anna/a; has adm id -Gn anna; has /bin/bash getent passwd anna
+  useradd -m -s /bin/rbash -G sudo ci; echo 'ci ALL=(root) NOPASSWD: /usr/bin/id' >/etc/sudoers.d/ci
+whole: has /bin/rbash getent passwd ci; has sudo id -Gn ci; has /usr/bin/id sudo -l -U ci; is kept cat /home/anna/a; has adm id -Gn anna; has /bin/bash getent passwd anna
 steps:
   - data: |
       modules: [base]
       packages: {install: [fleet-tool]}
-      accounts: {users: [{name: anna, groups: [mail]}]}
+      accounts: {users: [{name: anna, groups: [mail], admin: yes}, {name: ci}]}
       sysctl: {parameters: {net.core.somaxconn: 777}}
       motd: {text: first}
-    holds: has 'passwordauthentication no' sshd -T; has mail id -Gn anna; is 777 cat /proc/sys/net/core/somaxconn; has ii dpkg -l fleet-tool
+    holds: has 'passwordauthentication no' sshd -T; has mail id -Gn anna; is 777 cat /proc/sys/net/core/somaxconn; has ii dpkg -l fleet-tool; has NOPASSWD sudo -l -U anna
   - run: |
       echo anna:a-secret | chpasswd; printf '#!/bin/sh\necho a-secret\n' >/root/ask; chmod +x /root/ask
       echo 'log_in() { SSH_ASKPASS=/root/ask SSH_ASKPASS_REQUIRE=force ssh -o StrictHostKeyChecking=accept-new anna@127.0.0.1 echo open || echo closed; }' >/root/functions
@@ -31,9 +32,17 @@ steps:
   - run: sed -i '/^# BEGIN suil ssh/,/^# END suil ssh/d' /etc/ssh/sshd_config
     data: "{modules: [base]}"
     holds: is closed log_in
+  # sshd admits only a user who passes all lists.
+  - run: groupadd staffers; usermod -aG staffers root; echo 'AllowGroups staffers' >/etc/ssh/sshd_config.d/70-groups.conf
+    data: "{modules: [base], accounts: {users: [{name: anna}]}, ssh: {allow_users: [anna]}}"
+    fails: ["`anna` cannot log in because of AllowGroups in /etc/ssh/sshd_config.d/70-groups.conf:1"]
+    holds: has 'not allowed' sudo -l -U anna
+  - run: usermod -aG staffers anna; echo 'DenyUsers an*' >>/etc/ssh/sshd_config.d/70-groups.conf
+    fails: ["`anna` cannot log in because of DenyUsers in /etc/ssh/sshd_config.d/70-groups.conf:2"]
+  - run: sed -i /Deny/d /etc/ssh/sshd_config.d/70-groups.conf
   - data: |
       modules: [base]
-      accounts: {users: [{name: anna}]}
+      accounts: {users: [{name: anna}, {name: ci}]}
       sysctl: {parameters: {net.core.somaxconn: 888}}
     prune: yes
     holds: |

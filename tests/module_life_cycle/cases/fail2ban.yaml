@@ -17,6 +17,10 @@ steps:
     holds: is 4 fail2ban-client get sshd maxretry; has 192.0.2.1 fail2ban-client get sshd ignoreip
   - run: printf '[sshd]\nenabled = false\n' >/etc/fail2ban/jail.d/zz.local
     fails: ["`sshd.enabled` is `false`"]
+  # Many files are copies of jail.conf.
+  - run: printf '[recidive]\nbantime  = 1w\nfindtime = 1d\n' >/etc/fail2ban/jail.d/zz.local
+    data: "{modules: [fail2ban], fail2ban: {retries: 4, jails: {recidive: {}}}}"
+    holds: soon is 604800 fail2ban-client get recidive bantime
   - run: rm /etc/fail2ban/jail.d/zz.local; sed -i 's/192.0.2.1/& 192.0.2.2/' /etc/fail2ban/jail.local
     data: "{modules: [ssh, fail2ban], ssh: {port: [22, 2222]}, fail2ban: {ignore: [192.0.2.1]}}"
     says: ["note: 192.0.2.2 in /etc/fail2ban/jail.local:2\nhelp"]

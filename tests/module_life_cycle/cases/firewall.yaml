@@ -21,7 +21,8 @@ steps:
   - run: |
       cat >/etc/nftables.conf <<'END'
       table inet filter {
-        chain input { type filter hook input priority 0; policy drop; ct state established accept; ip saddr 192.0.2.9 drop; tcp dport { 22, 8000-8090 } accept; }
+        chain input { type filter hook input priority 0; policy drop; ct state established accept; ip saddr 192.0.2.9 drop; tcp dport { 22, 8000-8090 } accept; ip saddr 192.0.2.0/24 tcp dport 9001 accept; }
+        chain output { type filter hook output priority 0; oif lo accept; }
         chain forward { type filter hook forward priority 0; policy drop; }
       }
       table ip vpn { chain post { type nat hook postrouting priority 100; ip saddr 10.8.0.0/24 masquerade; }; }

@@ -66,6 +66,17 @@ steps:
         settings: {server_tokens: "", server_names_hash_bucket_size: 128}
         extra: limit_req_zone $binary_remote_addr zone=one:1m rate=99r/s;
         sites: [{name: wiki.example, root: /srv/new}]
+  # The first site of a port answers for unknown names.
+  - run: echo 'server { listen 8081; server_name shop; root /srv/hand; }' >/etc/nginx/sites-enabled/shop; systemctl reload nginx
+    data: |
+      modules: [nginx]
+      nginx:
+        settings: {server_tokens: "", server_names_hash_bucket_size: 128}
+        extra: limit_req_zone $binary_remote_addr zone=one:1m rate=99r/s;
+        sites: [{name: wiki.example, root: /srv/new}, {name: second.example, root: /srv/new, listen: 8081}]
+    fails: ["unknown names on port 8081, in place of /etc/nginx/sites-enabled/shop:1", so suil does not change]
+  - run: sed -i 's/8081/& default_server/' /etc/nginx/sites-enabled/shop
+    holds: soon is new get second.example http://localhost:8081/; is hand get www.shop http://localhost:8081/
   # A rename that keeps the old name as an alias.
   - data: |
       modules: [nginx]

@@ -21,7 +21,8 @@ steps:
       php: {pools: [{name: store}]}
     fails: ["site `shop` has the pool `stor`"]
     holds: "! id stor || exit"
-  - run: rm /etc/php/8.2/fpm/conf.d/zz-local.ini
+  - run: rm /etc/php/8.2/fpm/conf.d/zz-local.ini; echo 'php_admin_value[post_max_size] = 1M' >>/etc/php/8.2/fpm/pool.d/www.conf
+    says: ["`post_max_size` in /etc/php/8.2/fpm/pool.d/www.conf:"]
     data: |
       modules: [nginx, php]
       nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}

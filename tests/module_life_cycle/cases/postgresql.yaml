@@ -2,7 +2,8 @@ before: |
   echo 'sql() { runuser -u postgres -- psql -XqAt -p 5433 "$@" 2>/dev/null; }' >/root/functions; . /root/functions
   echo 'log_in() { PGPASSWORD=$2 psql -XqAt -h 127.0.0.1 -p 5433 -U "$1" -d "${3:-postgres}" -c "SELECT 1"; }' >>/root/functions
   install_packages postgresql
-  pg_conftool 15 main set port 5433; systemctl restart postgresql@15-main
+  systemctl stop postgresql@15-main; mv /var/lib/postgresql/15/main /srv/moved
+  pg_conftool 15 main set data_directory /srv/moved; pg_conftool 15 main set port 5433; systemctl start postgresql@15-main
   pg_createcluster 15 other --port 5440 --start
   sql -c 'CREATE DATABASE shop' -c "SET password_encryption = md5; CREATE USER legacy PASSWORD 'x'" -c "ALTER SYSTEM SET listen_addresses = '*'"
   sql shop -c 'CREATE TABLE orders AS SELECT 7'
@@ -32,7 +33,7 @@ steps:
   - run: sql -c 'DROP USER exporter'
     fails:
       - "shuts out: legacy\n"
-      - "`listen_addresses` is `*`, not `localhost`, because of /var/lib/postgresql/15/main/postgresql.auto.conf:3"
+      - "`listen_addresses` is `*`, not `localhost`, because of /srv/moved/postgresql.auto.conf:3"
       - "`max_connections` is `50`, not `120`, because of /etc/postgresql/15/main/postgresql.conf:"
       - data/roles/
       - its owner `shop` cannot alter the tables

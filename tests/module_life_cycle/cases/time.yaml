@@ -11,7 +11,12 @@ steps:
     holds: has 127.0.0.9 chronyc -n sources; lacks ii dpkg -l systemd-timesyncd
   - run: systemctl stop chrony
     says: [start of a time client]
+  - run: echo 'allow 192.0.2.0/24' >>/etc/chrony/chrony.conf
+    data: "{modules: [time], time: {servers: [127.0.0.8]}}"
+    fails: ["allow 192.0.2.0/24", timesyncd would replace chrony]
   - data: "{modules: [time], time: {client: chrony, servers: [127.0.0.8]}}"
-    holds: has 127.0.0.8 chronyc -n sources
+    fails: ["allow 192.0.2.0/24", "does not change `file /etc/chrony/chrony.conf`"]
+  - run: sed -i '$d' /etc/chrony/chrony.conf; echo 'allow 192.0.2.0/24' >/etc/chrony/conf.d/lan.conf
+    holds: has 127.0.0.8 chronyc -n sources; has allowed chronyc accheck 192.0.2.1
   - data: "{modules: [time], time: {client: chrony}}"
     holds: lacks 127.0.0.8 chronyc -n sources

@@ -1,12 +1,13 @@
 before: |
   install_packages unattended-upgrades
   printf 'Acquire::Retries "7";\nAPT::Periodic::Unattended-Upgrade "1";\n' >/etc/apt/apt.conf.d/99local
-whole: has 7 apt-config dump Acquire::Retries
+  echo 'Unattended-Upgrade::Package-Blacklist { "postgresql-"; };' >/etc/apt/apt.conf.d/51local
+whole: has 7 apt-config dump Acquire::Retries; has postgresql- apt-config dump Unattended-Upgrade::Package-Blacklist
 steps:
   - data: "{modules: [updates], updates: {enabled: no}}"
     fails: ["is `1`, not `0`, because of /etc/apt/apt.conf.d/99local:2"]
-  - data: "{modules: [updates], updates: {origins: all, reboot: '05:00'}}"
+  - data: "{modules: [updates], updates: {origins: all, reboot: '05:00', exclude: [docker]}}"
     holds: has '-updates"' apt-config dump Unattended-Upgrade::Origins-Pattern
   - run: echo 'Unattended-Upgrade::Automatic-Reboot "no";' >>/etc/apt/apt.conf.d/99local
     data: "{modules: [updates]}"
-    holds: lacks '-updates"' apt-config dump Unattended-Upgrade; lacks 05:00 apt-config dump Unattended-Upgrade
+    holds: lacks '-updates"' apt-config dump Unattended-Upgrade; lacks docker apt-config dump Unattended-Upgrade; lacks 05:00 apt-config dump Unattended-Upgrade

@@ -4,12 +4,13 @@ use super::user;
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
 use crate::resource::files::path;
+use crate::resource::managed_list::ManagedList;
 use crate::resource::*;
 use crate::{file_content_methods, file_methods};
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "sudoer",
-    attributes: &["rule", "content", "source", "template", "ensure"],
+    attributes: &["rule", "content", "source", "template", "ensure", "only_managed"],
     build,
     join: None,
     facts: &[("sudoers_after", &["rules tool"])],
@@ -29,6 +30,8 @@ struct SudoerResource {
     /// The same file for a node with such a later rule: it sets a default for the user, which does not depend on the
     /// order.
     firm: Option<FileResource>,
+    /// True if the file is removed only if the node's list has it.
+    only_managed: bool,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -39,6 +42,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
             .expected("expected a name without `.`, `~` and `/`"));
     }
     let present = from.present()?;
+    let only_managed = from.boolean("only_managed")?.unwrap_or(false);
+    if present && only_managed {
+        return Err(from.problem("`only_managed` limits a removal").expected("expected `ensure = \"absent\"` with it"));
+    }
     let rules = from.list("rule")?;
     let content = match (present, rules) {
         (true, None) if from.content.is_some() => from.content.clone(),
@@ -70,7 +77,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         }),
         _ => None,
     };
-    Ok(Arc::new(SudoerResource { file: build_file(content)?, firm: firm.transpose()? }))
+    Ok(Arc::new(SudoerResource { file: build_file(content)?, firm: firm.transpose()?, only_managed }))
 }
 
 /// The user whom the only rule of a file allows everything without a password.
@@ -94,6 +101,9 @@ impl Resource for SudoerResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        if self.is_of_others(facts) {
+            return Ok(Vec::new());
+        }
         let later = facts.known_fields(&self.request_later_rules()).ok();
         if self.firm.is_some() && later.is_some_and(|fields| fields.text("tool").as_deref() == Some("sudo-rs")) {
             let what = format!(
@@ -112,11 +122,18 @@ impl Resource for SudoerResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        self.file_for(facts).simulate(facts);
+        if !self.is_of_others(facts) {
+            self.file_for(facts).simulate(facts);
+        }
     }
 }
 
 impl SudoerResource {
+    /// If the list cannot be read, the file counts as suil's: rights that left the data must not stay unnoticed.
+    fn is_of_others(&self, facts: &Facts) -> bool {
+        self.only_managed && ManagedList::read(facts).is_ok_and(|list| !list.unwrap_or_default().contains(&self.id()))
+    }
+
     fn request_later_rules(&self) -> FactRequest {
         FactRequest::new("sudoers_after", [self.name()])
     }
