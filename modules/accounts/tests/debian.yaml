@@ -18,7 +18,7 @@ facts:
 resources:
   - package sudo
   - group operators: {gid: 3000}
-  - user alice.example: {groups: [operators, sudo], shell: /bin/bash}
+  - user alice.example: {groups: [operators, sudo]}
   - "authorized_key alice.example: ssh-ed25519 …HtEUFHaaHdmP"
   - sudoer alice_example
   - sudoer bob: {ensure: absent}

@@ -32,3 +32,4 @@ resources:
   - service nginx
   - in_force sites of nginx
   - in_force pools and certificates of nginx
+  - in_force default sites of nginx

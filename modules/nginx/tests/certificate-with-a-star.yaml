@@ -10,3 +10,4 @@ resources:
   - file /etc/nginx/nginx.conf
   - service nginx
   - in_force sites of nginx
+  - in_force default sites of nginx

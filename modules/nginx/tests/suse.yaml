@@ -8,3 +8,4 @@ resources:
   - file /etc/nginx/nginx.conf
   - service nginx: {enabled: true, running: true}
   - in_force sites of nginx
+  - in_force default sites of nginx

@@ -28,3 +28,4 @@ resources:
   - command remove pools that are no longer in the data
   - service php-fpm: {enabled: true, running: true}
   - in_force settings of PHP
+  - in_force settings of other pools of PHP

@@ -27,6 +27,7 @@ resources:
   - command restart of ssh.socket with the ports of sshd
   - service ssh: {enabled: true, running: true}
   - in_force exceptions in the files of sshd
+  - in_force logins that the data allows
 operations:
   - make directory /etc/ssh/sshd_config.d
   - write /etc/ssh/sshd_config.d/00-suil.conf

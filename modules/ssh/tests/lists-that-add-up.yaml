@@ -19,3 +19,4 @@ resources:
   - service ssh
   - in_force ports of sshd
   - in_force exceptions in the files of sshd
+  - in_force logins that the data allows

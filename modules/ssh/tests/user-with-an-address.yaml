@@ -27,3 +27,4 @@ resources:
   - command restart of ssh.socket with the ports of sshd
   - service ssh: {enabled: true, running: true}
   - in_force exceptions in the files of sshd
+  - in_force logins that the data allows

@@ -12,4 +12,6 @@ resources:
         driftfile /var/lib/chrony/drift
         makestep 1 3
         rtcsync
+        include /etc/chrony.conf.d/*.conf
   - service chronyd: {enabled: true, running: true}
+  - in_force settings of chrony that would end

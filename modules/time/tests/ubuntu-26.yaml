@@ -13,4 +13,6 @@ resources:
         driftfile /var/lib/chrony/chrony.drift
         makestep 1 3
         rtcsync
+        include /etc/chrony/conf.d/*.conf
   - service chrony
+  - in_force settings of chrony that would end

@@ -4,13 +4,12 @@ resources:
   - file /etc/apt/apt.conf.d/20auto-upgrades: {mode: "0644"}
   - file /etc/apt/apt.conf.d/52suil-unattended-upgrades:
       content: |
-        // Written by suil. apt joins the lists of all files, so each list is cleared first.
+        // Written by suil. apt joins the lists of all files, so only a cleared list is exact.
         #clear Unattended-Upgrade::Origins-Pattern;
         #clear Unattended-Upgrade::Allowed-Origins;
         Unattended-Upgrade::Origins-Pattern {
             "origin=Debian,codename=${distro_codename}-security,label=Debian-Security";
         };
-        #clear Unattended-Upgrade::Package-Blacklist;
         Unattended-Upgrade::Package-Blacklist {
             "^postgresql";
         };

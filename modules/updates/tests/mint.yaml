@@ -6,7 +6,7 @@ resources:
   - file /etc/apt/apt.conf.d/20auto-upgrades
   - file /etc/apt/apt.conf.d/52suil-unattended-upgrades:
       content: |
-        // Written by suil. apt joins the lists of all files, so each list is cleared first.
+        // Written by suil. apt joins the lists of all files, so only a cleared list is exact.
         #clear Unattended-Upgrade::Origins-Pattern;
         #clear Unattended-Upgrade::Allowed-Origins;
         Unattended-Upgrade::Allowed-Origins {
@@ -15,7 +15,6 @@ resources:
             "UbuntuESMApps:noble-apps-security";
             "UbuntuESM:noble-infra-security";
         };
-        #clear Unattended-Upgrade::Package-Blacklist;
         Unattended-Upgrade::Automatic-Reboot "false";
   - service apt-daily.timer
   - command stop of apt-daily-upgrade.timer, so that it starts with its new time

@@ -7,3 +7,4 @@ resources:
   - service valkey-server
   - in_force settings of valkey
   - in_force settings that valkey has saved
+  - in_force port of valkey

@@ -17,3 +17,4 @@ resources:
   - command remove the earlier password from /etc/redis/redis.conf
   - service redis-server: {enabled: true, running: true}
   - in_force settings of redis
+  - in_force port of redis

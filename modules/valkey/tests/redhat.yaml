@@ -7,3 +7,4 @@ resources:
   - service redis
   - in_force settings of redis
   - in_force settings that redis has saved
+  - in_force port of redis

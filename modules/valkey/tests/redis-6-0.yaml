@@ -22,3 +22,4 @@ resources:
   - service redis-server
   - in_force settings of redis
   - in_force settings that redis has saved
+  - in_force port of redis

@@ -10,3 +10,4 @@ resources:
   - service redis
   - in_force settings of redis
   - in_force settings that redis has saved
+  - in_force port of redis

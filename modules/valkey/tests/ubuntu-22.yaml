@@ -12,3 +12,4 @@ resources:
   - service redis-server: {enabled: yes, running: yes}
   - in_force settings of redis
   - in_force settings that redis has saved
+  - in_force port of redis
