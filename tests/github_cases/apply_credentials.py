@@ -109,6 +109,24 @@ def main():
     world.same("locks after the unlock", "locks" in world.refs(), False)
     expect("checks after the unlock", world.check(42, "stackorder/plan"), "success")
 
+    # What was applied is remembered while the pull request is closed
+    world.do("set", pull=42, state="closed", action="closed")
+    world.job_in("default", "pull_request", 42)
+    world.do("set", pull=42, state="open", action="reopened")
+    world.do("push", pull=42, files=files("old"))
+    world.job_in("default", "pull_request", 42)
+    expect("checks after the change is taken back", world.check(42, "stackorder/apply"), "not applied yet")
+
+    # An approval outlasts a force push with the same changes
+    world.do("push", pull=42, files=files("three"))
+    world.do("review", pull=42, by="bert")
+    pull = world.repo.pulls[42]
+    pull["head"] = world.repo.git("commit-tree", pull["head"] + "^{tree}", "-p", "main", "-m", "One commit")
+    world.repo.git("update-ref", "refs/pull/42/head", pull["head"])
+    world.job_in("default", "pull_request", 42)
+    world.take_log()
+    world.command(42, "suil apply", ("apply", ["apply"]))
+
     # The code of a fork is never fetched
     world.do("open", pull=43, files=files("fork"), fork="mallory/infra")
     world.same("outputs for a fork", world.ask(43, "suil plan"), {"next": "plan", "head": ""})

@@ -127,4 +127,10 @@ story_tests! {
     queue_before_the_apply
     link_to_the_log
     pushed_while_the_job_starts
+    base_changed_settings
+    base_moved_stacks
+    new_user_of_a_module
+    dependent_applied_first
+    approval_withdrawn
+    approved_edit_moves
 }

@@ -9,6 +9,7 @@ mod bare_clone;
 mod changes;
 mod configured_programs;
 mod fingerprint;
+mod git_patch;
 mod objects;
 mod path_history;
 mod paths;
@@ -18,6 +19,7 @@ mod unchanged_files;
 pub use bare_clone::BareClone;
 pub use changes::{GitChange, GitIndex, GitRefs};
 pub use fingerprint::{GitEnvironment, GitFingerprint};
+pub use git_patch::GitPatch;
 pub use remote_refs::{GitRemoteRefs, list_remote_refs};
 
 use crate::core::{Problem, file, file_tree::FileTree, nearest::find_nearest, own_variables::remove_private_variables};

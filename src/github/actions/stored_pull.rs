@@ -3,6 +3,7 @@
 use super::job_backend::JobBackend;
 use crate::github::api::repository::Repository;
 use crate::github::api::work_error::WorkError;
+use crate::github::pull::pull_view::list_applied;
 use crate::github::store::github_server::{GithubServer, RunRequest};
 use crate::github::store::pull_rows::{self, PullRow, PullState};
 use crate::github::store::queue_job::WorkScope;
@@ -242,11 +243,14 @@ pub fn save_pull(server: &GithubServer, job: &JobBackend, repo: &Repository, num
         let run = server.store.run(&lock.run).ok().flatten();
         run.and_then(|run| run.pull_request()) == Some(number)
     });
-    if matches!(row.state, PullState::Merged | PullState::Closed) && !has_locks {
+    let all = work.load_runs(None)?;
+    // If it is reopened, the stacks that it has applied are still affected.
+    let is_over = row.state == PullState::Merged || row.state == PullState::Closed && list_applied(&all).is_empty();
+    if is_over && !has_locks {
         return Ok(api.delete_ref(&to_ref_name(number))?);
     }
     let mut runs = Vec::new();
-    for loaded in work.load_runs(None)? {
+    for loaded in all {
         let run = &loaded.run;
         let is_current = run.commit.as_ref() == Some(&row.head);
         let mut stacks = Vec::new();

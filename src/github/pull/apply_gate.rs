@@ -7,6 +7,9 @@ use chrono::{DateTime, Utc};
 use std::collections::BTreeSet;
 use suil_terraform::graph::StackRunPolicy;
 
+/// The step for stacks of a merge that a later merge has changed.
+pub const APPLY_WITH_NEWER: &str = "comment `suil plan`, then `suil resume`, in the pull request that made them";
+
 /// Why an apply is refused: the code of the rule, and the reason as Markdown.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct GateFailure {
@@ -286,26 +289,36 @@ impl GateFacts<'_> {
         };
         let missing: Vec<&OwnedStacks> = owned.iter().filter(|owned| !owned.owners.iter().any(has_approved)).collect();
         let keys = self.name_stacks(|stack| missing.iter().any(|owned| owned.keys.contains(&stack.key)))?;
-        let owners: BTreeSet<&str> = missing.iter().flat_map(|owned| &owned.owners).map(String::as_str).collect();
-        Some(self.add_review_step(&format!("no owner has approved {keys}"), &format!("ask {}", join_keys(owners))))
+        let is_other = |owner: &&String| !owner.eq_ignore_ascii_case(&self.pull.author);
+        let owners: BTreeSet<&str> =
+            missing.iter().flat_map(|owned| &owned.owners).filter(is_other).map(String::as_str).collect();
+        let step = match missing.iter().all(|owned| owned.owners.iter().any(|owner| is_other(&owner))) {
+            true => format!("ask {}", join_keys(owners)),
+            false => "the only owner is the author, so another person must open the pull request".to_owned(),
+        };
+        Some(self.add_review_step(&format!("no owner has approved {keys}"), &step))
     }
 
     fn check_plans(&self) -> Option<String> {
         if let Some((left, all)) = self.running_plans {
             return Some(format!("plans are still running: {left} of {all}; comment again when they have ended"));
         }
+        let step = match self.moment {
+            GateMoment::BeforeMerge => "comment `suil plan`",
+            GateMoment::AfterMerge => "comment `suil plan`, then `suil resume`",
+        };
         if let Some(keys) = self.name_stacks(|stack| !stack.is_planned) {
-            return Some(format!("there is no plan of {keys}; comment `suil plan`"));
+            return Some(format!("there is no plan of {keys}; {step}"));
         }
         let keys = self.name_stacks(|stack| self.policy.from_plan && stack.lacks_plan_file)?;
-        Some(format!("the plan files of {keys} no longer exist; comment `suil plan`"))
+        Some(format!("the plan files of {keys} no longer exist; {step}"))
     }
 
     /// The apply would undo the newer changes. After a merge that is never wanted.
     fn check_base(&self) -> Option<String> {
         let (is_checked, step) = match self.moment {
             GateMoment::BeforeMerge => (self.policy.require_current, "merge it into this pull request"),
-            GateMoment::AfterMerge => (true, "apply them with the pull request that made them"),
+            GateMoment::AfterMerge => (true, APPLY_WITH_NEWER),
         };
         let keys = self.name_stacks(|stack| is_checked && stack.is_behind)?;
         Some(format!("{} has newer changes of {keys}; {step}", code_span(&self.pull.base)))

@@ -148,7 +148,7 @@ impl CheckWriter<'_> {
         let all = self.view.affected().count();
         let count = |status: PlanStatus| self.view.affected().filter(|stack| stack.plan == status).count();
         let (planned, failed) = (
-            count(PlanStatus::Planned) + count(PlanStatus::Outdated),
+            count(PlanStatus::Planned) + self.view.affected().filter_map(|stack| stack.plan.outdated_by()).count(),
             count(PlanStatus::Failed) + count(PlanStatus::NoResult),
         );
         let name = self.name("plan");
@@ -201,8 +201,8 @@ impl CheckWriter<'_> {
                 CheckStatus::ActionRequired,
                 format!("{} applied, and then removed", format_count(removed.len(), "stack")),
             )
-        } else if stacks.iter().any(|stack| stack.plan == PlanStatus::Outdated) {
-            new(CheckStatus::Queued, "another commit was applied: comment `suil plan`".to_owned())
+        } else if let Some(cause) = stacks.iter().find_map(|stack| stack.plan.outdated_by()) {
+            new(CheckStatus::Queued, format!("{}: comment `suil plan`", cause.describe()))
         } else if all == 0
             || stacks.iter().all(|stack| stack.is_unchanged() && !matches!(stack.apply, ApplyStatus::Applied))
         {
@@ -232,7 +232,7 @@ impl CheckWriter<'_> {
                 PlanStatus::Planned => Some((CheckStatus::Success, describe_counts(&stack.counts))),
                 PlanStatus::Failed => Some((CheckStatus::Failure, "plan failed".to_owned())),
                 PlanStatus::NoResult => Some((CheckStatus::Failure, "no result".to_owned())),
-                PlanStatus::Waiting | PlanStatus::Planning | PlanStatus::Outdated => None,
+                PlanStatus::Waiting | PlanStatus::Planning | PlanStatus::Outdated(_) => None,
             };
             if let Some((status, title)) = plan.filter(|(status, _)| few || *status == CheckStatus::Failure) {
                 let check = CheckContent::new(self.name(&format!("plan: {}", stack.key)), status, title);

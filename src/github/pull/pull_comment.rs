@@ -100,7 +100,7 @@ impl CommentWriter<'_> {
     /// The command that the user can write next.
     fn choose_hint(&self) -> &'static str {
         let has = |is: fn(&StackView) -> bool| self.view.affected().any(is);
-        if has(|stack| matches!(stack.plan, PlanStatus::Failed | PlanStatus::NoResult | PlanStatus::Outdated)) {
+        if has(|stack| matches!(stack.plan, PlanStatus::Failed | PlanStatus::NoResult | PlanStatus::Outdated(_))) {
             " · to plan again, comment `suil plan`"
         } else if has(|stack| stack.apply.has_failed()) {
             " · to continue, comment `suil resume`"
@@ -203,7 +203,7 @@ pub fn describe_plan(stack: &StackView) -> String {
         PlanStatus::Planned => describe_counts(&stack.counts),
         PlanStatus::Failed => "failed".to_owned(),
         PlanStatus::NoResult => "no result".to_owned(),
-        PlanStatus::Outdated => "outdated: another commit was applied".to_owned(),
+        PlanStatus::Outdated(cause) => format!("outdated: {}", cause.describe()),
     }
 }
 

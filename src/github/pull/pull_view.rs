@@ -82,8 +82,31 @@ pub enum PlanStatus {
     Planned,
     Failed,
     NoResult,
-    /// The state matched the commit, but another commit has been applied since.
-    Outdated,
+    /// The state matched the commit, but the stack or one before it has been changed since.
+    Outdated(OutdatedBy),
+}
+
+/// The apply after which a stack must be planned again.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum OutdatedBy {
+    OtherCommit,
+    /// A stack that it depends on was applied after it.
+    Dependency,
+}
+
+impl OutdatedBy {
+    pub fn describe(self) -> &'static str {
+        match self {
+            OutdatedBy::OtherCommit => "another commit was applied",
+            OutdatedBy::Dependency => "a dependency was applied later",
+        }
+    }
+}
+
+impl PlanStatus {
+    pub fn outdated_by(&self) -> Option<OutdatedBy> {
+        if let PlanStatus::Outdated(cause) = self { Some(*cause) } else { None }
+    }
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -192,13 +215,15 @@ impl CommitView {
             ..StackView::default()
         });
         let mut view = CommitView { stacks: stacks.collect() };
-        for run in runs {
+        let runs: Vec<&LoadedRun> = runs.into_iter().collect();
+        for run in &runs {
             view.add_run(run);
         }
         view.stacks.iter_mut().for_each(|stack| stack.note_other_applies(others));
         // The stacks are in the order of their waves.
         let mut changing = BTreeSet::new();
         for (stack, known) in view.stacks.iter_mut().zip(&change.stacks) {
+            stack.note_later_dependencies(&known.needs, &runs);
             let follows = known.needs.iter().any(|need| changing.contains(need));
             stack.follows_change = follows && !stack.apply.is_done();
             changing
@@ -263,18 +288,34 @@ impl StackView {
 
     /// Takes back the result that the state matches the commit, if one of `others` may have changed it since.
     fn note_other_applies(&mut self, others: &[LoadedRun]) {
-        let has_changed = |run: &LoadedRun| {
-            let is_later =
-                |stack: &StackStatusRow| stack.stack == self.key && stack.ended.is_none_or(|end| end > self.seen);
-            run.stacks.iter().any(|stack| is_later(stack) && may_have_changed(run, stack))
-        };
-        if (self.apply.is_done() || self.is_unchanged()) && others.iter().any(has_changed) {
-            if self.apply.is_done() {
-                (self.apply, self.apply_run) = (ApplyStatus::None, None);
-            }
-            if self.plan == PlanStatus::Planned {
-                self.plan = PlanStatus::Outdated;
-            }
+        let is_changed = others.iter().any(|run| self.misses_change(run, std::slice::from_ref(&self.key)));
+        if is_changed && (self.apply.is_done() || self.is_unchanged()) {
+            self.mark_outdated(OutdatedBy::OtherCommit);
+        }
+    }
+
+    /// Takes back its apply if a later one of `runs` may have changed the outputs of the stacks `needs`.
+    fn note_later_dependencies(&mut self, needs: &[String], runs: &[&LoadedRun]) {
+        let later = runs.iter().skip_while(|run| Some(&run.run.id) != self.apply_run.as_ref()).skip(1);
+        let mut applies = later.filter(|run| run.run.mode == StackRunMode::Apply);
+        if self.apply.is_done() && applies.any(|run| self.misses_change(run, needs)) {
+            self.mark_outdated(OutdatedBy::Dependency);
+        }
+    }
+
+    /// True if the apply `run` may have changed one of the stacks `keys` after the state of this one was seen.
+    fn misses_change(&self, run: &LoadedRun, keys: &[String]) -> bool {
+        let is_later =
+            |stack: &StackStatusRow| keys.contains(&stack.stack) && stack.ended.is_none_or(|end| end > self.seen);
+        run.stacks.iter().any(|stack| is_later(stack) && may_have_changed(run, stack))
+    }
+
+    fn mark_outdated(&mut self, cause: OutdatedBy) {
+        if self.apply.is_done() {
+            (self.apply, self.apply_run) = (ApplyStatus::None, None);
+        }
+        if self.plan == PlanStatus::Planned {
+            self.plan = PlanStatus::Outdated(cause);
         }
     }
 

@@ -55,6 +55,33 @@ impl ChangeResolver<'_> {
         }
     }
 
+    /// Changes the stacks of the commit `head` to those of its merge commit. The base branch may have removed a stack,
+    /// or added one that uses a changed file.
+    ///
+    /// # Errors
+    /// Git failed.
+    pub fn follow_merge(&self, change: &mut ResolvedChange, head: &str, merge: &str) -> Result<(), WorkError> {
+        let parent = self.clone.commit(&format!("{merge}^1")).ok();
+        let Some(parent) = parent.filter(|parent| *parent != change.merge_base && change.failure.is_none()) else {
+            return Ok(());
+        };
+        let changed = self.clone.changed_paths(&change.merge_base, head)?;
+        let known: Vec<String> = change.stacks.iter().map(|stack| stack.key.clone()).collect();
+        let mut stacks = match self.find_stacks(merge, &parent, &changed, &known) {
+            Ok(merged) if merged.failure.is_none() => merged.stacks,
+            // The jobs report the errors of the merge commit.
+            Ok(_) | Err(WorkError::Problems(_)) => return Ok(()),
+            Err(error) => return Err(error),
+        };
+        for stack in &mut stacks {
+            if let Some(ResolvedStack { reasons, via, former_key, .. }) = change.stack(&stack.key).cloned() {
+                (stack.reasons, stack.via, stack.former_key) = (reasons, via, former_key);
+            }
+        }
+        change.stacks = stacks;
+        Ok(())
+    }
+
     /// Sets what the default branch decides, as it is now: the mode, whether a pull request into `base` may be applied,
     /// and the environments.
     ///

@@ -12,6 +12,7 @@ use crate::github::store::pull_rows::{self, PullState};
 use crate::github::store::queue_job::{QueueJob, WorkScope};
 use crate::github::store::resolved_change::ResolvedChange;
 use crate::github::work::plan_history::describe_approved;
+use crate::github::work::pull_work::PullWork;
 use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -135,6 +136,7 @@ impl<'a> Runner<'a> {
         let Some(dispatch) = dispatch.filter(|_| run.mode == StackRunMode::Apply && self.claims.attempt() <= 1) else {
             return allowed;
         };
+        let allowed = allowed.and_then(|()| self.check_reviews(run));
         let own =
             dispatch.stacks.iter().map(|one| one.key.as_str()).filter(|key| stack.is_none_or(|stack| stack == *key));
         let own: Vec<&str> = own.collect();
@@ -153,6 +155,16 @@ impl<'a> Runner<'a> {
         match own.iter().any(|key| jobs.get(*key).is_some_and(|job| job.phase == JobPhase::Withdrawn)) {
             true => Err(ApiError::conflict("superseded", "the apply was cancelled")),
             false => Ok(()),
+        }
+    }
+
+    /// Refuses the job of an apply whose approval was taken back.
+    fn check_reviews(&self, run: &StackRunRow) -> Result<(), ApiError> {
+        let Some(number) = run.pull_request() else { return Ok(()) };
+        match (PullWork { server: self.server, repo: &self.repo, number }).refuse_withdrawn_approval(run) {
+            Ok(false) => Ok(()),
+            Ok(true) => Err(ApiError::conflict("superseded", "the pull request is no longer approved")),
+            Err(error) => Err(ApiError::unavailable(format!("the reviews cannot be read: {error}"))),
         }
     }
 

@@ -7,16 +7,18 @@ use crate::github::api::work_error::WorkError;
 use crate::github::pull::apply_gate::{
     CommandOrigin, GateFacts, GateFailure, GateMoment, OwnedStacks, PullFacts, ReviewFacts, StackFacts,
 };
+use crate::github::pull::base_changes::list_changed;
 use crate::github::pull::code_owners::CodeOwners;
 use crate::github::pull::pull_view::{LoadedRun, PlanStatus, StackView};
+use crate::github::pull::resolve_change::ChangeResolver;
 use crate::github::store::clone_cache::branch_ref;
 use crate::github::store::github_server::GithubServer;
 use crate::github::store::pull_rows::PullState;
-use crate::github::store::resolved_change::{ResolvedChange, ResolvedStack};
+use crate::github::store::resolved_change::ResolvedChange;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use suil_base::git::BareClone;
-use suil_terraform::graph::{self, AffectedQuery, AffectedReason, Graph, ROOT_FILE};
+use suil_terraform::graph::{self, Graph, ROOT_FILE};
 use suil_terraform::store::{StackCheckState, StackRunMode};
 
 /// How long GitHub may take to determine whether a pull request can be merged.
@@ -136,7 +138,11 @@ impl GateRequest<'_> {
 
     /// True if two commits change the same in their merge bases.
     fn has_same_diff(&self, first: &str, second: &str) -> Result<bool, WorkError> {
-        if first == second || !self.clone.has_commit(first) || !self.clone.has_commit(second) {
+        // After a force push no ref leads to the older commit. That of a fork is never fetched.
+        let is_known = |commit: &str| {
+            self.clone.has_commit(commit) || !self.pull.is_from_fork() && self.clone.fetch_commit(commit).is_ok()
+        };
+        if first == second || !is_known(first) || !is_known(second) {
             return Ok(first == second);
         }
         // The base branch contains the commits of a merged pull request.
@@ -144,8 +150,8 @@ impl GateRequest<'_> {
             true => self.change.merge_base.clone(),
             false => self.clone.commit(&branch_ref(&self.pull.base.branch))?,
         };
-        let digest = |commit: &str| self.clone.digest_changes(&self.clone.merge_base(&base, commit)?, commit);
-        Ok(digest(first)? == digest(second)?)
+        let read = |commit: &str| self.clone.read_patch(&self.clone.merge_base(&base, commit)?, commit);
+        Ok(read(first)?.has_same_changes(&read(second)?))
     }
 
     /// A stack needs the owners of its folder, and those of each changed file that affects it.
@@ -206,7 +212,8 @@ impl GateRequest<'_> {
     fn read_stacks(&self) -> Result<Vec<StackFacts>, WorkError> {
         let policy = &self.graph.policy;
         let without_file = if policy.from_plan { self.find_missing_artifacts()? } else { Vec::new() };
-        let behind = find_outdated_stacks(self.clone, self.pull, self.graph, self.change)?;
+        let resolver = ChangeResolver { clones: &self.server.clones, clone: self.clone, repo: self.repo };
+        let behind = resolver.find_outdated_stacks(self.pull, self.change)?;
         let locks = find_foreign_locks(self.server, self.repo, self.pull.number)?;
         let plans: BTreeSet<&String> = self.stacks.iter().filter_map(|stack| stack.plan_run.as_ref()).collect();
         let checks =
@@ -261,37 +268,6 @@ fn find_teams<'a>(graph: &'a Graph, key: &str) -> &'a [String] {
     let known = graph.stacks.iter().find(|stack| stack.key == key);
     let known = known.or_else(|| graph.stacks.iter().find(|stack| stack.path == path));
     known.map_or(&graph.policy.allowed_teams, |stack| &stack.config.allowed_teams)
-}
-
-/// The affected stacks that the base branch has changed since the merge base, or since the merge.
-///
-/// # Errors
-/// Git failed.
-pub fn find_outdated_stacks(
-    clone: &BareClone,
-    pull: &PullRequest,
-    graph: &Graph,
-    change: &ResolvedChange,
-) -> Result<Vec<String>, WorkError> {
-    let base = clone.commit(&branch_ref(&pull.base.branch))?;
-    let since = match pull.merge_commit_sha.clone().filter(|_| pull.merged) {
-        Some(merge) => merge,
-        None => clone.merge_base(&base, &pull.head.sha)?,
-    };
-    if since == base {
-        return Ok(Vec::new());
-    }
-    let changed = list_changed(graph, clone.changed_paths(&since, &base)?);
-    let is_changed =
-        |stack: &&ResolvedStack| changed.iter().any(|key| *key == stack.key || Some(key) == stack.former_key.as_ref());
-    Ok(change.stacks.iter().filter(is_changed).map(|stack| stack.key.clone()).collect())
-}
-
-/// The stacks that these paths affect, without those that only depend on others.
-pub fn list_changed(graph: &Graph, changed: Vec<String>) -> Vec<String> {
-    let affected = graph::find_affected(graph, &AffectedQuery { changed, requested: Vec::new() }).affected.into_iter();
-    let direct = affected.filter(|stack| stack.reasons.iter().any(|reason| *reason != AffectedReason::Dependent));
-    direct.map(|stack| stack.key).collect()
 }
 
 /// The commit with the changes of a pull request. That of a fork is never fetched, but its merge is in the repository.

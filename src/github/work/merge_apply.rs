@@ -6,7 +6,7 @@ use super::publish;
 use super::pull_work::{PullWork, build_stack_rows};
 use crate::github::api::repository_api::{Account, PullRequest};
 use crate::github::api::work_error::WorkError;
-use crate::github::pull::apply_gate::{CommandOrigin, GateFailure, GateMoment, describe_failures};
+use crate::github::pull::apply_gate::{APPLY_WITH_NEWER, CommandOrigin, GateFailure, GateMoment, describe_failures};
 use crate::github::pull::markdown::code_span;
 use crate::github::pull::pull_view::LoadedRun;
 use crate::github::pull::resolve_change::ChangeResolver;
@@ -156,7 +156,7 @@ impl MergedPull<'_> {
             let keys: String = left_out.iter().map(|stack| format!("- {}\n", code_span(&stack.key))).collect();
             let base = code_span(&self.pull.base.branch);
             self.work.request_reply(format!(
-                "**Left out**\n\n{keys}\n{base} has newer changes of these stacks; apply them with the pull request that made them.\n"
+                "**Left out**\n\n{keys}\n{base} has newer changes of these stacks; {APPLY_WITH_NEWER}.\n"
             ))?;
         }
         let request = RunRequest {

@@ -1,7 +1,6 @@
 //! The checks of a merge queue: GitHub waits for them on the commit of the queue.
 
 use super::fork_checks::list_fork_checks;
-use super::gate_request::list_changed;
 use super::publish::sync_check;
 use super::pull_locks::list_removed_stacks;
 use super::pull_work::PullWork;
@@ -93,8 +92,8 @@ fn is_changed_before(
     if branch == base || !clone.has_commit(base) {
         return Ok(false);
     }
-    let graph = ChangeResolver { clones: &server.clones, clone, repo }.default_graph()?;
-    Ok(list_changed(&graph, clone.changed_paths(&branch, base)?).iter().any(|key| change.stack(key).is_some()))
+    let resolver = ChangeResolver { clones: &server.clones, clone, repo };
+    Ok(!resolver.list_changed_between(&branch, base, change)?.is_empty())
 }
 
 /// The number in `refs/heads/gh-readonly-queue/main/pr-42-<commit>`.

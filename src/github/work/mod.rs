@@ -15,3 +15,4 @@ pub mod publish;
 mod pull_locks;
 pub mod pull_work;
 mod run_progress;
+mod running_apply;

@@ -1,18 +1,15 @@
 //! The App as deployment protection rule of an environment: GitHub asks it before a job begins.
 
 use super::event_work::find_dispatch;
-use super::gate_request::GateRequest;
 use super::pull_work::PullWork;
 use crate::github::api::api_client::GithubError;
 use crate::github::api::event_payload::EventPayload;
 use crate::github::api::repository::Repository;
 use crate::github::api::work_error::WorkError;
-use crate::github::pull::apply_gate::{CommandOrigin, GateMoment, describe_failures};
+use crate::github::pull::apply_gate::describe_failures;
 use crate::github::pull::pull_view::applies_merge;
-use crate::github::pull::resolve_change::ChangeResolver;
 use crate::github::store::github_server::GithubServer;
-use crate::github::store::server_keys::list_keys;
-use suil_terraform::store::{StackRunMode, StackRunRow, StackRunTrigger};
+use suil_terraform::store::{StackRunMode, StackRunRow};
 
 /// The id of the workflow run in `…/actions/runs/ID/deployment_protection_rule`. The address itself is never called.
 fn parse_workflow_run(server: &GithubServer, address: &str) -> Option<i64> {
@@ -66,31 +63,6 @@ fn find_refusal(server: &GithubServer, repo: &Repository, run: &StackRunRow) -> 
         return Ok(Some("the pull request was closed or has a newer commit".to_owned()));
     }
     let open = work.ensure_planned(&pull, &run.who)?;
-    let runs = work.load_runs(None)?;
-    let own: Vec<String> = server.store.stacks(&run.id)?.into_iter().map(|stack| stack.stack).collect();
-    let mut view = work.view_commit(&open.change, &pull.head.sha, &runs)?;
-    view.stacks.retain(|stack| own.contains(&stack.key));
-    let resolver = ChangeResolver { clones: &server.clones, clone: &open.clone, repo };
-    let is_key = |name: &str| {
-        name == "admin" || list_keys(&server.database).is_ok_and(|keys| keys.iter().any(|key| key.name == name))
-    };
-    let gate = GateRequest {
-        server,
-        repo,
-        clone: &open.clone,
-        pull: &open.pull,
-        change: &open.change,
-        runs: &runs,
-        stacks: &view.stacks,
-        graph: &*resolver.default_graph()?,
-        who: &run.who,
-        origin: CommandOrigin::None,
-        is_program: run.trigger == StackRunTrigger::Rerequest
-            && is_key(&run.who)
-            && !server.api(repo).may_push(&run.who)?,
-    };
-    let mut failures = gate.check(GateMoment::BeforeMerge)?;
-    // This apply itself is running.
-    failures.retain(|failure| failure.code != "in_flight");
+    let failures = work.check_running_apply(run, &open)?;
     Ok((!failures.is_empty()).then(|| describe_failures("Not applied", &failures)))
 }

@@ -1,6 +1,6 @@
 //! The work on a pull request: plans its newest commit, moves its runs on, and cleans up after it was closed.
 
-use super::gate_request::{find_outdated_stacks, find_own_commit};
+use super::gate_request::find_own_commit;
 use super::publish;
 use super::run_progress::{NextStep, RunContext};
 use crate::github::api::repository::Repository;
@@ -339,6 +339,9 @@ impl PullWork<'_> {
             }
             (None, None) => ResolvedChange::default(),
         };
+        if let Some(merge) = &pull.merge_commit_sha {
+            resolver.follow_merge(&mut change, find_own_commit(pull), merge)?;
+        }
         resolver.read_rules(&mut change, &pull.base.branch)?;
         pull_rows::put_change(database, id, &pull.head.sha, &pull.base.branch, &change)?;
         Ok((clone, change))
@@ -486,8 +489,8 @@ impl PullWork<'_> {
     /// GitHub or git failed.
     pub fn list_overtaken(&self, pull: &PullRequest, change: &ResolvedChange) -> Result<Vec<String>, WorkError> {
         let clone = self.server.fetch_clone(self.repo, Some(&pull.base.branch), None)?;
-        let graph = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo }.default_graph()?;
-        find_outdated_stacks(&clone, pull, &graph, change)
+        ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo }
+            .find_outdated_stacks(pull, change)
     }
 
     /// True if a workflow of GitHub has taken stacks since the run was loaded. Its call has requested the next step.
@@ -530,9 +533,8 @@ impl PullWork<'_> {
         }
         let pull = self.server.api(self.repo).pull(self.number)?;
         let open = self.ensure_planned(&pull, pull.author())?;
-        let graph =
-            ChangeResolver { clones: &self.server.clones, clone: &open.clone, repo: self.repo }.default_graph()?;
-        let outdated = find_outdated_stacks(&open.clone, &pull, &graph, &open.change)?;
+        let resolver = ChangeResolver { clones: &self.server.clones, clone: &open.clone, repo: self.repo };
+        let outdated = resolver.find_outdated_stacks(&pull, &open.change)?;
         let branch = code_span(&pull.base.branch);
         let notes = outdated.iter().map(|key| format!("{branch} has newer changes of {}", code_span(key))).collect();
         if row.notes != notes {

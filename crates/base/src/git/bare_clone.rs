@@ -1,7 +1,8 @@
 //! A bare clone of a remote repository. suil reads its commits and never runs its code.
 
+use super::git_patch::GitPatch;
 use super::{GitRepository, GitRevision, git_problem, to_text};
-use crate::core::{LoggedStep, Problem, digest, file};
+use crate::core::{LoggedStep, Problem, file};
 use std::collections::HashSet;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -108,7 +109,25 @@ impl BareClone {
     /// # Errors
     /// The server cannot be reached, refuses the login, or has no such ref.
     pub fn fetch(&self, refs: &[(&str, &str)]) -> Result<(), Problem> {
-        let refs: Vec<String> = refs.iter().map(|(from, to)| format!("+{from}:{to}")).collect();
+        self.fetch_refspecs(&refs.iter().map(|(from, to)| format!("+{from}:{to}")).collect::<Vec<_>>())
+    }
+
+    /// Fetches a commit by its id.
+    ///
+    /// # Errors
+    /// The text is no id of a commit of the server, or the server cannot be reached.
+    pub fn fetch_commit(&self, commit: &str) -> Result<(), Problem> {
+        // GitHub names a missing commit with zeros.
+        if commit.len() < 40
+            || !commit.bytes().all(|byte| byte.is_ascii_hexdigit())
+            || commit.bytes().all(|byte| byte == b'0')
+        {
+            return Err(Problem::new(format!("`{commit}` is not the id of a commit")));
+        }
+        self.fetch_refspecs(&[commit.to_owned()])
+    }
+
+    fn fetch_refspecs(&self, refs: &[String]) -> Result<(), Problem> {
         let options = ["fetch", "--quiet", "--no-tags", "--no-write-fetch-head", "--no-recurse-submodules"];
         let [transfer @ .., _, _] = &TRANSFER;
         let mut args: Vec<&str> = transfer.iter().copied().chain(options).collect();
@@ -158,18 +177,14 @@ impl BareClone {
         Ok(listed.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect())
     }
 
-    /// The digest of what `to` changes in `from`. It is the same for the same change of another version of the files,
-    /// unless the changed lines or those around them differ.
+    /// The changes that lead from one commit to another.
     ///
     /// # Errors
     /// A commit is missing, or files cannot be downloaded.
-    pub fn digest_changes(&self, from: &str, to: &str) -> Result<String, Problem> {
-        let compare = ["diff-tree", "-r", "-p", "--binary", "--no-renames", "--no-ext-diff", "--no-textconv"];
-        let text = self.git(&[&compare[..], &[from, to, "--"]].concat(), "cannot compare two commits")?;
-        let lines = text.split(|byte| *byte == b'\n').filter(|line| !line.starts_with(b"index "));
-        // Line numbers move with changes elsewhere in a file.
-        let lines = lines.map(|line| if line.starts_with(b"@@ ") { &b"@@"[..] } else { line });
-        Ok(digest::sha256(&lines.collect::<Vec<_>>().join(&b'\n')))
+    pub fn read_patch(&self, from: &str, to: &str) -> Result<GitPatch, Problem> {
+        let compare =
+            ["diff-tree", "-r", "-p", "--binary", "--full-index", "--no-renames", "--no-ext-diff", "--no-textconv"];
+        self.git(&[&compare[..], &[from, to, "--"]].concat(), "cannot compare two commits").map(GitPatch)
     }
 
     /// The content of a file in a commit; `None` if the commit has no such file.

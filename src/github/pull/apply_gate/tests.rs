@@ -216,3 +216,18 @@ fn each_rule_refuses_its_cases_and_names_a_next_step() {
         }
     }
 }
+
+#[test]
+fn the_author_is_never_named_as_an_owner_to_ask() {
+    let policy = StackRunPolicy { require_codeowner_review: true, ..StackRunPolicy::default() };
+    for (others, step) in [
+        (&["eve"][..], "; ask `eve`"),
+        (&[], "; the only owner is the author, so another person must open the pull request"),
+    ] {
+        let mut facts = build_facts(&policy, BeforeMerge);
+        let owners = [names(others), vec![facts.pull.author.clone()]].concat();
+        facts.owned = Some(vec![OwnedStacks { owners, keys: names(&["a"]) }]);
+        let reasons: Vec<String> = facts.list_failures().into_iter().map(|failure| failure.reason).collect();
+        assert_eq!(reasons, [format!("no owner has approved `a`{step}")]);
+    }
+}
