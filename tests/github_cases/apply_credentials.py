@@ -121,7 +121,8 @@ def main():
     world.do("push", pull=42, files=files("three"))
     world.do("review", pull=42, by="bert")
     pull = world.repo.pulls[42]
-    pull["head"] = world.repo.git("commit-tree", pull["head"] + "^{tree}", "-p", "main", "-m", "One commit")
+    before, pull["head"] = pull["head"], world.repo.git("commit-tree", pull["head"] + "^{tree}", "-p", "main", "-m", "One commit")
+    world.github.note_push(world.repo, pull, "force_push", before, "anna")
     world.repo.git("update-ref", "refs/pull/42/head", pull["head"])
     world.job_in("default", "pull_request", 42)
     world.take_log()
