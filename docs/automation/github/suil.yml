@@ -75,7 +75,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           # The head of the pull request. The default branch for drift, and for a comment on a fork's pull request.
-          ref: ${{ github.event.pull_request.head.sha || needs.command.outputs.head || '' }}
+          ref: ${{ github.event.pull_request.head.sha || needs.command.outputs.next == 'plan' && needs.command.outputs.head || '' }}
           persist-credentials: false
       # Log in to your cloud here, such as with aws-actions/configure-aws-credentials and `role-to-assume: ${{ vars.AWS_ROLE }}`.
       - run: suil infra job here

@@ -33,7 +33,7 @@ steps:
     data: "{modules: [base]}"
     holds: is closed log_in
   # sshd admits only a user who passes all lists.
-  - run: groupadd staffers; usermod -aG staffers root; echo 'AllowGroups staffers' >/etc/ssh/sshd_config.d/70-groups.conf
+  - run: groupadd staffers; usermod -aG staffers deploy; echo 'AllowGroups staffers' >/etc/ssh/sshd_config.d/70-groups.conf
     data: "{modules: [base], accounts: {users: [{name: anna}]}, ssh: {allow_users: [anna]}}"
     fails: ["`anna` cannot log in because of AllowGroups in /etc/ssh/sshd_config.d/70-groups.conf:1"]
     holds: has 'not allowed' sudo -l -U anna
