@@ -93,8 +93,8 @@ def timesyncd(config):
     server = served_time(
         "! command -v chronyd >/dev/null || list_lines /etc/chrony/chrony.conf /etc/chrony/conf.d/*.conf",
         blocks = packages,
-        help = "timesyncd would replace chrony. Set `client: chrony`, or `client: timesyncd` to end them",
-    ) if config.suil.family == "debian" and config.client != "timesyncd" else None
+        help = "timesyncd would replace chrony. Set `client: chrony`, or remove these lines",
+    ) if config.suil.family == "debian" else None
     return packages + [directory("/etc/systemd/timesyncd.conf.d"), conf, keeper, server]
 
 # Debian allows only one of them to be installed. Naming the other keeps apt from choosing packages to remove.
