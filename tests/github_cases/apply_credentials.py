@@ -128,6 +128,18 @@ def main():
     world.take_log()
     world.command(42, "suil apply", ("apply", ["apply"]))
 
+    # A stack that was applied and removed is named in the comment, until it is unlocked
+    world.do("open", pull=44, files={"stacks/b/main.tf": stack("stacks/b", states, "new")})
+    world.job_in("default", "pull_request", 44)
+    world.do("review", pull=44, by="bert")
+    world.follow(44, world.ask(44, "suil apply"))
+    world.do("push", pull=44, files={"stacks/b/main.tf": None, "README.md": "text\n"})
+    world.job_in("default", "pull_request", 44)
+    expect("comment", " ".join(one["body"] for one in world.repo.comments.values()), "`stacks/b` was applied, and is no longer in the code")
+    world.ask(44, "suil unlock stacks/b")
+    expect("checks after the stack is unlocked", world.check(44, "stackorder/apply"), "success")
+    world.take_log()
+
     # The code of a fork is never fetched
     world.do("open", pull=43, files=files("fork"), fork="mallory/infra")
     world.same("outputs for a fork", world.ask(43, "suil plan"), {"next": "plan", "head": ""})

@@ -133,4 +133,7 @@ story_tests! {
     dependent_applied_first
     approval_withdrawn
     approved_edit_moves
+    dependency_applied_by_another
+    moved_stack_applied_by_another
+    move_taken_back
 }

@@ -32,6 +32,8 @@ struct StoredPull {
     base: String,
     state: String,
     author: String,
+    /// The id of suil's comment.
+    comment: Option<i64>,
     /// The first plan of the head.
     plan: Option<String>,
     runs: Vec<StoredRun>,
@@ -116,16 +118,16 @@ pub fn load_pull(server: &GithubServer, job: &JobBackend, repo: &Repository, num
         head: stored.head.clone(),
         state: read_word(&stored.state, PullState::of)?,
         author: stored.author,
-        comment: None,
+        comment: stored.comment,
         comment_digest: None,
         written: DateTime::UNIX_EPOCH,
         notes: Vec::new(),
     };
     pull_rows::put_pull(&server.database, &row)?;
+    let id = (repo.id, number);
+    // The affected stacks are searched for again: only the run counts.
+    pull_rows::put_change(&server.database, id, &stored.head, &stored.base, &ResolvedChange::unresolved())?;
     if let Some(run) = &stored.plan {
-        let id = (repo.id, number);
-        // The affected stacks are searched for again: only the run counts.
-        pull_rows::put_change(&server.database, id, &stored.head, &stored.base, &ResolvedChange::unresolved())?;
         pull_rows::set_change_run(&server.database, id, &stored.head, &stored.base, run)?;
     }
     for run in stored.runs {
@@ -304,6 +306,7 @@ pub fn save_pull(server: &GithubServer, job: &JobBackend, repo: &Repository, num
         base: pull.base.branch,
         state: row.state.word().to_owned(),
         author: row.author,
+        comment: row.comment,
         plan,
         runs,
     };

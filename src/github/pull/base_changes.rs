@@ -50,13 +50,12 @@ impl ChangeResolver<'_> {
         keys.extend(
             old.iter().flat_map(|old| &old.stacks).map(|stack| &stack.key).filter(|key| !kept.contains(key)).cloned(),
         );
-        let is_changed =
-            |stack: &&ResolvedStack| std::iter::once(&stack.key).chain(&stack.former_key).any(|key| keys.contains(key));
+        let is_changed = |stack: &&ResolvedStack| stack.list_keys().any(|key| keys.contains(key));
         Ok(change.stacks.iter().filter(is_changed).map(|stack| stack.key.clone()).collect())
     }
 
     /// The graph of a commit; `None` if its configuration is invalid.
-    fn find_valid_graph(&self, commit: &str) -> Result<Option<Arc<Graph>>, WorkError> {
+    pub(super) fn find_valid_graph(&self, commit: &str) -> Result<Option<Arc<Graph>>, WorkError> {
         match self.clones.graph(self.clone, self.repo, commit, None) {
             Err(WorkError::Problems(_)) => Ok(None),
             graph => graph.map(Some),

@@ -1,7 +1,7 @@
 //! The state of each stack of a commit, over all runs that planned or applied it.
 
 use crate::github::store::dispatches::{self, Dispatch, JobPhase, StackJob};
-use crate::github::store::resolved_change::ResolvedChange;
+use crate::github::store::resolved_change::{ResolvedChange, ResolvedStack};
 use crate::github::store::server_database::ServerDatabase;
 use chrono::{DateTime, Utc};
 use std::collections::{BTreeMap, BTreeSet};
@@ -219,7 +219,9 @@ impl CommitView {
         for run in &runs {
             view.add_run(run);
         }
-        view.stacks.iter_mut().for_each(|stack| stack.note_other_applies(others));
+        for (at, stack) in view.stacks.iter_mut().enumerate() {
+            stack.note_other_applies(change.stacks.get(at), others);
+        }
         // The stacks are in the order of their waves.
         let mut changing = BTreeSet::new();
         for (stack, known) in view.stacks.iter_mut().zip(&change.stacks) {
@@ -286,11 +288,24 @@ impl StackView {
         }
     }
 
-    /// Takes back the result that the state matches the commit, if one of `others` may have changed it since.
-    fn note_other_applies(&mut self, others: &[LoadedRun]) {
-        let is_changed = others.iter().any(|run| self.misses_change(run, std::slice::from_ref(&self.key)));
-        if is_changed && (self.apply.is_done() || self.is_unchanged()) {
+    /// Takes back the result that the state matches the commit, if one of `others` may have changed it or one of its
+    /// dependencies since.
+    fn note_other_applies(&mut self, known: Option<&ResolvedStack>, others: &[LoadedRun]) {
+        if !self.apply.is_done() && !self.is_unchanged() {
+            return;
+        }
+        let keys: Vec<String> =
+            known.map_or_else(|| vec![self.key.clone()], |known| known.list_keys().cloned().collect());
+        let dependencies = known.map(|known| known.dependencies.as_slice()).unwrap_or_default();
+        // A run that also works on this stack shows what the change of a dependency does to it.
+        let covers = |run: &LoadedRun| {
+            let mut own = run.stacks.iter().filter(|stack| keys.contains(&stack.stack));
+            own.any(|stack| !stack.state.is_settled() || matches!(stack.state, StackState::Applied | StackState::Noop))
+        };
+        if others.iter().any(|run| self.misses_change(run, &keys)) {
             self.mark_outdated(OutdatedBy::OtherCommit);
+        } else if others.iter().any(|run| !covers(run) && self.misses_change(run, dependencies)) {
+            self.mark_outdated(OutdatedBy::Dependency);
         }
     }
 

@@ -272,6 +272,7 @@ fn order_stacks(graph: &Graph, default: &Graph, sets: [AffectedSet; 2], notes: V
         }
     };
     let mut needs = order.predecessors(&keys);
+    let mut dependencies = order.predecessors(&graph.stacks.iter().map(|stack| stack.key.clone()).collect());
     let affected: BTreeMap<&str, &graph::AffectedStack> =
         sets.iter().flat_map(|set| &set.affected).map(|stack| (stack.key.as_str(), stack)).collect();
     let known: BTreeSet<(&str, &str)> = list_states(default).collect();
@@ -294,6 +295,7 @@ fn order_stacks(graph: &Graph, default: &Graph, sets: [AffectedSet; 2], notes: V
             tool: found.tool.clone(),
             tool_version: found.tool_version.clone(),
             plan_output: found.plan_output.clone(),
+            dependencies: dependencies.remove(key).unwrap_or_default().into_iter().collect(),
             needs: needs.remove(key).unwrap_or_default().into_iter().collect(),
         })
     });

@@ -51,8 +51,17 @@ pub struct ResolvedStack {
     pub plan_output: String,
     /// The affected stacks that must run directly before it.
     pub needs: Vec<String>,
+    /// All stacks that it depends on directly, affected or not.
+    pub dependencies: Vec<String>,
     /// The key under which the default branch has the same state, if that is another one.
     pub former_key: Option<String>,
+}
+
+impl ResolvedStack {
+    /// Its key, and its former one.
+    pub fn list_keys(&self) -> impl Iterator<Item = &String> {
+        std::iter::once(&self.key).chain(&self.former_key)
+    }
 }
 
 impl ResolvedChange {

@@ -16,7 +16,7 @@ use crate::github::store::dispatches::{self, Dispatch, DispatchState, JobPhase};
 use crate::github::store::github_server::{GithubServer, RunRequest};
 use crate::github::store::pull_rows::{self, ChangeRow, PullRow, PullState};
 use crate::github::store::queue_job::{QueueJob, WorkScope};
-use crate::github::store::resolved_change::ResolvedChange;
+use crate::github::store::resolved_change::{ResolvedChange, ResolvedStack};
 use chrono::DateTime;
 use std::collections::BTreeSet;
 use suil_base::core::clock;
@@ -109,7 +109,7 @@ impl PullWork<'_> {
         let (database, id, head) = (&self.server.database, (self.repo.id, self.number), pull.head.sha.as_str());
         let clone = self.fetch(pull)?;
         let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
-        let applied: Vec<String> = list_applied(&self.load_runs(None)?).into_iter().collect();
+        let applied = resolver.list_applied_at(head, &self.load_runs(None)?)?;
         let known = match pull_rows::choose_change(database, id, head, &pull.base.branch)? {
             true => pull_rows::find_change(database, id.0, id.1, head)?.map(|row| row.change),
             false => None,
@@ -197,9 +197,24 @@ impl PullWork<'_> {
         let others = self.server.store.runs(&filter)?.into_iter().filter(|run| {
             run.ended.is_none_or(|end| end > first.run.started) && !own.iter().any(|known| known.run.id == run.id)
         });
-        let others = others.map(|run| LoadedRun::load(&*self.server.store, &self.server.database, run));
+        let others =
+            others.map(|run| self.add_former_rows(LoadedRun::load(&*self.server.store, &self.server.database, run)?));
         let others = others.collect::<Result<Vec<_>, _>>()?;
         Ok(CommitView::new(change, own, &others))
+    }
+
+    /// Repeats the row of each moved stack under its former key, by which other pull requests know it.
+    fn add_former_rows(&self, mut run: LoadedRun) -> Result<LoadedRun, WorkError> {
+        let Some((number, commit)) = run.run.pull_request().zip(run.run.commit.as_ref()) else { return Ok(run) };
+        let Some(row) = pull_rows::find_change(&self.server.database, self.repo.id, number, commit)? else {
+            return Ok(run);
+        };
+        let former = run.stacks.iter().filter_map(|stack| {
+            Some(StackStatusRow { stack: row.change.stack(&stack.stack)?.former_key.clone()?, ..stack.clone() })
+        });
+        let former: Vec<StackStatusRow> = former.collect();
+        run.stacks.extend(former);
+        Ok(run)
     }
 
     /// Withdraws the jobs of an apply that have not begun. A workflow run with no other job is cancelled at GitHub.
@@ -333,7 +348,7 @@ impl PullWork<'_> {
         let mut change = match (known, &pull.merge_commit_sha) {
             (Some(row), _) => row.change,
             (None, Some(merge)) => {
-                let applied: Vec<String> = list_applied(&self.load_runs(None)?).into_iter().collect();
+                let applied = resolver.list_applied_at(find_own_commit(pull), &self.load_runs(None)?)?;
                 // The base branch contains the change now, but its parent does not.
                 resolver.resolve(find_own_commit(pull), &format!("{merge}^1"), &applied)?
             }
@@ -409,7 +424,7 @@ impl PullWork<'_> {
             let before: Vec<StackState> = run.stacks.iter().map(|stack| stack.state).collect();
             context.advance(run)?;
             if run.run.mode == StackRunMode::Apply && !run.stacks.iter().map(|stack| stack.state).eq(before) {
-                self.update_other_pulls(run)?;
+                self.update_other_pulls(run, &change)?;
             }
         }
         if row.state == PullState::Merged && !runs.iter().any(is_applying) {
@@ -426,12 +441,15 @@ impl PullWork<'_> {
             .write()
     }
 
-    /// Requests new checks for the other open pull requests with stacks of this apply, whose states it changes.
-    fn update_other_pulls(&self, run: &LoadedRun) -> Result<(), WorkError> {
+    /// Requests new checks for the other open pull requests with stacks of this apply, or with stacks that depend on them.
+    fn update_other_pulls(&self, run: &LoadedRun, change: &ResolvedChange) -> Result<(), WorkError> {
+        let keys = change.add_former_keys(&run.stacks.iter().map(|stack| stack.stack.clone()).collect::<Vec<_>>());
+        let is_touched =
+            |stack: &ResolvedStack| stack.list_keys().chain(&stack.dependencies).any(|key| keys.contains(key));
         let pulls = pull_rows::list_pulls(&self.server.database, self.repo.id)?.into_iter();
         for pull in pulls.filter(|pull| pull.state == PullState::Open && pull.number != self.number) {
             let row = pull_rows::find_change(&self.server.database, self.repo.id, pull.number, &pull.head)?;
-            if row.is_some_and(|row| run.stacks.iter().any(|stack| row.change.stack(&stack.stack).is_some())) {
+            if row.is_some_and(|row| row.change.stacks.iter().any(is_touched)) {
                 self.server.request_job(self.repo.id, pull.number, &QueueJob::Progress)?;
             }
         }

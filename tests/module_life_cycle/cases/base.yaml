@@ -33,8 +33,8 @@ steps:
     data: "{modules: [base]}"
     holds: is closed log_in
   # sshd admits only a user who passes all lists.
-  - run: groupadd staffers; usermod -aG staffers deploy; echo 'AllowGroups staffers' >/etc/ssh/sshd_config.d/70-groups.conf
-    data: "{modules: [base], accounts: {users: [{name: anna}]}, ssh: {allow_users: [anna]}}"
+  - run: groupadd staffers; usermod -aG staffers deploy; usermod -aG staffers root; echo 'AllowGroups staffers' >/etc/ssh/sshd_config.d/70-groups.conf
+    data: "{modules: [base], accounts: {users: [{name: anna}]}, ssh: {allow_users: [anna, root]}}"
     fails: ["`anna` cannot log in because of AllowGroups in /etc/ssh/sshd_config.d/70-groups.conf:1"]
     holds: has 'not allowed' sudo -l -U anna
   - run: usermod -aG staffers anna; echo 'DenyUsers an*' >>/etc/ssh/sshd_config.d/70-groups.conf

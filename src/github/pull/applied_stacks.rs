@@ -1,0 +1,42 @@
+//! The stacks whose states a pull request has changed, under the keys that they have now.
+
+use super::pull_view::{LoadedRun, list_applied};
+use super::resolve_change::ChangeResolver;
+use crate::github::api::work_error::WorkError;
+use std::collections::BTreeSet;
+use suil_terraform::graph::Graph;
+
+impl ChangeResolver<'_> {
+    /// The stacks that the applies among `runs` may have changed. One that the commit `head` has moved has its new key.
+    ///
+    /// # Errors
+    /// Git failed.
+    pub fn list_applied_at(&self, head: &str, runs: &[LoadedRun]) -> Result<Vec<String>, WorkError> {
+        let mut keys = BTreeSet::new();
+        for run in runs {
+            let applied = list_applied(std::slice::from_ref(run));
+            let commit = run.run.commit.as_deref().filter(|commit| *commit != head && !applied.is_empty());
+            let Some((commit, now)) = commit.zip(commit.map(|_| self.find_valid_graph(head)).transpose()?.flatten())
+            else {
+                keys.extend(applied);
+                continue;
+            };
+            for key in applied {
+                let is_present = now.stacks.iter().any(|stack| stack.key == key);
+                keys.insert(if is_present { key } else { self.find_moved(&key, commit, &now)?.unwrap_or(key) });
+            }
+        }
+        Ok(keys.into_iter().collect())
+    }
+
+    /// The key of the stack in `now` with the state that the stack `key` had in `commit`.
+    fn find_moved(&self, key: &str, commit: &str, now: &Graph) -> Result<Option<String>, WorkError> {
+        if !self.clone.has_commit(commit) && self.clone.fetch_commit(commit).is_err() {
+            return Ok(None);
+        }
+        let Some(old) = self.find_valid_graph(commit)? else { return Ok(None) };
+        let state = old.stacks.iter().find(|stack| stack.key == key).and_then(|stack| stack.state.as_ref());
+        let moved = now.stacks.iter().find(|stack| !stack.external && state.is_some() && stack.state.as_ref() == state);
+        Ok(moved.map(|stack| stack.key.clone()))
+    }
+}
