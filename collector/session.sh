@@ -583,7 +583,9 @@ suil_describe_node() {
 		read -r suil_line <"$suil_file"
 		printf '%s %s\n' "${suil_file##*/}" "$suil_line"
 	done
-	{ read -r _ && read -r suil_line && printf 'route %s\n' "$suil_line"; } </proc/net/route
+	# The kernel only searches its routes, and sends nothing. Ansible asks for the same addresses.
+	ip -o route get 8.8.8.8
+	ip -o route get 2404:6800:400a:800::1012
 	ip -o addr show up scope global
 	return 0
 }

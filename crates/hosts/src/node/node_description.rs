@@ -9,6 +9,10 @@ use suil_base::core::PlainValue;
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct NodeDescription(pub Vec<String>);
 
+/// The addresses in the internet whose routes a node prints.
+const DESTINATION: &str = "8.8.8.8";
+const DESTINATION_V6: &str = "2404:6800:400a:800::1012";
+
 /// A line of `ip -o addr`.
 struct LinkAddress<'a> {
     link: &'a str,
@@ -22,9 +26,14 @@ impl NodeDescription {
         facts.set("hostname", name.and_then(|name| name.split('.').next()));
         facts.set("fqdn", name.map(|name| self.find_full_name(name)));
         let addresses: Vec<LinkAddress<'_>> = self.0.iter().filter_map(|line| parse_address(line)).collect();
-        for (key, is_v6) in [("address", false), ("address6", true)] {
+        for (key, is_v6, destination) in [("address", false, DESTINATION), ("address6", true, DESTINATION_V6)] {
             let own = || addresses.iter().filter(|one| one.address.is_ipv6() == is_v6);
-            let main = own().find(|one| Some(one.link) == self.find_default_link()).or_else(|| own().next());
+            let source = self.find_in_route(destination, "src").and_then(|source| source.parse().ok());
+            let link = self.find_in_route(destination, "dev").or_else(|| self.find_in_route(DESTINATION, "dev"));
+            let main = own()
+                .find(|one| Some(one.address) == source)
+                .or_else(|| own().find(|one| Some(one.link) == link))
+                .or_else(|| own().next());
             facts.set(key, main.map(|one| one.address.to_string()));
         }
         facts.set(
@@ -57,12 +66,9 @@ impl NodeDescription {
         names.find(has_domain).filter(|full| !name.contains('.') && is_plain_name(full)).unwrap_or(name)
     }
 
-    fn find_default_link(&self) -> Option<&str> {
-        let words: Vec<&str> = self.find("route")?.split_whitespace().collect();
-        match words.as_slice() {
-            [link, "00000000", ..] => Some(link),
-            _ => None,
-        }
+    /// The word after `key` in the line of `ip route get`.
+    fn find_in_route(&self, destination: &'static str, key: &str) -> Option<&str> {
+        self.find(destination)?.split_whitespace().skip_while(|word| *word != key).nth(1)
     }
 
     /// The name that `systemd-detect-virt` would print.
@@ -112,14 +118,28 @@ mod tests {
 
     #[test]
     fn the_address_is_that_of_the_link_with_the_default_route() {
-        let text = "route eth1\t00000000\t0100000A\t0003
+        let text = "8.8.8.8 via 10.0.0.1 dev eth1 src 10.0.0.5 uid 0 \\    cache
 2: eth0    inet 192.0.2.5/24 scope global eth0\\       valid_lft forever
 3: eth1    inet 10.0.0.5 peer 10.0.0.1/32 scope global eth1\\       valid_lft forever
 3: eth1    inet6 2001:db8::abc/64 scope global temporary dynamic \\       valid_lft 5sec
 3: eth1    inet6 2001:db8::5/64 scope global \\       valid_lft forever";
         assert_eq!([read(text, "address"), read(text, "address6")], ["10.0.0.5", "2001:db8::5"]);
         assert_eq!(read(text, "addresses"), "[192.0.2.5,10.0.0.5,2001:db8::5]");
-        assert_eq!(read(&text.replace("00000000", "0000000A"), "address"), "192.0.2.5");
+        assert_eq!(read(&text.replace("8.8.8.8", ""), "address"), "192.0.2.5");
+    }
+
+    #[test]
+    fn the_address_is_the_source_of_the_route_unless_that_is_temporary() {
+        let text = "8.8.8.8 via 198.51.100.1 dev pub src 198.51.100.7 uid 0
+2404:6800:400a:800::1012 from :: via fe80::1 dev six proto ra src 2001:db8:6::abc metric 1024
+2: pub    inet 192.0.2.10/24 scope global pub
+2: pub    inet 198.51.100.7/24 scope global pub
+2: pub    inet6 2001:db8::5/64 scope global
+3: six    inet6 2001:db8:6::abc/64 scope global temporary dynamic
+3: six    inet6 2001:db8:6::1/64 scope global
+3: six    inet6 2001:db8:6::2/64 scope global";
+        assert_eq!([read(text, "address"), read(text, "address6")], ["198.51.100.7", "2001:db8:6::1"]);
+        assert_eq!(read(&text.replace("src 2001:db8:6::abc", "src 2001:db8:6::2"), "address6"), "2001:db8:6::2");
     }
 
     #[test]
