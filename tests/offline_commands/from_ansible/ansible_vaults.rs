@@ -136,3 +136,13 @@ fn without_a_password_each_gap_accepts_a_secret() {
     assert_eq!(left.status, 0, "{left:?}");
     assert_eq!(decrypt_layer(&sandbox, "data/all.yaml").len(), 4);
 }
+
+#[test]
+fn a_vault_id_may_contain_spaces() {
+    let sandbox = create_inventory();
+    sandbox.write("a/group_vars/web.yml", &include_str!("vaults/file-1.2.vault").replace(";prod", ";prod eu"));
+    assert_eq!(sandbox.run(&["keygen"]).status, 0);
+    import(&sandbox, &["first", "second"], "text").expect(0);
+    sandbox.run(&["keygen", "--workspace", "new"]).expect(0);
+    assert_eq!(decrypt_layer(&sandbox, "data/roles/web.yaml"), ["CANARY-0123456789abcdef0123456"]);
+}

@@ -53,7 +53,7 @@ fn an_expression_without_logic_becomes_a_tag() {
     let sandbox = import_texts(cases.iter().map(|(text, _)| *text));
     assert_values(&sandbox, &cases);
     assert_eq!(read_final_data(&sandbox, "d1")["vars"]["opts"], json!({"a": 1}));
-    assert_eq!(list_section(&sandbox, "Not taken over"), ["opts.gap"]);
+    assert_eq!(list_section(&sandbox, "Not taken over"), ["opts.gap", "ports"]);
     assert_eq!(list_section(&sandbox, "Fixed values"), [""; 0]);
     sandbox.write("new/data/roles/web.yaml", &file(&sandbox, "data/roles/web.yaml").replace("/web\n", "/moved\n"));
     assert_eq!(read_final_data(&sandbox, "w1")["vars"]["v0"], "/moved/docs:80");
@@ -140,4 +140,16 @@ fn scalars_have_the_types_that_ansible_gives_them() {
     });
     assert_eq!(vars, want);
     assert_eq!(list_section(&sandbox, "Not taken over"), ["sixty", "inf", "int", "1:30", "huge"]);
+}
+
+#[test]
+fn a_value_that_templates_see_differently_is_listed() {
+    let variables = "vlans: &v {10: ten}\nswitch: {on: 1}\nquoted: {'10': ten}\nmerged: {<<: *v}\nunset:\n\
+        twice: {<<: {a: 1}, <<: {b: 2}}\nmade: '{{ {1: 2} }}'\n";
+    let sandbox =
+        Sandbox::with(&[("a/hosts", "h ini=\"{1: 'a'}\" nothing=None\n"), ("a/group_vars/all.yml", variables)]);
+    convert(&sandbox, "a");
+    let mut listed = list_section(&sandbox, "Not taken over");
+    listed.sort();
+    assert_eq!(listed, ["ini", "made", "merged", "nothing", "switch", "twice", "unset", "vlans"]);
 }

@@ -11,6 +11,8 @@ pub struct AnsibleValue {
     pub line: usize,
     /// Set for a part that was merged in from another file than that of its variable.
     pub file: Option<Rc<str>>,
+    /// How a mapping may differ from the one that Ansible reads.
+    pub difference: Option<&'static str>,
 }
 
 #[derive(Clone, PartialEq, Debug)]
@@ -38,21 +40,42 @@ pub enum AnsibleValueKind {
 pub const TOO_LARGE: AnsibleValueKind =
     AnsibleValueKind::Unsupported("a number that suil's data cannot have: quote it");
 
+const KEYS_ARE_TEXTS: &str = "its keys that are numbers or booleans are texts now, which are found and sorted as such";
+
 impl AnsibleValue {
     pub fn new(kind: AnsibleValueKind, line: usize) -> AnsibleValue {
-        AnsibleValue { kind, line, file: None }
+        AnsibleValue { kind, line, file: None, difference: None }
+    }
+
+    /// A mapping as Python builds it: a key has the place of its first entry, and the value of its last one.
+    pub fn from_entries(all: impl IntoIterator<Item = (String, AnsibleValue)>, line: usize) -> AnsibleValue {
+        let mut entries: Vec<(String, AnsibleValue)> = Vec::new();
+        for (key, value) in all {
+            match entries.iter_mut().find(|(known, _)| *known == key) {
+                Some((_, known)) => *known = value,
+                None => entries.push((key, value)),
+            }
+        }
+        AnsibleValue::new(AnsibleValueKind::Map(entries), line)
+    }
+
+    /// The difference that this key gives its mapping.
+    pub fn compare_as_key(&self) -> Option<&'static str> {
+        matches!(&self.kind, AnsibleValueKind::Scalar(key) if key.as_str().is_none()).then_some(KEYS_ARE_TEXTS)
     }
 
     /// A result of an expression. Ansible does not evaluate its texts again.
     pub fn from_result(value: PlainValue, line: usize) -> AnsibleValue {
         let convert = |part| AnsibleValue::from_result(part, line);
+        // The result has lost the types of its keys.
+        let has_other_key = value.as_map().is_some_and(|map| map.keys().any(|key| PlainValue::from_json(key).is_ok()));
         let kind = match value {
             PlainValue::Str(text) => AnsibleValueKind::Literal(text),
             PlainValue::List(items) => AnsibleValueKind::List(items.into_iter().map(convert).collect()),
             PlainValue::Map(map) => AnsibleValueKind::Map(map.into_iter().map(|(key, v)| (key, convert(v))).collect()),
             scalar => AnsibleValueKind::Scalar(scalar),
         };
-        AnsibleValue::new(kind, line)
+        AnsibleValue { difference: has_other_key.then_some(KEYS_ARE_TEXTS), ..AnsibleValue::new(kind, line) }
     }
 
     /// This value over one of `lower_file`, with `hash_behaviour = merge`.
@@ -70,7 +93,12 @@ impl AnsibleValue {
         };
         let added = above.iter().filter(|(key, _)| lower.get(key).is_none()).cloned();
         let kind = AnsibleValueKind::Map(below.iter().map(merge).chain(added).collect());
-        AnsibleValue { kind, line: self.line, file: self.file.clone() }
+        AnsibleValue {
+            kind,
+            line: self.line,
+            file: self.file.clone(),
+            difference: self.difference.or(lower.difference),
+        }
     }
 
     pub fn map(&self) -> Option<&[(String, AnsibleValue)]> {

@@ -108,8 +108,11 @@ impl AnsibleVault {
 
 /// The salt, the authentication tag and the ciphertext.
 fn split_envelope(text: &str) -> Option<[Vec<u8>; 3]> {
-    let (header, body) = text.trim_start().split_once(char::is_whitespace)?;
-    let ["$ANSIBLE_VAULT", "1.1" | "1.2", "AES256", ..] = header.split(';').collect::<Vec<_>>()[..] else {
+    // The vault ID at the end of the first line may contain spaces. A folded text has no line ends.
+    let text = text.trim();
+    let (header, body) = text.split_once(['\n', '\r']).or_else(|| text.split_once(char::is_whitespace))?;
+    let ["$ANSIBLE_VAULT", "1.1" | "1.2", "AES256", ..] = header.split(';').map(str::trim).collect::<Vec<_>>()[..]
+    else {
         return None;
     };
     let lines = from_hex(body.split_whitespace().collect::<String>().as_bytes())?;

@@ -10,6 +10,8 @@ use suil_base::data::{ResolvedScalar, YamlScalar, scalar_resolution::resolve_sca
 const MAX_DEPTH: usize = 64;
 const MAX_VALUES: usize = 200_000;
 
+const SEVERAL_MERGES: &str = "it has several `<<`, and all are merged; some versions of PyYAML only read the last one";
+
 /// Parses the first document; `None` if it is empty.
 ///
 /// # Errors
@@ -60,6 +62,7 @@ impl<'a> AnsibleYamlReader<'a> {
             }
             _ => false,
         };
+        let mut difference = None;
         let (kind, id) = match event {
             Event::Scalar(text, style, id, tag) => {
                 let tag = tag.map(|tag| tag.original()).unwrap_or_default();
@@ -76,7 +79,11 @@ impl<'a> AnsibleYamlReader<'a> {
                 }
                 (AnsibleValueKind::List(items), id)
             }
-            Event::MappingStart(_, id, _) => (AnsibleValueKind::Map(self.entries()?), id),
+            Event::MappingStart(_, id, _) => {
+                let mapping = self.read_mapping(line)?;
+                difference = mapping.difference;
+                (mapping.kind, id)
+            }
             Event::Alias(id) => {
                 let Some((value, size)) = self.anchors.get(&id).cloned() else {
                     return Err((line, "an alias has no anchor".to_owned()));
@@ -86,7 +93,7 @@ impl<'a> AnsibleYamlReader<'a> {
             }
             _ => return Err((line, "a value is missing".to_owned())),
         };
-        let mut value = AnsibleValue::new(kind, line);
+        let mut value = AnsibleValue { difference, ..AnsibleValue::new(kind, line) };
         // `ansible-inventory --list` writes the two tags so.
         match value.map() {
             Some([(key, text)]) if matches!(key.as_str(), "__ansible_vault" | "__ansible_unsafe") => {
@@ -108,17 +115,19 @@ impl<'a> AnsibleYamlReader<'a> {
         if self.values > MAX_VALUES { Err((line, "the file has too many values".to_owned())) } else { Ok(()) }
     }
 
-    /// The entries of a mapping. As in Ansible, the last one of a key counts, and `<<` adds those of an anchor.
-    fn entries(&mut self) -> Result<Vec<(String, AnsibleValue)>, (usize, String)> {
-        let mut entries: Vec<(String, AnsibleValue)> = Vec::new();
-        let mut merged = Vec::new();
+    /// As in PyYAML, the entries of `<<` come first. A later `<<` overrides an earlier one, but within its list, the
+    /// first mapping overrides the others.
+    fn read_mapping(&mut self, line: usize) -> Result<AnsibleValue, (usize, String)> {
+        let (mut entries, mut merged, mut difference) = (Vec::new(), Vec::new(), None);
         loop {
             let (event, span) = self.next_event()?;
             if matches!(event, Event::MappingEnd | Event::StreamEnd) {
                 break;
             }
             let written = if let Event::Scalar(text, ..) = &event { Some(text.to_string()) } else { None };
+            let is_merge = matches!(&event, Event::Scalar(text, ScalarStyle::Plain, ..) if text == "<<");
             let key = self.value(event, &span)?;
+            difference = difference.or(key.compare_as_key());
             let is_unsupported = matches!(key.kind, AnsibleValueKind::Unsupported(_));
             let (event, span) = self.next_event()?;
             let value = self.value(event, &span)?;
@@ -127,21 +136,16 @@ impl<'a> AnsibleYamlReader<'a> {
             };
             // The line of a block text is that of its first line, so the key's line says more.
             let value = AnsibleValue { line: key.line, ..if is_unsupported { key } else { value } };
-            match name.as_str() {
-                "<<" => merged.push(value),
-                _ => {
-                    entries.retain(|(known, _)| *known != name);
-                    entries.push((name, value));
-                }
-            }
+            if is_merge { merged.push(value) } else { entries.push((name, value)) }
         }
-        let sources = merged.iter().flat_map(|value| value.list().unwrap_or(std::slice::from_ref(value)));
-        for (name, value) in sources.filter_map(AnsibleValue::map).flatten() {
-            if !entries.iter().any(|(known, _)| known == name) {
-                entries.push((name.clone(), value.clone()));
-            }
+        let mut inherited = Vec::new();
+        for source in merged.iter().flat_map(|value| value.list().unwrap_or(std::slice::from_ref(value)).iter().rev()) {
+            let map = source.map().ok_or_else(|| (source.line, "the value of `<<` is not a mapping".to_owned()))?;
+            inherited.extend_from_slice(map);
+            difference = difference.or(source.difference);
         }
-        Ok(entries)
+        let difference = difference.or((merged.len() > 1).then_some(SEVERAL_MERGES));
+        Ok(AnsibleValue { difference, ..AnsibleValue::from_entries(inherited.into_iter().chain(entries), line) })
     }
 }
 
@@ -210,7 +214,7 @@ mod tests {
     #[test]
     fn what_suil_refuses_in_its_own_files_is_read() {
         assert_eq!(shown("- {hosts: all, gather_facts: no}"), r#"[{"hosts":"all","gather_facts":false}]"#);
-        assert_eq!(shown("a: &x {b: 1, c: 2}\nd:\n  <<: *x\n  c: 3"), r#"{"a":{"b":1,"c":2},"d":{"c":3,"b":1}}"#);
+        assert_eq!(shown("a: &x {b: 1, c: 2}\nd:\n  <<: *x\n  c: 3"), r#"{"a":{"b":1,"c":2},"d":{"b":1,"c":3}}"#);
         assert_eq!(shown("a: 1\na: 2"), r#"{"a":2}"#);
         assert_eq!(shown("!vault 61x"), r#"Vault("61x")"#);
         assert_eq!(shown("!unsafe ['{{ a }}']"), r#"[Literal("{{ a }}")]"#);
@@ -218,5 +222,20 @@ mod tests {
         assert_eq!(shown("# nothing"), "nothing");
         assert_eq!(shown("---\n"), "null");
         assert!(shown("a: [1").starts_with('1'), "{}", shown("a: [1"));
+    }
+
+    /// The expected values are those of PyYAML 6.0.
+    #[test]
+    fn merged_and_repeated_keys_have_the_order_and_the_values_of_pyyaml() {
+        for (mapping, wanted) in [
+            ("{n: 0, <<: [*a, *b]}", r#"{"z":2,"y":1,"x":1,"n":0}"#),
+            ("{<<: *a, <<: *b}", r#"{"x":1,"y":2,"z":2}"#),
+            ("{'<<': *a}", r#"{"<<":{"x":1,"y":1}}"#),
+            ("{p: 1, q: 2, p: 3}", r#"{"p":3,"q":2}"#),
+        ] {
+            let all = shown(&format!("[&a {{x: 1, y: 1}}, &b {{z: 2, y: 2}}, {mapping}]"));
+            assert!(all.ends_with(&format!(",{wanted}]")), "{all}");
+        }
+        assert_eq!(shown("a: {<<: [1]}"), "1: the value of `<<` is not a mapping");
     }
 }

@@ -55,6 +55,7 @@ impl LiteralReader<'_> {
         if self.depth > 64 {
             return None;
         }
+        let mut difference = None;
         let kind = if self.take('[') {
             AnsibleValueKind::List(self.items()?)
         } else if self.take('(') {
@@ -64,12 +65,14 @@ impl LiteralReader<'_> {
                 self.tuple(|reader| reader.take(')'))?.kind
             }
         } else if self.take('{') {
-            AnsibleValueKind::Map(self.entries()?)
+            let mapping = self.read_mapping()?;
+            difference = mapping.difference;
+            mapping.kind
         } else {
             self.scalar()?
         };
         self.depth -= 1;
-        Some(AnsibleValue::new(kind, self.line))
+        Some(AnsibleValue { difference, ..AnsibleValue::new(kind, self.line) })
     }
 
     fn items(&mut self) -> Option<Vec<AnsibleValue>> {
@@ -83,21 +86,21 @@ impl LiteralReader<'_> {
         Some(items)
     }
 
-    fn entries(&mut self) -> Option<Vec<(String, AnsibleValue)>> {
-        let mut entries: Vec<(String, AnsibleValue)> = Vec::new();
+    fn read_mapping(&mut self) -> Option<AnsibleValue> {
+        let (mut entries, mut difference) = (Vec::new(), None);
         while !self.take('}') {
-            let key = self.value()?.to_text()?;
+            let key = self.value()?;
+            difference = difference.or(key.compare_as_key());
             if !self.take(':') {
                 return None;
             }
-            let value = self.value()?;
-            entries.retain(|(known, _)| *known != key);
-            entries.push((key, value));
+            entries.push((key.to_text()?, self.value()?));
             if !self.take(',') {
-                return self.take('}').then_some(entries);
+                self.take('}').then_some(())?;
+                break;
             }
         }
-        Some(entries)
+        Some(AnsibleValue { difference, ..AnsibleValue::from_entries(entries, self.line) })
     }
 
     fn scalar(&mut self) -> Option<AnsibleValueKind> {

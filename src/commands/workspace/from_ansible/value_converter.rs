@@ -182,6 +182,8 @@ impl<'a> ValueConverter<'a> {
             }
             // Without a value, a variable is not set.
             AnsibleValueKind::Scalar(PlainValue::Null) if self.trail.last().is_some_and(|name| name == path) => {
+                let why = "null, which suil's data has not: it is not `defined`, and `default` replaces it";
+                self.notes.untaken.extend(is_data(path).then(|| item(why, false)));
                 return (LayerValue::Missing("null".to_owned()), ValueShape::Optional);
             }
             AnsibleValueKind::Scalar(PlainValue::Null) => {
@@ -200,6 +202,7 @@ impl<'a> ValueConverter<'a> {
                 return (LayerValue::List(values), ValueShape::of_list(shapes));
             }
             AnsibleValueKind::Map(entries) => {
+                self.notes.untaken.extend(value.difference.map(|why| item(why, false)));
                 let convert = |(key, entry): &(String, AnsibleValue)| {
                     let (value, shape) = self.convert_value(entry, file, &format!("{path}.{key}"));
                     ((key.clone(), value), (key.clone(), shape))
