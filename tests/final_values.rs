@@ -79,6 +79,8 @@ fn a_wrong_tag_is_refused_at_its_place() {
         ("it: !LOOKUP {fields: {p: app.port}, field: app.port}", "both `fields` and `field`"),
         ("it: !LOOKUP {same: [app.port], field: app.port}", "node `r` has no `app.port`"),
         ("it: !LOOKUP {nodes: r, fields: {p: reader.it}}", "lookups read each other in a circle"),
+        ("it: !LOOKUP {role: [web, apy], field: app.name}", "did you mean `api`?"),
+        ("it: !LOOKUP {role: [web, apy], same: [site], field: app.name, required: no}", "role `apy` has no file"),
         ("it: !VALUE suil.adress", "did you mean `suil.address`?"),
         ("it: !TEXT '{reader.it}'", "in a circle"),
         ("it: !TEXT '{reader.v}'\nv: [1]", "`{reader.v}` of the `!TEXT` is a list"),
@@ -117,6 +119,7 @@ fn a_node_that_is_left_out_is_named() {
             "`suil.address` of node `c` was never read",
         ),
         ("it: !LOOKUP {nodes: c, fields: {u: app.user}}", json!("!LOOKUP app.user"), "of node `c` was never read"),
+        ("it: !LOOKUP {role: apy, field: app.name, required: no}", json!([]), "role `apy` has no file"),
         ("it: !VALUE suil.address", json!("!VALUE suil.address"), "`suil.address` of node `r` was never read"),
     ] {
         let sandbox = create_sandbox(data);

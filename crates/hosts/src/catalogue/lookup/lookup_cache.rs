@@ -10,7 +10,7 @@ use super::node_values::{FoundValue, NodeValues};
 use super::{LookupAnswer, LookupResult, NodeLookups, fact_path, to_address};
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
-use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
+use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest, problem::ProblemKind};
 use suil_base::data::{
     LookupQuery, YamlEntry, YamlKind, YamlMap, YamlValue,
     yaml_value::{LookupSource, SelfInclusion},
@@ -104,6 +104,7 @@ impl LookupCache {
             self.problems.push(problem);
             return Arc::new(self.finish(open, Vec::new(), known));
         }
+        self.check_roles(&mut open);
         self.trail.push((key.clone(), lookup.field.clone(), place));
         let mut nodes = match alone {
             Some(reader) => self.list_nodes(&open, [&*reader.name]),
@@ -156,6 +157,27 @@ impl LookupCache {
             nodes,
             facts,
             unread,
+        }
+    }
+
+    /// Reports each role that does not exist. A single one is no error, since it is valid with `required: no`.
+    fn check_roles(&mut self, open: &mut OpenLookup<'_>) {
+        let OpenLookup { workspace, query, place, .. } = *open;
+        let is_unknown = |role: &&String| workspace.role_names().is_ok_and(|mut all| all.all(|name| name != *role));
+        for role in query.roles.iter().filter(is_unknown) {
+            let (Ok(problem) | Err(problem)) = workspace.unknown_role_problem(role);
+            let problem = problem.at(place).expected("expected the name of a role in `role`");
+            let (list, kind) = match query.roles.len() {
+                // The lookup fails, because it finds nothing.
+                1 if query.required => continue,
+                1 => (&mut self.warnings, ProblemKind::Warning),
+                _ => (&mut self.problems, ProblemKind::Failed),
+            };
+            open.used.is_broken |= kind == ProblemKind::Failed;
+            let problem = problem.kind(kind);
+            if !list.contains(&problem) {
+                list.push(problem);
+            }
         }
     }
 
