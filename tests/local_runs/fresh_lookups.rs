@@ -135,6 +135,17 @@ fn a_source_that_is_down_is_named_and_never_dropped() {
 }
 
 #[test]
+fn a_stored_null_does_not_say_that_a_source_that_is_down_has_no_value() {
+    let sandbox = create_sandbox();
+    apply(&sandbox, "*").expect(0);
+    sandbox.write_node_file("down-b", "");
+    sandbox.write("facts/b/client.yaml", "facts: {key: null}\n");
+    let ran = apply(&sandbox, "s").expect(1);
+    assert!(ran.stderr.contains("`client.key` is not known for node `b`"), "{}", ran.stderr);
+    assert_eq!(sandbox.read_node_file("at-s"), "of-a of-b");
+}
+
+#[test]
 fn a_lookup_in_an_os_layer_works_in_the_first_run() {
     let sandbox = create_sandbox();
     let common = sandbox.read("data/common.yaml").replace("hierarchy: [", "hierarchy: [\"os/{family}.yaml\", ");

@@ -126,7 +126,7 @@ pub(super) fn refuse_unread_facts<'a>(store: &FactStore, facts: impl Iterator<It
                 .help(format!("`suil plan --node {}` shows all problems of its layers", first.node)),
             Some(reason) => problem
                 .note(reason)
-                .note("`facts/` has no earlier facts of it, and a plan without them would drop that node")
+                .note("`facts/` has no earlier value of it, and a plan without one would drop that node")
                 .help("repair the node, or take it out of the data"),
             None => problem.help(format!("`suil facts --node {}` reads it", first.node)),
         }

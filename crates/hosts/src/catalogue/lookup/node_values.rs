@@ -9,7 +9,9 @@ use super::fact_sources::FactSource;
 use super::{LookupCache, NodeLookups, fact_path, lookup_formatter};
 use std::collections::hash_map::Entry;
 use std::sync::Arc;
-use suil_base::core::{Place, PlainValue, Problem, Problems, nearest::find_nearest, secret_digest::HIDDEN_SECRET};
+use suil_base::core::{
+    Mask, Place, PlainValue, Problem, Problems, nearest::find_nearest, secret_digest::HIDDEN_SECRET,
+};
 use suil_base::data::{LookupQuery, YamlKind, YamlValue};
 
 /// The names under `suil` that need no probe.
@@ -187,10 +189,13 @@ impl<'a> NodeValues<'a> {
             Entry::Occupied(known) => known.get().clone(),
             Entry::Vacant(slot) => slot.insert(store.read_stored(&source.node, source.module())?).clone(),
         };
-        // Stored facts may be older than the field, so they cannot tell a run that the node has no value for it.
-        let path = source.field.split_once('.').map_or("", |(_, path)| path);
-        let must_have_field = is_awaited || source.find_failure(store).is_some();
-        Ok(stored.filter(|facts| !must_have_field || fact_path::find_fact(&facts.values, path).is_some()))
+        // Stored facts may be older than the field or its value, so they cannot tell a run that the node has none.
+        let (path, has_failed) =
+            (source.field.split_once('.').map_or("", |(_, path)| path), source.find_failure(store).is_some());
+        Ok(stored.filter(|facts| match fact_path::find_fact(&facts.values, path) {
+            Some((value, _)) => !has_failed || !value.is_null(),
+            None => !has_failed && !is_awaited,
+        }))
     }
 
     /// Reads a path below `suil`.
@@ -235,7 +240,7 @@ impl<'a> NodeValues<'a> {
             [layer, output, ..] if fact_path::is_sensitive(&facts.values, layer, output) => {
                 lookup_formatter::sensitive_output_problem(field, node, layer, output, place)
             }
-            _ if found.to_json_line().contains(HIDDEN_SECRET) => {
+            _ if found.to_json_line().contains(HIDDEN_SECRET) || found.as_str().is_some_and(has_masked_secret) => {
                 Problem::new(format!("`{field}` of node `{node}` is a secret fact"))
                     .at(place)
                     .expected("expected a fact without `secret = True`")
@@ -324,6 +329,10 @@ impl<'a> NodeValues<'a> {
             _ => problem.help(format!("`suil config --merged --node {node}` shows all data")),
         }
     }
+}
+
+fn has_masked_secret(text: &str) -> bool {
+    Mask::placeholder_digests(text).next().is_some()
 }
 
 fn to_found_value(value: Option<&PlainValue>, place: Place) -> FoundValue {
