@@ -5,6 +5,7 @@ mod derived_forms;
 mod layer_leaks;
 mod log_leaks;
 mod old_secrets;
+mod secret_parts;
 mod temporary_folders;
 
 use crate::common::{

@@ -1,6 +1,7 @@
 //! Tests `facts(config)` and `resources(config, facts)`.
 
 use crate::common::node_sandbox::{NODE, NodeSandbox};
+use std::os::unix::fs::PermissionsExt;
 
 fn create_sandbox(facts: &str, resources: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
@@ -24,6 +25,29 @@ fn each_function_gives_its_value_or_none() {
         sandbox.read_node_file("all").replace(' ', ""),
         r#"["one","one\ntwo\n",null,true,false,"a\nb",null,null]"#
     );
+}
+
+#[test]
+fn a_program_is_not_installed_only_if_the_command_itself_names_it() {
+    for (command, is_missing) in [
+        ("no-such-program 2>/dev/null", true),
+        ("cd @ && LANG=C ./gone --version", true),
+        ("echo a | timeout 5 no-such-program", true),
+        ("exec no-such-program", true),
+        ("@/helper", false),
+        ("cd @; ./helper 2>&1", false),
+        ("@/interpreter", false),
+        ("exit 127", false),
+    ] {
+        let sandbox = create_sandbox(&format!(r#"{{"it": output("{command}")}}"#), COPY);
+        for (name, text) in [("helper", "#!/bin/sh\nno-such-program\n"), ("interpreter", "#!/no/such/shell\n")] {
+            sandbox.write_node_file(name, text);
+            std::fs::set_permissions(sandbox.node().join(name), PermissionsExt::from_mode(0o755)).expect("a mode");
+        }
+        let ran = sandbox.apply(&["--confirm"]);
+        let wanted = if is_missing { (0, "is None\n") } else { (1, "none") };
+        assert_eq!((ran.status, sandbox.read_node_file("copy").as_str()), wanted, "{command}: {}", ran.stderr);
+    }
 }
 
 #[test]

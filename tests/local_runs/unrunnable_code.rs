@@ -28,6 +28,9 @@ fn code_that_suil_cannot_run_is_an_error_at_its_file() {
         ("code/main.py", "from suil.sdk import Module\n", "in `code/main.star`"),
         ("code/config.py", "from suil.sdk import Config\n", "in `code/config.star`"),
         ("tasks/main.yml", "- name: a task\n", "in `code/main.star`"),
+        ("tasks/install.yml", "- name: a task\n", "in `code/main.star`"),
+        ("code/app.star", EMPTY, "in `code/main.star`"),
+        ("code/config.star", &format!("Config = schema(port = t.port())\n{EMPTY}"), "in `code/main.star`"),
         ("main.star", EMPTY, "in `code/main.star`"),
         ("code/mian.star", EMPTY, "in `code/main.star`"),
         ("code/main.star", misspelt, "did you mean `resources`"),
@@ -61,9 +64,11 @@ fn rewritten_modules_libraries_and_references_have_no_message() {
     let helper = "def resource(name):\n    return name\ndef deploy(config, facts, force):\n    resource(\"a\")\n";
     let reference = "def resources(config):\n    \
         return [directory(\"HERE/d\"), file(\"HERE/d/f\", content = \"\", needs = directory(\"HERE/d\"))]\n";
+    let loader = format!("load(\"@modules//app/code/shared.star\", shared = \"resources\")\n{EMPTY}");
     for files in [
         &[("code/main.star", EMPTY), ("code/main.py", "pass\n"), ("tasks/main.yml", "[]\n")][..],
-        &[("code/shared.star", EMPTY)],
+        &[("code/shared.star", EMPTY), ("../other/code/main.star", &loader)],
+        &[("code/shared.star", "def name():\n    return 1\n")],
         &[("code/main.star", helper)],
         &[("code/main.star", reference)],
     ] {
@@ -71,6 +76,19 @@ fn rewritten_modules_libraries_and_references_have_no_message() {
             let done = build_workspace(files).run(command);
             assert!(done.status == 0 && !done.stderr.contains("module `app`"), "{files:?}: {}", done.stderr);
         }
+    }
+}
+
+#[test]
+fn unused_code_is_a_warning_if_its_module_does_something_else_and_nothing_if_no_node_has_it() {
+    let sandbox = build_workspace(&[
+        ("code/app.star", EMPTY),
+        ("data/app.yaml", "app: {port: 80}\n"),
+        ("../library/code/shared.star", EMPTY),
+    ]);
+    for command in [VALIDATE, PLAN, APPLY] {
+        let said = sandbox.run(command).expect(0).stderr;
+        assert!(said.contains("warning: module `app`: suil cannot run") && !said.contains("library"), "{said}");
     }
 }
 
@@ -87,6 +105,17 @@ fn a_resource_that_is_not_returned_is_one_warning_at_its_call() {
             let done = sandbox.run(command);
             assert!(done.status == 0 && done.stderr.contains("code/main.star:3:9"), "{command:?}: {}", done.stderr);
             assert_eq!(done.stderr.matches(words).count(), 1, "{}", done.stderr);
+        }
+    }
+}
+
+#[test]
+fn a_misspelt_function_beside_resources_is_a_warning() {
+    for (function, near) in [("checks(config, facts)", "check"), ("fact(config)", "facts")] {
+        let sandbox = build_workspace(&[("code/main.star", &format!("{EMPTY}def {function}:\n    return []\n"))]);
+        for command in [VALIDATE, PLAN] {
+            let said = sandbox.run(command).expect(0).stderr;
+            assert!(said.contains(&format!("did you mean `{near}`")), "{command:?}: {said}");
         }
     }
 }

@@ -27,6 +27,7 @@ pub fn explain_resource(node: &str, query: Option<&str>, line: Option<u32>, cont
     let entry = &leave_out_unknown_modules(&loaded, &leave_out_unread_modules(&loaded, entry));
     let mut config = |module: &_| loaded.config(entry, module, MissingKeyPolicy::Pretend);
     let mut parts = resource_explanation::EvaluatedModules::evaluate(entry, &loaded.modules, &mut config);
+    parts.mask_derived_values(&loaded.mask);
     if !loaded.vault.has_keys() {
         parts.note(PRETENDED);
     }

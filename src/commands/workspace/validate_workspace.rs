@@ -8,7 +8,7 @@ use crate::commands::hosts::{
 use crate::commands::{CliContext, CliResult, SelectionArgs};
 use crate::ui::{self, ExitKind, impact_view::format_missing_os_layers, terminal_text::format_count};
 use std::sync::{Arc, OnceLock};
-use suil_base::core::{Cancellation, PlainValue, Problem, Problems, parallel_map::parallel_map};
+use suil_base::core::{Cancellation, PlainValue, Problem, Problems, parallel_map::parallel_map, problem::ProblemKind};
 use suil_hosts::catalogue::{self, Catalogue, NodeEntry, NodeSystem};
 use suil_hosts::library::ModuleOrigin;
 use suil_hosts::plan::{module_conflicts, module_input::ModuleInput};
@@ -130,6 +130,7 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
     let mut inputs = Vec::new();
     let short = entry.without_found_texts();
     for module in entry.modules.iter().filter_map(|name| loaded.modules.get(name)) {
+        problems.extend(loaded.modules.find_unused_code(module));
         let entry = if module.accepts_any_data() { &short } else { entry };
         if module.accepts_unchecked(|| entry.slice(module.name())) {
             continue;
@@ -144,7 +145,9 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
         problems.extend(module.declare_facts(&config).err().unwrap_or_default());
         if !config.is_complete {
             // The catalogue warns of markers without a value.
-            if !entry.has_unread_facts() {
+            if config.lacks_secret_fact {
+                problems.push(config.explain_unread_facts(module.name()).kind(ProblemKind::Warning));
+            } else if !entry.has_unread_facts() {
                 problems.push(warn_of_unchecked_module(module.name()));
             }
             continue;

@@ -253,7 +253,10 @@ impl<'a> WorkspaceComparison<'a> {
                 UnknownImpact::Broken { before: true, problems } => {
                     then.extend(name_revision(problems.clone(), self.before))
                 }
-                UnknownImpact::Provisional | UnknownImpact::Unread | UnknownImpact::Sealed => {}
+                UnknownImpact::Provisional
+                | UnknownImpact::Unread
+                | UnknownImpact::SecretFact
+                | UnknownImpact::Sealed => {}
             }
         }
         (now, then.into_iter().map(|problem| problem.kind(problem::ProblemKind::Warning)).collect())

@@ -21,7 +21,7 @@ impl ModuleConfig {
         self.warnings.0.lock().unwrap_or_else(|e| e.into_inner()).clone()
     }
 
-    pub(super) fn add_warnings(&self, warnings: Problems) {
+    pub(crate) fn add_warnings(&self, warnings: Problems) {
         let mut known = self.warnings.0.lock().unwrap_or_else(|e| e.into_inner());
         for warning in mask_problems(warnings, self) {
             if !known.contains(&warning) {

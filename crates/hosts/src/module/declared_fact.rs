@@ -1,5 +1,6 @@
 //! A fact that `facts()` of a module declares: how a node is asked for it, and what its answer means.
 
+use super::shell_programs::list_programs;
 use crate::resource::{FactRequest, Facts};
 use suil_base::core::{Place, PlainValue, Problem, shell, source_text::trim_single_line};
 
@@ -11,6 +12,9 @@ const MISSING: &str = "100";
 
 /// The status of a shell that does not find the command.
 const NOT_FOUND: &str = "127";
+
+/// The line on stderr if the command has ended with that status, and one of its own programs does not exist.
+const NOT_INSTALLED: &str = "suil: a program of the command is not installed";
 
 /// One entry of the result of `facts()`.
 #[derive(Clone, Debug)]
@@ -34,7 +38,15 @@ impl DeclaredFact {
         let script = match &self.reading {
             FactReading::File(path) => format!("print_text_of_file {} {}", shell::quote(path), LONGEST + 1),
             FactReading::Exists(path) => format!("require_entry {}", shell::quote(path)),
-            FactReading::Output { command, .. } => command.clone(),
+            // A program that exists has the same status if it lacks a helper, a library or its interpreter. The trap
+            // searches with the command's own folder and `PATH`.
+            FactReading::Output { command, .. } => {
+                let search = format!(
+                    "[ $? != {NOT_FOUND} ] || for suil_name in {}; do command -v \"$suil_name\" >/dev/null || echo '{NOT_INSTALLED}' >&2; done",
+                    list_programs(command).join(" ")
+                );
+                format!("trap {} EXIT; {command}", shell::quote(&search))
+            }
         };
         FactRequest::new("in_force", [script.as_str()])
     }
@@ -59,9 +71,10 @@ impl DeclaredFact {
         match (&self.reading, status.as_str()) {
             (FactReading::Exists(_), "0" | MISSING) => return Ok((status == "0").into()),
             (_, "0") => {}
-            (FactReading::File(_), MISSING)
-            | (FactReading::Output { .. }, NOT_FOUND)
-            | (FactReading::Output { may_fail: true, .. }, _) => return Ok(PlainValue::Null),
+            (FactReading::File(_), MISSING) | (FactReading::Output { may_fail: true, .. }, _) => {
+                return Ok(PlainValue::Null);
+            }
+            (FactReading::Output { .. }, NOT_FOUND) if stderr.contains(NOT_INSTALLED) => return Ok(PlainValue::Null),
             _ if is_output => {
                 // The message of a command may contain the secret.
                 let words = Some(stderr.trim()).filter(|words| !self.is_secret && !words.is_empty());

@@ -6,6 +6,7 @@
 mod code_warnings;
 mod collector;
 mod declared_fact;
+mod derived_texts;
 mod fact_difference;
 mod influence;
 mod interpreter;
@@ -13,7 +14,8 @@ mod module_config;
 mod module_facts;
 mod resource_origin;
 mod schema;
-mod secret_lines;
+mod secret_trials;
+mod shell_programs;
 mod signature;
 mod source_digests;
 #[cfg(test)]
@@ -25,6 +27,7 @@ mod wrong_declaration;
 
 pub use collector::{CollectorKind, ModuleCollector};
 pub use declared_fact::DeclaredFact;
+pub use derived_texts::DerivedTexts;
 pub use fact_difference::{FactDifference, compare_facts};
 pub use influence::{LineInfluence, ResourceInfluences, ValueInfluence};
 pub use interpreter::QueuedOperation;
@@ -67,6 +70,7 @@ struct ModuleInner {
     /// The results of `declares_facts` and `takes_facts`.
     fact_usage: OnceLock<(bool, bool)>,
     unrunnable: OnceLock<Option<Problem>>,
+    unused: OnceLock<Option<Problem>>,
 }
 
 impl Module {
@@ -95,6 +99,7 @@ impl Module {
             read_modules: OnceLock::new(),
             fact_usage: OnceLock::new(),
             unrunnable: OnceLock::new(),
+            unused: OnceLock::new(),
         };
         Module { inner: Arc::new(inner) }
     }
@@ -399,7 +404,7 @@ impl ModuleInner {
             .into_iter()
             .map(|problem| problem.note(format!("in `{function}()` of `{}` for node `{}`", self.name, config.node())))
             .collect();
-        mask_problems(problems, config)
+        self.hide_secret_parts(mask_problems(problems, config), config)
     }
 }
 

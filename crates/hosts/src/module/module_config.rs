@@ -17,6 +17,8 @@ pub struct ModuleConfig {
     pub revealed: bool,
     /// False if it lacks values because facts were never read. Then only `facts()` can run.
     pub is_complete: bool,
+    /// True if it is not complete because the code needs the text of a secret fact, which only a run has.
+    pub lacks_secret_fact: bool,
     /// The public configs of the modules that its code reads; null for those that the node does not have.
     pub others: std::collections::BTreeMap<String, PlainValue>,
     /// The result of `facts()`, if it was called for this config already.
@@ -89,6 +91,10 @@ impl ModuleConfig {
     /// The problem of a config that is not complete.
     pub fn explain_unread_facts(&self, module: &str) -> Problem {
         let node = self.node();
+        if self.lacks_secret_fact {
+            return Problem::new(format!("the resources of `{module}` depend on a secret fact, which is not stored"))
+                .help("`suil plan` reads it, and shows them");
+        }
         Problem::new(format!("node `{node}`: the resources of `{module}` depend on facts that were never read"))
             .help(format!("`suil facts --node {node}` reads them"))
     }

@@ -119,6 +119,14 @@ impl Module {
             header.set("facts", facts);
             whole.set("suil", header);
         }
+        // Stored facts have a placeholder for each secret, and the code may reject it.
+        let is_stored = |fact: &DeclaredFact| {
+            let value = found.get(&fact.name).and_then(PlainValue::as_str);
+            fact.is_secret && value == Some(secret_digest::HIDDEN_SECRET) && !secrets.contains_key(&fact.name)
+        };
+        if declared.iter().any(is_stored) && self.resources(&Arc::new(config.clone())).is_err() {
+            (config.is_complete, config.lacks_secret_fact) = (false, true);
+        }
         Ok(config)
     }
 

@@ -2,7 +2,7 @@
 
 use super::interpreter::ModuleProgram;
 use super::{MAIN, Module, SCHEMA};
-use suil_base::core::{FileId, Place, Problem, nearest::find_nearest};
+use suil_base::core::{FileId, Place, Problem, nearest::find_nearest, problem::ProblemKind};
 
 /// The functions of `main.star` that suil calls.
 const CALLED: [&str; 4] = ["resources", "expected", "deploy", "check"];
@@ -31,6 +31,58 @@ impl Module {
             None => self.find_other_file(false).or_else(|| self.find_misspelt_main()),
         };
         self.inner.unrunnable.get_or_init(find).clone()
+    }
+
+    /// The problem of tasks and of a `resources` that neither suil nor one of `all` modules runs. It counts only if a
+    /// node has the module, and is a warning if the module does something else there.
+    pub fn find_unused_code<'a>(&self, all: impl Iterator<Item = &'a Module> + Clone) -> Option<Problem> {
+        let find = || {
+            let main = self.read_text(MAIN);
+            if self.find_unrunnable_code().is_some() {
+                return None;
+            }
+            if let Some(text) = main.as_deref().filter(|text| defines_changes(text)) {
+                return self.warn_of_misspelt_function(text).filter(|_| !self.is_loaded(MAIN, all.clone()));
+            }
+            let list = |folder| self.inner.files.walk(folder).unwrap_or_default();
+            let is_task = |path: &String| main.is_none() && (path.ends_with(".yml") || path.ends_with(".yaml"));
+            let is_unused = |path: &String| {
+                self.read_text(path).as_deref().is_some_and(defines_changes) && !self.is_loaded(path, all.clone())
+            };
+            let problem = match list("code").into_iter().find(is_unused) {
+                Some(path) => self.explain_file(&path, MAIN, "move the function there")?,
+                None => self.explain_file(&list("tasks").into_iter().find(is_task)?, MAIN, FROM_ANSIBLE)?,
+            };
+            let has_effect = main.is_some()
+                || self.read_text("requires.yaml").is_some()
+                || ["data", "facts"].into_iter().any(|folder| !list(folder).is_empty());
+            Some(if has_effect { problem.kind(ProblemKind::Warning) } else { problem })
+        };
+        self.inner.unused.get_or_init(find).clone()
+    }
+
+    /// Finds a function such as `checks(config, …)` that nothing calls.
+    fn warn_of_misspelt_function(&self, main: &str) -> Option<Problem> {
+        let mut names = main.lines().filter_map(|line| Some(line.strip_prefix("def ")?.split_once("(config")?.0));
+        let (name, near) = names.find_map(|name| {
+            let near = find_nearest(name, CALLED.into_iter().chain(["facts"]))?;
+            let is_unused = !name.contains('_') && main.matches(name).count() == 1;
+            (is_unused && !main.contains(&format!("def {near}("))).then_some((name, near))
+        })?;
+        let place = self.inner.sources.definition(&self.inner.files.display_path(MAIN).display().to_string(), name)?;
+        let problem = Problem::warning(format!("module `{}`: suil does not call `{name}` of `{MAIN}`", self.name()));
+        Some(problem.at(place).help(format!("did you mean `{near}` instead of `{name}`?")))
+    }
+
+    /// True if another file of this module or of `all` names the file in quotes, as `load` does.
+    fn is_loaded<'a>(&self, path: &str, mut all: impl Iterator<Item = &'a Module>) -> bool {
+        let mentions = |module: &Module, end: &str| {
+            let paths = module.inner.files.walk("code").unwrap_or_default();
+            let mut texts = paths.iter().filter_map(|other| module.read_text(other));
+            texts.any(|text| ['"', '\''].iter().any(|quote| text.contains(&format!("{end}{quote}"))))
+        };
+        let label = format!("//{}/{path}", self.name());
+        mentions(self, path.rsplit('/').next().unwrap_or(path)) || all.any(|other| mentions(other, &label))
     }
 
     fn find_other_file(&self, has_main: bool) -> Option<Problem> {
@@ -90,4 +142,8 @@ impl Module {
             None => problem,
         })
     }
+}
+
+fn defines_changes(code: &str) -> bool {
+    code.lines().any(|line| line.starts_with("def resources(") || line.starts_with("def deploy("))
 }

@@ -12,17 +12,18 @@ use super::{
 };
 use crate::catalogue::NodeEntry;
 use crate::module::{
-    DeclaredFact, Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret, compare_facts,
+    DeclaredFact, DerivedTexts, Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret,
+    compare_facts,
 };
 use crate::resource::files::path::PATH_FACT;
 use crate::resource::redact::MADE_FROM_SECRET;
 use crate::resource::{
     FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,
-    is_reported_file, node_tools,
+    is_reported_file, node_tools, secret_content,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::{Mask, Place, PlainValue, Problem, Problems, Result};
+use suil_base::core::{Mask, Place, PlainValue, Problem, Problems, Result, problem::ProblemKind};
 use suil_base::data::{Ciphertext, Vault, YamlValue};
 
 /// The desired state of one node.
@@ -47,6 +48,9 @@ pub struct ModuleState {
     pub collector: Option<ModuleCollector>,
     declared: Vec<DeclaredFact>,
     pub signature: String,
+    derived: DerivedTexts,
+    /// The mask of all that the run shows and records.
+    run_mask: Mask,
 }
 
 /// The results of the modules' own collectors: the facts, or why they are unknown.
@@ -163,6 +167,7 @@ impl DesiredState {
         let mut problems = Problems::new();
         let mut warnings = Problems::new();
         let mut inputs = Vec::with_capacity(self.parts.len());
+        let mut queued_texts = BTreeMap::new();
         for module_state in &self.parts {
             if let Err(problem) = module_state.check_facts(facts) {
                 problems.push(Problem { what: format!("node `{}`: {}", self.node, problem.what), ..problem });
@@ -174,8 +179,14 @@ impl DesiredState {
                 Some(Err(words)) => warnings.push(module_state.unknown_facts_problem(&self.node, words)),
                 found => {
                     let facts = module_state.facts(facts, found.and_then(|f| f.as_ref().ok()));
-                    match module_state.module.deploy(&module_state.config, &facts, force != ForceReason::No) {
-                        Ok(queued) => want.queued = queued.into_iter().map(|q| q.change).collect(),
+                    let (ModuleState { module, config, .. }, force) = (module_state, force != ForceReason::No);
+                    match module.deploy(config, &facts, force) {
+                        Ok(queued) => {
+                            let derived = module.find_derived_operations(config, &queued, &facts, force);
+                            derived.mask_values(&module_state.run_mask);
+                            queued_texts.insert(&module_state.name, derived);
+                            want.queued = queued.into_iter().map(|q| q.change).collect();
+                        }
                         Err(found) => problems.extend(found),
                     }
                 }
@@ -186,7 +197,10 @@ impl DesiredState {
         let inputs: Vec<ModuleInput> = before.into_iter().chain(inputs).chain(after).collect();
         let mut plan = operation_order::plan_node(&self.node, &inputs, facts);
         plan.leftovers = self.leftovers.report(facts);
-        self.parts.iter().for_each(|module_state| module_state.cover_secret_lines(&mut plan, facts));
+        for module_state in &self.parts {
+            module_state.cover_digests(facts);
+            module_state.cover_derived_texts(&mut plan, queued_texts.get(&module_state.name));
+        }
         plan.has_unknown_facts = !warnings.is_empty();
         plan.warnings = warnings;
         plan.warnings.extend(self.list_warnings(&plan, facts));
@@ -324,7 +338,15 @@ impl ModuleState {
             true => (module.resources(&config)?, module.expected(&config)?),
             false => (Vec::new(), PlainValue::map()),
         };
-        Ok(ModuleState {
+        let family = entry.family().unwrap_or_default().to_owned();
+        let system = Facts { family, ssh_user: choose_login_user(entry, ssh_user), ..Facts::default() };
+        let derived = module.find_derived_texts(&config, &resources, &system);
+        [config.mask(), vault.mask()].into_iter().for_each(|mask| derived.mask_values(mask));
+        let unused = modules.find_unused_code(module).filter(|problem| problem.kind == ProblemKind::Warning);
+        config.add_warnings(unused.into_iter().collect());
+        let state = ModuleState {
+            derived,
+            run_mask: vault.mask().clone(),
             name: module.name().to_owned(),
             resources,
             triggering: Vec::new(),
@@ -334,11 +356,15 @@ impl ModuleState {
             signature: module.signature()?,
             module: module.clone(),
             config,
-        })
+        };
+        // The requests for facts contain the digests, and are logged.
+        state.cover_digests(&system);
+        Ok(state)
     }
 
     /// The value of `facts` in `facts/<node>/<module>.yaml`.
     pub fn report(&self, facts: &Facts, collected: &CollectedFacts) -> PlainValue {
+        self.cover_digests(facts);
         let mut report = self.facts(facts, collected.get(&self.name).and_then(|f| f.as_ref().ok()));
         let rest = self.resource_facts(facts);
         if rest.as_map().is_some_and(|map| !map.is_empty()) {
@@ -369,24 +395,27 @@ impl ModuleState {
         all
     }
 
+    /// Marks the digests of the files that depend on a secret, also if the user has no key.
+    fn cover_digests(&self, facts: &Facts) {
+        let affected = self.resources.iter().filter(|resource| self.derived.affects(&resource.id()));
+        affected.for_each(|resource| secret_content::cover_resource(&**resource, facts));
+    }
+
     /// Records the lines of the plan's texts that show a secret of this module in a form that the mask does not know.
-    fn cover_secret_lines(&self, plan: &mut NodePlan, facts: &Facts) {
-        let mut own: Vec<_> = plan
-            .operations
-            .iter_mut()
-            .filter(|operation| operation.module == self.name && operation.change.diff.text.is_some())
-            .collect();
-        if own.is_empty() || !self.config.has_secrets() {
-            return;
-        }
-        let is_shown =
-            |resource: &&Arc<dyn Resource>| own.iter().any(|operation| operation.resources.contains(&resource.id()));
-        let resources: Vec<&Arc<dyn Resource>> = self.resources.iter().filter(is_shown).collect();
-        let secret_lines = self.module.find_secret_lines(&self.config, &resources, facts);
-        let mask = self.config.mask();
-        for text in own.iter_mut().filter_map(|operation| operation.change.diff.text.as_mut()) {
-            let lines = text.after.lines().filter(|line| secret_lines.contains(line) && mask.apply(line) == *line);
-            text.covers.extend(lines.map(|line| (line.to_owned(), MADE_FROM_SECRET.to_owned())));
+    /// `queued` has those of `deploy()`.
+    fn cover_derived_texts(&self, plan: &mut NodePlan, queued: Option<&DerivedTexts>) {
+        let is_derived = |line: &&str| self.derived.contains(line) || queued.is_some_and(|all| all.contains(line));
+        for Operation { resources, change, .. } in plan.operations.iter_mut().filter(|one| one.module == self.name) {
+            let mut is_affected = resources.iter().any(|id| self.derived.affects(id));
+            if let Some(text) = &mut change.diff.text {
+                for line in text.after.lines().filter(is_derived) {
+                    text.covers.insert(line.to_owned(), MADE_FROM_SECRET.to_owned());
+                    is_affected = true;
+                }
+            }
+            if is_affected {
+                secret_content::cover_contents(&change.diff, &change.action);
+            }
         }
     }
 

@@ -6,7 +6,7 @@ use crate::library::{self, ModuleDir, ModuleLibrary};
 use crate::module::{CollectorKind, Module, ModuleConfig, RevealedSecret, SecretRevealer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
-use suil_base::core::{Result, secret_digest::HIDDEN_SECRET};
+use suil_base::core::{Problem, Result, secret_digest::HIDDEN_SECRET};
 use suil_base::data::YamlValue;
 use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder};
 
@@ -73,6 +73,11 @@ impl ModuleSet {
     pub fn build_hidden_config(entry: &NodeEntry, module: &Module, ssh_user: &str) -> Result<ModuleConfig> {
         let mut hide = |_: &_, _, _: &str| Ok(RevealedSecret::Marker(HIDDEN_SECRET.to_owned()));
         module.config(entry.slice(module.name()).as_ref(), &build_header(entry, ssh_user), &mut hide)
+    }
+
+    /// As [`Module::find_unused_code`], for a module of a node.
+    pub fn find_unused_code(&self, module: &Module) -> Option<Problem> {
+        module.find_unused_code(self.modules.values())
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Module> {

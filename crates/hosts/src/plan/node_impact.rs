@@ -158,6 +158,8 @@ pub enum UnknownImpact {
     Provisional,
     /// The resources depend on facts that were never read.
     Unread,
+    /// The resources depend on a secret fact, which only a run has.
+    SecretFact,
     /// The resources depend on a secret that no key decrypts.
     Sealed,
     /// The module's code fails, before or after the change.
@@ -233,10 +235,16 @@ fn evaluate_module(side: NodeRevision, module: &Module, vault: &Vault) -> Result
     let user = entry.slice("deployment").and_then(|value| Some(value.get("ssh_user")?.as_str()?.to_owned()));
     let config = Arc::new(modules.build_config(entry, module, &user.unwrap_or_default(), &mut reveal)?);
     if !config.revealed || !config.is_complete {
-        let unknown = if config.revealed { UnknownImpact::Unread } else { UnknownImpact::Sealed };
+        let unknown = match config.revealed {
+            true if config.lacks_secret_fact => UnknownImpact::SecretFact,
+            true => UnknownImpact::Unread,
+            false => UnknownImpact::Sealed,
+        };
         return Ok(if module.has_code()? { Err(unknown) } else { Ok(Vec::new()) });
     }
-    module.resources(&config).map(Ok)
+    let resources = module.resources(&config)?;
+    module.find_derived_texts(&config, &resources, &Default::default()).mask_all(vault.mask());
+    Ok(Ok(resources))
 }
 
 fn compare_resource(
@@ -329,6 +337,7 @@ impl UnknownImpact {
         match self {
             UnknownImpact::Provisional => "the node was never probed".to_owned(),
             UnknownImpact::Unread => "they depend on facts that were never read".to_owned(),
+            UnknownImpact::SecretFact => "they depend on a secret fact, which is not stored".to_owned(),
             UnknownImpact::Sealed => "a secret that no key can decrypt".to_owned(),
             UnknownImpact::Broken { before, problems } => {
                 let what = problems.first().map(|problem| problem.what.as_str()).unwrap_or_default();

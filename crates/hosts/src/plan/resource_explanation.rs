@@ -7,8 +7,8 @@ pub use explanation_json::{VERSION, place_to_plain_value};
 use super::ModuleSet;
 use crate::catalogue::NodeEntry;
 use crate::module::{
-    ContentSource, LineInfluence, Module, ModuleConfig, ResourceInfluences, ResourceOrigin, TracedResources,
-    ValueInfluence,
+    ContentSource, DerivedTexts, LineInfluence, Module, ModuleConfig, ResourceInfluences, ResourceOrigin,
+    TracedResources, ValueInfluence,
 };
 use crate::resource::redact::MADE_FROM_SECRET;
 use crate::resource::{Resource, ResourceId};
@@ -66,6 +66,7 @@ struct EvaluatedModule<'a> {
     module: &'a Module,
     config: Arc<ModuleConfig>,
     traced: TracedResources,
+    derived: DerivedTexts,
 }
 
 /// Builds the config of a module on a node.
@@ -88,11 +89,19 @@ impl<'a> EvaluatedModules<'a> {
         for module in entry.modules.iter().filter_map(|name| modules.get(name)) {
             let made = config(module).map(Arc::new).and_then(|config| Ok((module.trace_resources(&config)?, config)));
             match made {
-                Ok((traced, config)) => all.parts.push(EvaluatedModule { module, config, traced }),
+                Ok((traced, config)) => {
+                    let derived = module.find_derived_texts(&config, &traced.resources, &Default::default());
+                    all.parts.push(EvaluatedModule { module, config, traced, derived });
+                }
                 Err(found) => all.problems.extend(found),
             }
         }
         all
+    }
+
+    /// Masks the names and attributes that the modules derive from secrets.
+    pub fn mask_derived_values(&self, mask: &Mask) {
+        self.parts.iter().for_each(|part| part.derived.mask_values(mask));
     }
 
     /// Adds a note to the problems of the modules.
@@ -189,7 +198,7 @@ impl<'a> EvaluatedModules<'a> {
             Some(first) if first == "suil" => path.join("."),
             _ => format!("{name}.{}", path.join(".")),
         };
-        let filter = SecretFilter::new(&part.config, &influences, mask);
+        let filter = SecretFilter::new(&part.config, &influences, &part.derived, mask);
         let veiled = origin.hidden || filter.in_doubt;
         let lines = origin.lines.iter().enumerate().map(|(at, line)| filter.show_line(at, &line.text));
         let lines = (!veiled && !origin.lines.is_empty()).then(|| lines.collect());
@@ -225,6 +234,7 @@ impl<'a> EvaluatedModules<'a> {
 /// Masks what a resource shows of secrets, also if a module has changed their text.
 struct SecretFilter<'a> {
     mask: &'a Mask,
+    derived: &'a DerivedTexts,
     /// The secrets that affect the resource.
     secrets: Vec<&'a ValueInfluence>,
     /// True if the effect of a secret is unknown. Then nothing is shown that may depend on it.
@@ -235,21 +245,32 @@ struct SecretFilter<'a> {
 }
 
 impl<'a> SecretFilter<'a> {
-    fn new(config: &ModuleConfig, influences: &'a ResourceInfluences, mask: &'a Mask) -> SecretFilter<'a> {
+    fn new(
+        config: &ModuleConfig,
+        influences: &'a ResourceInfluences,
+        derived: &'a DerivedTexts,
+        mask: &'a Mask,
+    ) -> SecretFilter<'a> {
         let is_secret = |path: &[String]| {
             let keys: Vec<&str> = path.iter().map(String::as_str).collect();
             config.is_secret(&keys)
         };
         let secrets: Vec<&ValueInfluence> = influences.found.iter().filter(|found| is_secret(&found.path)).collect();
         let is_sealed = secrets.iter().any(|found| !found.lines.is_empty() && has_no_key(config, &found.path));
-        SecretFilter { mask, secrets, in_doubt: influences.unknown.iter().any(|path| is_secret(path)), is_sealed }
+        SecretFilter {
+            mask,
+            derived,
+            secrets,
+            in_doubt: influences.unknown.iter().any(|path| is_secret(path)),
+            is_sealed,
+        }
     }
 
     /// Returns the line with index `at` of the content.
     fn show_line(&self, at: usize, text: &str) -> String {
         let shown = self.mask.apply(text);
         let of_a_secret = self.secrets.iter().any(|found| found.find_line(at) == Some(LineInfluence::Text));
-        if of_a_secret && shown == text { MADE_FROM_SECRET.to_owned() } else { shown }
+        if of_a_secret && (shown == text || self.derived.contains(text)) { MADE_FROM_SECRET.to_owned() } else { shown }
     }
 
     fn show_attribute(&self, name: &str, value: &PlainValue) -> PlainValue {

@@ -15,17 +15,32 @@ pub fn cover_wanted(resources: &[Arc<dyn Resource>], mask: &Mask) {
 
 /// Marks the contents of one change. It may combine a secret with lines that are on the node.
 pub fn cover_change(diff: &ResourceDiff, action: &OperationAction, mask: &Mask) {
-    if !mask.has_secrets() {
-        return;
+    if mask.has_secrets() {
+        list_contents(diff, action).for_each(|content| cover(content, mask));
     }
-    for upload in &action.uploads {
-        if let FileContent::Bytes(bytes) = &upload.content {
-            cover(bytes, mask);
+}
+
+/// Marks all contents of a change that depends on a secret.
+pub fn cover_contents(diff: &ResourceDiff, action: &OperationAction) {
+    list_contents(diff, action).for_each(|content| secret_digest::cover_sha256(&digest::sha256(content)));
+}
+
+/// Marks the desired and the present contents of a resource that depends on a secret.
+pub fn cover_resource(resource: &dyn Resource, facts: &Facts) {
+    resource.hashed_contents().into_iter().for_each(|content| secret_digest::cover_sha256(&digest::sha256(content)));
+    for request in resource.requests().iter().filter(|request| request.kind == super::files::path::PATH_FACT) {
+        if let Some(sha256) = facts.known_fields(request).ok().and_then(|fields| fields.text("sha256")) {
+            secret_digest::cover_sha256(&sha256);
         }
     }
-    for text in diff.text.iter().flat_map(|text| [&text.before, &text.after]) {
-        cover(text.as_bytes(), mask);
-    }
+}
+
+fn list_contents<'a>(diff: &'a ResourceDiff, action: &'a OperationAction) -> impl Iterator<Item = &'a [u8]> {
+    let uploads = action.uploads.iter().filter_map(|upload| match &upload.content {
+        FileContent::Bytes(bytes) => Some(&**bytes),
+        _ => None,
+    });
+    uploads.chain(diff.text.iter().flat_map(|text| [text.before.as_bytes(), text.after.as_bytes()]))
 }
 
 /// Marks contents on the node that differ from the desired ones: they may contain an earlier secret, which no run knows

@@ -68,7 +68,8 @@ fn prepare_node(context: &HostRunContext, entry: &NodeEntry, options: &HostRunOp
     let target = build_target(&context.vault, entry, options.login_user.as_deref())?;
     let is_planned = |name: &&String| options.modules.is_empty() || options.modules.contains(*name);
     let modules = entry.modules.iter().filter(is_planned).filter_map(|name| context.modules.get(name));
-    let unrunnable: Problems = modules.filter_map(|module| module.find_unrunnable_code()).collect();
+    let found = modules.filter_map(|one| one.find_unrunnable_code().or_else(|| context.modules.find_unused_code(one)));
+    let unrunnable: Problems = found.filter(|problem| problem.kind != problem::ProblemKind::Warning).collect();
     if !unrunnable.is_empty() && !options.only_reads_facts {
         return Err(unrunnable);
     }

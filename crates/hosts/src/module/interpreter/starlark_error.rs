@@ -51,8 +51,11 @@ impl StarlarkSources {
 
     /// True if one of the texts calls this function.
     pub fn has_call(&self, function: &str) -> bool {
-        let (files, call) = (self.files.lock().unwrap_or_else(|e| e.into_inner()), format!("{function}("));
-        files.values().any(|file| file.text().contains(&call))
+        self.has_text(&format!("{function}("))
+    }
+
+    pub fn has_text(&self, text: &str) -> bool {
+        self.files.lock().unwrap_or_else(|e| e.into_inner()).values().any(|file| file.text().contains(text))
     }
 
     /// The place of a span.

@@ -147,6 +147,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             public: add_header(header, body.public),
             revealed: self.revealed,
             is_complete: true,
+            lacks_secret_fact: false,
             others: Default::default(),
             declared: None,
             data: None,
