@@ -227,7 +227,7 @@ impl<'a> DerivationSearch<'a> {
                 let masked = self.mask.apply(line);
                 let may_be_derived = || !self.is_public(line) || self.secrets.iter().any(|one| one.contains(*line));
                 let differs = |other: &Option<WrittenLines>| match other.as_ref().map(lines) {
-                    Some(other) => !other.contains(*line) && !(masked != **line && is_rest_in(&masked, other)),
+                    Some(other) => !(other.contains(*line) || masked != **line && is_rest_in(&masked, other)),
                     None => may_be_derived(),
                 };
                 match (&trials.blanked, &trials.shifted) {
