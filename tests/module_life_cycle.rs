@@ -33,7 +33,7 @@ macro_rules! life_cycles {
     )*};
 }
 
-life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics nginx php postgresql services time updates valkey);
+life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics nginx packages php postgresql services time updates valkey);
 life_cycles!(network network_takeover network_networkd);
 
 fn live_through(case: &str) {

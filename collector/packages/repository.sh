@@ -38,7 +38,8 @@ repository_lists() {
         apt)
             # suil waits here, so that its messages are shown at once.
             lock_wait 'apt lists' /var/lib/apt/lists/lock
-            repository_said=$(apt_lists "$2" 2>&1)
+            # An entry that contradicts one in another file stops apt as a whole.
+            repository_said=$(apt-get --print-uris update 2>&1 >/dev/null) && repository_said=$(apt_lists "$2" 2>&1)
             ;;
         dnf)
             dnf_wait

@@ -15,7 +15,7 @@ facts_service() {
     facts_second "$@"
     facts_uptime=0
     ! [ -r /proc/uptime ] || read -r facts_uptime _ </proc/uptime
-    facts_properties=Id,Type,RemainAfterExit,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp,ActiveEnterTimestampMonotonic,NRestarts,StateChangeTimestamp,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy
+    facts_properties=Id,Type,RemainAfterExit,LoadState,ActiveState,SubState,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp,ActiveEnterTimestampMonotonic,NRestarts,StateChangeTimestamp,SourcePath,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy
     set -f
     # systemd before version 248 has no microseconds.
     # shellcheck disable=SC2086
@@ -40,7 +40,7 @@ facts_service() {
         facts_rest=${facts_rest#"$facts_block"}
         facts_rest=${facts_rest#"$facts_newline$facts_newline"}
         facts_unit='' facts_type='' facts_remains='' facts_load='' facts_active='' facts_sub='' facts_enabled=''
-        facts_need='' facts_started='' facts_changed='' facts_by='' facts_restarts=0 facts_since=0
+        facts_need='' facts_started='' facts_changed='' facts_by='' facts_restarts=0 facts_since=0 facts_source=''
         facts_ifs=$IFS
         IFS=$facts_newline
         set -f
@@ -59,6 +59,7 @@ facts_service() {
                 ActiveEnterTimestampMonotonic=???????*) facts_since=${facts_value%??????} ;;
                 NRestarts=[1-9]*) facts_restarts=$facts_value ;;
                 StateChangeTimestamp=*) facts_changed=$facts_value ;;
+                SourcePath=*) facts_source=$facts_value ;;
                 *By=?*) facts_by="$facts_by${facts_by:+ }$facts_value" ;;
             esac
         done
@@ -68,6 +69,8 @@ facts_service() {
             fact_unknown "$facts_id" "systemctl show printed nothing about it"
             continue
         fi
+        # `systemctl disable` removes the links of an init script, although its unit is generated.
+        case "$facts_enabled $facts_source $facts_by " in "generated /etc/"*init.d/*".target "*) facts_enabled=enabled ;; esac
         # It ended several times by itself, the last time less than a minute ago.
         facts_since=$((${facts_uptime%%.*} - facts_since))
         if [ "$facts_restarts" -lt 2 ] || [ "$facts_since" -lt 0 ] || [ "$facts_since" -ge 60 ]; then facts_restarts=''; fi

@@ -1,3 +1,4 @@
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/selinux.star", "clean_path")
 
 def resources(config):
@@ -13,7 +14,16 @@ def resources(config):
             here.append(group(admins, system = True))
     for u in config.users:
         here += leave(u) if u.absent else join(u, admins, usual, config.suil.family)
-    return here + gone
+    return here + gone + [unread_keys([u for u in config.users if u.ssh_keys and not u.absent])]
+
+# suil writes keys to ~/.ssh/authorized_keys, and sshd may read other files.
+def unread_keys(users):
+    keys = ["%s %s" % (u.name, word) for u in users for key in u.ssh_keys for word in key.split() if word.startswith("AAAA")]
+    return in_force(
+        "keys that sshd reads",
+        read = assign(keys = "\n".join(keys)) + render("read-key-files.sh"),
+        help = "add `.ssh/authorized_keys` to `AuthorizedKeysFile` and reload sshd, or put the keys into that file",
+    ) if keys else None
 
 def join(u, admins, usual, family):
     groups = u.groups + ([admins] if u.admin and admins not in u.groups else [])

@@ -24,3 +24,4 @@ resources:
   - sudoer bob: {ensure: absent}
   - user bob: {ensure: absent}
   - group games: {ensure: absent}
+  - in_force keys that sshd reads

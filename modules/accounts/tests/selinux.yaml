@@ -15,3 +15,4 @@ resources:
   - sudoer anna
   - user app
   - sudoer app
+  - in_force keys that sshd reads

@@ -1,4 +1,5 @@
 load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//packages/code/script.star", "assign")
 
 ARCHIVES = (".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz", ".tar.bz2", ".tbz2", ".tar.zst", ".zip")
 
@@ -65,7 +66,17 @@ def program(item):
     ))
     server = service(item.name, enabled = True, running = True, restart_on = content + [current, own] + settings)
     old = old_releases(folder, current = release, repo = item.repo, needs = [current])
-    return [account, directory(folder)] + content + [current] + settings + [own, server, old]
+    return [account, directory(folder)] + content + [current] + settings + [own, server, old, drop_ins(item, runs_as, own)]
+
+# A drop-in of others wins against the unit. One that only adds settings may stay.
+def drop_ins(item, runs_as, own):
+    settings = ["ExecStart=", "User=" + runs_as, "WorkingDirectory=/opt/%s/current" % item.name] + (["MemoryMax=" + item.memory.upper()] if item.memory else [])
+    return in_force(
+        "settings of %s.service" % item.name,
+        read = assign(unit = item.name + ".service", settings = " ".join(settings), plain = " ".join(list(item.environment)), secret = " ".join(list(item.secrets))) + render("read-drop-ins.sh"),
+        blocks = [own],
+        help = "remove these lines, and run `systemctl daemon-reload`",
+    )
 
 # The name of the folder of a release, and the resources in it.
 def release_of(item, folder):

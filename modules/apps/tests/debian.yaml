@@ -52,6 +52,7 @@ resources:
         WantedBy=multi-user.target
   - service wiki: {enabled: true, running: true}
   - old_releases /opt/wiki: {current: 1b31c24c216a}
+  - in_force settings of wiki.service
   - user www-data
   - directory /opt/hook
   - checkout /opt/hook/v1: {repo: "https://example.com/hook.git", revision: v1}
@@ -59,3 +60,4 @@ resources:
   - unit hook.service
   - service hook
   - old_releases /opt/hook: {current: v1}
+  - in_force settings of hook.service

@@ -11,3 +11,4 @@ resources:
   - unit tool.service
   - service tool
   - old_releases /opt/tool
+  - in_force settings of tool.service

@@ -58,6 +58,13 @@ def certificate(item, server, key):
     # certbot renews in the way of the first time. Its plugins for web servers work beside them, so they may stay.
     authenticator = "dns-" + item.plugin if item.by == "dns" else item.by
     tests += ["grep -qxE -e %s %s" % (quote.shell("authenticator = (%s|nginx|apache)" % authenticator), renewal)]
+
+    # It also keeps the folder for the proofs, and a site of the data serves only that of suil.
+    sites = [site for site in (module_config("nginx") or {}).get("sites", []) if site.get("certificate") == "acme"]
+    served = [other for site in sites for other in [site["name"]] + list(site.get("aliases", [])) if other in item.names]
+    if item.by == "webroot" and served:
+        keys = " ".join(["-e " + quote.shell(other + " = /") for other in ["webroot_path"] + served])
+        tests.append("! grep -F %s %s | grep -qvF ' = %s'" % (keys, renewal, WEBROOT))
     return secrets + [command(
         "certificate for " + name,
         run = "%s\n%s\nRENEWED_LINEAGE=%s %s" % (FIND_KEY % lineage, ask, lineage, HOOK),

@@ -21,7 +21,16 @@ def resources(config):
     tables = []
     for user in config.crontabs:
         tables += table(user, config.crontabs[user], FOLDERS[config.suil.family])
-    return [daemon] + jobs + files + tables
+    return [daemon] + jobs + files + tables + [stopped_daemon(daemon) if jobs + files + tables else None]
+
+# It may be off on purpose, and its start would also run the jobs of others. So suil does not start it.
+def stopped_daemon(daemon):
+    return in_force(
+        "daemon of cron",
+        read = render("read-daemon.sh"),
+        help = "list it as `enabled` in `services.units`, or run `systemctl enable --now` for it",
+        needs = daemon if type(daemon) == "list" else [daemon] if daemon else [],
+    )
 
 def job(name, item):
     settings = ["%s=%s" % (key, item.environment[key]) for key in item.environment]

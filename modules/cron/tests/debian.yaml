@@ -12,3 +12,4 @@ resources:
   - file /var/spool/cron/crontabs/anna: {owner: anna, mode: "0600"}
   - "line /var/spool/cron/crontabs/anna: */10 * * * * sync"
   - "line /var/spool/cron/crontabs/anna: @daily clean"
+  - in_force daemon of cron

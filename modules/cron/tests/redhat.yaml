@@ -4,3 +4,4 @@ config:
 resources:
   - file /var/spool/cron/anna: {owner: anna, mode: "0600"}
   - "line /var/spool/cron/anna: @daily clean"
+  - in_force daemon of cron

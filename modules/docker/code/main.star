@@ -1,3 +1,4 @@
+load("@stock//packages/code/apt_sources.star", "other_keys")
 load("@stock//packages/code/systems.star", "base_system", "for_system")
 
 # The packages of Docker's own repository. Those of distributions exclude them.
@@ -77,13 +78,11 @@ def repo(config):
     if release not in SUITES:
         fail("docker: Docker's repository for release %s is not known here, expected `docker.source: distribution`" % release)
     system, suite = SUITES[release].split(" ")
-    return repository(
-        "docker",
-        uris = ["https://download.docker.com/linux/" + system],
-        suites = [suite],
-        components = ["stable"],
-        key = render("docker-deb.asc", config),
-    )
+    uris = ["https://download.docker.com/linux/" + system]
+    return [
+        repository("docker", uris = uris, suites = [suite], components = ["stable"], key = render("docker-deb.asc", config)),
+        other_keys("docker", uris, [suite]),
+    ]
 
 # All of them are one transaction: if a download fails, the old Docker stays.
 def docker_packages(config):

@@ -16,6 +16,7 @@ facts:
   - service containerd: {enabled: yes, running: yes}
 resources:
   - repository docker
+  - in_force key of the repository docker
   - directory /etc/docker
   - file /etc/docker/daemon.json:
       content: |

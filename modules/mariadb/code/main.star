@@ -39,7 +39,31 @@ def resources(config):
     )
     port = settings.get("port", "3306")
     ports = [selinux_port(port, type = "mysqld_port_t")] if port.isdigit() and int(port) not in [0, 3306] else []
-    return [package("mariadb-server")] + ports + [conf, server, in_use] + cleanup + content(config) + [logins(config, server)]
+    return [package("mariadb-server")] + ports + [conf, server, in_use] + cleanup + content(config) + [logins(config, server), wider_rights(config, server)]
+
+# Such rights also cover other databases, so suil leaves them, and fails.
+def wider_rights(config, server):
+    own = [u.name for u in config.users if u.server_rights != None]
+    limits = [
+        {"name": g.to, "host": host, "database": g.database, "absent": g.absent, "has_server_rights": g.to in own}
+        for g, host in list_grants(config)
+        if not g.table and (g.absent or g.rights == "read")
+    ]
+    return in_force(
+        "rights of the users of MariaDB",
+        read = render("read-wider-rights.sh.j2", limits = limits),
+        help = "revoke these rights or the role, or change `mariadb.grants`",
+        needs = [server] + ["grant %s@%s on %s" % (g["name"], g["host"], g["database"]) for g in limits],
+    ) if limits else None
+
+# Each grant with each host of its user.
+def list_grants(config):
+    dropped = [d.name for d in config.databases if d.absent]
+    pairs = []
+    for g in [g for g in config.grants if g.database not in dropped]:
+        known = [u for u in config.users if u.name == g.to]
+        pairs += [(g, host) for host in ([u.host for u in known if not u.absent] if known else ["localhost"])]
+    return pairs
 
 # An administrator may have locked an account on purpose, or need another root. So suil changes neither, and fails.
 def logins(config, server):
@@ -93,12 +117,7 @@ def content(config):
         for d in config.databases
     ]
 
-    dropped = [d.name for d in config.databases if d.absent]
-    rights = []
-    for g in [g for g in config.grants if g.database not in dropped]:
-        known = [u for u in users if u.name == g.to]
-        for host in [u.host for u in known if not u.absent] if known else ["localhost"]:
-            rights.append(give(g, g.to + "@" + host))
+    rights = [give(g, g.to + "@" + host) for g, host in list_grants(config)]
     return here + databases + rights + [server_rights(u) for u in users if u.server_rights != None and not u.absent] + gone
 
 # As the server lists them.

@@ -1,3 +1,5 @@
+load("@stock//packages/code/apt_sources.star", "other_entries", "other_keys")
+
 # Package names for every release of a family. `names` in the data takes precedence.
 FAMILY = {
     # Two packages provide `netcat`, so apt installs neither.
@@ -48,7 +50,13 @@ def resources(config):
     wanted = held(config.suil.family, versions) + [package(name, version = versions[name]) for name in versions]
     wanted += [package(named(name), instead = ["curl"] if (name, named(name)) == ("curl", "curl-minimal") else None) for name in distinct(config.install) if name not in config.versions]
     wanted += [package(named(name), ensure = "absent") for name in distinct(config.remove)]
-    return [source(repo) for repo in config.repositories] + wanted
+    readings = [read_others(repo) for repo in config.repositories] if config.suil.family == "debian" else []
+    return [source(repo) for repo in config.repositories] + wanted + readings
+
+def read_others(repo):
+    if repo.absent:
+        return other_entries(repo.name, repo.uris)
+    return other_keys(repo.name, repo.uris, repo.suites) if repo.key and repo.suites else None
 
 # Keeps the versions between two runs. This comes before the packages, because it would also block a new version. On Alpine,
 # apk itself keeps a version that it was asked for. On openSUSE and Arch, the next run restores the version.

@@ -9,4 +9,5 @@ config:
 resources:
   - repository example
   - file /etc/apt/preferences.d/suil: {ensure: absent}
+  - in_force key of the repository example
 operations: [add repository example]

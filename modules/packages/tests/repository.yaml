@@ -8,3 +8,4 @@ resources:
   - repository old
   - file /etc/apt/preferences.d/suil: {ensure: absent}
   - package tool
+  - in_force removal of the repository old

@@ -65,7 +65,22 @@ def resources(config):
     logins = ending_logins(folder + "/pg_hba.conf", server)
     port = settings.get("port", "5432")
     before += [selinux_port(port, type = "postgresql_port_t")] if port.isdigit() and int(port) not in [0, 5432] else []
-    return before + [at_start, others, access, server, in_use, open_addresses(config, find_data, [at_start, server])] + content(config) + [logins, refused_logins(config, find_data, access)]
+    return before + [at_start, others, access, server, in_use, open_addresses(config, find_data, [at_start, server])] + content(config) + [logins, refused_logins(config, find_data, access), rights_of_roles(config, find_data, server)]
+
+# suil does not take a user out of a role, which may also have rights in other databases.
+def rights_of_roles(config, find_data, server):
+    limits = [g for g in list_kept_grants(config) if g.absent or g.rights == "read"]
+    return in_force(
+        "rights of the users of PostgreSQL",
+        read = find_data + ask("rights-of-roles.sql", databases = {g.database: [other for other in limits if other.database == g.database] for g in limits}),
+        help = "run `REVOKE ROLE FROM USER`, or take the rights from the role. With `rights: connect`, a user keeps those of its roles",
+        needs = [server] + ["grant %s on %s" % (g.to, place(g)) for g in limits],
+    ) if limits else None
+
+def list_kept_grants(config):
+    gone = [u.name for u in config.users if u.absent]
+    dropped = [d.name for d in config.databases if d.absent]
+    return [g for g in config.grants if g.to not in gone and g.database not in dropped]
 
 # An administrator may have closed an account on purpose, and suil knows no password outside the data. So it changes neither,
 # and fails. If the plan would close a login that works, it fails before that.
@@ -161,7 +176,6 @@ def conf(path, settings, check):
 # Users come before the databases that they own. Rights to add tables come before rights on tables that are added later.
 def content(config):
     gone = [u.name for u in config.users if u.absent]
-    dropped = [d.name for d in config.databases if d.absent]
     users = [
         database_user(u.name, server = "postgresql", password = u.password, options = u.options)
         for u in config.users
@@ -186,7 +200,7 @@ def content(config):
     # The owner may also use the tables that others add, such as those of a restored backup.
     own = [d for d in config.databases if d.owner and not d.absent and (d.owner, d.name) not in [(g.to, g.database) for g in config.grants]]
     owners = [grant("%s on %s" % (d.owner, d.name), server = "postgresql", on = d.name, to = d.owner, rights = "all") for d in own]
-    kept = [g for g in config.grants if g.to not in gone and g.database not in dropped]
+    kept = list_kept_grants(config)
     rights = owners + [give(g) for g in kept if g.rights == "all"] + [give(g) for g in kept if g.rights != "all"]
     return users + databases + rights + [database_user(name, server = "postgresql", ensure = "absent") for name in gone]
 

@@ -38,3 +38,4 @@ resources:
   - grant report on shop: {"on": shop, to: report, rights: [read]}
   - in_force logins to PostgreSQL
   - in_force logins of the users of PostgreSQL
+  - in_force rights of the users of PostgreSQL

@@ -20,3 +20,4 @@ resources:
   - database_user report: {ensure: absent}
   - in_force logins to PostgreSQL
   - in_force logins of the users of PostgreSQL
+  - in_force rights of the users of PostgreSQL

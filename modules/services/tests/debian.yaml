@@ -9,3 +9,4 @@ resources:
   - service nginx: {enabled: no, running: no}
   - service apt-daily.timer: {masked: yes, running: no}
   - in_force units that start disabled services
+  - in_force daemons of init scripts

@@ -3,6 +3,7 @@
 mod command_work;
 pub mod cross_repo;
 mod drift_work;
+mod ended_pull;
 pub mod event_work;
 mod fork_checks;
 mod gate_request;

@@ -18,3 +18,13 @@ steps:
     holds: is active systemctl is-active wiki; has sleep cat /opt/wiki/current/step
   - run: cd /srv/source; git -c user.name=a -c user.email=a@example.com revert --no-edit HEAD
     holds: is active systemctl is-active wiki
+  - run: |
+      mkdir /etc/systemd/system/wiki.service.d; cd /etc/systemd/system/wiki.service.d; echo B=old >/etc/wiki.env
+      printf '[Service]\nUser=web\nNice=3\nEnvironment=AB=1 "A=old one"\nEnvironmentFile=-/etc/wiki.env\nExecStart=\nExecStart=/bin/sleep 999\n' >override.conf
+    data: |
+      modules: [apps]
+      apps: {items: [{name: wiki, user: web, repo: /srv/source, run: ./step served, environment: {A: a, B: b}}]}
+    fails: ["`A` is set in /etc/systemd/system/wiki.service.d/override.conf:4", "`B` is set in /etc/wiki.env:1", "`ExecStart` is set in"]
+    holds: is 1 cat /var/lib/wiki/served
+  - run: sed -i '5,$d; s/ "A=.*//' /etc/systemd/system/wiki.service.d/override.conf
+    holds: is ab cat /var/lib/wiki/served; is 3 systemctl show -P Nice wiki

@@ -40,6 +40,16 @@ steps:
   - run: usermod -aG staffers anna; echo 'DenyUsers an*' >>/etc/ssh/sshd_config.d/70-groups.conf
     fails: ["`anna` cannot log in because of DenyUsers in /etc/ssh/sshd_config.d/70-groups.conf:2"]
   - run: sed -i /Deny/d /etc/ssh/sshd_config.d/70-groups.conf
+  - run: printf 'Match User anna\nAuthorizedKeysFile /etc/ssh/keys/%%u\n' >/etc/ssh/sshd_config.d/80-keys.conf
+    data: |
+      modules: [accounts]
+      accounts: {users: [{name: anna, ssh_keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl]}]}
+    fails: ["sshd reads the keys of `anna` only from /etc/ssh/keys/%u"]
+  - run: install -D /home/anna/.ssh/authorized_keys /etc/ssh/keys/anna
+  - run: apt-get -qq update; install_packages ufw; sed -i s/^ENABLED=no/ENABLED=yes/ /etc/ufw/ufw.conf
+    data: "{modules: [sysctl], sysctl: {parameters: {net.ipv4.conf.all.log_martians: 1, net.ipv4.icmp_echo_ignore_all: 0}}}"
+    fails: ["note: ufw sets `net.ipv4.conf.all.log_martians` to 0 at boot, in /etc/ufw/sysctl.conf:"]
+  - run: sed -i s/^ENABLED=yes/ENABLED=no/ /etc/ufw/ufw.conf
   - data: |
       modules: [base]
       accounts: {users: [{name: anna}, {name: ci}]}

@@ -31,6 +31,9 @@ steps:
     holds: "sleep 1; has 'Algorithm: rsaEncryption' show a.example.com"
   - run: sed -i 's/^authenticator = .*/authenticator = standalone/' /etc/letsencrypt/renewal/a.example.com.conf
     holds: certbot renew -q --force-renewal --no-random-sleep-on-renew --cert-name a.example.com
+  - run: sed -i 's#/var/lib/letsencrypt/webroot#/var/www/html#' /etc/letsencrypt/renewal/a.example.com.conf
+    says: [certificate for a.example.com]
+    holds: lacks /var/www/html cat /etc/letsencrypt/renewal/a.example.com.conf
   - data: |
       modules: [nginx, certificates]
       nginx:

@@ -84,3 +84,17 @@ steps:
       lacks SUPER sql 'SHOW GRANTS FOR dump@localhost'; has INSERT sql 'SHOW GRANTS FOR dump@localhost'
       mariadb -u watch -pa-secret -e 'SHOW SLAVE STATUS; SHOW MASTER STATUS'
       has utf8mb4_bin sql 'SHOW CREATE DATABASE shop'; has latin1_german2_ci sql 'SHOW CREATE DATABASE old'
+  - run: |
+      sql 'CREATE USER wild@localhost, member@localhost, wide@localhost; CREATE ROLE writers; GRANT ALL ON shop.* TO writers'
+      sql 'GRANT ALL ON `sh%`.* TO wild@localhost; GRANT writers TO member@localhost; GRANT INSERT ON *.* TO wide@localhost'
+    data: |
+      modules: [mariadb]
+      mariadb:
+        databases: [{name: shop}]
+        grants: [{database: shop, to: wild, rights: all, absent: yes}, {database: shop, to: member, rights: read}, {database: shop, to: wide, rights: read}]
+    fails:
+      - "`wild@localhost` has rights on `shop` through the pattern sh%"
+      - "`member@localhost` has rights on `shop` through the role writers"
+      - "`wide@localhost` has rights on `shop` through a grant on *.*"
+  - run: sql 'REVOKE ALL ON `sh%`.* FROM wild@localhost; DROP ROLE writers; REVOKE INSERT ON *.* FROM wide@localhost'
+    holds: is 7 mariadb -u member -NBe 'SELECT * FROM shop.orders'; has 1142 sh -c 'mariadb -u wide -e "INSERT INTO shop.orders VALUES (1)" 2>&1 || true'

@@ -110,3 +110,10 @@ steps:
     fails: ["its collation is", "cannot be changed"]
   - data: "{modules: [postgresql], postgresql: {databases: [{name: butik, collation: sv_SE.utf8}]}}"
     holds: is t sql butik -c "SELECT 'a' < 'B'"
+  - run: sql butik -c "CREATE TABLE t (i int); CREATE ROLE writers; GRANT ALL ON t TO writers; GRANT CONNECT ON DATABASE butik TO writers; CREATE USER looks IN ROLE writers; CREATE USER gone IN ROLE writers"
+    data: |
+      modules: [postgresql]
+      postgresql: {databases: [{name: butik}], grants: [{database: butik, to: looks, rights: read}, {database: butik, to: gone, rights: all, absent: yes}]}
+    fails: ["`looks` may write in `butik` as a member of `writers`", "`gone` may use tables in `butik` as a member of `writers`"]
+  - run: sql -c 'REVOKE writers FROM looks, gone'
+    holds: is 't|f|f' sql butik -c "SELECT has_table_privilege('looks', 't', 'select'), has_table_privilege('looks', 't', 'insert'), has_table_privilege('gone', 't', 'select')"

@@ -23,3 +23,14 @@ steps:
   - data: "{modules: [packages, services], packages: {install: [tree]}, services: {units: {demo: masked, a.timer: masked, b: disabled}}}"
   - data: "{modules: [services], services: {units: {demo: masked, c.timer: masked}}}"
     holds: for unit in demo.service a.timer c.timer; do is /dev/null readlink /etc/systemd/system/$unit; done
+  - run: |
+      for name in kept old; do
+        printf '#!/bin/sh\n### BEGIN INIT INFO\n# Provides: NAME\n# Default-Start: 2 3 4 5\n# Default-Stop: 0 1 6\n### END INIT INFO\ncase $1 in
+        start) start-stop-daemon -S -b -m -p /run/NAME.pid -x /bin/sleep -- 99999 ;;
+        stop) start-stop-daemon -K -o -p /run/NAME.pid ;;
+        status) start-stop-daemon -T -p /run/NAME.pid ;;\nesac\n' | sed s/NAME/$name/ >/etc/init.d/$name
+        chmod +x /etc/init.d/$name; update-rc.d $name defaults; systemctl daemon-reload; systemctl start $name
+      done
+      kill "$(cat /run/kept.pid)"
+    data: "{modules: [services], services: {units: {kept: enabled, old: disabled}}}"
+    holds: soon /etc/init.d/kept status; is inactive systemctl show -P ActiveState old
