@@ -2,7 +2,7 @@ load("@stock//packages/code/script.star", "assign")
 
 def resources(config):
     states = [state(name, config.units[name]) for name in config.units]
-    return states if config.suil.family == "alpine" else states + [triggers(config, states), ended_daemons(config, states)]
+    return states if config.suil.family == "alpine" else states + [triggers(config, states), ended_daemons(config)]
 
 def list_units(config, wanted):
     return [name for name in config.units if config.units[name] == wanted]
@@ -18,14 +18,13 @@ def triggers(config, states):
     ) if disabled else None
 
 # For systemd, the service of an init script stays active after its daemon has ended.
-def ended_daemons(config, states):
+def ended_daemons(config):
     names = [name.removesuffix(".service") for name in list_units(config, "enabled")]
     library = assign(names = " ".join(names)) + render("list-ended.sh")
     return in_force(
         "daemons of init scripts",
         read = library + 'for name in $(list_ended); do echo "$name has ended"; done',
         repair = library + 'for name in $(list_ended); do systemctl restart -- "$name"; done',
-        needs = states,
     ) if names else None
 
 def state(name, wanted):

@@ -4,6 +4,7 @@
 list_ended() {
     for name in $names; do
         if [ ! -e "/run/systemd/generator.late/$name.service" ] || ! grep -qsE '(^|[[:blank:]|("])status"?[[:blank:]]*[)|]' "/etc/init.d/$name"; then continue; fi
+        systemctl is-active --quiet -- "$name" || continue
         SYSTEMCTL_SKIP_REDIRECT=1 _SYSTEMCTL_SKIP_REDIRECT=1 "/etc/init.d/$name" status >/dev/null 2>&1 || case $? in 1 | 2) echo "$name" ;; esac
     done
 }
