@@ -34,6 +34,12 @@ fn a_program_is_not_installed_only_if_the_command_itself_names_it() {
         ("cd @ && LANG=C ./gone --version", true),
         ("echo a | timeout 5 no-such-program", true),
         ("exec no-such-program", true),
+        ("no-such-program -v 2>&1 | cut -d/ -f2", true),
+        ("cd @ && ./gone 2>/dev/null | head -1", true),
+        ("v=$(no-such-program); echo $v", true),
+        ("(no-such-program; true) 2>&1", true),
+        ("no-such-program <@/gone", true),
+        ("cat <@/gone", false),
         ("@/helper", false),
         ("cd @; ./helper 2>&1", false),
         ("@/interpreter", false),
@@ -48,6 +54,24 @@ fn a_program_is_not_installed_only_if_the_command_itself_names_it() {
         let wanted = if is_missing { (0, "is None\n") } else { (1, "none") };
         assert_eq!((ran.status, sandbox.read_node_file("copy").as_str()), wanted, "{command}: {}", ran.stderr);
     }
+}
+
+#[test]
+fn lines_that_expect_a_missing_program_keep_their_value() {
+    let commands = [
+        "command -v no-such-program && no-such-program || echo kept",
+        "command -v no-such-program && no-such-program; echo kept",
+        "no-such-program 2>/dev/null || echo kept",
+        "if no-such-program; then echo other; else echo kept; fi",
+        "echo kept; exit; no-such-program",
+        "(cd /bin; ./echo kept) | cat",
+    ];
+    let facts: Vec<String> =
+        commands.iter().enumerate().map(|(at, one)| format!(r#""f{at}": output("{one}")"#)).collect();
+    let sandbox =
+        create_sandbox(&format!("{{{}}}", facts.join(", ")), r#"file("@/all", content = " ".join(facts.values()))"#);
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert_eq!(sandbox.read_node_file("all"), commands.map(|_| "kept").join(" "));
 }
 
 #[test]

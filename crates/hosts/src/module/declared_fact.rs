@@ -1,5 +1,6 @@
 //! A fact that `facts()` of a module declares: how a node is asked for it, and what its answer means.
 
+use super::program_checks::insert_program_checks;
 use super::shell_programs::list_programs;
 use crate::resource::{FactRequest, Facts};
 use suil_base::core::{Place, PlainValue, Problem, shell, source_text::trim_single_line};
@@ -13,7 +14,7 @@ const MISSING: &str = "100";
 /// The status of a shell that does not find the command.
 const NOT_FOUND: &str = "127";
 
-/// The line on stderr if the command has ended with that status, and one of its own programs does not exist.
+/// The line on stderr if one of the command's own programs does not exist.
 const NOT_INSTALLED: &str = "suil: a program of the command is not installed";
 
 /// One entry of the result of `facts()`.
@@ -45,7 +46,13 @@ impl DeclaredFact {
                     "[ $? != {NOT_FOUND} ] || for suil_name in {}; do command -v \"$suil_name\" >/dev/null || echo '{NOT_INSTALLED}' >&2; done",
                     list_programs(command).join(" ")
                 );
-                format!("trap {} EXIT; {command}", shell::quote(&search))
+                // The lines may redirect stderr, so the check has a copy of it.
+                let check = format!(
+                    "exec 9>&2; suil_check_programs() {{ for suil_name; do command -v \"$suil_name\" >/dev/null || echo '{NOT_INSTALLED}' >&9; done; }}"
+                );
+                let checked = insert_program_checks(command, "suil_check_programs");
+                let lines = checked.map_or_else(|| command.clone(), |checked| format!("{check}; {checked}"));
+                format!("trap {} EXIT; {lines}", shell::quote(&search))
             }
         };
         FactRequest::new("in_force", [script.as_str()])
@@ -70,11 +77,11 @@ impl DeclaredFact {
         let is_output = matches!(self.reading, FactReading::Output { .. });
         match (&self.reading, status.as_str()) {
             (FactReading::Exists(_), "0" | MISSING) => return Ok((status == "0").into()),
+            (FactReading::Output { .. }, _) if stderr.contains(NOT_INSTALLED) => return Ok(PlainValue::Null),
             (_, "0") => {}
             (FactReading::File(_), MISSING) | (FactReading::Output { may_fail: true, .. }, _) => {
                 return Ok(PlainValue::Null);
             }
-            (FactReading::Output { .. }, NOT_FOUND) if stderr.contains(NOT_INSTALLED) => return Ok(PlainValue::Null),
             _ if is_output => {
                 // The message of a command may contain the secret.
                 let words = Some(stderr.trim()).filter(|words| !self.is_secret && !words.is_empty());

@@ -12,6 +12,7 @@ mod influence;
 mod interpreter;
 mod module_config;
 mod module_facts;
+mod program_checks;
 mod resource_origin;
 mod schema;
 mod secret_trials;

@@ -8,15 +8,21 @@ const PREFIXES: [&str; 15] = [
 
 /// Returns the first word of each simple command, if it is a plain name, a path or a variable. They need no quotes.
 pub fn list_programs(command: &str) -> Vec<String> {
-    let is_plain = |word: &String| word.chars().all(|c| c.is_ascii_alphanumeric() || "_-+./~$".contains(c));
     let is_before_program = |word: &String| {
-        let is_duration = word.trim_end_matches(['s', 'm']).parse::<f64>().is_ok();
-        PREFIXES.contains(&word.as_str()) || word.starts_with('-') || word.contains('=') || is_duration
+        PREFIXES.contains(&word.as_str()) || word.starts_with('-') || word.contains('=') || is_duration(word)
     };
     let programs = split_commands(command)
         .into_iter()
         .filter_map(|words| words.into_iter().find(|word| !word.is_empty() && !is_before_program(word)));
-    programs.filter(is_plain).collect()
+    programs.filter(|word| is_plain_word(word)).collect()
+}
+
+pub fn is_plain_word(word: &str) -> bool {
+    word.chars().all(|c| c.is_ascii_alphanumeric() || "_-+./~$".contains(c))
+}
+
+pub fn is_duration(word: &str) -> bool {
+    word.trim_end_matches(['s', 'm']).parse::<f64>().is_ok()
 }
 
 /// The words of each simple command, without their quotes.
