@@ -3,7 +3,7 @@
 use super::facts_folder::FactsFolder;
 use super::for_each_node::NodeResult;
 use super::{HostRunContext, HostRunner, build_target, fact_requests};
-use crate::catalogue::{BrokenNode, Catalogue, FactSource, NodeSelection, PROBE};
+use crate::catalogue::{BrokenNode, Catalogue, FactSource, NodeEntry, NodeSelection, PROBE};
 use crate::node::{NodeFailure, NodeSession, NodeTarget};
 use crate::plan::{DesiredState, ModuleFilter};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -33,11 +33,20 @@ impl IdleSessions {
 }
 
 /// The facts that a run has to read for lookups.
+#[derive(Clone)]
 pub struct SourceRequests {
     /// The modules of each node.
     by_node: BTreeMap<String, BTreeSet<String>>,
     /// The nodes that the run will plan.
     selected: BTreeSet<String>,
+    blocked: Arc<Mutex<Vec<BlockedReading>>>,
+}
+
+/// A module that could not be read while the data of its node lacked facts.
+struct BlockedReading {
+    node: String,
+    module: String,
+    needed: Vec<FactSource>,
 }
 
 impl SourceRequests {
@@ -47,7 +56,23 @@ impl SourceRequests {
         for fact in facts.iter().filter(|fact| !fact.is_of_layers && fact.is_awaited(context.workspace.facts())) {
             by_node.entry(fact.node.to_string()).or_default().insert(fact.module().to_owned());
         }
-        (!by_node.is_empty()).then(|| SourceRequests { by_node, selected: selected.clone() })
+        (!by_node.is_empty()).then(|| SourceRequests { by_node, selected: selected.clone(), blocked: Arc::default() })
+    }
+
+    /// The number of modules on all nodes.
+    pub fn count_modules(&self) -> usize {
+        self.by_node.values().map(BTreeSet::len).sum()
+    }
+
+    /// The requests that have failed while their nodes lacked facts, and these facts; `None` if that is none.
+    pub fn take_blocked(&self) -> Option<(SourceRequests, Vec<FactSource>)> {
+        let blocked = std::mem::take(&mut *self.blocked.lock().unwrap_or_else(PoisonError::into_inner));
+        let (mut again, mut facts) = (SourceRequests { by_node: BTreeMap::new(), ..self.clone() }, Vec::new());
+        for BlockedReading { node, module, needed } in blocked {
+            again.by_node.entry(node).or_default().insert(module);
+            facts.extend(needed);
+        }
+        (!facts.is_empty()).then_some((again, facts))
     }
 
     /// The facts that the connection settings of the nodes read, such as an address that is an output of a layer.
@@ -121,11 +146,7 @@ async fn read_source(
     match session.probe() {
         Ok(probe) => {
             context.publish_probe(&node, probe.to_plain_value());
-            for module in modules {
-                if let Err(problems) = read_module(&runner, &mut session, &module).await {
-                    context.workspace.facts().add_failure(&node, &module, &problems);
-                }
-            }
+            read_modules(&runner, &requests, &mut session, modules).await;
         }
         Err(problem) => requests.add_failure(context, &node, &[problem]),
     }
@@ -136,17 +157,60 @@ async fn read_source(
     Ok(())
 }
 
+/// Reads the `wanted` modules, each after those whose facts its config needs.
+async fn read_modules(
+    runner: &HostRunner,
+    requests: &SourceRequests,
+    session: &mut NodeSession,
+    mut wanted: Vec<String>,
+) {
+    let (workspace, node) = (&runner.context.workspace, session.node().to_owned());
+    let mut tried = BTreeSet::new();
+    while !wanted.is_empty() {
+        let system = workspace.probe(&node).map_err(Problems::from);
+        let entry = match system.and_then(|system| runner.lookups.build_entry(workspace, &node, system)) {
+            Ok(entry) => entry,
+            Err(problems) => {
+                return wanted.iter().for_each(|module| workspace.facts().add_failure(&node, module, &problems));
+            }
+        };
+        let Some(module) = choose_next_module(&entry, &wanted, &tried) else { return };
+        if let Err(problems) = read_module(runner, session, &entry, &module).await {
+            workspace.facts().add_failure(&node, &module, &problems);
+            let needed: Vec<FactSource> = entry.list_unread_facts().cloned().collect();
+            if !needed.is_empty() {
+                let blocked = BlockedReading { node: node.clone(), module: module.clone(), needed };
+                requests.blocked.lock().unwrap_or_else(PoisonError::into_inner).push(blocked);
+            }
+        }
+        wanted.retain(|name| *name != module);
+        tried.insert(module);
+    }
+}
+
+/// A module whose config is complete, if possible a wanted one. Else one that others wait for.
+fn choose_next_module(entry: &NodeEntry, wanted: &[String], tried: &BTreeSet<String>) -> Option<String> {
+    let needed: Vec<&str> = entry.list_unread_modules().filter(|module| !tried.contains(*module)).collect();
+    let mut all = wanted.iter().map(String::as_str).chain(needed.iter().copied());
+    let next = all.find(|module| !entry.awaits_facts(module)).or(needed.first().copied());
+    next.map(str::to_owned).or_else(|| wanted.first().cloned())
+}
+
 /// Reads one module. Its config may lack values, even those that wait for these facts.
-async fn read_module(runner: &HostRunner, session: &mut NodeSession, module: &str) -> Result<(), Problems> {
+async fn read_module(
+    runner: &HostRunner,
+    session: &mut NodeSession,
+    entry: &NodeEntry,
+    module: &str,
+) -> Result<(), Problems> {
     let context = &*runner.context;
     let (node, user) = (session.node().to_owned(), session.target().usual_user.clone().unwrap_or_default());
-    let entry = runner.lookups.build_entry(&context.workspace, &node, context.workspace.probe(&node)?)?;
     let only = ModuleFilter::from([module.to_owned()]);
     let mut desired =
         DesiredState::evaluate(&entry.without_module_facts(), &context.modules, &context.vault, &user, &only)?;
     let collectors = fact_requests::build_collector_jobs(&desired.parts);
     let mut survey = session.read_facts(&desired.requests(), &collectors).await.map_err(|failure| *failure.problem)?;
-    context.complete_resources(session, &entry, &mut desired, &mut survey).await?;
+    context.complete_resources(session, entry, &mut desired, &mut survey).await?;
     let part = desired.parts.first().ok_or_else(|| Problem::new(format!("node `{node}` has no module `{module}`")))?;
     context.publish_facts(&node, part, &survey.facts, &survey.collected)?;
     // The run has the facts in memory, so a workspace that cannot be written does not matter.

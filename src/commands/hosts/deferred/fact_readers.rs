@@ -92,13 +92,22 @@ impl HostRun {
     }
 
     fn read_facts_of_nodes(&mut self, facts: &[FactSource]) -> Result<(), Problems> {
-        let Some(requests) = SourceRequests::find(self.context(), facts, &self.deferred.selected) else {
+        let Some(mut requests) = SourceRequests::find(self.context(), facts, &self.deferred.selected) else {
             return Ok(());
         };
         let addresses = requests.list_connection_facts(self.context());
         self.read_states(&self.find_wanted_layers(&addresses));
         self.warn_of_failed_sources(addresses.iter());
-        self.read_sources(requests)
+        let mut last_count = usize::MAX;
+        loop {
+            self.read_sources(requests.clone())?;
+            // `facts()` of a source may need a fact of a third node.
+            let Some((blocked, needed)) = requests.take_blocked() else { return Ok(()) };
+            if !self.read_awaited_facts(needed)? && blocked.count_modules() >= last_count {
+                return Ok(());
+            }
+            (last_count, requests) = (blocked.count_modules(), blocked);
+        }
     }
 
     fn warn_of_failed_sources<'a>(&mut self, facts: impl Iterator<Item = &'a FactSource>) {

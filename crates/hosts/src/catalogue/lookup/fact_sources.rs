@@ -8,6 +8,7 @@ use super::{LookupAnswer, NodeLookups};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use suil_base::core::{Place, Problem, Problems, Result, problem};
+use suil_base::data::{YamlKind, YamlValue};
 
 /// A fact that a marker reads.
 #[derive(Clone, Debug)]
@@ -97,6 +98,23 @@ impl NodeEntry {
     /// True if a value depends on facts that are not read.
     pub fn has_unread_facts(&self) -> bool {
         self.found.list_unread_facts().next().is_some()
+    }
+
+    /// The facts that the data waits for, of this node and of others.
+    pub fn list_unread_facts(&self) -> impl Iterator<Item = &FactSource> {
+        self.found.list_unread_facts()
+    }
+
+    /// True if the config of `module` lacks a value until facts are read.
+    pub fn awaits_facts(&self, module: &str) -> bool {
+        let has_marker = |config: YamlValue| config.any(&|kind| matches!(kind, YamlKind::Lookup(_)));
+        self.has_unread_facts() && self.slice(module).is_some_and(has_marker)
+    }
+
+    /// The modules whose facts on this node the data reads with `!VALUE` or `!TEXT`, and that are not read.
+    pub fn list_unread_modules(&self) -> impl Iterator<Item = &str> {
+        let unread = self.found.own_facts.iter().filter(|fact| !fact.is_read && !fact.is_of_layers);
+        unread.map(FactSource::module).filter(|module| *module != PROBE)
     }
 
     /// True if a value depends on a probe of the node itself, and it has none.
