@@ -135,6 +135,44 @@ fn a_source_that_is_down_is_named_and_never_dropped() {
 }
 
 #[test]
+fn the_facts_that_the_config_of_a_source_needs_are_read_first() {
+    for (marker, access) in [
+        ("!VALUE facts.version.major", "config.major"),
+        ("!VALUE facts.version.major", "config.get('major', 'old')"),
+        ("!LOOKUP {from: facts, field: version.major, nodes: v, one: yes}", "config.major"),
+    ] {
+        let sandbox = create_sandbox();
+        let read = |name: &str, path: &str| format!("def facts(config):\n    return {{'{name}': read_file({path})}}\n");
+        sandbox.module("version", "", &read("major", "'@/major'"));
+        sandbox.module("client", "major = t.string(default = 'old')", &read("key", &format!("'@/key-' + {access}")));
+        sandbox.write("data/roles/app.yaml", &format!("modules: [version, client]\nclient:\n  major: {marker}\n"));
+        sandbox.write("data/roles/third.yaml", "modules: [version]\n");
+        add_node(&sandbox, "v", "third");
+        sandbox.write_node_file("key-old", "wrong");
+        for major in ["16", "17"] {
+            sandbox.write_node_file("major", major);
+            sandbox.write_node_file(&format!("key-{major}"), major);
+            let ran = apply(&sandbox, "s").expect(0);
+            assert_eq!((sandbox.read_node_file("at-s"), &*ran.stderr), (format!("{major} {major}"), ""), "{marker}");
+        }
+    }
+}
+
+#[test]
+fn a_stored_fact_with_a_masked_secret_does_not_replace_a_source_that_is_down() {
+    let sandbox = create_sandbox();
+    apply(&sandbox, "*").expect(0);
+    sandbox.write_node_file("down-b", "");
+    for stored in ["'user ‹secret a847cb3ca619›'", "['user ‹secret a847cb3ca619›']", "'user ‹secret›'"] {
+        sandbox.write("facts/b/client.yaml", &format!("facts: {{key: {stored}}}\n"));
+        let ran = apply(&sandbox, "s").expect(1);
+        let words = "node `b` cannot be read, and the stored value of `client.key` contains a secret";
+        assert!(ran.stderr.contains(words) && !ran.stderr.contains("secret fact"), "{}", ran.stderr);
+        assert_eq!(sandbox.read_node_file("at-s"), "of-a of-b");
+    }
+}
+
+#[test]
 fn a_stored_null_does_not_say_that_a_source_that_is_down_has_no_value() {
     let sandbox = create_sandbox();
     apply(&sandbox, "*").expect(0);

@@ -231,21 +231,24 @@ impl<'a> NodeValues<'a> {
         let source = self.describe_source(field, place);
         let loaded = self.load_facts(&source, can_be_read).map_err(Problems::from);
         let Some(facts) = collect_problems(loaded, &mut self.problems) else { return FoundValue::Empty };
+        let failure = source.find_failure(workspace.facts());
         if can_be_read {
             self.lookups.own_facts.push(FactSource { is_read: facts.is_some(), ..source });
         }
         let Some(facts) = facts else { return if can_be_read { FoundValue::Unknown } else { FoundValue::NoKey } };
         let Some((found, way)) = fact_path::find_fact(&facts.values, rest) else { return FoundValue::NoKey };
+        let json = found.to_json_line();
         let refusal = match way.as_slice() {
             [layer, output, ..] if fact_path::is_sensitive(&facts.values, layer, output) => {
                 lookup_formatter::sensitive_output_problem(field, node, layer, output, place)
             }
-            _ if found.to_json_line().contains(HIDDEN_SECRET) || found.as_str().is_some_and(has_masked_secret) => {
+            _ if facts.secrets.contains_key(rest) || json.contains(&format!("\"{HIDDEN_SECRET}\"")) => {
                 Problem::new(format!("`{field}` of node `{node}` is a secret fact"))
                     .at(place)
                     .expected("expected a fact without `secret = True`")
                     .note("only the code of its module gets a secret fact")
             }
+            _ if has_masked_secret(&json) => masked_value_problem(field, node, failure).at(place),
             _ => return to_found_value(Some(found), place),
         };
         self.problems.push(refusal);
@@ -332,7 +335,23 @@ impl<'a> NodeValues<'a> {
 }
 
 fn has_masked_secret(text: &str) -> bool {
-    Mask::placeholder_digests(text).next().is_some()
+    text.contains(HIDDEN_SECRET) || Mask::placeholder_digests(text).next().is_some()
+}
+
+/// `failure` is why the run cannot read the node.
+fn masked_value_problem(field: &str, node: &str, failure: Option<String>) -> Problem {
+    let note = "suil masks secrets in the facts that it keeps, so the real value is not known";
+    match failure {
+        Some(reason) => {
+            Problem::new(format!("node `{node}` cannot be read, and the stored value of `{field}` contains a secret"))
+                .note(reason)
+                .note(note)
+                .help("repair the node, or take it out of the data")
+        }
+        None => Problem::new(format!("the stored value of `{field}` of node `{node}` contains a secret"))
+            .note(note)
+            .help("let the fact print only the part that is not secret"),
+    }
 }
 
 fn to_found_value(value: Option<&PlainValue>, place: Place) -> FoundValue {
