@@ -58,12 +58,12 @@ impl NodeDescription {
         self.list(key).next()
     }
 
-    /// The name itself if it has a domain, else the name that `/etc/hosts` gives it.
+    /// The name itself if it has a domain, else the name that `/etc/hosts` gives it, whatever its case.
     fn find_full_name<'a>(&'a self, name: &'a str) -> &'a str {
         let lines = self.list("hosts").filter_map(|line| line.split('#').next());
         let mut names = lines.flat_map(|line| line.split_whitespace().skip(1));
-        let has_domain = |full: &&str| full.strip_prefix(name).is_some_and(|domain| domain.starts_with('.'));
-        names.find(has_domain).filter(|full| !name.contains('.') && is_plain_name(full)).unwrap_or(name)
+        let has_domain = |full: &&str| full.split_once('.').is_some_and(|(host, _)| host.eq_ignore_ascii_case(name));
+        names.find(has_domain).filter(|full| is_plain_name(full)).unwrap_or(name)
     }
 
     /// The word after `key` in the line of `ip route get`.
@@ -151,6 +151,9 @@ mod tests {
                 "web.example.com",
             ),
             ("hostname web\nhosts # 10.0.0.9 web.example.org", "fqdn", "web"),
+            ("hostname Web1\nhosts 127.0.1.1 web1.example.com web1", "fqdn", "web1.example.com"),
+            ("hostname web1\nhosts 127.0.1.1 WEB1.example.com web1", "fqdn", "WEB1.example.com"),
+            ("hostname web.example.com\nhosts 127.0.1.1 web.lan web.example.com", "fqdn", "web.example.com"),
             ("hostname web.example.com", "hostname", "web"),
             ("hostname a;b", "fqdn", "null"),
             ("container yes\ncontainer systemd-nspawn", "virtualization", "systemd-nspawn"),
