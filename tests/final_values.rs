@@ -92,11 +92,15 @@ fn a_wrong_tag_is_refused_at_its_place() {
         ("it: !FILE hidden", "leads to a private file"),
         ("it: !FILE outside", "outside the workspace"),
         ("it: !FILE key", "contains a private key"),
+        ("it: !FILE vault", "is encrypted with Ansible Vault"),
+        ("it: !FILE pointer", "is a Git LFS pointer"),
         ("it: !FILE missing", "help: create the file"),
     ] {
         let sandbox = create_sandbox(data);
         sandbox.write(".private", "text");
         sandbox.write("key", "AGE-SECRET-KEY-1");
+        sandbox.write("vault", "$ANSIBLE_VAULT;1.1;AES256\n6162\n");
+        sandbox.write("pointer", "version https://git-lfs.github.com/spec/v1\noid sha256:00\nsize 1\n");
         for (link, target) in [("hidden", ".private"), ("outside", "/etc/passwd")] {
             std::os::unix::fs::symlink(target, sandbox.path().join(link)).expect("a link");
         }

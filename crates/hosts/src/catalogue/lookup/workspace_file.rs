@@ -51,5 +51,13 @@ fn read_text(tree: &dyn FileTree, path: &str) -> Result<YamlValue, Problem> {
     if text.contains("AGE-SECRET-KEY-") || text.contains(" PRIVATE KEY-----") {
         return Err(refuse("contains a private key").help("encrypt it with `suil encrypt`"));
     }
+    if text.trim_start().starts_with("$ANSIBLE_VAULT;") {
+        return Err(refuse("is encrypted with Ansible Vault")
+            .help("pass the text of `ansible-vault view` to `suil encrypt`, and use the result in place of `!FILE`"));
+    }
+    if text.starts_with("version https://git-lfs.github.com/spec/") {
+        return Err(refuse("is a Git LFS pointer, not the file itself")
+            .help("commit the file without Git LFS, or run `git lfs pull`"));
+    }
     Ok(to_string_value(trim_single_line(&text), Place::start(FileId::new(shown, &*text))))
 }
