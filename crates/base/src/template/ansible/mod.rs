@@ -12,6 +12,7 @@ mod number_filters;
 mod regex_filters;
 mod serial_filters;
 mod source_edits;
+mod template_scopes;
 #[cfg(test)]
 mod tests;
 mod text_filters;
@@ -74,6 +75,7 @@ pub fn add_bool_filter(environment: &mut Environment<'static>) {
 pub fn add_functions(environment: &mut Environment<'static>, files: &Arc<dyn ModuleFiles>) {
     rewrite_functions::add_rewrite_functions(environment);
     source_edits::add_functions(environment);
+    template_scopes::add_functions(environment);
     let with_full_names = |names: &'static str| {
         names.split(' ').flat_map(|name| [(name, name.to_owned()), (name, format!("{FULL_NAME}{name}"))])
     };

@@ -1,6 +1,7 @@
 //! Rewrites of a template of Ansible for what the engine does differently.
 
 use super::mutable_values::make_mutable;
+use super::template_scopes::collect_scope_edits;
 use crate::template::jinja_tags::{JinjaTag, JinjaToken, JinjaTokenKind, find_closing_bracket, visit_tags};
 use crate::template::python_methods::CHANGES;
 use crate::template::render_context::RenderState;
@@ -43,6 +44,7 @@ pub fn collect_edits(text: &str, syntax: &SyntaxConfig) -> Vec<TemplateEdit> {
         edits.extend(keep_line_end_of_raw(tag, text));
         edits.extend((0..tag.tokens.len()).filter_map(|at| mark_unordered(&tag.tokens, at)));
         edits.extend(tag.tokens.iter().filter(|token| token.kind == JinjaTokenKind::Text).flat_map(rewrite_escapes));
+        edits.extend(collect_scope_edits(tag, syntax));
     }
     edits
 }
