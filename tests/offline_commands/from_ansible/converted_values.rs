@@ -122,6 +122,38 @@ fn a_default_does_not_count_if_a_closed_vault_may_set_the_variable() {
 }
 
 #[test]
+fn the_roles_that_the_plays_use_decide_what_an_expression_reads() {
+    let variables = "workers: 2\nconns: '{{ workers * 100 }}'\nlisten: '{{ port | default(443) }}'\n\
+        logs: '{{ root }}/logs'\nstale: '{{ unused }}/x'\nzone: '{{ own | default(1) }}'\n";
+    for (play, is_complete) in [
+        ("roles: [base, proxy]", true),
+        ("roles: [base], tasks: [{ansible.builtin.include_role: {name: proxy}}]", true),
+        ("roles: [{role: site}]", true),
+        ("roles: [base, proxy, not.installed]", false),
+        ("roles: [base, proxy], tasks: [{include_role: {name: '{{ chosen }}'}}]", false),
+    ] {
+        let sandbox = Sandbox::with(&[
+            ("a/hosts", "[web]\nw1 port=8443 own=2\nw2\n"),
+            ("a/ansible.cfg", "[defaults]\ninventory = hosts\nroles_path = vendor/roles:roles\n"),
+            ("a/group_vars/web.yml", variables),
+            ("a/site.yml", &format!("- {{hosts: web, {play}}}\n")),
+            ("a/vendor/roles/proxy/defaults/main.yml", "port: 4443\nroot: /opt/app\n"),
+            ("a/roles/old/defaults/main.yml", "root: /srv/legacy\nunused: /old\n"),
+            ("a/roles/base/vars/main.yml", "workers: 16\n"),
+            ("a/roles/site/meta/main.yml", "dependencies: [base, {role: proxy}]\n"),
+        ]);
+        convert(&sandbox, "a");
+        let (data, listed) = (read_final_data(&sandbox, "w2"), list_section(&sandbox, "Not taken over"));
+        let known = if is_complete { json!(["/opt/app/logs", 1]) } else { json!([null, null]) };
+        assert_eq!(json!([data["vars"]["logs"], data["vars"]["zone"]]), known, "{play}");
+        for name in ["conns", "listen", "stale"] {
+            assert!(data["vars"][name].is_null() && listed.contains(&name.to_owned()), "{play}: {name}");
+        }
+        assert!(listed.contains(&"workers".to_owned()), "{play}");
+    }
+}
+
+#[test]
 fn scalars_have_the_types_that_ansible_gives_them() {
     let sandbox = Sandbox::with(&[
         ("a/hosts", "h ports=80,443 quoted=\"x #y\" dollar=\"a\\$b\" hex=0x1F huge=99999999999999999999 cut=x#y\n"),

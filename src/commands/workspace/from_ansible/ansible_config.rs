@@ -83,6 +83,12 @@ impl AnsibleConfig {
         paths.filter(|path| path.exists() && *path != self.folder).collect()
     }
 
+    /// The folders of `roles_path`. Those in a user's home are not found.
+    pub fn list_role_folders(&self) -> Vec<PathBuf> {
+        let paths = self.get("roles_path").unwrap_or_default().split(':').map(str::trim);
+        paths.filter(|path| !path.is_empty()).map(|path| self.folder.join(path.trim_start_matches("./"))).collect()
+    }
+
     /// The settings for connections, as the variables of the same meaning. Other settings are added to `untaken`.
     pub fn to_variables(&self, untaken: &mut UntakenItems) -> AnsibleVariables {
         let mut variables = AnsibleVariables::default();

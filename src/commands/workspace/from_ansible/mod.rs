@@ -17,6 +17,7 @@ mod looked_up_file;
 mod playbook_roles;
 mod python_literal;
 mod role_variables;
+mod used_roles;
 mod value_computer;
 mod value_converter;
 mod value_shape;
@@ -69,15 +70,15 @@ pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Pat
         vault_problems: Problems::new(),
     };
     let mut layers = read_layers(reader, &found)?;
-    let of_roles = RoleVariables::read(&found.playbooks);
-    // A file or a plugin that is not taken over may set any variable.
-    let is_complete = !untaken.has_whole_file() && config.get("vars_plugins").is_none();
+    let mut of_roles = RoleVariables::read(&found.playbooks, &config.list_role_folders(), &plays);
+    of_roles.lacks_inventory = untaken.has_whole_file() || config.get("vars_plugins").is_some();
+    let of_hosts = layers.merge_host_variables();
+    of_roles.report_overrides(&of_hosts, &mut untaken);
     if !merges {
-        layers.add_defaults(of_roles.find_read_defaults(layers.merge_host_variables().values()));
+        layers.add_defaults(of_roles.find_read_defaults(of_hosts.values()));
     }
     let recipients = vault.map(|vault| vault.recipients.names()).unwrap_or_default();
-    let of_roles = is_complete.then_some(&of_roles);
-    let written = workspace_writer::write_workspace(&layers, &found.playbooks, of_roles, &recipients, &mut untaken);
+    let written = workspace_writer::write_workspace(&layers, &found.playbooks, &of_roles, &recipients, &mut untaken);
     let roles = playbook_roles::find_playbook_roles(&plays, &mut untaken);
     let (untaken, fixed) = (untaken.into_sorted(), written.fixed.into_sorted());
     let list = write_list(&format_paths(&found.paths), &untaken, &fixed, &roles);

@@ -78,8 +78,8 @@ impl PlaybookRole {
 }
 
 pub struct AnsiblePlay {
-    file: String,
-    value: AnsibleValue,
+    pub file: String,
+    pub value: AnsibleValue,
 }
 
 /// The plays of a file. Other files are no playbooks, so their mistakes do not matter here.

@@ -2,63 +2,82 @@
 
 use super::ansible_inventory::{AnsibleVariable, AnsibleVariables};
 use super::ansible_value::{AnsibleValue, AnsibleValueKind};
-use super::ansible_yaml::parse_yaml;
 use super::expression::{is_template, list_names};
-use super::inventory_reader::list_folder;
-use super::playbook_roles::read_plays;
+use super::playbook_roles::AnsiblePlay;
+use super::used_roles::{UsedRoles, read_yaml_files};
 use super::workspace_layers::is_data;
+use crate::commands::workspace::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
-use suil_base::core::{PlainValue, file};
+use std::path::{Path, PathBuf};
+use suil_base::core::PlainValue;
 
 /// The folders beside the playbooks whose files may set variables.
-const FOLDERS: [&str; 5] = ["roles", "playbooks", "tasks", "vars", "handlers"];
-
-const MAX_DEPTH: usize = 8;
+const FOLDERS: [&str; 6] = ["roles", "playbooks", "playbooks/roles", "tasks", "vars", "handlers"];
 
 /// Words with which an expression asks if a variable is set.
 const QUESTIONS: [&str; 4] = ["default", "d", "defined", "undefined"];
 
 #[derive(Default)]
 pub struct RoleVariables {
+    /// Those of the roles that the plays use.
     defaults: BTreeMap<String, Vec<AnsibleVariable>>,
+    /// The names of the defaults of all roles.
+    default_names: BTreeSet<String>,
+    /// Those in `vars/` of the roles that the plays use. They override the inventory.
+    overriding: Vec<AnsibleVariable>,
     /// Every key of the other files, and the names after `register`: more than what they set, but no less.
     others: BTreeSet<String>,
+    /// True if a play uses a role that was not read.
+    lacks_role: bool,
+    /// True if a file or a plugin of the inventory was not taken over.
+    pub lacks_inventory: bool,
 }
 
 impl RoleVariables {
-    pub fn read(playbooks: &Path) -> RoleVariables {
-        let mut found = RoleVariables::default();
-        for path in list_folder(playbooks).unwrap_or_default() {
-            read_plays(&path).iter().for_each(|play| found.add_keys(play));
+    /// `configured` has the folders of `roles_path`. Without plays, each role counts as used.
+    pub fn read(root: &Path, configured: &[PathBuf], plays: &[AnsiblePlay]) -> RoleVariables {
+        let used = UsedRoles::find(root, configured, plays);
+        let mut found = RoleVariables { lacks_role: !used.is_complete, ..RoleVariables::default() };
+        plays.iter().for_each(|play| found.add_keys(&play.value));
+        let all = FOLDERS.iter().map(|name| root.join(name)).chain(configured.iter().cloned());
+        let folders = used.folders.iter().map(|folder| (folder.clone(), true));
+        let mut seen = BTreeSet::new();
+        for (folder, is_used) in folders.chain(all.map(|folder| (folder, plays.is_empty()))) {
+            for (path, value) in read_yaml_files(&folder) {
+                if seen.insert(path.canonicalize().ok()) {
+                    found.add_file(&path.strip_prefix(root).unwrap_or(&path).display().to_string(), &value, is_used);
+                }
+            }
         }
-        FOLDERS.iter().for_each(|name| found.read_folder(playbooks, &playbooks.join(name), 0));
         found
     }
 
-    fn read_folder(&mut self, root: &Path, folder: &Path, depth: usize) {
-        let is_skipped = |path: &Path| {
-            ["files", "templates", "group_vars", "host_vars", "molecule", "tests"]
-                .iter()
-                .any(|name| path.ends_with(name))
-        };
-        for path in list_folder(folder).unwrap_or_default().into_iter().filter(|path| !is_skipped(path)) {
-            if path.is_dir() && depth < MAX_DEPTH {
-                self.read_folder(root, &path, depth + 1);
+    fn add_file(&mut self, path: &str, value: &AnsibleValue, is_used: bool) {
+        let entries = value.map().unwrap_or_default().iter();
+        let variables = entries.map(|(name, value)| AnsibleVariable::new(name, value.clone(), &path.into()));
+        if !path.contains("/defaults/main") {
+            self.overriding.extend(variables.filter(|_| is_used && path.contains("/vars/")));
+            return self.add_keys(value);
+        }
+        for variable in variables {
+            self.default_names.insert(variable.name.clone());
+            if is_used {
+                self.defaults.entry(variable.name.clone()).or_default().push(variable);
             }
-            let is_yaml = path.extension().is_some_and(|end| end == "yml" || end == "yaml") && path.is_file();
-            let Some(value) = is_yaml.then(|| parse_yaml(&file::read_text(&path).ok()?).ok()?).flatten() else {
-                continue;
-            };
-            let shown = path.strip_prefix(root).unwrap_or(&path).display().to_string();
-            if !shown.contains("/defaults/main") {
-                self.add_keys(&value);
-                continue;
-            }
-            for (name, value) in value.map().unwrap_or_default() {
-                let variable = AnsibleVariable::new(name, value.clone(), &shown.as_str().into());
-                self.defaults.entry(name.clone()).or_default().push(variable);
-            }
+        }
+    }
+
+    /// True if a role overrides this variable of the inventory.
+    pub fn overrides(&self, name: &str) -> bool {
+        self.overriding.iter().any(|variable| variable.name == name)
+    }
+
+    /// Lists the variables of roles that override one of these hosts.
+    pub fn report_overrides(&self, hosts: &BTreeMap<String, AnsibleVariables>, untaken: &mut UntakenItems) {
+        let names: BTreeSet<&String> = hosts.values().flat_map(AnsibleVariables::iter).map(|one| &one.name).collect();
+        for variable in self.overriding.iter().filter(|variable| names.contains(&variable.name)) {
+            let why = "a variable of a role: in its plays, it overrides the value of the inventory, which the data has";
+            untaken.add(&variable.file, variable.value.line, &variable.name, why);
         }
     }
 
@@ -75,15 +94,15 @@ impl RoleVariables {
         }
     }
 
-    /// True if a role or a play may set this variable.
+    /// True if a role, a play or something that was not read may set this variable.
     pub fn may_set(&self, name: &str) -> bool {
-        self.defaults.contains_key(name) || self.others.contains(name)
+        self.lacks_role || self.lacks_inventory || self.default_names.contains(name) || self.others.contains(name)
     }
 
     /// The defaults that the expressions of these hosts read, also through each other.
     ///
-    /// A default is left out if the result would depend on the play: another role or a task sets the name too, or an
-    /// expression has a value without it.
+    /// A default is left out if the result would depend on the play: another role or a task sets the name too, a role
+    /// was not read, or an expression has a value without it.
     pub fn find_read_defaults<'a>(&self, hosts: impl Iterator<Item = &'a AnsibleVariables>) -> AnsibleVariables {
         let (mut read, mut asked) = (BTreeMap::new(), BTreeSet::new());
         for variables in hosts {
@@ -107,7 +126,7 @@ impl RoleVariables {
         }
         let mut defaults = AnsibleVariables::default();
         read.into_iter()
-            .filter(|(name, _)| !asked.contains(name))
+            .filter(|(name, _)| !self.lacks_role && !asked.contains(name))
             .for_each(|(_, default)| defaults.set(default.clone()));
         defaults
     }

@@ -78,6 +78,9 @@ impl<'a> ValueComputer<'a> {
                 _ => format!("a host has no variable `{name}` in the inventory"),
             });
         };
+        if self.scope.roles.overrides(name) {
+            return Err(format!("`vars/` of a role overrides `{name}`"));
+        }
         let failed = || format!("the value of `{name}` is not known, or a secret");
         if self.depth > MAX_CHAIN {
             return Err(failed());

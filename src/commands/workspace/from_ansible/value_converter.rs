@@ -42,22 +42,22 @@ pub struct ExpressionScope<'a> {
     /// The final variables of each host.
     pub hosts: &'a BTreeMap<String, AnsibleVariables>,
     pub playbooks: &'a Path,
+    pub roles: &'a RoleVariables,
     /// The variables that only the inventory sets, for any host.
     own_names: BTreeSet<&'a str>,
     templates: RefCell<BTreeMap<String, Option<Rc<VariableTemplate>>>>,
 }
 
 impl<'a> ExpressionScope<'a> {
-    /// `roles` is `None` if something that was not read may set any variable.
     pub fn new(
         inventory: &'a AnsibleInventory,
         hosts: &'a BTreeMap<String, AnsibleVariables>,
         playbooks: &'a Path,
-        roles: Option<&RoleVariables>,
+        roles: &'a RoleVariables,
     ) -> ExpressionScope<'a> {
         let names = hosts.values().flat_map(AnsibleVariables::iter).map(|variable| variable.name.as_str());
-        let own_names = names.filter(|name| is_data(name) && roles.is_some_and(|roles| !roles.may_set(name))).collect();
-        ExpressionScope { inventory, hosts, playbooks, own_names, templates: RefCell::default() }
+        let own_names = names.filter(|name| is_data(name) && !roles.may_set(name)).collect();
+        ExpressionScope { inventory, hosts, playbooks, roles, own_names, templates: RefCell::default() }
     }
 
     /// True if a host that lacks this variable in the inventory also lacks it in a play.

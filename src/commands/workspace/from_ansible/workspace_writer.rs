@@ -29,7 +29,7 @@ pub struct ImportedWorkspace {
 pub fn write_workspace(
     layers: &WorkspaceLayers,
     playbooks: &Path,
-    roles: Option<&RoleVariables>,
+    roles: &RoleVariables,
     recipients: &[String],
     untaken: &mut UntakenItems,
 ) -> ImportedWorkspace {

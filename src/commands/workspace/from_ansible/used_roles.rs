@@ -1,0 +1,94 @@
+//! The roles that the plays use: directly, through tasks, or as dependencies of other roles.
+
+use super::ansible_value::AnsibleValue;
+use super::ansible_yaml::parse_yaml;
+use super::inventory_reader::list_folder;
+use super::playbook_roles::AnsiblePlay;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use suil_base::core::file;
+
+const MAX_DEPTH: usize = 8;
+
+/// Folders whose files set no variables in a play, and those of other roles.
+const SKIPPED: [&str; 7] = ["files", "templates", "group_vars", "host_vars", "molecule", "tests", "roles"];
+
+pub struct UsedRoles {
+    pub folders: Vec<PathBuf>,
+    /// False if a role was not found, or an expression chooses it.
+    pub is_complete: bool,
+}
+
+impl UsedRoles {
+    /// `configured` has the folders of `roles_path`.
+    pub fn find(root: &Path, configured: &[PathBuf], plays: &[AnsiblePlay]) -> UsedRoles {
+        // Each name, with the folder beside which Ansible searches first.
+        let mut open: Vec<(String, PathBuf)> = Vec::new();
+        for play in plays {
+            let folder = root.join(&play.file).parent().unwrap_or(root).to_owned();
+            let names = list_role_names(&play.value, "roles");
+            open.extend(names.into_iter().map(|name| (name, folder.clone())));
+        }
+        for (_, tasks) in ["tasks", "handlers", "playbooks"].iter().flat_map(|name| read_yaml_files(&root.join(name))) {
+            open.extend(list_role_names(&tasks, "dependencies").into_iter().map(|name| (name, root.to_owned())));
+        }
+        let (mut used, mut seen) = (UsedRoles { folders: Vec::new(), is_complete: true }, BTreeSet::new());
+        while let Some((name, beside)) = open.pop() {
+            let last = [beside.clone(), root.join("roles"), root.join("playbooks/roles")];
+            let searched = [beside.join("roles")].into_iter().chain(configured.iter().cloned()).chain(last);
+            let Some(folder) = searched.map(|folder| folder.join(&name)).find(|path| !name.is_empty() && path.is_dir())
+            else {
+                used.is_complete = false;
+                continue;
+            };
+            if !seen.insert(folder.canonicalize().ok()) {
+                continue;
+            }
+            for (_, value) in ["meta", "tasks", "handlers"].iter().flat_map(|name| read_yaml_files(&folder.join(name)))
+            {
+                let parent = folder.parent().unwrap_or(root);
+                open.extend(list_role_names(&value, "dependencies").into_iter().map(|name| (name, parent.to_owned())));
+            }
+            used.folders.push(folder);
+        }
+        used.folders.sort();
+        used
+    }
+}
+
+/// The roles in the list `key` of `value`, and those that its tasks include. A name that is not known is empty.
+fn list_role_names(value: &AnsibleValue, key: &str) -> Vec<String> {
+    let mut roles: Vec<&AnsibleValue> = value.get(key).and_then(AnsibleValue::list).into_iter().flatten().collect();
+    let mut open = vec![value];
+    while let Some(value) = open.pop() {
+        open.extend(value.list().unwrap_or_default());
+        for (key, entry) in value.map().unwrap_or_default() {
+            match key.rsplit('.').next() {
+                Some("include_role" | "import_role") => roles.push(entry),
+                _ => open.push(entry),
+            }
+        }
+    }
+    let to_name = |role: &AnsibleValue| {
+        let text = role.get("role").or_else(|| role.get("name")).unwrap_or(role).text().unwrap_or_default();
+        text.split(' ').find_map(|word| word.strip_prefix("name=")).unwrap_or(text).to_owned()
+    };
+    roles.into_iter().map(to_name).collect()
+}
+
+/// The valid YAML files in and below a folder.
+pub fn read_yaml_files(folder: &Path) -> Vec<(PathBuf, AnsibleValue)> {
+    let (mut files, mut level) = (Vec::new(), vec![folder.to_owned()]);
+    for _ in 0..=MAX_DEPTH {
+        let paths = level.iter().flat_map(|folder| list_folder(folder).unwrap_or_default());
+        let (folders, others): (Vec<_>, Vec<_>) = paths.partition(|path| path.is_dir());
+        let is_yaml =
+            |path: &PathBuf| path.extension().is_some_and(|end| end == "yml" || end == "yaml") && path.is_file();
+        for path in others.into_iter().filter(is_yaml) {
+            let value = file::read_text(&path).ok().and_then(|text| parse_yaml(&text).ok().flatten());
+            files.extend(value.map(|value| (path, value)));
+        }
+        level = folders.into_iter().filter(|path| !SKIPPED.iter().any(|name| path.ends_with(name))).collect();
+    }
+    files
+}
