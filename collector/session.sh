@@ -574,7 +574,8 @@ suil_describe_node() {
 	read -r suil_host </proc/sys/kernel/hostname && printf 'hostname %s\n' "$suil_host"
 	suil_at=0
 	while [ "$suil_at" -lt 100 ] && read -r suil_line; do
-		case $suil_line in *[[:blank:]]"$suil_host"*) printf 'hosts %s\n' "$suil_line" ;; esac
+		# Each line with a full name: its letters may have another case than the host name.
+		case $suil_line in [!#]*[[:blank:]]*.*) printf 'hosts %s\n' "$suil_line" ;; esac
 		suil_at=$((suil_at + 1))
 	done </etc/hosts
 	for suil_file in /etc/debian_version /run/systemd/container /.dockerenv /run/.containerenv /sys/hypervisor/type \
