@@ -12,8 +12,9 @@ def resources(config):
         # openSUSE has this group only after a package has brought it.
         if config.suil.family == "suse" and admins not in [g.name for g in config.groups]:
             here.append(group(admins, system = True))
-    for u in config.users:
-        here += leave(u) if u.absent else join(u, admins, usual, config.suil.family)
+    for at, u in enumerate(config.users):
+        given = [field for field in ["admin", "shell"] if is_given("users", at, field)]
+        here += leave(u) if u.absent else join(u, given, admins, usual, config.suil.family)
     return here + gone + [unread_keys([u for u in config.users if u.ssh_keys and not u.absent])]
 
 # suil writes keys to ~/.ssh/authorized_keys, and sshd may read other files.
@@ -25,11 +26,12 @@ def unread_keys(users):
         help = "add `.ssh/authorized_keys` to `AuthorizedKeysFile` and reload sshd, or put the keys into that file",
     ) if keys else None
 
-def join(u, admins, usual, family):
+# The defaults of the fields that are not `given` leave an existing user as it is.
+def join(u, given, admins, usual, family):
     groups = u.groups + ([admins] if u.admin and admins not in u.groups else [])
 
     # The node's list may not know who added the user to these groups. Then the file of sudo rules shows that `admin` did.
-    left = [] if u.admin != False else [name for name in ([admins] if admins == usual else [admins, usual]) if name not in groups and name != u.group]
+    left = [] if u.admin or "admin" not in given else [name for name in ([admins] if admins == usual else [admins, usual]) if name not in groups and name != u.group]
     account = user(
         u.name,
         uid = u.uid,
@@ -39,8 +41,8 @@ def join(u, admins, usual, family):
         not_groups_if = "/etc/sudoers.d/" + rules_of(u) if left else None,
         comment = u.comment,
         home = u.home,
-        shell = u.shell,
-        initial_shell = None if u.shell else "/bin/bash",
+        shell = u.shell if "shell" in given else None,
+        initial_shell = None if "shell" in given else u.shell,
         password = u.password,
         expires = u.expires,
         password_days = u.password_days,
@@ -53,7 +55,7 @@ def join(u, admins, usual, family):
         # By default, sudo asks for the password of root there.
         rules.append("Defaults:%s !targetpw" % u.name)
     rules += u.sudo
-    rights = sudoer(rules_of(u), rule = rules) if rules else sudoer(rules_of(u), ensure = "absent", only_managed = u.admin == None or None)
+    rights = sudoer(rules_of(u), rule = rules) if rules else sudoer(rules_of(u), ensure = "absent", only_managed = "admin" not in given or None)
     return key_label(u) + [account] + keys + [rights]
 
 # With SELinux, sshd reads keys only in the usual homes. The rule comes first, so that a moved home works at once.

@@ -185,7 +185,8 @@ impl Module {
     /// As [`Module::config`].
     pub fn test_config(&self, slice: Option<&YamlValue>, header: &ModuleConfigHeader) -> Result<ModuleConfig> {
         let schema = self.inner.schema()?;
-        schema::check::check_test_config(&self.inner.name, schema.as_deref(), slice, header)
+        let config = schema::check::check_test_config(&self.inner.name, schema.as_deref(), slice, header)?;
+        Ok(ModuleConfig { data: slice.cloned(), ..config })
     }
 
     /// The schema as JSON Schema; `None` if the module has none.

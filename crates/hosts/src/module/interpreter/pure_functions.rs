@@ -9,12 +9,14 @@ use crate::module::fact_difference::compare_facts;
 use starlark::environment::GlobalsBuilder;
 use starlark::values::Value;
 use suil_base::core::{PlainValue, Problem, Problems};
+use suil_base::data::{ResolvedScalar, YamlValue};
 use suil_base::template::TemplateDialect;
 
 pub fn add_pure_functions(builder: &mut GlobalsBuilder) {
     for (name, body) in [
         ("render", render_template as super::builtin::StarlarkBuiltinBody),
         ("module_config", read_module_config),
+        ("is_given", is_given_in_data),
         ("diff", diff_facts),
         ("touches", is_path_changed),
         ("names", list_changed_names),
@@ -73,6 +75,24 @@ fn read_module_config<'v>(
         args.problem("the name of the module is computed").expected("expected it in quotes: `module_config(\"php\")`")
     })?;
     Ok(to_starlark(config, call.heap))
+}
+
+/// `is_given(*path)`: false for a default of the schema.
+fn is_given_in_data<'v>(
+    mut args: StarlarkArguments<'v>,
+    call: StarlarkCallContext<'v, '_>,
+) -> Result<Value<'v>, Problems> {
+    let Some(context) = call.context else {
+        return Err(args.problem("the data cannot be read while the file loads").into());
+    };
+    let path = take_path(&mut args)?;
+    args.reject_unused()?;
+    let mut value = context.config().data.as_ref();
+    for key in &path {
+        value = value.and_then(|value| value.get(key).or_else(|| value.list()?.get(key.parse::<usize>().ok()?)));
+    }
+    let is_null = |value: &YamlValue| value.scalar().is_some_and(|scalar| scalar.resolved == ResolvedScalar::Null);
+    Ok(Value::new_bool(value.is_some_and(|value| !is_null(value))))
 }
 
 fn read_plain(value: Value, args: &StarlarkArguments) -> Result<PlainValue, Problem> {
