@@ -182,12 +182,12 @@ impl<'a> ValueConverter<'a> {
             }
             // Without a value, a variable is not set.
             AnsibleValueKind::Scalar(PlainValue::Null) if self.trail.last().is_some_and(|name| name == path) => {
-                let why = "null, which suil's data has not: it is not `defined`, and `default` replaces it";
+                let why = "null, which suil does not keep: it is not `defined`, and `default` replaces it";
                 self.notes.untaken.extend(is_data(path).then(|| item(why, false)));
                 return (LayerValue::Missing("null".to_owned()), ValueShape::Optional);
             }
             AnsibleValueKind::Scalar(PlainValue::Null) => {
-                ("null".to_owned(), item("null, which suil's data has not: it is left out", false))
+                ("null".to_owned(), item("null, which suil does not keep: it is left out", false))
             }
             AnsibleValueKind::Scalar(PlainValue::Str(text)) | AnsibleValueKind::Literal(text)
                 if text.trim_start().starts_with("!ENC[") =>
