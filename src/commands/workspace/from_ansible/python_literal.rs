@@ -141,7 +141,7 @@ impl LiteralReader<'_> {
                         let digits: String = [c].into_iter().chain(chars.by_ref().take(more)).collect();
                         out.push(char::from_u32(u32::from_str_radix(&digits, 8).ok()?)?);
                     }
-                    // These letters stand for the codes from 7.
+                    // The escapes from `\a` to `\r` are the character codes 7 to 13, in this order.
                     c => match (7u8..).zip("abtnvfr".chars()).find(|(_, letter)| *letter == c) {
                         Some((code, _)) => out.push(code.into()),
                         None => out.extend(['\\', c]),
