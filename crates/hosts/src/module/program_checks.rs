@@ -3,13 +3,10 @@
 //! The status of a command hides a missing program in a pipeline, in `$(…)` and before `;`. A check in its place runs
 //! with the same folder and `PATH`, and only if the pipeline runs.
 
-use super::shell_programs::{is_duration, is_plain_word};
+use super::shell_programs::{is_plain_word, is_wrapper};
 
 /// Words of lines that decide for themselves what a failure means, or whose syntax is not followed here.
 const KEYWORDS: [&str; 11] = ["!", "{", "[[", "if", "while", "until", "case", "for", "function", "time", "coproc"];
-
-/// Programs whose first argument is a program, too.
-const WRAPPERS: [&str; 6] = ["command", "env", "exec", "nice", "nohup", "timeout"];
 
 /// The state of the scan of one pair of parentheses, or of the whole text.
 #[derive(Default)]
@@ -41,9 +38,7 @@ impl<'a> ShellLevel<'a> {
         if words.first().is_some_and(|word| KEYWORDS.contains(word)) {
             return None;
         }
-        let is_before_program = |word: &str| {
-            WRAPPERS.contains(&word) || is_duration(word) || word.contains('=') && !word.starts_with("PATH=")
-        };
+        let is_before_program = |word: &str| is_wrapper(word) || word.contains('=') && !word.starts_with("PATH=");
         let program = words.into_iter().find(|word| !is_before_program(word));
         // A variable alone may be empty, or contain arguments.
         self.programs.extend(program.filter(|word| {

@@ -1,15 +1,15 @@
 //! The programs that a command for sh names.
 
-/// Words that are followed by a program.
-const PREFIXES: [&str; 15] = [
-    "!", "{", "if", "then", "elif", "else", "while", "until", "do", "command", "env", "exec", "nice", "nohup",
-    "timeout",
-];
+/// Words of sh that are followed by a program.
+const OPENING_WORDS: [&str; 9] = ["!", "{", "if", "then", "elif", "else", "while", "until", "do"];
+
+/// Programs whose first argument is a program, too.
+const WRAPPERS: [&str; 6] = ["command", "env", "exec", "nice", "nohup", "timeout"];
 
 /// Returns the first word of each simple command, if it is a plain name, a path or a variable. They need no quotes.
 pub fn list_programs(command: &str) -> Vec<String> {
     let is_before_program = |word: &String| {
-        PREFIXES.contains(&word.as_str()) || word.starts_with('-') || word.contains('=') || is_duration(word)
+        OPENING_WORDS.contains(&word.as_str()) || is_wrapper(word) || word.starts_with('-') || word.contains('=')
     };
     let programs = split_commands(command)
         .into_iter()
@@ -21,8 +21,9 @@ pub fn is_plain_word(word: &str) -> bool {
     word.chars().all(|c| c.is_ascii_alphanumeric() || "_-+./~$".contains(c))
 }
 
-pub fn is_duration(word: &str) -> bool {
-    word.trim_end_matches(['s', 'm']).parse::<f64>().is_ok()
+/// True for a program that starts another one, and for the duration that it may take first.
+pub fn is_wrapper(word: &str) -> bool {
+    WRAPPERS.contains(&word) || word.trim_end_matches(['s', 'm']).parse::<f64>().is_ok()
 }
 
 /// The words of each simple command, without their quotes.
