@@ -15,18 +15,22 @@ impl ChangeResolver<'_> {
         let mut keys = BTreeSet::new();
         for run in runs {
             let applied = list_applied(std::slice::from_ref(run));
-            let commit = run.run.commit.as_deref().filter(|commit| *commit != head && !applied.is_empty());
-            let Some((commit, now)) = commit.zip(commit.map(|_| self.find_valid_graph(head)).transpose()?.flatten())
-            else {
-                keys.extend(applied);
-                continue;
-            };
-            for key in applied {
-                let is_present = now.stacks.iter().any(|stack| stack.key == key);
-                keys.insert(if is_present { key } else { self.find_moved(&key, commit, &now)?.unwrap_or(key) });
+            match run.run.commit.as_deref().filter(|commit| *commit != head) {
+                Some(commit) if !applied.is_empty() => keys.extend(self.follow_moves(applied, commit, head)?),
+                _ => keys.extend(applied),
             }
         }
         Ok(keys.into_iter().collect())
+    }
+
+    /// The keys that the stacks `keys` of `commit` have in `head`. A stack that `head` lacks keeps its key.
+    fn follow_moves(&self, keys: BTreeSet<String>, commit: &str, head: &str) -> Result<BTreeSet<String>, WorkError> {
+        let Some(now) = self.find_valid_graph(head)? else { return Ok(keys) };
+        let follow = |key: String| match now.stacks.iter().any(|stack| stack.key == key) {
+            true => Ok(key),
+            false => Ok(self.find_moved(&key, commit, &now)?.unwrap_or(key)),
+        };
+        keys.into_iter().map(follow).collect()
     }
 
     /// The key of the stack in `now` with the state that the stack `key` had in `commit`.
