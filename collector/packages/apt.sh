@@ -178,6 +178,10 @@ apt_refuse() {
                 if [ "$package_verb" != install ] && apt_named "$apt_name" "$@"; then continue; fi
                 # shellcheck disable=SC2086 # a list of names
                 ! apt_named "$apt_name" $package_gone || continue
+                if [ "$package_verb" != install ] && apt_is_add_on "$apt_name"; then
+                    echo "$apt_name goes too: apt had added it for a package that is removed"
+                    continue
+                fi
                 package_allows removals || apt_bad="$apt_bad${apt_bad:+, }remove $apt_name"
                 ;;
             'Inst '*' ['*'] ('*)
@@ -197,6 +201,22 @@ apt_refuse() {
     set +f
     IFS=$apt_ifs
     [ -z "$apt_bad" ] || fail "refused: apt would $apt_bad"
+}
+
+# True if apt has installed NAME by itself, and only as a recommendation of packages that the simulation removes. Such a plugin
+# needs its server, which could never be removed alone. A server that a meta package requires is no add-on.
+apt_is_add_on() {
+    [ -n "$(apt-mark showauto -- "$1" 2>/dev/null)" ] && [ -z "$(apt_list_wanting "$1" --no-recommends)" ] || return 1
+    apt_wanting=$(apt_list_wanting "$1")
+    for apt_other in ${apt_wanting:-/}; do
+        case $apt_sim in *"Remv $apt_other "* | *"Purg $apt_other "*) ;; *) return 1 ;; esac
+    done
+}
+
+# apt_list_wanting NAME [OPTION]: the installed packages that require or recommend NAME.
+apt_list_wanting() {
+    apt-cache rdepends --installed --no-suggests --no-enhances --no-conflicts --no-breaks --no-replaces ${2:+"$2"} -- "$1" |
+        sed -n 's/^ [ |]*//p'
 }
 
 # True if NAME is one of the SPECS.

@@ -38,6 +38,30 @@ fn what_apt_would_remove_besides_is_refused_whatever_it_calls_it() {
     }
 }
 
+#[test]
+fn a_package_that_apt_added_goes_with_the_only_ones_that_want_it() {
+    for shell in shells() {
+        for (mark, requiring, wanting, said) in [
+            ("plugin", "", "  server", "plugin goes too: apt had added it for a package that is removed\ndone"),
+            ("plugin", "  server", "  server", "refused: apt would remove plugin"),
+            ("plugin", "", "  server\n |other", "refused: apt would remove plugin"),
+            ("plugin", "", "", "refused: apt would remove plugin"),
+            ("", "", "  server", "refused: apt would remove plugin"),
+        ] {
+            let text = format!(
+                "PATH=$(mktemp -d):$PATH; d=${{PATH%%:*}}; trap 'rm -r \"$d\"' EXIT\n\
+                 printf '#!/bin/sh\necho {mark}' >\"$d/apt-mark\"\n\
+                 printf '#!/bin/sh\necho \"plugin\nReverse Depends:\"\n\
+                 case $* in *--no-recommends*) echo \"{requiring}\" ;; *) echo \"{wanting}\" ;; esac' >\"$d/apt-cache\"; chmod 755 \"$d\"/*\n\
+                 apt_wait() {{ :; }}; apt_get() {{ printf 'Remv plugin [1]\nRemv server [1]\n'; }}\n\
+                 package_change apt remove - server && echo done"
+            );
+            let (_, found) = run(&shell, &text);
+            assert!(found.trim_end().ends_with(said), "{} {mark} {wanting}: {found}", shell.name);
+        }
+    }
+}
+
 /// apt itself refuses to remove and to downgrade, before it prints how much disk space it needs.
 #[test]
 fn apt_simulates_only_what_it_refuses_to_install() {

@@ -110,6 +110,12 @@
 - resources: [{kind: repository, name: suil-test, uris: "file:/srv/nosuch", suites: ./, trusted: true}]
   plan: [change repository suil-test]
   fails: the lists of repository suil-test cannot be fetched
+# Alone, this entry works. Beside the node's own one, it would stop apt.
+- sh: cp -a /srv/fleet-repo /srv/suil-repo; echo 'deb [trusted=no] file:/srv/suil-repo ./' >/etc/apt/sources.list.d/by-hand.list
+- resources: [{kind: repository, name: suil-test, uris: "file:/srv/suil-repo", suites: ./, trusted: true}]
+  plan: [change repository suil-test]
+  fails: Conflicting values set for option Trusted
+- sh: apt-get --print-uris update && rm -r /srv/suil-repo /etc/apt/sources.list.d/by-hand.list
 - sh: grep -q fleet-repo /etc/apt/sources.list.d/suil-test.sources
 - resources: [{kind: repository, name: suil-test, ensure: absent}]
   plan: [remove repository suil-test]
