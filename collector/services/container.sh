@@ -1,4 +1,5 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154
+# (session.sh sets suil_folder.)
 # Changes containers of Podman and Docker. Needs common/base.sh and services/facts/container.sh.
 
 # container_fetch ENGINE missing|always|never IMAGE: brings the image to the node, as `pull` says.
@@ -46,6 +47,38 @@ container_remove() {
         *'o such container'*) ;;
         *) fail "$container_said" ;;
     esac
+}
+
+# container_wait NAME: for systemd, the service runs as soon as Docker's client does. So this waits for the container, and
+# fails if the client ends first. The service has been changed just before.
+container_wait() {
+    container_first=$(systemctl show -p InvocationID -- "$1.service") container_left=120
+    until [ "$(docker container inspect -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]; do
+        container_state=$(systemctl show -p SubState -p InvocationID -- "$1.service")
+        case $container_state in *SubState=running*) ;; *) container_left=0 ;; esac
+        case $container_state in *"$container_first"*) ;; *) container_left=0 ;; esac
+        [ "$((container_left -= 1))" -gt 0 ] || service_failed start "the container $1 does not run" || exit 1
+        sleep 0.5
+    done
+}
+
+# container_set_aside ENGINE NAME NEW: stops the container, and keeps it as NEW. It no longer starts by itself.
+container_set_aside() {
+    "$1" container inspect -f '{{.State.Running}} {{.HostConfig.RestartPolicy.Name}}' "$2" >"$suil_folder/container-$2" || exit 1
+    container_said=$("$1" rename "$2" "$3" 2>&1) || fail "$container_said"
+    # Podman has this option from version 5.1 on.
+    "$1" update --restart no "$3" >/dev/null 2>&1 || :
+    container_said=$("$1" stop "$3" 2>&1) || fail "$container_said"
+}
+
+# container_bring_back ENGINE NAME NEW: undoes that. A container of `--rm` has ended with its stop.
+container_bring_back() {
+    read -r container_ran container_policy <"$suil_folder/container-$2" || return 1
+    "$1" container inspect -f x "$3" >/dev/null || return 1
+    container_remove "$1" "$2"
+    "$1" rename "$3" "$2" || return 1
+    "$1" update --restart "${container_policy:-no}" "$2" >/dev/null 2>&1 || :
+    [ "$container_ran" != true ] || "$1" start "$2" >/dev/null
 }
 
 # container_reads_quadlets: fails if the installed version of Podman does not.

@@ -179,6 +179,7 @@ a container of Docker is kept while Docker restarts:
       running: no -> yes
       container: missing -> as declared
       $ service_change web.service enable start-anew
+      $ container_wait web
 a container that another person replaced or stopped is started again:
   facts:
     container a: {engine: podman, tool: "yes", form: unit, files: unit, state: running, digest: other, image: "yes"}
@@ -338,3 +339,18 @@ a quadlet has its own folder, and systemd knows its service:
     Change: start data-volume
       running: no -> yes
       $ service_change data-volume.service start
+a container is refused in place of a service of a package:
+  facts:
+    container cron: {engine: podman, tool: "yes", form: quadlet, files: "", state: missing, packaged_service: /usr/lib/systemd/system/cron.service}
+  resources: [{kind: container, name: cron, image: localhost/a}]
+  problem: |
+    container `cron`: its service would take the place of /usr/lib/systemd/system/cron.service
+      help: give the container another name, or stop and disable that service first
+a container of another person is refused without its data:
+  facts:
+    container db: {engine: podman, tool: "yes", form: quadlet, files: "", state: exited, digest: "", volumes: "named /a\nffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff /b\nffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff /c d\n"}
+  resources: [{kind: container, name: db, image: localhost/a, volumes: ["b:/b/"]}]
+  problem: |
+    container `db`: it would start without the data that the present one has in /c d
+      note: that is the volume ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff, which has no name of its own
+      help: copy the data with `podman cp`, and add its new folder for /c d to `volumes`

@@ -5,7 +5,8 @@
 # ID NAME ENGINE DIGEST IMAGE: the program that runs the container (`engine`; ENGINE is `-` if the unit file should say
 # it) and whether the node has it (`tool`), the form that systemd needs there (`form`: unit or quadlet) and those that suil
 # has written (`files`), the container's state and the digest of its declaration, and whether the node has IMAGE. The image
-# is not looked for if the container runs as declared.
+# is not looked for if the container runs as declared. `volumes` has a line `NAME PATH` for each of the container, and
+# `image_volumes` the paths of the image. `packaged_service`: see container_find_service.
 facts_container() {
     container_form
     container_read "$@"
@@ -16,8 +17,11 @@ facts_container() {
         container_has_file "/etc/systemd/system/$facts_name.service" && facts_found=unit
         container_has_file "/etc/containers/systemd/$facts_name.container" && facts_found="$facts_found quadlet"
         container_engine "$facts_kind" "$facts_name"
+        container_service='' container_volumes='' container_paths=''
+        [ -n "$facts_found" ] || container_find_service "$facts_name"
         if ! need "$facts_kind"; then
-            fact "$facts_id" "engine=$facts_kind" tool=no "form=$facts_value" "files=$facts_found" state=missing
+            fact "$facts_id" "engine=$facts_kind" tool=no "form=$facts_value" "files=$facts_found" state=missing \
+                "packaged_service=$container_service"
             continue
         fi
         # The words of the other program are noise here.
@@ -37,10 +41,26 @@ facts_container() {
         facts_line=${facts_line#* }
         facts_there=yes
         if [ "$facts_line" != "running $facts_word" ] && [ -n "$facts_source" ]; then
-            "$facts_kind" image inspect -f x "$facts_source" >/dev/null 2>&1 || facts_there=no
+            # shellcheck disable=SC2016 # a template of Go
+            container_paths=$("$facts_kind" image inspect -f '{{range $path, $_ := .Config.Volumes}}{{println $path}}{{end}}' "$facts_source" 2>/dev/null) ||
+                "$facts_kind" image inspect -f x "$facts_source" >/dev/null 2>&1 || facts_there=no
         fi
+        while [ "${facts_rest#*"$facts_newline$facts_name: "}" != "$facts_rest" ]; do
+            facts_rest=${facts_rest#*"$facts_newline$facts_name: "}
+            container_volumes=$container_volumes${facts_rest%%"$facts_newline"*}$facts_newline
+        done
         fact "$facts_id" "engine=$facts_kind" tool=yes "form=$facts_value" "files=$facts_found" \
-            "state=${facts_line%% *}" "digest=${facts_line#* }" "image=$facts_there"
+            "state=${facts_line%% *}" "digest=${facts_line#* }" "image=$facts_there" "volumes=$container_volumes" \
+            "image_volumes=$container_paths" "packaged_service=$container_service"
+    done
+}
+
+# container_find_service NAME: sets container_service to the file of a package for this service, if that runs or is enabled.
+container_find_service() {
+    for container_file in "/usr/lib/systemd/system/$1.service" "/lib/systemd/system/$1.service" "/etc/init.d/$1"; do
+        [ -f "$container_file" ] || continue
+        if systemctl is-active -q -- "$1.service" || systemctl is-enabled -q -- "$1.service"; then container_service=$container_file; fi 2>/dev/null
+        return 0
     done
 }
 
@@ -102,18 +122,23 @@ container_read() {
     [ -z "$facts_words" ] || ! need docker || facts_docker=$(container_inspect docker $facts_words)
 }
 
-# container_inspect ENGINE NAME…: prints a line for each container that exists, after an empty line. A missing container is
-# an error message of the program, beside the lines of the others.
+# container_inspect ENGINE NAME…: prints a line for each container that exists, after an empty line, and a line
+# `NAME: VOLUME PATH` for each of its volumes. A missing container is an error message of the program, beside the others.
 container_inspect() {
     facts_kind=$1
     shift
-    if facts_rest=$("$facts_kind" container inspect -f '@{{.Name}} {{.State.Status}} {{index .Config.Labels "suil.digest"}}' "$@" 2>&1); then
+    # shellcheck disable=SC2016 # a template of Go. In those of Podman, `$` is the list of all containers.
+    container_format='{{$name := .Name}}@{{.Name}} {{.State.Status}} {{index .Config.Labels "suil.digest"}}{{range .Mounts}}{{if eq .Type "volume"}}
+@{{$name}}: {{.Name}} {{.Destination}}{{end}}{{end}}'
+    if facts_rest=$("$facts_kind" container inspect -f "$container_format" "$@" 2>&1); then
         facts_word=
     else
         facts_word=$facts_rest
     fi
+    # A missing container must not hide another error.
+    [ -z "$facts_word" ] || facts_word=$(printf '%s\n' "$facts_word" | grep -v -e '^@' -e 'o such container' -e '^time=.* level=warn' -e '^WARN')
     case $facts_word in
-        '' | *'o such container'*) ;;
+        '') ;;
         *'annot connect'* | *'daemon running'*)
             echo unreachable
             return

@@ -247,6 +247,7 @@ fn build_rollback_script<'a>(
     good: impl Iterator<Item = &'a Operation>,
 ) -> String {
     let mut script = format!("suil_take_back{} || exit\n", list_backup_names(changes));
+    script.extend(service.restore_predecessor.iter().map(|restore| format!("({restore}) || exit 1\n")));
     // Other services that have read the same files in this run, and continued with them.
     for earlier in good {
         let shares = |other: &ServiceGuard| {
@@ -274,6 +275,7 @@ mod tests {
             is_new: false,
             is_reload: true,
             watch_time: None,
+            restore_predecessor: None,
         };
         let action = OperationAction::script(format!("do {id}\n"));
         let change = ResourceChange { action, service: service.map(guard), ..ResourceChange::default() };

@@ -4,6 +4,8 @@
 //! digest of what was asked for, so a container that another person replaced is found.
 
 use super::container_spec::{ContainerSpec, UnitForm, read_spec};
+use super::container_state::ContainerState;
+use super::service::UnitState;
 use super::unit;
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
@@ -124,42 +126,6 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }))
 }
 
-/// The answer of a node.
-struct ContainerState {
-    engine: String,
-    has_engine: bool,
-    form: UnitForm,
-    /// The forms of which the node has a file that suil wrote for this container.
-    files: Vec<UnitForm>,
-    /// The state in the words of the program; `missing`, or `unreachable` if its daemon does not run.
-    state: String,
-    digest: String,
-    has_image: bool,
-}
-
-impl ContainerState {
-    fn read(facts: &Facts, request: &FactRequest) -> Result<ContainerState, String> {
-        let fields = facts.known_fields(request)?;
-        let text = |name: &str| fields.text(name).unwrap_or_default();
-        let parse = |word: &str| match word {
-            "quadlet" => UnitForm::Quadlet,
-            _ => UnitForm::Service,
-        };
-        // Only Podman reads quadlets.
-        let form = if text("engine") == "docker" { UnitForm::Service } else { parse(&text("form")) };
-        let state = Some(text("state")).filter(|state| !state.is_empty() && state != "absent");
-        Ok(ContainerState {
-            engine: text("engine"),
-            has_engine: text("tool") != "no",
-            form,
-            files: text("files").split_whitespace().map(parse).collect(),
-            state: state.unwrap_or_else(|| "missing".to_owned()),
-            digest: text("digest"),
-            has_image: text("image") == "yes",
-        })
-    }
-}
-
 impl Resource for ContainerResource {
     common_methods!("container");
 
@@ -208,6 +174,12 @@ impl Resource for ContainerResource {
             };
             return Err(path::add_place(self, Problem::new(what)).help(help));
         }
+        if let Some(problem) = found.find_refusal(spec) {
+            return Err(path::add_place(self, problem));
+        }
+        // The service itself is compared with facts that have its file already.
+        let unit_state = UnitState::read(facts, &UnitForm::Service.file_name(self.name()));
+        let is_new = unit_state.is_ok_and(|state| state.load == "not-found");
         let (mut facts, mut effects) = (facts.clone(), effects.clone());
         // The operation creates the folder.
         effects.brought.insert(Effect::Path(path::parent_folder(self.secrets.name()).to_owned()));
@@ -245,17 +217,28 @@ impl Resource for ContainerResource {
                 let diff = std::mem::take(&mut change.diff);
                 change.diff = diff.attribute("container", Some(found.describe(spec)), Some("as declared".to_owned()));
             }
+            if self.engine == "docker" {
+                let starts = changes.iter_mut().filter(|change| change.service.is_some());
+                starts.for_each(|change| change.action.surround("", &format!("container_wait {}\n", self.name())));
+            }
+            let (set_aside, bring_back) = found.set_aside(self.name()).unzip();
             // The service depends on the files that its own operations write.
             for guard in changes.iter_mut().filter_map(|change| change.service.as_mut()) {
                 guard.reacts_to.push(self.id());
+                guard.is_new |= is_new;
+                guard.restore_predecessor = bring_back.clone().filter(|_| is_new);
             }
-            all.extend(changes);
+            all.extend(set_aside.into_iter().chain(changes));
         }
         // The old container runs until the new image is on the node.
         if !all.is_empty() && (!found.has_image || spec.pull == "always") {
             all.insert(0, self.fetch(spec));
         }
         Ok(all)
+    }
+
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        ContainerState::read(facts, &self.request()).ok()?.warn_of_unnamed_volumes(self.spec.as_ref()?)
     }
 
     fn triggers(&self) -> Vec<ResourceTrigger> {
@@ -293,18 +276,6 @@ impl Resource for ContainerResource {
                 fields.set("state", "missing");
             }
         });
-    }
-}
-
-impl ContainerState {
-    /// Describes the difference from the declaration.
-    fn describe(&self, spec: &ContainerSpec) -> String {
-        match self.state.as_str() {
-            "running" if self.digest.is_empty() => "not started by suil".to_owned(),
-            "running" if self.digest != spec.digest => "started from an older declaration".to_owned(),
-            "unreachable" => format!("unknown, because {} does not run", self.engine),
-            state => state.to_owned(),
-        }
     }
 }
 
@@ -352,7 +323,7 @@ impl ContainerResource {
             all.extend(self.unit_of(*form).removal.compare(facts, effects, false)?);
         }
         all.extend(self.secrets.compare(facts, effects, false)?);
-        if found.has_engine && !["missing", "unreachable"].contains(&found.state.as_str()) {
+        if found.exists() {
             all.push(ResourceChange {
                 verb: OperationVerb::Remove,
                 title: format!("remove the container {}", self.name()),

@@ -42,7 +42,7 @@ impl UnitForm {
 /// The attributes of a container.
 #[derive(Debug, Default)]
 pub struct ContainerSpec {
-    name: String,
+    pub name: String,
     engine: &'static str,
     pub image: String,
     ports: Vec<String>,
@@ -241,6 +241,12 @@ impl ContainerSpec {
     /// The paths of the node that the container mounts.
     pub fn list_folders(&self) -> impl Iterator<Item = &str> {
         self.volumes.iter().filter_map(|volume| volume.split(':').next()).filter(|source| source.starts_with('/'))
+    }
+
+    /// True if one of `volumes` is at this path of the container.
+    pub fn has_volume_at(&self, path: &str) -> bool {
+        let mut targets = self.volumes.iter().filter_map(|volume| volume.split(':').nth(1));
+        targets.any(|target| target.trim_end_matches('/') == path.trim_end_matches('/'))
     }
 
     /// `mounts`: more lines for the section `[Unit]`.

@@ -2,6 +2,7 @@
 
 pub(super) mod container;
 mod container_spec;
+mod container_state;
 pub(super) mod cron;
 mod cron_schedule;
 mod crontab_job;

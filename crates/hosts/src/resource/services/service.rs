@@ -441,6 +441,7 @@ impl ServiceResource {
                 checks: self.check.iter().cloned().collect(),
                 reacts_to: self.proven_resources(),
                 watch_time: self.watch_time,
+                restore_predecessor: None,
                 is_new: verb == OperationVerb::Create,
                 is_reload: verbs.iter().all(|verb| matches!(verb, ServiceStep::Reload | ServiceStep::TryReload)),
             }),
