@@ -2,8 +2,8 @@
 //! facts, and checks that a plan's result needs no second run.
 //!
 //! A file in `tests/system_resources/` maps sentences to cases. A case has `family`, `user` (the login user), `facts`
-//! (by the text of the request, or its beginning), `resources`, and `plan`, `problem`, `warning`, `fire` or `owed` as text.
-//! Without a fact, a path is missing, a folder exists and a unit does not.
+//! (by the text of the request, or its beginning), `resources`, and `plan`, `problem`, `warning`, `lasting`, `fire` or `owed`
+//! as text. Without a fact, a path is missing, a folder exists and a unit does not.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -25,7 +25,7 @@ fn every_case_is_planned_as_it_says() {
         let cases = PlainValue::from_yaml(&text).unwrap_or_else(|words| panic!("{}: {words}", file.display()));
         for (sentence, case) in cases.as_map().expect("cases by sentence") {
             count += 1;
-            let (key, wanted) = ["plan", "problem", "warning", "fire", "owed"]
+            let (key, wanted) = ["plan", "problem", "warning", "lasting", "fire", "owed"]
                 .iter()
                 .find_map(|key| case.get(key).and_then(PlainValue::as_str).map(|text| (*key, text)))
                 .unwrap_or_else(|| panic!("{sentence}: nothing is expected"));
@@ -55,6 +55,10 @@ fn outcome(sentence: &str, case: &PlainValue, key: &str) -> String {
         "warning" => {
             let warnings: Vec<Problem> = resources.iter().filter_map(|resource| resource.warn(&facts)).collect();
             planned.iter().map(|planned| shown(&planned.change)).chain([words(&warnings)]).collect()
+        }
+        "lasting" => {
+            let differences = resources.iter().filter_map(|resource| resource.verify(&facts));
+            words(&differences.map(|difference| difference.problem).collect::<Vec<_>>())
         }
         "owed" => owed(&resources, &facts),
         _ => {

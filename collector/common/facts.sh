@@ -81,6 +81,7 @@ facts_tool() {
 }
 
 # facts_authorized_keys ID USER…: account (present, missing), home, and the content of ~/.ssh/authorized_keys.
+# `key_files`, if sshd may read others: see sshd_list_key_files. `unsafe`: see sshd_find_unsafe_path.
 facts_authorized_keys() {
     fact_at=0 fact_all='' fact_lines='' fact_count=0
     for fact_word; do
@@ -96,6 +97,8 @@ facts_authorized_keys() {
     if [ "$fact_count" -ge 2 ] && need getent; then
         eval "fact_lines=\$fact_lines\$(getent passwd --$fact_all 2>/dev/null)" || :
     fi
+    fact_has_key_files=no
+    ! sshd_has_key_files || fact_has_key_files=yes
     while [ $# -ge 2 ]; do
         home_of "$2" "$fact_lines" && fact_status=0 || fact_status=$?
         if [ "$fact_status" = 0 ]; then
@@ -108,6 +111,10 @@ facts_authorized_keys() {
                 fact_open "$1"
                 fact_field account=present "home=$home"
                 if [ -f "$fact_path" ]; then fact_base64 content <"$fact_path"; fi
+                if [ "$fact_has_key_files" = yes ] || [ -s "${fact_path}2" ]; then
+                    fact_field "key_files=$(sshd_list_key_files "$2" "$home")"
+                fi
+                [ ! -f "$fact_path" ] || fact_field "unsafe=$(sshd_find_unsafe_path "$2" "$home")"
                 fact_close
             fi
         elif [ "$fact_status" = 2 ]; then

@@ -156,6 +156,26 @@ fn a_key_of_sysctl_needs_its_module_and_a_file_that_the_boot_reads() {
     });
 }
 
+#[test]
+fn sshd_is_asked_for_the_files_of_keys_only_if_it_may_read_others() {
+    let root = tempfile::tempdir().expect("a folder");
+    let at = root.path().display().to_string();
+    write(root.path(), "usual/config", "#AuthorizedKeysFile /x\nAuthorizedKeysFile\t.ssh/authorized_keys\n");
+    write(root.path(), "central/config", "Match User root\n  authorizedkeysfile .ssh/authorized_keys /keys/%u\n");
+    write(root.path(), "keys/root%0", "# ssh-rsa AAAAold\nno-pty ssh-rsa AAAAone a\nssh-rsa AAAAtwo\n");
+    let request = FactRequest::new("authorized_keys", ["root"]);
+    let central = format!("{at}/.ssh/authorized_keys\t\n{at}/keys/root%0\tAAAAone AAAAtwo ");
+    for (folder, wanted) in [("usual", ""), ("central", central.as_str())] {
+        let node = format!(
+            "sshd_folder='{at}/{folder}'; home_of() {{ home='{at}'; }}\n\
+             sshd() {{ echo 'authorizedkeysfile .ssh/authorized_keys %h/keys/%u%%%U'; }}"
+        );
+        under_every_shell(&node, std::slice::from_ref(&request), |shell, facts| {
+            assert_eq!(text(facts, &request, "key_files"), wanted, "{shell}");
+        });
+    }
+}
+
 /// Uses the account `root`, which every machine has.
 #[test]
 fn a_new_home_and_a_login_shell_are_looked_at() {

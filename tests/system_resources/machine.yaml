@@ -400,3 +400,11 @@ an alternative that nobody registered is refused:
     alternative `editor`: no package has registered /opt/vim for it
       expected a program that `update-alternatives --display` lists
       help: declare its package before it, or give `link`, such as `link = "/usr/bin/editor"`
+forwarding stays on for containers:
+  facts:
+    sysctl net.ipv4.ip_forward: {state: present, value: "1", bridge: docker0}
+  resources: [{kind: sysctl, name: net/ipv4/ip_forward, value: 0}]
+  problem: |
+    sysctl `net/ipv4/ip_forward`: 0 would cut off the containers behind docker0
+      note: Docker and Podman set it to 1 again when they start
+      help: remove the key from the data of this node. With `hardening`, skip the rule `forwarding`

@@ -3,8 +3,9 @@
 # The facts of sysctl keys, the host name, the time zone, kernel modules and the locale.
 
 # ID KEY PROC FILE: the current value in the kernel, the lines of FILE for KEY, and those of all files that are read at
-# boot (`later`). Some values must be read in one step, which a shell cannot do; one grep reads all values with one
-# line. `read_as`: see sysctl_find_boot_name. `module`, `module_saved`: see sysctl_find_module.
+# boot (`later`) or by ufw. Some values must be read in one step, which a shell cannot do; one grep reads all values with
+# one line. `read_as`: see sysctl_find_boot_name. `module`, `module_saved`: see sysctl_find_module.
+# `bridge`: one of Docker or Podman.
 facts_sysctl() {
     facts_at=0 facts_words='' facts_rest=''
     for facts_word; do
@@ -13,7 +14,11 @@ facts_sysctl() {
     done
     [ $# -lt 8 ] || [ -z "$facts_words" ] || eval "facts_rest=\$(grep -H '' --$facts_words 2>/dev/null)"
     facts_rest=$facts_newline$facts_rest$facts_newline
-    facts_lines=$(sysctl_settings)
+    facts_lines=$(sysctl_settings) sysctl_ufw='' sysctl_bridge=''
+    for facts_word in docker0 podman0 cni-podman0; do
+        [ ! -e "${sysctl_root:-}/sys/class/net/$facts_word" ] || sysctl_bridge=$facts_word
+    done
+    [ ! -e "${sysctl_root:-}/etc/ufw/ufw.conf" ] || sysctl_ufw=$(sysctl_ufw_settings) || :
     while [ $# -ge 4 ]; do
         facts_id=$1 facts_name=$2 facts_proc=$3 facts_file=$4
         shift 4
@@ -52,7 +57,7 @@ facts_sysctl() {
 
 sysctl_answer() {
     fact "$facts_id" "$@" "lines=$facts_found" "later=$facts_there" "read_as=$sysctl_name" "module=$sysctl_module" \
-        "module_saved=$sysctl_saved"
+        "module_saved=$sysctl_saved" "ufw=$sysctl_ufw" "bridge=$sysctl_bridge"
 }
 
 # sysctl_find_boot_name FILE: sets sysctl_name to the path by which a boot reads FILE; empty if it does not read it.
@@ -111,6 +116,14 @@ sysctl_settings() {
     # systemd reads this file only through a symlink in sysctl.d.
     if [ ! -d /run/systemd/system ] && [ -f "${sysctl_root:-}/etc/sysctl.conf" ]; then set -- "$@" "${sysctl_root:-}/etc/sysctl.conf"; fi
     [ $# = 0 ] || grep -Hn '^[^#;]*=' -- "$@" 2>/dev/null
+}
+
+# The same for the file that ufw loads, if it starts at boot.
+sysctl_ufw_settings() {
+    grep -qsi '^ENABLED=["'\'']*yes' "${sysctl_root:-}/etc/ufw/ufw.conf" || return 0
+    [ ! -d /run/systemd/system ] || systemctl is-enabled --quiet ufw || return 0
+    facts_file=$(sed -n 's/^IPT_SYSCTL=["'\'']*\([^"'\'' ]*\).*/\1/p' "${sysctl_root:-}/etc/default/ufw" 2>/dev/null | tail -n 1)
+    [ -z "$facts_file" ] || grep -Hns '^[^#;]*=' -- "${sysctl_root:-}$facts_file"
 }
 
 # ID: the current name in the kernel, and the name after the next boot.

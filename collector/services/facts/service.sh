@@ -133,8 +133,19 @@ facts_cron_daemon() {
     for facts_file in /usr/sbin/cron /usr/sbin/crond /usr/bin/crond /lib/systemd/system-generators/systemd-crontab-generator; do
         if [ -e "$facts_file" ] || [ -L "$facts_file" ]; then facts_value=present; fi
     done
+    facts_found=$(cron_find_fault)
     while [ $# -ge 2 ]; do
-        fact "$1" "daemon=$facts_value"
+        fact "$1" "daemon=$facts_value" "fault=$facts_found"
         shift 2
     done
+}
+
+# Says so if systemd knows a daemon of cron, and none runs and starts at boot.
+cron_find_fault() {
+    [ -d /run/systemd/system ] || return 0
+    systemctl show -p Id -p LoadState -p ActiveState -p UnitFileState cron.service crond.service cronie.service cron.target | awk -v RS= '
+        /LoadState=not-found/ { next }
+        /ActiveState=active/ && !/UnitFileState=(disabled|masked|enabled-runtime)/ { is_on = 1 }
+        match($0, /Id=[^\n]*/) { fault = "`" substr($0, RSTART + 3, RLENGTH - 3) "` " (/ActiveState=active/ ? "does not start at boot" : "does not run") }
+        END { if (fault != "" && !is_on) print fault }'
 }

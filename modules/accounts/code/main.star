@@ -15,16 +15,18 @@ def resources(config):
     for at, u in enumerate(config.users):
         given = [field for field in ["admin", "shell"] if is_given("users", at, field)]
         here += leave(u) if u.absent else join(u, given, admins, usual, config.suil.family)
-    return here + gone + [unread_keys([u for u in config.users if u.ssh_keys and not u.absent])]
+    return here + gone + [other_admins(config, [admins, usual])]
 
-# suil writes keys to ~/.ssh/authorized_keys, and sshd may read other files.
-def unread_keys(users):
-    keys = ["%s %s" % (u.name, word) for u in users for key in u.ssh_keys for word in key.split() if word.startswith("AAAA")]
+# suil takes away only the rights that it gave. Rules and groups in the data are meant, whatever they allow.
+def other_admins(config, groups):
+    users = [u for at, u in enumerate(config.users) if is_given("users", at, "admin") and not u.admin and not u.absent and not u.sudo]
+    users = [u for u in users if u.name != "root" and not [name for name in groups if name in u.groups or name == u.group]]
     return in_force(
-        "keys that sshd reads",
-        read = assign(keys = "\n".join(keys)) + render("read-key-files.sh"),
-        help = "add `.ssh/authorized_keys` to `AuthorizedKeysFile` and reload sshd, or put the keys into that file",
-    ) if keys else None
+        "users who are no administrators",
+        read = assign(users = " ".join([u.name for u in users]), groups = " ".join(groups)) + render("read-admins.sh"),
+        help = "remove the rule or the membership, or set `admin: yes`",
+        needs = [kind + name for u in users for kind, name in [("user ", u.name), ("sudoer ", rules_of(u))]],
+    ) if users else None
 
 # The defaults of the fields that are not `given` leave an existing user as it is.
 def join(u, given, admins, usual, family):

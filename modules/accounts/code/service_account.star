@@ -4,3 +4,8 @@ def service_account(name):
     if [other for other in accounts.get("users", []) if other["name"] == name]:
         return user(name)
     return user(name, system = True, initial_shell = "/usr/sbin/nologin", create_home = False)
+
+# A script for `in_force` that prints the paths that exist and that `user` may not use. Each has a flag of `test`.
+def list_closed_paths(user, paths, message):
+    tests = ["[ ! -e %s ] || tests=$tests%s" % (quote.shell(path), quote.shell("[ %s %s ] || echo %s\n" % (flag, quote.shell(path), quote.shell(message % path)))) for flag, path in paths]
+    return "tests=\n%s\n[ -z \"$tests\" ] || ! id %s >/dev/null 2>&1 || run_as %s \"$tests\"" % ("\n".join(tests), quote.shell(user), quote.shell(user))

@@ -24,4 +24,3 @@ resources:
   - sudoer bob: {ensure: absent}
   - user bob: {ensure: absent}
   - group games: {ensure: absent}
-  - in_force keys that sshd reads

@@ -16,6 +16,7 @@ resources:
   - sudoer operator: {ensure: absent}
   - user kim: {groups: [], not_groups: [sudo], not_groups_if: /etc/sudoers.d/kim}
   - sudoer kim: {ensure: absent}
+  - in_force users who are no administrators
 operations:
   - change user erika
   - remove /etc/sudoers.d/erika

@@ -15,4 +15,3 @@ resources:
   - sudoer anna
   - user app
   - sudoer app
-  - in_force keys that sshd reads

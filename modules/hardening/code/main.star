@@ -1,5 +1,4 @@
 load("@stock//packages/code/systems.star", "base_system", "is_release")
-load("@stock//sysctl/code/ufw.star", "values_of_ufw")
 
 # The values of the kernel, by rule. The numbers are those of the CIS benchmark for Debian 12, version 1.1.0.
 KERNEL = {
@@ -112,7 +111,7 @@ def resources(config):
         fail("hardening: family `%s` is not supported, expected one of %s" % (config.suil.family, ", ".join(sorted(HASHES))))
     active = rules(config)
     parameters = {key: value for name in active for key, value in KERNEL.get(name, {}).items()}
-    made = [sysctl(key, value = value) for key, value in parameters.items()] + [values_of_ufw(config, "hardening", parameters)]
+    made = [sysctl(key, value = value) for key, value in parameters.items()]
     made += interfaces(config, active)
     made += modules([module for name in active for module in blocked(config, name)])
     parts = {

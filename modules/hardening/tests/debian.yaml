@@ -4,7 +4,6 @@ facts:
 resources:
   - sysctl fs.suid_dumpable: {value: "0"}
   - sysctl net.ipv4.tcp_syncookies: {value: "1"}
-  - in_force values of hardening after the start of ufw
   - directory /etc/modprobe.d
   - file /etc/modprobe.d/suil-hardening.conf:
       content: |

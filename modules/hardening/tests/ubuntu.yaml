@@ -4,7 +4,6 @@ config:
   skip: [aslr, ptrace, redirects, redirects-ipv6, icmp, source-routes, martians, syn-cookies, filesystems, old-clients, umask, account-files]
 resources:
   - sysctl fs.suid_dumpable: {value: "0"}
-  - in_force values of hardening after the start of ufw
   - file /etc/modprobe.d/suil-hardening.conf: {ensure: absent}
   - directory /etc/security/limits.d
   - file /etc/security/limits.d/90-suil-hardening.conf

@@ -5,4 +5,3 @@ config:
 resources:
   - sysctl net.ipv4.ip_forward: {value: "1"}
   - sysctl net.ipv4.tcp_rmem
-  - in_force values of sysctl after the start of ufw

@@ -197,6 +197,7 @@ impl DesiredState {
         let inputs: Vec<ModuleInput> = before.into_iter().chain(inputs).chain(after).collect();
         let mut plan = operation_order::plan_node(&self.node, &inputs, facts);
         plan.leftovers = self.leftovers.report(facts);
+        self.move_to_data(&mut plan.problems);
         for module_state in &self.parts {
             module_state.cover_digests(facts);
             module_state.cover_derived_texts(&mut plan, queued_texts.get(&module_state.name));

@@ -6,6 +6,9 @@ use crate::resource::{Facts, LastingDifference, Resource, ResourceId};
 use std::collections::BTreeSet;
 use suil_base::core::{Problems, problem::ProblemKind};
 
+/// The number of problems for which the data is searched.
+const MOVED: usize = 100;
+
 impl DesiredState {
     /// Adds them to a plan: as problems if it has no operation or a blocked one, or else as warnings.
     pub(super) fn verify_plan(&self, plan: &mut NodePlan, facts: &Facts) {
@@ -44,11 +47,32 @@ impl DesiredState {
     }
 
     fn list_differences<'a>(&'a self, facts: &'a Facts) -> impl Iterator<Item = (&'a dyn Resource, LastingDifference)> {
-        self.parts.iter().flat_map(move |module_state| {
+        let all = self.parts.iter().flat_map(move |module_state| {
             module_state.resources.iter().filter_map(move |resource| {
-                Some((&**resource, self.locate_difference(module_state, resource.verify(facts)?)))
+                let difference = resource.verify(facts).filter(|found| !self.has_any_service(found.services))?;
+                Some((&**resource, self.locate_difference(module_state, difference)))
             })
-        })
+        });
+        // One cause, such as a stopped daemon, may affect many resources.
+        let mut named = BTreeSet::new();
+        all.filter(move |(_, difference)| named.insert(difference.problem.what.clone()))
+    }
+
+    fn has_any_service(&self, names: &[&str]) -> bool {
+        let mut services = self.resources().filter(|resource| resource.kind() == "service");
+        !names.is_empty() && services.any(|service| names.contains(&service.normal_name().as_str()))
+    }
+
+    /// Moves each problem about a resource of a stock module to the name of that resource in the data.
+    pub(super) fn move_to_data(&self, problems: &mut Problems) {
+        for problem in problems.iter_mut().take(MOVED) {
+            let find_in = |module_state: &ModuleState| {
+                let mut declared = module_state.resources.iter().filter(|resource| resource.place() == problem.place);
+                let resource = declared.find(|resource| problem.what.contains(&format!("`{}`", resource.name())))?;
+                module_state.config.find_cause(problem.place, resource.name())
+            };
+            problem.place = self.parts.iter().find_map(find_in).or(problem.place);
+        }
     }
 
     /// Names the node, and moves the problem to its cause in the data.

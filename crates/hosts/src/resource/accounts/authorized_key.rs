@@ -82,6 +82,11 @@ pub fn parse_public_key(line: &str) -> Option<(&str, &str)> {
     (body.len() >= 32 && body.starts_with("AAAA") && body.chars().all(base64)).then_some((kind, body))
 }
 
+/// The file that suil writes; `None` if the user does not exist.
+fn find_key_file(fields: &FactFields) -> Option<String> {
+    fields.text("home").map(|home| format!("{}/.ssh/authorized_keys", home.trim_end_matches('/')))
+}
+
 impl Resource for AuthorizedKeyResource {
     common_methods!("authorized_key");
 
@@ -128,8 +133,7 @@ impl Resource for AuthorizedKeyResource {
         };
         let wanted = if self.present { self.line.as_str() } else { "" };
         let found = fields.bytes("content").map_or(FoundFile::Missing, |text| FoundFile::Size(text.len() as u64));
-        let file = fields.text("home").map(|home| format!("{}/.ssh/authorized_keys", home.trim_end_matches('/')));
-        let file = file.map(|path| ReplacedFile::new(&path, found));
+        let file = find_key_file(fields).map(|path| ReplacedFile::new(&path, found));
         let before = (!there.is_empty()).then(|| there.join("\n"));
         let after = self.present.then(|| self.line.clone());
         Ok(vec![ResourceChange {
@@ -142,6 +146,20 @@ impl Resource for AuthorizedKeyResource {
             judged_then: (!exists).then(|| format!("`{}` must come with an earlier operation", self.user)),
             ..ResourceChange::default()
         }])
+    }
+
+    fn request_verification(&self) -> Option<FactRequest> {
+        Some(self.request())
+    }
+
+    fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
+        let (what, help) = self.find_obstacle(facts.known_fields(&self.request()).ok()?)?;
+        let problem = Problem::new(format!("authorized_key `{}`: {what}", self.name())).help(help);
+        Some(LastingDifference {
+            problem: path::add_place(self, problem),
+            subjects: vec![self.line.clone(), self.user.clone()],
+            ..LastingDifference::default()
+        })
     }
 
     fn simulate(&self, facts: &mut Facts) {
@@ -164,6 +182,26 @@ impl Resource for AuthorizedKeyResource {
 impl AuthorizedKeyResource {
     fn request(&self) -> FactRequest {
         FactRequest::new(KEYS, [self.user.as_str()])
+    }
+
+    /// The reason for which sshd does not follow the file that suil writes, and the remedy.
+    fn find_obstacle(&self, fields: &FactFields) -> Option<(String, &'static str)> {
+        let own = find_key_file(fields)?;
+        let lines = fields.text("key_files").unwrap_or_default();
+        let files: Vec<(&str, &str)> = lines.lines().filter_map(|line| line.split_once('\t')).collect();
+        let has_key = |(path, keys): &&(&str, &str)| *path != own && keys.split(' ').any(|key| key == self.body);
+        match (self.present, files.iter().find(has_key)) {
+            (false, Some((path, _))) => Some((format!("sshd still finds it in {path}"), "remove it from that file")),
+            (false, None) | (true, Some(_)) => None,
+            (true, None) if !files.is_empty() && files.iter().all(|(path, _)| *path != own) => Some((
+                format!("sshd reads only {}", files.iter().map(|(path, _)| *path).collect::<Vec<_>>().join(", ")),
+                "add `.ssh/authorized_keys` to `AuthorizedKeysFile` and reload sshd, or put the key into that file",
+            )),
+            (true, None) => Some((
+                format!("sshd ignores it, because {}", fields.text("unsafe").filter(|path| !path.is_empty())?),
+                "give that path to the user or to root, and let no others write to it: `chmod go-w`",
+            )),
+        }
     }
 
     fn is_ours(&self, line: &str) -> bool {

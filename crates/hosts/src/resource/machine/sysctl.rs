@@ -138,6 +138,9 @@ impl Resource for SysctlResource {
         let mut judged_then = None;
         let is_set = found.as_ref().is_some_and(|found| has_value(found, value));
         let set_now = self.now && (!is_set || force);
+        if set_now && !is_set {
+            self.reject_end_of_forwarding(fields, value)?;
+        }
         // A value that is only saved does not load a module: it may be meant for the case that another program does.
         let module = find_module(fields, effects).filter(|_| there || self.now);
         // The kernel comes first, so that a value that it refuses is not saved for the next boot.
@@ -193,6 +196,25 @@ impl Resource for SysctlResource {
             brings: vec![Effect::Path(self.file.clone())],
             ..ResourceChange::default()
         }])
+    }
+
+    fn request_verification(&self) -> Option<FactRequest> {
+        self.value.is_some().then(|| self.request())
+    }
+
+    /// ufw starts after systemd-sysctl, and loads a file of its own.
+    fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
+        let lines = facts.known_fields(&self.request()).ok()?.text("ufw")?;
+        let line = find_later_line(&lines, &self.key(), "")?;
+        let is_other = !is_same_value(&line.value, self.value.as_ref()?);
+        let problem = Problem::new(format!("sysctl `{}`: ufw sets it to {} at boot", self.name(), line.value))
+            .note(format!("{}:{} is read after suil's files", line.path, line.number))
+            .help("remove that line");
+        is_other.then(|| LastingDifference {
+            problem: path::add_place(self, problem),
+            subjects: vec![self.name().to_owned()],
+            ..LastingDifference::default()
+        })
     }
 
     fn simulate(&self, facts: &mut Facts) {
@@ -322,6 +344,18 @@ impl SysctlResource {
             judged_then: now.map(|now| format!("the running kernel keeps {now} until the next boot")),
             ..ResourceChange::default()
         })
+    }
+
+    /// # Errors
+    /// The value would cut off containers, and their program would set it again at its next start.
+    fn reject_end_of_forwarding(&self, fields: &FactFields, value: &str) -> Result<(), Problem> {
+        let is_forwarding = ["net.ipv4.ip_forward", "net.ipv4.conf.all.forwarding"].contains(&self.key().as_str());
+        let bridge = fields.text("bridge").filter(|bridge| !bridge.is_empty());
+        let Some(bridge) = bridge.filter(|_| is_forwarding && is_same_value(value, "0")) else { return Ok(()) };
+        let what = format!("sysctl `{}`: 0 would cut off the containers behind {bridge}", self.name());
+        Err(path::add_place(self, Problem::new(what))
+            .note("Docker and Podman set it to 1 again when they start")
+            .help("remove the key from the data of this node. With `hardening`, skip the rule `forwarding`"))
     }
 
     fn later_line_problem(&self, line: &LaterLine) -> Problem {

@@ -107,6 +107,23 @@ impl Resource for CronResource {
         self.file.compare(facts, effects, force)
     }
 
+    fn request_verification(&self) -> Option<FactRequest> {
+        self.file.present.then(request_any_daemon)
+    }
+
+    /// The daemon may be off on purpose, and its start would also run the jobs of others. So suil does not start it.
+    fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
+        let fault = facts.known_fields(&self.request_verification()?).ok()?.text("fault")?;
+        let problem = Problem::new(format!("the jobs of cron are not in force: {fault}"))
+            .help("list it in `services.units`: as `enabled`, or as `disabled` if no job should run");
+        (!fault.is_empty()).then(|| LastingDifference {
+            problem: path::add_place(self, problem),
+            subjects: vec![self.name().to_owned()],
+            services: &["cron", "crond", "cronie"],
+            ..LastingDifference::default()
+        })
+    }
+
     fn claim(&self) -> Option<(&str, PathClaim)> {
         self.file.claim()
     }
@@ -133,7 +150,7 @@ fn build_crontab_job(from: &ResourceAttributes<'_>) -> Result<Result<CrontabJob,
     Ok(CrontabJob::new(&schedule, &user, &command, &from.lines("environment")?))
 }
 
-/// Asks whether a program on the node reads /etc/cron.d.
+/// Asks whether a program on the node reads /etc/cron.d, and whether it is switched on.
 fn request_any_daemon() -> FactRequest {
     FactRequest::new("cron_daemon", ["-"])
 }
