@@ -1,3 +1,5 @@
+load("@stock//packages/code/script.star", "assign")
+
 # The folders with the crontabs of users.
 FOLDERS = {
     "alpine": "/etc/crontabs",
@@ -21,14 +23,29 @@ def resources(config):
     tables = []
     for user in config.crontabs:
         tables += table(user, config.crontabs[user], FOLDERS[config.suil.family])
-    return [daemon] + jobs + files + tables + [stopped_daemon(daemon) if jobs + files + tables else None]
+    return [daemon] + jobs + files + tables + old_lines(config) + [stopped_daemon(daemon) if tables and not jobs + files else None]
 
-# It may be off on purpose, and its start would also run the jobs of others. So suil does not start it.
+# The lines that the data had in the last run, each after its user and a tab.
+EARLIER_LINES = "/var/lib/suil-crontabs"
+
+# A line is not in the node's list. Without this, a job that moves to another time would run at both. And a new
+# line is the last one, although a variable counts only for the jobs after it.
+def old_lines(config):
+    lines = "".join(["%s\t%s\n" % (user, text) for user in config.crontabs for text in config.crontabs[user] if text.strip()])
+    library = assign(earlier = EARLIER_LINES, wanted = lines, folder = FOLDERS[config.suil.family]) + render("arrange-lines.sh")
+    return [
+        in_force("crontabs without old or misplaced lines", read = library + "for_users list_changes", repair = library + "for_users make_changes"),
+        file(EARLIER_LINES, content = lines, mode = "0600", diff = False) if lines else file(EARLIER_LINES, ensure = "absent"),
+    ]
+
+# The kind `cron` asks this itself, but a crontab is only a file.
 def stopped_daemon(daemon):
+    if [name for name in (module_config("services") or {}).get("units", {}) if name.removesuffix(".service") in ["cron", "crond", "cronie"]]:
+        return None
     return in_force(
         "daemon of cron",
-        read = render("read-daemon.sh"),
-        help = "list it as `enabled` in `services.units`, or run `systemctl enable --now` for it",
+        read = "cron_find_fault",
+        help = "list it in `services.units`: as `enabled`, or as `disabled` if no job should run",
         needs = daemon if type(daemon) == "list" else [daemon] if daemon else [],
     )
 

@@ -12,4 +12,5 @@ resources:
   - file /var/spool/cron/crontabs/anna: {owner: anna, mode: "0600"}
   - "line /var/spool/cron/crontabs/anna: */10 * * * * sync"
   - "line /var/spool/cron/crontabs/anna: @daily clean"
-  - in_force daemon of cron
+  - in_force crontabs without old or misplaced lines
+  - file /var/lib/suil-crontabs: {mode: "0600"}
