@@ -1,5 +1,6 @@
 load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "for_system")
+load("@stock//services/code/addresses.star", "keep_addresses", "wait_for_addresses")
 
 FILES = {
     "debian": "/etc/mysql/mariadb.conf.d/60-suil.cnf",
@@ -39,7 +40,26 @@ def resources(config):
     )
     port = settings.get("port", "3306")
     ports = [selinux_port(port, type = "mysqld_port_t")] if port.isdigit() and int(port) not in [0, 3306] else []
-    return [package("mariadb-server")] + ports + [conf, server, in_use] + cleanup + content(config) + [logins(config, server), wider_rights(config, server)]
+    checks = [keep_addresses("mariadb", "mariadb", path, [conf]) if listen else None, names_with_capitals(settings, conf)]
+    order = wait_for_addresses("mariadb", settings.get("bind-address", settings.get("bind_address", config.listen)).split(","))
+    return [package("mariadb-server")] + ports + checks + [conf, order, server, in_use] + cleanup + content(config) + [logins(config, server), wider_rights(config, server)]
+
+LIST_CAPITALS = """mariadb_client 2>/dev/null <<'END' || :
+SELECT CONCAT(name, ' has capitals') FROM (
+    SELECT SCHEMA_NAME AS name FROM information_schema.SCHEMATA
+    UNION SELECT CONCAT(TABLE_SCHEMA, '.', TABLE_NAME) FROM information_schema.TABLES WHERE TABLE_SCHEMA <> 'information_schema'
+) AS names WHERE @@lower_case_table_names = 0 AND BINARY name <> LOWER(name);
+END"""
+
+# With this setting, the server looks for files in lower case, and no longer finds the others.
+def names_with_capitals(settings, conf):
+    is_lower = [key for key in settings if key.replace("-", "_") == "lower_case_table_names" and settings[key] not in ["0", "OFF"]]
+    return in_force(
+        "names in lower case in MariaDB",
+        read = LIST_CAPITALS,
+        blocks = [conf],
+        help = "with `lower_case_table_names`, nobody could read them. Rename them first, or dump and load them",
+    ) if is_lower else None
 
 # Such rights also cover other databases, so suil leaves them, and fails.
 def wider_rights(config, server):

@@ -5,6 +5,7 @@ config:
   grants: [{database: shop, to: shop, rights: all}, {database: shop, table: orders, to: backup, rights: read}]
 resources:
   - package mariadb-server
+  - in_force addresses of mariadb before suil
   - file /etc/mysql/mariadb.conf.d/60-suil.cnf:
       content: |
         # Written by suil.

@@ -2,6 +2,7 @@ node: {memory: 4096}
 config: {memory: 50}
 resources:
   - package mariadb-server
+  - in_force addresses of mariadb before suil
   - file /etc/mysql/mariadb.conf.d/60-suil.cnf:
       content: |
         # Written by suil.

@@ -1,6 +1,7 @@
 node: {family: redhat, release: 9}
 resources:
   - package mariadb-server
+  - in_force addresses of mariadb before suil
   - file /etc/my.cnf.d/suil.cnf
   - service mariadb
   - in_force settings of MariaDB

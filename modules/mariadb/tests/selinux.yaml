@@ -4,6 +4,7 @@ config: {settings: {port: 3344}}
 resources:
   - package mariadb-server
   - selinux_port 3344/tcp: {type: mysqld_port_t}
+  - in_force addresses of mariadb before suil
   - file /etc/my.cnf.d/suil.cnf
   - service mariadb
   - in_force settings of MariaDB

@@ -1,5 +1,6 @@
-load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//accounts/code/service_account.star", "list_closed_paths", "service_account")
 load("@stock//packages/code/script.star", "assign")
+load("@stock//services/code/addresses.star", "keep_addresses", "wait_for_addresses")
 
 URL = "https://github.com/prometheus/node_exporter/releases/download/v%s/node_exporter-%s.linux-%s.tar.gz"
 
@@ -14,19 +15,23 @@ def resources(config):
     # systemd reads the variable, and then splits it into words by the same rules.
     line = quote.environment(join_words(arguments(config), quote.environment))
     settings = file("/etc/default/" + name, content = "# Written by suil.\nARGS=%s\n" % line)
-    return folder + [package(name), settings] + exporter(config, name, [settings])
+    return folder + [package(name), keep_addresses("metrics", name, "/etc/default/" + name, [settings]), settings] + exporter(config, name, "prometheus", [settings])
 
 # A drop-in of the unit may replace the arguments. One that only adds some may stay.
-def exporter(config, name, files):
+def exporter(config, name, account, files):
     server = service(name, enabled = True, running = True, restart_on = files)
-    return [server, in_force(
+    return [wait_for_addresses(name, [config.listen.rpartition(":")[0]]), server, in_force(
         "arguments of node_exporter",
         read = assign(unit = name) + render("read-arguments.sh"),
         values = {argument: "given" for argument in arguments(config)},
         repair = "systemctl daemon-reload\nsystemctl restart " + name,
         help = "remove the arguments from the drop-in, or put them into the data",
         needs = files + [server],
-    )]
+    ), in_force(
+        "text files of node_exporter",
+        read = list_closed_paths(account, [("-r", config.textfiles + "/.")], "the user %s cannot read %%s" % account),
+        help = "let that user read the folder, for example with `setfacl`",
+    ) if config.textfiles else None]
 
 def arguments(config):
     made = ["--web.listen-address=" + config.listen]
@@ -56,4 +61,6 @@ def from_release(config, version):
     own = unit("node_exporter.service", content = render("node_exporter.service.j2", config, replaced = replaced, arguments = join_words(arguments(config), quote.unit_command)))
     other = service("prometheus-node-exporter", enabled = False, running = False, needs = ["service node_exporter"]) if replaced else None
     tools = [] if config.suil.family == "debian" else [package("tar")]
-    return tools + [account, program, own] + exporter(config, "node_exporter", [program, own]) + [other]
+    earlier = ["node_exporter"] + (["prometheus-node-exporter"] if replaced else [])
+    checks = [keep_addresses("metrics", name, "/etc/systemd/system/node_exporter.service", [own]) for name in earlier]
+    return tools + checks + [account, program, own] + exporter(config, "node_exporter", "node_exporter", [program, own]) + [other]

@@ -8,3 +8,4 @@ resources:
         ARGS="--web.listen-address=:9100 --collector.systemd --no-collector.nfs --collector.textfile.directory=/var/lib/metrics"
   - service prometheus-node-exporter: {enabled: true, running: true}
   - in_force arguments of node_exporter
+  - in_force text files of node_exporter

@@ -1,5 +1,6 @@
 load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "base_system", "for_system")
+load("@stock//services/code/addresses.star", "keep_addresses", "wait_for_addresses")
 
 # The version of PostgreSQL in each release of Debian and Ubuntu.
 PACKAGED = {"debian 11": 13, "debian 12": 15, "debian 13": 17, "ubuntu 20": 12, "ubuntu 22": 14, "ubuntu 24": 16, "ubuntu 25": 17, "ubuntu 26": 18}
@@ -41,9 +42,10 @@ def resources(config):
     check = "%s/postgres -C port -D %s -c config_file=%%s" % (programs[0], folder)
     at_start = conf(folder + "/conf.d/suil-start.conf", {k: v for k, v in settings.items() if k in AT_START}, check)
     others = conf(folder + "/conf.d/suil.conf", {k: v for k, v in settings.items() if k not in AT_START}, check)
+    rules = render("pg_hba.conf.j2", config)
     access = file(
         folder + "/pg_hba.conf",
-        content = render("pg_hba.conf.j2", config),
+        content = rules,
         owner = "postgres",
         group = "postgres",
         mode = "0640",
@@ -62,10 +64,21 @@ def resources(config):
         help = "change the data, or remove the other setting and restart PostgreSQL. `ALTER SYSTEM RESET NAME` removes it from postgresql.auto.conf",
         needs = [at_start, others, server],
     )
-    logins = ending_logins(folder + "/pg_hba.conf", server)
+    logins = ending_logins(folder + "/pg_hba.conf", rules, server)
     port = settings.get("port", "5432")
     before += [selinux_port(port, type = "postgresql_port_t")] if port.isdigit() and int(port) not in [0, 5432] else []
-    return before + [at_start, others, access, server, in_use, open_addresses(config, find_data, [at_start, server])] + content(config) + [logins, refused_logins(config, find_data, access), rights_of_roles(config, find_data, server)]
+    files = [at_start, others, access]
+    checks = [keep_addresses("postgresql", unit, folder + "/conf.d/suil-start.conf", files), other_version(config, folder, port, files + [server])]
+    return before + checks + files + [wait_for_addresses(unit, config.listen), server, in_use, open_addresses(config, find_data, [at_start, server])] + content(config) + [logins, refused_logins(config, find_data, access), rights_of_roles(config, find_data, server)]
+
+# An upgrade of the system keeps the cluster of the earlier version, with the data and the port. The new one is empty.
+def other_version(config, folder, port, blocks):
+    return in_force(
+        "cluster of PostgreSQL",
+        read = assign(folder = folder, port = port, is_chosen = "yes" if config.version else "no") + render("read-other-version.sh"),
+        blocks = blocks,
+        help = "set `postgresql.version` to that of this cluster, or move its data with `pg_upgradecluster`. To run both, set `settings.port`",
+    ) if config.suil.family == "debian" else None
 
 # suil does not take a user out of a role, which may also have rights in other databases.
 def rights_of_roles(config, find_data, server):
@@ -130,10 +143,10 @@ def in_sql(text):
     return "E" + quote.postgresql(text)
 
 # The plan does not show the old lines of pg_hba.conf, which may contain a password of LDAP after the first five fields.
-def ending_logins(path, server):
+def ending_logins(path, rules, server):
     return in_force(
         "logins to PostgreSQL",
-        read = render("old-rules.sh.j2", path = path),
+        read = assign(path = path, rules = rules) + render("read-old-rules.sh"),
         warning = "these logins to PostgreSQL end, unless `access` covers them",
         needs = [server],
     )

@@ -8,6 +8,7 @@ config:
 resources:
   - package postgresql
   - service postgresql: {enabled: true}
+  - in_force cluster of PostgreSQL
   - file /etc/postgresql/15/main/conf.d/suil-start.conf:
       content: |
         # Written by suil.
@@ -27,6 +28,7 @@ resources:
         local    all          all       peer
         local    replication  all       peer
         host     shop  shop,report  10.20.0.0/24  scram-sha-256
+  - unit postgresql@15-main.service.d/suil-network.conf
   - service postgresql@15-main: {running: true}
   - in_force settings of PostgreSQL
   - in_force addresses of PostgreSQL

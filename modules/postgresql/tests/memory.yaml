@@ -5,6 +5,8 @@ config:
 resources:
   - package postgresql
   - service postgresql
+  - in_force addresses of postgresql@15-main before suil
+  - in_force cluster of PostgreSQL
   - file /etc/postgresql/15/main/conf.d/suil-start.conf:
       content: |
         # Written by suil.

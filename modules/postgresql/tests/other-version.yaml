@@ -3,6 +3,8 @@ config: {version: 16}
 resources:
   - package postgresql-16
   - service postgresql
+  - in_force addresses of postgresql@16-main before suil
+  - in_force cluster of PostgreSQL
   - file /etc/postgresql/16/main/conf.d/suil-start.conf
   - file /etc/postgresql/16/main/conf.d/suil.conf
   - file /etc/postgresql/16/main/pg_hba.conf

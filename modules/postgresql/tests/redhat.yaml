@@ -6,6 +6,7 @@ resources:
   - command create the PostgreSQL server's files: {creates: /var/lib/pgsql/data/postgresql.conf}
   - directory /var/lib/pgsql/data/conf.d: {owner: postgres, mode: "0700"}
   - "line /var/lib/pgsql/data/postgresql.conf: ^include_dir\\b"
+  - in_force addresses of postgresql before suil
   - file /var/lib/pgsql/data/conf.d/suil-start.conf
   - file /var/lib/pgsql/data/conf.d/suil.conf
   - file /var/lib/pgsql/data/pg_hba.conf

@@ -6,6 +6,8 @@ config:
 resources:
   - package postgresql
   - service postgresql
+  - in_force addresses of postgresql@15-main before suil
+  - in_force cluster of PostgreSQL
   - file /etc/postgresql/15/main/conf.d/suil-start.conf
   - file /etc/postgresql/15/main/conf.d/suil.conf
   - file /etc/postgresql/15/main/pg_hba.conf

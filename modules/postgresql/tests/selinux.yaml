@@ -8,6 +8,7 @@ resources:
   - directory /var/lib/pgsql/data/conf.d
   - "line /var/lib/pgsql/data/postgresql.conf: ^include_dir\\b"
   - selinux_port 5544/tcp: {type: postgresql_port_t}
+  - in_force addresses of postgresql before suil
   - file /var/lib/pgsql/data/conf.d/suil-start.conf
   - file /var/lib/pgsql/data/conf.d/suil.conf
   - file /var/lib/pgsql/data/pg_hba.conf

@@ -1,4 +1,5 @@
 load("@stock//packages/code/script.star", "assign")
+load("@stock//services/code/addresses.star", "wait_for_addresses")
 
 CONF = "/etc/ssh/sshd_config"
 DROP_IN = "/etc/ssh/sshd_config.d/00-suil.conf"
@@ -78,7 +79,9 @@ def resources(config):
     # sshd still follows a file of others after it is gone.
     others = ["file /etc/ssh/sshd_config.d/*"] if config.drop_in else []
     running = service(unit, enabled = True, running = True, reload_on = ports + files + others)
-    return [server] + ports + files + socket + [running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config, pairs), closed_logins(config, files)]
+    hosts = [value.rpartition(":")[0] if value.count(":") == 1 or "]:" in value else value for name, value in pairs if name.lower() == "listenaddress"]
+    order = wait_for_addresses(unit, hosts) if family != "alpine" else None
+    return [server] + ports + files + socket + [order, running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config, pairs), closed_logins(config, files)]
 
 # A `Match` block of others wins against the data. People may depend on it for their login, so suil leaves it and fails.
 def exceptions(config, pairs):

@@ -1,5 +1,6 @@
 load("@stock//packages/code/systems.star", "for_system", "is_release")
 load("@stock//packages/code/script.star", "assign")
+load("@stock//services/code/addresses.star", "keep_addresses", "wait_for_addresses")
 
 # The first releases that have Valkey. The Redis of EL 8 has its files in other places.
 VALKEY_FROM = {"debian": 13, "ubuntu": 24, "el 9": 10, "el 10": 10, "fedora": 41}
@@ -54,9 +55,27 @@ def resources(config):
     changing = [own, drop_in] + ([without_old_password(config, main, installed)] if config.password else [])
     running = service(name, enabled = True, running = True, restart_on = changing)
     ports = [selinux_port(str(config.port), type = "redis_port_t")] if config.port != 6379 else []
-    return [installed] + ports + [keep] + changing + [running] + readings(config, server, main, changing + [running]) + [
+    return [installed] + ports + [keep] + changing + [wait_for_addresses(name, config.listen), running] + readings(config, server, main, changing + [running]) + [
         other_server(config, server, [installed, running]),
+        keep_addresses("valkey", name, folder + "/suil.conf", [own]),
+        lost_changes(config, server, main, own),
     ]
+
+# The file of suil wins against the server's own one, also with a default. `CONFIG REWRITE` copies its settings to the other.
+def lost_changes(config, server, main, own):
+    defaults = [("port", "port", str(config.port)), ("eviction", "maxmemory-policy", config.eviction)]
+    variables = {
+        "main": main,
+        "own": "/etc/%s/suil.conf" % server,
+        "defaults": " ".join(["%s=%s" % (key, value) for field, key, value in defaults if not is_given(field)]),
+        "keys": " ".join(FIELDS + list(config.settings.keys())),
+    }
+    return in_force(
+        "settings in " + main,
+        read = assign(**variables) + render("read-main-file.sh"),
+        blocks = [own],
+        help = "put the value that you want into the data, or remove that line",
+    )
 
 # An upgrade of the system keeps Redis. Valkey would neither get its port nor find its keys.
 def other_server(config, server, blocks):

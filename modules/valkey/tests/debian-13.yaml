@@ -8,3 +8,5 @@ resources:
   - in_force settings of valkey
   - in_force settings that valkey has saved
   - in_force port of valkey
+  - in_force addresses of valkey-server before suil
+  - in_force settings in /etc/valkey/valkey.conf

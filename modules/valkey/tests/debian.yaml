@@ -15,6 +15,8 @@ resources:
         appendonly yes
   - unit redis-server.service.d/suil.conf
   - command remove the earlier password from /etc/redis/redis.conf
+  - unit redis-server.service.d/suil-network.conf
   - service redis-server: {enabled: true, running: true}
   - in_force settings of redis
   - in_force port of redis
+  - in_force settings in /etc/redis/redis.conf

@@ -13,3 +13,5 @@ resources:
   - in_force settings of redis
   - in_force settings that redis has saved
   - in_force port of redis
+  - in_force addresses of redis-server before suil
+  - in_force settings in /etc/redis/redis.conf

@@ -56,6 +56,10 @@ steps:
     holds: is 7 sql 'SELECT * FROM shop.seen'
   - run: sql 'DROP VIEW shop.seen; DROP TRIGGER shop.fired; DROP PROCEDURE shop.called; DROP EVENT shop.timed'
     holds: is 200,0 sql "SELECT CONCAT(@@max_connections, ',', @@read_only + 0)"; lacks % sql 'SELECT Host FROM mysql.user'
+  - run: sql 'CREATE TABLE shop.Customers AS SELECT 8'
+    data: "{modules: [mariadb], mariadb: {settings: {lower_case_table_names: 1}}}"
+    fails: ["^\nnote: shop.Customers has capitals\nnote: so suil does not change"]
+    holds: is 8 sql 'SELECT * FROM shop.Customers'
   - run: sql "CREATE USER locked@localhost IDENTIFIED BY 'a-secret' ACCOUNT LOCK; CREATE USER due@localhost IDENTIFIED BY 'a-secret' PASSWORD EXPIRE"
     data: |
       modules: [mariadb]

@@ -3,13 +3,20 @@ before: |
   install_packages prometheus-node-exporter curl
   mkdir -p /srv/metrics /etc/systemd/system/prometheus-node-exporter.service.d; echo 'backup_age 7' >/srv/metrics/backup.prom
   printf '[Service]\nExecStart=\nExecStart=/usr/bin/prometheus-node-exporter\n' >/etc/systemd/system/prometheus-node-exporter.service.d/hand.conf
-  systemctl daemon-reload
+  systemctl daemon-reload; systemctl restart prometheus-node-exporter; soon has :9100 ss -ltn
 whole: is 'backup_age 7' cat /srv/metrics/backup.prom
 steps:
+  - data: "{modules: [metrics], metrics: {version: {release: 1.8.2, sha256: b4d5bf0b65a1bb0857caf0c58b4649840d41dbb93792c4df1bf8e2cfb6a8e576}}}"
+    fails: ["prometheus-node-exporter listens on *:9100", so suil does not change]
   - data: "{modules: [metrics], metrics: {textfiles: /srv/metrics}}"
+    fails: ["prometheus-node-exporter listens on *:9100", so suil does not change]
+  - data: "{modules: [metrics], metrics: {listen: '127.0.0.1:9100', textfiles: /srv/metrics}}"
     fails: ["because of /etc/systemd/system/prometheus-node-exporter.service.d/hand.conf:3"]
   - run: rm /etc/systemd/system/prometheus-node-exporter.service.d/hand.conf
     holds: has 'backup_age 7' get 9100; has 127.0.0.1:9100 ss -ltn
+  - run: chmod 750 /srv/metrics
+    fails: [the user prometheus cannot read /srv/metrics]
+    holds: lacks backup_age get 9100; chmod 755 /srv/metrics
   - run: cp -r /srv/metrics '/srv/a "b" $c 5% it'\''s'
     data: |
       modules: [metrics]

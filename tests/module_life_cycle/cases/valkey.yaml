@@ -10,9 +10,12 @@ steps:
       systemctl daemon-reload; systemctl start $other; soon has 6390 ss -ltn
     data: "{modules: [valkey], valkey: {port: 6390}}"
     fails: [listens on port 6390, so suil does not change]
+  - run: redis-cli config set maxmemory-policy allkeys-lru; redis-cli config rewrite
+    data: "{modules: [valkey], valkey: {password: SECRET(first-secret)}}"
+    fails: [the default noeviction would replace maxmemory-policy allkeys-lru of /etc/redis/redis.conf, so suil does not change]
   - data: |
       modules: [valkey]
-      valkey: {password: SECRET(first-secret), memory: 64mb, settings: {lazyfree-lazy-expire: yes}}
+      valkey: {password: SECRET(first-secret), eviction: noeviction, memory: 64mb, settings: {lazyfree-lazy-expire: yes}}
     holds: has NOAUTH redis-cli ping; is PONG ask first-secret ping
   - run: ask first-secret 'config rewrite'
     says: [nothing to do]
@@ -23,6 +26,8 @@ steps:
   - data: |
       modules: [valkey]
       valkey: {password: SECRET(second-secret)}
+    fails: ["lazyfree-lazy-expire leaves the data, but CONFIG REWRITE has copied it to /etc/redis/redis.conf:"]
+  - run: sed -i /^lazyfree-lazy-expire/d /etc/redis/redis.conf
     says: ["`maxmemory` in /etc/redis/redis.conf:"]
     holds: is PONG ask second-secret ping; has WRONGPASS ask first-secret ping
   - data: |

@@ -1,0 +1,8 @@
+# shellcheck shell=sh disable=SC2154
+# Says if the cluster `main` of another version than that in `folder` runs on `port`.
+[ "$is_chosen" = no ] || [ ! -f "$folder/conf.d/suil-start.conf" ] || exit 0
+for other in /etc/postgresql/*/main; do
+    if [ "$other" != "$folder" ] && postgresql_find_port "$other" && [ "$sql_port" = "$port" ]; then
+        echo "port $port belongs to the cluster in $other, and the data means $folder"
+    fi
+done
