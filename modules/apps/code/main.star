@@ -66,7 +66,16 @@ def program(item):
     ))
     server = service(item.name, enabled = True, running = True, restart_on = content + [current, own] + settings)
     old = old_releases(folder, current = release, repo = item.repo, needs = [current])
-    return [account, directory(folder)] + content + [current] + settings + [own, server, old, drop_ins(item, runs_as, own)]
+    return [account, directory(folder)] + content + [current] + settings + [own, server, old, drop_ins(item, runs_as, own), taken_ports(item, server)]
+
+# Another process with the port answers in place of the program, also to `health`. The run may still end that process.
+def taken_ports(item, server):
+    return in_force(
+        "ports of " + item.name,
+        read = assign(unit = item.name + ".service", ports = " ".join([str(port) for port in item.ports])) + render("read-ports.sh"),
+        help = "stop that process, or give the program another port",
+        needs = [server],
+    ) if item.ports else None
 
 # A drop-in of others wins against the unit. One that only adds settings may stay.
 def drop_ins(item, runs_as, own):

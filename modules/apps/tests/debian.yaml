@@ -53,6 +53,7 @@ resources:
   - service wiki: {enabled: true, running: true}
   - old_releases /opt/wiki: {current: 1b31c24c216a}
   - in_force settings of wiki.service
+  - in_force ports of wiki
   - user www-data
   - directory /opt/hook
   - checkout /opt/hook/v1: {repo: "https://example.com/hook.git", revision: v1}

@@ -1,4 +1,4 @@
-load("@stock//accounts/code/service_account.star", "service_account")
+load("@stock//accounts/code/service_account.star", "list_closed_paths", "service_account")
 load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path", "php_booleans")
 
@@ -57,7 +57,44 @@ def resources(config):
     # The module `php` has this command, so that nginx never passes requests to a pool that does not listen yet.
     pools = ["command start new pools beside the old ones"] if [site for site in config.sites if site.php] else []
     server = service("nginx", enabled = True, running = True, reload_on = changing + certificates + others + pools)
-    return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + changing + [server] + readings(config, folder, changing + [server]) + [first_sites(config, folder, sites)]
+    return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + changing + [server] + readings(config, folder, changing + [server]) + [first_sites(config, folder, sites), closed_paths(config, runs_as, changing + folders + [server]), worker_groups(system, runs_as, changing + [server]), uncovered_aliases(acme)]
+
+# A worker has the groups that its user had when it started.
+def worker_groups(system, runs_as, needs):
+    library = assign(pid_file = system["pid"], user = runs_as) + render("read-groups.sh")
+    return in_force(
+        "groups of the workers of nginx",
+        read = library + "list_missing_groups",
+        repair = library + 'nginx -s reload\nfor _ in 1 2 3 4 5; do [ -z "$(list_missing_groups)" ] || sleep 1; done',
+        needs = needs,
+    )
+
+# nginx starts without them, and answers each request with an error.
+def closed_paths(config, runs_as, needs):
+    paths = [("-x", site.root) for site in config.sites if site.root and not site.upstream and "$" not in site.root]
+    paths += [("-w", socket_of(site, config.suil.family)) for site in config.sites if site.php]
+    return in_force(
+        "access of the workers of nginx",
+        read = list_closed_paths(runs_as, {pair: True for pair in paths}.keys(), "the user %s cannot use `%%s`" % runs_as),
+        help = "let that user or its group in, also into each folder above it",
+        needs = needs,
+    ) if paths else None
+
+# An alias may be an address or an inner name, for which no certificate is wanted. So it is only a warning.
+def uncovered_aliases(sites):
+    lines = []
+    for site in sites:
+        items = [item for item in list_certificates() or [] if item["names"][0].removeprefix("*.") == certificate_name(site)]
+        lines += ["%s of the site %s" % (alias, site.name) for alias in site.aliases if items and not covers(items[0], alias)]
+    return in_force(
+        "aliases in the certificates",
+        read = "\n".join(["echo " + quote.shell(text) for text in lines]),
+        warning = "browsers refuse these aliases, since the certificate of their site lacks them",
+        help = "add them to `names` of its item in `certificates.items`",
+    ) if lines else None
+
+def covers(item, host):
+    return bool([name for name in item["names"] if name.lower() in [host.lower(), "*." + host.lower().partition(".")[2]]])
 
 # nginx may also listen on the ports of caches, such as 8080, and read the other kinds of web content.
 READABLE = ["httpd_sys_rw_content_t", "httpd_sys_ra_content_t", "httpd_user_content_t", "public_content_t", "public_content_rw_t"]
@@ -164,8 +201,7 @@ def certificate_name(site):
     items = list_certificates()
     if items == None:
         return site.name
-    forms = [site.name.lower(), "*." + site.name.lower().partition(".")[2]]
-    covering = [item["names"][0].removeprefix("*.") for item in items if [name for name in item["names"] if name.lower() in forms]]
+    covering = [item["names"][0].removeprefix("*.") for item in items if covers(item, site.name)]
     if not covering:
         fail("nginx: site `%s` has the certificate `acme`, expected an item with that name in `certificates.items`" % site.name)
     return site.name if site.name in covering else covering[0]
@@ -193,14 +229,15 @@ fi"""
 def certificate_path(site):
     return "%s/%s/fullchain.pem" % (ACME, certificate_name(site)) if site.certificate == "acme" else site.certificate
 
-# The folders of the sites with PHP. The module `php` declares the same users, and may come later.
+# The folders of the sites with PHP. The module `php` declares the same users, and may come later. A folder keeps its group,
+# through which nginx may read it.
 def php_folders(sites):
     made = {}
     for site in [site for site in sites if site.php and site.root]:
         if not site.owner:
             made["user " + site.php] = service_account(site.php)
         owner = site.owner or site.php
-        made.setdefault(site.root, directory(site.root, owner = owner, group = None if site.owner else owner))
+        made.setdefault(site.root, directory(site.root, owner = owner, initial_group = None if site.owner else owner))
     return made.values()
 
 # Refuses hidden files in each location with a folder of its own, which the rules of the server do not know.

@@ -33,3 +33,5 @@ resources:
   - in_force sites of nginx
   - in_force pools and certificates of nginx
   - in_force default sites of nginx
+  - in_force access of the workers of nginx
+  - in_force groups of the workers of nginx

@@ -11,3 +11,5 @@ resources:
   - service nginx
   - in_force sites of nginx
   - in_force default sites of nginx
+  - in_force access of the workers of nginx
+  - in_force groups of the workers of nginx

@@ -42,3 +42,5 @@ resources:
   - file /etc/nginx/nginx.conf
   - service nginx: {enabled: true, running: true}
   - in_force sites of nginx
+  - in_force access of the workers of nginx
+  - in_force groups of the workers of nginx

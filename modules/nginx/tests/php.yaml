@@ -6,7 +6,7 @@ resources:
   - selinux_boolean httpd_can_network_connect: {value: true}
   - selinux_label /srv/shop/public: {type: httpd_sys_rw_content_t}
   - user shop: {initial_shell: /usr/sbin/nologin}
-  - directory /srv/shop/public: {owner: shop, group: shop}
+  - directory /srv/shop/public: {owner: shop}
   - file /etc/nginx/conf.d/shop.example.com.conf:
       content: |
         # Written by suil.
@@ -53,3 +53,5 @@ resources:
   - in_force sites of nginx
   - in_force pools and certificates of nginx
   - in_force default sites of nginx
+  - in_force access of the workers of nginx
+  - in_force groups of the workers of nginx

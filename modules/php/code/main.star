@@ -43,7 +43,34 @@ def resources(config):
         needs = packages + changing + [server],
     )
     booleans = php_booleans(config.suil.family) if pools else []
-    return packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, in_use, pools_of_others(config, at)]
+    return packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, socket_owner(config, at), in_use, pools_of_others(config, at), ending_sockets(config, at, pools)]
+
+def find_web_user():
+    return (module_config("nginx") or {}).get("user")
+
+# At a reload, FPM keeps each socket as it is.
+def socket_owner(config, at):
+    if not find_web_user() or not config.pools or config.suil.family != "debian":
+        return None
+    paths = " ".join([quote.shell("%s/%s.sock" % (at.sockets, pool.name)) for pool in config.pools])
+    find = "find %s -prune ! -user %s" % (paths, quote.shell(find_web_user()))
+    return command(
+        "give the sockets of the pools to " + find_web_user(),
+        run = "%s -exec chown -h %s {} + 2>/dev/null || :" % (find, quote.shell(find_web_user())),
+        only_if = '[ -n "$(%s 2>/dev/null)" ]' % find,
+    )
+
+# A pool of the data replaces the one of the same name, and has another socket.
+def ending_sockets(config, at, files):
+    nginx = module_config("nginx") or {}
+    sites = list(nginx.get("absent_sites", [])) + [site["name"] for site in nginx.get("sites", [])]
+    replaced = " ".join(["/etc/nginx/conf.d/%s.conf" % name for name in sites])
+    return in_force(
+        "sockets of the pools of PHP",
+        read = assign(pools = at.pools, sockets = at.sockets, replaced = replaced, names = " ".join([pool.name for pool in config.pools])) + render("read-sockets.sh"),
+        blocks = files,
+        help = "write the new socket there and reload that server after the run, or give the pool another name",
+    ) if files else None
 
 # Such a pool is not in the data, and a setting of its own is its right.
 def pools_of_others(config, at):
@@ -149,6 +176,7 @@ def conf(pool, config, at):
         user = pool.user or pool.name,
         socket = "%s/%s.sock" % (at.sockets, pool.name),
         debian = config.suil.family == "debian",
+        web_user = find_web_user(),
         lines = ["php_admin_value[%s] = %s" % (name, format_value(name, settings[name])) for name in settings],
     )
     return file(

@@ -29,3 +29,4 @@ resources:
   - service php-fpm: {enabled: true, running: true}
   - in_force settings of PHP
   - in_force settings of other pools of PHP
+  - in_force sockets of the pools of PHP

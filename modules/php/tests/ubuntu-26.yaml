@@ -15,3 +15,4 @@ resources:
   - command remove pools that are no longer in the data
   - service php8.5-fpm
   - in_force settings of PHP
+  - in_force sockets of the pools of PHP

@@ -3,6 +3,7 @@ attributes: {name: /srv/c/d, mode: "0750"}
 holds: is 'directory 750' stat -c '%F %a' /srv/c/d
 changes:
   mode: {to: "0711", holds: is 711 stat -c %a /srv/c/d}
+  initial_group: {to: mail, before: rmdir /srv/c/d, holds: is mail stat -c %G /srv/c/d}
   owner: {to: anna, holds: is anna stat -c %U /srv/c/d}
   group: {to: devs, holds: is devs stat -c %G /srv/c/d}
   recursive: {to: true, before: touch /srv/c/d/x, shown: /srv/c/d/x, holds: "is anna:devs stat -c %U:%G /srv/c/d/x"}

@@ -18,6 +18,16 @@ steps:
     holds: is active systemctl is-active wiki; has sleep cat /opt/wiki/current/step
   - run: cd /srv/source; git -c user.name=a -c user.email=a@example.com revert --no-edit HEAD
     holds: is active systemctl is-active wiki
+  - run: systemd-run -q -u old systemd-socket-activate -l 127.0.0.1:8098 true; soon has 8098 ss -ltn
+    data: |
+      modules: [apps]
+      apps: {items: [{name: wiki, user: web, repo: /srv/source, run: A=1 ./step served, ports: [8098]}]}
+    fails: ["port `8098` belongs to the process"]
+  - run: systemctl stop old
+    data: |
+      modules: [apps]
+      apps: {items: [{name: wiki, user: web, repo: /srv/source, run: systemd-socket-activate -l 127.0.0.1:8098 true, ports: [8098]}]}
+    holds: has 8098 ss -ltn
   - run: |
       mkdir /etc/systemd/system/wiki.service.d; cd /etc/systemd/system/wiki.service.d; echo B=old >/etc/wiki.env
       printf '[Service]\nUser=web\nNice=3\nEnvironment=AB=1 "A=old one"\nEnvironmentFile=-/etc/wiki.env\nExecStart=\nExecStart=/bin/sleep 999\n' >override.conf

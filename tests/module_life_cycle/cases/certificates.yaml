@@ -26,8 +26,10 @@ steps:
     holds: sleep 1; has "$(cat /root/pebble/issuer-0)" show b.example.com; has id-ecPublicKey show b.example.com
   - data: |
       modules: [nginx, certificates]
-      nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: b.example.com, root: /srv, certificate: acme}]}
+      nginx: {sites: [{name: a.example.com, aliases: [B.example.com, c.example.com], root: /srv, certificate: acme}]}
       certificates: {server: "https://localhost:14000/dir", key: rsa, items: [{names: [a.example.com, b.example.com]}]}
+    says: ["lacks them\nnote: c.example.com of the site a.example.com\nhelp"]
+    prune: yes
     holds: "sleep 1; has 'Algorithm: rsaEncryption' show a.example.com"
   - run: sed -i 's/^authenticator = .*/authenticator = standalone/' /etc/letsencrypt/renewal/a.example.com.conf
     holds: certbot renew -q --force-renewal --no-random-sleep-on-renew --cert-name a.example.com

@@ -11,7 +11,7 @@ use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "directory",
-    attributes: &["owner", "group", "mode", "recursive", "only", "ensure", "purge"],
+    attributes: &["owner", "group", "initial_group", "mode", "recursive", "only", "ensure", "purge"],
     build,
     join: None,
     facts: &[("access_below", &["missing", "count list"]), ("strays", &["count list"])],
@@ -29,6 +29,8 @@ pub const ENTRIES_FACT: &str = "folder_entries";
 struct DirectoryResource {
     common: CommonAttributes,
     access: DesiredAccess,
+    /// The access of a folder that does not exist yet.
+    initial_access: DesiredAccess,
     present: bool,
     /// True if `absent` removes the folder with its content, and not only an empty folder.
     purge: bool,
@@ -68,6 +70,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     Ok(Arc::new(DirectoryResource {
         below: recursive.then(|| AccessBelow::new(&path, owner, group, access.mode)),
         only,
+        initial_access: DesiredAccess {
+            group: access.group.clone().or(from.account("initial_group")?),
+            ..access.clone()
+        },
         access,
         present,
         purge,
@@ -111,7 +117,10 @@ impl Resource for DirectoryResource {
         let (kind, there) = found.follow_links();
         let through = found.format_through(self.name());
         let path = shell::quote(self.name());
-        let words = self.access.script_arguments(&found, (*kind == PathType::Directory).then_some(there));
+        let words = match kind {
+            PathType::Directory => self.access.script_arguments(&found, Some(there)),
+            _ => self.initial_access.script_arguments(&found, None),
+        };
         let mut changes = Vec::new();
         let mut change = match kind {
             // A broken symlink is in the way.
@@ -123,7 +132,7 @@ impl Resource for DirectoryResource {
                 ResourceChange {
                     verb: OperationVerb::Create,
                     title: format!("make directory {}{through}", self.name()),
-                    diff: ResourceDiff { attributes: self.access.new_attributes(&found), text: None },
+                    diff: ResourceDiff { attributes: self.initial_access.new_attributes(&found), text: None },
                     action: OperationAction::script(format!("make_directory {path} {words}\n")),
                     ..ResourceChange::default()
                 }

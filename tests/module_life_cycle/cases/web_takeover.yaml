@@ -1,0 +1,31 @@
+# A site that nginx reads through its group, and one that was made by hand and uses Debian's pool.
+before: |
+  echo 'get() { curl -4s -H "Host: $1" "localhost$2"; }' >/root/functions
+  install_packages nginx php8.2-fpm curl
+  useradd web; install -d -o deploy -g www-data -m 750 /srv/shop; install -d -m 700 /srv/closed; mkdir /srv/hand /srv/closed/site
+  echo '<?php echo "hand";' >/srv/hand/index.php; echo '<?php echo "shop";' >/srv/shop/index.php; echo static >/srv/closed/site/index.html
+  printf 'server { listen 80; server_name hand; location / { include fastcgi_params; fastcgi_param SCRIPT_FILENAME /srv/hand/index.php;\nfastcgi_pass unix:/run/php/php8.2-fpm.sock; } }\n' >/etc/nginx/conf.d/hand.conf
+  systemctl enable nginx; systemctl restart nginx
+whole: is '<?php echo "shop";' cat /srv/shop/index.php
+steps:
+  - data: "{modules: [php], php: {pools: [{name: www, user: www-data, children: 20}]}}"
+    fails: ["/etc/nginx/conf.d/hand.conf:2 uses /run/php/php8.2-fpm.sock of the pool `www`, which moves to /run/php/www.sock"]
+    holds: is hand get hand /
+  - run: cd /etc/nginx/conf.d; sed 's/_name hand/_name old/' hand.conf >old.conf; sed -i s/php8.2-fpm.sock/www.sock/ hand.conf
+    data: "{modules: [php, nginx], php: {pools: [{name: www, user: www-data, children: 20}]}, nginx: {absent_sites: [old]}}"
+    holds: soon is hand get hand /
+  - data: |
+      modules: [php, nginx]
+      php: {pools: [{name: shop}]}
+      nginx: {sites: [{name: shop, root: /srv/shop, php: shop}, {name: static, root: /srv/closed/site}]}
+    fails: ["^\nnote: the user www-data cannot use `/srv/closed/site`\nhelp", data/roles/]
+    holds: is shop get shop /
+  - run: chgrp deploy /srv/closed; chmod 750 /srv/closed; usermod -aG deploy www-data
+    says: [restore groups of the workers of nginx]
+    holds: soon is static get static /
+  - run: chmod 711 /srv/closed; chmod 755 /srv/shop
+    data: |
+      modules: [php, nginx]
+      php: {pools: [{name: shop}]}
+      nginx: {user: web, sites: [{name: shop, root: /srv/shop, php: shop}, {name: static, root: /srv/closed/site}]}
+    holds: soon is shop get shop /; is static get static /; has web ps -o user= -C nginx
