@@ -18,7 +18,11 @@ def resources(config):
     packages = [package(name) for name in ["nftables", "fail2ban-server" if family == "redhat" else "fail2ban"] + FAMILIES[family]]
 
     # On Ubuntu 24.04, jail.d/defaults-debian.conf makes all jails read the journal, also those of programs that log to files.
-    content = render("suil.local.j2", config, ports = other_ssh_ports(config), resets_backend = is_release(config, "ubuntu 24"))
+    resets_backend = is_release(config, "ubuntu 24")
+
+    # Postfix of Debian 12 and Ubuntu logs under the unit of its instance, which the filter does not name (fail2ban#3692).
+    postfix_jails = ["postfix", "postfix-rbl", "postfix-sasl"] if family == "debian" else []
+    content = render("suil.local.j2", config, ports = other_ssh_ports(config), resets_backend = resets_backend, postfix_jails = postfix_jails)
     conf = file("/etc/fail2ban/jail.d/suil.local", content = content)
     usual = {"maxretry": str(config.retries), "findtime": config.within, "bantime": config.ban, "enabled": "true"}
     usual |= {"ignoreip": " ".join(["127.0.0.1/8", "::1"] + list(config.ignore))} if config.ignore else {}

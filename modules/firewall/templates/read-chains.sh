@@ -39,6 +39,10 @@ has_ufw() {
     grep -qsi '^ENABLED=yes' /etc/ufw/ufw.conf && command -v ufw >/dev/null
 }
 
+has_firewalld() {
+    [ -d /etc/firewalld ] && { systemctl is-enabled --quiet firewalld || systemctl is-active --quiet firewalld; }
+}
+
 # Prints the earlier rules that the data does not replace: all but those for incoming connections.
 list_ending_rules() {
     read_earlier_rules |
@@ -48,8 +52,7 @@ list_ending_rules() {
             $3 != "forward" && $4 ~ /(^| )(accept|counter)( comment .*)?$/ && $4 !~ / set / { next }
             { print path ": " $1 ", " $2 ": " $4 }'
     ! has_ufw || awk '/^\*/ { is_filter = $1 == "*filter" } /^-[AI] / && !is_filter { print FILENAME ":" FNR ": " $0 }' /etc/ufw/before*.rules /etc/ufw/after*.rules
-    [ ! -d /etc/firewalld ] || ! systemctl is-enabled --quiet firewalld ||
-        grep -Hns -e '<masquerade' -e '<forward-port' /etc/firewalld/zones/*.xml /etc/firewalld/policies/*.xml || :
+    ! has_firewalld || grep -Hns -e '<masquerade' -e '<forward-port' /etc/firewalld/zones/*.xml /etc/firewalld/policies/*.xml || :
 }
 
 # Prints the earlier rules that shut out certain hosts, or packets that the node would pass on. `forward` is that of the data.
@@ -57,15 +60,30 @@ list_ending_limits() {
     [ "$forward" = leave ] && grep -qsx 1 /proc/sys/net/ipv4/ip_forward /proc/sys/net/ipv6/conf/all/forwarding && is_router=1 || is_router=0
     read_earlier_rules | awk -F '\t' -v path="$path" -v is_router="$is_router" '
         $3 == "input" && $4 ~ /saddr/ || is_router && $3 $4 == "forwardpolicy drop" { print path ": " $1 ", " $2 ": " $4 }'
+    ! has_firewalld || for file in /etc/firewalld/zones/*.xml /etc/firewalld/policies/*.xml /etc/firewalld/direct.xml; do
+        [ ! -f "$file" ] || awk '
+            /<rule[ >]/ { place = FILENAME ":" FNR ":" }
+            place != "" { $1 = $1; place = place " " $0 }
+            place == "" && /<source / { $1 = $1; print FILENAME ":" FNR ": " $0 }
+            /<\/rule>/ { print place; place = "" }' "$file"
+    done
     has_ufw || return 0
     awk '$2 == "tuple" && ($4 !~ /^allow/ || $9 !~ /\/0$/) { sub(/^### tuple ### /, ""); print FILENAME ":" FNR ": " $0 }' /etc/ufw/user*.rules
     [ "$is_router" = 0 ] || grep -HnE '^DEFAULT_FORWARD_POLICY="?(DROP|REJECT)' /etc/default/ufw || :
 }
 
-# A packet must pass all tables. Prints those that end by dropping, and have no rule for a port of `allowed`, whose items
-# are PROTOCOL,PORTS,SOURCE.
+# A packet must pass all tables: those in force, and those that netfilter-persistent loads at the next boot.
 list_dropping_tables() {
-    nft -s list ruleset 2>/dev/null | split_rules | awk -F '\t' -v allowed="$allowed" '
+    nft -s list ruleset 2>/dev/null | find_dropping_tables 'stays closed'
+    saved=/etc/iptables/rules.v4
+    [ -s $saved ] && systemctl is-enabled --quiet netfilter-persistent || return 0
+    unshare -n sh -c "iptables-restore <$saved && nft -s list ruleset" 2>/dev/null | find_dropping_tables "is closed at boot by $saved"
+}
+
+# find_dropping_tables WORDS: prints the tables on stdin that end by dropping, and have no rule for a port of `allowed`,
+# whose items are PROTOCOL,PORTS,SOURCE.
+find_dropping_tables() {
+    split_rules | awk -F '\t' -v allowed="$allowed" -v state="$1" '
         function has_port(ports, port, count, items, ends, at) {
             for (count = split(ports, items, " "); ++at <= count; ) {
                 if (split(items[at], ends, "-") == 1) ends[2] = ends[1]
@@ -86,7 +104,7 @@ list_dropping_tables() {
             for (table in dropping) for (at = split(allowed, rules, " "); at > 0 && !(table in is_unknown); at--) {
                 split(rules[at], rule, ",")
                 if (!has_port(rule[3] == "any" ? for_all[table] : for_some[table], rule[2] + 0) && !index(all[table], " " rule[3] " "))
-                    print "the " toupper(rule[1]) " port `" rule[2] "` stays closed: " dropping[table] " of " table " drops it"
+                    print "the " toupper(rule[1]) " port `" rule[2] "` " state ": " dropping[table] " of " table " drops it"
             }
         }' | sort
 }

@@ -28,6 +28,10 @@ def hosts(config):
         read = "grep -Hn \"^#.*configured 'manage_etc_hosts'\" /etc/hosts || true",
         warning = "cloud-init writes /etc/hosts at each boot, without the names of the data",
         help = "give cloud-init `manage_etc_hosts: localhost`, and remove that comment",
+    ) if config.hosts else None, in_force(
+        "names in /etc/hosts",
+        read = assign(wanted = content) + render("read-hosts.sh"),
+        help = "remove the name from that line",
     ) if config.hosts else None]
 
 def networkd(config, links):

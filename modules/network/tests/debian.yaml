@@ -11,6 +11,7 @@ facts:
 resources:
   - "block /etc/hosts: suil network": {content: "192.0.2.9 db.example.com\n"}
   - in_force /etc/hosts for the next boot
+  - in_force names in /etc/hosts
   - command refusal of stanzas that suil cannot take over
   - package ifupdown
   - package resolvconf

@@ -17,6 +17,11 @@ steps:
     holds: is 4 fail2ban-client get sshd maxretry; has 192.0.2.1 fail2ban-client get sshd ignoreip
   - run: printf '[sshd]\nenabled = false\n' >/etc/fail2ban/jail.d/zz.local
     fails: ["`sshd.enabled` is `false`"]
+  - run: |
+      rm /etc/fail2ban/jail.d/zz.local
+      echo 'refuse() { systemd-run -q --wait -u postfix@- sh -c "logger -t postfix/smtpd -i \"NOQUEUE: reject: RCPT from unknown[192.0.2.9]: 554 5.7.1 <b@y.test>: Relay access denied; from=<a@x.test> to=<b@y.test> proto=SMTP helo=<x.test>\"; sleep 0.5"; }' >/root/functions
+    data: "{modules: [fail2ban], fail2ban: {retries: 2, jails: {sshd: {}, postfix: {ignoreself: 'false'}}}}"
+    holds: soon fail2ban-client status postfix; refuse; refuse; refuse; soon has 192.0.2.9 fail2ban-client status postfix
   # Many files are copies of jail.conf.
   - run: printf '[recidive]\nbantime  = 1w\nfindtime = 1d\n' >/etc/fail2ban/jail.d/zz.local
     data: "{modules: [fail2ban], fail2ban: {retries: 4, jails: {recidive: {}}}}"

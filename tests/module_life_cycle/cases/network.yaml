@@ -21,6 +21,11 @@ before: |
   ifup -a; ip addr add 192.168.1.100/24 dev eth1 label eth1:vip
 whole: has 192.168.10.1/24 show eth1; has 192.168.2.1/24 show eth2; lacks 192.168.99 show eth2; has 127.0.0.9 cat /etc/resolv.conf
 steps:
+  - run: printf '192.168.50.10 old DB\nfd00::10 db\n2001:0db8:0:0000::0007 six\n127.0.1.1 own\n' >>/etc/hosts
+    data: "{modules: [network], network: {hosts: {db: 192.168.50.20, own: 192.168.50.21, six: '2001:db8::7'}}}"
+    fails: ["^\nnote: `db` is 192.168.50.10 in /etc/hosts:"]
+  - run: grep -v 192.168.50.10 /etc/hosts >/root/hosts; cat /root/hosts >/etc/hosts
+    holds: has 192.168.50.20 getent ahostsv4 db; lacks 192.168.50.10 getent ahostsv4 db
   - data: "{modules: [network], network: {interfaces: {br1: {bridge: {interfaces: [eth1]}, addresses: [192.168.1.1/24]}}}}"
     fails: [has the alias eth1:0, were undone]
   - data: "{modules: [network], network: {interfaces: {br3: {bridge: {interfaces: [eth3]}, addresses: [192.168.4.1/24]}}}}"
