@@ -13,13 +13,27 @@ mod undone_network;
 
 use crate::common::fleet::FleetWorkspace;
 use crate::common::processes::CommandOutput;
+use std::cell::Cell;
 use std::process::{Command, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// The spare disks of a new machine.
+const ALL_DISKS: &str = "b c d";
 
 /// The virtual machine, and a workspace in which it is the node `vm`. Only one test at a time has it.
 struct Machine {
     workspace: FleetWorkspace,
+    has_other_disks: Cell<bool>,
     _lock: MutexGuard<'static, ()>,
+}
+
+/// A saved state does not have the order of the disks, so the next test must not find the machine running with another one.
+impl Drop for Machine {
+    fn drop(&mut self) {
+        if self.has_other_disks.get() {
+            self.control("kill", &[]);
+        }
+    }
 }
 
 impl Machine {
@@ -37,7 +51,7 @@ impl Machine {
     fn start(image: &str, tag: &str) -> Machine {
         static LOCK: Mutex<()> = Mutex::new(());
         let lock = LOCK.lock().unwrap_or_else(PoisonError::into_inner);
-        let machine = Machine { workspace: FleetWorkspace::new(&[]), _lock: lock };
+        let machine = Machine { workspace: FleetWorkspace::new(&[]), has_other_disks: Cell::new(false), _lock: lock };
         if machine.control("back", &[tag]).status != 0 {
             let reset = machine.command("reset", &[]).env("VM_IMAGE", image).output().expect("vm runs");
             CommandOutput::from(reset).expect(0);
@@ -73,6 +87,13 @@ impl Machine {
     /// Restarts the machine, and waits until a login works.
     fn reboot(&self) {
         self.control("reboot", &[]).expect(0);
+    }
+
+    /// Cuts the power, and starts the machine with these spare disks.
+    fn restart_with_disks(&self, disks: &str) {
+        self.control("kill", &[]).expect(0);
+        self.has_other_disks.set(disks != ALL_DISKS);
+        CommandOutput::from(self.command("up", &[]).env("VM_DISKS", disks).output().expect("vm runs")).expect(0);
     }
 
     /// Applies `role` as the node's data, and expects this exit code.

@@ -59,9 +59,8 @@ fn disks_that_change_their_names_keep_their_folders() {
     };
     apply_storage(&machine, &disks("/dev/vd"), 0);
     let before = machine.run(&format!("sync; {STATE}"));
-    machine.control("kill", &[]).expect(0);
     // vdb is the other filesystem now, and vdc is empty.
-    assert!(machine.command("up", &[]).env("VM_DISKS", "c d b").output().expect("vm runs").status.success());
+    machine.restart_with_disks("c d b");
     expect_refusal(&machine, &disks("/dev/vd"), "would take the place of UUID=");
     assert_eq!(machine.run(&format!("! blkid -p /dev/vdc && {STATE}")), before);
     assert!(apply_storage(&machine, &disks("/dev/disk/by-id/virtio-disk-"), 0).contains("nothing to do"));

@@ -141,7 +141,7 @@ facts_volume() {
         facts_none "lvs: $facts_lines" 1 "$@"
         return
     }
-    facts_words=$(pvs --noheadings -o vg_name,pv_uuid 2>&1) || {
+    facts_words=$(pvs --noheadings --nosuffix --units m -o vg_name,pv_uuid,pv_name,pv_size,dev_size 2>&1) || {
         facts_none "pvs: $facts_words" 1 "$@"
         return
     }
@@ -157,7 +157,9 @@ facts_volume() {
         fi
         facts_value=$(printf '%s\n' "$facts_lines" | awk -v n="$facts_name" '$1 "/" $2 == n { print $3, $4 }')
         facts_found=$(printf '%s\n' "$facts_words" | awk -v g="${facts_name%%/*}" '$1 == g { printf "%s ", $2 }')
-        fact "$facts_id" tool=yes group=yes "total=$1" "free=$2" "extent=$3" "size=${facts_value% *}" \
+        # LVM keeps some space for itself, and uses only whole extents.
+        facts_line=$(printf '%s\n' "$facts_words" | awk -v g="${facts_name%%/*}" -v extent="$3" '$1 == g && $5 - $4 > 128 + extent / 1048576 { printf "%s ", $3 }')
+        fact "$facts_id" tool=yes group=yes "grown=${facts_line% }" "total=$1" "free=$2" "extent=$3" "size=${facts_value% *}" \
             "members=$facts_found" "filesystem=$(volume_filesystem_size "/dev/$facts_name" "${facts_value#* }")"
         shift 4
     done

@@ -1,4 +1,5 @@
 load("@stock//packages/code/apt_sources.star", "other_keys")
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "base_system", "for_system")
 
 # The packages of Docker's own repository. Those of distributions exclude them.
@@ -41,7 +42,36 @@ def resources(config):
     check = CHECK % "/etc/docker/daemon.json" if config.daemon else None
     server = service("docker", enabled = True, running = True, restart_on = settings[1:], check = check)
     containerd = [] if family == "alpine" else [service("containerd", enabled = True, running = True)]
-    return [repo(config)] + settings + packages + data_disk(config) + containerd + [server] + [access(name) for name in distinct(config.users)] + pruning(config)
+    return [repo(config)] + settings + packages + data_disk(config) + containerd + [server] + [access(name) for name in distinct(config.users)] + pruning(config) + [data_folder(config, settings[1:])]
+
+FIND_FOLDER = r"""
+found=$(sed -n 's/.*"data-root"[[:space:]]*:[[:space:]]*"\([^"]*\)".*/\1/p' /etc/docker/daemon.json 2>/dev/null)
+found=${found:-/var/lib/docker}
+[ "${found%/}" != "${wanted%/}" ] || exit 0
+"""
+
+LIST_LOST_DATA = """
+[ ! -d "$wanted/containers" ] || exit 0
+for path in "$found"/containers/* "$found"/volumes/*/; do
+    [ ! -e "$path" ] || { echo "Docker has its containers and volumes in $found, and would start without them in $wanted"; break; }
+done
+"""
+
+# Without `daemon`, the file stays as it is, and the drop-in does not know its folder.
+def data_folder(config, settings):
+    start = assign(wanted = find_data_root(config)) + FIND_FOLDER
+    if settings:
+        help = "keep `data-root` in `docker.daemon`, or stop Docker and copy the folder first"
+        return in_force("folder of Docker's data", read = start + LIST_LOST_DATA, blocks = settings, help = help)
+    return in_force(
+        "folder of Docker's data",
+        read = start + 'echo "/etc/docker/daemon.json has the data-root $found"',
+        warning = "Docker may start before the disk with its data is mounted",
+        help = "put the settings of that file into `docker.daemon`",
+    ) if config.suil.family != "alpine" else None
+
+def find_data_root(config):
+    return str(config.daemon.get("data-root", "/var/lib/docker"))
 
 # Older versions cannot check a file. Before the first installation there is nothing that could.
 CHECK = "! dockerd --help 2>/dev/null | grep -q -e --validate || dockerd --validate --config-file=%s"
@@ -58,7 +88,7 @@ def daemon_json(settings):
 def data_disk(config):
     if config.suil.family == "alpine":
         return []
-    folder = quote.unit(str(config.daemon.get("data-root", "/var/lib/docker")))
+    folder = quote.unit(find_data_root(config))
     return [unit("docker.service.d/suil.conf", content = "# Written by suil.\n[Unit]\nRequiresMountsFor=%s\n" % folder)]
 
 def repo(config):

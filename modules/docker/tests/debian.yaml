@@ -52,3 +52,4 @@ resources:
   - service docker
   - command add deploy to the group docker
   - timer docker-prune
+  - in_force folder of Docker's data

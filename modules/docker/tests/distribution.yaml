@@ -18,3 +18,4 @@ resources:
   - service containerd
   - service docker
   - timer docker-prune
+  - in_force folder of Docker's data

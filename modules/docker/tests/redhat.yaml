@@ -16,3 +16,4 @@ resources:
   - service containerd
   - service docker
   - timer docker-prune
+  - in_force folder of Docker's data

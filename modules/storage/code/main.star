@@ -1,3 +1,5 @@
+load("@stock//packages/code/script.star", "assign")
+
 # The packages with the tools of each type.
 TOOLS = {"xfs": "xfsprogs", "btrfs": "btrfs-progs", "vfat": "dosfstools"}
 
@@ -10,6 +12,8 @@ CLIENTS = {
     "suse": {"nfs": "nfs-client", "nfs4": "nfs-client", "cifs": "cifs-utils"},
 }
 ZRAM = {"debian": "systemd-zram-generator", "redhat": "zram-generator", "suse": "zram-generator"}
+
+EXPORTS = "/etc/exports.d/suil.exports"
 
 def resources(config):
     family = config.suil.family
@@ -67,6 +71,12 @@ def exporting(exports, family):
     if not exports:
         return []
     lines = ["\"%s\" %s\n" % (item.path, " ".join(["%s(%s)" % (host, item.options) for host in item.to])) for item in exports]
-    conf = file("/etc/exports.d/suil.exports", content = "# Written by suil.\n" + "".join(lines))
+    conf = file(EXPORTS, content = "# Written by suil.\n" + "".join(lines))
     server = service("nfs-server", enabled = True, running = True, reload_on = [conf])
-    return [package(NFS[family]), directory("/etc/exports.d"), conf, server]
+    in_use = in_force(
+        "exports of NFS",
+        read = assign(own = EXPORTS) + render("read-exports.sh"),
+        help = "remove the other entry and run `exportfs -r`, or create the folder",
+        needs = [conf, server],
+    )
+    return [package(NFS[family]), directory("/etc/exports.d"), conf, server, in_use]

@@ -24,6 +24,7 @@ resources:
         # Written by suil.
         "/srv/files" 192.0.2.0/24(ro) *.example.com(ro)
   - service nfs-server
+  - in_force exports of NFS
 operations:
   - install xfsprogs, lvm2, nfs-kernel-server
   - create the volume group vg0 on /dev/sdb

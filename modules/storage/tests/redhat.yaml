@@ -10,3 +10,4 @@ resources:
   - directory /etc/exports.d
   - file /etc/exports.d/suil.exports: {content: "# Written by suil.\n\"/srv\" *(rw,sync,no_subtree_check)\n"}
   - service nfs-server
+  - in_force exports of NFS

@@ -10,5 +10,5 @@ texts:
   name: {to: "/srv/c/{text}", holds: swapoff "/srv/c/$TEXT" && swapon -a && swapoff "/srv/c/$TEXT"}
   options: swapon ignores the options that it does not know
 in_the_way: {path: /srv/c/swap}
-failure: {with: {size: 900G}, state: cat /proc/swaps}
+failure: {before: break_tool swapoff, with: {size: 4M}, state: cat /proc/swaps, after: rm /usr/local/sbin/swapoff}
 gone: "[ ! -e /srv/c/swap ] && ! grep /srv/c/swap /etc/fstab"

@@ -103,7 +103,7 @@ steps:
       storage: {filesystems: [{device: /dev/disk/by-id/virtio-disk-d, mount: /srv/d}]}
     prune: true
     holds: |
-      is '' docker ps -aq
+      is web-before-suil docker ps -a --format '{{.Names}}'
       is '' podman ps -aq
       lacks web.service systemctl list-unit-files
       lacks api.service systemctl list-unit-files

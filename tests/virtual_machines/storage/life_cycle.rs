@@ -7,13 +7,10 @@
 #![allow(clippy::print_stderr, reason = "a test that fails shows its steps and their plans")]
 
 use super::Machine;
-use crate::common::processes::CommandOutput;
+use crate::virtual_machines::ALL_DISKS;
 use suil_base::core::PlainValue;
 
 const FUNCTIONS: &str = include_str!("../../kind_contract/functions.sh");
-
-/// The spare disks of a new machine.
-const ALL_DISKS: &str = "b c d";
 
 #[test]
 #[ignore = "needs a virtual machine"]
@@ -25,6 +22,12 @@ fn storage_keeps_its_data() {
 #[ignore = "needs a virtual machine"]
 fn containers_keep_their_data_behind_the_firewall() {
     run_case("containers");
+}
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn what_was_made_by_hand_stays_or_stops_the_run() {
+    run_case("takeover");
 }
 
 fn run_case(name: &str) {
@@ -65,8 +68,7 @@ fn restart(machine: &Machine, disks: &str, has_these_disks: bool) {
         machine.reboot();
     } else {
         machine.run("sync");
-        machine.control("kill", &[]).expect(0);
-        CommandOutput::from(machine.command("up", &[]).env("VM_DISKS", disks).output().expect("vm runs")).expect(0);
+        machine.restart_with_disks(disks);
     }
     // It ends with 1 if a unit has failed, which the readers check.
     machine.run("systemctl is-system-running --wait || :");

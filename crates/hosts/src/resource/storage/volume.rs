@@ -190,7 +190,7 @@ impl Resource for VolumeResource {
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        self.warn_of_unused_devices(facts)
+        self.warn_of_unused_devices(facts).or_else(|| self.warn_of_grown_devices(facts))
     }
 }
 

@@ -1,6 +1,6 @@
 //! The group of a volume: its devices, and the space that its volumes share.
 
-use super::{VolumeResource, has_group, read_number};
+use super::{VolumeResource, VolumeSize, has_group, read_number};
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::storage::filesystem::{full_device_problem, read_device_content, request_device};
@@ -67,6 +67,14 @@ impl VolumeResource {
             let warning = refusals.into_iter().fold(Problem::warning(what), |warning, note| warning.note(note));
             path::add_place(self, warning).help("list all devices of the group, and name them as in /dev/disk/by-id")
         })
+    }
+
+    /// The rest of a device may be left free on purpose, so suil does not take it.
+    pub(super) fn warn_of_grown_devices(&self, facts: &Facts) -> Option<Problem> {
+        let devices = facts.known_fields(&self.request()).ok()?.text("grown").filter(|devices| !devices.is_empty())?;
+        let what = format!("volume `{}`: its group uses only a part of {devices}", self.name());
+        let follows_group = self.grow && !matches!(self.size, VolumeSize::Bytes(_));
+        follows_group.then(|| Problem::warning(what).help(format!("run `pvresize {devices}`, and apply again")))
     }
 
     /// The space of the group after its new devices are added.
