@@ -28,17 +28,19 @@ macro_rules! life_cycles {
         #[test]
         #[ignore = "needs the fleet"]
         fn $module() {
-            live_through(include_str!(concat!("module_life_cycle/cases/", stringify!($module), ".yaml")));
+            live_through(stringify!($module));
         }
     )*};
 }
 
 life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics nginx packages php postgresql services time updates valkey);
-life_cycles!(network network_takeover network_networkd);
+life_cycles!(accounts firewall_others late_address network network_takeover network_networkd postgresql_upgrade web_takeover);
 
-fn live_through(case: &str) {
+fn live_through(name: &str) {
+    let path = format!("{}/tests/module_life_cycle/cases/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
+    let case = std::fs::read_to_string(path).expect("the file of the case");
     let renamed = ON_TRIXIE.iter().filter(|_| NODE.starts_with("trixie"));
-    let case = renamed.fold(case.to_owned(), |case, (old, new)| case.replace(old, new));
+    let case = renamed.fold(case, |case, (old, new)| case.replace(old, new));
     let case = PlainValue::from_yaml(&case.replace("OWN_ADDRESS", &node_address(&NODE))).expect("a case");
     let workspace = FleetWorkspace::new(&[&NODE]);
     workspace.write("data/common.yaml", &format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml")));

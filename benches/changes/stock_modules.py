@@ -54,8 +54,9 @@ def measure_readings(args: argparse.Namespace, folder: Path) -> None:
             node.write_workspace(workspace, DATA)
             shutil.copytree(ROOT / "modules", workspace / "modules")
         for code in (folder / "without/modules").glob("*/code/*.star"):
-            if "in_force(" in code.read_text():
-                code.write_text(code.read_text() + "\ndef in_force(*_words, **_attributes):\n    return None\n")
+            text = code.read_text().replace("@stock//", "@modules//")
+            stub = "\ndef in_force(*_words, **_attributes):\n    return None\n"
+            code.write_text(text + stub if "in_force(" in text else text)
         for workspace in workspaces.values():
             time_command(apply, workspace)
         for _ in range(args.rounds):
