@@ -49,7 +49,7 @@ impl DesiredState {
     fn list_differences<'a>(&'a self, facts: &'a Facts) -> impl Iterator<Item = (&'a dyn Resource, LastingDifference)> {
         let all = self.parts.iter().flat_map(move |module_state| {
             module_state.resources.iter().filter_map(move |resource| {
-                let difference = resource.verify(facts).filter(|found| !self.has_any_service(found.services))?;
+                let difference = resource.verify(facts).filter(|found| !self.declares_any(&found.excused_by))?;
                 Some((&**resource, self.locate_difference(module_state, difference)))
             })
         });
@@ -58,9 +58,11 @@ impl DesiredState {
         all.filter(move |(_, difference)| named.insert(difference.problem.what.clone()))
     }
 
-    fn has_any_service(&self, names: &[&str]) -> bool {
-        let mut services = self.resources().filter(|resource| resource.kind() == "service");
-        !names.is_empty() && services.any(|service| names.contains(&service.normal_name().as_str()))
+    fn declares_any(&self, ids: &[ResourceId]) -> bool {
+        let is_declared = |id: &ResourceId| {
+            self.resources().any(|resource| resource.kind() == id.kind() && resource.normal_name() == id.name())
+        };
+        ids.iter().any(is_declared)
     }
 
     /// Moves each problem about a resource of a stock module to the name of that resource in the data.

@@ -50,8 +50,8 @@ pub struct LastingDifference {
     pub subjects: Vec<String>,
     /// The resources that must not change while it lasts.
     pub blocks: Vec<ResourceId>,
-    /// The services that cause it. If the data has one of them, then the data decides, and it is no difference.
-    pub services: &'static [&'static str],
+    /// The resources that cause it, by their normal names. If the data has one of them, it is wanted so.
+    pub excused_by: Vec<ResourceId>,
 }
 
 /// How long an operation may take, and how often it is tried.

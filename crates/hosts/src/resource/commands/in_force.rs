@@ -124,7 +124,7 @@ impl Resource for InForceResource {
                     problem: add_place(self, self.explain(problem, &found)),
                     subjects: found.iter().take(NAMED).flat_map(ValueDifference::list_subjects).collect(),
                     blocks: self.blocks.clone(),
-                    services: &[],
+                    excused_by: Vec::new(),
                 })
             }
         }

@@ -119,7 +119,7 @@ impl Resource for CronResource {
         (!fault.is_empty()).then(|| LastingDifference {
             problem: path::add_place(self, problem),
             subjects: vec![self.name().to_owned()],
-            services: &["cron", "crond", "cronie"],
+            excused_by: ["cron", "crond", "cronie"].map(|name| ResourceId::new(super::service::KIND.name, name)).into(),
             ..LastingDifference::default()
         })
     }
