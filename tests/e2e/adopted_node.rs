@@ -29,7 +29,12 @@ fn the_first_plan_changes_nothing_that_is_in_force_and_the_second_is_empty() {
     let planned: serde_json::Value = serde_json::from_str(&planned.stdout).expect("JSON");
     let operations = planned["nodes"][0]["operations"].as_array().expect("operations");
     let titles: Vec<&str> = operations.iter().filter_map(|operation| operation["title"].as_str()).collect();
-    let want = ["write /etc/ssh/sshd_config.d/00-suil.conf", "reload ssh", "set net.ipv4.tcp_keepalive_time to 600"];
+    let want = [
+        "write /etc/ssh/sshd_config.d/00-suil.conf",
+        "reload ssh",
+        "set net.ipv4.tcp_keepalive_time to 600",
+        "write /var/lib/suil-crontabs",
+    ];
     assert_eq!(titles, want, "{planned:#}");
     let notes = [0, 2].map(|at| operations[at]["judged_then"].as_str().unwrap_or_default());
     assert_eq!(notes, ["no setting changes: all are in force already", "the running kernel has this value already"]);
