@@ -12,6 +12,11 @@ changes:
   purge: {to: true, before: mkdir -p /srv/c/d/y, shown: /srv/c/d/y, holds: "[ ! -e /srv/c/d ]"}
 texts:
   name: {to: "/srv/c/{text}", holds: is 750 stat -c %a "/srv/c/$TEXT"}
+  initial_group:
+    before: |
+      rm -rf /srv/c/d
+      [ "$(printf '%s\n' "$TEXT" | wc -l)" != 1 ] || printf '%s:x:4321:\n' "$TEXT" >>/etc/group
+    holds: sed -i /:4321:/d /etc/group; is 4321 stat -c %g /srv/c/d
 in_the_way: {path: /srv/c/d}
 failure: {with: {name: /srv/c/e, owner: nobody-at-all}, state: ls /srv/c}
 gone: "[ ! -e /srv/c/d ]"
