@@ -48,8 +48,8 @@ $sshd_paths
 END
 }
 
-# sshd_trusts_group GROUP USER: the sshd of Debian lets a group write that has no other member than the user. A group of a
-# directory service counts as such a one.
+# sshd_trusts_group GROUP USER: true if the user is the group's only member, which the sshd of Debian accepts. suil assumes
+# that for a group of a directory service.
 sshd_trusts_group() {
     [ -e /etc/debian_version ] && awk -F : -v group="$1" -v user="$2" '
         NR == FNR { if ($1 == group) { number = $3; is_shared = $4 != "" && $4 != user; has_user = $4 == user }; next }

@@ -41,6 +41,7 @@ facts_container() {
         facts_line=${facts_line#* }
         facts_there=yes
         if [ "$facts_line" != "running $facts_word" ] && [ -n "$facts_source" ]; then
+            # A template that fails does not mean that the image is missing, so the second call decides that.
             # shellcheck disable=SC2016 # a template of Go
             container_paths=$("$facts_kind" image inspect -f '{{range $path, $_ := .Config.Volumes}}{{println $path}}{{end}}' "$facts_source" 2>/dev/null) ||
                 "$facts_kind" image inspect -f x "$facts_source" >/dev/null 2>&1 || facts_there=no

@@ -51,6 +51,7 @@ arrange() {
 
 # for_users FUNCTION: calls it for each user who has lines in the data, or had them.
 for_users() {
+    [ -f "$earlier" ] || [ -n "$wanted" ] || return 0
     [ -f "$earlier" ] || earlier=/dev/null
     for user in $(printf '%s' "$wanted" | cut -f 1 - "$earlier" | sort -u); do
         table=$folder/$user

@@ -30,7 +30,8 @@ def resources(config):
     cleanup = [clean("remove users without a name", "%s | mariadb" % NAMELESS, NAMELESS, server)]
     if "test" not in [d.name for d in config.databases]:
         cleanup.append(clean("remove the empty database test", "mariadb -e 'DROP DATABASE test'", TEST, server))
-    listen = {} if "bind-address" in settings or "bind_address" in settings else {"bind-address": config.listen}
+    bound = settings.get("bind-address", settings.get("bind_address"))
+    listen = {} if bound != None else {"bind-address": config.listen}
     in_use = in_force(
         "settings of MariaDB",
         read = assign(own = path) + render("read-settings.sh"),
@@ -41,7 +42,7 @@ def resources(config):
     port = settings.get("port", "3306")
     ports = [selinux_port(port, type = "mysqld_port_t")] if port.isdigit() and int(port) not in [0, 3306] else []
     checks = [keep_addresses("mariadb", "mariadb", path, [conf]) if listen else None, names_with_capitals(settings, conf)]
-    order = wait_for_addresses("mariadb", settings.get("bind-address", settings.get("bind_address", config.listen)).split(","))
+    order = wait_for_addresses("mariadb", (config.listen if listen else bound).split(","))
     return [package("mariadb-server")] + ports + checks + [conf, order, server, in_use] + cleanup + content(config) + [logins(config, server), wider_rights(config, server)]
 
 LIST_CAPITALS = """mariadb_client 2>/dev/null <<'END' || :

@@ -23,16 +23,18 @@ def hosts(config):
         by_address.setdefault(address, []).append(name)
     content = "".join(["%s %s\n" % (address, " ".join(names)) for address, names in by_address.items()])
     names = block("/etc/hosts", marker = "suil network", content = content, ensure = "present" if config.hosts else "absent")
+    if not config.hosts:
+        return [names]
     return [names, in_force(
         "/etc/hosts for the next boot",
         read = "grep -Hn \"^#.*configured 'manage_etc_hosts'\" /etc/hosts || true",
         warning = "cloud-init writes /etc/hosts at each boot, without the names of the data",
         help = "give cloud-init `manage_etc_hosts: localhost`, and remove that comment",
-    ) if config.hosts else None, in_force(
+    ), in_force(
         "names in /etc/hosts",
         read = assign(wanted = content) + render("read-hosts.sh"),
         help = "remove the name from that line",
-    ) if config.hosts else None]
+    )]
 
 def networkd(config, links):
     files = []

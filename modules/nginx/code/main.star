@@ -57,7 +57,14 @@ def resources(config):
     # The module `php` has this command, so that nginx never passes requests to a pool that does not listen yet.
     pools = ["command start new pools beside the old ones"] if [site for site in config.sites if site.php] else []
     server = service("nginx", enabled = True, running = True, reload_on = changing + certificates + others + pools)
-    return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + changing + [server] + readings(config, folder, changing + [server]) + [first_sites(config, folder, sites), closed_paths(config, runs_as, changing + folders + [server]), worker_groups(system, runs_as, changing + [server]), uncovered_aliases(acme)]
+    needs = changing + [server]
+    checks = readings(config, folder, needs) + [
+        first_sites(config, folder, sites),
+        closed_paths(config, runs_as, needs + folders),
+        worker_groups(system, runs_as, needs),
+        uncovered_aliases(acme),
+    ]
+    return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + needs + checks
 
 # A worker has the groups that its user had when it started.
 def worker_groups(system, runs_as, needs):

@@ -30,8 +30,9 @@ def resources(config):
     name = server + "-server" if family == "debian" else server
     folder = "/etc/" + server
     text = "\n".join(["# Written by suil."] + ["%s %s" % pair for pair in settings(config)])
+    path = folder + "/suil.conf"
     own = file(
-        folder + "/suil.conf",
+        path,
         content = text + "\n",
         owner = "root",
         group = server,
@@ -57,16 +58,16 @@ def resources(config):
     ports = [selinux_port(str(config.port), type = "redis_port_t")] if config.port != 6379 else []
     return [installed] + ports + [keep] + changing + [wait_for_addresses(name, config.listen), running] + readings(config, server, main, changing + [running]) + [
         other_server(config, server, [installed, running]),
-        keep_addresses("valkey", name, folder + "/suil.conf", [own]),
-        lost_changes(config, server, main, own),
+        keep_addresses("valkey", name, path, [own]),
+        lost_changes(config, main, path, own),
     ]
 
 # The file of suil wins against the server's own one, also with a default. `CONFIG REWRITE` copies its settings to the other.
-def lost_changes(config, server, main, own):
+def lost_changes(config, main, path, own):
     defaults = [("port", "port", str(config.port)), ("eviction", "maxmemory-policy", config.eviction)]
     variables = {
         "main": main,
-        "own": "/etc/%s/suil.conf" % server,
+        "own": path,
         "defaults": " ".join(["%s=%s" % (key, value) for field, key, value in defaults if not is_given(field)]),
         "keys": " ".join(FIELDS + list(config.settings.keys())),
     }

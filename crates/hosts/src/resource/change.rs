@@ -50,7 +50,7 @@ pub struct LastingDifference {
     pub subjects: Vec<String>,
     /// The resources that must not change while it lasts.
     pub blocks: Vec<ResourceId>,
-    /// The resources that cause it, by their normal names. If the data has one of them, it is wanted so.
+    /// The resources that cause it, by their normal names. If the data declares one, suil does not report it.
     pub excused_by: Vec<ResourceId>,
 }
 

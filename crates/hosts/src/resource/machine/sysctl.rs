@@ -205,12 +205,12 @@ impl Resource for SysctlResource {
     /// ufw starts after systemd-sysctl, and loads a file of its own.
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
         let lines = facts.known_fields(&self.request()).ok()?.text("ufw")?;
-        let line = find_later_line(&lines, &self.key(), "")?;
-        let is_other = !is_same_value(&line.value, self.value.as_ref()?);
+        let value = self.value.as_ref()?;
+        let line = find_later_line(&lines, &self.key(), "").filter(|line| !is_same_value(&line.value, value))?;
         let problem = Problem::new(format!("sysctl `{}`: ufw sets it to {} at boot", self.name(), line.value))
             .note(format!("{}:{} is read after suil's files", line.path, line.number))
             .help("remove that line");
-        is_other.then(|| LastingDifference {
+        Some(LastingDifference {
             problem: path::add_place(self, problem),
             subjects: vec![self.name().to_owned()],
             ..LastingDifference::default()

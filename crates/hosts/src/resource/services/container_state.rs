@@ -15,11 +15,11 @@ pub(super) struct ContainerState {
     pub state: String,
     pub digest: String,
     pub has_image: bool,
-    /// The volumes that nobody has named, each with its path in the container.
+    /// The anonymous volumes, each with its path in the container.
     unnamed_volumes: Vec<(String, String)>,
     /// The paths for which the image asks for a volume.
     image_volumes: Vec<String>,
-    /// The file of a package for a service of the same name that is in use. Empty if there is none.
+    /// The unit file of a package's service that has the container's name, and runs or is enabled. Otherwise empty.
     packaged_service: String,
 }
 

@@ -113,10 +113,11 @@ impl Resource for CronResource {
 
     /// The daemon may be off on purpose, and its start would also run the jobs of others. So suil does not start it.
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
-        let fault = facts.known_fields(&self.request_verification()?).ok()?.text("fault")?;
+        let fault =
+            facts.known_fields(&self.request_verification()?).ok()?.text("fault").filter(|fault| !fault.is_empty())?;
         let problem = Problem::new(format!("the jobs of cron are not in force: {fault}"))
             .help("list it in `services.units`: as `enabled`, or as `disabled` if no job should run");
-        (!fault.is_empty()).then(|| LastingDifference {
+        Some(LastingDifference {
             problem: path::add_place(self, problem),
             subjects: vec![self.name().to_owned()],
             excused_by: ["cron", "crond", "cronie"].map(|name| ResourceId::new(super::service::KIND.name, name)).into(),
