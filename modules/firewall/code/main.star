@@ -7,7 +7,19 @@ PATHS = {
     "suse": "/etc/nftables.conf",
 }
 
-# The commands that bring firewalld back are kept in the private folder of the session.
+UFW_RUNS = "ufw status 2>/dev/null | grep -q '^Status: active'"
+UFW_STARTS_AT_BOOT = "grep -qsiE '^ENABLED=.?yes' /etc/ufw/ufw.conf && command -v ufw >/dev/null"
+
+# The commands that bring a firewall back are kept in the private folder of the session. If the rules of ufw are not loaded,
+# only its setting for the boot changes: an undo must not load them.
+STOP_UFW = """\
+if %s; then
+    echo 'ufw --force enable' >"$suil_folder/kept-ufw"
+    ufw disable
+else
+    echo 'sed -i s/^ENABLED=no/ENABLED=yes/ /etc/ufw/ufw.conf' >"$suil_folder/kept-ufw"
+    sed -i 's/^ENABLED=.*/ENABLED=no/' /etc/ufw/ufw.conf
+fi""" % UFW_RUNS
 STOP_FIREWALLD = """\
 {
     ! systemctl is-enabled --quiet firewalld || echo 'systemctl enable firewalld || exit'
@@ -18,13 +30,10 @@ systemctl disable --now firewalld"""
 # Another firewall of the distribution. Both at once would drop what one of them allows. It is switched off last, so that
 # a run that fails never leaves the node without a firewall.
 OTHERS = {
-    "ufw": {"only_if": "ufw status 2>/dev/null | grep -q '^Status: active'", "run": "ufw disable", "undo": "ufw --force enable"},
-    "firewalld": {
-        "only_if": "systemctl is-active --quiet firewalld || systemctl is-enabled --quiet firewalld",
-        "run": STOP_FIREWALLD,
-        "undo": '[ ! -f "$suil_folder/kept-firewalld" ] || . "$suil_folder/kept-firewalld"',
-    },
+    "ufw": {"only_if": UFW_STARTS_AT_BOOT + " || " + UFW_RUNS, "run": STOP_UFW},
+    "firewalld": {"only_if": "systemctl is-active --quiet firewalld || systemctl is-enabled --quiet firewalld", "run": STOP_FIREWALLD},
 }
+RESTORE_OTHER = '[ ! -f "$suil_folder/kept-{0}" ] || . "$suil_folder/kept-{0}"'
 
 # The rules in force are compared with those that the file makes in a network of its own. A service that does not run
 # loads the file when it starts.
@@ -46,14 +55,14 @@ def resources(config):
         own_unit = unit("nftables.service.d/suil.conf", content = render("drop_in.conf.j2", config, path = path))
     server = service("nftables", enabled = True, running = True, reload_on = [conf])
     lost = command("load of the firewall's rules", run = "nft -f " + path, unless = IN_FORCE % path, guards_access = True)
-    others = [command("stop of " + name, guards_access = True, **scripts) for name, scripts in OTHERS.items()]
+    others = [command("stop of " + name, guards_access = True, undo = RESTORE_OTHER.format(name), **scripts) for name, scripts in OTHERS.items()]
     versions = distinct([family_of(item["from"]) for item in config.forwarding] + [family_of(item.to) for item in config.redirect])
     routing = [sysctl("net.ipv4.ip_forward" if version == "ip" else "net.ipv6.conf.all.forwarding", value = "1") for version in versions]
     return [package("nftables"), closing(config), own_unit, conf, server, lost] + others + routing + rules_of_others(config, path, conf, others) + [ending_advertisements() if "ip6" in versions else None]
 
 def rules_of_others(config, path, conf, stops):
     allowed = ["%s,%s,%s" % (item.protocol, item.port, item["from"]) for item in config.allow if ":" not in item["from"]]
-    library = assign(path = path, forward = config.forward, allowed = " ".join(allowed)) + render("read-chains.sh")
+    library = assign(path = path, forward = config.forward, allowed = " ".join(allowed)) + "has_ufw() { %s; }\n" % UFW_STARTS_AT_BOOT + render("read-chains.sh")
     return [
         in_force(
             "the rules of the earlier firewall",

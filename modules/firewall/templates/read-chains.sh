@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Reads the rules of others: from the kernel, from the file `path` that suil replaces, or from ufw and firewalld.
+# The module defines has_ufw.
 
 # Turns rules of nftables into lines with tabs: table, chain, hook, and one statement. Sets stay in their statement.
 split_rules() {
@@ -33,10 +34,6 @@ split_rules() {
 read_earlier_rules() {
     [ -f "$path" ] && ! grep -q '^# Written by suil' "$path" && systemctl is-enabled --quiet nftables || return 0
     { unshare -n sh -c "nft -f $path && nft -s list ruleset" 2>/dev/null || cat "$path"; } | split_rules
-}
-
-has_ufw() {
-    grep -qsi '^ENABLED=yes' /etc/ufw/ufw.conf && command -v ufw >/dev/null
 }
 
 has_firewalld() {

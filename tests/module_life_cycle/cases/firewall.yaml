@@ -32,13 +32,14 @@ steps:
     fails: ["table ip vpn, chain post: ip saddr 10.8.0.0/24 masquerade", "does not change `file /etc/nftables.conf`"]
     holds: has masquerade cat /etc/nftables.conf; lacks suil nft list tables
   - run: |
-      sed -i /vpn/d /etc/nftables.conf; install_packages ufw; ufw deny from 192.0.2.8; ufw allow 22/tcp; sed -i s/^ENABLED=no/ENABLED=yes/ /etc/ufw/ufw.conf
+      sed -i /vpn/d /etc/nftables.conf; install_packages ufw; ufw deny from 192.0.2.8; ufw allow 22/tcp; sed -i 's/^ENABLED=no/ENABLED="yes"/' /etc/ufw/ufw.conf
       printf '*nat\n-A POSTROUTING -s 10.9.0.0/24 -j MASQUERADE\nCOMMIT\n' >>/etc/ufw/before.rules
     fails: ["-A POSTROUTING -s 10.9.0.0/24 -j MASQUERADE\nnote: so suil does not change"]
   - run: sed -i /MASQUERADE/d /etc/ufw/before.rules
     says: ["deny any any 0.0.0.0/0 any 192.0.2.8 in\nnote: /etc/default/ufw", "chain input: ip saddr 192.0.2.9 drop", "chain forward: policy drop"]
     fails: [9000/tcp of python3, "note: the TCP port `9001` stays closed: chain input of table inet filter drops it\nhelp"]
-  - run: nft delete table inet filter; sed -i s/^ENABLED=yes/ENABLED=no/ /etc/ufw/ufw.conf
+    holds: is ENABLED=no grep ^ENABLED /etc/ufw/ufw.conf
+  - run: nft delete table inet filter
     data: "{modules: [firewall], firewall: {allow: [{port: 8080, from: 172.30.3.0/24}]}}"
     holds: |
       is open reach far 172.30.3.1:8080; is closed reach inner 172.30.2.1:8080; is closed reach far 172.30.3.1:8081
