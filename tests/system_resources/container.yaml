@@ -271,6 +271,8 @@ a container that another person replaced or stopped is started again:
       $ put_file "$1" /etc/systemd/system/b.service root root 0644
       $ load_new_unit b.service /etc/systemd/system/b.service
       > 723 bytes to /etc/systemd/system/b.service
+    Change: stop the container b that suil did not start, and keep it as b-before-suil
+      $ container_set_aside podman b b-before-suil
     Change: enable and start b.service
       enabled: no -> yes
       running: no -> yes

@@ -38,6 +38,20 @@ steps:
     holds: |
       is shop docker ps -a --format '{{.Names}}'
       is 'true always [A=by-hand]' docker inspect -f '{{.State.Running}} {{.HostConfig.RestartPolicy.Name}} {{.Config.Env}}' shop
+  - data: "{modules: [docker], docker: {source: distribution, compose: no}}"
+    prune: true
+    holds: is shop docker ps --format '{{.Names}}'
+  # A run was killed after it had written the quadlet.
+  - run: |
+      podman run -d --name mail --network none --stop-timeout 1 -v /tmp:/data -e A=by-hand localhost/db /busybox httpd -f
+      mkdir -p /etc/containers/systemd
+      printf '# Written by suil for the container mail.\n[Container]\nImage=localhost/db\n' >/etc/containers/systemd/mail.container
+    data: |
+      modules: [containers]
+      containers: {items: [{name: mail, image: localhost/db, pull: never, networks: [none], volumes: ["/tmp:/data"], command: [/busybox, httpd, -f]}]}
+    holds: |
+      has A=by-hand podman inspect -f '{{.Config.Env}}' mail-before-suil
+      is mail podman ps --filter name=mail --format '{{.Names}}'
   - data: |
       modules: [containers]
       containers: {items: [{name: cache, image: localhost/db, pull: never, networks: [none], command: [/busybox, httpd, -f]}]}

@@ -55,9 +55,9 @@ impl ContainerState {
         self.has_engine && !["missing", "unreachable"].contains(&self.state.as_str())
     }
 
-    /// True if another person has made the container, and suil has no service for it yet.
+    /// True if another person has made the container. A unit file of suil says nothing: a killed run may have left it.
     fn is_foreign(&self) -> bool {
-        self.exists() && self.digest.is_empty() && self.files.is_empty()
+        self.exists() && self.digest.is_empty()
     }
 
     /// Describes the difference from the declaration.
