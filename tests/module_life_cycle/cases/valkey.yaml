@@ -39,3 +39,14 @@ steps:
       modules: [valkey]
       valkey: {password: SECRET(second-secret), settings: {save: 3600 5}}
     holds: is '3600 5' sh -c 'REDISCLI_AUTH=second-secret redis-cli config get save | tail -n 1'
+  # The unit of the package makes all other folders read-only.
+  - run: |
+      ask second-secret 'config set save ""'; ask second-secret save; systemctl stop redis-server
+      mkdir '/srv/the keys'; mv /var/lib/redis/dump.rdb '/srv/the keys'; sed -i /^save/d /etc/redis/redis.conf
+    data: |
+      modules: [valkey]
+      valkey: {password: SECRET(second-secret), settings: {save: 3600 5, dir: '"/srv/the keys"'}}
+    fails: ["the user redis cannot write to `/srv/the keys`", so suil does not change]
+    holds: cp -p '/srv/the keys/dump.rdb' /var/lib/redis; systemctl start redis-server
+  - run: systemctl stop redis-server; mv /var/lib/redis/dump.rdb '/srv/the keys'; chown redis '/srv/the keys'
+    holds: is OK ask second-secret save; has '/srv/the keys' ask second-secret 'config get dir'
