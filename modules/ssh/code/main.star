@@ -81,7 +81,19 @@ def resources(config):
     running = service(unit, enabled = True, running = True, reload_on = ports + files + others)
     hosts = [value.rpartition(":")[0] if value.count(":") == 1 or "]:" in value else value for name, value in pairs if name.lower() == "listenaddress"]
     order = wait_for_addresses(unit, hosts) if family != "alpine" else None
-    return [server] + ports + files + socket + [order, running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config, pairs), closed_logins(config, files)]
+    return [server] + ports + files + socket + [order, running] + open_ports(config, names, ports + files + socket + [running]) + [exceptions(config, pairs), closed_logins(config, files), closed_root(config, files)]
+
+FIND_CLOSED_ROOT = """[ ! -e "$own" ] && ! grep -qs "^# BEGIN $marker" "$conf" || exit 0
+sshd -T 2>/dev/null | sed -nE 's/^permitrootlogin (no|forced-commands-only)$/the default would let root log in with a key, but sshd has PermitRootLogin \\1/p'"""
+
+# The file of suil wins, also with a default.
+def closed_root(config, blocks):
+    return in_force(
+        "login of root before suil",
+        read = assign(own = DROP_IN, marker = MARKER, conf = CONF) + FIND_CLOSED_ROOT,
+        blocks = blocks,
+        help = "set `ssh.root_login` to the value that you want",
+    ) if not is_given("root_login") else None
 
 # A `Match` block of others wins against the data. People may depend on it for their login, so suil leaves it and fails.
 def exceptions(config, pairs):

@@ -1,3 +1,2 @@
 ssh:
-  root_login: prohibit-password
   password_login: no

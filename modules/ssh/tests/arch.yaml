@@ -12,3 +12,4 @@ resources:
   - command removal of earlier values from other files of sshd
   - service sshd: {enabled: true, running: true}
   - in_force exceptions in the files of sshd
+  - in_force login of root before suil

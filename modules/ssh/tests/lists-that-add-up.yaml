@@ -20,3 +20,4 @@ resources:
   - in_force ports of sshd
   - in_force exceptions in the files of sshd
   - in_force logins that the data allows
+  - in_force login of root before suil

@@ -19,3 +19,4 @@ resources:
         PasswordAuthentication yes
   - service ssh
   - in_force exceptions in the files of sshd
+  - in_force login of root before suil

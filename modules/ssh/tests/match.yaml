@@ -24,3 +24,4 @@ resources:
   - command restart of ssh.socket with the ports of sshd
   - service ssh
   - in_force exceptions in the files of sshd
+  - in_force login of root before suil

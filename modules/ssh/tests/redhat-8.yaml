@@ -23,6 +23,7 @@ resources:
   - service sshd
   - in_force ports of sshd
   - in_force exceptions in the files of sshd
+  - in_force login of root before suil
 operations:
   - set a block in /etc/ssh/sshd_config
   - run removal of Port from other files of sshd

@@ -5,6 +5,10 @@ before: |
   useradd -m -s /bin/rbash -G sudo ci; echo 'ci ALL=(root) NOPASSWD: /usr/bin/id' >/etc/sudoers.d/ci
 whole: has /bin/rbash getent passwd ci; has sudo id -Gn ci; has /usr/bin/id sudo -l -U ci; is kept cat /home/anna/a; has adm id -Gn anna; has /bin/bash getent passwd anna
 steps:
+  - run: echo 'PermitRootLogin no' >/etc/ssh/sshd_config.d/50-root.conf
+    data: "{modules: [ssh], ssh: {options: {MaxAuthTries: 9}}}"
+    fails: [sshd has PermitRootLogin no, so suil does not change]
+    holds: has 'permitrootlogin no' sshd -T; rm /etc/ssh/sshd_config.d/50-root.conf
   - data: |
       modules: [base]
       packages: {install: [fleet-tool]}
