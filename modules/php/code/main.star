@@ -43,7 +43,17 @@ def resources(config):
         needs = packages + changing + [server],
     )
     booleans = php_booleans(config.suil.family) if pools else []
-    return packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, socket_owner(config, at), in_use, pools_of_others(config, at), ending_sockets(config, at, pools)]
+    return packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, socket_owner(config, at), in_use, pools_of_others(config, at), ending_sockets(config, at, pools), extensions_in_force(config, at, packages)]
+
+# An administrator may have switched one off on purpose, such as a debugger. So suil does not switch it on.
+def extensions_in_force(config, at, needs):
+    names = " ".join([{"mysql": "mysqli"}.get(name, name) for name in distinct(config.extensions)])
+    return in_force(
+        "extensions of PHP",
+        read = assign(names = names, folder = "/etc/php/" + config.version, program = at.program) + render("read-extensions.sh"),
+        help = "run `phpenmod -s fpm NAME`, or install its package with `packages.install` instead",
+        needs = needs,
+    ) if names and config.suil.family == "debian" else None
 
 def find_web_user():
     return (module_config("nginx") or {}).get("user")

@@ -16,3 +16,4 @@ resources:
   - service php8.5-fpm
   - in_force settings of PHP
   - in_force sockets of the pools of PHP
+  - in_force extensions of PHP

@@ -64,3 +64,11 @@ steps:
       nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}
       php: {pools: [{name: store, user: web}]}
     holds: is '128M ' get shop /
+  - run: install_packages php8.2-bcmath; phpdismod -s fpm bcmath; echo '<?php echo (int) extension_loaded("bcmath");' >/srv/shop/loaded.php
+    data: |
+      modules: [nginx, php]
+      nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}
+      php: {extensions: [opcache, bcmath], pools: [{name: store, user: web}]}
+    fails: ["FPM does not load `bcmath`", data/roles/]
+  - run: phpenmod -s fpm bcmath
+    holds: soon is 1 get shop /loaded.php
