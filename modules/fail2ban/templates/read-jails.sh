@@ -20,11 +20,17 @@ printf '%s\n' "$values" | awk -F '\t' -v OFS='\t' -v is_old="$is_old" '
         close(command)
         return answer ~ /^-?[0-9]+$/ ? answer : "none"
     }
+    function has_option(jail, option) { return (jail "." option) in last || (jail "." option) in packaged }
+    # A default of others may send a jail to the journal, although its program logs to a file.
+    function misses_log(jail) {
+        return last["DEFAULT.backend"] ~ /^systemd/ && has_option(jail, "logpath") && !has_option(jail, "backend") && !has_option(jail, "journalmatch")
+    }
     BEGIN { seconds["s"] = 1; seconds["m"] = 60; seconds["h"] = 3600; seconds["d"] = 86400; seconds["w"] = 604800 }
     is_asked {
         name = jail = option = $1
         sub(/\..*/, "", jail)
         sub(/^[^.]*\./, "", option)
+        if ($2 == "that of its log") { print misses_log(jail) ? $1 OFS last["DEFAULT.backend"] OFS place["DEFAULT.backend"] : $0; next }
         if (!(name in last)) name = "DEFAULT." option
         if (normal(last[name]) != normal($2) && place[name] !~ /\/suil\.local:/) print $1, last[name], place[name]
         else if (!is_old || option !~ /^(maxretry|findtime|bantime)$/ || jail !~ /^[A-Za-z0-9_-]+$/ || normal($2) !~ /^[0-9]+$/) print

@@ -22,6 +22,11 @@ steps:
       echo 'refuse() { systemd-run -q --wait -u postfix@- sh -c "logger -t postfix/smtpd -i \"NOQUEUE: reject: RCPT from unknown[192.0.2.9]: 554 5.7.1 <b@y.test>: Relay access denied; from=<a@x.test> to=<b@y.test> proto=SMTP helo=<x.test>\"; sleep 0.5"; }' >/root/functions
     data: "{modules: [fail2ban], fail2ban: {retries: 2, jails: {sshd: {}, postfix: {ignoreself: 'false'}}}}"
     holds: soon fail2ban-client status postfix; refuse; refuse; refuse; soon has 192.0.2.9 fail2ban-client status postfix
+  - run: mkdir -p /var/log/nginx; touch /var/log/nginx/error.log; printf '[DEFAULT]\nbackend = systemd\n' >/etc/fail2ban/jail.d/journal.conf
+    data: "{modules: [fail2ban], fail2ban: {jails: {nginx-http-auth: {}}}}"
+    fails: ["^\nnote: `nginx-http-auth.backend` is `systemd`, not `that of its log`, because of /etc/fail2ban/jail.d/journal.conf:2\nhelp"]
+  - data: "{modules: [fail2ban], fail2ban: {jails: {nginx-http-auth: {backend: auto}}}}"
+    holds: soon has /var/log/nginx/error.log fail2ban-client status nginx-http-auth; rm /etc/fail2ban/jail.d/journal.conf; systemctl restart fail2ban
   # Many files are copies of jail.conf.
   - run: printf '[recidive]\nbantime  = 1w\nfindtime = 1d\n' >/etc/fail2ban/jail.d/zz.local
     data: "{modules: [fail2ban], fail2ban: {retries: 4, jails: {recidive: {}}}}"
