@@ -34,7 +34,8 @@ macro_rules! life_cycles {
 }
 
 life_cycles!(apps base certificates cron fail2ban firewall hardening mariadb metrics nginx packages php postgresql services time updates valkey);
-life_cycles!(accounts firewall_others late_address network network_takeover network_networkd postgresql_upgrade web_takeover);
+life_cycles!(accounts firewall_others late_address network network_takeover network_networkd);
+life_cycles!(nginx_main_file postgresql_upgrade web_takeover);
 
 fn live_through(name: &str) {
     let path = format!("{}/tests/module_life_cycle/cases/{name}.yaml", env!("CARGO_MANIFEST_DIR"));

@@ -13,6 +13,7 @@ Config = schema(
         doc = "directives of the block `http`, as nginx writes them. They replace those of suil; an empty value leaves one out",
     ),
     extra = t.string(default = "", doc = "lines to add to the block `http`, such as `limit_req_zone`"),
+    main_extra = t.string(default = "", doc = "lines to add outside the block `http`, such as a block `stream`"),
     sites = t.list(
         t.object(
             name = t.string(pattern = SERVER_NAME, doc = "server name, as in `server_name`; `_` with `default_site` for all names without a site"),
@@ -27,6 +28,7 @@ Config = schema(
             ),
             socket = t.path(optional = True, doc = "socket of the pool, if that was made by hand"),
             owner = t.string(optional = True, doc = "owner of `root` for a site with `php`; default: the user with the name of the pool"),
+            create_root = t.bool(default = True, doc = "make `root` of a site with `php`, and give it to `owner`; no: a deployment makes it"),
             max_body = t.string(optional = True, pattern = "[0-9]+[kKmMgG]?", doc = "largest request body of this site"),
             upstream = t.list(t.string(), default = [], doc = "hosts to pass requests to instead, with the port if it is not 80"),
             certificate = t.string(

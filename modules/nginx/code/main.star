@@ -1,6 +1,7 @@
 load("@stock//accounts/code/service_account.star", "list_closed_paths", "service_account")
 load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path", "php_booleans")
+load("locations.star", "guard_locations", "list_bypassed_locations")
 
 # The differences between the systems. The service of Alpine looks for the process in a folder of its own.
 USUAL = {"user": "nginx", "pid": "/run/nginx.pid", "modules": "/usr/share/nginx/modules/*.conf", "sites": "/etc/nginx/conf.d"}
@@ -12,6 +13,8 @@ SYSTEMS = {
     "alpine": {"pid": "/run/nginx/nginx.pid", "modules": "/etc/nginx/modules/*.conf", "sites": "/etc/nginx/http.d"},
     "arch": {"user": "http"},
 }
+
+MAIN = "/etc/nginx/nginx.conf"
 
 def resources(config):
     check_default_sites(config.sites)
@@ -33,11 +36,8 @@ def resources(config):
         elif family == "alpine":
             gone.append(file(folder + "/default.conf", ensure = "absent"))
 
-    main = file(
-        "/etc/nginx/nginx.conf",
-        content = render("nginx.conf.j2", config, runs_as = runs_as, system = system, http = http_settings(config)),
-        validate = "nginx -t -q -c %s",
-    )
+    text = render("nginx.conf.j2", config, runs_as = runs_as, system = system, http = http_settings(config))
+    main = file(MAIN, content = text, validate = "nginx -t -q -c %s")
     folders = [directory("/etc/nginx/keys", mode = "0700")] if keys else []
 
     # The package of Arch has no folder for sites.
@@ -62,7 +62,9 @@ def resources(config):
         first_sites(config, folder, sites),
         closed_paths(config, runs_as, needs + folders),
         worker_groups(system, runs_as, needs),
+        ending_servers(config, text, main),
         uncovered_aliases(acme),
+        bypassed_locations(config.sites),
     ]
     return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + needs + checks
 
@@ -93,12 +95,36 @@ def uncovered_aliases(sites):
     for site in sites:
         items = [item for item in list_certificates() or [] if item["names"][0].removeprefix("*.") == certificate_name(site)]
         lines += ["%s of the site %s" % (alias, site.name) for alias in site.aliases if items and not covers(items[0], alias)]
-    return in_force(
+    return warn_of(
         "aliases in the certificates",
-        read = "\n".join(["echo " + quote.shell(text) for text in lines]),
+        lines,
         warning = "browsers refuse these aliases, since the certificate of their site lacks them",
         help = "add them to `names` of its item in `certificates.items`",
-    ) if lines else None
+    )
+
+# To move such a location would let nginx send the text of a script, or shut out requests that work today. So it is only a warning.
+def bypassed_locations(sites):
+    return warn_of(
+        "limits in the sites with PHP",
+        ["%s of the site `%s`" % (location, site.name) for site in sites if site.php for location in list_bypassed_locations(site.extra)],
+        warning = "these locations do not limit the access to scripts, since the one for PHP wins",
+        help = "to refuse all, write `if ($uri ~* PATTERN) { return 403; }`. The manual of the module shows how to admit some",
+    )
+
+def warn_of(name, lines, warning, help):
+    return in_force(name, read = "\n".join(["echo " + quote.shell(text) for text in lines]), warning = warning, help = help) if lines else None
+
+# The first run replaces the main file, and with it the servers that only that file has or includes.
+def ending_servers(config, text, main):
+    words = text.replace(";", " ").replace("{", " ").split()
+    kept = words + [name for site in config.sites for name in names_of(site)] + list(config.absent_sites) + ["_", "localhost"]
+    includes = [path if path.startswith("/") else "/etc/nginx/" + path for word, path in zip(words, words[1:]) if word == "include"]
+    return in_force(
+        "servers in " + MAIN,
+        read = assign(main = MAIN, kept = " ".join(kept), includes = " ".join(includes)) + render("read-main-file.sh"),
+        blocks = [main],
+        help = "copy these lines into `nginx.extra`, or those outside `http` into `nginx.main_extra`. To end them, remove them from the file",
+    )
 
 def covers(item, host):
     return bool([name for name in item["names"] if name.lower() in [host.lower(), "*." + host.lower().partition(".")[2]]])
@@ -240,28 +266,12 @@ def certificate_path(site):
 # through which nginx may read it.
 def php_folders(sites):
     made = {}
-    for site in [site for site in sites if site.php and site.root]:
+    for site in [site for site in sites if site.php and site.root and site.create_root]:
         if not site.owner:
             made["user " + site.php] = service_account(site.php)
         owner = site.owner or site.php
         made.setdefault(site.root, directory(site.root, owner = owner, initial_group = None if site.owner else owner))
     return made.values()
-
-# Refuses hidden files in each location with a folder of its own, which the rules of the server do not know.
-def guard_locations(extra):
-    parts = extra.split("{")
-    guarded = parts[:1]
-    for before, body in zip(parts, parts[1:]):
-        is_location = list_directives(before)[-1:] == ["location"]
-        own = list_directives(body.split("}")[0])
-        guarded.append(NO_HIDDEN_FILES + body if is_location and ("alias" in own or "root" in own) else body)
-    return "{".join(guarded)
-
-NO_HIDDEN_FILES = ' if ($uri ~ "/\\.(?!well-known/)") { return 404; }'
-
-def list_directives(text):
-    code = " ".join([line.split("#")[0] for line in text.split("\n")])
-    return [part.split()[0] for part in code.replace("}", ";").split(";") if part.strip()]
 
 # nginx accepts one for each port.
 def check_default_sites(sites):

@@ -28,3 +28,4 @@ resources:
   - in_force default sites of nginx
   - in_force access of the workers of nginx
   - in_force groups of the workers of nginx
+  - in_force servers in /etc/nginx/nginx.conf

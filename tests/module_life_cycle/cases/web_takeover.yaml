@@ -29,3 +29,47 @@ steps:
       php: {pools: [{name: shop}]}
       nginx: {user: web, sites: [{name: shop, root: /srv/shop, php: shop}, {name: static, root: /srv/closed/site}]}
     holds: soon is shop get shop /; is static get static /; has web ps -o user= -C nginx
+  - run: |
+      cd /srv/shop; mkdir admin uploads; cp index.php admin/a.php; cp index.php uploads/a.php
+      echo 'status() { curl -4so /dev/null -w "%{http_code}" --interface "${2:-127.0.0.1}" -H "Host: shop" "localhost$1"; }' >>/root/functions
+    data: |
+      modules: [php, nginx]
+      php: {pools: [{name: shop}]}
+      nginx:
+        sites:
+          - name: shop
+            root: /srv/shop
+            php: shop
+            extra: |
+              location ~* ^/uploads/.*\.php$ { deny all; }
+              location ~ \.(sql|log)$ { deny all; }
+              location /static/ { expires 1y; } # { deny all; }
+              location ^~ /vendor/ { deny all; }
+              location /admin/ { allow 127.0.0.2; deny all; }
+    says: ["wins\nnote: location ~* ^/uploads/.*\\.php$ of the site `shop`\nnote: location /admin/ of the site `shop`\nhelp"]
+    holds: soon is 403 status /vendor/a.php; is 200 status /admin/a.php
+  # The forms of the manual. A deployment has not made the root of the first site yet.
+  - data: |
+      modules: [php, nginx]
+      php: {pools: [{name: shop}]}
+      nginx:
+        sites:
+          - {name: young, root: /srv/app/current/public, php: shop, create_root: no}
+          - name: shop
+            root: /srv/shop
+            php: shop
+            extra: |
+              if ($uri ~* ^/uploads/.*\.php) { return 403; }
+              location /admin/ {
+                  allow 127.0.0.2;
+                  deny all;
+                  location ~ \.php$ {
+                      try_files $uri =404;
+                      include fastcgi_params;
+                      fastcgi_param SCRIPT_FILENAME $request_filename;
+                      fastcgi_pass unix:/run/php/shop.sock;
+                  }
+              }
+    holds: |
+      soon is 403 status /admin/a.php; is 200 status /admin/a.php 127.0.0.2; is 403 status /uploads/a.php; is shop get shop /
+      [ ! -e /srv/app ]
