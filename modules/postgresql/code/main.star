@@ -190,8 +190,8 @@ def conf(path, settings, check):
 def content(config):
     gone = [u.name for u in config.users if u.absent]
     users = [
-        database_user(u.name, server = "postgresql", password = u.password, options = u.options)
-        for u in config.users
+        database_user(u.name, server = "postgresql", password = u.password, options = u.options if is_given("users", at, "options") else None)
+        for at, u in enumerate(config.users)
         if not u.absent
     ]
     databases = []

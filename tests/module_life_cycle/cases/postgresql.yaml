@@ -105,6 +105,13 @@ steps:
     fails: ["the password of `late` expired on 2020-01-01", "`late` may have no connection"]
   - run: sql -c "ALTER ROLE late CONNECTION LIMIT -1 VALID UNTIL 'infinity'"
     holds: is 1 log_in late a-secret
+  - run: sql -c 'CREATE USER replica REPLICATION'
+    data: "{modules: [postgresql], postgresql: {users: [{name: replica}]}}"
+    fails: [it would lose its options replication, data/roles/]
+    holds: is t sql -c "SELECT rolreplication FROM pg_roles WHERE rolname = 'replica'"
+  - data: "{modules: [postgresql], postgresql: {users: [{name: replica, options: [replication]}]}}"
+  - data: "{modules: [postgresql], postgresql: {users: [{name: replica}]}}"
+    holds: is f sql -c "SELECT rolreplication FROM pg_roles WHERE rolname = 'replica'"
   - run: localedef -i sv_SE -f UTF-8 sv_SE.UTF-8; systemctl restart postgresql@15-main
     data: "{modules: [postgresql], postgresql: {databases: [{name: shop, collation: sv_SE.UTF-8}]}}"
     fails: ["its collation is", "cannot be changed"]

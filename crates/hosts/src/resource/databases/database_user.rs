@@ -7,6 +7,7 @@ use super::password_verifier::{build_new_scram_verifier, is_scram_password};
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
+use crate::resource::managed_list::ManagedList;
 use crate::resource::*;
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -44,6 +45,8 @@ struct DatabaseUserResource {
     /// `None`: as it is.
     password: Option<String>,
     options: BTreeSet<String>,
+    /// False if `options` is empty only by default.
+    is_options_given: bool,
 }
 
 impl std::fmt::Debug for DatabaseUserResource {
@@ -79,7 +82,8 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     if !present && from.name == "postgres" {
         return Err(from.problem("the server needs this user").expected("expected another one"));
     }
-    Ok(Arc::new(DatabaseUserResource { common: from.common(from.name)?, server, present, password, options }))
+    let (common, is_options_given) = (from.common(from.name)?, from.value("options").is_some());
+    Ok(Arc::new(DatabaseUserResource { common, server, present, password, options, is_options_given }))
 }
 
 fn build_removal(id: &ResourceId) -> BuiltResource {
@@ -137,6 +141,7 @@ impl Resource for DatabaseUserResource {
         let is_first = fields.text("first").as_deref() == Some("yes");
         let options = (found != self.options && !is_first).then_some(&self.options);
         if options.is_some() {
+            self.check_takeover(&found, facts)?;
             let before = there.then(|| join_options(&found));
             diff = diff.attribute("options", before, Some(join_options(&self.options)));
         }
@@ -216,6 +221,17 @@ fn join_options(options: &BTreeSet<String>) -> String {
 impl DatabaseUserResource {
     fn request(&self) -> FactRequest {
         self.server.request(self.server.main_database(), &fill_query(QUERY, &[("role", &format!("'{}'", self.name()))]))
+    }
+
+    /// Refuses to take options away by default from a role that suil has not managed yet.
+    fn check_takeover(&self, found: &BTreeSet<String>, facts: &Facts) -> Result<(), Problem> {
+        let is_managed = ManagedList::read(facts).ok().flatten().is_some_and(|list| list.contains(&self.id()));
+        if self.is_options_given || is_managed || found.iter().all(|option| option == NO_LOGIN) {
+            return Ok(());
+        }
+        let options = join_options(found);
+        let problem = Problem::new(format!("database_user `{}`: it would lose its options {options}", self.name()));
+        Err(path::add_place(self, problem).help(format!("write `options: [{options}]` to keep them, or `options: []`")))
     }
 
     /// The statements for the role and its `options`; `None`: as they are.
