@@ -22,3 +22,7 @@ steps:
     holds: is closed log_in
   - run: echo 'StrictModes no' >/etc/ssh/sshd_config.d/modes.conf; systemctl reload ssh
     holds: soon is open log_in
+  - run: useradd -m -u 1500 anna; groupadd -g 1600 team; install -d -o anna -g team /srv/team
+    data: "{modules: [accounts], accounts: {groups: [{name: team, gid: 3000}], users: [{name: anna, uid: 2001}]}}"
+    says: ["find FOLDER -uid 1500 -exec chown -h 2001 {} +", "find FOLDER -gid 1600 -exec chgrp -h 3000 {} +"]
+    holds: is 1500:1600 stat -c %u:%g /srv/team; is 2001 stat -c %u /home/anna

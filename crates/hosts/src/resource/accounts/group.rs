@@ -1,5 +1,6 @@
 //! `group`: a local group, its number, and optionally its members.
 
+use super::account_number::{read_account_id, warn_of_new_number};
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{file_access, path};
@@ -58,19 +59,6 @@ pub fn check_account_name(from: &ResourceAttributes<'_>) -> Result<(), Problem> 
     Err(from
         .problem("this is not a valid account name")
         .expected("expected at most 32 letters, digits, `_`, `-` and `.`, beginning with a letter"))
-}
-
-/// A uid or a gid.
-///
-/// # Errors
-/// The number is out of range.
-pub fn read_account_id(from: &ResourceAttributes<'_>, key: &str) -> Result<Option<i64>, Problem> {
-    match from.number(key)? {
-        Some(number) if !(0..=4_294_967_294).contains(&number) => Err(from
-            .problem(&format!("`{key}` is out of range"))
-            .expected(format!("expected a whole number from 0 to 4294967294, found {number}"))),
-        number => Ok(number),
-    }
 }
 
 impl Resource for GroupResource {
@@ -133,6 +121,10 @@ impl Resource for GroupResource {
             guards_access: (there || self.members.is_some()) && self.may_cut_access(fields, facts),
             ..ResourceChange::default()
         }])
+    }
+
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        warn_of_new_number(self, facts.known_fields(&self.request()).ok()?, "gid", self.gid.filter(|_| self.present)?)
     }
 
     fn simulate(&self, facts: &mut Facts) {

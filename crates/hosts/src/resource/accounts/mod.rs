@@ -1,6 +1,7 @@
 //! Users, groups, their keys and their sudo rules.
 
 mod account_limits;
+mod account_number;
 pub(super) mod authorized_key;
 pub(super) mod group;
 pub mod key_removal;

@@ -1,8 +1,9 @@
 //! `user`: a local account, its groups and its password hash.
 
 use super::account_limits::AccountLimits;
+use super::account_number::{read_account_id, warn_of_new_number};
 use super::authorized_key::find_key_user;
-use super::group::{check_account_name, must_be_local, read_account_id};
+use super::group::{check_account_name, must_be_local};
 use super::user_login::{HomeStep, HomeWish, ShellState, check_login_shell};
 use super::{authorized_key, group, key_removal};
 use crate::common_methods;
@@ -231,6 +232,10 @@ impl Resource for UserResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         self.with_left_groups(facts)?.with_initial_shell(facts).plan_account(facts, effects, force)
+    }
+
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        warn_of_new_number(self, facts.known_fields(&self.request()).ok()?, "uid", self.uid.filter(|_| self.present)?)
     }
 
     fn simulate(&self, facts: &mut Facts) {
