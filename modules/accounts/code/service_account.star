@@ -9,3 +9,9 @@ def service_account(name):
 def list_closed_paths(user, paths, message):
     tests = ["[ ! -e %s ] || tests=$tests%s" % (quote.shell(path), quote.shell("[ %s %s ] || echo %s\n" % (flag, quote.shell(path), quote.shell(message % path)))) for flag, path in paths]
     return "tests=\n%s\n[ -z \"$tests\" ] || ! id %s >/dev/null 2>&1 || run_as %s \"$tests\"" % ("\n".join(tests), quote.shell(user), quote.shell(user))
+
+# A script that prints the paths that `user` can neither write to nor create. `FOLDER/.` asks for a folder that exists.
+def list_unwritable_paths(user, paths):
+    test = quote.shell('[ -w "$0" ] || { [ ! -e "$0" ] && [ -w "${0%/*}/" ]; }')
+    message = lambda path: quote.shell("the user %s cannot write to `%s`" % (user, path.removesuffix("/.")))
+    return "".join(["runuser -u %s -- sh -c %s %s || echo %s\n" % (quote.shell(user), test, quote.shell(path), message(path)) for path in paths])

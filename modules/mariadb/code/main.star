@@ -1,3 +1,4 @@
+load("@stock//accounts/code/service_account.star", "list_unwritable_paths")
 load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "for_system")
 load("@stock//services/code/addresses.star", "keep_addresses", "wait_for_addresses")
@@ -43,7 +44,17 @@ def resources(config):
     ports = [selinux_port(port, type = "mysqld_port_t")] if port.isdigit() and int(port) not in [0, 3306] else []
     checks = [keep_addresses("mariadb", "mariadb", path, [conf]) if listen else None, names_with_capitals(settings, conf)]
     order = wait_for_addresses("mariadb", (config.listen if listen else bound).split(","))
-    return [package("mariadb-server")] + ports + checks + [conf, order, server, in_use] + cleanup + content(config) + [logins(config, server), wider_rights(config, server)]
+    return [package("mariadb-server")] + ports + checks + [conf, order, server, in_use] + cleanup + content(config) + [logins(config, server), wider_rights(config, server), unwritable_logs(settings, server)]
+
+# The server starts without such a log, and still reports it as on.
+def unwritable_logs(settings, server):
+    paths = [path for key, path in settings.items() if key.replace("-", "_") in ["log_error", "slow_query_log_file", "log_slow_query_file", "general_log_file"] and path.startswith("/")]
+    return in_force(
+        "logs of MariaDB",
+        read = list_unwritable_paths("mysql", paths),
+        help = "make its folder, give it to that user, and restart MariaDB",
+        needs = [server],
+    ) if paths else None
 
 LIST_CAPITALS = """mariadb_client 2>/dev/null <<'END' || :
 SELECT CONCAT(name, ' has capitals') FROM (

@@ -41,7 +41,7 @@ Config = schema(
             options = t.list(
                 t.string(pattern = "superuser|createdb|createrole|replication|bypassrls|nologin|pg_[a-z_]+"),
                 default = [],
-                doc = "what the user may do besides logging in: createdb, createrole, superuser, replication, bypassrls, or a role such as pg_monitor",
+                doc = "what the user may do besides logging in: createdb, createrole, superuser, replication, bypassrls, or a role such as pg_monitor; nologin: not even that",
             ),
             absent = t.bool(default = False, doc = "remove the user and its rights; its tables belong to the owner of their database then"),
         ),

@@ -1,3 +1,4 @@
+load("@stock//accounts/code/service_account.star", "list_unwritable_paths")
 load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "base_system", "for_system")
 load("@stock//services/code/addresses.star", "keep_addresses", "wait_for_addresses")
@@ -53,9 +54,14 @@ def resources(config):
 
     # Another module or a program on the node renews the files of TLS. After a reload, the server only logs one that it cannot use.
     tls = list_tls_files(config)
-    readable = "! (\n%s%s) | grep ." % (find_data, render("check-tls.sh.j2", files = tls)) if tls else None
+    faults = find_data + render("check-tls.sh.j2", files = tls) if tls else ""
+
+    # So it does for a folder for its logs, without which it does not start again.
+    logs = settings.get("log_directory", "").rstrip("/")
+    faults = (list_unwritable_paths("postgres", [logs]) if logs.startswith("/") else "") + faults
+    usable = "! (\n%s) | grep ." % faults if faults else None
     reloading = [others, access] + ["file " + (path if path.startswith("/") else programs[1] + "/" + path) for path in tls]
-    server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = reloading, check = readable)
+    server = service(unit, running = True, enabled = None if "@" in unit else True, restart_on = [at_start], reload_on = reloading, check = usable)
     in_use = in_force(
         "settings of PostgreSQL",
         read = find_data + ask("settings.sql", rows = [[in_sql(key), in_sql(settings[key])] for key in settings]),

@@ -1,4 +1,4 @@
-load("@stock//accounts/code/service_account.star", "list_closed_paths")
+load("@stock//accounts/code/service_account.star", "list_unwritable_paths")
 load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path")
 load("@stock//packages/code/systems.star", "for_system", "is_release")
 load("@stock//packages/code/script.star", "assign")
@@ -57,30 +57,23 @@ def resources(config):
     )
     main = "%s/%s.conf" % (folder, server)
     changing = [own, drop_in] + ([without_old_password(config, main, installed)] if config.password else [])
-    running = service(name, enabled = True, running = True, restart_on = changing)
+    unwritable = list_unwritable_paths(server, [data + "/."]) if data else None
+    running = service(name, enabled = True, running = True, restart_on = changing, check = "! (%s) | grep ." % unwritable if data else None)
     rules = [selinux_port(str(config.port), type = "redis_port_t")] if config.port != 6379 else []
     rules += [selinux_label(data, type = "redis_var_lib_t", over = UNCLAIMED)] if data else []
     return [installed] + rules + [keep] + changing + [wait_for_addresses(name, config.listen), running] + readings(config, server, main, changing + [running]) + [
         other_server(config, server, [installed, running]),
         keep_addresses("valkey", name, path, [own]),
         lost_changes(config, main, path, own),
-        closed_folder(server, data, [own]) if data else None,
+        in_force("folder for the keys of " + server, read = unwritable, help = "give the folder to that user", needs = [running]) if data else None,
     ]
 
-# The service of Debian may write only to the folders of its package. The server starts all the same, and never saves.
+# The service of Debian may write only to the folders of its package. In another folder, the server starts, but never saves.
 OPEN_FOLDER = "ReadWritePaths=%s\n[Unit]\nRequiresMountsFor=%s\n"
 
 def find_data_folder(config):
     folder = config.settings.get("dir", "").strip("\"'")
     return clean_path(folder) if folder.startswith("/") else None
-
-def closed_folder(server, folder, blocks):
-    return in_force(
-        "folder for the keys of " + server,
-        read = list_closed_paths(server, [("-w", folder)], "the user %s cannot write to `%%s`" % server),
-        blocks = blocks,
-        help = "give the folder to that user",
-    )
 
 # The file of suil wins against the server's own one, also with a default. `CONFIG REWRITE` copies its settings to the other.
 def lost_changes(config, main, path, own):

@@ -102,3 +102,7 @@ steps:
       - "`wide@localhost` has rights on `shop` through a grant on *.*"
   - run: sql 'REVOKE ALL ON `sh%`.* FROM wild@localhost; DROP ROLE writers; REVOKE INSERT ON *.* FROM wide@localhost'
     holds: is 7 mariadb -u member -NBe 'SELECT * FROM shop.orders'; has 1142 sh -c 'mariadb -u wide -e "INSERT INTO shop.orders VALUES (1)" 2>&1 || true'
+  - data: "{modules: [mariadb], mariadb: {settings: {slow_query_log: yes, slow_query_log_file: /srv/logs/slow.log}}}"
+    fails: ["the user mysql cannot write to `/srv/logs/slow.log`", data/roles/]
+  - run: install -d -o mysql /srv/logs; systemctl restart mariadb
+    holds: "[ -s /srv/logs/slow.log ]"

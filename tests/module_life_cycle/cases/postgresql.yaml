@@ -98,10 +98,20 @@ steps:
       modules: [postgresql]
       postgresql: {settings: {max_connections: 80}}
     holds: is 80 sql -c 'SHOW max_connections'; is 4MB sql -c 'SHOW work_mem'
+  - run: mkdir /srv/logs
+    data: "{modules: [postgresql], postgresql: {settings: {max_connections: 80, log_directory: /srv/logs}}}"
+    fails: ["the user postgres cannot write to `/srv/logs`", the changes of this run were undone]
+    holds: is log sql -c 'SHOW log_directory'
+  - run: chown postgres /srv/logs
+    holds: is /srv/logs sql -c 'SHOW log_directory'
   - run: sql -c "CREATE ROLE late NOLOGIN CONNECTION LIMIT 0 PASSWORD 'a-secret' VALID UNTIL '2020-01-01'"
     data: |
       modules: [postgresql]
       postgresql: {settings: {max_connections: 80}, users: [{name: late, password: SECRET(a-secret)}], access: [{database: all, user: late, from: 127.0.0.1/32}]}
+    fails: [it would lose its options nologin]
+  - data: |
+      modules: [postgresql]
+      postgresql: {settings: {max_connections: 80}, users: [{name: late, password: SECRET(a-secret), options: []}], access: [{database: all, user: late, from: 127.0.0.1/32}]}
     fails: ["the password of `late` expired on 2020-01-01", "`late` may have no connection"]
   - run: sql -c "ALTER ROLE late CONNECTION LIMIT -1 VALID UNTIL 'infinity'"
     holds: is 1 log_in late a-secret

@@ -226,7 +226,7 @@ impl DatabaseUserResource {
     /// Refuses to take options away by default from a role that suil has not managed yet.
     fn check_takeover(&self, found: &BTreeSet<String>, facts: &Facts) -> Result<(), Problem> {
         let is_managed = ManagedList::read(facts).ok().flatten().is_some_and(|list| list.contains(&self.id()));
-        if self.is_options_given || is_managed || found.iter().all(|option| option == NO_LOGIN) {
+        if self.is_options_given || is_managed || found.is_empty() {
             return Ok(());
         }
         let options = join_options(found);
