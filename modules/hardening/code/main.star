@@ -189,8 +189,14 @@ def login_setting(config, key, value):
     return [setting("/etc/login.defs", key = key, value = value, separator = " ", create = config.suil.family == "alpine")]
 
 def umask(config):
-    profile = file("/etc/profile.d/suil-umask.sh", content = "# Written by suil.\numask %s\n" % config.umask)
-    return login_setting(config, "UMASK", config.umask) + [profile]
+    path = "/etc/profile.d/suil-umask.sh"
+    made = login_setting(config, "UMASK", config.umask) + [file(path, content = "# Written by suil.\numask %s\n" % config.umask)]
+    return made + ([] if is_given("umask") else [in_force(
+        "umask before suil",
+        read = "[ -e %s ] || grep -HnsE '^[[:blank:]]*UMASK[[:blank:]]+0?0[13-7][0-7]$' /etc/login.defs || :" % path,
+        blocks = made,
+        help = "the default 027 would allow more. Set `hardening.umask` to the value that you want",
+    )])
 
 # A cron job of root fails if root's password has expired, and a login of suil, too.
 def password_age(config):

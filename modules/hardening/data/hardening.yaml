@@ -1,3 +1,2 @@
 hardening:
   level: base
-  umask: "027"

@@ -9,4 +9,5 @@ resources:
   - file /etc/modprobe.d/suil-hardening.conf
   - "setting /etc/login.defs: UMASK"
   - file /etc/profile.d/suil-umask.sh
+  - in_force umask before suil
   - directory /etc/crontabs: {mode: "0700"}

@@ -21,6 +21,7 @@ resources:
   - package inetutils-telnet: {ensure: absent}
   - "setting /etc/login.defs: UMASK": {value: "027"}
   - file /etc/profile.d/suil-umask.sh: {content: "# Written by suil.\numask 027\n"}
+  - in_force umask before suil
   - file /etc/passwd: {mode: "0644"}
   - file /etc/group
   - file /etc/shadow: {group: shadow, mode: "0640"}

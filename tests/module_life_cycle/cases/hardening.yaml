@@ -3,7 +3,11 @@ before: |
   echo 1 >/proc/sys/net/ipv4/conf/eth0/accept_redirects
 whole: "has ':30:' getent shadow short"
 steps:
-  - data: "{modules: [hardening], hardening: {password_days: 90, skip: [aslr, ptrace, core-dumps]}}"
+  - run: echo 'UMASK 077' >>/etc/login.defs
+    data: "{modules: [hardening], hardening: {password_days: 90, skip: [aslr, ptrace, core-dumps]}}"
+    fails: [UMASK 077, so suil does not change]
+    holds: is 'UMASK 077' tail -n 1 /etc/login.defs
+  - run: sed -i '$d' /etc/login.defs
     says: [expires the passwords of these users at once, "note: old\n"]
     holds: "has ':90:' getent shadow young"
   - run: echo 'net.ipv4.conf.eth0.accept_redirects = 1' >/etc/sysctl.d/10-old.conf
