@@ -33,6 +33,20 @@ def list_bypassed_locations(extra):
             found.append(" ".join(words))
     return found
 
+# The outer locations that win against the one for PHP, admit some clients, and have no way to run a script. nginx sends its text.
+def list_locations_without_php(extra):
+    found = []
+    for words, body in list_outer_blocks(extra):
+        statements = list_statements(body.replace("{", ";"))
+        names = [inner[0] for inner in statements]
+        is_script = words[:2] == ["location", "="] and words[-1].endswith(".php")
+        is_guarded_folder = words[:2] == ["location", "^~"] and [inner for inner in statements if limits_access(inner)]
+        is_closed = "internal" in names or (["deny", "all"] in statements and "allow" not in names)
+        has_answer = [name for name in names if name.endswith("_pass") or name in ["return", "rewrite", "include", "alias"]]
+        if (is_script or is_guarded_folder) and not is_closed and not has_answer:
+            found.append(" ".join(words))
+    return found
+
 # The words before each outer block, and its text.
 def list_outer_blocks(extra):
     blocks, depth, text = [], 0, ""

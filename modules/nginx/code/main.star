@@ -1,7 +1,7 @@
 load("@stock//accounts/code/service_account.star", "list_closed_paths", "service_account")
 load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path", "php_booleans")
-load("locations.star", "guard_locations", "list_bypassed_locations")
+load("locations.star", "guard_locations", "list_bypassed_locations", "list_locations_without_php")
 
 # The differences between the systems. The service of Alpine looks for the process in a folder of its own.
 USUAL = {"user": "nginx", "pid": "/run/nginx.pid", "modules": "/usr/share/nginx/modules/*.conf", "sites": "/etc/nginx/conf.d"}
@@ -64,8 +64,7 @@ def resources(config):
         worker_groups(system, runs_as, needs),
         ending_servers(config, text, main),
         uncovered_aliases(acme),
-        bypassed_locations(config.sites),
-    ]
+    ] + check_locations(config.sites)
     return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + needs + checks
 
 # A worker has the groups that its user had when it started.
@@ -102,22 +101,34 @@ def uncovered_aliases(sites):
         help = "add them to `names` of its item in `certificates.items`",
     )
 
-# To move such a location would let nginx send the text of a script, or shut out requests that work today. So it is only a warning.
-def bypassed_locations(sites):
-    return warn_of(
-        "limits in the sites with PHP",
-        ["%s of the site `%s`" % (location, site.name) for site in sites if site.php for location in list_bypassed_locations(site.extra)],
-        warning = "these locations do not limit the access to scripts, since the one for PHP wins",
-        help = "to refuse all, write `if ($uri ~* PATTERN) { return 403; }`. The manual of the module shows how to admit some",
-    )
+# suil cannot repair these locations without shutting out requests that work today. So they are only warnings.
+def check_locations(sites):
+    list_with = lambda find: ["%s of the site `%s`" % (location, site.name) for site in sites if site.php for location in find(site.extra)]
+    return [
+        warn_of(
+            "limits in the sites with PHP",
+            list_with(list_bypassed_locations),
+            warning = "these locations do not limit the access to scripts, since the one for PHP wins",
+            help = "to refuse all, write `if ($uri ~* PATTERN) { return 403; }`. The manual of the module shows how to admit some",
+        ),
+        warn_of(
+            "scripts in the sites with PHP",
+            list_with(list_locations_without_php),
+            warning = "these locations send the text of a script instead of running it",
+            help = "add `fastcgi_pass`, as the manual of the module shows, or an inner `location ~ \\.php$ { return 404; }`",
+        ),
+    ]
 
 def warn_of(name, lines, warning, help):
     return in_force(name, read = "\n".join(["echo " + quote.shell(text) for text in lines]), warning = warning, help = help) if lines else None
 
-# The first run replaces the main file, and with it the servers that only that file has or includes.
+# The first run replaces the main file, and with it the servers and limits of access that only that file has or includes.
 def ending_servers(config, text, main):
     words = text.replace(";", " ").replace("{", " ").split()
     kept = words + [name for site in config.sites for name in names_of(site)] + list(config.absent_sites) + ["_", "localhost"]
+
+    # Port 80 has the default site of the distribution.
+    kept += ["80"] + [str(port) for site in config.sites for port in list_ports(site)]
     includes = [path if path.startswith("/") else "/etc/nginx/" + path for word, path in zip(words, words[1:]) if word == "include"]
     return in_force(
         "servers in " + MAIN,
@@ -189,7 +200,6 @@ def readings(config, folder, needs):
 
 # Without `default_server`, the first site of a port answers for all other names. A new file may come before it.
 def first_sites(config, folder, files):
-    list_ports = lambda site: [site.listen] + ([443] if site.certificate else [])
     taken = [port for site in config.sites if site.default_site for port in list_ports(site)]
     pairs = ["%s,%d" % (path(site.name, folder), port) for site in config.sites for port in list_ports(site) if port not in taken]
     gone = [path(name, folder) for name in config.absent_sites]
@@ -212,6 +222,9 @@ def folders_of_others(sites, needs):
         help = "give them to the user of the pool, or set `user` of the pool to their owner",
         needs = needs,
     ) if reads else None
+
+def list_ports(site):
+    return [site.listen] + ([443] if site.certificate else [])
 
 def names_of(site):
     return [site.name] + site.aliases

@@ -4,18 +4,25 @@ before: |
   install_packages nginx libnginx-mod-stream curl
   cd /etc/nginx; mkdir vhosts; echo 'server { listen 80; server_name old.example; return 200 old; }' >vhosts/old.conf
   sed -i 's|^http {|&\ninclude vhosts/*.conf;\nserver { listen 80; server_name inner.example; return 200 inner; }|' nginx.conf
+  sed -i 's|^http {|&\ndeny 127.0.0.9;\nserver { listen 127.0.0.1:8080; stub_status; }|' nginx.conf
   echo 'stream { server { listen 15432; proxy_pass 127.0.0.1:80; } }' >>nginx.conf
   systemctl enable nginx; systemctl restart nginx
 whole: has 15432 grep -rh listen /etc/nginx/nginx.conf
 steps:
   - data: "{modules: [nginx], nginx: {sites: [{name: new.example, root: /srv}]}}"
-    fails: [no longer read /etc/nginx/vhosts/old.conf, the server_name inner.example would end, the block stream would end, so suil does not change]
+    fails:
+      - no longer read /etc/nginx/vhosts/old.conf
+      - the server_name inner.example would end
+      - the block stream would end
+      - the limit deny would end
+      - the port 127.0.0.1:8080 would end
+      - so suil does not change
     holds: is old get old.example 15432
   - run: mkdir /srv/inner; echo inner >/srv/inner/index.html
     data: |
       modules: [nginx]
       nginx:
-        extra: include /etc/nginx/vhosts/*.conf;
+        extra: include /etc/nginx/vhosts/*.conf; deny 127.0.0.9; server { listen 127.0.0.1:8080; stub_status; }
         main_extra: stream { server { listen 15432; proxy_pass 127.0.0.1:80; } }
         sites: [{name: inner.example, root: /srv/inner}]
-    holds: is old get old.example 15432; is inner get inner.example
+    holds: is old get old.example 15432; is inner get inner.example; has Active get any 8080
