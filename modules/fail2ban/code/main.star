@@ -24,7 +24,7 @@ def resources(config):
     postfix_jails = ["postfix", "postfix-rbl", "postfix-sasl"] if family == "debian" else []
     content = render("suil.local.j2", config, ports = other_ssh_ports(config), resets_backend = resets_backend, postfix_jails = postfix_jails)
     conf = file("/etc/fail2ban/jail.d/suil.local", content = content)
-    usual = {"maxretry": str(config.retries), "findtime": config.within, "bantime": config.ban, "enabled": "true", "backend": "that of its log"}
+    usual = {"maxretry": str(config.retries), "findtime": config.within, "bantime": config.ban, "enabled": "true", "backend": "auto for a log file"}
     usual |= {"ignoreip": " ".join(["127.0.0.1/8", "::1"] + list(config.ignore))} if config.ignore else {}
     return packages + [
         conf,

@@ -30,7 +30,7 @@ printf '%s\n' "$values" | awk -F '\t' -v OFS='\t' -v is_old="$is_old" '
         name = jail = option = $1
         sub(/\..*/, "", jail)
         sub(/^[^.]*\./, "", option)
-        if ($2 == "that of its log") { print misses_log(jail) ? $1 OFS last["DEFAULT.backend"] OFS place["DEFAULT.backend"] : $0; next }
+        if ($2 == "auto for a log file") { print misses_log(jail) ? $1 OFS last["DEFAULT.backend"] OFS place["DEFAULT.backend"] : $0; next }
         if (!(name in last)) name = "DEFAULT." option
         if (normal(last[name]) != normal($2) && place[name] !~ /\/suil\.local:/) print $1, last[name], place[name]
         else if (!is_old || option !~ /^(maxretry|findtime|bantime)$/ || jail !~ /^[A-Za-z0-9_-]+$/ || normal($2) !~ /^[0-9]+$/) print

@@ -24,7 +24,7 @@ steps:
     holds: soon fail2ban-client status postfix; refuse; refuse; refuse; soon has 192.0.2.9 fail2ban-client status postfix
   - run: mkdir -p /var/log/nginx; touch /var/log/nginx/error.log; printf '[DEFAULT]\nbackend = systemd\n' >/etc/fail2ban/jail.d/journal.conf
     data: "{modules: [fail2ban], fail2ban: {jails: {nginx-http-auth: {}}}}"
-    fails: ["^\nnote: `nginx-http-auth.backend` is `systemd`, not `that of its log`, because of /etc/fail2ban/jail.d/journal.conf:2\nhelp"]
+    fails: ["^\nnote: `nginx-http-auth.backend` is `systemd`, not `auto for a log file`, because of /etc/fail2ban/jail.d/journal.conf:2\nhelp"]
   - data: "{modules: [fail2ban], fail2ban: {jails: {nginx-http-auth: {backend: auto}}}}"
     holds: soon has /var/log/nginx/error.log fail2ban-client status nginx-http-auth; rm /etc/fail2ban/jail.d/journal.conf; systemctl restart fail2ban
   # Many files are copies of jail.conf.
