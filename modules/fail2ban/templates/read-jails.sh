@@ -23,6 +23,7 @@ printf '%s\n' "$values" | awk -F '\t' -v OFS='\t' -v is_old="$is_old" '
     function has_option(jail, option) { return (jail "." option) in last || (jail "." option) in packaged }
     # A default of others may send a jail to the journal, although its program logs to a file.
     function misses_log(jail) {
+        if (normal(last[jail ".enabled"]) != "1") return 0
         return last["DEFAULT.backend"] ~ /^systemd/ && has_option(jail, "logpath") && !has_option(jail, "backend") && !has_option(jail, "journalmatch")
     }
     BEGIN { seconds["s"] = 1; seconds["m"] = 60; seconds["h"] = 3600; seconds["d"] = 86400; seconds["w"] = 604800 }

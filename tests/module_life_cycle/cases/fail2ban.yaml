@@ -25,7 +25,7 @@ steps:
   - run: mkdir -p /var/log/nginx; touch /var/log/nginx/error.log; printf '[DEFAULT]\nbackend = systemd\n' >/etc/fail2ban/jail.d/journal.conf
     data: "{modules: [fail2ban], fail2ban: {jails: {nginx-http-auth: {}}}}"
     fails: ["^\nnote: `nginx-http-auth.backend` is `systemd`, not `auto for a log file`, because of /etc/fail2ban/jail.d/journal.conf:2\nhelp"]
-  - data: "{modules: [fail2ban], fail2ban: {jails: {nginx-http-auth: {backend: auto}}}}"
+  - data: "{modules: [fail2ban], fail2ban: {jails: {nginx-http-auth: {backend: auto}, nginx-botsearch: {enabled: 'false'}}}}"
     holds: soon has /var/log/nginx/error.log fail2ban-client status nginx-http-auth; rm /etc/fail2ban/jail.d/journal.conf; systemctl restart fail2ban
   # Many files are copies of jail.conf.
   - run: printf '[recidive]\nbantime  = 1w\nfindtime = 1d\n' >/etc/fail2ban/jail.d/zz.local
