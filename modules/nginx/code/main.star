@@ -93,7 +93,7 @@ def uncovered_aliases(sites):
     lines = []
     for site in sites:
         items = [item for item in list_certificates() or [] if item["names"][0].removeprefix("*.") == certificate_name(site)]
-        lines += ["%s of the site %s" % (alias, site.name) for alias in site.aliases if items and not covers(items[0], alias)]
+        lines += ["`%s` of the site %s" % (alias, site.name) for alias in site.aliases if items and not covers(items[0], alias)]
     return warn_of(
         "aliases in the certificates",
         lines,

@@ -24,5 +24,8 @@ steps:
     holds: soon is open log_in
   - run: useradd -m -u 1500 anna; groupadd -g 1600 team; install -d -o anna -g team /srv/team
     data: "{modules: [accounts], accounts: {groups: [{name: team, gid: 3000}], users: [{name: anna, uid: 2001}]}}"
-    says: ["find FOLDER -uid 1500 -exec chown -h 2001 {} +", "find FOLDER -gid 1600 -exec chgrp -h 3000 {} +"]
+    says:
+      - "keep the old uid 1500\n --> data/roles/"
+      - "find FOLDER -uid 1500 -exec chown -h 2001 {} +"
+      - "find FOLDER -gid 1600 -exec chgrp -h 3000 {} +"
     holds: is 1500:1600 stat -c %u:%g /srv/team; is 2001 stat -c %u /home/anna

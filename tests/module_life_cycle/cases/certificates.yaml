@@ -28,7 +28,7 @@ steps:
       modules: [nginx, certificates]
       nginx: {sites: [{name: a.example.com, aliases: [B.example.com, c.example.com], root: /srv, certificate: acme}]}
       certificates: {server: "https://localhost:14000/dir", key: rsa, items: [{names: [a.example.com, b.example.com]}]}
-    says: ["lacks them\nnote: c.example.com of the site a.example.com\nhelp"]
+    says: ["lacks them\n --> data/roles/", "^\nnote: `c.example.com` of the site a.example.com\nhelp"]
     prune: yes
     holds: "sleep 1; has 'Algorithm: rsaEncryption' show a.example.com"
   - run: sed -i 's/^authenticator = .*/authenticator = standalone/' /etc/letsencrypt/renewal/a.example.com.conf

@@ -32,7 +32,9 @@ pub use derived_texts::DerivedTexts;
 pub use fact_difference::{FactDifference, compare_facts};
 pub use influence::{LineInfluence, ResourceInfluences, ValueInfluence};
 pub use interpreter::QueuedOperation;
-pub use module_config::{ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer};
+pub use module_config::{
+    ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer, is_stock_place,
+};
 pub use resource_origin::{ContentLine, ContentSource, OriginCall, ResourceOrigin, TracedResources};
 pub use schema::ModuleField;
 

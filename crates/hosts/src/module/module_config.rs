@@ -34,9 +34,14 @@ impl ModuleConfig {
     /// For a problem at `declared` in a stock module, whose code the user cannot change: the place of the value `text` in
     /// the data, or of the value under the key `text`.
     pub fn find_cause(&self, declared: Option<Place>, text: &str) -> Option<Place> {
-        declared.filter(|place| place.to_string().starts_with("stock:"))?;
+        declared.filter(|place| is_stock_place(*place))?;
         wrong_declaration::find_value(self.data.as_ref()?, text)
     }
+}
+
+/// True for a place in the files of a stock module.
+pub fn is_stock_place(place: Place) -> bool {
+    place.to_string().starts_with("stock:")
 }
 
 /// A value that may contain secrets. Its memory is overwritten before it is freed.

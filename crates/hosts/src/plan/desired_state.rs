@@ -43,7 +43,7 @@ pub struct ModuleState {
     module: Module,
     pub config: Arc<ModuleConfig>,
     pub resources: Vec<Arc<dyn Resource>>,
-    triggering: Vec<Arc<dyn Resource>>,
+    pub(super) triggering: Vec<Arc<dyn Resource>>,
     expected: PlainValue,
     pub collector: Option<ModuleCollector>,
     declared: Vec<DeclaredFact>,
@@ -224,7 +224,7 @@ impl DesiredState {
             Problem::warning(format!("it has no {}, so suil cannot record what it makes there", node_tools::LIST_TOOL))
                 .help("install it; until then, `--prune` does not know the new resources")
         });
-        let all = self.resources().filter_map(|resource| resource.warn(facts)).chain(unlisted);
+        let all = self.parts.iter().flat_map(|module_state| module_state.list_warnings(facts)).chain(unlisted);
         all.map(|warning| Problem { what: format!("node `{}`: {}", self.node, warning.what), ..warning }).collect()
     }
 

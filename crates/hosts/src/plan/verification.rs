@@ -2,9 +2,11 @@
 //! operations of a node only if they block one of them, since an operation may remove the cause.
 
 use super::{DesiredState, ModuleState, NodePlan};
+use crate::module::is_stock_place;
 use crate::resource::{Facts, LastingDifference, Resource, ResourceId};
 use std::collections::BTreeSet;
-use suil_base::core::{Problems, problem::ProblemKind};
+use std::iter::once;
+use suil_base::core::{Problem, Problems, problem::ProblemKind};
 
 /// The number of problems for which the data is searched.
 const MOVED: usize = 100;
@@ -84,5 +86,20 @@ impl DesiredState {
         let place = difference.subjects.iter().find_map(|text| module_state.config.find_cause(problem.place, text));
         problem.place = place.or(problem.place);
         difference
+    }
+}
+
+impl ModuleState {
+    /// The warnings of its resources, each at a place that the user can edit: the call in a module of the workspace, or for
+    /// a stock module the data that names the resource, or a word that the first note quotes.
+    pub(super) fn list_warnings(&self, facts: &Facts) -> Problems {
+        let locate = |resource: &dyn Resource, warning: Problem| {
+            let declared = resource.place();
+            let quoted = warning.notes.first().into_iter().flat_map(|note| note.text.split('`').skip(1).step_by(2));
+            let cause = once(resource.name()).chain(quoted).find_map(|text| self.config.find_cause(declared, text));
+            Problem { place: cause.or(declared.filter(|place| !is_stock_place(*place))), ..warning }
+        };
+        let all = self.resources.iter().chain(&self.triggering);
+        all.filter_map(|resource| Some(locate(&**resource, resource.warn(facts)?))).collect()
     }
 }

@@ -174,7 +174,7 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
         find_kind(self.kind()).map(|kind| kind.tools.to_vec()).unwrap_or_default()
     }
 
-    /// A warning about the node that no change of it removes.
+    /// A warning about the node that no change of it removes. The plan gives it its place.
     fn warn(&self, _facts: &Facts) -> Option<Problem> {
         None
     }

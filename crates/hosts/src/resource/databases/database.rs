@@ -191,7 +191,7 @@ impl Resource for DatabaseResource {
             facts.known_fields(&self.request_inside()).ok()?.text("others").filter(|names| !names.is_empty())?;
         let what = format!("database `{}`: its owner `{owner}` cannot alter the tables of {others}", self.name());
         let help = format!("pass each on in psql: `ALTER TABLE … OWNER TO \"{owner}\";`");
-        Some(path::add_place(self, Problem::warning(what).help(help)))
+        Some(Problem::warning(what).help(help))
     }
 
     fn simulate(&self, facts: &mut Facts) {

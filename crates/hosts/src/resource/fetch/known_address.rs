@@ -3,7 +3,6 @@
 //!
 //! The node's list has an entry `address SHA256 PATH URL`, with the starts of the digests of the file and of the address.
 
-use crate::resource::files::path::add_place;
 use crate::resource::managed_list::ManagedList;
 use crate::resource::{Facts, Resource, ResourceId};
 use suil_base::core::{Problem, digest};
@@ -30,5 +29,5 @@ pub fn warn_of_new_address(resource: &dyn Resource, facts: &Facts) -> Option<Pro
     let warning = Problem::warning(what)
         .note("suil downloads nothing while the node has the content of that digest")
         .help("for a new release, set its `sha256`; for a mirror, this warning ends with the next change of the node");
-    Some(add_place(resource, warning))
+    Some(warning)
 }

@@ -5,7 +5,7 @@ use super::selinux_rule::{
 };
 use super::value_history::ValueHistory;
 use crate::common_methods;
-use crate::resource::files::path::{add_place, is_below};
+use crate::resource::files::path::is_below;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -110,7 +110,7 @@ impl Resource for SelinuxLabelResource {
         let (reason, help) = self.find_obstacle(fields, facts)?;
         let what = format!("`{}` does not get the SELinux type {}: {reason}", self.name(), self.rule.type_name());
         let has_type = self.rule.accepts(&FoundRule::read(fields), &fields.text("label")?);
-        (!has_type).then(|| add_place(self, Problem::warning(what)).help(help))
+        (!has_type).then(|| Problem::warning(what).help(help))
     }
 
     fn simulate(&self, facts: &mut Facts) {

@@ -65,7 +65,7 @@ impl VolumeResource {
         (!refusals.is_empty()).then(|| {
             let what = format!("volume `{}`: not all of `devices` are in the group `{}`", self.name(), self.group);
             let warning = refusals.into_iter().fold(Problem::warning(what), |warning, note| warning.note(note));
-            path::add_place(self, warning).help("list all devices of the group, and name them as in /dev/disk/by-id")
+            warning.help("list all devices of the group, and name them as in /dev/disk/by-id")
         })
     }
 
