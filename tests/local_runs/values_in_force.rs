@@ -75,7 +75,12 @@ fn a_warning_fails_no_run() {
     let sandbox = build_sandbox("[in_force('users', read = 'echo anna', warning = 'these lose their access')]");
     for _ in 0..2 {
         let ran = sandbox.apply(&["--confirm"]).expect(0);
-        assert!(ran.stderr.contains("these lose their access\nnote: anna"), "{}", ran.stderr);
+        assert!(
+            ran.stderr.contains("these lose their access\n --> modules/other/code/main.star:2:13"),
+            "{}",
+            ran.stderr
+        );
+        assert!(ran.stderr.contains("^\nnote: anna"), "{}", ran.stderr);
     }
 }
 
