@@ -15,6 +15,14 @@ NO_HIDDEN_FILES = ' if ($uri ~ "/\\.(?!well-known/)") { return 404; }'
 def list_directives(text):
     return [words[0] for words in list_statements(text)]
 
+# The directives outside all blocks.
+def list_outer_directives(text):
+    outer, depth = "", 0
+    for c in without_comments(text).elems():
+        outer += c if depth == 0 or c == "}" and depth == 1 else ""
+        depth += {"{": 1, "}": -1}.get(c, 0)
+    return list_directives(outer)
+
 # The words of each statement.
 def list_statements(text):
     return [part.split() for part in without_comments(text).replace("}", ";").split(";") if part.strip()]

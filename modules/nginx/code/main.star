@@ -2,6 +2,7 @@ load("@stock//accounts/code/service_account.star", "list_closed_paths", "service
 load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/selinux.star", "UNCLAIMED", "clean_path", "php_booleans")
 load("locations.star", "guard_locations", "list_bypassed_locations", "list_locations_without_php")
+load("main_file.star", "check_takeover", "http_settings")
 
 # The differences between the systems. The service of Alpine looks for the process in a folder of its own.
 USUAL = {"user": "nginx", "pid": "/run/nginx.pid", "modules": "/usr/share/nginx/modules/*.conf", "sites": "/etc/nginx/conf.d"}
@@ -58,13 +59,15 @@ def resources(config):
     pools = ["command start new pools beside the old ones"] if [site for site in config.sites if site.php] else []
     server = service("nginx", enabled = True, running = True, reload_on = changing + certificates + others + pools)
     needs = changing + [server]
+    kept = [word for site in config.sites for word in names_of(site) + [str(port) for port in list_ports(site)]]
+    own = [path(name, folder) for name in [site.name for site in config.sites] + list(config.absent_sites)]
+    takeover = check_takeover(config, MAIN, text, kept, own)
     checks = readings(config, folder, needs) + [
         first_sites(config, folder, sites),
         closed_paths(config, runs_as, needs + folders),
         worker_groups(system, runs_as, needs),
-        ending_servers(config, text, main),
         uncovered_aliases(acme),
-    ] + check_locations(config.sites)
+    ] + check_locations(config.sites) + takeover
     return [package("nginx")] + selinux_rules(config.sites, family) + temporary + folders + needs + checks
 
 # A worker has the groups that its user had when it started.
@@ -121,22 +124,6 @@ def check_locations(sites):
 
 def warn_of(name, lines, warning, help):
     return in_force(name, read = "\n".join(["echo " + quote.shell(text) for text in lines]), warning = warning, help = help) if lines else None
-
-# The first run replaces the main file, and with it the servers and limits of access that only that file has or includes.
-def ending_servers(config, text, main):
-    words = text.replace(";", " ").replace("{", " ").split()
-    kept = words + [name for site in config.sites for name in names_of(site)] + list(config.absent_sites) + ["_", "localhost"]
-
-    # Port 80 has the default site of the distribution.
-    kept += ["80"] + [str(port) for site in config.sites for port in list_ports(site)]
-    includes = [path if path.startswith("/") else "/etc/nginx/" + path for word, path in zip(words, words[1:]) if word == "include"]
-    return in_force(
-        "servers in " + MAIN,
-        read = assign(main = MAIN, kept = " ".join(kept), includes = " ".join(includes)) + render("read-main-file.sh"),
-        blocks = [main],
-        help = "copy these lines into `nginx.extra`, or those outside `http` into `nginx.main_extra`. To end them, remove them from the file",
-    )
-
 def covers(item, host):
     return bool([name for name in item["names"] if name.lower() in [host.lower(), "*." + host.lower().partition(".")[2]]])
 
@@ -160,19 +147,6 @@ def selinux_rules(sites, family):
         else:
             rules.append(selinux_label(root, type = "httpd_sys_content_t", instead = READABLE, over = UNCLAIMED))
     return rules
-
-# The directives of the block `http`. An empty value leaves one out.
-def http_settings(config):
-    settings = {
-        "sendfile": "on",
-        "tcp_nopush": "on",
-        "types_hash_max_size": "2048",
-        "server_tokens": "off",
-        "client_max_body_size": config.max_body,
-        "gzip": "on",
-        "ssl_protocols": "TLSv1.2 TLSv1.3",
-    }
-    return settings | config.settings
 
 def readings(config, folder, needs):
     names = {name.lower(): path(site.name, folder) for site in config.sites for name in names_of(site) if name != "_"}

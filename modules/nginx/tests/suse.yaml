@@ -12,3 +12,4 @@ resources:
   - in_force access of the workers of nginx
   - in_force groups of the workers of nginx
   - in_force servers in /etc/nginx/nginx.conf
+  - in_force settings of nginx in other files

@@ -5,6 +5,9 @@ before: |
   cd /etc/nginx; mkdir vhosts; echo 'server { listen 80; server_name old.example; return 200 old; }' >vhosts/old.conf
   sed -i 's|^http {|&\ninclude vhosts/*.conf;\nserver { listen 80; server_name inner.example; return 200 inner; }|' nginx.conf
   sed -i 's|^http {|&\ndeny 127.0.0.9;\nserver { listen 127.0.0.1:8080; stub_status; }|' nginx.conf
+  sed -i 's|^http {|&\nallow 127.0.0.8; auth_basic_user_file /etc/nginx/staff; client_max_body_size 100m;|' nginx.conf
+  echo 'tcp_nodelay on; server_tokens on; server { listen 80; server_name hand.example; gzip off; }' >conf.d/hand.conf
+  sed -i /server_tokens/d nginx.conf
   echo 'stream { server { listen 15432; proxy_pass 127.0.0.1:80; } }' >>nginx.conf
   systemctl enable nginx; systemctl restart nginx
 whole: has 15432 grep -rh listen /etc/nginx/nginx.conf
@@ -15,6 +18,10 @@ steps:
       - the server_name inner.example would end
       - the block stream would end
       - the limit deny would end
+      - the limit allow would end
+      - the limit auth_basic_user_file would end
+      - the limit client_max_body_size would end
+      - "note: /etc/nginx/conf.d/hand.conf:1: suil also sets `server_tokens`\nnote: so"
       - the port 127.0.0.1:8080 would end
       - so suil does not change
     holds: is old get old.example 15432
@@ -22,7 +29,10 @@ steps:
     data: |
       modules: [nginx]
       nginx:
-        extra: include /etc/nginx/vhosts/*.conf; deny 127.0.0.9; server { listen 127.0.0.1:8080; stub_status; }
+        extra: |
+          include /etc/nginx/vhosts/*.conf; deny 127.0.0.9; server { listen 127.0.0.1:8080; stub_status; gzip off; }
+          allow 127.0.0.8; auth_basic_user_file /etc/nginx/staff; client_max_body_size 100m;
+        settings: {server_tokens: ""}
         main_extra: stream { server { listen 15432; proxy_pass 127.0.0.1:80; } }
         sites: [{name: inner.example, root: /srv/inner}]
-    holds: is old get old.example 15432; is inner get inner.example; has Active get any 8080
+    holds: is old get old.example 15432; is inner get inner.example; has Active get any 8080; has 'gzip on' nginx -T; lacks 'size 1m' nginx -T
