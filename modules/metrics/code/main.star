@@ -3,6 +3,8 @@ load("@stock//packages/code/script.star", "assign")
 load("@stock//services/code/addresses.star", "keep_addresses", "wait_for_addresses")
 
 URL = "https://github.com/prometheus/node_exporter/releases/download/v%s/node_exporter-%s.linux-%s.tar.gz"
+PACKAGE_SETTINGS = "/etc/default/prometheus-node-exporter"
+OWN_UNIT = "/etc/systemd/system/node_exporter.service"
 
 def resources(config):
     folder = [directory(config.textfiles)] if config.textfiles else []
@@ -14,8 +16,9 @@ def resources(config):
 
     # systemd reads the variable, and then splits it into words by the same rules.
     line = quote.environment(join_words(arguments(config), quote.environment))
-    settings = file("/etc/default/" + name, content = "# Written by suil.\nARGS=%s\n" % line)
-    return folder + [package(name), keep_addresses("metrics", name, "/etc/default/" + name, [settings]), settings] + exporter(config, name, "prometheus", [settings])
+    settings = file(PACKAGE_SETTINGS, content = "# Written by suil.\nARGS=%s\n" % line)
+    checks = [keep_addresses("metrics", name, PACKAGE_SETTINGS, [settings]), keep_arguments(config, [PACKAGE_SETTINGS], settings)]
+    return folder + [package(name)] + checks + [settings] + exporter(config, name, "prometheus", [settings])
 
 # A drop-in of the unit may replace the arguments. One that only adds some may stay.
 def exporter(config, name, account, files):
@@ -39,7 +42,16 @@ def arguments(config):
     made += ["--no-collector." + name for name in distinct(config.without)]
     if config.textfiles:
         made.append("--collector.textfile.directory=" + config.textfiles)
-    return made
+    return made + distinct(config.arguments)
+
+# The first run replaces the arguments in `files`. One of them may ask for a password.
+def keep_arguments(config, files, replaced):
+    return in_force(
+        "arguments of node_exporter before suil",
+        read = assign(files = " ".join(files), kept = " ".join([word.partition("=")[0] for word in arguments(config)])) + render("read-earlier-arguments.sh"),
+        blocks = [replaced],
+        help = "put them into `metrics.arguments`, `collectors` or `textfiles`. To end them, remove them from the file",
+    )
 
 # A word stays without quotes if the writer has nothing to escape in it.
 def join_words(words, write):
@@ -62,5 +74,6 @@ def from_release(config, version):
     other = service("prometheus-node-exporter", enabled = False, running = False, needs = ["service node_exporter"]) if replaced else None
     tools = [] if config.suil.family == "debian" else [package("tar")]
     earlier = ["node_exporter"] + (["prometheus-node-exporter"] if replaced else [])
-    checks = [keep_addresses("metrics", name, "/etc/systemd/system/node_exporter.service", [own]) for name in earlier]
+    checks = [keep_addresses("metrics", name, OWN_UNIT, [own]) for name in earlier]
+    checks.append(keep_arguments(config, [OWN_UNIT] + ([PACKAGE_SETTINGS] if replaced else []), own))
     return tools + checks + [account, program, own] + exporter(config, "node_exporter", "node_exporter", [program, own]) + [other]

@@ -2,6 +2,7 @@ config: {listen: ":9100", collectors: [systemd], without: [nfs, nfs], textfiles:
 resources:
   - directory /var/lib/metrics
   - package prometheus-node-exporter
+  - in_force arguments of node_exporter before suil
   - file /etc/default/prometheus-node-exporter:
       content: |
         # Written by suil.

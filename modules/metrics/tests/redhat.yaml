@@ -3,6 +3,7 @@ config: {version: {release: 1.8.2, sha256: 1b31c24c216a1e63aac821dbf5e4622a0216f
 resources:
   - package tar
   - in_force addresses of node_exporter before suil
+  - in_force arguments of node_exporter before suil
   - user node_exporter
   - archive /opt/node_exporter:
       url: https://github.com/prometheus/node_exporter/releases/download/v1.8.2/node_exporter-1.8.2.linux-amd64.tar.gz

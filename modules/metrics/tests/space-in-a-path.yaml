@@ -3,6 +3,7 @@ resources:
   - directory /var/lib/my metrics
   - package prometheus-node-exporter
   - in_force addresses of prometheus-node-exporter before suil
+  - in_force arguments of node_exporter before suil
   - file /etc/default/prometheus-node-exporter:
       content: |
         # Written by suil.

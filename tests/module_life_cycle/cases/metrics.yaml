@@ -10,10 +10,14 @@ steps:
     fails: ["prometheus-node-exporter listens on *:9100", so suil does not change]
   - data: "{modules: [metrics], metrics: {textfiles: /srv/metrics}}"
     fails: ["prometheus-node-exporter listens on *:9100", so suil does not change]
-  - data: "{modules: [metrics], metrics: {listen: '127.0.0.1:9100', textfiles: /srv/metrics}}"
+  - run: sed -i 's|^ARGS=.*|ARGS="--web.config.file=/etc/web.yml --web.listen-address :9100"|' /etc/default/prometheus-node-exporter
+    data: "{modules: [metrics], metrics: {listen: ':9100'}}"
+    fails: [": --web.config.file would end\nnote: so suil does not change"]
+  - run: echo '{}' >/etc/web.yml
+    data: "{modules: [metrics], metrics: {listen: '127.0.0.1:9100', textfiles: /srv/metrics, arguments: [--web.config.file=/etc/web.yml]}}"
     fails: ["because of /etc/systemd/system/prometheus-node-exporter.service.d/hand.conf:3"]
   - run: rm /etc/systemd/system/prometheus-node-exporter.service.d/hand.conf
-    holds: has 'backup_age 7' get 9100; has 127.0.0.1:9100 ss -ltn
+    holds: has 'backup_age 7' get 9100; has 127.0.0.1:9100 ss -ltn; has /etc/web.yml ps -e -o args
   - run: chmod 750 /srv/metrics
     fails: [the user prometheus cannot read /srv/metrics]
     holds: lacks backup_age get 9100; chmod 755 /srv/metrics
