@@ -1,7 +1,10 @@
+load("@stock//packages/code/script.star", "assign")
 load("@stock//packages/code/systems.star", "base_system", "for_system")
 
 # The packages of a relative have the origins of its base.
 CODE_NAMES = {"debian 11": "bullseye", "debian 12": "bookworm", "debian 13": "trixie", "ubuntu 20": "focal", "ubuntu 22": "jammy", "ubuntu 24": "noble", "ubuntu 26": "resolute"}
+
+OWN_SETTINGS = "/etc/apt/apt.conf.d/52suil-unattended-upgrades"
 
 # Ubuntu's package knows its origins by another list. Its fixes may need a new package of the release itself.
 def origins(config):
@@ -45,7 +48,7 @@ def debian(config):
     # The list of a relative's own package has the wrong names.
     added = others + ([] if config.suil.id in ("debian", "ubuntu") else security)
     conf = file(
-        "/etc/apt/apt.conf.d/52suil-unattended-upgrades",
+        OWN_SETTINGS,
         content = render("52suil-unattended-upgrades.j2", config, key = key, security = security, added = added),
         validate = "apt-config -c %s dump",
     )
@@ -57,7 +60,31 @@ def debian(config):
         "Unattended-Upgrade::Automatic-Reboot": "false" if config.reboot == "no" else "true",
     }
     values |= {} if config.reboot == "no" else {"Unattended-Upgrade::Automatic-Reboot-Time": config.reboot}
-    return [package("unattended-upgrades"), periodic, conf, lists] + at_time("apt-daily-upgrade", config.at) + [in_apt(values, [periodic, conf])]
+    checks = [in_apt(values, [periodic, conf]), check_patterns(config.exclude, conf), keep_restarts(conf)]
+    return [package("unattended-upgrades"), periodic, conf, lists] + at_time("apt-daily-upgrade", config.at) + checks
+
+# With one pattern that Python refuses, unattended-upgrades installs nothing. If the run brings Python, it is asked afterwards.
+def check_patterns(exclude, conf):
+    patterns = [quote.shell(text) for text in exclude if [char for char in "*+?()[{\\".elems() if char in text]]
+    return in_force(
+        "patterns in `updates.exclude`",
+        read = "set -- %s\n%s" % (" ".join(patterns), render("read-patterns.sh")),
+        blocks = [conf],
+        help = "write `.*` for any text, and `\\+` for a plus sign",
+    ) if patterns else None
+
+FIND_RESTARTS = """[ ! -e "$own" ] || exit 0
+apt-config shell on Unattended-Upgrade::Automatic-Reboot/b | sed -n "s/^on='true'$/the default would end the restarts after updates/p"
+"""
+
+# The file of suil wins, also with a default.
+def keep_restarts(conf):
+    return in_force(
+        "restarts after updates before suil",
+        read = assign(own = OWN_SETTINGS) + FIND_RESTARTS,
+        blocks = [conf],
+        help = "set `updates.reboot` to a time of day, or to `no`",
+    ) if not is_given("reboot") else None
 
 def in_apt(values, needs):
     return in_force(

@@ -21,3 +21,4 @@ resources:
   - unit apt-daily-upgrade.timer.d/suil.conf
   - service apt-daily-upgrade.timer
   - in_force settings of apt
+  - in_force restarts after updates before suil

@@ -6,7 +6,11 @@ whole: has 7 apt-config dump Acquire::Retries; has postgresql- apt-config dump U
 steps:
   - data: "{modules: [updates], updates: {enabled: no}}"
     fails: ["is `1`, not `0`, because of /etc/apt/apt.conf.d/99local:2"]
-  - data: "{modules: [updates], updates: {origins: all, reboot: '05:00', exclude: [docker]}}"
+  - run: echo 'Unattended-Upgrade::Automatic-Reboot "true";' >>/etc/apt/apt.conf.d/51local
+    data: "{modules: [updates], updates: {exclude: ['*mysql*']}}"
+    fails: ["^\nnote: `*mysql*` is no regular expression", the default would end the restarts after updates]
+    holds: lacks mysql apt-config dump Unattended-Upgrade
+  - data: "{modules: [updates], updates: {origins: all, reboot: '05:00', exclude: [docker, '.*mysql']}}"
     holds: has '-updates"' apt-config dump Unattended-Upgrade::Origins-Pattern
   - run: echo 'Unattended-Upgrade::Automatic-Reboot "no";' >>/etc/apt/apt.conf.d/99local
     data: "{modules: [updates]}"
