@@ -51,7 +51,18 @@ def resources(config):
     wanted += [package(named(name), instead = ["curl"] if (name, named(name)) == ("curl", "curl-minimal") else None) for name in distinct(config.install) if name not in config.versions]
     wanted += [package(named(name), ensure = "absent") for name in distinct(config.remove)]
     readings = [read_others(repo) for repo in config.repositories] if config.suil.family == "debian" else []
+    readings += [read_candidates(versions)] if versions and config.suil.family == "debian" else []
     return [source(repo) for repo in config.repositories] + wanted + readings
+
+# A pin of others may win. The next upgrade would then change the version.
+def read_candidates(versions):
+    return in_force(
+        "versions that apt keeps",
+        read = render("read-candidates.sh"),
+        values = versions,
+        help = "remove the other pin, or change the data",
+        needs = ["file /etc/apt/preferences.d/suil"] + ["package " + name for name in versions],
+    )
 
 def read_others(repo):
     if repo.absent:

@@ -13,3 +13,4 @@ resources:
   - package curl
   - package bind9-dnsutils
   - package telnetd: {ensure: absent}
+  - in_force versions that apt keeps

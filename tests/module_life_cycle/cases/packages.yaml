@@ -16,3 +16,8 @@ steps:
   - run: rm /etc/apt/sources.list.d/other.sources
     data: "{modules: [packages], packages: {install: [fleet-tool], repositories: [{name: acme, uris: ['file:/srv/repo'], absent: yes}]}}"
     holds: has ii dpkg -l fleet-tool
+  - run: "printf 'Package: fleet-tool\\nPin: version 1.1\\nPin-Priority: 1001\\n' >/etc/apt/preferences.d/hand"
+    data: "{modules: [packages], packages: {versions: {fleet-tool: '1.0'}}}"
+    fails: ["`fleet-tool` is `1.1`, not `1.0`, because of /etc/apt/preferences.d/hand:1"]
+  - run: sed -i s/fleet-tool/other/ /etc/apt/preferences.d/hand
+    holds: lacks 'Inst fleet-tool' apt-get -s upgrade
