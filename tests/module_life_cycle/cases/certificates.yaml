@@ -45,3 +45,10 @@ steps:
     holds: |
       sleep 1; has "$(cat /root/pebble/issuer-1)" show a.example.com; has 'Algorithm: rsaEncryption' show a.example.com
       has DNS:z.example.com show unknown.example.com
+  # A service that has no reload.
+  - run: systemd-run -q -u chat sleep 9999; systemctl show -P MainPID chat >/root/chat
+    data: |
+      modules: [nginx, certificates]
+      nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}]}
+      certificates: {server: "https://localhost:14000/dir", items: [{names: [a.example.com], reload: [chat]}]}
+    holds: lacks "$(cat /root/chat)" systemctl show -P MainPID chat
