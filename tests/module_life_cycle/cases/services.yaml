@@ -23,6 +23,10 @@ steps:
   - data: "{modules: [packages, services], packages: {install: [tree]}, services: {units: {demo: masked, a.timer: masked, b: disabled}}}"
   - data: "{modules: [services], services: {units: {demo: masked, c.timer: masked}}}"
     holds: for unit in demo.service a.timer c.timer; do is /dev/null readlink /etc/systemd/system/$unit; done
+  # The mask hides that it is enabled.
+  - run: systemctl unmask demo; systemctl enable demo; systemctl mask demo; systemctl disable --now other
+    data: "{modules: [services], services: {units: {demo: disabled}}}"
+    holds: is disabled systemctl show -P UnitFileState demo
   - run: |
       for name in kept old; do
         printf '#!/bin/sh\n### BEGIN INIT INFO\n# Provides: NAME\n# Default-Start: 2 3 4 5\n# Default-Stop: 0 1 6\n### END INIT INFO\ncase $1 in

@@ -334,14 +334,16 @@ impl ServiceResource {
     fn steps(&self, found: &UnitState) -> ServiceSteps {
         let mut steps = ServiceSteps::default();
         let yes_no = |yes: bool| if yes { "yes" } else { "no" };
-        if self.masked == Some(false) && found.is_masked() {
+        let unmasks = self.masked == Some(false) && found.is_masked();
+        if unmasks {
             steps.add(ServiceStep::Unmask, "unmask", "masked", "yes", "no");
         }
         match self.enabled {
             Some(true) if !found.is_enabled() => {
                 steps.add(ServiceStep::Enable, "enable", "enabled", found.enabled_word(), "yes")
             }
-            Some(false) if found.can_be_disabled() => {
+            // A mask hides whether the unit is enabled.
+            Some(false) if found.can_be_disabled() || unmasks => {
                 steps.add(ServiceStep::Disable, "disable", "enabled", found.enabled_word(), "no");
             }
             _ => {}
