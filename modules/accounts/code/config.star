@@ -17,7 +17,7 @@ Config = schema(
             comment = t.string(optional = True, doc = "full name"),
             home = t.path(optional = True, doc = "home folder; default: /home/NAME"),
             shell = t.path(default = "/bin/bash", doc = "login shell; the default is only for a new user"),
-            password = t.secret(optional = True, doc = "password hash as in /etc/shadow, from `openssl passwd -6`; default: no password is accepted"),
+            password = t.secret(optional = True, doc = "password hash as in /etc/shadow, from `openssl passwd -6`; default: as it is, also after it leaves the data; a new user has none"),
             expires = t.string(optional = True, pattern = "[0-9]{4}-[0-9]{2}-[0-9]{2}|never", doc = "first day on which the account no longer works, such as 2030-12-31; default: as it is"),
             password_days = t.int(min = 1, max = 99999, optional = True, doc = "days after which the user must change the password; 99999: no limit; default: as it is"),
             create_ssh_key = t.bool(default = False, doc = "make an SSH key for the user on the node; the private key stays there"),
