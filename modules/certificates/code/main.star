@@ -1,7 +1,10 @@
+load("@stock//packages/code/script.star", "assign")
+
 SERVERS = {
     "letsencrypt": "https://acme-v02.api.letsencrypt.org/directory",
     "staging": "https://acme-staging-v02.api.letsencrypt.org/directory",
 }
+SETTINGS = "/etc/letsencrypt/cli.ini"
 HOOK = "/etc/letsencrypt/renewal-hooks/deploy/suil"
 WEBROOT = "/var/lib/letsencrypt/webroot"
 
@@ -16,14 +19,35 @@ def resources(config):
     debian = config.suil.family == "debian"
     plugins = {item.plugin: True for item in config["items"] if item.plugin}
     packages = [package("certbot"), package("openssl")] + [package("python3-certbot-dns-" + name) for name in plugins]
-    settings = file("/etc/letsencrypt/cli.ini", content = render("cli.ini.j2", config, address = SERVERS.get(config.server, config.server)))
+
+    # These settings count for each renewal, also of certificates made by hand. So the server and the type of key are not among them.
+    settings = file(SETTINGS, content = render("cli.ini.j2", config))
     hook = file(HOOK, content = render("hook.sh.j2", config, services = names), mode = "0755")
     folders = [directory("/etc/letsencrypt/renewal-hooks/deploy"), directory(WEBROOT)]
     timer = service("certbot.timer" if debian else "certbot-renew.timer", enabled = True, running = True)
     made = []
     for item in config["items"]:
         made += certificate(item, SERVERS.get(config.server, config.server), config.key)
-    return packages + folders + [settings, hook] + made + [timer]
+    return packages + folders + [settings, hook] + made + [timer, keep_hooks(settings), warn_of_lost_names(config["items"])]
+
+FIND_HOOKS = """grep -noE '^ *(pre|post|deploy|renew)[-_]hook' "$settings" 2>/dev/null | sed "s|^\\([0-9]*\\): *\\(.*\\)|$settings:\\1: \\2 would end|"
+"""
+
+def keep_hooks(settings):
+    return in_force(
+        "hooks in " + SETTINGS,
+        read = assign(settings = SETTINGS) + FIND_HOOKS,
+        blocks = [settings],
+        help = "move each command to a script in the folder `pre`, `post` or `deploy` of /etc/letsencrypt/renewal-hooks",
+    )
+
+def warn_of_lost_names(items):
+    return in_force(
+        "names in the certificates",
+        read = assign(wanted = "\n".join(["%s %s" % (name_of(item), " ".join(item.names).lower()) for item in items])) + render("read-lost-names.sh"),
+        warning = "these names lose their certificate",
+        help = "if they are still in use, add them to `names`",
+    ) if items else None
 
 # The name of the folder in /etc/letsencrypt/live.
 def name_of(item):
@@ -50,7 +74,7 @@ def certificate(item, server, key):
     names = " ".join(["-d " + quote.shell(other) for other in item.names])
 
     # A certificate of another server or key is not due, so certbot would keep it.
-    ask = "certbot certonly %s --cert-name %s --force-renewal --key-type %s %s" % (way, name, key or "$key", names)
+    ask = "certbot certonly %s --cert-name %s --force-renewal --server %s --key-type %s %s" % (way, name, quote.shell(server), key or "$key", names)
     renewal = "/etc/letsencrypt/renewal/%s.conf" % name
     tests = [HAS_NAMES % (lineage, " ".join(sorted([other.lower() for other in item.names])))]
     tests += ["grep -qxF -e %s %s" % (quote.shell("server = " + server), renewal)] + (['[ "$key" = %s ]' % key] if key else [])

@@ -17,7 +17,6 @@ resources:
         non-interactive = True
         agree-tos = True
         email = admin@example.com
-        server = https://acme-v02.api.letsencrypt.org/directory
   - file /etc/letsencrypt/renewal-hooks/deploy/suil: {mode: "0755"}
   - command certificate for www.example.com:
       unless: |-
@@ -27,3 +26,5 @@ resources:
   - file /etc/letsencrypt/suil-example.org.ini: {mode: "0600"}
   - command certificate for example.org
   - service certbot.timer: {enabled: true, running: true}
+  - in_force hooks in /etc/letsencrypt/cli.ini
+  - in_force names in the certificates

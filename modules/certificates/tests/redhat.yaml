@@ -9,3 +9,5 @@ resources:
   - file /etc/letsencrypt/renewal-hooks/deploy/suil
   - command certificate for mail.example.com
   - service certbot-renew.timer
+  - in_force hooks in /etc/letsencrypt/cli.ini
+  - in_force names in the certificates

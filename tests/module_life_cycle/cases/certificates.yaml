@@ -19,6 +19,10 @@ steps:
       nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}]}
       certificates: {items: [{names: [b.example.com]}]}
     fails: [expected an item with that name]
+  - run: echo 'deploy-hook = systemctl reload postfix' >/etc/letsencrypt/cli.ini
+    data: "{modules: [certificates]}"
+    fails: ["/etc/letsencrypt/cli.ini:1: deploy-hook would end"]
+    holds: has postfix cat /etc/letsencrypt/cli.ini; rm /etc/letsencrypt/cli.ini
   - data: |
       modules: [nginx, certificates]
       nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: b.example.com, root: /srv, certificate: acme}]}
@@ -41,6 +45,7 @@ steps:
       nginx:
         sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: z.example.com, root: /srv, certificate: acme, default_site: yes}]
       certificates: {server: "https://localhost:14001/dir", items: [{names: [a.example.com]}, {names: [z.example.com]}]}
+    says: [these names lose their certificate, "note: b.example.com, of the certificate `a.example.com`\nhelp"]
     prune: yes
     holds: |
       sleep 1; has "$(cat /root/pebble/issuer-1)" show a.example.com; has 'Algorithm: rsaEncryption' show a.example.com
@@ -52,3 +57,6 @@ steps:
       nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}]}
       certificates: {server: "https://localhost:14000/dir", items: [{names: [a.example.com], reload: [chat]}]}
     holds: lacks "$(cat /root/chat)" systemctl show -P MainPID chat
+  # A certificate that is not in the data keeps its own server.
+  - run: certbot renew -q --force-renewal --no-random-sleep-on-renew --cert-name z.example.com
+    holds: has "$(cat /root/pebble/issuer-1)" openssl x509 -noout -issuer -in /etc/letsencrypt/live/z.example.com/cert.pem
