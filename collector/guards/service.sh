@@ -232,9 +232,7 @@ suil_stays_up() {
 			! openrc_is_here || suil_why=', and OpenRC restarted it'
 			;;
 		esac
-		printf '%s\n' "$service_unit was $suil_told and has stopped again$suil_why. Its last log lines:" >&2
-		service_journal 10 >&2
-		selinux_denials "$service_begun" >&2
+		service_stopped_again "$suil_told" "$suil_why"
 		return 1
 	done
 	suil_reads_again

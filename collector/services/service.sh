@@ -57,9 +57,9 @@ service_change() {
             start | restart)
                 if [ -n "${service_is_watched:-}" ]; then
                     read -r service_now _ </proc/uptime
-                    echo "$service_now $service_verb" >"${suil_service:?}-started"
+                    echo "$service_now" >"${suil_service:?}-started"
                 else
-                    service_up "$service_verb"
+                    service_up
                 fi
                 ;;
             enable) service_enabled ;;
@@ -133,14 +133,21 @@ service_up() {
     case $service_state in
         # systemd restarts it with a unit that it depends on.
         *Job=[1-9]*) ;;
-        *ActiveState=failed* | *SubState=auto-restart*) service_failed "$1" "$service_state" ;;
+        *ActiveState=failed* | *SubState=auto-restart*) service_stopped_again started ;;
     esac
 }
 
 # service_was_started: the same for a service that is watched. It runs beside the later steps.
 service_was_started() {
-    read -r _ service_verb <"$suil_service-started" || return 0
-    service_up "$service_verb"
+    [ ! -s "$suil_service-started" ] || service_up
+}
+
+# service_stopped_again started|reloaded [REASON]: fails with the last lines of service_unit.
+service_stopped_again() {
+    printf '%s\n' "$service_unit was $1 and has stopped again${2:-}. Its last log lines:" >&2
+    service_journal 10 >&2
+    selinux_denials "$service_begun" >&2
+    return 1
 }
 
 service_failed() {

@@ -151,6 +151,22 @@ fn a_service_that_ends_or_starts_anew_by_itself_has_failed() {
     }
 }
 
+/// On a busy node, the first look after a start can come after the service has ended.
+#[test]
+fn a_service_that_ends_gets_the_same_message_at_the_first_look_and_in_the_watch() {
+    let want = "app.service was started and has stopped again. Its last log lines:\ncannot bind port\n";
+    for shell in shells() {
+        for state in ["ActiveState=failed", "'ActiveState=activating SubState=auto-restart'"] {
+            for look in ["service_change app.service start", "suil_stays_up"] {
+                let root = tempfile::tempdir().expect("a folder");
+                let text = format!("down=3\nsuil_service_told app.service restart\nstate={state}\n{look}\necho up");
+                let (out, said) = guarded(&shell, root.path(), &text);
+                assert_eq!((out.contains("up\n"), said.as_str()), (false, want), "{}: {state}: {look}", shell.name);
+            }
+        }
+    }
+}
+
 #[test]
 fn the_time_since_the_start_counts() {
     for shell in shells() {
