@@ -20,9 +20,8 @@ pub(super) fn explain_failed_operation(
     if let Some(place) = find_data_place(planned_node, operation, said).or(operation.place) {
         problem = problem.at(place);
     }
-    let lines: Vec<&str> = said.trim().lines().collect();
-    let from = lines.len().saturating_sub(WORDS);
-    for line in lines.iter().skip(from) {
+    let lines = shorten_output(said);
+    for line in &lines {
         problem = problem.note(format!("{node}: {line}"));
     }
     if lines.is_empty() {
@@ -41,5 +40,28 @@ fn find_data_place(planned_node: &PlannedNode, operation: &Operation, said: &str
     module.config.find_cause(operation.place, names.max_by_key(|name| said.rfind(name))?)
 }
 
-/// The number of lines at the end of a node's output that are shown.
-const WORDS: usize = 12;
+const SHOWN_LAST_LINES: usize = 12;
+
+/// Keeps the first line and the last ones: suil's scripts name the fault before a log, and other programs at their end.
+fn shorten_output(output: &str) -> Vec<String> {
+    let mut lines: Vec<String> = output.trim().lines().map(str::to_owned).collect();
+    let left_out = lines.len().saturating_sub(1 + SHOWN_LAST_LINES);
+    if left_out > 1 {
+        lines.splice(1..=left_out, [format!("({left_out} lines are left out)")]);
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::shorten_output;
+
+    #[test]
+    fn a_long_output_keeps_its_first_line_and_says_what_is_left_out() {
+        let shorten =
+            |count: usize| shorten_output(&(1..=count).map(|n| format!("{n}\n")).collect::<String>()).join(" ");
+        assert_eq!(shorten(0), "");
+        assert_eq!(shorten(14), "1 2 3 4 5 6 7 8 9 10 11 12 13 14");
+        assert_eq!(shorten(15), "1 (2 lines are left out) 4 5 6 7 8 9 10 11 12 13 14 15");
+    }
+}
