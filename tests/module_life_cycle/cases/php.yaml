@@ -72,3 +72,11 @@ steps:
     fails: ["FPM does not load `bcmath`", data/roles/]
   - run: phpenmod -s fpm bcmath
     holds: soon is 1 get shop /loaded.php
+  - run: install_packages php8.2-mysql; phpdismod -s fpm pdo_mysql; echo '<?php echo implode(PDO::getAvailableDrivers());' >/srv/shop/loaded.php
+    data: |
+      modules: [nginx, php]
+      nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}
+      php: {extensions: [opcache, bcmath, mysql], pools: [{name: store, user: web}]}
+    fails: ["FPM does not load `pdo_mysql`", data/roles/]
+  - run: phpenmod -s fpm pdo_mysql
+    holds: soon is mysql get shop /loaded.php
