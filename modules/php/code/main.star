@@ -15,9 +15,6 @@ REDHAT = {
     "zip": "pecl-zip",
 }
 
-# The package for a database has two modules, and an application may use either.
-DRIVERS = {"mysql": "mysqli pdo_mysql", "pgsql": "pgsql pdo_pgsql", "sqlite3": "sqlite3 pdo_sqlite"}
-
 # Users that web servers bring.
 SERVER_USERS = ["apache", "nginx", "www-data"]
 
@@ -50,7 +47,7 @@ def resources(config):
 
 # An administrator may have switched one off on purpose, such as a debugger. So suil does not switch it on.
 def extensions_in_force(config, at, needs):
-    names = " ".join([DRIVERS.get(name, name) for name in distinct(config.extensions)])
+    names = " ".join(distinct(config.extensions))
     return in_force(
         "extensions of PHP",
         read = assign(names = names, folder = "/etc/php/" + config.version, program = at.program) + render("read-extensions.sh"),

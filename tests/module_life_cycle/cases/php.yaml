@@ -77,6 +77,6 @@ steps:
       modules: [nginx, php]
       nginx: {sites: [{name: shop, root: /srv/shop, php: store, owner: web}]}
       php: {extensions: [opcache, bcmath, mysql], pools: [{name: store, user: web}]}
-    fails: ["FPM does not load `pdo_mysql`", data/roles/]
+    fails: ["FPM does not load `mysql`: `pdo_mysql` has no file", data/roles/]
   - run: phpenmod -s fpm pdo_mysql
     holds: soon is mysql get shop /loaded.php
