@@ -6,6 +6,7 @@ SERVERS = {
 }
 SETTINGS = "/etc/letsencrypt/cli.ini"
 HOOK = "/etc/letsencrypt/renewal-hooks/deploy/suil"
+RENEWAL = "/etc/letsencrypt/renewal/%s.conf"
 WEBROOT = "/var/lib/letsencrypt/webroot"
 
 def resources(config):
@@ -28,7 +29,7 @@ def resources(config):
     made = []
     for item in config["items"]:
         made += certificate(item, SERVERS.get(config.server, config.server), config.key)
-    return packages + folders + [settings, hook] + made + [timer, keep_hooks(settings), warn_of_lost_names(config["items"])]
+    return packages + folders + [settings, hook] + made + [timer, keep_hooks(settings), warn_of_lost_names(config["items"]), warn_of_lost_hooks(config["items"])]
 
 FIND_HOOKS = """grep -noE '^ *(pre|post|deploy|renew)[-_]hook' "$settings" 2>/dev/null | sed "s|^\\([0-9]*\\): *\\(.*\\)|$settings:\\1: \\2 would end|"
 """
@@ -48,6 +49,18 @@ def warn_of_lost_names(items):
         warning = "these names lose their certificate",
         help = "if they are still in use, add them to `names`",
     ) if items else None
+
+FIND_STANDALONE_HOOKS = """for file in $(grep -lsx 'authenticator = standalone' $files); do grep -HnoE '^(pre|post)_hook' "$file" || :; done
+"""
+
+def warn_of_lost_hooks(items):
+    files = [RENEWAL % name_of(item) for item in items if item.by != "standalone"]
+    return in_force(
+        "hooks of standalone proofs",
+        read = assign(files = " ".join(files)) + FIND_STANDALONE_HOOKS,
+        warning = "these hooks end with the standalone proof",
+        help = "if one does more than stop and start the web server, move it to the folder `pre` or `post` of /etc/letsencrypt/renewal-hooks",
+    ) if files else None
 
 # The name of the folder in /etc/letsencrypt/live.
 def name_of(item):
@@ -74,8 +87,9 @@ def certificate(item, server, key):
     names = " ".join(["-d " + quote.shell(other) for other in item.names])
 
     # A certificate of another server or key is not due, so certbot would keep it.
-    ask = "certbot certonly %s --cert-name %s --force-renewal --server %s --key-type %s %s" % (way, name, quote.shell(server), key or "$key", names)
-    renewal = "/etc/letsencrypt/renewal/%s.conf" % name
+    ask = "certbot certonly %s --cert-name %s --force-renewal --server %s --key-type %s %s \"$@\"" % (way, name, quote.shell(server), key or "$key", names)
+    renewal = RENEWAL % name
+    keep_options = assign(renewal = renewal, by = item.by, new_key = key or "") + render("keep-options.sh")
     tests = [HAS_NAMES % (lineage, " ".join(sorted([other.lower() for other in item.names])))]
     tests += ["grep -qxF -e %s %s" % (quote.shell("server = " + server), renewal)] + (['[ "$key" = %s ]' % key] if key else [])
 
@@ -91,7 +105,7 @@ def certificate(item, server, key):
         tests.append("! grep -F %s %s | grep -qvF ' = %s'" % (keys, renewal, WEBROOT))
     return secrets + [command(
         "certificate for " + name,
-        run = "%s\n%s\nRENEWED_LINEAGE=%s %s" % (FIND_KEY % lineage, ask, lineage, HOOK),
+        run = "%s\n%s%s\nRENEWED_LINEAGE=%s %s" % (FIND_KEY % lineage, keep_options, ask, lineage, HOOK),
         unless = "%s\n%s" % (FIND_KEY % lineage, " && ".join(tests)),
     )]
 

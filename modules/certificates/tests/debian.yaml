@@ -28,3 +28,4 @@ resources:
   - service certbot.timer: {enabled: true, running: true}
   - in_force hooks in /etc/letsencrypt/cli.ini
   - in_force names in the certificates
+  - in_force hooks of standalone proofs

@@ -60,3 +60,26 @@ steps:
   # A certificate that is not in the data keeps its own server.
   - run: certbot renew -q --force-renewal --no-random-sleep-on-renew --cert-name z.example.com
     holds: has "$(cat /root/pebble/issuer-1)" openssl x509 -noout -issuer -in /etc/letsencrypt/live/z.example.com/cert.pem
+  # A certificate that was made by hand keeps its options when it gets another name.
+  - run: |
+      certbot certonly -q --webroot -w /var/lib/letsencrypt/webroot --server https://localhost:14000/dir --cert-name a.example.com \
+        -d a.example.com --force-renewal --key-type rsa --rsa-key-size 3072 --new-key --reuse-key \
+        --pre-hook 'touch /root/before' --deploy-hook "echo \"it's, # new\" >/root/deployed"
+      openssl x509 -noout -pubkey -in /etc/letsencrypt/live/a.example.com/cert.pem >/root/key
+    data: |
+      modules: [nginx, certificates]
+      nginx: {sites: [{name: a.example.com, aliases: [b.example.com], root: /srv, certificate: acme}]}
+      certificates: {server: "https://localhost:14000/dir", items: [{names: [a.example.com, b.example.com]}]}
+    holds: |
+      rm /root/before /root/deployed; certbot renew -q --force-renewal --no-random-sleep-on-renew --cert-name a.example.com
+      ls /root/before; is "it's, # new" cat /root/deployed; has DNS:b.example.com show a.example.com
+      is "$(cat /root/key)" openssl x509 -noout -pubkey -in /etc/letsencrypt/live/a.example.com/cert.pem
+  - run: sed -i 's/^authenticator = .*/authenticator = standalone/; s/^pre_hook = .*/pre_hook = systemctl stop nginx/' /etc/letsencrypt/renewal/a.example.com.conf
+    data: |
+      modules: [nginx, certificates]
+      nginx: {sites: [{name: a.example.com, aliases: [b.example.com], root: /srv, certificate: acme}]}
+      certificates: {server: "https://localhost:14000/dir", key: ecdsa, items: [{names: [a.example.com, b.example.com]}]}
+    says: [these hooks end with the standalone proof, pre_hook]
+    holds: |
+      sleep 1; has id-ecPublicKey show a.example.com; lacks pre_hook cat /etc/letsencrypt/renewal/a.example.com.conf
+      has /root/deployed cat /etc/letsencrypt/renewal/a.example.com.conf
