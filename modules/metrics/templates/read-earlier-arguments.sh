@@ -3,7 +3,7 @@
 ! grep -qs '^# Written by suil' "${files%% *}" || exit 0
 for file in $files; do
     if [ ! -f "$file" ] || grep -q '^# Written by suil' "$file"; then continue; fi
-    sed 's/^[[:blank:]]*[#;].*//' "$file" | grep -noE -- '--(no-)?(web|collector|path)\.[A-Za-z0-9._-]+' | while IFS=: read -r line name; do
+    sed 's/^[[:blank:]]*[#;].*//' "$file" | grep -noE -- '--(no-)?(web|collector|path|log|runtime)\.[A-Za-z0-9._-]+' | while IFS=: read -r line name; do
         case " $kept " in *" $name "*) ;; *) echo "$file:$line: $name would end" ;; esac
     done
 done
