@@ -4,6 +4,8 @@ load("@stock//packages/code/systems.star", "base_system", "for_system")
 # The packages of a relative have the origins of its base.
 CODE_NAMES = {"debian 11": "bullseye", "debian 12": "bookworm", "debian 13": "trixie", "ubuntu 20": "focal", "ubuntu 22": "jammy", "ubuntu 24": "noble", "ubuntu 26": "resolute"}
 
+NAME_CHARS = "abcdefghijklmnopqrstuvwxyz0123456789.+-"
+
 OWN_SETTINGS = "/etc/apt/apt.conf.d/52suil-unattended-upgrades"
 
 # Ubuntu's package knows its origins by another list. Its fixes may need a new package of the release itself.
@@ -47,9 +49,10 @@ def debian(config):
 
     # The list of a relative's own package has the wrong names.
     added = others + ([] if config.suil.id in ("debian", "ubuntu") else security)
+    patterns = [as_pattern(name) for name in config.exclude]
     conf = file(
         OWN_SETTINGS,
-        content = render("52suil-unattended-upgrades.j2", config, key = key, security = security, added = added),
+        content = render("52suil-unattended-upgrades.j2", config, patterns = patterns, key = key, security = security, added = added),
         validate = "apt-config -c %s dump",
     )
     lists = service("apt-daily.timer", masked = False, enabled = True, running = True)
@@ -60,8 +63,13 @@ def debian(config):
         "Unattended-Upgrade::Automatic-Reboot": "false" if config.reboot == "no" else "true",
     }
     values |= {} if config.reboot == "no" else {"Unattended-Upgrade::Automatic-Reboot-Time": config.reboot}
-    checks = [in_apt(values, [periodic, conf]), check_patterns(config.exclude, conf), keep_restarts(conf)]
+    checks = [in_apt(values, [periodic, conf]), check_patterns([name for name in config.exclude if name in patterns], conf), keep_restarts(conf)]
     return [package("unattended-upgrades"), periodic, conf, lists] + at_time("apt-daily-upgrade", config.at) + checks
+
+# A plus sign in a name, as in `g++` and `dvd+rw-tools`, would repeat the letter before it.
+def as_pattern(name):
+    is_plain = name.removeprefix("^").removesuffix("$").replace(".*", "").replace(".+", "*").strip(NAME_CHARS) == ""
+    return name.replace("+", "\\+") if is_plain else name
 
 # With one pattern that Python refuses, unattended-upgrades installs nothing. If the run brings Python, it is asked afterwards.
 def check_patterns(exclude, conf):
