@@ -63,12 +63,13 @@ def debian(config):
         "Unattended-Upgrade::Automatic-Reboot": "false" if config.reboot == "no" else "true",
     }
     values |= {} if config.reboot == "no" else {"Unattended-Upgrade::Automatic-Reboot-Time": config.reboot}
-    checks = [in_apt(values, [periodic, conf]), check_patterns([name for name in config.exclude if name in patterns], conf), keep_restarts(conf)]
+    checks = [in_apt(values, [periodic, conf]), check_patterns(patterns, conf), keep_restarts(conf)]
     return [package("unattended-upgrades"), periodic, conf, lists] + at_time("apt-daily-upgrade", config.at) + checks
 
 # A plus sign in a name, as in `g++` and `dvd+rw-tools`, would repeat the letter before it.
 def as_pattern(name):
-    is_plain = name.removeprefix("^").removesuffix("$").replace(".*", "").replace(".+", "*").strip(NAME_CHARS) == ""
+    letters = name.removeprefix("^").removesuffix("$").replace(".*", "")
+    is_plain = ".+" not in letters and letters.strip(NAME_CHARS) == ""
     return name.replace("+", "\\+") if is_plain else name
 
 # With one pattern that Python refuses, unattended-upgrades installs nothing. If the run brings Python, it is asked afterwards.
