@@ -2,6 +2,7 @@
 //! functions that start programs and read how they end.
 
 mod borrowed_nodes;
+pub mod clock;
 pub mod expected_digests;
 pub mod files;
 pub mod fleet;

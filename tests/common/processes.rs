@@ -59,13 +59,35 @@ impl CommandOutput {
     }
 }
 
+/// How long a test waits for an event before it fails.
+const PATIENCE: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(10);
+
 /// Waits until `condition` is true; fails the test after a minute.
 #[track_caller]
 pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
-    let end = Instant::now() + Duration::from_secs(60);
-    while !condition() {
+    wait_for(what, || condition().then_some(()));
+}
+
+/// Waits until `find` returns a value, and returns it; fails the test after a minute.
+#[track_caller]
+pub fn wait_for<T>(what: &str, mut find: impl FnMut() -> Option<T>) -> T {
+    let end = Instant::now() + PATIENCE;
+    loop {
+        if let Some(found) = find() {
+            return found;
+        }
         assert!(Instant::now() < end, "not within a minute: {what}");
-        std::thread::sleep(Duration::from_millis(10));
+        std::thread::sleep(POLL_INTERVAL);
+    }
+}
+
+/// The form of [`wait_until`] for async tests, whose other tasks go on in the meantime.
+pub async fn wait_until_async(what: &str, mut condition: impl AsyncFnMut() -> bool) {
+    let end = Instant::now() + PATIENCE;
+    while !condition().await {
+        assert!(Instant::now() < end, "not within a minute: {what}");
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
