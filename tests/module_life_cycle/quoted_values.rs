@@ -1,6 +1,6 @@
 //! Has the real programs read the values that `quote` writes.
 
-use super::{INSTALL, NODE};
+use super::{DEBIAN_12, INSTALL};
 use crate::common::fleet::{FleetWorkspace, run_on_node};
 use suil_base::core::digest::to_hex;
 
@@ -32,13 +32,17 @@ fn is_refused(format: &str, text: &str) -> bool {
 #[test]
 #[ignore = "needs the fleet"]
 fn each_program_reads_exactly_the_text_that_was_quoted() {
+    check_quoted_values(DEBIAN_12);
+}
+
+pub fn check_quoted_values(node: &str) {
     let packages = "postgresql mariadb-client redis-server php-cli nginx curl";
-    run_on_node(&NODE, &format!("{INSTALL}; install_packages {packages}; mkdir -p /srv/q/out"));
-    let (workspace, texts) = (FleetWorkspace::new(&[&NODE]), make_texts());
+    run_on_node(node, &format!("{INSTALL}; install_packages {packages}; mkdir -p /srv/q/out"));
+    let (workspace, texts) = (FleetWorkspace::new(&[node]), make_texts());
     workspace.module("texts", "Config = schema(all = t.list(t.string()))\n", include_str!("quoted_values.star"));
     workspace.role(&format!("modules: [texts]\ntexts: {{all: {}}}\n", serde_json::to_string(&texts).expect("JSON")));
-    workspace.apply(&NODE, 0);
-    let found = run_on_node(&NODE, &format!("last={}\n{}", COUNT - 1, include_str!("quoted_values.sh")));
+    workspace.apply(node, 0);
+    let found = run_on_node(node, &format!("last={}\n{}", COUNT - 1, include_str!("quoted_values.sh")));
     let mut wrong = Vec::new();
     for format in "shell unit unit_command environment cron nginx php mariadb postgresql redis".split(' ') {
         for (index, text) in texts.iter().enumerate().filter(|(_, text)| !is_refused(format, text)) {

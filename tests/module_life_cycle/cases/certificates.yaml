@@ -27,14 +27,14 @@ steps:
       modules: [nginx, certificates]
       nginx: {sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: b.example.com, root: /srv, certificate: acme}]}
       certificates: {server: "https://localhost:14000/dir", items: [{names: [a.example.com, b.example.com]}]}
-    holds: sleep 1; has "$(cat /root/pebble/issuer-0)" show b.example.com; has id-ecPublicKey show b.example.com
+    holds: soon has "$(cat /root/pebble/issuer-0)" show b.example.com; soon has id-ecPublicKey show b.example.com
   - data: |
       modules: [nginx, certificates]
       nginx: {sites: [{name: a.example.com, aliases: [B.example.com, c.example.com], root: /srv, certificate: acme}]}
       certificates: {server: "https://localhost:14000/dir", key: rsa, items: [{names: [a.example.com, b.example.com]}]}
     says: ["lacks them\n --> data/roles/", "^\nnote: `c.example.com` of the site a.example.com\nhelp"]
     prune: yes
-    holds: "sleep 1; has 'Algorithm: rsaEncryption' show a.example.com"
+    holds: "soon has 'Algorithm: rsaEncryption' show a.example.com"
   - run: sed -i 's/^authenticator = .*/authenticator = standalone/' /etc/letsencrypt/renewal/a.example.com.conf
     holds: certbot renew -q --force-renewal --no-random-sleep-on-renew --cert-name a.example.com
   - run: sed -i 's#/var/lib/letsencrypt/webroot#/var/www/html#' /etc/letsencrypt/renewal/a.example.com.conf
@@ -48,8 +48,8 @@ steps:
     says: [these names lose their certificate, "note: b.example.com, of the certificate `a.example.com`\nhelp"]
     prune: yes
     holds: |
-      sleep 1; has "$(cat /root/pebble/issuer-1)" show a.example.com; has 'Algorithm: rsaEncryption' show a.example.com
-      has DNS:z.example.com show unknown.example.com
+      soon has "$(cat /root/pebble/issuer-1)" show a.example.com; soon has 'Algorithm: rsaEncryption' show a.example.com
+      soon has DNS:z.example.com show unknown.example.com
   # A service that has no reload.
   - run: systemd-run -q -u chat sleep 9999; systemctl show -P MainPID chat >/root/chat
     data: |
@@ -81,5 +81,5 @@ steps:
       certificates: {server: "https://localhost:14000/dir", key: ecdsa, items: [{names: [a.example.com, b.example.com]}]}
     says: [these hooks end with the standalone proof, pre_hook]
     holds: |
-      sleep 1; has id-ecPublicKey show a.example.com; lacks pre_hook cat /etc/letsencrypt/renewal/a.example.com.conf
+      soon has id-ecPublicKey show a.example.com; lacks pre_hook cat /etc/letsencrypt/renewal/a.example.com.conf
       has /root/deployed cat /etc/letsencrypt/renewal/a.example.com.conf

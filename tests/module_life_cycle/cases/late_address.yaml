@@ -1,5 +1,6 @@
 # A unit adds an address late in the boot, as DHCP does.
 before: |
+  # On purpose: a service that does not wait for the address starts in this time.
   printf '[Unit]\nBefore=network-online.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStartPre=sleep 15\nExecStart=ip addr add 192.168.7.1/32 dev lo\nExecStop=ip addr del 192.168.7.1/32 dev lo\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/late.service
   systemctl enable --now late
 whole: has 192.168.7.1 ip addr

@@ -32,7 +32,7 @@ steps:
     holds: is '200M None' get shop /no/file.php/x; is /dav/a.php get shop /remote.php/dav/a.php; has nologin getent passwd other
   - run: |
       cd /etc/php/8.2/fpm; echo "memory_limit = '200m'" >conf.d/zz-local.ini; printf '[store]\nuser = www-data\n' >pool.d/zz.conf
-      systemctl reload php8.2-fpm; sleep 1
+      systemctl reload php8.2-fpm; soon pgrep -u www-data -f 'pool store'
     fails: ["^\nnote: `pool store` is `another one`, not `that of the data`, because of /etc/php/8.2/fpm/pool.d/zz.conf:1\nhelp"]
   - run: rm /etc/php/8.2/fpm/conf.d/zz-local.ini /etc/php/8.2/fpm/pool.d/zz.conf
     says: [restore settings of PHP]
