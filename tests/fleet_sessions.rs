@@ -1,7 +1,7 @@
 //! Sessions with real nodes of the fleet.
 
 use crate::common::fleet::{file_exists, fleet_dir, node_address, run_on_node};
-use crate::common::processes::wait_until;
+use crate::common::processes::{wait_until, wait_until_async};
 use std::time::Duration;
 use suil_hosts::node::{
     AccessBackup, NodeFailureReason, NodeSession, NodeTarget, SessionContext, SudoPassword, Transport,
@@ -33,11 +33,23 @@ async fn open(target: &NodeTarget) -> NodeSession {
 
 /// Waits until a command succeeds on the node. The sessions of the test go on meanwhile.
 async fn wait_on_node(node: &str, command: &str) {
-    let end = std::time::Instant::now() + STEP;
-    while run_on_node(node, &format!("{{ {command}; }} >/dev/null; echo $?")) != "0\n" {
-        assert!(std::time::Instant::now() < end, "not within a minute: {command}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    let script = format!("{{ {command}; }} >/dev/null; echo $?");
+    wait_until_async(command, async || run_on_node(node, &script) == "0\n").await;
+}
+
+/// Waits until a new login of `deploy` fails for this reason, or with `None` until it succeeds.
+async fn wait_for_login(node: &str, failure: Option<NodeFailureReason>) {
+    let target = NodeTarget { persist: Duration::ZERO, ..target(node, "deploy") };
+    wait_until_async("sshd has read its files", async || {
+        match NodeSession::open(&target, &SessionContext::default()).await {
+            Ok(session) => {
+                session.close().await;
+                failure.is_none()
+            }
+            Err(found) => failure == Some(found.reason),
+        }
+    })
+    .await;
 }
 
 /// Runs the same test with both ssh clients.
@@ -319,8 +331,8 @@ async fn what_a_killed_session_left_is_removed_by_the_next() {
     let folder = session.run("look", "printf %s $suil_folder", STEP).await.expect("outcome").stdout;
     let uploads =
         vec![FileUpload { content: FileContent::Bytes(vec![7; 99].into()), beside: Some("/srv/kill-target".into()) }];
+    // On purpose: the job runs longer than the session program, and its answer still arrives.
     let action = OperationAction { uploads, ..OperationAction::script("kill -9 $$; sleep 1; echo ended") };
-    // The job runs longer than the session program, and its answer still arrives.
     let outcome = session.perform("break", &action, STEP).await.expect("outcome");
     assert!(outcome.stdout.contains("ended\n"), "{outcome:?}");
     let failure = session.perform("go on", &OperationAction::script("true"), STEP).await.expect_err("lost");
@@ -525,13 +537,14 @@ async fn a_change_that_shuts_the_door_is_seen_and_taken_back() {
     let keep =
         AccessBackup { paths: vec![conf.to_owned()], unit: Some("ssh.service".to_owned()), ..AccessBackup::default() };
     session.back_up_access(&keep).await.map_err(|f| f.problem).expect("kept");
-    let shut = format!("echo 'AllowUsers nobody-at-all' >{conf}; systemctl reload ssh; sleep 1");
+    let shut = format!("echo 'AllowUsers nobody-at-all' >{conf}; systemctl reload ssh");
     assert_eq!(session.run("shut the door", &shut, STEP).await.expect("outcome").status, 0);
+    wait_for_login("debian2", Some(NodeFailureReason::Login)).await;
     let failure = session.prove_access().await.expect_err("the door is shut");
     let undone = session.roll_back(&[]).await;
     assert_eq!(failure.reason, NodeFailureReason::Login, "{failure:?}");
     assert_eq!(undone.map_err(|f| f.problem).expect("undone").status, 0);
-    tokio::time::sleep(Duration::from_secs(1)).await;
+    wait_for_login("debian2", None).await;
     session.prove_access().await.map_err(|f| f.problem).expect("the door is open");
     session.close().await;
 }

@@ -54,6 +54,24 @@ pub fn wait_for_success(node: &str, command: &str) {
     run_on_node(node, &format!("for _ in $(seq 1200); do {command} && exit; sleep 0.05; done; exit 1"));
 }
 
+/// Makes each `sleep` on the node run `script` first, with the seconds in `$1`. suil's watches and guards measure time
+/// by counting these calls, so a test can count them too, or hold one back until an event. `script` may call `/bin/sleep`.
+pub fn before_each_sleep(node: &str, script: &str) {
+    let program = format!("#!/bin/sh\n{script}\nexec /bin/sleep \"$@\"");
+    run_on_node(node, &format!("cat >/usr/local/bin/sleep <<'END'\n{program}\nEND\nchmod 755 /usr/local/bin/sleep"));
+}
+
+/// Keeps suil's watch of a service from running out while a service `NAME` with the file `/run/failing-NAME` is still up.
+/// A long `watch_time` does the same, but a rollback would then take that long too.
+pub fn extend_watches_for_failing_services(node: &str) {
+    before_each_sleep(
+        node,
+        r#"case $1 in 0 | 1) for mark in /run/failing-*; do
+    while [ -e "$mark" ] && systemctl is-active "${mark#*-}" | grep -qx 'active\|deactivating'; do /bin/sleep 0.1; done
+done ;; esac"#,
+    );
+}
+
 /// True if a node has this file.
 pub fn file_exists(node: &str, path: &str) -> bool {
     run_on_node(node, &format!("[ ! -e {path} ] || echo yes")) == "yes\n"
@@ -179,6 +197,9 @@ pub fn add_account(node: &str, name: &str, shell: &str, rule: &str) {
     );
 }
 
+/// A setting of a node with which the test hangs if suil waits for the time limit of a connection or a login.
+pub const ENDLESS_LOGIN: &str = "  connect_timeout: 1h\n";
+
 pub const SUDO_WITHOUT_PASSWORD: &str = "ALL=(ALL:ALL) NOPASSWD: ALL";
 
 /// Installs a package on a node if it is missing.
@@ -187,7 +208,7 @@ pub fn install_package(node: &str, package: &str) {
         node,
         &format!(
             "command -v {package} >/dev/null || DEBIAN_FRONTEND=noninteractive apt-get -qq install -y {package} >/dev/null 2>&1 || \
-             {{ apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y {package}; }} >/dev/null 2>&1"
+             {{ apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y {package}; }} >/dev/null"
         ),
     );
 }

@@ -1,12 +1,11 @@
 //! Tests commands and sessions on real nodes.
 
 use crate::common::{
-    fleet::{FleetWorkspace, node_address, run_on_node},
-    processes::wait_until,
+    fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_success},
+    processes::{CommandOutput, wait_until},
     signals::send_signal,
 };
 use rustix::process::Signal;
-use std::time::{Duration, Instant};
 
 const NODES: [&str; 3] = ["debian1", "debian2", "debian3"];
 
@@ -15,10 +14,16 @@ const NODES: [&str; 3] = ["debian1", "debian2", "debian3"];
 fn a_command_runs_as_root_or_as_the_login_user_on_all_nodes_at_once() {
     let workspace = FleetWorkspace::new(&NODES);
     workspace.role("modules: [nowhere]\n");
-    let begun = Instant::now();
-    let ran =
-        workspace.suil(&["run", "--role", "web", "--", "sleep 4; id -un; pwd; echo $PATH | cut -c1-15"]).expect(0);
-    assert!(begun.elapsed() < Duration::from_secs(12), "{:?}", begun.elapsed());
+    // No command ends before all have begun.
+    let script = "touch /run/begun; until [ -e /run/go ]; do sleep 0.1; done; id -un; pwd; echo $PATH | cut -c1-15";
+    let child = workspace.start(&["run", "--role", "web", "--", script]);
+    for node in NODES {
+        wait_for_success(node, "[ -e /run/begun ]");
+    }
+    for node in NODES {
+        run_on_node(node, "touch /run/go");
+    }
+    let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(0);
     assert_eq!(ran.stdout, "debian[1-3] (3 nodes)\nroot\n/\n/usr/local/sbin\n\n3 nodes: 3 done\n");
     let ran = workspace.suil(&["run", "--role", "web", "--no-sudo", "--", "id", "-un"]).expect(0);
     assert!(ran.stdout.contains("\ndeploy\n"), "{}", ran.stdout);
@@ -29,10 +34,8 @@ fn a_command_runs_as_root_or_as_the_login_user_on_all_nodes_at_once() {
 fn a_node_that_is_not_reached_is_another_thing_than_a_command_that_fails() {
     let workspace = FleetWorkspace::new(&NODES);
     workspace.role("");
-    // In the network of the fleet, nobody answers there.
-    let known = node_address("debian1");
-    let (network, _) = known.rsplit_once('.').expect("an address");
-    workspace.node("gone", &format!("{network}.250"), "  connect_timeout: 2s\n");
+    workspace.node("gone", &node_address("debian4"), "  connect_timeout: 2s\n");
+    run_on_console("debian4", "ip link set eth0 down").expect("the console answers");
     let ran = workspace.suil(&["run", "--node", "*", "--", "test \"$(hostname)\" != debian2"]).expect(1);
     assert!(ran.stdout.contains("debian2  exit 1\n"), "{}", ran.stdout);
     assert!(ran.stdout.ends_with("4 nodes: 2 done, 1 failed, 1 not reached\n"), "{}", ran.stdout);

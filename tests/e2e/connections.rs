@@ -2,7 +2,10 @@
 
 use crate::common::{
     files::write_program,
-    fleet::{FleetWorkspace, QUICK_EXCHANGE, SUDO_WITHOUT_PASSWORD, add_account, fleet_dir, node_address, run_on_node},
+    fleet::{
+        ENDLESS_LOGIN, FleetWorkspace, QUICK_EXCHANGE, SUDO_WITHOUT_PASSWORD, add_account, fleet_dir, node_address,
+        run_on_node,
+    },
     processes::{CommandOutput, wait_until},
     signals::deliver_signal,
 };
@@ -11,7 +14,6 @@ use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpListener;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
 
 fn workspace(nodes: &[&str], main: &str) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(nodes);
@@ -47,23 +49,23 @@ fn nodes_that_hang_end_by_their_own_limits_while_the_others_are_done() {
         drop(stream.read_to_end(&mut Vec::new()));
     });
     add_account("debian3", "drowsy", "/bin/bash", SUDO_WITHOUT_PASSWORD);
+    // On purpose: this login takes longer than `connect_timeout`, which must not apply to it.
     run_on_node("debian3", "echo 'sleep 12' >/home/drowsy/.bashrc");
     let workspace = workspace(&["debian1", "debian2"], SMALL);
     for (name, port) in [("silent", silent), ("greeting", greeting)] {
         workspace.node(name, "127.0.0.1", &format!("  ssh_port: {port}\n  connect_timeout: 3s\n"));
     }
     workspace.node("drowsy", &node_address("debian3"), "  ssh_user: drowsy\n");
-    let begun = Instant::now();
     let ran = workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(1);
-    let took = begun.elapsed();
     for node in ["debian1", "debian2", "drowsy"] {
         assert_eq!(workspace.outcome(node), "done", "{}", ran.stderr);
     }
-    for node in ["silent", "greeting"] {
+    for (node, port) in [("silent", silent), ("greeting", greeting)] {
         assert_eq!(workspace.outcome(node), "not reached");
-        assert!(ran.stderr.contains(&format!("node `{node}`")), "{}", ran.stderr);
+        // The limit for a login has another message.
+        let words = format!("node `{node}` is unreachable: no answer from 127.0.0.1:{port} in 3 s");
+        assert!(ran.stderr.contains(&words), "{}", ran.stderr);
     }
-    assert!(took < Duration::from_secs(60), "{took:?}");
     for node in ["debian1", "debian2", "debian3"] {
         run_on_node(node, "rm -f /etc/link-*");
     }
@@ -82,12 +84,12 @@ fn ctrl_c_twice_stops_at_once_with_a_report_and_leaves_nothing_running() {
     let hangs = || run_on_node("debian1", "pgrep -x sleep -a || true").contains("987");
     wait_until("the operation begins", hangs);
     deliver_signal(&child, Signal::INT);
-    std::thread::sleep(Duration::from_millis(500));
-    assert!(child.try_wait().expect("a child").is_none(), "the operation in flight is waited for");
+    let mut notes = BufReader::new(child.stderr.as_mut().expect("stderr")).lines().map_while(Result::ok);
+    assert!(notes.any(|note| note.contains("Stopping when the current step is done")));
+    assert!(hangs() && child.try_wait().expect("a child").is_none(), "the operation in flight is waited for");
     deliver_signal(&child, Signal::INT);
-    let begun = Instant::now();
+    wait_until("suil ends", || child.try_wait().expect("a child").is_some());
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(130);
-    assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
     assert_eq!(
         (workspace.outcome("debian1"), workspace.outcome("debian2")),
         ("in doubt".into(), "nothing to do".into())
@@ -104,7 +106,8 @@ fn long_names_and_stale_sockets_are_no_obstacle_and_without_persist_nothing_is_l
     add_account("debian1", user, "/bin/bash", SUDO_WITHOUT_PASSWORD);
     let node = format!("{}.{}.example.com", "n".repeat(63), "m".repeat(63));
     let workspace = workspace(&[], SMALL.replace("config.suil.node", "\"long\"").as_str());
-    workspace.node(&node, &node_address("debian1"), &format!("  ssh_user: {user}\n  ssh_persist: 60s\n"));
+    let settings = format!("  ssh_user: {user}\n  ssh_persist: 60s\n{ENDLESS_LOGIN}");
+    workspace.node(&node, &node_address("debian1"), &settings);
     let home = workspace.path().join("h".repeat(80));
     let temporary = workspace.path().join("t".repeat(90));
     for folder in [&home, &temporary] {
@@ -132,9 +135,7 @@ fn long_names_and_stale_sockets_are_no_obstacle_and_without_persist_nothing_is_l
     for pid in &left {
         let _ = Command::new("kill").args(["-9", pid]).status();
     }
-    let begun = Instant::now();
     apply().expect(0);
-    assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
     for pid in masters() {
         let _ = Command::new("kill").arg(&pid).status();
     }

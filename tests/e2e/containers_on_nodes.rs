@@ -1,6 +1,6 @@
 //! Tests containers as services. The kernel of a node does not let Podman start containers, so a stand-in takes its place.
 
-use crate::common::fleet::{FleetWorkspace, install_package, run_on_node};
+use crate::common::fleet::{FleetWorkspace, install_package, run_on_node, wait_for_success};
 
 const NODE: &str = "debian10";
 const STAND_IN: &str = include_str!("containers/podman");
@@ -54,7 +54,11 @@ fn a_container_is_a_service_and_runs_until_the_new_image_is_there() {
     assert_eq!(answer(), "Image: docker.io/traefik/whoami:2\nName: 5% $x\n");
 
     // systemd starts a dead container again.
-    run_on_node(NODE, "podman kill whoami; sleep 3");
+    run_on_node(NODE, "cp /srv/podman/containers/whoami/pid /root/killed; podman kill whoami");
+    wait_for_success(
+        NODE,
+        "grep -qsvxFf /root/killed /srv/podman/containers/whoami/pid && curl -so /dev/null 127.0.0.1:8080",
+    );
     assert_eq!(answer(), "Image: docker.io/traefik/whoami:2\nName: 5% $x\n");
     declare(&workspace, "ensure = 'absent'");
     workspace.apply(NODE, 0);

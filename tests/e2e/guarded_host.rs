@@ -1,6 +1,6 @@
 //! Tests the modules `firewall`, `fail2ban`, `updates` and `network` with the real services.
 
-use crate::common::fleet::{FleetWorkspace, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node, wait_for_success};
 
 const NODE: &str = "debian10";
 
@@ -30,12 +30,12 @@ fn a_host_is_guarded_updates_itself_and_keeps_the_rules_of_others() {
     let next = run_on_node(NODE, "systemctl show -p TimersCalendar apt-daily-upgrade.timer");
     assert!(next.contains("*-*-* 04:30:00") && next.matches("OnCalendar").count() == 1, "{next}");
     // networkd sets the address after the run has ended.
-    let wait = "for _ in $(seq 50); do ip -br -4 addr show suil0 | grep -q 192.0.2.5/24 && break; sleep 0.2; done";
-    assert_eq!(run_on_node(NODE, &format!("{wait}; ip -br -4 addr show suil0 | awk '{{print $3}}'")), "192.0.2.5/24\n");
+    wait_for_success(NODE, "ip -br -4 addr show suil0 | grep -q 192.0.2.5/24");
+    assert_eq!(run_on_node(NODE, "ip -br -4 addr show suil0 | awk '{print $3}'"), "192.0.2.5/24\n");
 
     // A ban counts only if a rule of nftables rejects the address.
     run_on_node(NODE, "fail2ban-client set sshd banip 192.0.2.77");
-    run_on_node(NODE, "for _ in $(seq 50); do nft list ruleset | grep -q 192.0.2.77 && exit; sleep 0.2; done; exit 1");
+    wait_for_success(NODE, "nft list ruleset | grep -q 192.0.2.77");
 
     // A restart by hand leaves the tables of others alone, and a rule that is lost is in the next plan.
     run_on_node(NODE, "systemctl restart nftables && nft list chain inet other keep");

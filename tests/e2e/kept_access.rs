@@ -1,10 +1,9 @@
 //! Tests changes that would lock suil out of a node: the node itself undoes them.
 
 use crate::common::{
-    fleet::{FleetWorkspace, fleet_dir, install_package, node_address, run_on_node},
+    fleet::{FleetWorkspace, before_each_sleep, fleet_dir, install_package, node_address, run_on_node},
     processes::CommandOutput,
 };
-use std::time::{Duration, Instant};
 
 const NODE: &str = "debian3";
 
@@ -16,13 +15,11 @@ fn workspace_with(resources: &str) -> FleetWorkspace {
 }
 
 /// Applies `resources`, which would lock suil out of the node. Checks that the apply fails, and that `state` prints the
-/// same on the node as before. Returns how long it took.
-fn taken_back(resources: &str, state: &str) -> (CommandOutput, Duration) {
+/// same on the node as before.
+fn taken_back(resources: &str, state: &str) -> CommandOutput {
     let workspace = workspace_with(resources);
     let before = run_on_node(NODE, state);
-    let begun = Instant::now();
     let ran = workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(1);
-    let took = begun.elapsed();
     assert_eq!(workspace.outcome(NODE), "failed", "{}", ran.stderr);
     for words in ["shut suil out", "were undone"] {
         assert!(ran.stderr.contains(words), "{words} in\n{}", ran.stderr);
@@ -30,7 +27,7 @@ fn taken_back(resources: &str, state: &str) -> (CommandOutput, Duration) {
     assert_eq!(run_on_node(NODE, state), before, "{}", ran.stderr);
     workspace.suil(&["facts", "--node", NODE]).expect(0);
     assert_eq!(run_on_node(NODE, "ls -d /run/suil* 2>/dev/null; pgrep -f kept-ne[t]; true"), "", "{}", ran.stderr);
-    (ran, took)
+    ran
 }
 
 /// Checks that the node undid the change itself, without suil.
@@ -41,7 +38,7 @@ fn by_the_node(ran: &CommandOutput) {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_rule_of_sudo_that_refuses_the_login_user() {
-    let (ran, _) = taken_back(
+    let ran = taken_back(
         r#"sudoer("zz-shut", rule = "deploy ALL=(ALL:ALL) !ALL")"#,
         "ls /etc/sudoers.d; cat /etc/sudoers.d/* | sha256sum",
     );
@@ -81,7 +78,7 @@ fn a_rule_that_sudo_refuses_with_the_others() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_file_with_which_sshd_could_not_start_again() {
-    let (ran, _) = taken_back(
+    let ran = taken_back(
         r#"file("/etc/ssh/sshd_config.d/zz-shut.conf", content = "NoSuchOption yes\n")"#,
         "ls /etc/ssh/sshd_config.d; sshd -t",
     );
@@ -202,10 +199,14 @@ fn firewall(input: &str) -> String {
 fn a_firewall_that_drops_the_link_without_a_word_is_taken_back_by_the_node_itself() {
     install_package(NODE, "nftables");
     run_on_node(NODE, "nft add table inet mine");
-    let (ran, took) = taken_back(&firewall("drop"), RULES);
+    // The session counts its silence in pauses of ten seconds. These are the pauses that begin while the new rules apply.
+    run_on_node(NODE, "nft list ruleset >/root/rules; touch /root/pauses");
+    before_each_sleep(NODE, r#"[ "$1" != 10 ] || nft list ruleset | cmp -s - /root/rules || echo >>/root/pauses"#);
+    let ran = taken_back(&firewall("drop"), RULES);
     by_the_node(&ran);
     // Without the guard, the node would end a silent session only after 100 seconds.
-    assert!(took < Duration::from_secs(100), "{took:?}");
+    let pauses = run_on_node(NODE, "cat /root/pauses").lines().count();
+    assert!((1..9).contains(&pauses), "{pauses} pauses");
     assert!(run_on_node(NODE, "nft list ruleset").contains("table inet mine"));
 }
 
@@ -214,14 +215,14 @@ fn a_firewall_that_drops_the_link_without_a_word_is_taken_back_by_the_node_itsel
 fn a_firewall_that_keeps_the_link_and_refuses_the_next_one() {
     install_package(NODE, "nftables");
     run_on_node(NODE, "nft flush ruleset");
-    let (ran, _) = taken_back(&firewall("ct state established accept; tcp dport 22 drop"), RULES);
+    let ran = taken_back(&firewall("ct state established accept; tcp dport 22 drop"), RULES);
     assert!(!ran.stderr.contains("by the node itself"), "{}", ran.stderr);
 }
 
 #[test]
 #[ignore = "needs the fleet"]
 fn an_address_that_is_gone_with_its_routes() {
-    let (ran, _) = taken_back(
+    let ran = taken_back(
         r#"command("move", run = "ip addr flush dev eth0 scope global; ip addr add 10.99.99.9/24 dev eth0", unless = "false", guards_access = True)"#,
         "ip -o -4 addr show; ip route",
     );
@@ -232,7 +233,7 @@ fn an_address_that_is_gone_with_its_routes() {
 #[ignore = "needs the fleet"]
 fn a_route_that_leads_nowhere() {
     let gateway = run_on_node(NODE, "ip route | sed -n 's/^default via \\([^ ]*\\).*/\\1/p'");
-    let (ran, _) = taken_back(
+    let ran = taken_back(
         &format!(
             r#"command("away", run = "ip route replace blackhole {}/32", unless = "false", guards_access = True)"#,
             gateway.trim()
@@ -245,7 +246,7 @@ fn a_route_that_leads_nowhere() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_link_that_is_taken_down() {
-    let (ran, _) = taken_back(
+    let ran = taken_back(
         r#"command("down", run = "ip link set eth0 down", unless = "false", guards_access = True)"#,
         "ip route; ip -o link show up | cut -d: -f2",
     );
@@ -329,9 +330,9 @@ const OWN_RULES: &str = "nft list ruleset; ls /etc/own-rules /etc/systemd/system
 fn a_firewall_of_a_service_that_suil_does_not_know() {
     install_package(NODE, "nftables");
     run_on_node(NODE, "nft flush ruleset; nft add table inet mine");
-    let (ran, _) = taken_back(&own_firewall("ct state established accept; tcp dport 22 drop"), OWN_RULES);
+    let ran = taken_back(&own_firewall("ct state established accept; tcp dport 22 drop"), OWN_RULES);
     assert!(!ran.stderr.contains("by the node itself"), "{}", ran.stderr);
-    let (ran, _) = taken_back(&own_firewall("drop"), OWN_RULES);
+    let ran = taken_back(&own_firewall("drop"), OWN_RULES);
     by_the_node(&ran);
 }
 

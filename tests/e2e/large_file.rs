@@ -1,9 +1,11 @@
 //! Tests that a large file arrives unchanged, and that suil needs little memory for it.
 
+use crate::common::clock::let_time_pass;
 use crate::common::fleet::{FleetWorkspace, run_on_node};
 use std::fs;
 use std::io::Write;
 use std::process::Stdio;
+use std::time::Duration;
 
 #[test]
 #[ignore = "needs the fleet"]
@@ -47,7 +49,7 @@ fn a_file_of_200_mb_arrives_verified_in_less_than_32_mib_of_memory() {
         let (Some(all), Some(program)) = (read("VmHWM:"), read("RssFile:")) else { break };
         // The pages of the program file do not count: an unoptimised program has about 60 MiB of them.
         peak = peak.max(all.saturating_sub(program));
-        std::thread::sleep(std::time::Duration::from_millis(20));
+        let_time_pass(Duration::from_millis(20));
     }
     let output = child.wait_with_output().expect("an end");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

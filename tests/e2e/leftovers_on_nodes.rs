@@ -1,7 +1,7 @@
 //! Tests resources that were removed from the data, on a real node: permissions are withdrawn, services free their
 //! ports, and users are removed even if they are logged in.
 
-use crate::common::fleet::{FleetWorkspace, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node, wait_for_success};
 
 const NODE: &str = "debian1";
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl kim@desk";
@@ -48,8 +48,9 @@ fn a_user_who_is_logged_in_is_let_go_and_does_not_come_back_with_old_keys() {
     workspace.apply_users(NODE, &format!("{{name: kim, ssh_keys: ['{KEY}']}}"), 0);
     run_on_node(
         NODE,
-        "setsid su kim -c 'trap \"\" TERM; while :; do sleep 5; done' </dev/null >/dev/null 2>&1 & sleep 1; pgrep -u kim",
+        "setsid su kim -c 'trap \"\" TERM; touch /tmp/trapped; while :; do sleep 5; done' </dev/null >/dev/null 2>&1 &",
     );
+    wait_for_success(NODE, "[ -e /tmp/trapped ] && pgrep -u kim");
     workspace.apply_users(NODE, "{name: kim, absent: yes}", 0);
     assert_eq!(run_on_node(NODE, "getent passwd kim || ls /home/kim/.ssh"), "authorized_keys.removed\n");
     workspace.apply_users(NODE, "{name: kim}", 0);

@@ -1,9 +1,8 @@
 //! N01, N02, N03: login shells, and output that comes before the session.
 
 use crate::common::fleet::{
-    FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, install_package, node_address, run_on_node,
+    ENDLESS_LOGIN, FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, install_package, node_address, run_on_node,
 };
-use std::time::{Duration, Instant};
 
 const MAIN: &str = r##"
 def resources(config):
@@ -78,11 +77,9 @@ fn a_login_shell_that_is_none_is_named_with_what_it_said() {
     add_account("debian1", "closed", "/usr/sbin/nologin", SUDO_WITHOUT_PASSWORD);
     add_account("debian1", "boxed", "/opt/vendor/cli", SUDO_WITHOUT_PASSWORD);
     let workspace = workspace(&["debian1", "debian2"]);
-    workspace.node("debian1", &node_address("debian1"), "  ssh_user: closed\n");
-    workspace.node("debian3", &node_address("debian1"), "  ssh_user: boxed\n");
-    let begun = Instant::now();
+    workspace.node("debian1", &node_address("debian1"), &format!("  ssh_user: closed\n{ENDLESS_LOGIN}"));
+    workspace.node("debian3", &node_address("debian1"), &format!("  ssh_user: boxed\n{ENDLESS_LOGIN}"));
     let ran = workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(1);
-    assert!(begun.elapsed() < Duration::from_secs(12), "{:?}", begun.elapsed());
     assert_eq!(workspace.outcome("debian2"), "done");
     for (node, words) in [("debian1", "This account is currently not available"), ("debian3", "invalid option -- c")] {
         assert_eq!(workspace.outcome(node), "not reached");
@@ -110,17 +107,19 @@ fn what_servers_and_start_up_files_say_is_no_answer() {
     add_account("debian2", "expired", "/bin/bash", SUDO_WITHOUT_PASSWORD);
     run_on_node("debian2", "chage -d 0 expired");
     let workspace = workspace(&["debian1", "debian2"]);
-    workspace.node("debian1", &node_address("debian1"), "  ssh_user: noisy\n  ssh_persist: false\n");
-    workspace.node("debian2", &node_address("debian2"), "  ssh_user: expired\n");
+    workspace.node(
+        "debian1",
+        &node_address("debian1"),
+        &format!("  ssh_user: noisy\n  ssh_persist: false\n{ENDLESS_LOGIN}"),
+    );
+    workspace.node("debian2", &node_address("debian2"), &format!("  ssh_user: expired\n{ENDLESS_LOGIN}"));
     workspace.module(
         "app",
         "Config = schema()\n",
         "def resources(config):\n    return [file(\"/opt/five\", content = \"0123456789abcde\\n\" * 327680), command(\"read\", run = \"sha256sum </opt/five >/opt/five.sum\", creates = \"/opt/five.sum\")]\n",
     );
     run_on_node("debian1", "rm -f /opt/five*");
-    let begun = Instant::now();
     let ran = workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(1);
-    assert!(begun.elapsed() < Duration::from_secs(30), "{:?}", begun.elapsed());
     assert_eq!(workspace.outcome("debian1"), "done");
     let digest = suil_base::core::digest::sha256("0123456789abcde\n".repeat(327680).as_bytes());
     assert!(

@@ -25,6 +25,7 @@ fn a_node_whose_temporary_folders_are_noexec_and_swept_is_worked_with() {
 def resources(config):
     return [
         file("/etc/tight", content = "tight\n"),
+        # On purpose: the files of the session grow old enough for the sweep.
         command("script", run = "sleep 3; echo ran >/etc/tight.ran", creates = "/etc/tight.ran"),
         command("fails", run = "false", unless = "false") if config.fail else file("/etc/tight.last", content = ""),
     ]

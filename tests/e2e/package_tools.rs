@@ -2,7 +2,6 @@
 
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_node, wait_for_success};
 use crate::common::processes::CommandOutput;
-use std::time::{Duration, Instant};
 
 fn workspace(nodes: &[&str], resources: &str) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(nodes);
@@ -18,10 +17,10 @@ fn hold(node: &str, path: &str) {
         node,
         &format!(
             "rm -f {path}; systemd-run -q --collect --unit holder perl -e 'open F, \"+>>\", \"{path}\" or die; \
-             $$lock = pack(\"s s x4 q q i x4\", 1, 0, 0, 0, 0); fcntl(F, 6, $$lock) or die; sleep'; \
-             for n in $(seq 300); do sleep 0.2; grep -q POSIX /proc/locks && exit 0; done; exit 1"
+             $$lock = pack(\"s s x4 q q i x4\", 1, 0, 0, 0, 0); fcntl(F, 6, $$lock) or die; sleep'"
         ),
     );
+    wait_for_success(node, "grep -q POSIX /proc/locks");
 }
 
 const REMOVE: &str = "if command -v dpkg >/dev/null; then dpkg --purge fleet-app fleet-tool fleet-lib >/dev/null 2>&1; else for p in fleet-app fleet-tool fleet-lib; do rpm -e $p >/dev/null 2>&1; done; fi; true";
@@ -95,9 +94,7 @@ fn repository(version: &str) -> String {
 fn packages_that_ask_get_their_defaults_and_a_conffile_of_ones_own_is_kept() {
     run_on_node("debian2", &repository("1.0"));
     let workspace = workspace(&["debian2"], "package(\"asks\", version = \"1.0\")");
-    let begun = Instant::now();
     workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(0);
-    assert!(begun.elapsed() < Duration::from_secs(60), "nothing waits for an answer");
     assert_eq!(
         run_on_node("debian2", "cat /root/asked"),
         "noninteractive l /dev/null\n",

@@ -35,7 +35,10 @@ fn touched() -> String {
 
 fn mark() {
     for node in NODES {
-        run_on_node(node, "touch /root/mark; sleep 0.1");
+        run_on_node(
+            node,
+            "touch /root/mark; until touch /root/now && [ /root/now -nt /root/mark ]; do sleep 0.01; done",
+        );
     }
 }
 
@@ -49,7 +52,7 @@ fn another_control_machine_does_exactly_what_was_planned() {
     for folder in ["facts", ".runs"] {
         fs::remove_dir_all(workspace.path().join(folder)).expect("a folder");
     }
-    std::thread::sleep(std::time::Duration::from_secs(2));
+    crate::common::clock::let_time_pass(std::time::Duration::from_secs(2));
     apply(&workspace, 0);
     assert_eq!(performed(&workspace.read(".runs/latest/events.jsonl")), titles, "the plan is the truth");
     for node in NODES {

@@ -1,6 +1,6 @@
 //! Tests changes that would break a service: suil undoes them, and the next run plans them again.
 
-use crate::common::fleet::{FleetWorkspace, run_on_node};
+use crate::common::fleet::{FleetWorkspace, extend_watches_for_failing_services, run_on_node};
 
 /// Applies a role whose configuration a service refuses. Checks that the error has all `words`, that `state` prints the
 /// same on the node as before, and that the change is still planned.
@@ -145,8 +145,11 @@ fn a_service_that_does_not_start_on_its_new_files_starts_on_the_old_ones() {
     // The service starts, and ends a moment later.
     let late = code.replace(
         "grep -q good /etc/gate.conf && systemd-notify --ready && exec sleep 1000",
-        "systemd-notify --ready; sleep 1; grep -q good /etc/gate.conf && exec sleep 1000",
+        // On purpose: the service is still up when suil first looks at it.
+        "grep -q good /etc/gate.conf || { touch /run/failing-gate; systemd-notify --ready; /bin/sleep 1; exit 1; }; \
+         rm -f /run/failing-gate; systemd-notify --ready; exec sleep 1000",
     );
+    extend_watches_for_failing_services(NODE);
     workspace.module("gate", schema, &late);
     workspace.role("modules: [gate]\ngate: {word: good}\n");
     workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(0);
@@ -154,8 +157,7 @@ fn a_service_that_does_not_start_on_its_new_files_starts_on_the_old_ones() {
         NODE,
         &workspace,
         bad,
-        // The service reads its file a second after its start. Only then may the next run change that file.
-        &format!("sleep 2; {state}"),
+        state,
         &["gate.service was started and has stopped again", "in its earlier state again"],
     );
 }

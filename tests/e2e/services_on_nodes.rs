@@ -1,17 +1,21 @@
 //! Tests services that do not run as the data says, and services that other people change.
 
+use crate::common::clock::let_time_pass;
 use crate::common::fleet::{FleetWorkspace, run_on_node};
+use std::time::Duration;
 
 const NODE: &str = "debian2";
 
 /// Units that were on the node before: one fails after half a second, one has a condition that is not met, and one ends
 /// when its work is done.
 const UNITS: &str = r#"cd /etc/systemd/system
+# On purpose: the service is still up when suil first looks at it.
 printf '[Service]\nExecStart=/bin/sh -c "sleep 0.5; echo cannot bind port 8000; exit 1"\n' >crashes.service
 printf '[Unit]\nConditionPathExists=/etc/licence\n[Service]\nExecStart=/bin/sleep 1000\n' >limited.service
 printf '[Service]\nType=oneshot\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\n' >once.service
 printf '[Service]\nExecStart=/bin/sleep 1000\n' >steady.service
-printf '[Service]\nExecStart=/bin/sh -c "sleep 5; echo no database; exit 1"\n' >late.service
+# On purpose: the service outlives the default watch.
+printf '[Service]\nExecStart=/bin/sh -c "sleep 5; until [ -e /run/end ]; do sleep 0.1; done; echo no database; exit 1"\n' >late.service
 systemctl daemon-reload"#;
 
 #[test]
@@ -23,7 +27,7 @@ fn a_service_that_does_not_run_is_reported_with_its_reason() {
     let declare = |services: &str| {
         workspace.module("app", "Config = schema()\n", &format!("def resources(config):\n    return [{services}]\n"));
     };
-    declare("service('crashes', running = True)");
+    declare("service('crashes', running = True, watch_time = '2m')");
     for _ in 0..2 {
         let ran = workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(1);
         for words in ["crashes.service was started and has stopped again", "cannot bind port 8000"] {
@@ -58,7 +62,9 @@ fn a_service_that_ends_after_five_seconds_is_reported_by_the_next_run() {
         "def resources(config):\n    return [service('late', running = True)]\n",
     );
     workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(0);
-    run_on_node(NODE, "while systemctl is-active -q late; do sleep 0.5; done");
+    // The longer the service has run, the longer the next run watches it, up to 30 seconds.
+    let_time_pass(Duration::from_secs(25));
+    run_on_node(NODE, "touch /run/end; while systemctl is-active -q late; do sleep 0.5; done");
     let ran = workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(1);
     for words in ["late.service was started and has stopped again", "no database"] {
         assert!(ran.stderr.contains(words), "{words} in\n{}", ran.stderr);

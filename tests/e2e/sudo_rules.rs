@@ -1,13 +1,14 @@
 //! N05, N06: sudo passwords, requiretty and narrow rules.
 
 use crate::common::{
-    fleet::{FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, node_address, run_on_node},
+    clock::let_time_pass,
+    fleet::{ENDLESS_LOGIN, FleetWorkspace, SUDO_WITHOUT_PASSWORD, add_account, node_address, run_on_node},
     processes::CommandOutput,
     terminal::TerminalSession,
 };
 use std::fs;
 use std::process::Stdio;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 const PASSWORD: &str = r#"a'b"c$d;e f\\g%h"#;
 const ASKS: &str = "ALL=(ALL:ALL) ALL";
@@ -44,6 +45,7 @@ fn add_five_users() {
     run_on_node("debian1", "printf 'Defaults:lectured lecture=always\\n' >>/etc/sudoers.d/lectured");
     run_on_node(
         "debian1",
+        // On purpose: the prompt of this sudo comes late, as with a slow directory server.
         "printf '#!/bin/sh\\n[ \"$PAM_USER\" != slow ] || sleep 6\\n' >/root/slow; chmod 755 /root/slow; \
          sed -i '2i auth optional pam_exec.so quiet /root/slow' /etc/pam.d/sudo",
     );
@@ -63,7 +65,7 @@ fn the_sudo_password_of_the_environment_is_used_once_a_node_and_seen_nowhere() {
     let mut child = child.expect("suil starts");
     while child.try_wait().expect("a child").is_none() {
         expect_unseen();
-        std::thread::sleep(Duration::from_millis(20));
+        let_time_pass(Duration::from_millis(20));
     }
     let ran = CommandOutput::from(child.wait_with_output().expect("an end")).expect(1);
     for user in ["one", "lectured", "slow", "free"] {
@@ -119,14 +121,12 @@ fn expect_unseen() {
 fn without_a_password_and_a_terminal_the_nodes_that_need_one_are_named_at_once() {
     add_five_users();
     let workspace = workspace(&["one", "free"]);
-    workspace.node("n-one", &node_address("debian1"), "  ssh_user: one\n  ssh_persist: 60s\n");
+    workspace.node("n-one", &node_address("debian1"), &format!("  ssh_user: one\n  ssh_persist: 60s\n{ENDLESS_LOGIN}"));
     // The second run uses the connection that the first one keeps.
     for free in ["done", "nothing to do"] {
-        let begun = Instant::now();
         let before = missing_passwords();
         let ran = workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(1);
         assert_eq!(missing_passwords() - before, 1, "a run tries sudo once without a password");
-        assert!(begun.elapsed() < Duration::from_secs(10));
         assert_eq!((workspace.outcome("n-one"), workspace.outcome("n-free")), ("not reached".into(), free.into()));
         assert!(ran.stderr.contains("n-one") && ran.stderr.contains("SUIL_SUDO_PASSWORD"), "{}", ran.stderr);
     }

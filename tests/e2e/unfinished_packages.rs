@@ -7,6 +7,7 @@ use crate::common::{
     signals::deliver_signal,
 };
 use rustix::process::Signal;
+use std::fs;
 use std::process::{Child, Stdio};
 
 const NODE: &str = "debian1";
@@ -44,8 +45,12 @@ fn package_status() -> String {
 fn next_run_waits(workspace: &FleetWorkspace) -> CommandOutput {
     let mut command = workspace.command(&["apply", "--node", NODE, "--confirm"]);
     let next = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("suil starts");
-    // The next run must not plan while dpkg changes the node. One second is longer than a whole run.
-    std::thread::sleep(std::time::Duration::from_secs(2));
+    // The next run must not plan while dpkg changes the node.
+    wait_until("the next run waits", || {
+        let runs = fs::read_dir(workspace.path().join(".runs")).expect("the records of runs").flatten();
+        let mut logs = runs.filter_map(|run| fs::read_to_string(run.path().join("events.jsonl")).ok());
+        logs.any(|events| events.contains("waiting for `install slow` of an earlier run"))
+    });
     assert!(!file_exists(NODE, "/etc/after-slow"));
     run_on_node(NODE, "echo >/run/slow-go");
     let output = CommandOutput::from(next.wait_with_output().expect("an end")).expect(0);

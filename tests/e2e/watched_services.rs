@@ -1,6 +1,8 @@
 //! Tests services that are watched while later operations go on.
 
-use crate::common::fleet::{FleetWorkspace, node_address, run_on_node, wait_for_success};
+use crate::common::fleet::{
+    FleetWorkspace, before_each_sleep, extend_watches_for_failing_services, node_address, run_on_node, wait_for_success,
+};
 use serde_json::Value;
 
 const NODE: &str = "debian7";
@@ -94,7 +96,7 @@ fn services_that_fail_while_later_operations_run_are_rolled_back_and_the_others_
     workspace.role("modules: [apps]\n");
     write_module(&workspace, "apps", r#"app("a", GOOD, watch_time = 0) + app("b", GOOD, watch_time = 0)"#);
     workspace.apply(NODE, 0);
-    // Both end only after a later operation, and after the default time.
+    // On purpose: both end only after a later operation, and after the default time.
     let bad = r#""until [ -d /srv/later ]; do sleep 0.1; done; sleep 4; echo gave up; exit 1", watch_time = "25s""#;
     let resources = format!(
         r#"app("a", {bad}) + app("b", GOOD + " # new") + app("new", {bad}) + [directory("/srv/later"),
@@ -126,7 +128,7 @@ fn no_operation_starts_after_a_watch_has_failed() {
     workspace.role("modules: [apps]\n");
     // The validation of the file ends only when the node knows the verdict.
     let resources = r#"app("a", "until [ -e /srv/asked ]; do sleep 0.1; done; exit 1", watch_time = "2m") + [
-        file("/srv/slow", content = "", validate = "touch /srv/asked; for _ in $(seq 1200); do [ -e /run/suil-*/halt ] && exit; sleep 0.1; done; false %s"),
+        file("/srv/slow", content = "", validate = "touch /srv/asked; until [ -e /run/suil-*/halt ]; do sleep 0.1; done; true %s"),
         directory("/srv/never")]"#;
     write_module(&workspace, "apps", resources);
     let ran = workspace.apply(NODE, 1);
@@ -134,22 +136,31 @@ fn no_operation_starts_after_a_watch_has_failed() {
     assert_eq!(run_on_node(NODE, "ls -d /srv/slow /srv/never /etc/a 2>/dev/null; true"), "/srv/slow\n");
 }
 
-/// Services that run with `/etc/shared`, and end if it names them.
-fn start_readers(names: &str) -> FleetWorkspace {
-    let unit = r#"[Service]\nExecStart=/bin/sh -c 'sleep 1; ! grep -q bad-%%N /etc/shared && exec sleep infinity'\n"#;
-    run_on_node(
-        NODE,
-        &format!(
-            "echo old >/etc/shared; for n in {names}; do printf \"{unit}\" >/etc/systemd/system/$n.service; done; systemctl start {names}"
-        ),
+/// Starts services that read `/etc/shared`. If the file names one of them, that service runs `last_words` and fails.
+/// Each later start creates `/run/restarted-NAME`.
+fn start_readers(names: &str, last_words: &str) -> FleetWorkspace {
+    let script = format!(
+        r#"cat >/root/reader <<'END'
+touch /run/restarted-$1
+[ -e /run/failing-$1 ] || exec /bin/sleep infinity
+{last_words}
+exit 1
+END
+echo old >/etc/shared
+for name in {names}; do cat >/etc/systemd/system/$name.service <<'END'
+[Service]
+ExecStartPre=/bin/sh -c 'rm -f /run/failing-%N; ! grep -q bad-%N /etc/shared || touch /run/failing-%N'
+ExecStart=/bin/sh /root/reader %N
+END
+done
+systemctl start {names}"#
     );
-    // A service that has not read the file yet would end by the next change of it, before suil restarts it.
+    run_on_node(NODE, &script);
     for name in names.split(' ') {
-        wait_for_success(NODE, &format!("grep -qx sleep /proc/$(systemctl show -p MainPID --value {name})/comm"));
+        wait_for_success(NODE, &format!("rm /run/restarted-{name}"));
     }
+    extend_watches_for_failing_services(NODE);
     let workspace = FleetWorkspace::new(&[NODE]);
-    // On a busy machine, a second can take longer than the default watch.
-    workspace.node(NODE, &node_address(NODE), "  service_watch_time: 10s\n");
     workspace.role("modules: [apps]\n");
     workspace
 }
@@ -157,7 +168,7 @@ fn start_readers(names: &str) -> FleetWorkspace {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_second_rollback_does_not_bring_back_what_the_first_has_undone() {
-    let workspace = start_readers("a b");
+    let workspace = start_readers("a b", "until [ -e /run/restarted-b ]; do /bin/sleep 0.1; done");
     let resources = r#"[line("/etc/shared", line = "bad-a bad-b"), line("/etc/shared", line = "fine"),
         service("a", running = True, restart_on = ["line /etc/shared: fine"]),
         service("b", running = True, restart_on = ["line /etc/shared: bad-a bad-b"])]"#;
@@ -174,7 +185,8 @@ fn a_second_rollback_does_not_bring_back_what_the_first_has_undone() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_service_that_would_get_mixed_files_waits_for_the_verdict() {
-    let workspace = start_readers("a b");
+    // On purpose: a suil that does not wait would restart `b` in this time. No event shows that it waits.
+    let workspace = start_readers("a b", "/bin/sleep 2");
     let resources = r#"[file("/etc/shared", content = "bad-a"), file("/etc/own", content = ""),
         service("a", running = True, restart_on = ["file /etc/shared"]),
         service("b", running = True, restart_on = ["file /etc/shared", "file /etc/own"])]"#;
@@ -186,8 +198,12 @@ fn a_service_that_would_get_mixed_files_waits_for_the_verdict() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_service_that_restarts_with_its_dependency_has_not_failed() {
-    let workspace = start_readers("web db");
-    let units = r"printf 'ExecStartPre=/bin/sleep 3\n' >>db.service; printf '[Unit]\nRequires=db.service\nAfter=db.service\n' >>web.service";
+    let workspace = start_readers("web db", "");
+    // The watch of `web` lasts until the restart of `db` has begun.
+    let wait = "until [ -e /run/db-begun ]; do /bin/sleep 0.1; done";
+    before_each_sleep(NODE, &format!("case $1 in 0 | 1) {wait} ;; esac"));
+    // On purpose: the restart of `db` is slow, so that the watch sees `web` while it is down.
+    let units = r"printf 'ExecStartPre=/bin/touch /run/db-begun\nExecStartPre=/bin/sleep 3\n' >>db.service; printf '[Unit]\nRequires=db.service\nAfter=db.service\n' >>web.service";
     run_on_node(NODE, &format!("cd /etc/systemd/system; {units}; systemctl daemon-reload"));
     let resources = r#"[
         file("/etc/web", content = ""), service("web", running = True, restart_on = ["file /etc/web"]),
@@ -209,8 +225,19 @@ fn the_watch_begins_again_after_a_quick_restart_with_a_dependency() {
         NODE,
         r"cd /etc/systemd/system; mkdir web.service.requires; ln -s ../db.service web.service.requires; systemctl daemon-reload",
     );
-    // Its second life ends after the first watch would have ended.
-    let resources = r#"app("web", "sleep 10; exit 1", watch_time = 15) + [file("/srv/slow", content = "", validate = "sleep 7; true %s")]
+    // The seconds of the watch pass at once, and each leaves a file. `db` restarts in the 10th second. The second life of
+    // `web` ends in the 65th, after the first watch would have ended.
+    before_each_sleep(
+        NODE,
+        r#"if [ "$1" = 1 ]; then
+    echo >>/run/seconds; second=$(wc -l </run/seconds); touch /run/second-$second
+    until [ $second != 10 ] || { [ -e /run/second-life ] && systemctl is-active -q web; }; do /bin/sleep 0.1; done
+    until [ $second != 65 ] || systemctl is-failed -q web; do /bin/sleep 0.1; done
+    exit
+fi"#,
+    );
+    let resources = r#"app("web", "[ ! -e /run/second-10 ] || touch /run/second-life; until [ -e /run/second-65 ]; do sleep 0.1; done; exit 1", watch_time = 60)
+        + [file("/srv/slow", content = "", validate = "until [ -e /run/second-10 ]; do sleep 0.1; done; true %s")]
         + app("db", GOOD + " # new", watch_time = 0)"#;
     write_module(&workspace, "apps", &format!("({resources})"));
     let ran = workspace.apply(NODE, 1);
@@ -220,7 +247,7 @@ fn the_watch_begins_again_after_a_quick_restart_with_a_dependency() {
 #[test]
 #[ignore = "needs the fleet"]
 fn services_that_ended_with_a_failed_one_run_again_after_its_rollback() {
-    let workspace = start_readers("db web idle");
+    let workspace = start_readers("db web idle", "until [ -e /run/restarted-web ]; do /bin/sleep 0.1; done");
     let bind = r"printf '[Unit]\nBindsTo=db.service\n' | tee -a web.service >>idle.service; systemctl daemon-reload";
     run_on_node(NODE, &format!("cd /etc/systemd/system; {bind}"));
     let resources = r#"[file("/etc/shared", content = "bad-db"), service("db", running = True, restart_on = ["file /etc/shared"]),

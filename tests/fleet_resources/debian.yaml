@@ -64,7 +64,7 @@
     - write /etc/systemd/system/suil-tick.service
     - write /etc/systemd/system/suil-tick.timer
     - enable and start suil-tick.timer
-- sh: sleep 1; grep '^[0-9]* 100%$' /var/tmp/suil-ran
+- sh: timeout 60 sh -c 'until [ -s /var/tmp/suil-ran ]; do sleep 0.1; done'; grep '^[0-9]* 100%$' /var/tmp/suil-ran
 - resources:
     - {kind: timer, name: suil-tick, command: "echo 2 >/var/tmp/suil-ran", every: 2h}
   plan:
@@ -139,11 +139,11 @@
     [ "$(cat /srv/suil-share/f)" = new ]
     sed -i s,suil-new,suil-old, /etc/fstab; sed -i s,suil-old,suil-new, /etc/fstab; umount /srv/suil-share
     mount -o bind /srv/suil-old /srv/suil-share
-    (cd /srv/suil-share && exec sleep 60 >/dev/null 2>&1 </dev/null) & echo $! >/run/suil-sleep
+    (cd /srv/suil-share && exec sleep 9999 >/dev/null 2>&1 </dev/null) & echo $! >/run/suil-sleep
 - resources: [{kind: mount, name: /srv/suil-share, source: /srv/suil-new, type: none, options: bind}]
   plan: [unmount the old source and mount /srv/suil-share]
   fails: "sleep (pid "
-- sh: "[ \"$(cat /srv/suil-share/f)\" = old ]; kill $(cat /run/suil-sleep); rm /run/suil-sleep; sleep 0.2"
+- sh: "[ \"$(cat /srv/suil-share/f)\" = old ]; kill $(cat /run/suil-sleep); while [ -e /proc/$(cat /run/suil-sleep)/cwd ]; do sleep 0.1; done; rm /run/suil-sleep"
 - resources: [{kind: mount, name: /srv/suil-share, source: /srv/suil-nosuch, type: none, options: bind}]
   plan: [unmount the old source and mount /srv/suil-share]
   fails: "/srv/suil-share was not changed"

@@ -32,7 +32,7 @@ lacks() {
 soon() {
     for _ in $(seq 300); do
         "$@" >/dev/null 2>&1 && return
-        sleep 0.2
+        sleep 0.2 # On purpose: the interval of this polling loop.
     done
     "$@"
 }

@@ -43,7 +43,7 @@ fn assert_state(machine: &Machine, number: u8, when: &str) {
 }
 
 fn wait_for(machine: &Machine, condition: &str) {
-    machine.run(&format!("for _ in $(seq 90); do {condition} && exit; sleep 1; done; exit 1"));
+    machine.run(&format!("n=0; until {condition}; do [ $((n += 1)) -lt 90 ] || exit 1; sleep 1; done"));
 }
 
 fn live_through(machine: &Machine, backend: &str) {

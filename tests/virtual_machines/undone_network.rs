@@ -27,7 +27,8 @@ fn assert_undone(machine: &Machine, backend: &str, wrong: &[&str]) {
     }
     for cable in ["off", "on"] {
         machine.control("monitor", &["set_link", "n0", cable]).expect(0);
-        std::thread::sleep(std::time::Duration::from_secs(12));
+        // Long enough for the network manager to react to the cable.
+        crate::common::clock::let_time_pass(std::time::Duration::from_secs(12));
     }
     assert_eq!(machine.run(STATE), before, "after the cable was out");
     machine.reboot();

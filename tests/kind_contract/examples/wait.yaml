@@ -1,5 +1,6 @@
 node: commands
 before: serve
+# On purpose: the file is not there yet when the wait begins.
 beside: command("start", run = "mkdir /srv/c/begun; systemd-run -q sh -c 'sleep 0.3; touch /srv/c/ready'", creates = "/srv/c/begun")
 attributes: {name: ready, path: /srv/c/ready, needs: [command start], timeout: 20s}
 holds: "[ -e /srv/c/ready ]"
