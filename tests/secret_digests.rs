@@ -5,7 +5,6 @@ use crate::common::{
     processes::CommandOutput,
 };
 use age::secrecy::ExposeSecret;
-use age::x25519::Identity;
 use std::collections::HashSet;
 use std::fs;
 use std::io::Write;
@@ -30,7 +29,7 @@ def resources(config):
 "#;
 
 fn identity() -> (String, String) {
-    let identity = Identity::generate();
+    let identity = suil_base::data::generate_identity();
     (identity.to_string().expose_secret().to_owned(), identity.to_public().to_string())
 }
 

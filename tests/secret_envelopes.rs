@@ -214,7 +214,7 @@ fn tolerance_leaves_closed_what_no_key_fits_and_still_refuses_what_is_broken() {
 
 #[test]
 fn age_markers_open_with_age_keys_and_are_tolerated_without() {
-    let identity = age::x25519::Identity::generate();
+    let identity = suil_base::data::generate_identity();
     let recipients = Recipients::parse(&identity.to_public().to_string(), "test").expect("recipients");
     let marker = secret::encrypt(b"reed", &recipients).expect("sealed").marker();
     let secret = identity.to_string();

@@ -26,6 +26,8 @@ impl BlockingPool {
     ) -> Result<T, ApiError> {
         // The semaphore is never closed.
         let _permit = self.0.acquire().await.map_err(|_| ApiError::internal("the server is shutting down"))?;
+        // tokio compiles a task for each type of work, and the box gives all work with one result the same type.
+        let work: Box<dyn FnOnce() -> Result<T, ApiError> + Send> = Box::new(work);
         let done = tokio::task::spawn_blocking(work).await;
         done.unwrap_or_else(|_| Err(ApiError::internal("the request failed unexpectedly")))
     }

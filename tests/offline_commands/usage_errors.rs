@@ -1,6 +1,8 @@
 //! Tests wrong command lines, and `--help`.
 
-use crate::common::sandbox::Sandbox;
+use crate::common::files::{copy_program, write_program};
+use crate::common::{processes::CommandOutput, sandbox::Sandbox};
+use std::process::Command;
 
 #[test]
 fn an_unknown_command_gets_a_guess() {
@@ -73,12 +75,29 @@ fn colour_is_off_in_a_pipe_and_can_be_forced() {
 #[test]
 fn both_names_are_the_same_program() {
     for (name, program) in [("suil", env!("CARGO_BIN_EXE_suil")), ("droch-shuil", env!("CARGO_BIN_EXE_droch-shuil"))] {
-        let output = std::process::Command::new(program).arg("--version").output().expect("it starts");
+        let output = Command::new(program).arg("--version").output().expect("it starts");
         let want = format!("suil {}\n", env!("CARGO_PKG_VERSION"));
         assert_eq!(String::from_utf8_lossy(&output.stdout), want, "{name}");
-        let output = std::process::Command::new(program).arg("--help").output().expect("it starts");
+        let output = Command::new(program).arg("--help").output().expect("it starts");
         assert!(String::from_utf8_lossy(&output.stdout).contains(&format!("Usage: {name} ")), "{output:?}");
     }
+}
+
+#[test]
+fn the_second_name_starts_the_suil_beside_it_and_says_if_there_is_none() {
+    let sandbox = Sandbox::new();
+    let [launcher, suil, link] = ["bin/droch-shuil", "bin/suil", "link"].map(|name| sandbox.path().join(name));
+    sandbox.write("bin/other", "");
+    copy_program(env!("CARGO_BIN_EXE_droch-shuil").as_ref(), &launcher);
+    std::os::unix::fs::symlink(&launcher, &link).expect("a link");
+    let run = |program| CommandOutput::from(Command::new(program).args(["a b", ""]).output().expect("it starts"));
+
+    let alone = run(&link).expect(127);
+    assert!(alone.stderr.contains(&format!("cannot start suil: `{}`: No such file", suil.display())), "{alone:?}");
+    write_program(&suil, "#!/bin/sh\nprintf '[%s]' \"$@\"\nexit 3\n");
+    run(&link).is(3, "[a b][]", "");
+    std::fs::rename(&launcher, &suil).expect("a new name");
+    assert!(run(&suil).expect(127).stderr.contains("is only the launcher"));
 }
 
 #[test]

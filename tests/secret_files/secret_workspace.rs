@@ -19,7 +19,7 @@ pub struct Key {
 
 impl Key {
     pub fn new() -> Key {
-        let identity = age::x25519::Identity::generate();
+        let identity = suil_base::data::generate_identity();
         Key { identity: identity.to_string().expose_secret().to_owned(), recipient: identity.to_public().to_string() }
     }
 

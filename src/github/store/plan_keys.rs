@@ -6,6 +6,7 @@ use age::secrecy::ExposeSecret;
 use age::x25519::Identity;
 use chrono::{DateTime, Utc};
 use suil_base::core::Problem;
+use suil_base::data::generate_identity;
 use suil_terraform::store::sql::SqlValue;
 use zeroize::Zeroizing;
 
@@ -17,7 +18,7 @@ const NAME: &str = "plan key ";
 /// # Errors
 /// The store cannot be written.
 pub fn find_recipient(server: &GithubServer, run: &str) -> Result<String, Problem> {
-    let make = || seal(server, Identity::generate().to_string().expose_secret());
+    let make = || seal(server, generate_identity().to_string().expose_secret());
     let kept = server.database.keep_first_value(&format!("{NAME}{run}"), make)?;
     let identity = open(server, &kept)?.and_then(|text| text.parse::<Identity>().ok());
     let lost =

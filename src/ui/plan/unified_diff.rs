@@ -6,6 +6,7 @@ use crate::ui::{
 };
 use similar::ChangeTag;
 use suil_base::core::Mask;
+use suil_base::core::differences;
 use suil_hosts::resource::TextDiff;
 
 /// The largest number of lines of one diff on a terminal.
@@ -63,7 +64,7 @@ impl DiffLineKind {
 
 /// The same with the kind of each line. A new or removed file has no hunks.
 pub fn compare_texts(before: &str, after: &str) -> Vec<(DiffLineKind, String)> {
-    let compared = similar::TextDiff::from_lines(before, after);
+    let compared = differences::diff_lines(before, after);
     let mut lines = Vec::new();
     for hunk in compared.unified_diff().context_radius(CONTEXT).iter_hunks() {
         if !before.is_empty() && !after.is_empty() {

@@ -6,6 +6,7 @@ pub mod atomic_update;
 mod backslash_escapes;
 mod cancellation;
 pub mod clock;
+pub mod differences;
 pub mod digest;
 pub mod digraph;
 pub mod duration;

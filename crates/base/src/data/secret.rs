@@ -6,7 +6,7 @@
 mod secret_keys;
 mod vault;
 
-pub use secret_keys::{Recipients, SecretKeys};
+pub use secret_keys::{Recipients, SecretKeys, generate_identity};
 pub use vault::{NO_KEY, Vault, explain_missing_key};
 
 use super::{Ciphertext, yaml_value::TextPart};

@@ -5,9 +5,10 @@
 use super::module_config::RevealedConfig;
 use super::resource_origin::{ContentLine, ResourceOrigin, TracedResources};
 use super::{Module, ModuleConfig};
-use similar::{Algorithm, DiffOp, capture_diff_slices};
+use similar::DiffOp;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
+use suil_base::core::differences::diff_items;
 use suil_base::core::{Place, PlainValue};
 
 /// The largest number of runs of the module.
@@ -341,7 +342,7 @@ fn compare_lines(now: &[ContentLine], then: &[ContentLine]) -> Vec<(usize, LineI
     let mut equal: HashMap<&ContentLineKey, Vec<usize>> = HashMap::new();
     before.iter().enumerate().for_each(|(at, key)| equal.entry(key).or_default().push(at));
     let mut out = Vec::new();
-    for op in capture_diff_slices(Algorithm::Myers, &before, &after) {
+    for op in diff_items(&before, &after) {
         let (old, new) = match op {
             DiffOp::Equal { .. } | DiffOp::Insert { .. } => continue,
             DiffOp::Delete { old_index, old_len, .. } => (old_index..old_index + old_len, 0..0),

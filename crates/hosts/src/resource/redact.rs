@@ -5,6 +5,7 @@ use super::{AttributeDiff, ResourceDiff, TextDiff};
 use similar::ChangeTag;
 use std::collections::BTreeSet;
 use suil_base::core::Mask;
+use suil_base::core::differences::diff_lines;
 
 /// Replaces a line of the node's own text.
 pub const HIDDEN: &str = "‹not shown: it may hold an earlier secret›";
@@ -27,7 +28,7 @@ impl TextDiff {
         if !secret && self.covers.is_empty() {
             return (mask.apply(&self.before), masked);
         }
-        let lines = similar::TextDiff::from_lines(&self.before, &self.after);
+        let lines = diff_lines(&self.before, &self.after);
         let mut before = String::with_capacity(self.before.len());
         let mut after = String::with_capacity(self.after.len());
         for change in lines.iter_all_changes() {

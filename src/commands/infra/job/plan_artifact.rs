@@ -2,7 +2,7 @@
 
 use crate::commands::http_agent::create_agent;
 use crate::commands::settings::read_variable;
-use age::x25519::{Identity, Recipient};
+use age::x25519::Identity;
 use serde_json::Value;
 use std::io::{Cursor, Read};
 use std::path::Path;
@@ -103,7 +103,8 @@ fn unpack(packed: Vec<u8>) -> Result<Vec<u8>, String> {
 /// The key is not valid, or the file cannot be written.
 pub fn encrypt_plan(path: &Path, recipient: &str) -> Result<(), Problem> {
     let failed = |what: String| Problem::new(format!("the plan cannot be encrypted: {what}"));
-    let recipient: Recipient = recipient.parse().map_err(|e: &str| failed(e.to_owned()))?;
+    #[expect(deprecated, reason = "jobs and servers of every release use X25519")]
+    let recipient: age::x25519::Recipient = recipient.parse().map_err(|e: &str| failed(e.to_owned()))?;
     let plain = Zeroizing::new(file::read(path).map_err(|e| Problem::io("read", path, &e))?);
     let sealed = age::encrypt(&recipient, &plain).map_err(|e| failed(e.to_string()))?;
     file::write(path, &sealed, 0o600)
@@ -136,7 +137,7 @@ mod tests {
         let room = tempfile::tempdir().expect("a folder");
         let path = room.path().join("plan");
         std::fs::write(&path, "password").expect("a plan");
-        let [own, other] = [(), ()].map(|()| Identity::generate());
+        let [own, other] = [(), ()].map(|()| suil_base::data::generate_identity());
         encrypt_plan(&path, &own.to_public().to_string()).expect("encrypted");
         let sealed = std::fs::read(&path).expect("a file");
         assert!(!sealed.windows(8).any(|bytes| bytes == b"password"));

@@ -4,6 +4,7 @@ use super::absent_facts;
 use super::test_case::{ModuleTestCase, ModuleTestResource};
 use std::sync::Arc;
 use std::time::Duration;
+use suil_base::core::differences::diff_lines_within;
 use suil_base::core::{Place, PlainValue, Problem, Problems, digest};
 use suil_hosts::module::{Module, ModuleConfig};
 use suil_hosts::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
@@ -215,7 +216,7 @@ fn compare_resources(case: &ModuleTestCase, wanted: &[ModuleTestResource], found
 }
 
 fn format_diff(expected: &str, found: &str) -> String {
-    let diff = similar::TextDiff::configure().timeout(Duration::from_secs(1)).diff_lines(expected, found);
+    let diff = diff_lines_within(expected, found, Duration::from_secs(1));
     diff.unified_diff().header("expected", "found").to_string().trim_end_matches('\n').to_owned()
 }
 

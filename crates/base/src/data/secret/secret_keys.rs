@@ -1,9 +1,16 @@
 //! Identities and recipients, as they are written in settings and key files.
 
+#![expect(deprecated, reason = "the keys of users and all stored secrets are X25519")]
+
 use crate::core::{Problem, digest};
 use age::secrecy::ExposeSecret;
 use age::x25519::{Identity, Recipient};
 use zeroize::Zeroizing;
+
+/// Returns a new X25519 identity.
+pub fn generate_identity() -> Identity {
+    Identity::generate()
+}
 
 /// The identities that secrets are opened with, tried in turn.
 #[derive(Clone)]
@@ -26,7 +33,9 @@ impl SecretKeys {
                 continue;
             }
             for word in line.split_whitespace() {
-                identities.push(word.parse().map_err(|_| not_an_identity_problem(word, number, origin))?);
+                // Bech32 allows either letter case, but `age` reads only one.
+                let upper = Zeroizing::new(word.to_ascii_uppercase());
+                identities.push(upper.parse().map_err(|_| not_an_identity_problem(word, number, origin))?);
             }
         }
         if identities.is_empty() {
@@ -39,7 +48,7 @@ impl SecretKeys {
 
     /// The text of a key file with a new identity, in the format of `age-keygen`.
     pub fn generate_file_text() -> Zeroizing<String> {
-        let identity = Identity::generate();
+        let identity = generate_identity();
         let public = identity.to_public().to_string();
         Zeroizing::new(["# public key: ", &public, "\n", identity.to_string().expose_secret(), "\n"].concat())
     }
@@ -126,7 +135,7 @@ impl Recipients {
     pub fn add(&mut self, text: &str, name: Option<&str>, origin: &str) -> Result<(), Problem> {
         let words = text.split([',', ' ', '\t', '\r', '\n']).filter(|word| !word.is_empty());
         for word in words {
-            let recipient: Recipient = word.parse().map_err(|_| {
+            let recipient: Recipient = word.to_ascii_lowercase().parse().map_err(|_| {
                 // It may be an identity by mistake, so the message does not repeat it.
                 let public = word.starts_with("age1");
                 let found = if public { format!("`{word}`") } else { "another word".to_owned() };

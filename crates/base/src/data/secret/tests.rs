@@ -1,10 +1,9 @@
 use super::*;
 use crate::core::{FileId, Mask, Place};
 use age::secrecy::ExposeSecret;
-use age::x25519::Identity;
 
 fn identity() -> (String, Recipients) {
-    let identity = Identity::generate();
+    let identity = generate_identity();
     let recipients = Recipients::parse(&identity.to_public().to_string(), "test").expect("a recipient");
     (identity.to_string().expose_secret().to_owned(), recipients)
 }
@@ -24,6 +23,17 @@ fn any_of_several_identities_opens_what_is_for_any_of_several_recipients() {
     }
     let stranger = SecretKeys::parse(&c, "keys").expect("keys");
     assert_eq!(decrypt(&cipher, &stranger).expect_err("closed"), DecryptFailure::NoMatchingKey);
+}
+
+#[test]
+fn keys_are_read_in_either_letter_case() {
+    let (key, recipients) = identity();
+    let keys = SecretKeys::parse(&key.to_lowercase(), "keys").expect("keys");
+    assert_eq!(keys.recipients(), recipients);
+    assert_eq!(
+        Recipients::parse(&recipients.names().concat().to_uppercase(), "test").expect("a recipient"),
+        recipients
+    );
 }
 
 #[test]

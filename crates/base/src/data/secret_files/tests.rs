@@ -133,7 +133,7 @@ fn document() -> impl Strategy<Value = String> {
 }
 
 static PAIR: LazyLock<(SecretKeys, Recipients)> = LazyLock::new(|| {
-    let identity = age::x25519::Identity::generate();
+    let identity = crate::data::generate_identity();
     let keys = SecretKeys::parse(identity.to_string().expose_secret(), "test").expect("keys");
     (keys, Recipients::parse(&identity.to_public().to_string(), "test").expect("recipients"))
 });

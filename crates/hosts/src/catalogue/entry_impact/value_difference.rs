@@ -1,7 +1,8 @@
 //! Compares two values and returns the differences, with both places.
 
-use similar::{Algorithm, DiffOp, capture_diff_slices};
+use similar::DiffOp;
 use std::sync::Arc;
+use suil_base::core::differences::diff_items;
 use suil_base::data::{Ciphertext, Vault, YamlKind, YamlMap, YamlValue};
 
 /// One difference.
@@ -108,7 +109,7 @@ impl ValueComparison<'_> {
             (Some(old), Some(new)) => (true, old, new),
             _ => (false, old.iter().map(format_item).collect(), new.iter().map(format_item).collect()),
         };
-        for op in capture_diff_slices(Algorithm::Myers, &before, &after) {
+        for op in diff_items(&before, &after) {
             let (_, from, to) = op.as_tag_tuple();
             let shared = match op {
                 DiffOp::Equal { len, .. } => len,

@@ -7,6 +7,7 @@ use crate::catalogue::{
 };
 use crate::resource::OperationVerb;
 use suil_base::core::PlainValue;
+use suil_base::core::differences::format_unified_diff;
 use suil_base::data::{Vault, YamlValue};
 
 impl NodeImpact {
@@ -111,6 +112,7 @@ fn resource_to_plain_value(changed: &ResourceImpact, vault: &Vault) -> PlainValu
         ])
     });
     let texts = changed.texts.iter().map(|(name, text)| {
+        // The texts are masked already.
         PlainValue::from_iter([("name", show(name)), ("diff", show(&format_unified_diff(&text.before, &text.after)))])
     });
     PlainValue::from_iter([
@@ -123,11 +125,6 @@ fn resource_to_plain_value(changed: &ResourceImpact, vault: &Vault) -> PlainValu
         ("line", PlainValue::from(changed.place.map(|place| place.line))),
         ("column", PlainValue::from(changed.place.map(|place| place.column))),
     ])
-}
-
-/// The texts are masked already.
-fn format_unified_diff(before: &str, after: &str) -> String {
-    similar::TextDiff::from_lines(before, after).unified_diff().to_string()
 }
 
 fn format_verb(verb: OperationVerb) -> &'static str {

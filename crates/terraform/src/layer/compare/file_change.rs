@@ -4,6 +4,7 @@ use crate::layer::output_files::{OutputFile, OutputFiles};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use suil_base::core::Mask;
+use suil_base::core::differences::format_unified_diff;
 
 /// A file with a difference.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -46,7 +47,7 @@ impl LayerFileChange {
     /// The difference as a unified diff; `None` if a side is not text.
     pub fn unified(&self) -> Option<String> {
         let (before, after) = self.texts()?;
-        Some(similar::TextDiff::from_lines(before, after).unified_diff().to_string())
+        Some(format_unified_diff(before, after))
     }
 }
 

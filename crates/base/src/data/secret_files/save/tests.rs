@@ -10,7 +10,7 @@ struct Room {
 
 impl Room {
     fn new() -> Room {
-        let identity = age::x25519::Identity::generate();
+        let identity = crate::data::generate_identity();
         let recipients = Recipients::parse(&identity.to_public().to_string(), "test").expect("recipients");
         Room { keys: SecretKeys::parse(identity.to_string().expose_secret(), "test").expect("keys"), recipients }
     }
