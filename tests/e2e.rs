@@ -1,5 +1,5 @@
 //! Whole runs on real nodes, which each test borrows from `tests/fleet/fleet`. They need root on Debian:
-//! `.ci/test --fleet`.
+//! `.ci/long only e2e::NAME`.
 //!
 //! `FLEET_DIR` names the folder in which the fleet keeps its files (default `/var/tmp/fleet`).
 

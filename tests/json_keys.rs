@@ -1,8 +1,8 @@
 //! The JSON and YAML output of every command, compared with `json-keys.md`, and every exit code.
 //!
 //! These fail: a key that occurs and is not listed there, a listed key that never occurs, a command without a section
-//! there, and a command that is never run here. `BLESS=1 cargo test json_keys` adds the rows of new keys to the list.
-//! It removes none: users rely on every key.
+//! there, and a command that is never run here. `BLESS=1 .ci/long only json_keys` adds the rows of new keys to
+//! the list. It removes none: users rely on every key.
 
 mod command_examples;
 mod comparison_examples;
@@ -27,7 +27,6 @@ fn commands(command: &Command, above: &str) -> Vec<String> {
         .collect()
 }
 
-/// `.ci/test` skips modules of this name if Terraform is not installed.
 mod with_terraform {
     use super::*;
 

@@ -66,7 +66,6 @@ fn on_nodes_the_kinds_for_files_keep_the_contract() {
     check_containers(|name| QUICK_NODES.contains(&name));
 }
 
-/// It takes five minutes, so `.ci/run` leaves it to `.ci/long kinds`.
 #[test]
 #[ignore = "needs the fleet"]
 fn all_other_kinds_keep_the_contract() {

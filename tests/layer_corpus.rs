@@ -419,7 +419,7 @@ fn check(folder: &Path) -> Result<(), String> {
     }
 }
 
-/// `.ci/test` skips modules of this name if Terraform is not installed.
+/// `.config/nextest.toml` limits how many tests in modules of this name run at once.
 mod with_terraform {
     use super::*;
 

@@ -1,6 +1,7 @@
 //! The integration tests of suil. They are one program, because each test program would link all of suil again.
 //!
-//! A test that needs more than Rust, a C compiler and git says so in `#[ignore]`. `.ci/test NAME::` runs all of a module.
+//! A test that needs more than Rust, a C compiler and git says so in `#[ignore]`. `.ci/test` runs the other tests,
+//! and `.ci/long only NAME` runs an ignored one.
 
 #![allow(clippy::disallowed_methods, reason = "tests start what they test")]
 
@@ -12,7 +13,9 @@ mod import_rules; // which module of suil may import which
 mod manual; // links, index, generated parts and examples of docs/
 mod outside_references; // documents that pages and comments name are in the repository
 mod readme_commands; // the commands that README.md shows
+mod sleeping_tests; // no test sleeps or reads the clock
 mod test_files; // every file below tests/ belongs to this program
+mod test_parts; // every ignored test belongs to the core or to a part of `.ci/long`
 mod user_cases; // tests/cases: what users will try
 
 // Data and secrets
@@ -69,8 +72,8 @@ mod tree_checks; // `suil infra` diff, lint, drift and versions
 mod unconfigured_trees; // trees of Terraform code without a stackorder.yaml
 
 // Terraform and OpenTofu themselves
-mod with_opentofu; // skipped where OpenTofu is not installed
-mod with_terraform; // skipped where Terraform is not installed
+mod with_opentofu; // runs with the real OpenTofu
+mod with_terraform; // runs with the real Terraform
 
 // The server
 mod github_cases; // pull requests, against a stand-in for GitHub

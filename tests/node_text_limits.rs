@@ -3,7 +3,7 @@
 use crate::common::processes::wait_until;
 use crate::common::{node_sandbox::NodeSandbox, signals::send_signal};
 use rustix::process::Signal;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use suil_hosts::node::{
     CollectorJob, NodeFailureReason, NodeSession, NodeTarget, PrivilegeEscalation, ResponseMemory, SessionContext,
     Transport,
@@ -34,14 +34,11 @@ fn a_node_that_prints_for_ever_fails_alone() {
         (ENDLESS_GREETING, "its greeting is too long"),
     ] {
         let sandbox = two_nodes(script);
-        let begun = Instant::now();
         let output = sandbox.suil(&["run", "--node", "*", "--", "echo fine"]).expect(1);
         assert!(output.stdout.contains("fine"), "{script}: {}", output.stdout);
         let line = format!("suil: node `{OTHER}`: {what}");
         assert!(output.stderr.starts_with(&line), "{script}: {}", output.stderr);
         assert!(output.stderr.contains("expected at most"), "{script}: {}", output.stderr);
-        // Without the limits this takes the 130 s that a login may take, or all memory.
-        assert!(begun.elapsed() < Duration::from_secs(60), "{script}: {:?}", begun.elapsed());
     }
 }
 

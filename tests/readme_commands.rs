@@ -10,7 +10,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::LazyLock;
-use std::sync::{Mutex, PoisonError};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
@@ -59,7 +58,6 @@ pub fn check_pages(pages: &[(&str, &str)], least: usize) {
     assert!(wrong.is_empty(), "the manual shows other output than this (BLESS=1 writes it):\n\n{}", wrong.join("\n\n"));
 }
 
-/// `.ci/test` skips modules of this name where Terraform is not installed.
 mod with_terraform {
     #[test]
     #[ignore = "needs Terraform"]
@@ -72,9 +70,9 @@ mod with_terraform {
 
 /// Returns the number of commands that a page shows, and those whose output differs.
 fn run_page(page: &str, folder: &str) -> (usize, Vec<String>) {
-    // The pages change this machine, and a run locks it.
-    static MACHINE: Mutex<()> = Mutex::new(());
-    let _turn = MACHINE.lock().unwrap_or_else(PoisonError::into_inner);
+    // The pages change this machine, and a run locks it. A lock on a file also holds between the processes of nextest.
+    let lock = fs::File::open(Path::new(ROOT).join(file!())).expect("this file");
+    lock.lock().expect("the lock");
     let stage = tempfile::tempdir().expect("a folder");
     let demo = stage.path().join("suil-demo").display().to_string();
     let (sandbox, tools) = copy_examples(stage.path(), &demo);

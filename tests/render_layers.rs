@@ -1,6 +1,6 @@
 //! Tests the files that `suil infra render` writes, also when it fails.
 
-use crate::common::{files::write_program, processes::CommandOutput};
+use crate::common::{clock::let_time_pass, files::write_program, processes::CommandOutput};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -323,7 +323,7 @@ fn a_kill_at_any_moment_leaves_the_old_output_or_the_new_one() {
             .stderr(Stdio::null())
             .spawn()
             .expect("suil");
-        std::thread::sleep(std::time::Duration::from_millis(4 * round));
+        let_time_pass(std::time::Duration::from_millis(4 * round));
         let _ = child.kill();
         child.wait().expect("an end");
         let first = tree.read(&format!("{out}/base_f0.tf"));

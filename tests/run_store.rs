@@ -10,7 +10,7 @@ mod store_commands;
 mod store_processes;
 mod stored_rows;
 
-use crate::common::postgres_server;
+use crate::common::{postgres_server, processes::wait_until};
 use chrono::{DateTime, TimeDelta, Utc};
 use std::path::Path;
 use std::sync::Arc;
@@ -47,9 +47,7 @@ impl TestStore {
         let database = url.rsplit_once('/').expect("a URL").1;
         let clients = "SELECT COUNT(*) FROM pg_stat_activity WHERE datname = current_database() \
                        AND application_name = 'suil'";
-        while postgres_server::shared_server().tell(database, clients) != "0" {
-            std::thread::sleep(std::time::Duration::from_millis(5));
-        }
+        wait_until("the clients are gone", || postgres_server::shared_server().tell(database, clients) == "0");
     }
 
     pub fn url(&self) -> Option<&str> {

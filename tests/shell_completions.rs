@@ -2,7 +2,6 @@
 
 use crate::common::sandbox::Sandbox;
 use std::fs;
-use std::time::{Duration, Instant};
 
 const WEB: &str = "web-01.example.com";
 
@@ -169,12 +168,11 @@ fn nothing_is_asked_opened_or_waited_for() {
     assert!(names(&sandbox, &["explain", "here.example.com", "status.t"]).contains(&"status.token".to_owned()));
     let pipe = sandbox.path().join("data/nodes/pipe.example.com.yaml");
     assert!(std::process::Command::new("mkfifo").arg(pipe).status().expect("mkfifo").success());
-    let begun = Instant::now();
+    // Nobody writes to the pipe, so waiting for it would block for ever.
     for shell in ["bash", "zsh"] {
         assert_eq!(ask(&sandbox, shell, "", &["suil", "config", "--node", "p"]), ["pipe.example.com"]);
     }
     assert_eq!(names(&sandbox, &["explain", "pipe.example.com", ""]), [""; 0]);
-    assert!(begun.elapsed() < Duration::from_secs(5), "{:?}", begun.elapsed());
 }
 
 /// `benches/completions.rs` measures how long this takes.

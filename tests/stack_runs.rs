@@ -8,7 +8,7 @@ use crate::common::{
     sandbox::Sandbox,
     signals::{deliver_signal, send_signal},
 };
-use rustix::process::Signal;
+use rustix::{fs::inotify, process::Signal};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
@@ -127,8 +127,9 @@ fn a_program_that_is_not_there_is_named_by_the_variable_of_its_own() {
 fn each_begins_as_soon_as_its_own_are_done_and_with_a_barrier_when_the_wave_is() {
     let order = |barrier: bool| {
         let sandbox = tree(&[("a", &[]), ("b", &["a"]), ("slow", &[])]);
+        sandbox.write("does/slow/after", if barrier { "a" } else { "b" });
+        // If the barrier were ignored, `b` would end during this delay.
         sandbox.write("does/slow/delay", "0.6");
-        sandbox.write("does/slow/until", if barrier { "../../state/a" } else { "../../state/b" });
         well(&sandbox.run(&["infra", "plan", "--all"]));
         let mut apply = vec!["infra", "apply", "--all", "--confirm"];
         apply.extend(barrier.then_some("--barrier"));
@@ -403,9 +404,15 @@ fn a_second_ctrl_c_leaves_terraform_to_itself_and_resume_waits_for_it() {
     let locks = sandbox.run(&["infra", "locks", "--output", "json"]);
     assert!(locks.stdout.contains("\"stack\": \"stacks/a\""), "its lock stays: {}", locks.stdout);
     assert!(applied(&sandbox).is_empty());
+    // A resume that waits opens the log of the apply again and again, to see whether Terraform still has it locked.
+    let openings = inotify::init(inotify::CreateFlags::NONBLOCK | inotify::CreateFlags::CLOEXEC).expect("inotify");
+    let files = ignore::WalkBuilder::new(sandbox.path().join(".suil")).standard_filters(false).build().flatten();
+    let log = files.map(|file| file.into_path()).find(|path| path.to_string_lossy().ends_with("apply.out"));
+    inotify::add_watch(&openings, log.expect("the log of the apply"), inotify::WatchFlags::OPEN).expect("a watch");
     let resumed = start(&sandbox, &["infra", "resume"]);
-    // Time for a run that does not wait to apply `a` again.
-    std::thread::sleep(std::time::Duration::from_secs(1));
+    for _ in 0..5 {
+        wait_until("resume looks at the log", || rustix::io::read(&openings, &mut [0; 4096]).is_ok());
+    }
     sandbox.write("go", "");
     well(&CommandOutput::from(resumed.wait_with_output().expect("it ends")));
     assert_eq!(applied(&sandbox), ["a", "b"], "a was applied by the Terraform that was left, and not again");

@@ -1,4 +1,4 @@
-//! Tests that need OpenTofu itself. `.ci/test` skips them if it is not installed.
+//! Tests that need OpenTofu itself. `.ci/long only with_opentofu` installs it and runs them.
 
 use crate::common::{processes::CommandOutput, sandbox::Sandbox};
 

@@ -1,5 +1,5 @@
-//! Tests that need Terraform itself. `.ci/test` skips all modules of this name, here and elsewhere, if Terraform is not
-//! installed.
+//! Tests that need Terraform itself. `.ci/long only with_terraform` installs it and runs all modules of this name, here
+//! and elsewhere.
 
 mod affected_history; // the affected stacks of a history against the plans of Terraform
 mod drift_checks; // what counts as drift

@@ -27,7 +27,7 @@ pub fn write_program(path: &Path, text: &str) {
 
 /// Copies a program, so that the copy can be started at once: see `write_program`.
 pub fn copy_program(from: &Path, to: &Path) {
-    let copied = Command::new("install").args(["-m", "755"]).args([from, to]).status().expect("`install` starts");
+    let copied = Command::new("install").args(["-p", "-m", "755"]).args([from, to]).status().expect("`install` starts");
     assert!(copied.success(), "{} is not copied", from.display());
 }
 

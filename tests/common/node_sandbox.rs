@@ -218,9 +218,13 @@ pub fn suil_binary() -> &'static Path {
         // suil. The copy is renamed into place, so that no run starts an incomplete file.
         let checkout: String = env!("CARGO_BIN_EXE_suil").replace(|c: char| !c.is_ascii_alphanumeric(), "-");
         let copy = std::env::temp_dir().join(format!("suil-under-test{checkout}"));
-        let aside = copy.with_extension(std::process::id().to_string());
-        copy_program(built, &aside);
-        fs::rename(&aside, &copy).expect("its name");
+        // nextest starts a process for each test, and only the first one has to copy.
+        let read_stamp = |path: &Path| fs::metadata(path).and_then(|file| Ok((file.len(), file.modified()?))).ok();
+        if read_stamp(&copy) != read_stamp(built) {
+            let aside = copy.with_extension(std::process::id().to_string());
+            copy_program(built, &aside);
+            fs::rename(&aside, &copy).expect("its name");
+        }
         copy
     })
 }

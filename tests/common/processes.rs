@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 use std::process::{Command, Output, Stdio};
-use std::time::{Duration, Instant};
+
+pub use super::clock::{try_wait_for, wait_for, wait_until, wait_until_async};
 
 /// Terraform and OpenTofu run for a moment only, and spend a fifth of it on collecting garbage.
 pub const QUICK_TERRAFORM: [(&str, &str); 1] = [("GOGC", "off")];
@@ -56,38 +57,6 @@ impl CommandOutput {
         let all = self.json()["nodes"].as_array().expect("nodes").clone();
         let name = |node: &Value| node["node"].as_str().or(node["name"].as_str()).expect("a name").to_owned();
         all.iter().map(name).collect()
-    }
-}
-
-/// How long a test waits for an event before it fails.
-const PATIENCE: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
-
-/// Waits until `condition` is true; fails the test after a minute.
-#[track_caller]
-pub fn wait_until(what: &str, mut condition: impl FnMut() -> bool) {
-    wait_for(what, || condition().then_some(()));
-}
-
-/// Waits until `find` returns a value, and returns it; fails the test after a minute.
-#[track_caller]
-pub fn wait_for<T>(what: &str, mut find: impl FnMut() -> Option<T>) -> T {
-    let end = Instant::now() + PATIENCE;
-    loop {
-        if let Some(found) = find() {
-            return found;
-        }
-        assert!(Instant::now() < end, "not within a minute: {what}");
-        std::thread::sleep(POLL_INTERVAL);
-    }
-}
-
-/// The form of [`wait_until`] for async tests, whose other tasks go on in the meantime.
-pub async fn wait_until_async(what: &str, mut condition: impl AsyncFnMut() -> bool) {
-    let end = Instant::now() + PATIENCE;
-    while !condition().await {
-        assert!(Instant::now() < end, "not within a minute: {what}");
-        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 

@@ -1,5 +1,5 @@
-//! An S3 server on loopback for the states of tests. It is moto, which `.ci/test` installs, and it ends with the process
-//! that started it.
+//! An S3 server on loopback for the states of tests. It is moto, which `.ci/tools` installs, and it ends with the
+//! process that started it.
 
 use crate::common::{ports::reserve_port, processes::wait_until};
 use std::io::{Read, Write};

@@ -18,8 +18,7 @@ pub fn deliver_signal(child: &Child, signal: Signal) {
     let process = Path::new("/proc").join(child.id().to_string());
     wait_until("the signal arrives", || {
         let pending = read_status(&process, "ShdPnd:").and_then(|mask| u64::from_str_radix(&mask, 16).ok());
-        let has_ended = read_status(&process, "State:").is_none_or(|state| state.starts_with('Z'));
-        has_ended || pending.is_none_or(|mask| mask & (1 << (signal.as_raw() - 1)) == 0)
+        has_ended(&child.id().to_string()) || pending.is_none_or(|mask| mask & (1 << (signal.as_raw() - 1)) == 0)
     });
     // Any thread may run the handler, which wakes the thread that acts on the signal.
     for what in ["the handler returns", "the signal is acted on"] {
@@ -29,6 +28,11 @@ pub fn deliver_signal(child: &Child, signal: Signal) {
             wait_until(what, || !is_working());
         }
     }
+}
+
+/// True if the process with this number has ended, even if its parent has not noticed that yet.
+pub fn has_ended(pid: &str) -> bool {
+    read_status(&Path::new("/proc").join(pid), "State:").is_none_or(|state| state.starts_with('Z'))
 }
 
 fn read_status(process: &Path, field: &str) -> Option<String> {

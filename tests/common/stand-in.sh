@@ -1,7 +1,7 @@
 #!/bin/sh
 # Stands for Terraform: a stack is applied if `../../state/<folder>` exists. Files in `../../does/<folder>` control it:
-# `delay` (seconds of an apply), `until` (the file that an apply waits for), `fail` and `fail-plan` (the text of an
-# error), `plan.json` (what it plans).
+# `delay` (seconds of an apply), `until` (the file that an apply waits for), `after` (the stack that an apply waits for),
+# `fail` and `fail-plan` (the text of an error), `plan.json` (what it plans).
 set -eu
 folder=${1#-chdir=}
 shift
@@ -38,6 +38,7 @@ case $word in
         done
         if grep -q aws_ ./*.tf; then
             mkdir ../../filling || echo "$name: at once" >> "$log"
+            # On purpose: an init that wrongly runs at the same time gets the chance to meet this one.
             sleep 0.1
             rmdir ../../filling
         fi
@@ -59,6 +60,10 @@ case $word in
         ;;
     show) cat "$last" ;;
     apply)
+        if [ -e "$does/after" ]; then
+            turns=0
+            until grep -qx "$(cat "$does/after"): applied" "$log" || [ $turns -ge 3000 ]; do sleep 0.02; turns=$((turns + 1)); done
+        fi
         if [ -e "$does/delay" ]; then sleep "$(cat "$does/delay")"; fi
         if [ -e "$does/until" ]; then
             turns=0

@@ -1,5 +1,6 @@
 //! Creates a store with the stack runs of a few days.
 
+use crate::common::clock::let_time_pass;
 use chrono::{DateTime, TimeDelta, Utc};
 use suil_base::core::clock;
 use suil_terraform::store::{
@@ -59,7 +60,7 @@ pub fn fill_store(store: &dyn Store) -> Vec<String> {
             stacks.iter().for_each(|stack| outcomes(store, stack, started));
         }
         ids.push(run.id);
-        std::thread::sleep(std::time::Duration::from_millis(2));
+        let_time_pass(std::time::Duration::from_millis(2));
     }
     store.put_check(&check(&ids[1], "stacks/prod/db", "cost", StackCheckState::Warn)).expect("written");
     store.put_check(&check(&ids[1], "stacks/prod/vpc", "policy", StackCheckState::Pass)).expect("written");

@@ -1,5 +1,5 @@
-//! A tree of stacks for real Terraform or OpenTofu. Providers come from the mirror that `.ci/test` packs, so nothing but
-//! loopback is reached.
+//! A tree of stacks for real Terraform or OpenTofu. Providers come from the mirror that `.ci/providers` packs, so nothing
+//! but loopback is reached.
 
 use crate::common::{processes::CommandOutput, sandbox::Sandbox};
 use std::process::Command;

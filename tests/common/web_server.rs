@@ -1,10 +1,11 @@
 //! A running `suil serve`, and plain HTTP requests to it.
 
+use crate::common::processes::wait_for;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use suil_base::core::PlainValue;
 
 /// A process of `suil serve` that ends when this is dropped.
@@ -96,14 +97,7 @@ impl WebServer {
     pub fn end(mut self, signal: &str) -> Option<i32> {
         let pid = self.child.id().to_string();
         Command::new("/bin/sh").args(["-c", "kill -$0 $1", signal, &pid]).status().expect("kill");
-        let begun = Instant::now();
-        loop {
-            if let Some(status) = self.child.try_wait().expect("asked") {
-                return status.code();
-            }
-            assert!(begun.elapsed() < Duration::from_secs(20), "it does not end");
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        wait_for("the server ends", || self.child.try_wait().expect("asked")).code()
     }
 }
 

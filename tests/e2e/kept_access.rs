@@ -96,7 +96,7 @@ fn settings_that_refuse_the_login_after_the_next_start() {
     for (option, value) in
         [("AllowUsers", "root"), ("DenyGroups", "dep*"), ("PubkeyAuthentication", "no"), ("ListenAddress", "127.0.0.1")]
     {
-        let (ran, _) =
+        let ran =
             taken_back(&format!("{}, {later}", sshd_file(&format!("{option} {value}"))), "ls /etc/ssh/sshd_config.d");
         assert!(
             ran.stderr.lines().any(|line| line.contains("would refuse `deploy`") && line.contains(option)),

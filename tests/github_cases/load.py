@@ -34,6 +34,7 @@ def send(story, numbers, times, wrong):
     repo = next(iter(story.world.repos.values())).json()
     connection, begun = http.client.HTTPConnection(host), time.time()
     for at, number in enumerate(numbers):
+        # On purpose: the webhooks are sent at a fixed rate.
         time.sleep(max(0, begun + at * SENDERS / RATE - time.time()))
         comment = {"id": number, "body": "fine by me", "user": {"login": "anna", "type": "User"}}
         issue = {"number": number, "pull_request": {}}

@@ -1,6 +1,6 @@
 //! Tests which stacks the changed files that git reports affect.
 
-use crate::common::sandbox::Sandbox;
+use crate::common::{clock::let_time_pass, sandbox::Sandbox};
 use std::fs;
 use suil_base::core::PlainValue;
 
@@ -275,7 +275,7 @@ fn what_links_lead_to_and_what_submodules_hold_touches_who_reads_it() {
             sandbox = sandbox.input(&format!("{path}\n"));
             assert_eq!(ask(&sandbox, "", &["--changed-from", "-"]).0, want, "{path}");
         }
-        std::thread::sleep(std::time::Duration::from_millis(80));
+        let_time_pass(std::time::Duration::from_millis(80));
     }
     // The link now leads to another folder.
     fs::remove_file(root.join("stacks/b/files")).expect("removed");
@@ -305,7 +305,7 @@ fn files_that_terraform_writes_count_only_if_git_tracks_them() {
         ["stacks/a/.terraform.lock.hcl", lock, "stacks/a/terraform.tfstate", "stacks/a/terraform.tfstate.backup"]
     {
         sandbox.write(file, "1\n");
-        std::thread::sleep(std::time::Duration::from_millis(70));
+        let_time_pass(std::time::Duration::from_millis(70));
         assert_eq!(ask(&sandbox, "", &[]).0, "", "{file}");
     }
     git(&sandbox, &["add", lock]);

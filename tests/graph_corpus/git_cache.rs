@@ -1,6 +1,6 @@
 //! Tests the cache of git's answers: suil must never use it if git would now answer differently.
 
-use crate::common::sandbox::Sandbox;
+use crate::common::{clock::let_time_pass, sandbox::Sandbox};
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -49,7 +49,7 @@ fn told(sandbox: &Sandbox, folder: &str, args: &[&str]) -> BTreeSet<String> {
 }
 
 fn settle() {
-    std::thread::sleep(Duration::from_millis(70));
+    let_time_pass(Duration::from_millis(70));
 }
 
 fn tree() -> Sandbox {

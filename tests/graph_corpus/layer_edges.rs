@@ -1,6 +1,6 @@
 //! Tests layers in the graph, and which layers they read, without Terraform.
 
-use crate::common::files::write_file;
+use crate::common::{clock::let_time_pass, files::write_file};
 use std::path::Path;
 use suil_terraform::graph::{self, AffectedQuery, EdgeKind, Graph, WarningCode};
 
@@ -187,7 +187,7 @@ fn what_a_layer_asks_of_hosts_is_known_with_its_line() {
         )
     };
     // suil reads a file again if it changed very recently.
-    std::thread::sleep(std::time::Duration::from_millis(60));
+    let_time_pass(std::time::Duration::from_millis(60));
     open().expect("a graph");
     let again = open().expect("a graph");
     assert!(again.cached);

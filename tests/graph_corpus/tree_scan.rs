@@ -1,6 +1,6 @@
 //! Tests scans beyond the corpus: other backends, OpenTofu's files, symlinks, the cache, and files with random content.
 
-use crate::common::files::write_file;
+use crate::common::{clock::let_time_pass, files::write_file};
 use proptest::prelude::*;
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
@@ -162,7 +162,7 @@ fn a_secret_among_the_settings_of_a_backend_is_kept_for_terraform_and_told_to_no
 
 /// Waits, because suil reads a file again if it changed very recently.
 fn settle() {
-    std::thread::sleep(std::time::Duration::from_millis(80));
+    let_time_pass(std::time::Duration::from_millis(80));
 }
 
 #[test]

@@ -107,6 +107,7 @@ fn nodes_of_one_machine_wait_longer_for_each_other_than_for_another_run() {
     let main = r#"
 def resources(config):
     mark = "@/" + config.suil.node
+    # On purpose: longer than the five seconds for which suil waits for another run.
     return [command("slow", run = "! mkdir @/first || sleep 7; touch " + mark, creates = mark)]
 "#;
     sandbox.module("slow", "", main);

@@ -187,7 +187,7 @@ fn the_lock_of_a_killed_run_is_waited_for() {
     let sandbox = NodeSandbox::new(&["demo"]);
     let main = r#"
 def resources(config):
-    return [command("slow", run = "[ -e @/begun ] || { touch @/begun; sleep 8; }; touch @/ended", creates = "@/ended")]
+    return [command("slow", run = "[ -e @/begun ] || { touch @/begun; sleep 600; }; touch @/ended", creates = "@/ended")]
 "#;
     sandbox.module("demo", "", main);
     let mut first = sandbox.start(&["apply", "--role", "demo", "--confirm"]);

@@ -3,7 +3,7 @@
 use crate::common::{
     node_sandbox::NodeSandbox,
     processes::{CommandOutput, wait_until},
-    signals::deliver_signal,
+    signals::{deliver_signal, has_ended},
 };
 use rustix::process::Signal;
 
@@ -18,7 +18,7 @@ fn sandbox() -> NodeSandbox {
 def resources(config):
     return [
         file("@/before", content = "before"),
-        command("slow", run = "touch @/begun; while [ -e @/hold ]; do sleep 0.1; done; touch @/ended", creates = "@/ended"),
+        command("slow", run = "read -r pid _ </proc/self/stat; echo $pid >@/pid; touch @/begun; while [ -e @/hold ]; do sleep 0.1; done; touch @/ended", creates = "@/ended"),
         file("@/after", content = "after"),
     ]
 "#,
@@ -57,9 +57,8 @@ fn the_second_one_stops_at_once() {
     assert!(ran.stderr.contains("stopped in the middle of operation 2 of 3"), "{}", ran.stderr);
     let run = sandbox.runtime_folder();
     wait_until("the session ends", || std::fs::read_dir(&run).expect("a folder").count() == 0);
-    sandbox.remove_node_file("hold");
-    // A command that still ran would look for the file several times meanwhile.
-    std::thread::sleep(std::time::Duration::from_millis(500));
+    let command = sandbox.read_node_file("pid").trim().parse::<u32>().expect("a process number").to_string();
+    wait_until("the command ends although `hold` is still there", || has_ended(&command));
     assert!(!sandbox.node().join("ended").exists(), "what ran on the node was ended with its session");
 }
 

@@ -118,9 +118,8 @@ fn a_node_with_invalid_settings_does_not_stop_the_others() {
 #[test]
 fn a_command_that_takes_too_long_is_ended() {
     let sandbox = sandbox();
-    let begun = std::time::Instant::now();
-    let ran = sandbox.suil(&["run", "--node", NODE, "--timeout", "1s", "--", "sleep", "77"]).expect(1);
-    assert!(begun.elapsed().as_secs() < 15 && ran.stderr.contains("took longer than 1 s"), "{}", ran.stderr);
+    let ran = sandbox.suil(&["run", "--node", NODE, "--timeout", "1s", "--", "sleep", "3600"]).expect(1);
+    assert!(ran.stderr.contains("took longer than 1 s"), "{}", ran.stderr);
 }
 
 #[test]
@@ -179,7 +178,7 @@ fn ssh_becomes_the_shell_of_a_local_node_and_hands_its_status_on() {
 #[test]
 fn secrets_of_the_workspace_are_masked_in_what_a_command_prints() {
     use age::secrecy::ExposeSecret;
-    let identity = age::x25519::Identity::generate();
+    let identity = suil_base::data::generate_identity();
     let mut sandbox = sandbox();
     sandbox.set("SUIL_AGE_KEY", identity.to_string().expose_secret());
     sandbox.set("SUIL_AGE_RECIPIENT", &identity.to_public().to_string());

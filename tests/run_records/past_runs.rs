@@ -242,7 +242,7 @@ fn a_record_of_the_python_suil_is_read_as_far_as_it_goes() {
     sandbox.suil(&["runs", "diff", "latest", "latest"]).expect(0);
 }
 
-const SLOW: &str = "def resources(config):\n    return [file(\"@/a\", content = \"a\\n\"), command(\"slow\", run = \"touch @/begun; sleep 30\", creates = \"@/done\")]\n";
+const SLOW: &str = "def resources(config):\n    return [file(\"@/a\", content = \"a\\n\"), command(\"slow\", run = \"touch @/begun; sleep 600\", creates = \"@/done\")]\n";
 
 #[test]
 fn a_run_that_goes_on_and_one_that_was_killed_are_told_apart() {

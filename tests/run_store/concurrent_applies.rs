@@ -2,12 +2,12 @@
 //! server.
 
 use super::open;
-use crate::common::{postgres_server, sandbox::Sandbox};
+use crate::common::{clock::let_time_pass, postgres_server, processes::wait_for, sandbox::Sandbox};
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use suil_terraform::store::{StackRunState, Store};
 
 const STAND_IN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/common/stand-in.sh");
@@ -16,8 +16,6 @@ const SETS: [&str; 2] = ["stacks/a,stacks/b,stacks/c", "stacks/d,stacks/c,stacks
 const OWN: [&str; 2] = ["a", "d"];
 const HOSTS: [&str; 2] = ["desk", "forge"];
 const USERS: [&str; 2] = ["anna", "ben"];
-/// If a command has not ended by then, it hangs.
-const LIMIT: Duration = Duration::from_secs(60);
 
 /// The folders of both commands, which may be the same tree, and the server if there is one.
 struct Site {
@@ -133,19 +131,11 @@ fn contend(site: &Site, round: usize, fresh: bool) -> usize {
         let mut words = vec!["infra", "apply", "--confirm", "--stacks", SETS[side], "--reason", &reason];
         words.extend(fresh.then_some("--fresh"));
         children.push((side, site.start(side, &words)));
-        std::thread::sleep(Duration::from_millis(round as u64 * 7 % 40));
+        let_time_pass(Duration::from_millis(round as u64 * 7 % 40));
     }
-    let begun = Instant::now();
-    let ended = |children: &mut Vec<(usize, Child)>| {
+    let at = wait_for("one of the commands ends", || {
         children.iter_mut().position(|(_, child)| child.try_wait().expect("its state").is_some())
-    };
-    let at = loop {
-        match ended(&mut children) {
-            Some(at) => break at,
-            None => std::thread::sleep(Duration::from_millis(2)),
-        }
-        assert!(begun.elapsed() < LIMIT, "both hang");
-    };
+    });
     let (loser, child) = children.swap_remove(at);
     let lost = child.wait_with_output().expect("its end");
     let (stdout, stderr) = (String::from_utf8_lossy(&lost.stdout), String::from_utf8_lossy(&lost.stderr));

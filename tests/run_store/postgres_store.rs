@@ -4,6 +4,7 @@ use super::{TestStore, keys, run, stack};
 use crate::common::{
     ports::reserve_port,
     postgres_server::{PASSWORD, USER, shared_server},
+    processes::wait_until,
     sandbox::Sandbox,
 };
 use std::fs;
@@ -234,9 +235,7 @@ fn certificates_are_looked_at_as_far_as_the_address_says() {
                 store.locks().expect("read");
                 assert_eq!(server.tell(&database, encrypted), wanted, "{host} {mode}");
                 drop(store);
-                while !server.tell(&database, encrypted).is_empty() {
-                    std::thread::sleep(std::time::Duration::from_millis(5));
-                }
+                wait_until("the client is gone", || server.tell(&database, encrypted).is_empty());
             }
             Err(problem) => assert!(problem.what.contains(wanted), "{host} {mode}: {problem:?}"),
         }

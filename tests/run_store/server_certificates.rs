@@ -1,10 +1,12 @@
 //! Tests certificates made as the PostgreSQL manual describes ("Creating Certificates"), which libpq accepts.
 
-use crate::common::postgres_server::{PASSWORD, PostgresServer, USER};
+use crate::common::{
+    postgres_server::{PASSWORD, PostgresServer, USER},
+    processes::try_wait_for,
+};
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use std::time::{Duration, Instant};
 use suil_terraform::store::{self, StoreServer};
 
 const KEY: [&str; 5] = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
@@ -84,12 +86,9 @@ fn certificates_of_the_postgresql_manual_are_believed_as_libpq_believes_them() {
             fs::write(server.folder.join(to), content).expect("written");
         }
         server.tell("postgres", "SELECT pg_reload_conf()");
-        let begun = Instant::now();
         // The server reads the new certificate a moment later.
-        while open("verify-ca", shown) != "believed" {
-            assert!(begun.elapsed() < Duration::from_secs(60), "{shown}: {}", open("verify-ca", shown));
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        let believed = try_wait_for(|| (open("verify-ca", shown) == "believed").then_some(()));
+        assert!(believed.is_some(), "{shown}: {}", open("verify-ca", shown));
         for (mode, roots, wanted) in cases {
             let found = open(mode, roots);
             assert!(found.contains(wanted), "{shown}: {mode} {roots}: {found}");

@@ -1,9 +1,10 @@
 //! Tests several processes that use one store, and processes that are killed.
 
 use super::{TestStore, keys, on_both_stores, open, run, stack};
+use crate::common::{clock::let_time_pass, processes::wait_until};
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use suil_terraform::store::{
     ChangeCounts, ProcessLiveness, StackOutcome, StackPhase, StackRunMode, StackRunState, StackState, StackStatusRow,
     Store, StoreLock, StoreLockAttempt,
@@ -21,10 +22,17 @@ const URL: &str = "SUIL_TEST_URL";
 const HOST: &str = "SUIL_TEST_HOST";
 const PART: &str = "SUIL_TEST_PART";
 
+/// The test that [`start`] runs in another process. If it finds [`PART`], it calls [`play_part`] instead.
+const STARTED_TEST: &str =
+    "run_store::store_processes::on_sqlite::the_lock_of_a_process_that_died_is_seen_as_left_over";
+
+/// Blocks until the test that started this process closes its stdin, or ends.
+fn wait_for_end_of_stdin() {
+    std::io::read_to_string(std::io::stdin()).expect("its stdin");
+}
+
 /// The work of another process, which the tests start.
-#[test]
-#[ignore = "a part that the tests of this file start"]
-fn part() {
+fn play_part() {
     let get = |name: &str| std::env::var(name).unwrap_or_default();
     let url = get(URL);
     let store = open(Some(url.as_str()).filter(|url| !url.is_empty()), get(ROOT).as_ref());
@@ -37,7 +45,7 @@ fn part() {
             store.begin(&run, &[]).expect("begun");
             store.take_locks(&run, &keys(&["a"]), "it dies").expect("asked").or_refuse().expect("free");
             println!("holds");
-            std::thread::sleep(Duration::from_secs(60));
+            wait_for_end_of_stdin();
         }
         other => panic!("no part `{other}`: the tests set {PART}"),
     }
@@ -45,9 +53,9 @@ fn part() {
 
 fn start(test_store: &TestStore, part: &str, host: &str) -> Child {
     let mut command = Command::new(std::env::current_exe().expect("this program"));
-    command.args(["--exact", "run_store::store_processes::part", "--ignored", "--nocapture", "--test-threads=1"]);
+    command.args(["--exact", STARTED_TEST, "--nocapture", "--test-threads=1"]);
     command.env(ROOT, test_store.root()).env(URL, test_store.url().unwrap_or_default()).env(HOST, host).env(PART, part);
-    command.stdout(Stdio::piped()).spawn().expect("another process")
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("another process")
 }
 
 /// Returns the lines that the other process prints for the tests.
@@ -60,6 +68,8 @@ fn told(child: &mut Child) -> impl Iterator<Item = String> + use<> {
 /// Takes and releases overlapping sets of locks. Each time the process must get either all of them, or none and the
 /// name of the holder.
 fn contend(store: &dyn Store, host: &str) {
+    println!("told: ready");
+    wait_for_end_of_stdin();
     let (mut won, mut refused) = (0, 0);
     for round in 0..ROUNDS {
         let mut run = run(StackRunMode::Apply);
@@ -77,7 +87,7 @@ fn contend(store: &dyn Store, host: &str) {
                 assert_eq!(new, 3);
                 let locks = store.locks().expect("read");
                 assert_eq!((own(&locks), locks.len()), (3, 3), "{locks:?}");
-                std::thread::sleep(Duration::from_micros(300));
+                let_time_pass(Duration::from_micros(300));
                 assert_eq!(store.release(&run.id, None, &run.who, "").expect("released").len(), 3);
             }
             taken => {
@@ -89,19 +99,26 @@ fn contend(store: &dyn Store, host: &str) {
             }
         }
         // There is no queue for locks, so a process that asks again at once would keep the other out.
-        std::thread::sleep(Duration::from_millis(1 + round as u64 % 3));
+        let_time_pass(Duration::from_millis(1 + round as u64 % 3));
     }
     println!("told: {won} {refused}");
 }
 
 fn two_processes_contend_and_one_wins_whole(test_store: &TestStore) {
     drop(test_store.open());
-    let begun = Instant::now();
     let mut children = ["desk", "forge"].map(|host| start(test_store, "contender", host));
-    let counts: Vec<(usize, usize)> = children
-        .iter_mut()
-        .map(|child| {
-            let line = told(child).last().expect("what it counted");
+    let mut outputs = children.each_mut().map(told);
+    // Both begin only when both have opened the store.
+    for lines in &mut outputs {
+        assert_eq!(lines.next().as_deref(), Some("ready"));
+    }
+    for child in &mut children {
+        drop(child.stdin.take());
+    }
+    let counts: Vec<(usize, usize)> = outputs
+        .into_iter()
+        .map(|lines| {
+            let line = lines.last().expect("what it counted");
             let (won, refused) = line.split_once(' ').expect("two numbers");
             (won.parse().expect("a number"), refused.parse().expect("a number"))
         })
@@ -111,7 +128,6 @@ fn two_processes_contend_and_one_wins_whole(test_store: &TestStore) {
     }
     assert!(counts.iter().all(|(won, refused)| won + refused == ROUNDS && *won > 0), "{counts:?}");
     assert!(counts.iter().any(|(_, refused)| *refused > 0), "they never met: {counts:?}");
-    assert!(begun.elapsed() < Duration::from_secs(120), "{:?}", begun.elapsed());
     let store = test_store.open();
     assert_eq!(store.locks().expect("read"), []);
     let taken: usize = counts.iter().map(|(won, _)| won).sum();
@@ -160,7 +176,7 @@ fn a_process_that_is_killed_leaves_whole_rows(test_store: &TestStore) {
         let mut child = start(test_store, "worker", "");
         let mut lines = told(&mut child);
         let first = lines.next().expect("a run");
-        std::thread::sleep(Duration::from_millis(3 + round * 17));
+        let_time_pass(Duration::from_millis(3 + round * 17));
         child.kill().expect("killed");
         child.wait().expect("its end");
         test_store.settle();
@@ -185,6 +201,11 @@ fn a_process_that_is_killed_leaves_whole_rows(test_store: &TestStore) {
 }
 
 fn the_lock_of_a_process_that_died_is_seen_as_left_over(test_store: &TestStore) {
+    if std::env::var_os(PART).is_some() {
+        // This process uses the store of the test that started it, and may be killed before it can clean up.
+        std::fs::remove_dir(test_store.root()).expect("an empty folder");
+        return play_part();
+    }
     let mut child = start(test_store, "holder", "");
     let mut lines = BufReader::new(child.stdout.take().expect("its stdout")).lines();
     assert!(lines.any(|line| line.expect("a line").ends_with("holds")));
@@ -192,9 +213,7 @@ fn the_lock_of_a_process_that_died_is_seen_as_left_over(test_store: &TestStore) 
     let lock = &store.locks().expect("read")[0];
     assert_eq!(lock.liveness(), ProcessLiveness::Alive);
     child.kill().expect("killed");
-    while lock.liveness() == ProcessLiveness::Alive {
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    wait_until("the process ends", || lock.liveness() != ProcessLiveness::Alive);
     // The test has not waited for the process yet, but it must still count as ended.
     assert_eq!(lock.liveness(), ProcessLiveness::Gone);
     child.wait().expect("its end");

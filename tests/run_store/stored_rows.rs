@@ -1,6 +1,7 @@
 //! Tests rows of the store: written, read back and queried.
 
 use super::{TestStore, at, keys, on_both_stores, run, stack};
+use crate::common::{clock::let_time_pass, processes::wait_until};
 use suil_base::core::problem::ProblemKind;
 use suil_terraform::store::{
     self, AuditAction, AuditEntry, ChangeCounts, ChangedAddresses, DriftRow, DriftState, KnownStack, ProcessIdentity,
@@ -105,7 +106,7 @@ fn a_newer_run_of_the_same_set_takes_the_place_of_one_that_waits(test_store: &Te
         run.state = state;
         let stacks: Vec<StackStatusRow> = keys.iter().map(|key| stack(&run, key, 0)).collect();
         store.begin(&run, &stacks).expect("begun");
-        std::thread::sleep(std::time::Duration::from_millis(2));
+        let_time_pass(std::time::Duration::from_millis(2));
         run
     };
     let alive = ProcessIdentity::current("anna");
@@ -461,7 +462,7 @@ fn runs_are_found_by_what_they_are(test_store: &TestStore) {
         let mut run = run(if i % 2 == 0 { StackRunMode::Plan } else { StackRunMode::Apply });
         run.repo = if i == 5 { "acme/other".to_owned() } else { run.repo };
         store.begin(&run, &[stack(&run, if i < 3 { "a" } else { "b" }, 0)]).expect("begun");
-        std::thread::sleep(std::time::Duration::from_millis(2));
+        let_time_pass(std::time::Duration::from_millis(2));
         ids.push(run.id);
     }
     let find = |filter: StackRunFilter| {
@@ -523,13 +524,21 @@ fn ten_thousand_rows_are_one_transaction(test_store: &TestStore) {
     let run = run(StackRunMode::Plan);
     let stacks: Vec<StackStatusRow> = (0..10_000).map(|i| stack(&run, &format!("stacks/{i:05}"), i % 9)).collect();
     let all: Vec<String> = stacks.iter().map(|stack| stack.stack.clone()).collect();
-    let begun = std::time::Instant::now();
-    store.begin(&run, &stacks).expect("begun");
-    assert_eq!(store.take_locks(&run, &all, "all").expect("asked"), StoreLockAttempt::Taken { new: 10_000 });
-    assert_eq!(store.stacks(&run.id).expect("read").len(), 10_000);
-    assert_eq!(store.release(&run.id, Some(&all), "anna@desk", "").expect("asked").len(), 10_000);
+    let reader = test_store.open();
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            store.begin(&run, &stacks).expect("begun");
+            assert_eq!(store.take_locks(&run, &all, "all").expect("asked"), StoreLockAttempt::Taken { new: 10_000 });
+            assert_eq!(store.stacks(&run.id).expect("read").len(), 10_000);
+            assert_eq!(store.release(&run.id, Some(&all), "anna@desk", "").expect("asked").len(), 10_000);
+        });
+        wait_until("all rows are written", || {
+            let seen = [reader.stacks(&run.id).expect("read").len(), reader.locks().expect("read").len()];
+            assert!(seen.iter().all(|rows| [0, 10_000].contains(rows)), "a reader sees all rows or none: {seen:?}");
+            writer.is_finished()
+        });
+    });
     assert_eq!(store.audit(None, Some(&run.id), 30_000).expect("read").len(), 20_000);
-    assert!(begun.elapsed().as_secs() < 60, "{:?}", begun.elapsed());
 }
 
 fn many_open_a_new_store_at_once(test_store: &TestStore) {

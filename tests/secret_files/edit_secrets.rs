@@ -363,7 +363,8 @@ fn the_view_of_a_killed_edit_is_removed_by_the_next_one() {
     let anna = Key::new();
     let sandbox = sandbox(&anna, &text(&anna));
     let began = sandbox.path().join("../began");
-    let mut child = start(&sandbox, &format!("touch {}; exec sleep 3", began.display()), &anna);
+    let mut child =
+        start(&sandbox, &format!("touch {0}; while [ -e {0} ]; do sleep 0.05; done", began.display()), &anna);
     wait_until("the editor begins", || began.exists());
     child.kill().expect("killed");
     child.wait().expect("an end");

@@ -1,12 +1,14 @@
 //! `suil rekey`.
 
 use super::secret_workspace::{COMMON, Key, blank, files, nest, read, recipients, seal, sealed, snapshot};
-use crate::common::sandbox::Sandbox;
+use crate::common::{
+    clock::{let_time_pass, measure_time},
+    sandbox::Sandbox,
+};
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 use std::process::{Command, Stdio};
-use std::time::Instant;
 use suil_base::data::secret_files::DecryptedFile;
 
 /// Opens every secret of a file with this person's key. Returns their number, or the first problem.
@@ -209,9 +211,8 @@ fn a_kill_at_any_moment_leaves_files_old_or_new_and_the_next_one_finishes() {
     };
     names.iter().for_each(|name| sandbox.write(name, &text));
     recipients(&sandbox, &[&anna, &ben]);
-    let begun = Instant::now();
-    assert!(rekey().wait().expect("an end").success());
-    let whole = begun.elapsed();
+    let (status, whole) = measure_time(|| rekey().wait().expect("an end"));
+    assert!(status.success());
     const ROUNDS: u32 = 24;
     let journal = sandbox.path().join(".suil/swap.json");
     for (pause, odd) in (0..ROUNDS).map(|n| (whole * n / ROUNDS, n % 2 == 1)) {
@@ -225,7 +226,7 @@ fn a_kill_at_any_moment_leaves_files_old_or_new_and_the_next_one_finishes() {
                 let renaming = || fs::read_to_string(&journal).is_ok_and(|text| text.contains("renaming"));
                 while !renaming() && child.try_wait().expect("a child").is_none() {}
             }
-            false => std::thread::sleep(pause),
+            false => let_time_pass(pause),
         }
         child.kill().expect("killed");
         cut += usize::from(!child.wait().expect("an end").success());

@@ -226,8 +226,7 @@ fn silent_connections_do_not_shut_out_others() {
     let server = WebServer::start(&workspace.path(), &[]);
     let address = server.address.clone();
     let silent: Vec<_> = (0..300).map(|_| std::net::TcpStream::connect(&address).expect("a connection")).collect();
-    let begun = std::time::Instant::now();
+    // The request gives up before the server would close the silent connections for being idle.
     assert_eq!(server.get("/healthz").status, 200);
-    assert!(begun.elapsed() < std::time::Duration::from_secs(30), "{:?}", begun.elapsed());
     drop(silent);
 }

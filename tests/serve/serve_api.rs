@@ -3,6 +3,7 @@
 use crate::common::{
     files::write_file,
     key_tables::{KeyPath, KeyTables, key_paths},
+    processes::{wait_for, wait_until},
     served_workspace::{self, CANARY, ServedWorkspace},
     web_server::{WebServer, serve_command},
 };
@@ -287,8 +288,9 @@ fn nodes_and_stacks_that_read_of_each_other_are_one_graph() {
 
     // If the workspace is broken, the server still shows the stacks.
     std::fs::write(workspace.path().join("data/common.yaml"), "hierarchy: {}\n").expect("a file");
-    std::thread::sleep(std::time::Duration::from_millis(3200));
-    let graph = server.get("/v1/repos/-/-/graph").json();
+    let graph = wait_for("the server reads the workspace again", || {
+        Some(server.get("/v1/repos/-/-/graph").json()).filter(|graph| graph.get("nodes").is_none())
+    });
     assert_eq!((list(&graph, "stacks").len(), graph.get("nodes")), (2, None));
 }
 
@@ -436,17 +438,9 @@ fn a_changed_tree_is_seen_without_a_restart() {
     let folder = workspace.path().join("stacks/extra");
     std::fs::create_dir(&folder).expect("a folder");
     std::fs::write(folder.join("main.tf"), "terraform {\n  backend \"s3\" {}\n}\n").expect("a file");
-    let begun = std::time::Instant::now();
-    while count() != Some(PlainValue::Int(13)) {
-        assert!(begun.elapsed().as_secs() < 20, "it is never seen");
-        std::thread::sleep(std::time::Duration::from_millis(300));
-    }
+    wait_until("the new stack is seen", || count() == Some(PlainValue::Int(13)));
     std::fs::write(workspace.path().join("stackorder.yaml"), "version: 7\n").expect("a file");
-    let begun = std::time::Instant::now();
-    while server.get("/v1/repos").status != 503 {
-        assert!(begun.elapsed().as_secs() < 20, "it is never seen");
-        std::thread::sleep(std::time::Duration::from_millis(300));
-    }
+    wait_until("the broken file is seen", || server.get("/v1/repos").status == 503);
     let value = server.get("/v1/repos").json();
     assert!(
         text(&value, "code") == "unavailable" && text(&value, "message").contains("stackorder.yaml:1"),
@@ -468,23 +462,15 @@ fn how_far_a_module_is_behind_is_looked_up_once_somebody_asks() {
         let looked = value.get("looked_up").cloned().unwrap_or_default();
         (looked, list(&value, "modules")[0].clone())
     };
+    // The offline server is asked first, so it would have its result before the other server has even started.
+    let offline = WebServer::start(&workspace.path(), &["--offline"]);
+    lag(&offline);
     let server = WebServer::start(&workspace.path(), &[]);
-    let begun = std::time::Instant::now();
-    let module = loop {
-        let (looked, module) = lag(&server);
-        if !looked.is_null() {
-            break module;
-        }
-        assert!(begun.elapsed().as_secs() < 20, "it is never looked up");
-        std::thread::sleep(std::time::Duration::from_millis(100));
-    };
+    let (_, module) =
+        wait_for("the module is looked up", || Some(lag(&server)).filter(|(looked, _)| !looked.is_null()));
     assert_eq!((text(&module, "latest"), text(&module, "standing")), ("v2.0.0", "behind"));
     assert_eq!(module.get("behind"), Some(&PlainValue::Int(2)));
-    drop(server);
-    let server = WebServer::start(&workspace.path(), &["--offline"]);
-    lag(&server);
-    std::thread::sleep(std::time::Duration::from_millis(500));
-    let (looked, module) = lag(&server);
+    let (looked, module) = lag(&offline);
     assert!(looked.is_null() && module.get("latest").is_some_and(PlainValue::is_null));
 }
 

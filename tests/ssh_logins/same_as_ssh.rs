@@ -104,6 +104,7 @@ both_refuse! {
 #[ignore = "needs ssh and sshd"]
 fn client_alive_and_rekey_by_time() {
     let setup = "server 'ClientAliveInterval 1' 'ClientAliveCountMax 2' 'RekeyLimit default 2'";
+    // On purpose: the connection outlasts both intervals of the server.
     compare_with_ssh(setup, "sleep 4", None);
 }
 

@@ -144,6 +144,7 @@ fn an_init_that_is_interrupted_is_waited_for_and_ends_the_run() {
     let mut sandbox = sandbox();
     sandbox.stand_in(
         "bin/stand-in",
+        // On purpose: the program ends slowly, so that a suil that does not wait would end first.
         r#"trap 'echo term >> "$0.log"; sleep 0.3; echo ended >> "$0.log"; exit 1' TERM; echo ready >> "$0.log"; while :; do sleep 0.05; done"#,
     );
     let log = sandbox.path("bin/stand-in.log");
@@ -155,7 +156,7 @@ fn an_init_that_is_interrupted_is_waited_for_and_ends_the_run() {
     assert!(sandbox.read("stderr").contains("was interrupted"), "{}", sandbox.read("stderr"));
 }
 
-/// `.ci/test` skips modules of this name if Terraform is not installed.
+/// `.config/nextest.toml` limits how many tests in modules of this name run at once.
 mod with_terraform {
     use super::*;
 

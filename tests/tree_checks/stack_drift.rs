@@ -26,7 +26,7 @@ fn words(told: &Value) -> Vec<String> {
     stacks.map(word).collect()
 }
 
-/// `.ci/test` skips modules of this name if Terraform is not installed.
+/// `.config/nextest.toml` limits how many tests in modules of this name run at once.
 mod with_terraform {
     use super::*;
 

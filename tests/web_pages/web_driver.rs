@@ -1,11 +1,14 @@
 //! Controls a real browser with the WebDriver protocol: HTTP with JSON.
 
-use crate::common::ports::reserve_port;
+use crate::common::{
+    ports::reserve_port,
+    processes::{try_wait_for, wait_until},
+};
 use serde_json::{Value, json};
 use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tempfile::TempDir;
 
 /// The colour scheme and the kind of device that the browser imitates.
@@ -48,11 +51,7 @@ impl Browser {
             .expect("chromedriver starts: it is in Debian's package chromium-driver");
         let profile = tempfile::tempdir().expect("a folder");
         let mut browser = Browser { driver, port, session: String::new(), _profile: profile };
-        let begun = Instant::now();
-        while TcpStream::connect(("127.0.0.1", port)).is_err() {
-            assert!(begun.elapsed() < Duration::from_secs(60), "chromedriver does not listen");
-            std::thread::sleep(Duration::from_millis(50));
-        }
+        wait_until("chromedriver listens", || TcpStream::connect(("127.0.0.1", port)).is_ok());
         let (width, height) = if look.phone { (390, 844) } else { (1440, 900) };
         let mut flags: Vec<String> = FLAGS.map(str::to_owned).into();
         flags.push(format!("--window-size={width},{height}"));
@@ -130,15 +129,11 @@ impl Browser {
     /// Waits until a script returns a true value, and returns it.
     #[track_caller]
     pub fn until(&self, script: &str) -> Value {
-        let begun = Instant::now();
-        loop {
-            let value = self.run(script);
-            if !matches!(value, Value::Null | Value::Bool(false)) && value != json!(0) && value != json!("") {
-                return value;
-            }
-            assert!(begun.elapsed() < Duration::from_secs(30), "it never comes true: {script}\n{:?}", self.said());
-            std::thread::sleep(Duration::from_millis(60));
-        }
+        let is_true = |value: &Value| ![Value::Null, json!(false), json!(0), json!("")].contains(value);
+        let Some(value) = try_wait_for(|| Some(self.run(script)).filter(is_true)) else {
+            panic!("it never comes true: {script}\n{:?}", self.said());
+        };
+        value
     }
 
     fn act(&self, actions: Value) {

@@ -2,11 +2,15 @@
 
 mod removed_stacks;
 
-use crate::common::{processes::QUICK_TERRAFORM, sandbox::Sandbox};
+use crate::common::{
+    clock::let_time_pass,
+    processes::{QUICK_TERRAFORM, try_wait_for},
+    sandbox::Sandbox,
+};
 use std::collections::BTreeMap;
 use std::fs;
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use suil_base::core::PlainValue;
 
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/bin:/bin";
@@ -125,6 +129,7 @@ fn a_failure_blocks_exactly_its_dependents_and_resume_finishes_the_rest() {
 #[test]
 #[ignore = "needs Terraform"]
 fn kills_at_any_moment_lose_nothing_and_apply_nothing_twice() {
+    // On purpose: each apply lasts long enough for some kills to hit it.
     let sandbox = thirty(|key| format!("sleep 0.1; {}", counted(key)));
     let left = sandbox.run(&["infra", "plan", "--all"]);
     assert_eq!(left.status, 0, "{}", left.stderr);
@@ -145,7 +150,7 @@ fn kills_at_any_moment_lose_nothing_and_apply_nothing_twice() {
             .expect("suil starts");
         // Kills the run at a random time between its start and the middle of an apply.
         let pause = 100 + u64::from(seed.rotate_left(kill * 3) % 700);
-        std::thread::sleep(Duration::from_millis(pause));
+        let_time_pass(Duration::from_millis(pause));
         let ended = child.try_wait().expect("a child");
         child.kill().expect("killed");
         child.wait().expect("ended");
@@ -158,13 +163,8 @@ fn kills_at_any_moment_lose_nothing_and_apply_nothing_twice() {
             break;
         }
     }
-    let begun = Instant::now();
-    let left = loop {
-        let left = sandbox.run(&arguments);
-        if left.status != 3 || begun.elapsed() > Duration::from_secs(120) {
-            break left;
-        }
-    };
+    let accepted = try_wait_for(|| Some(sandbox.run(&arguments)).filter(|left| left.status != 3));
+    let left = accepted.unwrap_or_else(|| sandbox.run(&arguments));
     let all = log(&sandbox);
     assert!(left.status == 0, "{}{}\n{all:?}", left.stdout, left.stderr);
     assert_eq!((all.len(), all.values().max()), (30, Some(&1)), "{all:?}");

@@ -8,7 +8,6 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::OnceLock;
 use suil_base::core::PlainValue;
 use tempfile::TempDir;
 
@@ -42,25 +41,29 @@ module "shelf" {
 struct Tree(TempDir);
 
 fn tree() -> Tree {
-    static MADE: OnceLock<Tree> = OnceLock::new();
-    let made = MADE.get_or_init(|| {
-        let tree = Tree(tempfile::tempdir().expect("a folder"));
-        for (path, text) in [
-            ("environments/harbor/env.tfvars", ""),
-            ("stacks/kiln/base/main.tf", CODE),
-            ("stacks/kiln/base/shelf/main.tf", "resource \"terraform_data\" \"board\" {\n  input = 3\n}\n"),
-            ("stacks/kiln/layers/harbor/l.tfvars", "pots = [\"x\", \"y\"]\nrest = true\n"),
-            ("stacks/kiln/layers/harbor_blue/l.tfvars", "pots = []\nrest = false\n"),
-        ] {
-            tree.write(path, text);
-        }
-        let rendered = tree.run("", &["infra", "render", "--all"]);
-        assert_eq!(rendered.status, 0, "{rendered:?}");
-        tree.terraform("harbor", &["apply", "-auto-approve", "-no-color"]);
-        tree
-    });
+    // A test that needs several trees runs Terraform for only one. Unlike a static, this is removed when the test ends.
+    thread_local! {
+        static MADE: Tree = make_tree();
+    }
     let tree = Tree(tempfile::tempdir().expect("a folder"));
-    copy_folder(made.root(), tree.root());
+    MADE.with(|made| copy_folder(made.root(), tree.root()));
+    tree
+}
+
+fn make_tree() -> Tree {
+    let tree = Tree(tempfile::tempdir().expect("a folder"));
+    for (path, text) in [
+        ("environments/harbor/env.tfvars", ""),
+        ("stacks/kiln/base/main.tf", CODE),
+        ("stacks/kiln/base/shelf/main.tf", "resource \"terraform_data\" \"board\" {\n  input = 3\n}\n"),
+        ("stacks/kiln/layers/harbor/l.tfvars", "pots = [\"x\", \"y\"]\nrest = true\n"),
+        ("stacks/kiln/layers/harbor_blue/l.tfvars", "pots = []\nrest = false\n"),
+    ] {
+        tree.write(path, text);
+    }
+    let rendered = tree.run("", &["infra", "render", "--all"]);
+    assert_eq!(rendered.status, 0, "{rendered:?}");
+    tree.terraform("harbor", &["apply", "-auto-approve", "-no-color"]);
     tree
 }
 
@@ -461,7 +464,9 @@ fn an_interrupt_waits_for_the_pushes_and_a_second_one_does_not() {
     let strike =
         |more: &str| format!("case \"$*\" in *harbor/stacks.out\\ state\\ push*) kill -TERM $PPID; {more};; esac");
     let tree = tree();
-    let tool = tree.stand_in(&strike("sleep 0.1"));
+    // The push goes on when the signal has arrived and no thread of suil is working on it, as in `deliver_signal`.
+    let handled = "while grep -qsE '^(ShdPnd:.*[1-9a-f]|State:.[RD])' /proc/$PPID/task/*/status; do sleep 0.01; done";
+    let tool = tree.stand_in(&strike(&format!("{handled}; {handled}")));
     let left = tree.surgery_with(&[("STACKS_TERRAFORM_PATH", &tool)], &shift);
     assert_eq!(left.status, 130, "{left:?}");
     assert!(left.stderr.starts_with("suil: interrupted, no plan was made\n"), "{left:?}");

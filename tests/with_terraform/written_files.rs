@@ -109,6 +109,7 @@ fn stacks_that_write_one_archive_outside_their_folders_each_apply_their_own() {
     let tree = TerraformTree::new();
     for name in ["a", "b"] {
         let code = ARCHIVE.replace("${path.module}/f.zip", "../../f.zip");
+        // On purpose: if both stacks wrongly ran at once, the other one would replace the archive in the meantime.
         tree.stack(name, &code.replace("sha256sum f.zip", "sleep 1; sha256sum ../../f.zip"));
         tree.write(&format!("stacks/{name}/src/main.py"), name);
     }

@@ -14,3 +14,8 @@ pub mod core;
 pub mod data;
 pub mod git;
 pub mod template;
+
+#[cfg(test)]
+#[allow(dead_code, reason = "each crate uses only some of these helpers")]
+#[path = "../../../tests/common/clock.rs"]
+mod test_clock;

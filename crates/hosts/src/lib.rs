@@ -23,3 +23,8 @@ pub mod node;
 pub mod plan;
 pub mod resource;
 pub mod run;
+
+#[cfg(test)]
+#[allow(dead_code, reason = "each crate uses only some of these helpers")]
+#[path = "../../../tests/common/clock.rs"]
+mod test_clock;

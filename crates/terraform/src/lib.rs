@@ -23,3 +23,8 @@ pub mod stacks;
 pub mod store;
 pub mod surgery;
 pub mod versions;
+
+#[cfg(test)]
+#[allow(dead_code, reason = "each crate uses only some of these helpers")]
+#[path = "../../../tests/common/clock.rs"]
+mod test_clock;

@@ -53,9 +53,10 @@ mod tests {
         let cancellation = Cancellation::default();
         assert_eq!(ask_until_stopped(|| Ok(true), &cancellation).ok(), Some(true));
         let asked = cancellation.clone();
+        let (_until_the_end, test_ends) = mpsc::channel::<()>();
         let never = move || {
             asked.request();
-            std::thread::sleep(Duration::from_secs(60));
+            let _ = test_ends.recv();
             Ok(true)
         };
         let problem = ask_until_stopped(never, &cancellation).expect_err("interrupted");

@@ -1,8 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 one=$(pack 1)
 apply 0 "archive('@/app', $one), archive('@/early', $one)"
-# As earlier versions wrote it. The times of BusyBox have whole seconds.
-head -n 1 .early.archive >mark && mv mark .early.archive && sleep 1
+# As earlier versions wrote it.
+head -n 1 .early.archive >mark && mv mark .early.archive
+# On purpose: the times of BusyBox have whole seconds.
+sleep 1
 echo added | tee app/up/photo early/up/photo app/settings >early/settings
 apply 0 "archive('@/app', $one, owner = 'nobody'), archive('@/early', $one, owner = 'nobody')"
 [ "$(stat -c %U app/version app/up/photo early/up/photo | xargs)" = 'nobody nobody nobody' ]

@@ -108,7 +108,7 @@ mod tests {
         assert_eq!(top.stamp("", true).expect("there"), (FileStamp::read(room.path()).expect("there"), true));
         assert!(top.stamp("y", true).is_err());
         assert!(!first.is_reliable(before) && !first.is_reliable(ScanTime(first.changed + TICK / 2)));
-        std::thread::sleep(std::time::Duration::from_millis(80));
+        crate::test_clock::let_time_pass(std::time::Duration::from_millis(80));
         assert!(first.is_reliable(ScanTime::now()));
         fs::write(&path, "b").expect("written");
         assert_ne!(FileStamp::read(&path), Some(first));

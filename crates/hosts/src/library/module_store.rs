@@ -270,6 +270,7 @@ impl ModuleCopy<'_> {
 mod tests {
     use super::super::module_source::ModuleSource;
     use super::*;
+    use crate::test_clock::let_time_pass;
     use std::os::unix::fs::symlink;
     use std::time::Duration;
 
@@ -297,7 +298,7 @@ mod tests {
         let open =
             || store.open("app", &locked).map(|dir| dir.read("shared.txt").expect("read").expect("there").to_vec());
         assert_eq!(open().expect("as installed"), b"s");
-        std::thread::sleep(Duration::from_millis(80));
+        let_time_pass(Duration::from_millis(80));
         assert_eq!(open().expect("checked"), b"s");
         assert!(is_unchanged(&paths, &locked.sha256), "the second check has left stamps");
 
@@ -330,7 +331,7 @@ mod tests {
         let room = tempfile::tempdir().expect("a folder");
         let (store, locked) = store_module(room.path());
         for text in ["x = 2", "x = 3"] {
-            std::thread::sleep(Duration::from_millis(20));
+            let_time_pass(Duration::from_millis(20));
             fs::write(room.path().join("source/app/code/main.star"), text).expect("a file");
             store.add("app", &DiskTree::new(&room.path().join("source")), "app").expect("added");
         }

@@ -114,6 +114,8 @@ fn append_output(output: &mut Vec<u8>, bytes: &[u8]) {
 mod tests {
     use super::*;
 
+    const NO_LIMIT: Duration = Duration::from_secs(3600);
+
     async fn run(script: &str, limit: Duration) -> CommandResult {
         let words = ["sh", "-c", script].map(str::to_owned);
         let variables = [("SUIL_NODES", "a b".to_owned())];
@@ -123,28 +125,34 @@ mod tests {
 
     #[tokio::test]
     async fn what_a_command_says_and_how_it_ends_comes_back() {
-        let returned = run("pwd; echo $SUIL_NODES >&2; cat; exit 3", GRACE).await;
+        let returned = run("pwd; echo $SUIL_NODES >&2; cat; exit 3", NO_LIMIT).await;
         assert_eq!((returned.status, returned.late), (Some(3), false));
         assert_eq!(String::from_utf8_lossy(&returned.output), "/\na b\n");
     }
 
     #[tokio::test]
     async fn a_daemon_that_holds_the_output_is_not_waited_for() {
-        let returned = run("sleep 20 & echo here", GRACE).await;
+        // The daemon runs until this test removes the folder.
+        let folder = tempfile::tempdir().expect("a folder");
+        let script = format!("while [ -d {} ]; do sleep 0.1; done & echo here", folder.path().display());
+        let returned = run(&script, NO_LIMIT).await;
         assert_eq!((returned.status, returned.output.as_slice()), (Some(0), &b"here\n"[..]));
-        assert!(returned.seconds < 5.0);
     }
 
     #[tokio::test]
     async fn what_takes_too_long_is_ended_with_all_that_it_started() {
-        let returned = run("echo begun; sleep 30 & wait", Duration::from_secs(1)).await;
-        assert!(returned.late && returned.status.is_none() && returned.seconds < 4.0, "{returned:?}");
+        let folder = tempfile::tempdir().expect("a folder");
+        let mark = folder.path().join("mark");
+        let script = format!("trap ': >{}; trap - TERM; kill $$' TERM; echo begun; sleep 3600 & wait", mark.display());
+        let returned = run(&script, Duration::from_secs(5)).await;
+        assert!(returned.late && returned.status.is_none(), "{returned:?}");
+        assert!(mark.exists(), "SIGTERM comes first");
         assert_eq!(returned.output, b"begun\n");
     }
 
     #[tokio::test]
     async fn output_without_end_does_not_fill_the_memory() {
-        let returned = run("head -c 5000000 /dev/zero; echo end", Duration::from_secs(20)).await;
+        let returned = run("head -c 5000000 /dev/zero; echo end", NO_LIMIT).await;
         assert!(returned.output.len() <= 2 * KEPT + 8192 && returned.output.ends_with(b"end\n"));
     }
 }

@@ -321,7 +321,7 @@ mod tests {
             TerraformTool::new("sh").script(logs.path(), &job, &asks.0, &asks).expect("it runs")
         };
         // A busy machine may be slow, so the program gets enough time to react to the interrupt.
-        let ended = run("trap 'exit 7' INT; echo ready; while :; do sleep 0.05; done", Duration::from_secs(20));
+        let ended = run("trap 'exit 7' INT; echo ready; while :; do sleep 0.05; done", Duration::from_secs(600));
         assert_eq!((ended.code, ended.interrupted), (7, true));
         let ended = run("trap '' INT; echo ready; sleep 60 & wait; wait", Duration::from_millis(300));
         assert_eq!((ended.code, ended.interrupted), (128 + 9, true));
@@ -338,11 +338,7 @@ mod tests {
         let ended = TerraformTool::new("sh").script(logs.path(), &job, &cancellation, &()).expect("it runs");
         assert!(ended.left && is_running(logs.path(), "it") && !is_running(logs.path(), "other"));
         std::fs::write(logs.path().join("go"), "").expect("a file");
-        let begun = clock::instant();
-        while is_running(logs.path(), "it") {
-            assert!(begun.elapsed() < Duration::from_secs(20));
-            std::thread::sleep(Duration::from_millis(20));
-        }
+        crate::test_clock::wait_until("the program ends", || !is_running(logs.path(), "it"));
         assert_eq!(std::fs::read_to_string(stdout_path(logs.path(), "it")).expect("a log"), "over\n");
     }
 

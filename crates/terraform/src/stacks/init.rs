@@ -223,9 +223,14 @@ mod tests {
         let (path, cancellation) = (room.path().join("lock"), Cancellation::default());
         let take = || wait_for_lock(&path, LockMode::Exclusive, &cancellation);
         let held = take().expect("free");
+        let count_open_files = || {
+            let open = fs::read_dir("/proc/self/fd").expect("a list").flatten();
+            open.filter(|entry| fs::canonicalize(entry.path()).ok() == fs::canonicalize(&path).ok()).count()
+        };
+        let before = count_open_files();
         std::thread::scope(|scope| {
             let waits = scope.spawn(take);
-            std::thread::sleep(PAUSE * 3);
+            crate::test_clock::wait_until("the other thread opens the lock file", || count_open_files() > before);
             assert!(!waits.is_finished());
             drop(held);
             let held = waits.join().expect("no panic").expect("free again");

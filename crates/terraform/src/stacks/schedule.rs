@@ -65,7 +65,6 @@ pub fn run_tasks(
 mod tests {
     use super::*;
     use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-    use std::time::Duration;
 
     /// 0 and 1 first; 2 after 0; 3 after 0 and 1; 4 after 3; 5 independent.
     fn order() -> TaskOrder {
@@ -118,9 +117,8 @@ mod tests {
         let order = TaskOrder::new(vec![vec![], vec![], vec![1]]);
         let over = AtomicUsize::new(0);
         let work = |at| {
-            let begun = suil_base::core::clock::instant();
-            while at == 0 && over.load(Ordering::SeqCst) < 2 && begun.elapsed() < Duration::from_secs(10) {
-                std::thread::sleep(Duration::from_millis(1));
+            if at == 0 {
+                crate::test_clock::wait_until("the other two tasks end", || over.load(Ordering::SeqCst) >= 2);
             }
             let before = over.fetch_add(1, Ordering::SeqCst);
             if at == 0 && before < 2 { TaskResult::Failed } else { TaskResult::Done }

@@ -337,6 +337,7 @@ impl NodeSession {
 mod tests {
     use super::*;
     use crate::node::{PrivilegeEscalation, Transport};
+    use crate::test_clock::{let_time_pass_async, wait_until_async};
 
     async fn open() -> NodeSession {
         let mut target = NodeTarget::new("here");
@@ -349,7 +350,7 @@ mod tests {
     async fn a_text_that_was_cut_is_never_run() {
         let folder = tempfile::tempdir().expect("folder");
         let mark = folder.path().join("mark");
-        for text in [format!("touch {}\nsleep 0\n", mark.display()), format!("touch {}\n#other", mark.display())] {
+        for text in [format!("touch {}\ntrue\n", mark.display()), format!("touch {}\n#other", mark.display())] {
             let mut session = open().await;
             let request = format!("ask {} t\n{text}", text.len() + 20);
             session.channel.send_part(request.as_bytes(), true).await.expect("sent");
@@ -359,13 +360,7 @@ mod tests {
         let mut session = open().await;
         let request = session_program::format_request("ask", "t", &format!("touch {}", mark.display()));
         session.channel.send(&request).await.expect("sent");
-        for _ in 0..500 {
-            if mark.exists() {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("a whole text is run");
+        wait_until_async("a whole text is run", async || mark.exists()).await;
     }
 
     /// The process number of an ended job may be used again before the session ends.
@@ -374,19 +369,20 @@ mod tests {
         let folder = tempfile::tempdir().expect("folder");
         let mark = folder.path().join("mark");
         let mut session = open().await;
-        session.run("test", "true", Duration::from_secs(20)).await.map_err(|f| f.problem).expect("an end");
+        session.run("test", "true", Duration::from_secs(600)).await.map_err(|f| f.problem).expect("an end");
         // The kernel counts start times in hundredths of a second, so the other process must start later than that.
-        tokio::time::sleep(Duration::from_millis(50)).await;
-        let text = format!("(sleep 1; echo on >{}) >/dev/null & suil_job=$!", mark.display());
+        let_time_pass_async(Duration::from_millis(50)).await;
+        let hold = folder.path().join("hold");
+        std::fs::write(&hold, "").expect("a file");
+        let text = format!(
+            "(while [ -e {} ]; do sleep 0.05; done; echo on >{}) >/dev/null 2>&1 & suil_job=$!",
+            hold.display(),
+            mark.display()
+        );
         session.channel.send(&session_program::format_request("do", "t", &text)).await.expect("sent");
         session.channel.send(b"skip 0 -\n").await.expect("sent");
         session.close().await;
-        for _ in 0..500 {
-            if mark.exists() {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-        panic!("it was ended");
+        std::fs::remove_file(&hold).expect("removed");
+        wait_until_async("the process outlives the session", async || mark.exists()).await;
     }
 }

@@ -187,6 +187,7 @@ mod tests {
     #[test]
     fn a_login_may_be_slow_but_not_print_for_ever() {
         let target = NodeTarget::new("web");
+        // On purpose: any instant will do, since the test computes all other instants from it.
         let begun = Instant::now();
         let print = |pause: u64, times: u64| {
             let mut watch = LoginTextWatch::default();

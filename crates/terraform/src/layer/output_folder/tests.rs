@@ -162,7 +162,7 @@ fn a_state_that_comes_while_the_folder_is_swapped_is_not_lost() {
     // Terraform changes a state in place, while another tool replaces the file. Each workspace has its own folder.
     fs::write(out.join("terraform.tfstate"), "state").expect("a state");
     fs::write(out.join("errored.tfstate"), "in place").expect("a state");
-    std::thread::sleep(std::time::Duration::from_millis(20));
+    crate::test_clock::let_time_pass(std::time::Duration::from_millis(20));
     fs::write(out.join("x"), "renamed")
         .and_then(|()| fs::rename(out.join("x"), out.join("terraform.tfstate.backup")))
         .expect("a state");

@@ -26,10 +26,12 @@ fn threads_that_ask_for_one_layer_read_it_once() {
     let asked: Vec<StateReadResult> = std::thread::scope(|scope| {
         let ask = |number: usize| {
             let asking = layer(&format!("l{number}"));
+            // The cache records who waits only for a layer that another layer reads.
+            let chain = LayerChain::new(&layer("top")).with(&asking);
             both.wait();
-            states.get_with(&layer("kiln"), &LayerChain::new(&asking), |_| {
+            states.get_with(&layer("kiln"), &chain, |_| {
                 count.fetch_add(1, Ordering::Relaxed);
-                std::thread::sleep(std::time::Duration::from_millis(20));
+                crate::test_clock::wait_until("all four threads ask", || states.slots().needs.len() == 4);
                 Ok(state("kiln"))
             })
         };
