@@ -1,41 +1,67 @@
-# Runs the checks of `.ci/run`. The fleet is left out: it needs a Debian host with its own control groups.
+# Runs `.ci/run` for each change, and every part of `.ci/long` each night.
 name: checks
 on:
   pull_request:
   push:
     branches: [main]
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
 permissions:
   contents: read
 concurrency:
-  group: checks-${{ github.ref }}
+  group: checks-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 jobs:
-  checks:
+  choose:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
-    container:
-      image: rust:1.95-bookworm
-      # Tests mount in namespaces of their own, and need a first process that reaps orphans.
-      options: --init --privileged
+    outputs:
+      commands: ${{ steps.list.outputs.commands }}
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - uses: hashicorp/setup-terraform@v3
+      - id: list
+        shell: bash
+        run: |
+          case $GITHUB_EVENT_NAME in
+          schedule | workflow_dispatch) .ci/long --list | sed 's|^|.ci/long |' ;;
+          *) echo .ci/run ;;
+          esac | jq --raw-input --null-input --raw-output '"commands=\([inputs])"' >>"$GITHUB_OUTPUT"
+
+  checks:
+    needs: choose
+    name: ${{ matrix.command }}
+    strategy:
+      fail-fast: false
+      matrix:
+        command: ${{ fromJSON(needs.choose.outputs.commands) }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: rust:1.95-bookworm
+      # The nodes of the fleet are containers with control groups of their own. Tests need a first process that reaps orphans.
+      options: --init --privileged --cgroupns=host
+      # A node is an overlay, which cannot lie on the overlay of this container.
+      volumes: ['var-tmp:/var/tmp']
+    steps:
+      - uses: actions/checkout@v4
         with:
-          terraform_version: 1.11.4
-          terraform_wrapper: false
-      - uses: opentofu/setup-opentofu@v1
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
         with:
-          tofu_wrapper: false
-      - uses: actions/cache@v4
+          init-shell: none
+      # A cache of all parts would pass GitHub's limit, so only `.ci/run` has one.
+      - if: matrix.command == '.ci/run'
+        uses: actions/cache@v4
         with:
           path: |
             ~/.cache/suil-target
-            /usr/local/cargo/bin/cargo-deny
             /usr/local/cargo/registry
-          key: checks-${{ hashFiles('Cargo.lock', '.github/workflows/checks.yml') }}
-      - run: |
+          key: checks-${{ hashFiles('Cargo.lock', 'Cargo.toml', '.github/workflows/checks.yml') }}
+      - env:
+          COMMAND: ${{ matrix.command }}
+        run: |
           chown -R root: .
           rustup component add clippy rustfmt
-          .ci/run --no-fleet
+          $COMMAND
