@@ -60,11 +60,13 @@ fn nodes_that_hang_end_by_their_own_limits_while_the_others_are_done() {
     for node in ["debian1", "debian2", "drowsy"] {
         assert_eq!(workspace.outcome(node), "done", "{}", ran.stderr);
     }
-    for (node, port) in [("silent", silent), ("greeting", greeting)] {
+    // The limit for a login has another message.
+    for (node, words) in [
+        ("silent", format!(" is unreachable: no answer from 127.0.0.1:{silent} in 3 s")),
+        ("greeting", format!(": ssh failed: Connection to 127.0.0.1 port {greeting} timed out")),
+    ] {
         assert_eq!(workspace.outcome(node), "not reached");
-        // The limit for a login has another message.
-        let words = format!("node `{node}` is unreachable: no answer from 127.0.0.1:{port} in 3 s");
-        assert!(ran.stderr.contains(&words), "{}", ran.stderr);
+        assert!(ran.stderr.contains(&format!("node `{node}`{words}")), "{}", ran.stderr);
     }
     for node in ["debian1", "debian2", "debian3"] {
         run_on_node(node, "rm -f /etc/link-*");

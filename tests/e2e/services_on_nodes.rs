@@ -1,8 +1,6 @@
 //! Tests services that do not run as the data says, and services that other people change.
 
-use crate::common::clock::let_time_pass;
 use crate::common::fleet::{FleetWorkspace, run_on_node};
-use std::time::Duration;
 
 const NODE: &str = "debian2";
 
@@ -62,8 +60,6 @@ fn a_service_that_ends_after_five_seconds_is_reported_by_the_next_run() {
         "def resources(config):\n    return [service('late', running = True)]\n",
     );
     workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(0);
-    // The longer the service has run, the longer the next run watches it, up to 30 seconds.
-    let_time_pass(Duration::from_secs(25));
     run_on_node(NODE, "touch /run/end; while systemctl is-active -q late; do sleep 0.5; done");
     let ran = workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(1);
     for words in ["late.service was started and has stopped again", "no database"] {

@@ -43,17 +43,17 @@ fn package_status() -> String {
 
 /// Checks that the next run waits, reports how the installation ended, and does the rest.
 fn next_run_waits(workspace: &FleetWorkspace) -> CommandOutput {
-    let mut command = workspace.command(&["apply", "--node", NODE, "--confirm"]);
-    let next = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect("suil starts");
+    let log = workspace.path().join("next.log");
+    let mut command = workspace.command(&["apply", "--node", NODE, "--confirm", "-vv"]);
+    let next =
+        command.stdout(Stdio::piped()).stderr(fs::File::create(&log).expect("a log")).spawn().expect("suil starts");
+    let read_log = || fs::read_to_string(&log).expect("the log");
     // The next run must not plan while dpkg changes the node.
-    wait_until("the next run waits", || {
-        let runs = fs::read_dir(workspace.path().join(".runs")).expect("the records of runs").flatten();
-        let mut logs = runs.filter_map(|run| fs::read_to_string(run.path().join("events.jsonl")).ok());
-        logs.any(|events| events.contains("waiting for `install slow` of an earlier run"))
-    });
+    wait_until("the next run waits", || read_log().contains("| suil_await_work"));
     assert!(!file_exists(NODE, "/etc/after-slow"));
     run_on_node(NODE, "echo >/run/slow-go");
-    let output = CommandOutput::from(next.wait_with_output().expect("an end")).expect(0);
+    let output = CommandOutput::from(next.wait_with_output().expect("an end"));
+    let output = CommandOutput { stderr: read_log(), ..output }.expect(0);
     assert_eq!(package_status(), "installed");
     assert!(file_exists(NODE, "/etc/after-slow"));
     output
