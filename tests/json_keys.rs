@@ -11,7 +11,7 @@ mod stack_run_examples;
 
 use crate::common::key_tables::{self, KeyPath, KeyTables, key_paths};
 use clap::{Command, CommandFactory};
-use command_examples::examples;
+use command_examples::{CommandExample, run_examples};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::PlainValue;
 
@@ -30,9 +30,16 @@ fn commands(command: &Command, above: &str) -> Vec<String> {
 mod with_terraform {
     use super::*;
 
+    /// One test makes both checks, because the examples take minutes and, as root, lock this machine.
     #[test]
     #[ignore = "needs Terraform"]
-    fn every_command_has_a_documented_shape_and_is_run_here() {
+    fn the_results_of_all_commands_are_documented() {
+        let examples = run_examples();
+        what_occurs_is_documented_and_what_is_documented_occurs(&examples);
+        every_command_has_a_documented_shape_and_is_run_here(&examples);
+    }
+
+    fn every_command_has_a_documented_shape_and_is_run_here(examples: &[CommandExample]) {
         let tables = KeyTables::read();
         let mut cli = suil::cli::Cli::command();
         cli.build();
@@ -40,7 +47,7 @@ mod with_terraform {
         assert!(all.len() > 15, "{all:?}");
         assert_eq!(tables.repeated(), [""; 0], "each section, and each key in it, is listed once");
         let documented = tables.commands();
-        let run: BTreeSet<String> = examples().iter().map(|example| example.command(&all)).collect();
+        let run: BTreeSet<String> = examples.iter().map(|example| example.command(&all)).collect();
         let mut wrong = Vec::new();
         for command in &all {
             match (tables.shapeless.contains(command), documented.contains(command), run.contains(command)) {
@@ -58,11 +65,8 @@ mod with_terraform {
         assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     }
 
-    #[test]
-    #[ignore = "needs Terraform"]
-    fn what_occurs_is_documented_and_what_is_documented_occurs() {
+    fn what_occurs_is_documented_and_what_is_documented_occurs(examples: &[CommandExample]) {
         let mut found: BTreeMap<&str, BTreeSet<KeyPath>> = BTreeMap::new();
-        let examples = examples();
         let mut wrong = Vec::new();
         for example in examples {
             if let [json, yaml] = example.values.as_slice()

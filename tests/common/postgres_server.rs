@@ -70,7 +70,7 @@ impl PostgresServer {
         let port = reserve_port();
         let mut leash = Command::new("sh");
         leash.args(["-c", LEASH, "leash"]).arg(binaries.join("postgres")).arg(&folder).arg(port.to_string());
-        leash.current_dir(&folder).stdin(Stdio::piped()).process_group(0);
+        leash.current_dir(&folder).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
         if let Some((uid, gid)) = owner {
             leash.uid(uid).gid(gid);
         }

@@ -2,7 +2,6 @@
 
 use crate::common::{files::write_program, sandbox::Sandbox};
 use std::fs;
-use std::sync::OnceLock;
 use suil_base::core::PlainValue;
 
 /// One command and its output.
@@ -31,21 +30,17 @@ impl CommandExample {
     }
 }
 
-/// Runs all examples, once per process.
-pub fn examples() -> &'static [CommandExample] {
-    static EXAMPLES: OnceLock<Vec<CommandExample>> = OnceLock::new();
-    EXAMPLES.get_or_init(|| {
-        let mut stage = ExampleRecorder { examples: Vec::new() };
-        stage.example();
-        stage.adopted();
-        stage.runs();
-        stage.impact();
-        stage.layers();
-        stage.compared();
-        stage.outside();
-        stage.planned();
-        stage.examples
-    })
+pub fn run_examples() -> Vec<CommandExample> {
+    let mut stage = ExampleRecorder { examples: Vec::new() };
+    stage.example();
+    stage.adopted();
+    stage.runs();
+    stage.impact();
+    stage.layers();
+    stage.compared();
+    stage.outside();
+    stage.planned();
+    stage.examples
 }
 
 pub struct ExampleRecorder {
