@@ -1,5 +1,5 @@
 //! Tests on a virtual machine of `tests/fleet/vm`. They need root and take minutes, so they are ignored by default. Run
-//! them with `.ci/long machines`, or with `cargo test --test main -- --ignored virtual_machines::NAME`.
+//! them with the parts `machines…` of `.ci/long`, or with `.ci/long only virtual_machines::NAME`.
 //!
 //! `VM_NAME` names the machine (default `vm1`), and `VM_DIR` its folder. The tests overwrite its disks.
 

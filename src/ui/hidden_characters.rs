@@ -16,6 +16,10 @@ pub fn is_hidden(c: char) -> bool {
 
 /// Replaces each hidden character by the result of `write` for its code.
 pub fn replace_hidden(text: &str, write: impl Fn(u32) -> String) -> String {
+    // Most output is plain ASCII, which can be checked many bytes at a time.
+    if text.is_ascii() && !text.contains('\u{7f}') {
+        return text.to_owned();
+    }
     let mut out = String::with_capacity(text.len());
     let mut rest = text;
     while let Some((at, c)) = rest.char_indices().find(|(_, c)| is_hidden(*c)) {
@@ -106,6 +110,11 @@ pub fn write_quoted_char(c: char, out: &mut Vec<u8>) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn delete_is_escaped_in_a_text_of_ascii() {
+        assert_eq!(escape_json("\"a\u{7f}\""), r#""a\u007f""#);
+    }
 
     /// All characters that could mislead a terminal or a reader.
     fn all_hidden() -> String {

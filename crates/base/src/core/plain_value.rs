@@ -26,7 +26,12 @@ impl PlainValue {
 
     /// Returns the JSON form of a type that derives it. What JSON cannot say becomes nothing.
     pub fn from_serialize(value: &impl Serialize) -> PlainValue {
-        serde_json::to_value(value).and_then(PlainValue::deserialize).unwrap_or_default()
+        serde_json::to_value(value).map(PlainValue::from_json_value).unwrap_or_default()
+    }
+
+    /// Not generic, so that it is compiled once, in this crate, which is optimised for speed.
+    fn from_json_value(value: serde_json::Value) -> PlainValue {
+        PlainValue::deserialize(value).unwrap_or_default()
     }
 
     /// The value of `key`, if this is a mapping that has it.
