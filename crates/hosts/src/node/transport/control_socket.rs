@@ -60,8 +60,17 @@ pub(crate) fn find_socket_folder() -> Result<PathBuf, Problem> {
         .help("set `ssh_persist: false` to turn off master connections"))
 }
 
+/// Listens at `path`. A socket refuses connections while it is being created, so it has a name with a dot until then,
+/// or another run would remove it as dead.
+pub(crate) fn create_socket(path: &Path) -> std::io::Result<tokio::net::UnixListener> {
+    let aside = path.with_extension("new");
+    let listener = tokio::net::UnixListener::bind(&aside)?;
+    std::fs::rename(aside, path)?;
+    Ok(listener)
+}
+
 /// Removes the sockets of killed master connections. ssh does that only for hosts that it connects to again. A name
-/// with a dot is a socket that ssh is creating.
+/// with a dot is a socket that ssh or suil is creating.
 fn remove_dead_sockets(folder: &Path) {
     for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
         let path = entry.path();
@@ -117,6 +126,26 @@ mod tests {
         let _listener = UnixListener::bind(&alive).expect("a socket");
         remove_dead_sockets(folder.path());
         assert_eq!((dead.exists(), alive.exists(), new.exists()), (false, true, true));
+    }
+
+    #[tokio::test]
+    async fn a_socket_is_not_removed_while_it_is_created() {
+        let folder = tempfile::tempdir().expect("folder");
+        let path = folder.path().to_owned();
+        let other_run = std::thread::spawn(move || {
+            while !path.join("done").exists() {
+                remove_dead_sockets(&path);
+            }
+        });
+        let mut lost = 0;
+        for number in 0..2000 {
+            let path = folder.path().join(number.to_string());
+            let _listener = create_socket(&path).expect("a socket");
+            lost += usize::from(std::fs::remove_file(path).is_err());
+        }
+        std::fs::create_dir(folder.path().join("done")).expect("made");
+        other_run.join().expect("its end");
+        assert_eq!(lost, 0);
     }
 
     #[test]

@@ -61,7 +61,7 @@ impl AskpassListener {
     pub fn bind() -> Option<AskpassListener> {
         let name = digest::to_hex(&session_program::read_random_bytes::<8>().ok()?);
         let path = control_socket::find_socket_folder().ok()?.join(format!("ask-{name}"));
-        Some(AskpassListener { listener: UnixListener::bind(&path).ok()?, path })
+        Some(AskpassListener { listener: control_socket::create_socket(&path).ok()?, path })
     }
 
     pub async fn accept(&self) -> std::io::Result<AskpassRequest> {
