@@ -18,13 +18,16 @@ fn is_chosen(variable: &str, name: &str) -> bool {
     std::env::var(variable).ok().is_none_or(|names| names.split(',').any(|chosen| chosen == name))
 }
 
-/// Returns the faults of the kinds whose examples name this node.
-pub fn find_faults(node: &dyn TrialNode, name: &str) -> Vec<String> {
-    let examples = TABLE.iter().filter(|kind| is_chosen("KINDS", kind.name)).map(Example::read);
+/// Returns the examples that name this node.
+pub fn list_examples(node: &str) -> Vec<Example> {
+    TABLE.iter().map(Example::read).filter(|example| example.node() == node).collect()
+}
+
+pub fn find_faults(node: &dyn TrialNode, examples: &[Example]) -> Vec<String> {
     let mut faults = Vec::new();
-    for example in examples.filter(|example| example.node() == name) {
+    for example in examples.iter().filter(|example| is_chosen("KINDS", example.kind.name)) {
         for (row, check) in rows::ROWS.iter().filter(|(row, _)| is_chosen("ROWS", row)) {
-            let found = Trial::new(node, &example, None).run_row(*check);
+            let found = Trial::new(node, example, None).run_row(*check);
             faults.extend(found.into_iter().map(|fault| format!("{}, {row}: {fault}", example.kind.name)));
         }
     }
@@ -89,7 +92,8 @@ fn check_containers(is_included: fn(&str) -> bool) {
                     // A node ends with the thread that has borrowed it.
                     let thread = std::thread::Builder::new().name(format!("kind_contract::{name}"));
                     let own = name.clone();
-                    let found = thread.spawn(move || find_faults(&Container::start(), &own)).expect("a thread").join();
+                    let try_kinds = move || find_faults(&Container::start(), &list_examples(&own));
+                    let found = thread.spawn(try_kinds).expect("a thread").join();
                     faults.lock().expect("the faults").insert(name, found.expect("the trials end"));
                 }
             });

@@ -3,7 +3,7 @@
 use super::Machine;
 use crate::common::fleet::FleetWorkspace;
 use crate::common::processes::CommandOutput;
-use crate::kind_contract::{TrialNode, find_faults};
+use crate::kind_contract::{TrialNode, find_faults, list_examples};
 
 impl TrialNode for Machine {
     fn workspace(&self) -> &FleetWorkspace {
@@ -19,11 +19,39 @@ impl TrialNode for Machine {
     }
 }
 
+/// Each of these takes so long on an emulated processor that it has a test of its own.
+const SLOW_KINDS: [&str; 3] = ["reboot", "container", "volume"];
+
+fn check_kinds(is_included: fn(&str) -> bool) {
+    let mut examples = list_examples("machine");
+    examples.retain(|example| is_included(example.kind.name));
+    assert!(!examples.is_empty());
+    let faults = find_faults(&Machine::fresh(), &examples);
+    assert!(faults.is_empty(), "{} faults:\n\n{}", faults.len(), faults.join("\n\n"));
+}
+
 #[test]
 #[ignore = "needs a virtual machine"]
-fn every_kind_keeps_the_contract() {
-    let faults = find_faults(&Machine::fresh(), "machine");
-    assert!(faults.is_empty(), "{} faults:\n\n{}", faults.len(), faults.join("\n\n"));
+fn reboot_keeps_the_contract() {
+    check_kinds(|kind| kind == "reboot");
+}
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn container_keeps_the_contract() {
+    check_kinds(|kind| kind == "container");
+}
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn volume_keeps_the_contract() {
+    check_kinds(|kind| kind == "volume");
+}
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn all_other_kinds_keep_the_contract() {
+    check_kinds(|kind| !SLOW_KINDS.contains(&kind));
 }
 
 #[test]
