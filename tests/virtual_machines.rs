@@ -1,7 +1,7 @@
 //! Tests on a virtual machine of `tests/fleet/vm`. They need root and take minutes, so they are ignored by default. Run
 //! them with the parts `machines…` of `.ci/long`, or with `.ci/long only virtual_machines::NAME`.
 //!
-//! `VM_NAME` names the machine (default `vm1`), and `VM_DIR` its folder. The tests overwrite its disks.
+//! The tests overwrite the disks of `vm1` and `vm2`. `VM_DIR` names their folder.
 
 mod kinds;
 mod network;
@@ -20,7 +20,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 /// The spare disks of a new machine.
 const ALL_DISKS: &str = "b c d";
 
-/// The virtual machine, and a workspace in which it is the node `vm`. Only one test at a time has it.
+/// Returns `vm1`, or `vm2` for the second of the two tests that nextest runs at once.
+fn choose_name() -> String {
+    let slot = std::env::var("NEXTEST_TEST_GROUP_SLOT").ok().and_then(|slot| slot.parse::<u8>().ok());
+    format!("vm{}", slot.unwrap_or(0) + 1)
+}
+
+/// A virtual machine, and a workspace in which it is the node `vm`. Only one test at a time has it.
 struct Machine {
     workspace: FleetWorkspace,
     has_other_disks: Cell<bool>,
@@ -58,9 +64,11 @@ impl Machine {
             machine.control("save", &[tag]).expect(0);
         }
         let folder = std::env::var("VM_DIR").unwrap_or_else(|_| "/var/tmp/vm".to_owned());
+        // All machines have the same address. `SetEnv` keeps them from sharing a master connection.
         let login = format!(
             "  ssh_key: {folder}/key\n  ssh_options: !replace\n    - UserKnownHostsFile={folder}/known_hosts\n    \
-             - HostKeyAlias=vm\n    - IdentitiesOnly=yes\n    - KexAlgorithms=curve25519-sha256\n"
+             - HostKeyAlias=vm\n    - IdentitiesOnly=yes\n    - KexAlgorithms=curve25519-sha256\n    - SetEnv=VM={}\n",
+            choose_name()
         );
         machine.workspace.node("vm", "10.78.1.10", &login);
         machine
@@ -69,7 +77,7 @@ impl Machine {
     /// Builds the command `vm ACTION NAME ARGS…`, which runs in the workspace.
     fn command(&self, action: &str, args: &[&str]) -> Command {
         let mut command = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/fleet/vm"));
-        command.arg(action).arg(std::env::var("VM_NAME").unwrap_or_else(|_| "vm1".to_owned())).args(args);
+        command.arg(action).arg(choose_name()).args(args);
         command.current_dir(self.workspace.path()).stdin(Stdio::null());
         command
     }
