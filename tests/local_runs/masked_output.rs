@@ -4,7 +4,8 @@ use crate::common::node_sandbox::NodeSandbox;
 use std::fs;
 use std::path::Path;
 
-const CANARY: &str = "canary \"7f3a\" 'bird'";
+/// No part of it is hexadecimal, or it would occur in a digest by chance.
+const CANARY: &str = "canary \"7k3z\" 'bird'";
 const IDENTITIES: &str = include_str!("../cases/keys/test-identities.txt");
 
 const MAIN: &str = r##"
@@ -78,7 +79,7 @@ fn what_a_node_says_of_a_secret_is_covered_in_every_form() {
     }
     assert!(told.iter().any(|(_, text)| text.contains("‹secret ")), "something was covered");
     for (place, text) in &told {
-        for part in ["7f3a", "bird", "N2YzYS"] {
+        for part in ["7k3z", "bird", "N2szei"] {
             assert!(!text.contains(part), "{place} has {part:?}:\n{text}");
         }
     }

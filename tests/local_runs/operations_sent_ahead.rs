@@ -112,5 +112,5 @@ fn all_bytes_arrive_alone_together_and_as_a_stream() {
     for (name, times) in files {
         assert!(fs::read(sandbox.node().join("site").join(name)).expect(name) == every.repeat(times), "{name}");
     }
-    assert!(!ran.stderr.contains("0011"), "the log has no contents");
+    assert!(!ran.stderr.contains("GHIJKLMN"), "the log has no contents");
 }
