@@ -9,6 +9,7 @@ mod trial;
 
 use crate::common::fleet::{FleetWorkspace, run_on_console};
 use example::{Example, MACHINES};
+pub use rows::{ROWS, Row};
 use std::collections::BTreeMap;
 use std::sync::Mutex;
 use suil_hosts::resource::kinds::TABLE;
@@ -23,10 +24,10 @@ pub fn list_examples(node: &str) -> Vec<Example> {
     TABLE.iter().map(Example::read).filter(|example| example.node() == node).collect()
 }
 
-pub fn find_faults(node: &dyn TrialNode, examples: &[Example]) -> Vec<String> {
+pub fn find_faults(node: &dyn TrialNode, examples: &[Example], rows: &[(&str, Row)]) -> Vec<String> {
     let mut faults = Vec::new();
     for example in examples.iter().filter(|example| is_chosen("KINDS", example.kind.name)) {
-        for (row, check) in rows::ROWS.iter().filter(|(row, _)| is_chosen("ROWS", row)) {
+        for (row, check) in rows.iter().filter(|(row, _)| is_chosen("ROWS", row)) {
             let found = Trial::new(node, example, None).run_row(*check);
             faults.extend(found.into_iter().map(|fault| format!("{}, {row}: {fault}", example.kind.name)));
         }
@@ -92,7 +93,7 @@ fn check_containers(is_included: fn(&str) -> bool) {
                     // A node ends with the thread that has borrowed it.
                     let thread = std::thread::Builder::new().name(format!("kind_contract::{name}"));
                     let own = name.clone();
-                    let try_kinds = move || find_faults(&Container::start(), &list_examples(&own));
+                    let try_kinds = move || find_faults(&Container::start(), &list_examples(&own), &ROWS);
                     let found = thread.spawn(try_kinds).expect("a thread").join();
                     faults.lock().expect("the faults").insert(name, found.expect("the trials end"));
                 }
@@ -130,10 +131,10 @@ fn on_nodes_each_row_finds_a_planted_fault() {
             "did not make",
         ),
     ];
-    assert_eq!(faults.map(|(row, ..)| row), rows::ROWS.map(|(row, _)| row));
+    assert_eq!(faults.map(|(row, ..)| row), ROWS.map(|(row, _)| row));
     let node = Container::start();
     let example = Example::read(suil_hosts::resource::find_kind("file").expect("a kind"));
-    for ((row, fault, words), (_, check)) in faults.into_iter().zip(rows::ROWS) {
+    for ((row, fault, words), (_, check)) in faults.into_iter().zip(ROWS) {
         let found = Trial::new(&node, &example, Some(fault)).run_row(check);
         assert!(found.iter().any(|fault| fault.contains(words)), "{row}: {found:#?}");
     }

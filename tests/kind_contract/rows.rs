@@ -5,7 +5,7 @@ use super::trial::{Trial, Verdict, assign, ensure, has_operations};
 use suil_base::core::{PlainValue, shell};
 use suil_hosts::resource::FailedChange;
 
-type Row = fn(&Trial<'_>) -> Verdict;
+pub type Row = fn(&Trial<'_>) -> Verdict;
 
 pub const ROWS: [(&str, Row); 6] = [
     ("twice", apply_twice),

@@ -3,7 +3,7 @@
 use super::Machine;
 use crate::common::fleet::FleetWorkspace;
 use crate::common::processes::CommandOutput;
-use crate::kind_contract::{TrialNode, find_faults, list_examples};
+use crate::kind_contract::{ROWS, Row, TrialNode, find_faults, list_examples};
 
 impl TrialNode for Machine {
     fn workspace(&self) -> &FleetWorkspace {
@@ -19,39 +19,45 @@ impl TrialNode for Machine {
     }
 }
 
-/// Each of these takes so long on an emulated processor that it has a test of its own.
+/// Each of these takes so long on an emulated processor that it has tests of its own.
 const SLOW_KINDS: [&str; 3] = ["reboot", "container", "volume"];
 
-fn check_kinds(is_included: fn(&str) -> bool) {
+fn check_kinds(is_included: fn(&str) -> bool, rows: &[(&str, Row)]) {
     let mut examples = list_examples("machine");
     examples.retain(|example| is_included(example.kind.name));
     assert!(!examples.is_empty());
-    let faults = find_faults(&Machine::fresh(), &examples);
+    let faults = find_faults(&Machine::fresh(), &examples, rows);
     assert!(faults.is_empty(), "{} faults:\n\n{}", faults.len(), faults.join("\n\n"));
 }
 
 #[test]
 #[ignore = "needs a virtual machine"]
 fn reboot_keeps_the_contract() {
-    check_kinds(|kind| kind == "reboot");
+    check_kinds(|kind| kind == "reboot", &ROWS);
 }
 
 #[test]
 #[ignore = "needs a virtual machine"]
-fn container_keeps_the_contract() {
-    check_kinds(|kind| kind == "container");
+fn container_keeps_the_first_rows_of_the_contract() {
+    check_kinds(|kind| kind == "container", &ROWS[..2]);
+}
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn container_keeps_the_other_rows_of_the_contract() {
+    check_kinds(|kind| kind == "container", &ROWS[2..]);
 }
 
 #[test]
 #[ignore = "needs a virtual machine"]
 fn volume_keeps_the_contract() {
-    check_kinds(|kind| kind == "volume");
+    check_kinds(|kind| kind == "volume", &ROWS);
 }
 
 #[test]
 #[ignore = "needs a virtual machine"]
 fn all_other_kinds_keep_the_contract() {
-    check_kinds(|kind| !SLOW_KINDS.contains(&kind));
+    check_kinds(|kind| !SLOW_KINDS.contains(&kind), &ROWS);
 }
 
 #[test]
