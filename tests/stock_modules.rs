@@ -144,3 +144,15 @@ fn modules_refuse_exactly_the_systems_that_the_manual_names() {
 fn find_stock_module(_: LoadScope, name: &str) -> Option<Arc<dyn ModuleFiles>> {
     Some(Arc::new(stock_modules().find(|folder| folder.name == name)?))
 }
+
+#[test]
+fn postgresql_warns_only_of_rules_that_no_new_rule_covers() {
+    let old = tempfile::NamedTempFile::new().expect("a file");
+    let rules = ["app app", "app report", "app anna", "shop ben", "replication ben"];
+    std::fs::write(old.path(), rules.map(|rule| format!("host {rule} ::1/128 md5\n")).concat()).expect("a file");
+    let mut script = std::process::Command::new("sh");
+    script.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/modules/postgresql/templates/read-old-rules.sh"));
+    script.env("path", old.path()).env("rules", "host app app,report ::1/128 md5\nhost all ben ::1/128 md5\n");
+    let lost = "the rule `host app anna ::1/128 md5`\nthe rule `host replication ben ::1/128 md5`\n";
+    crate::common::processes::CommandOutput::from(script.output().expect("sh runs")).is(0, lost, "");
+}

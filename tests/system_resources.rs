@@ -178,7 +178,7 @@ fn shown(change: &ResourceChange) -> String {
         out.push_str(" (guards access)");
     }
     if let Some(judged) = &change.judged_then {
-        out.push_str(&format!(" ({judged})"));
+        out.push_str(&format!(" ({})", judged.as_str()));
     }
     out.push('\n');
     let word = |value: &Option<String>| value.clone().unwrap_or_else(|| "-".to_owned());

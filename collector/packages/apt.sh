@@ -73,6 +73,13 @@ apt_exchange() {
     apt_change "$@"
 }
 
+# The line of an upgrade has the old version in brackets after the name.
+apt_preview() {
+    set -- -- "$@"
+    ! package_allows no-recommends || set -- --no-install-recommends "$@"
+    apt_get -s -o Dir::Log::Planner= install "$@" | sed -n 's/^Inst \([^ ]*\) (.*/\1/p'
+}
+
 apt_keep() {
     apt_wait
     apt-mark manual -- "$@" >/dev/null

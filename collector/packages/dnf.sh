@@ -16,6 +16,15 @@ dnf_exchange() {
     with_words "$dnf_exchange_new" dnf_change
 }
 
+dnf_preview() {
+    case "$* " in *'- '*) return 0 ;; esac
+    dnf_logs=$(mktemp -d) || return 0
+    with_words "$(dnf_options "$@") -- $(dnf_specs "$@")" \
+        "$(dnf_tool)" -C --assumeno "--setopt=logdir=$dnf_logs" --setopt=exit_on_lock=True install |
+        awk '/^[^ ]/ { is_new = /^Installing/ } is_new && /^ [^ ]/ { print $1 }'
+    rm -rf "$dnf_logs"
+}
+
 dnf_wait() {
     lock_wait dnf /var/cache/dnf/metadata_lock.pid /var/cache/dnf/download_lock.pid /var/lib/dnf/rpmdb_lock.pid \
         /run/dnf/rpmdb_lock.pid /var/run/yum.pid /var/lib/rpm/.rpm.lock /usr/lib/sysimage/rpm/.rpm.lock

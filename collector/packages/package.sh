@@ -99,6 +99,17 @@ package_together() {
     outlive "change packages: $(printf '%s ' "$@" | sed 's/^[a-z]* //; s/ -- /, /g; s/ $//')" package_exchange "$@"
 }
 
+# package_preview TOOL ALLOW SPEC…: prints the names of all packages that the installation would add, or nothing if the
+# tool cannot tell. A SPEC that ends with a dash is removed. It fetches nothing.
+package_preview() {
+    package_tool=$1 package_allow=$2
+    shift 2
+    case $package_tool in
+        apt) apt_preview "$@" ;;
+        dnf) dnf_preview "$@" ;;
+    esac 2>/dev/null
+}
+
 # with_words LIST COMMAND…: runs COMMAND with the words of LIST, too. A word with a star, such as a version, is not a
 # file pattern, but COMMAND itself may use such patterns.
 with_words() {

@@ -145,8 +145,7 @@ service_was_started() {
 # service_stopped_again started|reloaded [REASON]: fails with the last lines of service_unit.
 service_stopped_again() {
     printf '%s\n' "$service_unit was $1 and has stopped again${2:-}. Its last log lines:" >&2
-    service_journal 10 >&2
-    selinux_denials "$service_begun" >&2
+    service_evidence 10 >&2
     return 1
 }
 
@@ -167,8 +166,23 @@ service_words() {
             ;;
     esac
     systemctl status --no-pager -l -n 0 -- "$service_unit" >&2 || :
-    service_journal 20 >&2
-    selinux_denials "$service_begun" >&2
+    service_evidence 20 >&2
+}
+
+# service_evidence NUMBER: the last lines of service_unit, and what the node knows about their cause.
+service_evidence() {
+    service_journal "$1"
+    service_journal 200 | name_port_owners
+    selinux_denials "$service_begun"
+}
+
+# Reads a log, and names the programs that listen on the ports which it reports as taken.
+name_port_owners() {
+    for service_port in $(grep -i 'already in use\|address in use\|EADDRINUSE' | grep -oE '(:|[Pp]ort:? )[0-9]{1,5}' |
+        tr -cd '0-9\n' | sort -un); do
+        ss -Hlntup "sport = :$service_port" 2>/dev/null |
+            sed -n "s/.*users:((\"\([^\"]*\)\",pid=\([0-9]*\).*/port $service_port is used by \1 (pid \2)/p" | sort -u
+    done
 }
 
 # service_journal NUMBER: the last lines of service_unit since service_begun, without those about earlier failures.
@@ -205,7 +219,7 @@ service_reports() {
             printf 'skipped %s %s\n' "$service_unit" "$service_unmet"
         else
             printf 'stopped %s\n' "$service_unit"
-            { service_journal 10 && selinux_denials "$service_begun"; } | sed 's/^/> /'
+            service_evidence 10 | sed 's/^/> /'
         fi
     done
 }

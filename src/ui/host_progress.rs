@@ -2,11 +2,11 @@
 
 use super::{ProgressOutcome, ProgressView, terminal_text};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use suil_base::core::{Cancellation, Mask, Problem, problem::ProblemKind};
 use suil_hosts::run::{HostRunEvent, HostRunObserver, NodeOutcome};
 
-/// The progress view of the current stage; empty between stages and without a terminal.
+/// The progress view of the current stage; empty between stages.
 pub struct HostProgressView {
     cancellation: Cancellation,
     /// True if the stage changes nodes: then a request to stop waits for the current steps.
@@ -16,6 +16,7 @@ pub struct HostProgressView {
     prompt_lock: Mutex<()>,
     /// True after the user was warned that the record is incomplete, since a full disk makes all further writes fail.
     warned_of_record: AtomicBool,
+    mask: OnceLock<Mask>,
 }
 
 impl HostProgressView {
@@ -27,7 +28,13 @@ impl HostProgressView {
             progress: Mutex::default(),
             prompt_lock: Mutex::default(),
             warned_of_record: AtomicBool::new(false),
+            mask: OnceLock::new(),
         }
+    }
+
+    /// Sets the mask for the titles of operations and the output of hooks.
+    pub fn use_mask(&self, mask: &Mask) {
+        self.mask.get_or_init(|| mask.clone());
     }
 
     /// Begins a stage for `total` nodes.
@@ -89,13 +96,14 @@ impl HostRunObserver for HostProgressView {
         }
         let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(progress) = &*progress else { return };
+        let mask = self.mask.get().cloned().unwrap_or_default();
         match event {
-            HostRunEvent::Phase { node, phase } => progress.phase(node, phase),
+            HostRunEvent::Phase { node, phase } => progress.phase(node, &mask.apply(phase)),
             HostRunEvent::Planned { node, well } => {
                 progress.finished(node, if *well { ProgressOutcome::Nothing } else { ProgressOutcome::NotReached });
             }
             HostRunEvent::Starting { node, operation, of } => {
-                progress.phase(node, &format!("{}/{of} {}", operation.id, operation.change.title));
+                progress.phase(node, &format!("{}/{of} {}", operation.id, mask.apply(&operation.change.title)));
             }
             HostRunEvent::Ended { .. }
             | HostRunEvent::Sent { .. }
@@ -105,17 +113,20 @@ impl HostRunObserver for HostProgressView {
             // The output of the command says so.
             HostRunEvent::Skipped { operation, .. } if operation.module.is_empty() => {}
             HostRunEvent::Skipped { node, operation, why } => {
-                let line = format!("{node}: `{}` was no longer needed: {why}", operation.change.title);
-                progress.print_above(&(terminal_text::clean_line(&line) + "\n"));
+                // The reason may quote a script.
+                let reason = if operation.is_of_stock_module() { String::new() } else { format!(": {why}") };
+                let line = format!("{node}: `{}` was no longer needed{reason}", operation.change.title);
+                progress.print_above(&(terminal_text::clean_line(&mask.apply(&line)) + "\n"));
             }
             HostRunEvent::Batch { batch, of, begins, .. } => {
-                if *begins {
+                if *begins && *of > 1 {
                     progress.title(&format!("applying batch {batch} of {of}"));
                 }
             }
             HostRunEvent::Hook { hook, batch, of, ended, .. } => match ended {
                 None => progress.title(&format!("{hook} of batch {batch} of {of}")),
                 Some((_, _, output)) => {
+                    let output = mask.apply(output);
                     let lines = output.lines().filter(|line| !line.trim().is_empty());
                     let lines = lines.map(|line| format!("{hook} {batch}/{of}: {}\n", terminal_text::clean_line(line)));
                     let said: String = lines.collect();

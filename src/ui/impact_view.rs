@@ -1,6 +1,6 @@
 //! Formats the impact of a change: the differences of each node. Nodes with equal differences are grouped.
 
-use super::plan::{render_attribute, unified_diff, wrap_node_names};
+use super::plan::{PlanLayout, unified_diff, wrap_node_names};
 use super::terminal_text::{self, format_count};
 use super::{Paint, terminal_width};
 use suil_base::core::{Place, PlainValue};
@@ -239,7 +239,7 @@ impl ImpactView<'_> {
             None => String::new(),
         };
         let text = TextDiff { before: lines(before), after: lines(after), ..TextDiff::default() };
-        format!(":\n{}", unified_diff::render(self.lines, &text, self.vault.mask(), self.paint))
+        format!(":\n{}", unified_diff::render(self.lines, &text, self.vault.mask(), PlanLayout::for_stdout(self.paint)))
     }
 
     fn resource(&self, changed: &ResourceImpact) -> String {
@@ -257,13 +257,18 @@ impl ImpactView<'_> {
         let attributes = &changed.attributes.attributes;
         let names = attributes.iter().map(|attribute| terminal_text::measure_width(&attribute.name)).max().unwrap_or(0);
         for attribute in attributes {
-            out.push_str(&render_attribute(attribute, names, self.vault.mask(), self.paint));
+            out.push_str(&PlanLayout::for_stdout(self.paint).render_attribute(attribute, names, self.vault.mask(), ""));
         }
         for (name, text) in &changed.texts {
             if changed.texts.len() > 1 {
                 out.push_str(&format!("      {}\n", self.show(name)));
             }
-            out.push_str(&unified_diff::render(self.lines, text, self.vault.mask(), self.paint));
+            out.push_str(&unified_diff::render(
+                self.lines,
+                text,
+                self.vault.mask(),
+                PlanLayout::for_stdout(self.paint),
+            ));
         }
         out
     }

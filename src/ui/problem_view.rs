@@ -61,19 +61,19 @@ fn render_with_width(columns: usize, problem: &Problem, mask: &Mask, paint: Pain
         ProblemKind::Warning => paint.warning(&format!("suil: warning: {}", show(&problem.what))),
         _ => paint.bad(&format!("suil: {}", show(&problem.what))),
     };
-    push_line(&mut out, &first);
+    first.split('\n').for_each(|line| push_broken_line(&mut out, columns, line));
     let expected = problem.expected.as_deref().map(show);
     match (problem.place, expected) {
         (Some(place), expected) => render_source_line(&mut out, columns, place, expected.as_deref(), mask, paint),
-        (None, Some(expected)) => push_labelled(&mut out, "note", &expected, paint),
+        (None, Some(expected)) => push_labelled(&mut out, columns, "note", &expected, paint),
         (None, None) => {}
     }
     for note in &problem.notes {
         let place = note.place.map(|place| format!(" {place}")).unwrap_or_default();
-        push_labelled(&mut out, "note", &show(&format!("{}{place}", note.text)), paint);
+        push_labelled(&mut out, columns, "note", &show(&format!("{}{place}", note.text)), paint);
     }
     if let Some(help) = &problem.help {
-        push_labelled(&mut out, "help", &show(help), paint);
+        push_labelled(&mut out, columns, "help", &show(help), paint);
     }
     out
 }
@@ -118,7 +118,8 @@ fn render_source_line(
     let gap = " ".repeat(terminal_text::measure_width(&before) + start.saturating_sub(chars.len()));
     for (i, part) in caret.split('\n').enumerate() {
         let more = if i == 0 { String::new() } else { " ".repeat(terminal_text::measure_width(&marked).max(1) + 1) };
-        push_line(out, &format!("{pad} {bar} {gap}{more}{part}"));
+        let line = format!("{pad} {bar} {gap}{more}{part}");
+        push_line(out, &terminal_text::break_line(&line, &format!("{pad} {bar} "), columns));
     }
 }
 
@@ -153,13 +154,17 @@ fn cut_around_caret(room: usize, before: String, marked: String, after: String) 
 }
 
 /// `note: …`. Further lines are indented to the first word.
-fn push_labelled(out: &mut String, label: &str, body: &str, paint: Paint) {
+fn push_labelled(out: &mut String, columns: usize, label: &str, body: &str, paint: Paint) {
     for (i, part) in body.trim_end().split('\n').enumerate() {
         match i {
-            0 => push_line(out, &format!("{} {part}", paint.heading(&format!("{label}:")))),
-            _ => push_line(out, format!("      {part}").trim_end()),
+            0 => push_broken_line(out, columns, &format!("{} {part}", paint.heading(&format!("{label}:")))),
+            _ => push_broken_line(out, columns, format!("      {part}").trim_end()),
         }
     }
+}
+
+fn push_broken_line(out: &mut String, columns: usize, text: &str) {
+    push_line(out, &terminal_text::break_line(text, "      ", columns));
 }
 
 fn push_line(out: &mut String, text: &str) {

@@ -1,5 +1,5 @@
 //! Shows progress on a terminal: one line for each node that is being handled, the number of finished nodes, and the
-//! node with the slowest step. Without a terminal, nothing is shown.
+//! node with the slowest step. Without a terminal, long work prints a line now and then.
 
 use super::quiet_terminal::QuietTerminal;
 use super::terminal_text::{self, format_count};
@@ -14,6 +14,9 @@ use suil_base::core::{Cancellation, clock};
 const TICK: Duration = Duration::from_millis(100);
 /// If a step takes longer than this, the last line names the node with the slowest one.
 const PATIENCE: Duration = Duration::from_secs(2);
+
+/// The time between two lines without a terminal, where silence looks like a hanging job.
+const HEARTBEAT: Duration = Duration::from_secs(25);
 
 /// The message after the first Ctrl-C.
 const STOP_NOTE: &str = "Stopping when the current step is done. Press Ctrl-C again to stop at once.";
@@ -46,13 +49,16 @@ impl ProgressOutcome {
 
 /// The progress view of a run. Its methods may be called from any thread; dropping it removes it from the terminal.
 pub struct ProgressView {
+    shared: Arc<SharedProgress>,
+    thread: Option<JoinHandle<()>>,
     live: Option<LiveProgress>,
 }
 
+type SharedProgress = (Mutex<ProgressState>, Condvar);
+
+/// The parts of a view on a terminal.
 struct LiveProgress {
-    shared: Arc<(Mutex<ProgressState>, Condvar)>,
     bar: ProgressBar,
-    thread: Option<JoinHandle<()>>,
     _quiet: Option<QuietTerminal>,
     _log: LogDelay,
 }
@@ -78,30 +84,31 @@ struct RunningTask {
 }
 
 impl ProgressView {
-    /// Starts the progress view for `total` nodes. Without a terminal on stderr, it shows nothing.
+    /// Starts the progress view for `total` nodes.
     pub fn new(title: &str, total: usize, cancellation: &Cancellation) -> ProgressView {
         ProgressView::with_noun(title, total, "node", cancellation)
     }
 
     /// The same for other things than nodes, such as `stack`.
     pub fn with_noun(title: &str, total: usize, noun: &'static str, cancellation: &Cancellation) -> ProgressView {
-        if !console::Term::stderr().is_term() {
-            return ProgressView { live: None };
-        }
-        let log = LogDelay::begin();
         let state = ProgressState { title: title.to_owned(), noun, total, ..ProgressState::default() };
         let shared = Arc::new((Mutex::new(state), Condvar::new()));
-        let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
-        if let Ok(style) = ProgressStyle::with_template("{msg}") {
-            bar.set_style(style);
-        }
-        let thread = std::thread::Builder::new().name("progress".to_owned()).spawn({
-            let (shared, bar, cancellation) = (shared.clone(), bar.clone(), cancellation.clone());
-            move || draw_frames(&shared, &bar, &cancellation)
+        let live = console::Term::stderr().is_term().then(|| {
+            let bar = ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr());
+            if let Ok(style) = ProgressStyle::with_template("{msg}") {
+                bar.set_style(style);
+            }
+            LiveProgress { bar, _log: LogDelay::begin(), _quiet: QuietTerminal::new() }
         });
-        ProgressView {
-            live: Some(LiveProgress { shared, bar, thread: thread.ok(), _quiet: QuietTerminal::new(), _log: log }),
-        }
+        let thread = std::thread::Builder::new().name("progress".to_owned()).spawn({
+            let (shared, cancellation) = (shared.clone(), cancellation.clone());
+            let bar = live.as_ref().map(|live| live.bar.clone());
+            move || match bar {
+                Some(bar) => draw_frames(&shared, &bar, &cancellation),
+                None => print_heartbeats(&shared),
+            }
+        });
+        ProgressView { shared, thread: thread.ok(), live }
     }
 
     /// Changes the title in the last line.
@@ -156,21 +163,18 @@ impl ProgressView {
     }
 
     fn change(&self, change: impl FnOnce(&mut ProgressState)) {
-        if let Some(live) = &self.live {
-            change(&mut lock_state(&live.shared.0));
-        }
+        change(&mut lock_state(&self.shared.0));
     }
 }
 
 impl Drop for ProgressView {
     fn drop(&mut self) {
-        let Some(live) = &mut self.live else { return };
-        lock_state(&live.shared.0).over = true;
-        live.shared.1.notify_all();
-        if let Some(thread) = live.thread.take() {
+        self.change(|state| state.over = true);
+        self.shared.1.notify_all();
+        if let Some(thread) = self.thread.take() {
             let _ = thread.join();
         }
-        live.bar.finish_and_clear();
+        self.live.iter().for_each(|live| live.bar.finish_and_clear());
     }
 }
 
@@ -178,8 +182,32 @@ fn lock_state(state: &Mutex<ProgressState>) -> MutexGuard<'_, ProgressState> {
     state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// Prints a line after each [`HEARTBEAT`] until the run is over.
+fn print_heartbeats((state, ended): &SharedProgress) {
+    loop {
+        let waited = ended.wait_timeout_while(lock_state(state), HEARTBEAT, |state| !state.over);
+        let state = waited.unwrap_or_else(PoisonError::into_inner).0;
+        if state.over {
+            return;
+        }
+        let line = render_heartbeat(&state, clock::instant());
+        drop(state);
+        super::print_stderr(&line);
+    }
+}
+
+/// `still working: applying: 0 of 1 node finished; web-1: 3/59 install nginx (25 s)`, with the slowest step.
+fn render_heartbeat(state: &ProgressState, now: Instant) -> String {
+    let slowest = state.running.iter().min_by_key(|task| (task.since, &task.node)).map(|task| {
+        let step = if task.phase.is_empty() { String::new() } else { format!(": {}", task.phase) };
+        format!("; {}{step} ({} s)", task.node, now.saturating_duration_since(task.since).as_secs())
+    });
+    let (title, total) = (&state.title, format_count(state.total, state.noun));
+    format!("still working: {title}: {} of {total} finished{}\n", state.done, slowest.unwrap_or_default())
+}
+
 /// Updates the view until the run is over.
-fn draw_frames(shared: &(Mutex<ProgressState>, Condvar), bar: &ProgressBar, cancellation: &Cancellation) {
+fn draw_frames(shared: &SharedProgress, bar: &ProgressBar, cancellation: &Cancellation) {
     let mut state = lock_state(&shared.0);
     while !state.over {
         state.stopping = cancellation.is_requested();
@@ -294,10 +322,9 @@ mod tests {
     }
 
     #[test]
-    fn without_a_terminal_nothing_is_drawn_and_nothing_breaks() {
-        let progress = ProgressView { live: None };
-        progress.started("a");
-        progress.phase("a", "x");
-        progress.finished("a", ProgressOutcome::Done);
+    fn a_heartbeat_names_the_slowest_step() {
+        let now = clock::instant();
+        let want = "still working: facts: 7 of 50 nodes finished; web-03.example.com: facts (3 s)\n";
+        assert_eq!(render_heartbeat(&state(now, 4), now), want);
     }
 }

@@ -20,10 +20,7 @@ pub fn render(
     let mut groups: Vec<(String, String, Vec<String>)> = Vec::new();
     for entry in &catalogue.entries {
         let modules = entry.modules.iter().filter(|m| only.is_empty() || only.contains(&***m));
-        let mut modules = modules.map(|m| m.to_string()).collect::<Vec<_>>().join(", ");
-        if entry.provisional {
-            modules.push_str(" (without OS layers: never probed)");
-        }
+        let modules = modules.map(|m| m.to_string()).collect::<Vec<_>>().join(", ");
         let role = entry.roles.to_string();
         match groups.iter_mut().find(|(r, m, _)| *r == role && *m == modules) {
             Some((_, _, nodes)) => nodes.push(entry.name.to_string()),

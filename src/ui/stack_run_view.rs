@@ -7,7 +7,7 @@ use suil_terraform::graph::stack_key;
 use suil_terraform::stacks::{PlanSummary, RunObserver, StackStatus};
 use suil_terraform::store::{StackRunMode, StackRunRow, StackState};
 
-/// The progress view of a run over stacks; empty without a terminal.
+/// The progress view of a run over stacks; empty between stages.
 pub struct StackProgressView {
     cancellation: Cancellation,
     progress: Mutex<Option<ProgressView>>,

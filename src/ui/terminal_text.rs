@@ -43,6 +43,34 @@ pub fn wrap_line(line: &str, indent: &str, columns: usize) -> String {
     lines.into_iter().map(|line| line + "\n").collect()
 }
 
+/// Breaks a line that is wider than `columns` at spaces, and begins each further line with `lead`. Other spaces stay as
+/// they are. A text in backticks is not broken, so that it can be copied.
+pub fn break_line(line: &str, lead: &str, columns: usize) -> String {
+    if line.len() <= columns {
+        return line.to_owned();
+    }
+    let mut is_quoted = false;
+    let has_pairs = line.matches('`').count().is_multiple_of(2);
+    let is_gap = |c: char| {
+        is_quoted ^= has_pairs && c == '`';
+        c == ' ' && !is_quoted
+    };
+    let (mut out, mut used, mut words) = (String::new(), 0, 0);
+    for piece in line.split_inclusive(is_gap) {
+        let width = measure_width(piece.trim_end());
+        // A sign such as the `+` of a diff stays with the first word.
+        if words > 0 && width > 0 && used + width > columns {
+            out.truncate(out.trim_end().len());
+            out.extend(["\n", lead]);
+            used = measure_width(lead);
+        }
+        out.push_str(piece);
+        used += measure_width(piece);
+        words += usize::from(width > 1);
+    }
+    out
+}
+
 /// Cuts a cleaned line to `columns`. A cut line ends in `…`.
 pub fn cut_line(line: &str, columns: usize) -> String {
     if measure_width(line) <= columns {
@@ -101,6 +129,15 @@ mod tests {
     fn nothing_that_steers_a_terminal_comes_through() {
         assert_eq!(clean_line("a\tb\u{1b}[2Jc\u{202e}"), "a    b␛[2Jc�");
         assert_eq!(clean_lines("a\r\nb\r"), "a\nb");
+    }
+
+    #[test]
+    fn a_long_line_breaks_between_words_and_not_in_a_command() {
+        assert_eq!(break_line("  one  two three four", "> ", 14), "  one  two\n> three four");
+        assert_eq!(break_line("try `ssh a true` now", "", 10), "try\n`ssh a true`\nnow");
+        assert_eq!(break_line("one ` two three", "", 9), "one ` two\nthree");
+        assert_eq!(break_line("  + /a/long/path b", "    ", 8), "  + /a/long/path\n    b");
+        assert_eq!(break_line("\u{1b}[1mäöü\u{1b}[0m äöü", "", 7), "\u{1b}[1mäöü\u{1b}[0m äöü");
     }
 
     #[test]

@@ -18,11 +18,13 @@ pub struct CommandOutput {
 }
 
 impl From<Output> for CommandOutput {
+    /// Leaves out the lines of progress, which depend on the speed of the machine.
     fn from(output: Output) -> CommandOutput {
+        let stderr = String::from_utf8_lossy(&output.stderr);
         CommandOutput {
             status: output.status.code().unwrap_or(-1),
             stdout: String::from_utf8_lossy(&output.stdout).into_owned(),
-            stderr: String::from_utf8_lossy(&output.stderr).into_owned(),
+            stderr: stderr.split_inclusive('\n').filter(|line| !line.starts_with("still working: ")).collect(),
         }
     }
 }

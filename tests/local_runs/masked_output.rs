@@ -84,3 +84,17 @@ fn what_a_node_says_of_a_secret_is_covered_in_every_form() {
         }
     }
 }
+
+#[test]
+fn the_title_of_a_skipped_command_is_masked() {
+    let mut sandbox = NodeSandbox::new(&["demo"]);
+    sandbox.set("SUIL_AGE_KEY", word("AGE-SECRET-KEY-1"));
+    sandbox.set("SUIL_AGE_RECIPIENT", word("age1"));
+    let sealed = sandbox.suil(&["encrypt", "canary-7k3z"]).expect(0).stdout;
+    sandbox.data(&format!("demo: {{key: {}}}\n", sealed.trim()));
+    let commands =
+        "command('a', run = 'touch @/a', creates = '@/a'), command(config.key, run = ':', unless = 'test -e @/a')";
+    sandbox.module("demo", "key = t.secret()", &format!("def resources(config):\n    return [{commands}]\n"));
+    let said = sandbox.suil(&["apply", "--role", "demo", "--confirm"]).expect(0).stderr;
+    assert!(said.contains("was no longer needed") && !said.contains("7k3z"), "{said}");
+}

@@ -334,7 +334,7 @@ web-2             demo  not probed  never
     let want = "\
 3 nodes
 NODES                           ROLE  FACTS               MODULES
-here.example.com, web-1, web-2  demo  2 never, 9999 days  (without OS layers: never probed)
+here.example.com, web-1, web-2  demo  2 never, 9999 days
 ";
     let shown = days.replace_all(&brief, "9999 days").replace("   (without", "  (without");
     assert!(shown.starts_with(want), "{shown}");

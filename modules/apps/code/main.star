@@ -52,7 +52,7 @@ def program(item):
     if item.secrets:
         lines = ["%s=%s" % (name, quote.environment(text, what = "the secret `%s` of `%s`" % (name, item.name))) for name, text in item.secrets.items()]
         settings.append(directory("/etc/suil-apps", mode = "0700"))
-        settings.append(file(secrets_path(item), content = "\n".join(lines) + "\n", mode = "0600", diff = False))
+        settings.append(file(secrets_path(item), content = "\n".join(lines) + "\n", mode = "0600"))
     own = unit(item.name + ".service", content = render(
         "app.service.j2",
         item,

@@ -153,7 +153,7 @@ def ending_logins(path, rules, server):
     return in_force(
         "logins to PostgreSQL",
         read = assign(path = path, rules = rules) + render("read-old-rules.sh"),
-        warning = "these logins to PostgreSQL end, unless `access` covers them",
+        warning = "`access` no longer allows some logins to PostgreSQL",
         needs = [server],
     )
 

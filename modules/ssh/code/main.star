@@ -292,5 +292,5 @@ def with_own(users, own):
 
 def root_login(config):
     if config.suil.ssh_user == "root" and config.root_login in ("no", "forced-commands-only"):
-        fail("ssh: `root_login: %s` would shut suil out, which logs in as root: set `deployment.ssh_user` first" % config.root_login)
+        fail("ssh: `root_login: %s` would shut suil out, which logs in as root: set `deployment.ssh_user` first, then run once with `--user root`" % config.root_login)
     return config.root_login

@@ -140,7 +140,7 @@ def at_time(name, at):
     drop_in = "%s.timer.d/suil.conf" % name
     content = TIMER % time(at)
     stop = command(
-        "stop of %s.timer, so that it starts with its new time" % name,
+        "systemctl stop %s.timer to reschedule it" % name,
         run = STOP_TIMER % (name, name),
         unless = "grep -qxF 'OnCalendar=*-*-* %s' /etc/systemd/system/%s" % (time(at), drop_in),
     )

@@ -16,7 +16,7 @@ resources:
         Unattended-Upgrade::Automatic-Reboot "true";
         Unattended-Upgrade::Automatic-Reboot-Time "05:00";
   - service apt-daily.timer: {enabled: yes, running: yes}
-  - command stop of apt-daily-upgrade.timer, so that it starts with its new time
+  - command systemctl stop apt-daily-upgrade.timer to reschedule it
   - unit apt-daily-upgrade.timer.d/suil.conf
   - service apt-daily-upgrade.timer: {enabled: yes, running: yes}
   - in_force settings of apt

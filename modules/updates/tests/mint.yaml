@@ -17,7 +17,7 @@ resources:
         };
         Unattended-Upgrade::Automatic-Reboot "false";
   - service apt-daily.timer
-  - command stop of apt-daily-upgrade.timer, so that it starts with its new time
+  - command systemctl stop apt-daily-upgrade.timer to reschedule it
   - unit apt-daily-upgrade.timer.d/suil.conf
   - service apt-daily-upgrade.timer
   - in_force settings of apt

@@ -22,6 +22,6 @@ resources:
         [base]
         excludepkgs = postgresql* kernel
   - unit dnf-automatic.service.d/suil.conf: {ensure: absent}
-  - command stop of dnf-automatic.timer, so that it starts with its new time
+  - command systemctl stop dnf-automatic.timer to reschedule it
   - unit dnf-automatic.timer.d/suil.conf
   - service dnf-automatic.timer: {enabled: yes, running: yes}

@@ -33,14 +33,7 @@ def resources(config):
     folder = "/etc/" + server
     text = "\n".join(["# Written by suil."] + ["%s %s" % pair for pair in settings(config)])
     path = folder + "/suil.conf"
-    own = file(
-        path,
-        content = text + "\n",
-        owner = "root",
-        group = server,
-        mode = "0640",
-        diff = False if config.password else None,
-    )
+    own = file(path, content = text + "\n", owner = "root", group = server, mode = "0640")
 
     # The server rewrites its own file, and may add settings at its end. So it reads the file of suil after that one.
     start = "/usr/bin/%s-server %s/%s.conf --include %s/suil.conf --supervised systemd --daemonize no" % (server, folder, server, folder)

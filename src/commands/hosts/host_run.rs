@@ -173,6 +173,7 @@ impl HostRun {
         let screen = Arc::new(ui::host_progress::HostProgressView::new(&cancellation));
         let cli_context = CliContext { workspace: Some(loaded.workspace.root().to_owned()), ..loaded.context.clone() };
         let run_context = Arc::new(build_context(loaded, &screen, cancellation.clone(), deferred.deferral_check()));
+        screen.use_mask(run_context.vault.mask());
         let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
         let runtime = runtime.map_err(|e| Problem::new(format!("cannot start the threads of the run: {e}")))?;
         let answer = screen.clone();

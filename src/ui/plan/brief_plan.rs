@@ -4,7 +4,7 @@
 use super::folder_summary::summarize_trees;
 use super::operation_sequence::merge_sequences;
 use super::shared_operation::SharedOperation;
-use super::wrap_node_names;
+use super::{PlanLayout, wrap_node_names};
 use crate::ui::{
     Paint,
     own_names::{NodeAddresses, OwnNames},
@@ -20,6 +20,7 @@ pub fn render(limit: usize, plan: &Plan, addresses: &NodeAddresses, mask: &Mask,
     let found = find_shared_operations(&shown, addresses, mask);
     let sequences: Vec<Vec<usize>> = found.groups.iter().map(|(sequence, _)| sequence.clone()).collect();
     let steps = merge_sequences(&sequences);
+    let layout = PlanLayout::for_stdout(paint);
     let mut out = String::new();
     for block in steps.chunk_by(|one, next| one.sequences == next.sequences) {
         let groups = block.iter().take(1).flat_map(|step| &step.sequences);
@@ -28,7 +29,7 @@ pub fn render(limit: usize, plan: &Plan, addresses: &NodeAddresses, mask: &Mask,
         let names = nodes.iter().filter_map(|n| plan.nodes.get(*n)).map(|node| node.node.as_str());
         out.push_str(&wrap_node_names("", &names.collect::<Vec<_>>(), paint));
         let operations = block.iter().filter_map(|step| found.operations.get(step.operation));
-        operations.for_each(|operation| out.push_str(&operation.render(limit, mask, paint)));
+        operations.for_each(|operation| out.push_str(&operation.render(limit, mask, layout)));
         out.push('\n');
     }
     if plan.nodes.iter().flat_map(|node| &node.operations).any(|operation| operation.change.guards_access) {

@@ -2,12 +2,16 @@
 //! form shows the whole plan of each node; nodes with equal plans are grouped.
 
 mod batches;
+mod brief_details;
 mod brief_plan;
 mod folder_summary;
 mod leftovers;
 mod operation_sequence;
+mod plan_layout;
 mod shared_operation;
 pub(super) mod unified_diff;
+
+pub(super) use plan_layout::PlanLayout;
 
 use super::Paint;
 use super::node_names::{fold_names, wrap_names};
@@ -16,7 +20,7 @@ use super::terminal_text::{self, format_count};
 use std::collections::HashMap;
 use suil_base::core::Mask;
 use suil_hosts::plan::{NodePlan, Operation, Plan};
-use suil_hosts::resource::{AttributeDiff, OperationVerb};
+use suil_hosts::resource::OperationVerb;
 
 /// The largest number of lines with names in a heading. The rest is counted.
 const NAME_LINES: usize = 12;
@@ -30,7 +34,7 @@ const WIDTH: usize = 78;
 /// Renders the difference between two texts without secrets.
 pub fn render_text_diff(diff: &suil_hosts::resource::TextDiff, paint: Paint) -> String {
     let lines = if super::terminal_width().is_some() { unified_diff::MAX_LINES } else { usize::MAX };
-    unified_diff::render(lines, diff, &Mask::new(), paint)
+    unified_diff::render(lines, diff, &Mask::new(), PlanLayout::for_stdout(paint))
 }
 
 /// The two forms of a plan.
@@ -164,13 +168,6 @@ pub fn wrap_node_names(lead: &str, nodes: &[&str], paint: Paint) -> String {
 
 /// One operation: its line, the differences, and its notes.
 fn render_operation(op: &Operation, mask: &Mask, paint: Paint) -> String {
-    let (title, origin) = format_head(op, mask);
-    let head = shared_operation::paint_title(op.change.verb, &title, paint);
-    format!("  {head}  {}\n{}", paint.quiet(&origin), render_operation_details(usize::MAX, op, mask, paint))
-}
-
-/// The title of an operation, and `· MODULE · RESOURCE`.
-fn format_head(op: &Operation, mask: &Mask) -> (String, String) {
     let show = |text: &str| terminal_text::clean_line(&mask.apply(text));
     let named = op.resource();
     let resource = match named.split_once(' ') {
@@ -178,65 +175,46 @@ fn format_head(op: &Operation, mask: &Mask) -> (String, String) {
         Some((kind, name)) if op.change.title.contains(name) => kind.to_owned(),
         _ => show(&named),
     };
-    (show(&op.change.title), format!("· {} · {resource}", op.module))
+    let layout = PlanLayout::for_stdout(paint);
+    let head = layout.render_head(op.change.verb, &show(&op.change.title), &format!("· {} · {resource}", op.module));
+    head + &render_operation_details(usize::MAX, op, mask, layout)
 }
 
 /// Renders the details of each operation, by node and id, with at most `lines` lines of each content.
 pub fn render_details(lines: usize, plan: &Plan, mask: &Mask) -> OperationDetails {
     let all = plan.nodes.iter().flat_map(|node| node.operations.iter().map(move |op| (node, op)));
-    all.map(|(node, op)| ((node.node.clone(), op.id), render_operation_details(lines, op, mask, Paint::OFF))).collect()
+    all.map(|(node, op)| ((node.node.clone(), op.id), render_operation_details(lines, op, mask, PlanLayout::UNBROKEN)))
+        .collect()
 }
 
 /// The text below the line of each operation, by the node and the id of the operation.
 pub type OperationDetails = HashMap<(String, usize), String>;
 
-fn render_operation_details(lines: usize, op: &Operation, mask: &Mask, paint: Paint) -> String {
-    let mut out = String::new();
+fn render_operation_details(lines: usize, op: &Operation, mask: &Mask, layout: PlanLayout) -> String {
     let attributes = op.change.diff.redacted_attributes(mask);
     let names = attributes.iter().map(|a| terminal_text::measure_width(&a.name)).max().unwrap_or(0);
-    for attribute in &attributes {
-        out.push_str(&render_attribute(attribute, names, mask, paint));
-    }
+    let mut out: String = attributes.iter().map(|one| layout.render_attribute(one, names, mask, "")).collect();
     if let Some(diff) = &op.change.diff.text {
-        out.push_str(&unified_diff::render(lines, diff, mask, paint));
+        out.push_str(&unified_diff::render(lines, diff, mask, layout));
     }
-    let mut remark = |label: &str, words: &str| {
-        out.push_str(&format!("      {} {words}\n", paint.quiet(&format!("{label}:"))));
-    };
-    list_notes(op, mask).iter().for_each(|(label, words)| remark(label, words));
-    if op.change.guards_access {
-        remark("access", ACCESS_NOTE);
-    }
+    let triggers = op.triggered_by.iter().map(|id| id.as_str()).collect::<Vec<_>>().join(", ");
+    let note = op.change.judged_then.as_ref().map(|note| note.as_str().to_owned());
+    let mut notes = list_notes(op, [op.further_packages.join(", "), note.unwrap_or_default(), triggers], mask);
+    notes.extend(op.change.guards_access.then(|| ("access", ACCESS_NOTE.to_owned())));
+    out.extend(notes.iter().map(|(label, text)| layout.render_note(label, text)));
     out
 }
 
 /// The meaning of the label `access`.
 const ACCESS_NOTE: &str = "could lock you out; suil undoes it if a new login fails";
 
-/// The labelled lines below an operation.
-fn list_notes(op: &Operation, mask: &Mask) -> Vec<(&'static str, String)> {
-    let triggers =
-        Some(op.triggered_by.iter().map(|id| id.as_str()).collect::<Vec<_>>().join(", ")).filter(|ids| !ids.is_empty());
-    let notes = [("note", op.change.judged_then.clone()), ("triggered by", triggers), ("owed", op.owed.clone())];
-    let show = |text: String| terminal_text::clean_line(&mask.apply(&text));
+/// The labelled lines below an operation. The caller gives the texts in which the two forms of a plan differ.
+fn list_notes(op: &Operation, [packages, note, triggers]: [String; 3], mask: &Mask) -> Vec<(&'static str, String)> {
+    let owed = op.owed.clone().unwrap_or_default();
+    let notes = [("also installs", packages), ("note", note), ("triggered by", triggers), ("owed", owed)];
+    let notes = notes.into_iter().filter(|(_, text)| !text.is_empty());
     let remarks = op.change.remarks.iter().cloned().chain(op.describe_originals().map(|text| ("keeps", text)));
-    let notes = notes.into_iter().chain(remarks.map(|(label, text)| (label, Some(text))));
-    notes.filter_map(|(label, text)| Some((label, show(text?)))).collect()
-}
-
-/// `mode  0600 → 0644`.
-pub(super) fn render_attribute(attribute: &AttributeDiff, names: usize, mask: &Mask, paint: Paint) -> String {
-    let show = |text: &str| terminal_text::clean_line(&mask.apply(text));
-    let name = show(&attribute.name);
-    let gap = " ".repeat(names.saturating_sub(terminal_text::measure_width(&name)) + 2);
-    let change = match (&attribute.before, &attribute.after) {
-        (None, None) => String::new(),
-        (None, Some(after)) => paint.added(&show(after)),
-        (Some(before), None) => format!("{} → nothing", paint.removed(&show(before))),
-        (Some(before), Some(after)) if before == after => show(after),
-        (Some(before), Some(after)) => format!("{} → {}", paint.removed(&show(before)), paint.added(&show(after))),
-    };
-    format!("      {name}{gap}{change}").trim_end().to_owned() + "\n"
+    notes.chain(remarks).map(|(label, text)| (label, terminal_text::clean_line(&mask.apply(&text)))).collect()
 }
 
 #[cfg(test)]

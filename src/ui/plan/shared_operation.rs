@@ -5,7 +5,7 @@
 //! out.
 
 use super::unified_diff::DiffLineKind;
-use super::{format_head, list_notes, render_attribute, unified_diff};
+use super::{PlanLayout, brief_details, unified_diff};
 use crate::ui::{
     Paint,
     own_names::{OwnNames, SharedText, describe_own_names},
@@ -13,7 +13,7 @@ use crate::ui::{
 };
 use suil_base::core::Mask;
 use suil_hosts::plan::Operation;
-use suil_hosts::resource::{AttributeDiff, OperationVerb};
+use suil_hosts::resource::AttributeDiff;
 
 /// The operation as the first of its nodes has it.
 pub struct SharedOperation<'a> {
@@ -33,7 +33,7 @@ struct OperationPart {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum PartKind {
     Title,
-    /// The module, and the resources that the title does not contain.
+    /// The module, and the kind of the resources.
     Origin,
     /// The position in the list of attributes.
     Attribute(usize),
@@ -53,7 +53,7 @@ impl<'a> SharedOperation<'a> {
     pub fn new(operation: &'a Operation, names: &OwnNames<'_>, mask: &Mask) -> SharedOperation<'a> {
         let show = |text: &str| terminal_text::clean_line(&mask.apply(text));
         let attributes = operation.change.diff.redacted_attributes(mask);
-        let (title, origin) = format_head(operation, mask);
+        let (title, origin) = (show(&operation.change.title), brief_details::format_origin(operation));
         let mut texts = vec![(PartKind::Title, title), (PartKind::Origin, origin)];
         for (n, attribute) in attributes.iter().enumerate() {
             let value = |value: &Option<String>| value.as_deref().map_or("\n".to_owned(), show);
@@ -65,7 +65,8 @@ impl<'a> SharedOperation<'a> {
             let lines = unified_diff::compare_texts(&before, &after).into_iter();
             texts.extend(lines.map(|(kind, text)| (PartKind::Diff(kind), text)));
         }
-        texts.extend(list_notes(operation, mask).into_iter().map(|(label, text)| (PartKind::Note(label), text)));
+        let notes = brief_details::list_brief_notes(operation, mask);
+        texts.extend(notes.into_iter().map(|(label, text)| (PartKind::Note(label), text)));
         let part = |(kind, text): (PartKind, String)| match kind.is_context() {
             true => OperationPart { kind, text: SharedText::without_names(text) },
             false => OperationPart { kind, text: SharedText::new(text, names) },
@@ -105,7 +106,8 @@ impl<'a> SharedOperation<'a> {
     }
 
     /// Renders the operation with at most `limit` lines of its content.
-    pub fn render(&self, limit: usize, mask: &Mask, paint: Paint) -> String {
+    pub fn render(&self, limit: usize, mask: &Mask, layout: PlanLayout) -> String {
+        let paint = layout.paint;
         let head = |kind| self.parts.iter().filter(move |part| part.kind == kind).map(|part| &part.text);
         let join = |kind| head(kind).map(SharedText::as_str).collect::<String>();
         let (title, mut behind) = (join(PartKind::Title), join(PartKind::Origin));
@@ -114,33 +116,28 @@ impl<'a> SharedOperation<'a> {
         if self.operation.change.guards_access {
             behind.push_str(" · access");
         }
-        let mut out =
-            format!("  {}  {}\n", paint_title(self.operation.change.verb, &title, paint), paint.quiet(&behind));
-        out.push_str(&self.render_attributes(mask, paint));
-        for line in self.render_diff(limit, paint) {
-            out.push_str(format!("      {line}").trim_end());
-            out.push('\n');
-        }
+        let mut out = layout.render_head(self.operation.change.verb, &title, &behind);
+        out.push_str(&self.render_attributes(mask, layout));
+        out.extend(self.render_diff(limit, paint).iter().map(|line| layout.render_diff_line(line)));
         for part in &self.parts {
             if let PartKind::Note(label) = part.kind {
-                let label = paint.quiet(&format!("{label}:"));
-                out.push_str(&format!("      {label} {}{}\n", part.text.as_str(), remark_own_names(&part.text, paint)));
+                let text = format!("{}{}", part.text.as_str(), remark_own_names(&part.text, paint));
+                out.push_str(&layout.render_note(label, &text));
             }
         }
         out
     }
 
-    /// Renders the attributes, except usual ones of new paths.
-    fn render_attributes(&self, mask: &Mask, paint: Paint) -> String {
-        let is_shown = |attribute: &&AttributeDiff| !is_usual(self.operation, attribute);
+    fn render_attributes(&self, mask: &Mask, layout: PlanLayout) -> String {
+        let is_shown = |attribute: &&AttributeDiff| brief_details::is_worth_showing(self.operation, attribute);
         let names = self.attributes.iter().filter(is_shown).map(|a| terminal_text::measure_width(&a.name));
         let names = names.max().unwrap_or(0);
         let mut out = String::new();
         for part in &self.parts {
             let PartKind::Attribute(n) = part.kind else { continue };
             let Some(attribute) = self.attributes.get(n).filter(is_shown) else { continue };
-            let line = render_attribute(attribute, names, mask, paint);
-            out.push_str(&format!("{}{}\n", line.trim_end(), remark_own_names(&part.text, paint)));
+            let remark = remark_own_names(&part.text, layout.paint);
+            out.push_str(&layout.render_attribute(attribute, names, mask, &remark));
         }
         out
     }
@@ -187,26 +184,4 @@ fn remark_own_lines(own: &[&SharedText], paint: Paint) -> Option<String> {
     let lines = if own.len() == 1 { "line".to_owned() } else { format!("{} lines", own.len()) };
     let remark = format!("{} in the {lines} above", describe_own_names(own.iter().copied())?);
     Some(DiffLineKind::Remark.render(&remark, paint))
-}
-
-/// `+ write /etc/motd`
-pub fn paint_title(verb: OperationVerb, title: &str, paint: Paint) -> String {
-    match verb {
-        OperationVerb::Create => paint.added(&format!("+ {title}")),
-        OperationVerb::Change => paint.changed(&format!("~ {title}")),
-        OperationVerb::Remove => paint.removed(&format!("- {title}")),
-        OperationVerb::Run => paint.run(&format!("▸ {title}")),
-    }
-}
-
-/// True if a new path has this attribute unless the data says otherwise.
-fn is_usual(operation: &Operation, attribute: &AttributeDiff) -> bool {
-    let mode = match operation.resources.iter().any(|resource| resource.kind() == "directory") {
-        true => "0755",
-        false => "0644",
-    };
-    let AttributeDiff { name, before, after } = attribute;
-    before.is_none()
-        && matches!((name.as_str(), after.as_deref()), ("owner" | "group", Some("root")) | ("mode", Some(_)))
-        && (name != "mode" || after.as_deref() == Some(mode))
 }

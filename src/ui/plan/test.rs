@@ -1,6 +1,6 @@
 use super::*;
 use suil_base::core::Problem;
-use suil_hosts::resource::{ResourceChange, ResourceDiff, TextDiff};
+use suil_hosts::resource::{ChangeNote, ResourceChange, ResourceDiff, TextDiff};
 
 fn operation(verb: OperationVerb, title: &str, resource: &str, diff: ResourceDiff) -> Operation {
     Operation {
@@ -43,7 +43,7 @@ fn a_plan_reads_from_top_to_bottom() {
         content("a\nb\nc\n", "a\nB\nc"),
     );
     changed.change.diff = changed.change.diff.attribute("mode", some("0600"), some("0644"));
-    changed.change.judged_then = some("nginx -t -c /etc/nginx.conf");
+    changed.change.judged_then = some("nginx -t -c /etc/nginx.conf").map(ChangeNote::Validation);
     let mut reload = operation(OperationVerb::Run, "reload nginx", "service nginx", ResourceDiff::default());
     reload.triggered_by = vec!["file /etc/nginx.conf".into()];
     reload.owed = some("the process is older than /etc/nginx.conf");
@@ -77,7 +77,7 @@ web-01, web-02 (2 nodes)
       +c
       \\ No newline at end of file
       note: nginx -t -c /etc/nginx.conf
-  - uninstall 2 packages  · web · package telnet
+  - uninstall 2 packages  · web · package
       version  1.0 → nothing
   ▸ reload nginx  · web · service
       triggered by: file /etc/nginx.conf
@@ -88,6 +88,7 @@ plan: 8 operations on 2 nodes (2 create, 2 change, 2 remove, 2 run), nothing to 
     assert_eq!(plain(nodes()), want);
     let full = want
         .replace("      +a\n", "      mode   0644\n      owner  root\n      +a\n")
+        .replace("· package\n", "· package telnet\n")
         .replace("\nplan:", "\nnothing to do: db-01\n\nplan:");
     assert_eq!(render_plain(nodes(), &PlanForm::Full), full);
 }
@@ -184,7 +185,7 @@ fn a_secret_shows_as_its_digest_and_a_changed_one_as_two() {
     let mut op =
         operation(OperationVerb::Change, "write new-secret", "file /x", content("k=old-secret\n", "k=new-secret\n"));
     op.change.diff = op.change.diff.attribute("comment", Some("old-secret".to_owned()), None);
-    op.change.judged_then = Some("check new-secret".to_owned());
+    op.change.judged_then = Some(ChangeNote::Advice("check new-secret".to_owned()));
     let shown = {
         let plan = Plan { nodes: vec![node("a", vec![op])], ..Plan::default() };
         render(&plan, &PlanForm::Brief(&NodeAddresses::new()), &mask, Paint::OFF)

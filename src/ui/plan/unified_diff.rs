@@ -1,5 +1,6 @@
 //! Formats the difference between two texts as a unified diff.
 
+use super::PlanLayout;
 use crate::ui::{
     Paint,
     terminal_text::{self, format_count},
@@ -16,11 +17,11 @@ const CONTEXT: usize = 3;
 
 /// Renders the diff, indented below its operation. The texts are masked before the comparison, so a secret is shown as
 /// its digest, and a changed one as two digests.
-pub fn render(limit: usize, diff: &TextDiff, mask: &Mask, paint: Paint) -> String {
+pub fn render(limit: usize, diff: &TextDiff, mask: &Mask, layout: PlanLayout) -> String {
     let (before, after) = diff.redacted(mask);
-    let mut lines = diff_lines(&before, &after, paint);
-    limit_lines(&mut lines, limit, paint);
-    lines.iter().map(|line| format!("      {line}").trim_end().to_owned() + "\n").collect()
+    let mut lines = diff_lines(&before, &after, layout.paint);
+    limit_lines(&mut lines, limit, layout.paint);
+    lines.iter().map(|line| layout.render_diff_line(line)).collect()
 }
 
 /// Removes the lines after `limit`, and adds a note about them.

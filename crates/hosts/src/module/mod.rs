@@ -13,6 +13,7 @@ mod interpreter;
 mod module_config;
 mod module_facts;
 mod program_checks;
+mod refused_value;
 mod resource_origin;
 mod schema;
 mod secret_trials;

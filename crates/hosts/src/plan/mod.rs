@@ -24,10 +24,10 @@ mod verification;
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::files::{shared_content, written_file};
 pub use crate::resource::{
-    ActionCode, CommandGuard, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileRollback, MachineRestart,
-    OperationAction, OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile,
-    Resource, ResourceChange, ResourceDiff, ResourceId, SavedLayerPlan, ServiceGuard, ServiceStep, managed_list,
-    removal, secret_content, to_user_id, trigger_list,
+    ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileRollback,
+    MachineRestart, OperationAction, OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, Reach, RemoteRevision,
+    ReplacedFile, Resource, ResourceChange, ResourceDiff, ResourceId, SavedLayerPlan, ServiceGuard, ServiceStep,
+    managed_list, removal, secret_content, to_user_id, trigger_list,
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
@@ -76,6 +76,8 @@ pub struct Operation {
     pub change: ResourceChange,
     /// The files of `change.replaces` whose originals the node keeps first.
     pub originals: Vec<ReplacedFile>,
+    /// The packages that the package tool would install with those of the operation. Saved plans do not cover them.
+    pub further_packages: Vec<String>,
     /// The resources whose change triggered it.
     pub triggered_by: Vec<ResourceId>,
     /// Why it is pending from an earlier run although nothing in this plan triggers it.
@@ -103,6 +105,11 @@ impl Operation {
     /// The state after it has failed. A step without a kind may have done anything.
     pub fn failure(&self) -> FailedChange {
         self.resources.first().and_then(ResourceId::rules).map_or(FailedChange::Partial, |kind| kind.failure)
+    }
+
+    /// True if a stock module declares it, so that its scripts mean nothing to the user.
+    pub fn is_of_stock_module(&self) -> bool {
+        self.place.is_some_and(crate::module::is_stock_place)
     }
 
     /// The lines of the plan about originals.

@@ -361,6 +361,7 @@ fn build_operation(id: usize, step: OperationDraft, inputs: &[ModuleInput]) -> O
         created: step.created,
         change: step.change,
         originals: Vec::new(),
+        further_packages: Vec::new(),
         triggered_by: step.triggered_by,
         owed: step.owed,
         is_pending: step.is_pending,

@@ -93,7 +93,7 @@ impl Operation {
             ("command", masked(&self.change.action.to_script())),
             ("uploads", self.change.action.uploads.iter().map(|upload| upload_to_plain_value(upload, mask)).collect()),
             ("triggered_by", self.triggered_by.iter().map(|id| masked(id.as_str())).collect()),
-            ("judged_then", PlainValue::from(self.change.judged_then.as_deref().map(&masked))),
+            ("judged_then", PlainValue::from(self.change.judged_then.as_ref().map(|note| masked(note.as_str())))),
             (
                 "keeps",
                 PlainValue::from(
@@ -137,7 +137,7 @@ pub(super) fn diff_to_plain_value(diff: &ResourceDiff, mask: &Mask) -> PlainValu
             ])
         })
         .collect();
-    let text = diff.text.as_ref().map(|text| {
+    let text = diff.text.as_ref().filter(|text| !text.is_excerpt).map(|text| {
         PlainValue::from_iter([("before_sha256", sha256(&text.before)), ("after_sha256", sha256(&text.after))])
     });
     PlainValue::from_iter([("attributes", attributes), ("text", PlainValue::from(text))])

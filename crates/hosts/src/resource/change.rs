@@ -14,7 +14,7 @@ pub struct ResourceChange {
     pub diff: ResourceDiff,
     pub action: OperationAction,
     /// A check that is only possible when the operation runs, such as `validate`.
-    pub judged_then: Option<String>,
+    pub judged_then: Option<ChangeNote>,
     /// More lines of the plan, each with a label. Saved plans do not cover them.
     pub remarks: Vec<(&'static str, String)>,
     /// The effects that later comparisons of the same plan can rely on.
@@ -40,6 +40,32 @@ pub struct ResourceChange {
     /// The entries of the node's list for the parts that it adds, such as the groups of a user.
     pub made_parts: Vec<ResourceId>,
     pub removed_parts: Vec<ResourceId>,
+}
+
+/// The note of a change. Its variant decides whether the short form of a plan shows it. Saved plans cover its text.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum ChangeNote {
+    /// What the change expects from an earlier operation of the same plan. Never shown.
+    Precondition(String),
+    /// The guards of a command. Shown if the user wrote them.
+    Guards(String),
+    /// The command that checks a file. Shown if the user wrote it.
+    Validation(String),
+    /// A consequence or a risk. Always shown.
+    Advice(String),
+}
+
+impl ChangeNote {
+    /// The note of a file that `command` checks before it is put in place.
+    pub fn validated_by(command: &str) -> ChangeNote {
+        ChangeNote::Validation(format!("validated by `{command}`"))
+    }
+
+    pub fn as_str(&self) -> &str {
+        use ChangeNote::*;
+        let (Precondition(text) | Guards(text) | Validation(text) | Advice(text)) = self;
+        text
+    }
 }
 
 /// A difference that no change removes, such as a setting that another file overrides.
@@ -127,6 +153,8 @@ pub struct TextDiff {
     pub after: String,
     /// True if others edit the file as well.
     pub shared: bool,
+    /// True if `after` has only the lines that an edit adds, because the file comes with an earlier operation.
+    pub is_excerpt: bool,
     /// Lines that must not be shown, whatever the mask knows, without their line ends, each with its replacement.
     pub covers: BTreeMap<String, String>,
 }

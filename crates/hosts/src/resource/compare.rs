@@ -5,8 +5,8 @@ use super::node_tools::check_tools;
 use super::packages::package_source;
 use super::private_lines::cover_private_lines;
 use super::{
-    Creation, Effect, Facts, FoundFile, OperationVerb, PackageTool, PathClaim, PlannedEffects, Reach, ReplacedFile,
-    Resource, ResourceChange, ResourceId, find_kind,
+    ChangeNote, Creation, Effect, Facts, FoundFile, OperationVerb, PackageTool, PathClaim, PlannedEffects, Reach,
+    ReplacedFile, Resource, ResourceChange, ResourceId, find_kind,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -88,7 +88,8 @@ fn compare_resource(
     };
     let mut changes = resource.compare(facts, effects, force || is_lost)?;
     if let Some(first) = changes.first_mut() {
-        first.judged_then = check_tools(resource, facts, effects)?.or(first.judged_then.take());
+        first.judged_then =
+            check_tools(resource, facts, effects)?.map(ChangeNote::Precondition).or(first.judged_then.take());
     }
     Ok(changes)
 }

@@ -44,7 +44,7 @@ pub use action::{ActionCode, FileContent, FileUpload, OperationAction, ServiceSt
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
 pub use build_resource::build_resource;
 pub use change::{
-    AttributeDiff, CommandGuard, LastingDifference, OperationAttempts, OperationVerb, ResourceChange, ResourceDiff,
+    AttributeDiff, ChangeNote, CommandGuard, LastingDifference, OperationAttempts, OperationVerb, ResourceChange, ResourceDiff,
     TextDiff,
 };
 pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resources};

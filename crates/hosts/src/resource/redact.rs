@@ -13,6 +13,9 @@ pub const HIDDEN: &str = "‹not shown: it may hold an earlier secret›";
 /// Replaces a line that depends on a secret.
 pub const MADE_FROM_SECRET: &str = "‹not shown: made from a secret›";
 
+/// The largest number of added lines that each hidden line is compared with.
+const COMPARED_LINES: usize = 200;
+
 /// Attributes with few possible values, none of which is a secret.
 const PLAIN: &[&str] = &["owner", "group", "mode", "uid", "gid", "ensure", "mounted"];
 
@@ -29,6 +32,11 @@ impl TextDiff {
             return (mask.apply(&self.before), masked);
         }
         let lines = diff_lines(&self.before, &self.after);
+        let added = lines.iter_all_changes().filter(|change| change.tag() == ChangeTag::Insert);
+        let added = added.map(|change| change.value().trim_end_matches(['\n', '\r']));
+        let added = added.filter(|line| !self.covers.contains_key(*line)).take(COMPARED_LINES);
+        let added: Vec<String> = added.map(|line| mask.apply(line)).collect();
+        let added: Vec<Vec<&str>> = added.iter().map(|line| split_words(line)).collect();
         let mut before = String::with_capacity(self.before.len());
         let mut after = String::with_capacity(self.after.len());
         for change in lines.iter_all_changes() {
@@ -40,6 +48,10 @@ impl TextDiff {
                 None if own && secret && !text.trim().is_empty() && mask.apply(line) == line => Some(HIDDEN),
                 None => None,
             };
+            let cover = cover.map(|cover| match tag == ChangeTag::Delete && cover == HIDDEN {
+                true => hide_differing_part(text, &added),
+                false => cover.to_owned(),
+            });
             let shown = cover.map(|cover| format!("{cover}{}", if line.ends_with('\n') { "\n" } else { "" }));
             let shown = shown.as_deref().unwrap_or(line);
             if tag != ChangeTag::Insert {
@@ -51,6 +63,32 @@ impl TextDiff {
         }
         (mask.apply(&before), mask.apply(&after))
     }
+}
+
+/// Hides a removed line, except the words at its start and end that a line of `added` shows at the same positions.
+fn hide_differing_part(line: &str, added: &[Vec<&str>]) -> String {
+    let old = split_words(line);
+    let count_common = |new: &Vec<&str>| {
+        let start = old.iter().zip(new).take_while(|(a, b)| a == b).count();
+        let ends = old.iter().skip(start).rev().zip(new.iter().skip(start).rev());
+        (start, ends.take_while(|(a, b)| a == b).count())
+    };
+    // The two lines are about the same setting only if they begin with the same word.
+    let has_name = |start: usize| old.iter().take(start).any(|word| word.contains(char::is_alphanumeric));
+    let common = added.iter().map(count_common).filter(|(start, _)| has_name(*start));
+    let (start, end) = common.max_by_key(|(start, end)| start + end).unwrap_or_default();
+    let hidden = (start + end < old.len()).then_some(&HIDDEN);
+    old.iter().take(start).chain(hidden).chain(old.iter().skip(old.len() - end)).copied().collect()
+}
+
+/// The words of a line, and each separator between them.
+fn split_words(line: &str) -> Vec<&str> {
+    let is_separator = |c: char| c.is_whitespace() || "=:;,\"'".contains(c);
+    let pieces = line.split_inclusive(is_separator).flat_map(|piece| {
+        let word = piece.trim_end_matches(is_separator);
+        [word, piece.strip_prefix(word).unwrap_or_default()]
+    });
+    pieces.filter(|piece| !piece.is_empty()).collect()
 }
 
 impl ResourceDiff {
@@ -107,11 +145,24 @@ mod tests {
             ..TextDiff::default()
         };
         let (before, after) = text("a\nkey=old\nb\n", "a\nkey=new-secret\nb\n").redacted(&mask);
-        assert_eq!(before, format!("a\n{HIDDEN}\nb\n"));
+        assert_eq!(before, format!("a\nkey={HIDDEN}\nb\n"));
         assert!(after.starts_with("a\nkey=‹secret ") && after.ends_with("\nb\n"));
         let (before, _) = text("a\nkey=new-secret\nb\n", "key=new-secret\n").redacted(&mask);
         assert!(before.starts_with(&format!("{HIDDEN}\nkey=‹secret ")), "{before}");
         assert_eq!(text("a\n", "b\n").redacted(&mask), ("a\n".to_owned(), "b\n".to_owned()));
+    }
+
+    #[test]
+    fn a_hidden_line_shows_only_the_words_that_its_successor_shows() {
+        let hide = |old: &str, new: &str| hide_differing_part(old, &[split_words("other line"), split_words(new)]);
+        assert_eq!(
+            hide("host app anna 10.0.0.0/8 md5", "host app ben 10.0.0.0/8 md5"),
+            format!("host app {HIDDEN} 10.0.0.0/8 md5")
+        );
+        assert_eq!(hide("pass \"hunter2\"", "pass \"hunter3\""), format!("pass \"{HIDDEN}\""));
+        assert_eq!(hide("save 1", "save 1 2"), "save 1");
+        assert_eq!(hide("  old key", "  new key"), HIDDEN);
+        assert_eq!(hide("a a a", "a a"), format!("a a{HIDDEN}"));
     }
 
     /// The block in the file has an old secret until the next operation; a line of the same file comes first.

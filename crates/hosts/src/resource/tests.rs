@@ -34,7 +34,7 @@ fn a_sudo_rule_is_checked_by_sudo_before_it_is_put_there() {
     let changes = planned(&rule, &facts(&rule, &["/etc/sudoers.d"]));
     let [change] = changes.as_slice() else { panic!("{changes:?}") };
     assert_eq!(change.title, "write /etc/sudoers.d/deploy");
-    assert_eq!(change.judged_then.as_deref(), Some("validated by `visudo -c -q -f %s`"));
+    assert_eq!(change.judged_then, Some(ChangeNote::Validation("validated by `visudo -c -q -f %s`".to_owned())));
     assert!(change.guards_access);
     let want = "staged=$1\ntrap 'rm -f -- \"$staged\"' EXIT\ntrap 'exit 1' HUP INT TERM\n(\nset +eu\n\
                 visudo -c -q -f \"$1\"\n) >&2 || fail '/etc/sudoers.d/deploy is left as it was: \
@@ -225,7 +225,7 @@ fn a_plan_shows_the_first_line_of_a_long_test() {
     let command =
         built("command", "reload", "{run: x, triggered_by: [file /f], unless: \"# it is done\\ntest -e /done\\n\"}");
     let change = command.fire(TriggerAction::Run, &Facts::default(), &[]).expect("a change");
-    assert_eq!(change.judged_then.as_deref(), Some("it runs only if `# it is done …` fails"));
+    assert_eq!(change.judged_then, Some(ChangeNote::Guards("it runs only if `# it is done …` fails".to_owned())));
 }
 
 #[test]

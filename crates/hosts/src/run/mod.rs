@@ -15,6 +15,7 @@ mod find_leftovers;
 mod for_each_node;
 mod fresh_facts;
 mod full_file_system;
+mod further_packages;
 mod git_commit;
 mod hook_call;
 pub mod layer_runner;

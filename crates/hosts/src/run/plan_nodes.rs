@@ -221,6 +221,7 @@ async fn plan_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
             plan.warnings.extend(usual_login::warn_of_missing_user(&mut planned_node).await);
             let untested = super::next_boot::warn_of_untested_firewalls(&mut planned_node, &plan).await;
             plan.warnings.extend(untested);
+            super::further_packages::add_further_packages(&mut planned_node.session, &mut plan).await;
             Ok((planned_node, plan))
         }
         Err(problems) => {

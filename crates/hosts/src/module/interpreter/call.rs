@@ -11,6 +11,7 @@ use super::resource_value::ResourceValue;
 use super::starlark_error::{StarlarkSources, from_starlark_error};
 use super::value_conversion::{to_plain_value, to_starlark, type_name};
 use crate::module::declared_fact::DeclaredFact;
+use crate::module::refused_value::find_refused_value;
 use crate::module::wrong_declaration::WrongDeclaration;
 use crate::module::{ModuleConfig, ModuleInner, ResourceBuilder};
 use crate::resource::{FileContent, Resource};
@@ -207,10 +208,15 @@ pub fn call_function(
     });
     let result = result.unwrap_or_else(|panic| Err(panic.into()));
     result.map_err(|mut problems: Problems| {
-        // A problem without a statement (a limit, an invalid result) is shown at the function itself.
+        // A problem without a statement (a limit, an invalid result) is shown at the function itself, or for a stock module
+        // at the user's data.
         let main = inner.files.display_path(crate::module::MAIN).display().to_string();
+        let definition = program.sources.definition(&main, function);
         for problem in problems.iter_mut().filter(|problem| problem.place.is_none()) {
-            problem.place = program.sources.definition(&main, function);
+            problem.place = match definition.is_some_and(crate::module::is_stock_place) {
+                true => config.data.as_ref().and_then(|data| find_refused_value(data, &problem.what)),
+                false => definition,
+            };
         }
         inner.add_context(problems, function, config)
     })

@@ -4,6 +4,7 @@
 
 use super::guarded_source::AddedColumns;
 use super::{limit, size_guard};
+use crate::module::is_stock_place;
 use starlark::any::ProvidesStaticType;
 use starlark::codemap::FileSpan;
 use std::collections::BTreeMap;
@@ -96,20 +97,24 @@ pub fn to_starlark_error(problems: impl Into<Problems>) -> starlark::Error {
 pub fn from_starlark_error(module: &str, sources: &StarlarkSources, error: &starlark::Error) -> Problems {
     let frames: Vec<_> =
         error.call_stack().frames.iter().filter(|frame| !frame.name.starts_with(size_guard::PREFIX)).collect();
-    let place = error
-        .span()
-        .and_then(|span| sources.place(span))
-        .or_else(|| frames.iter().rev().find_map(|f| f.location.as_ref()).and_then(|span| sources.place(span)));
+    // `fail()` of stock code is about the user's data or call, and the user cannot edit that code.
+    let is_refusal = matches!(error.kind(), starlark::ErrorKind::Fail(_));
+    let locate = |span: &FileSpan| sources.place(span).filter(|place| !(is_refusal && is_stock_place(*place)));
+    let calls = frames.iter().rev().filter_map(|frame| frame.location.as_ref());
+    let place = error.span().into_iter().chain(calls).find_map(locate);
     let mut found = match find_carried_problems(error) {
         Some(carried) => carried.0.clone(),
         None => vec![translate_error(module, error)],
     };
     for problem in &mut found {
+        if is_refusal && place.is_none() {
+            problem.what = problem.what.replacen(&format!("`{module}`: {module}: "), &format!("`{module}`: "), 1);
+        }
         if problem.place.is_none() {
             problem.place = place;
         }
         for frame in frames.iter().rev().skip(1) {
-            if let Some(at) = frame.location.as_ref().and_then(|span| sources.place(span))
+            if let Some(at) = frame.location.as_ref().and_then(locate)
                 && Some(at) != problem.place
             {
                 problem.notes.push(suil_base::core::ProblemNote {
@@ -147,6 +152,10 @@ fn translate_error(module: &str, error: &starlark::Error) -> Problem {
     if let Some((before, after)) = what.split_once(", did you mean ") {
         help = Some(format!("did you mean {after}"));
         what = before.to_owned();
+    }
+    if what.contains("ariable `print` not found") {
+        help =
+            Some("module code cannot print: `fail(value)` shows a value, and `suil config` shows the data".to_owned());
     }
     if let Some((_, name)) = what.split_once("bject of type `namespace` has no attribute ") {
         what = format!("{name} does not exist here");

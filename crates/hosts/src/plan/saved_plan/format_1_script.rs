@@ -20,7 +20,7 @@ pub fn format_1_note(operation: &Operation) -> Option<String> {
     match &operation.change.service {
         Some(service) if service.is_new => Some(format!("the unit {} comes with this plan", service.unit)),
         _ if operation.resources.iter().any(|id| id.kind() == "mount") => None,
-        _ => Some(note.clone()),
+        _ => Some(note.as_str().to_owned()),
     }
 }
 

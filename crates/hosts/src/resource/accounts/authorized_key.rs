@@ -143,7 +143,9 @@ impl Resource for AuthorizedKeyResource {
             action: OperationAction::call("authorize", [self.user.as_str(), &self.body, wanted]),
             replaces: file.into_iter().collect(),
             guards_access: !self.present || facts.ssh_user == self.user,
-            judged_then: (!exists).then(|| format!("`{}` must come with an earlier operation", self.user)),
+            judged_then: (!exists)
+                .then(|| format!("`{}` must come with an earlier operation", self.user))
+                .map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
     }

@@ -349,10 +349,10 @@ impl UserResource {
         let mut changes = Vec::new();
         if !there || !account.attributes.is_empty() || force {
             must_be_local(self, fields)?;
-            let (mut words, judged_then) = self.list_login_words(&account, there, home, &shell);
+            let (mut words, expected) = self.list_login_words(&account, there, home, &shell);
             words.extend(locked.then(|| "unlock=yes".to_owned()));
             changes.push(ResourceChange {
-                judged_then,
+                judged_then: expected.map(ChangeNote::Precondition),
                 ..self.change_account(account, there, &read_groups(fields), words)
             });
         }

@@ -287,7 +287,7 @@ impl CommandResource {
                 if let Some(test) = &self.only_if {
                     script.push_str(&format!("(\nset +eu\n{}\n) >/dev/null 2>&1 || exit 0\n", self.build_test(test)));
                 }
-                Some(words)
+                Some(ChangeNote::Guards(words))
             }
         };
         // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of

@@ -179,7 +179,7 @@ impl Resource for DatabaseResource {
             title: format!("{word} database {}", self.name()),
             diff,
             action: self.server.run(self.server.main_database(), &self.build_statements()),
-            judged_then: later,
+            judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
     }
@@ -351,7 +351,7 @@ FROM pg_database WHERE datname = '{name}' AND pg_get_userbyid(datdba) <> '{owner
             title: format!("remove database {}", self.name()),
             diff,
             action: self.server.run(self.server.main_database(), &self.build_removal()),
-            judged_then: later,
+            judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         })
     }

@@ -177,7 +177,7 @@ impl Resource for DatabaseUserResource {
             title: format!("{word} database user {}", self.name()),
             diff,
             action,
-            judged_then: later,
+            judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
     }
@@ -296,7 +296,7 @@ impl DatabaseUserResource {
                 false => diff.attribute("rights in", Some(used_in.replace(' ', ", ")), None),
             },
             action: self.server.run(main, &statements),
-            judged_then: later,
+            judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         })
     }

@@ -226,7 +226,7 @@ impl Resource for GrantResource {
             title: describe_grant(self.present, &self.rights, &on, to) + self.spared.as_ref().map_or("", |_| SPARING),
             diff,
             action: self.server.run(&self.database, &statements),
-            judged_then: later,
+            judged_then: later.map(ChangeNote::Precondition),
             remarks: Vec::from_iter(self.list_shut_out(fields, effects).map(|users| ("shuts out", users))),
             ..ResourceChange::default()
         }])

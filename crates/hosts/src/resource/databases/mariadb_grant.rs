@@ -162,7 +162,7 @@ impl Resource for MariaDbGrant {
                 + self.spared.as_ref().map_or("", |_| SPARING),
             diff,
             action: SERVER.run(SERVER.main_database(), &statements),
-            judged_then: later,
+            judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
     }

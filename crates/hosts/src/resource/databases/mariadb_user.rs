@@ -120,7 +120,7 @@ impl Resource for MariaDbUser {
                 verb: OperationVerb::Remove,
                 title: format!("remove database user {name}"),
                 action: SERVER.run(SERVER.main_database(), &format!("DROP USER IF EXISTS {account};\n")),
-                judged_then: later.clone(),
+                judged_then: later.clone().map(ChangeNote::Precondition),
                 ..ResourceChange::default()
             };
             return Ok(if there || later.is_some() { vec![change] } else { Vec::new() });
@@ -154,7 +154,7 @@ impl Resource for MariaDbUser {
             title: format!("{word} database user {name}"),
             diff,
             action: SERVER.run_secret(SERVER.main_database(), &statements),
-            judged_then: later,
+            judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
     }

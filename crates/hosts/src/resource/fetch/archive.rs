@@ -153,7 +153,7 @@ impl Resource for ArchiveResource {
         // The first archive may be the source of a mount that is only declared so far.
         if state == "full" { mounts.reject_removal(|_| true) } else { mounts.reject(|_| true) }?;
         let judged_then = match &self.source {
-            ArchiveSource::Url(_) => web_source::check_downloader(self, facts, effects)?,
+            ArchiveSource::Url(_) => web_source::check_downloader(self, facts, effects)?.map(ChangeNote::Precondition),
             _ => None,
         };
         let (from, uploads) = match &self.source {

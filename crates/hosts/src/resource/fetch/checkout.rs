@@ -161,7 +161,7 @@ impl Resource for CheckoutResource {
             if !effects.any_package() {
                 return Err(problem("the node has no git").help("declare package(\"git\") before it"));
             }
-            judged_then = Some("a package must bring git".to_owned());
+            judged_then = Some(ChangeNote::Precondition("a package must bring git".to_owned()));
         }
         let commit = self.find_commit(facts, fields, without_git)?;
         let clone = GitClone::parse(&fields.text("said").unwrap_or_default());

@@ -93,7 +93,8 @@ impl Resource for DownloadResource {
                 content.after = Some(format!("{}{digest}", source.url));
             }
             if self.by_node {
-                change.judged_then = web_source::check_downloader(self, facts, effects)?.or(change.judged_then.take());
+                let expected = web_source::check_downloader(self, facts, effects)?.map(ChangeNote::Precondition);
+                change.judged_then = expected.or(change.judged_then.take());
                 change.action = self.download_on_node(source, facts)?;
             }
         }

@@ -117,7 +117,8 @@ impl Resource for AclResource {
         if before == self.rights && wider.is_none() && is_read && !(force && self.rights.is_some()) {
             return Ok(Vec::new());
         }
-        let judged_then = self.check_target(kind, account.is_some(), wider.is_some(), effects)?;
+        let judged_then =
+            self.check_target(kind, account.is_some(), wider.is_some(), effects)?.map(ChangeNote::Precondition);
         let mut diff =
             ResourceDiff::default().attribute("rights", before.map(format_rights), self.rights.map(format_rights));
         if let Some((old, new)) = wider {

@@ -155,6 +155,10 @@ impl ContentRewrite for BlockResource {
         self.present
     }
 
+    fn describe_search(&self) -> Vec<(&'static str, String)> {
+        (!self.present).then(|| ("begins with", self.begin.clone())).into_iter().collect()
+    }
+
     fn deferred(&self) -> String {
         let inside: Vec<_> =
             split_lines(&self.content).0.iter().map(|line| build_line(trim_line_end(line), b"\n")).collect();

@@ -106,7 +106,8 @@ impl CopiedFile {
     /// Replaces the upload of a change by a copy of the source. Without a digest, any content is copied.
     fn copy_on_node(&self, change: &mut ResourceChange, sha256: Option<&str>) {
         if sha256.is_none() {
-            change.judged_then = Some(format!("the content of {} is known only then", self.source));
+            change.judged_then =
+                Some(ChangeNote::Precondition(format!("the content of {} is known only then", self.source)));
             if let Some(content) = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content") {
                 content.after = Some(format!("that of {}", self.source));
             }

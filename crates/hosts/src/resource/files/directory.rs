@@ -235,7 +235,7 @@ impl DirectoryResource {
             },
             diff: ResourceDiff { attributes: found.to_attributes(name, None, Some(&values.join(" "))), text: None },
             action: OperationAction::script(below.build_script()),
-            judged_then: unknown,
+            judged_then: unknown.map(ChangeNote::Advice),
             guards_access: file_access::contains_access_path(name),
             ..ResourceChange::default()
         }))
@@ -270,7 +270,7 @@ impl DirectoryResource {
             change.replaces.extend((entries.count > 0).then(|| ReplacedFile::new(self.name(), lost)));
             change.diff.attributes.extend(entries.to_attributes(self.name(), Some("present"), Some("absent")));
         } else {
-            change.judged_then = Some("it is removed only if it is empty".to_owned());
+            change.judged_then = Some(ChangeNote::Advice("it is removed only if it is empty".to_owned()));
         }
         Ok(vec![change])
     }

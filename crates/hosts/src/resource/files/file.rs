@@ -265,8 +265,8 @@ impl FileResource {
         let real = path::resolve_links(self, &self.path, found)?;
         let mut judged = path::check_parent(self, &self.path, facts, effects)?;
         let change = if fresh || content || (force && self.content.is_some()) {
-            judged = judged.or_else(|| self.find_same_effect(facts));
-            judged = judged.or_else(|| self.validate.as_ref().map(|command| format!("validated by `{command}`")));
+            judged = judged.or_else(|| self.find_same_effect(facts).map(ChangeNote::Advice));
+            judged = judged.or_else(|| self.validate.as_deref().map(ChangeNote::validated_by));
             let change = self.write(found, real, content, attributes);
             if fresh && effects.may_bring_file(&self.path) { self.spare_brought_file(change, real) } else { change }
         } else {

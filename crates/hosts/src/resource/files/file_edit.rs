@@ -33,6 +33,9 @@ pub trait ContentRewrite {
     /// The same edit as a call of a function in `common/base.sh`, for a file that does not exist yet. The function gets the
     /// path of the file, and prints the new content.
     fn deferred(&self) -> String;
+
+    /// What the edit looks for, as labelled lines of a plan that cannot show it in a diff.
+    fn describe_search(&self) -> Vec<(&'static str, String)>;
 }
 
 impl FileEdit {
@@ -108,7 +111,7 @@ impl FileEdit {
         let real = path::resolve_links(resource, &self.path, &found)?;
         let judged = if fresh { path::check_parent(resource, &self.path, facts, effects)? } else { None };
         Ok(vec![ResourceChange {
-            judged_then: judged.or(self.validation_note()),
+            judged_then: judged.or(self.validate.as_deref().map(ChangeNote::validated_by)),
             ..self.change(resource, &found, real, before, after)
         }])
     }
@@ -172,22 +175,21 @@ impl FileEdit {
             true => format!("[ ! -f {path} ] || {differs}"),
             false => format!("[ -f {path} ] && {differs}"),
         };
+        let added = resource.rewrite(&[]).ok().filter(|added| !added.is_empty()).and_then(|added| decode_text(&added));
+        let text = added.map(|after| TextDiff { after, shared: true, is_excerpt: true, ..TextDiff::default() });
         ResourceChange {
             verb: OperationVerb::Change,
             title: resource.title(),
-            diff: ResourceDiff::default().attribute("content", None, Some(resource.title())),
+            diff: ResourceDiff { attributes: Vec::new(), text }.attribute("content", None, Some(resource.title())),
+            remarks: resource.describe_search(),
             action: OperationAction::script(script),
-            judged_then: Some(format!("{} must come with an earlier operation", self.path)),
+            judged_then: Some(ChangeNote::Precondition(format!("{} must come with an earlier operation", self.path))),
             guard: Some(CommandGuard::only_if(&is_needed, "the file needs no change")),
             brings: vec![Effect::Path(self.path.clone()), Effect::Unread(self.path.clone())],
             replaces: vec![ReplacedFile::new(&self.path, FoundFile::Missing)],
             guards_access: file_access::is_access_path(&self.path),
             ..ResourceChange::default()
         }
-    }
-
-    fn validation_note(&self) -> Option<String> {
-        self.validate.as_ref().map(|command| format!("validated by `{command}`"))
     }
 
     pub fn simulate(&self, resource: &impl ContentRewrite, facts: &mut Facts) {

@@ -206,7 +206,7 @@ impl ExclusiveFolder {
             title: format!("remove what {bringer} adds to {}", self.folder),
             action: OperationAction::script(format!("remove_strays {words}\n")),
             guard: Some(CommandGuard::only_if(&format!("has_strays {words}"), "nothing was added")),
-            judged_then: Some(judged.to_owned()),
+            judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
             guards_access: file_access::contains_access_path(&self.folder),
             ..ResourceChange::default()
         }

@@ -159,6 +159,15 @@ impl ContentRewrite for LineResource {
         self.present
     }
 
+    fn describe_search(&self) -> Vec<(&'static str, String)> {
+        let line = (!self.present && !self.line.is_empty()).then(|| ("removes", format!("`{}`", self.line)));
+        let label = if self.present { "replaces the line that matches" } else { "removes the lines that match" };
+        let patterns = [(label, &self.pattern), ("goes after the line that matches", &self.after)];
+        let patterns =
+            patterns.into_iter().filter_map(|(label, regex)| Some((label, format!("`{}`", regex.as_ref()?))));
+        line.into_iter().chain(patterns).collect()
+    }
+
     fn deferred(&self) -> String {
         let pattern = |regex: &Option<Regex>| regex.as_ref().map(|regex| regex.as_str().to_owned()).unwrap_or_default();
         if !self.present {

@@ -1,7 +1,7 @@
 //! Another user who can change a folder in which suil runs git or pip. The node checks that again before it runs them.
 
 use super::path::{add_place, is_below};
-use crate::resource::{FactFields, PlannedEffects, Resource};
+use crate::resource::{ChangeNote, FactFields, PlannedEffects, Resource};
 use suil_base::core::Problem;
 
 /// Reads the field `writer`. Returns a note if an earlier operation may take that access away.
@@ -13,11 +13,11 @@ pub fn reject_other_writer(
     owner: &str,
     fields: &FactFields,
     effects: &PlannedEffects,
-) -> Result<Option<String>, Problem> {
+) -> Result<Option<ChangeNote>, Problem> {
     let Some(writer) = fields.text("writer").filter(|writer| !writer.is_empty()) else { return Ok(None) };
     let mut earlier = effects.settled.iter().filter(|one| ["directory", "archive", "checkout"].contains(&one.kind()));
     if earlier.any(|folder| is_below(resource.name(), folder.name())) {
-        return Ok(Some(format!("it fails if {writer} then")));
+        return Ok(Some(ChangeNote::Advice(format!("it fails if {writer} then"))));
     }
     Err(add_place(resource, Problem::new(format!("{} `{}`: {writer}", resource.kind(), resource.name())))
         .expected(format!("expected a folder that no other user can change, since programs in it run as {owner}"))

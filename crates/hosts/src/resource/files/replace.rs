@@ -166,6 +166,15 @@ impl ContentRewrite for ReplaceResource {
         true
     }
 
+    fn describe_search(&self) -> Vec<(&'static str, String)> {
+        let show = |part: &ReplacementPart| match part {
+            ReplacementPart::Text(text) => text.clone(),
+            ReplacementPart::Group(group) => format!("\\{group}"),
+        };
+        let with: String = self.with.iter().map(show).collect();
+        vec![("replaces", format!("`{}`", self.pattern)), ("with", format!("`{with}`"))]
+    }
+
     fn deferred(&self) -> String {
         // A character that no text contains separates the parts of the command.
         let mut command = format!("s\u{1}{}\u{1}", self.pattern.as_str());

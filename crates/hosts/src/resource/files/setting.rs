@@ -272,6 +272,10 @@ impl ContentRewrite for SettingResource {
         self.present
     }
 
+    fn describe_search(&self) -> Vec<(&'static str, String)> {
+        self.section.iter().filter(|_| !self.present).map(|section| ("section", section.clone())).collect()
+    }
+
     fn deferred(&self) -> String {
         let form = match self.form {
             SettingForm::Sections => "sections",

@@ -90,7 +90,9 @@ impl Resource for RebootResource {
         }
         let change = self.change(None);
         Ok(vec![ResourceChange {
-            judged_then: Some("only if the system requires it after the packages have changed".to_owned()),
+            judged_then: Some(ChangeNote::Advice(
+                "only if the system requires it after the packages have changed".to_owned(),
+            )),
             guard: Some(CommandGuard::only_if_restart_is_required()),
             ..change
         }])

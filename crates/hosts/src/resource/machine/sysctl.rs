@@ -146,12 +146,13 @@ impl Resource for SysctlResource {
         // The kernel comes first, so that a value that it refuses is not saved for the next boot.
         if set_now {
             if let Some(module) = module.as_ref().filter(|_| !there) {
-                judged_then = Some(format!("it loads the kernel module {module}"));
+                judged_then = Some(ChangeNote::Advice(format!("it loads the kernel module {module}")));
                 script.push_str(&format!("modprobe {}\n", shell::quote(module)));
             } else if !there && effects.changed.is_empty() {
                 return Err(self.missing_key_problem());
             } else if !there {
-                judged_then = Some(format!("{} must come with what this plan loads", self.proc_path()));
+                judged_then =
+                    Some(ChangeNote::Precondition(format!("{} must come with what this plan loads", self.proc_path())));
             }
             script.push_str(&format!("sysctl_now {} {}\n", shell::quote(&self.proc_path()), shell::quote(value)));
         }
@@ -163,7 +164,7 @@ impl Resource for SysctlResource {
         if set_now {
             diff = diff.attribute("now", found, Some(value.clone()));
         } else if is_set && !script.is_empty() {
-            judged_then = Some("the running kernel has this value already".to_owned());
+            judged_then = Some(ChangeNote::Advice("the running kernel has this value already".to_owned()));
         }
         if let Some(before) = self.describe_other_boot_value(fields, value, last_file)? {
             diff = diff.attribute("after a boot", Some(before), Some(value.clone()));
@@ -341,7 +342,8 @@ impl SysctlResource {
                 .map(|file| to_replaced_file(file))
                 .chain(module_file.iter().map(|file| ReplacedFile::new(file, FoundFile::Missing)))
                 .collect(),
-            judged_then: now.map(|now| format!("the running kernel keeps {now} until the next boot")),
+            judged_then: now
+                .map(|now| ChangeNote::Advice(format!("the running kernel keeps {now} until the next boot"))),
             ..ResourceChange::default()
         })
     }

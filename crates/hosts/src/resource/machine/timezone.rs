@@ -42,6 +42,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
 impl Resource for TimezoneResource {
     common_methods!("timezone");
 
+    fn normal_name(&self) -> String {
+        super::ONLY_ONE.to_owned()
+    }
+
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }
@@ -66,18 +70,18 @@ impl Resource for TimezoneResource {
         }
         let has_text = fields.text("has_text").as_deref() == Some("yes");
         let files = [has_text.then_some("/etc/timezone"), link.is_empty().then_some("/etc/localtime")];
-        let mut judged_then = None;
+        let mut expected = None;
         if fields.text("zone").as_deref() != Some("yes") {
             if !effects.any_package() {
                 return Err(self.missing_zone_problem());
             }
-            judged_then = Some(format!("/usr/share/zoneinfo/{} must come with a package", self.name()));
+            expected = Some(format!("/usr/share/zoneinfo/{} must come with a package", self.name()));
         }
         Ok(vec![ResourceChange {
             title: format!("set the time zone to {}", self.name()),
             diff,
             action: OperationAction::call("timezone_set", [self.name()]),
-            judged_then,
+            judged_then: expected.map(ChangeNote::Precondition),
             replaces: files.into_iter().flatten().map(ReplacedFile::unseen).collect(),
             ..ResourceChange::default()
         }])

@@ -100,7 +100,9 @@ impl Resource for AlternativeResource {
             title: format!("use {} as {}", self.path, self.name()),
             diff,
             action: OperationAction::call("alternative_set", words),
-            judged_then: (!is_known).then(|| format!("a package must register {}", self.path)),
+            judged_then: (!is_known)
+                .then(|| format!("a package must register {}", self.path))
+                .map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
     }

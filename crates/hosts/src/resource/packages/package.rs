@@ -279,7 +279,8 @@ impl PackageResource {
             allow: &allow,
             spec: &spec,
         };
-        let judged_then = (file == Some(&PackageFile::Coming)).then(|| "the version is known only then".to_owned());
+        let judged_then = (file == Some(&PackageFile::Coming))
+            .then(|| ChangeNote::Precondition("the version is known only then".to_owned()));
         Ok(vec![ResourceChange { judged_then, ..self.change(found, change) }])
     }
 
@@ -353,7 +354,7 @@ impl PackageResource {
             let after = Some("absent".to_owned());
             let change = PackageChange { after, ..self.named_change(OperationVerb::Remove, PackageAction::Avoid) };
             let change = self.change(found, change);
-            let judged_then = Some(path::AFTER_INSTALL.to_owned());
+            let judged_then = Some(ChangeNote::Precondition(path::AFTER_INSTALL.to_owned()));
             let guard = Some(super::package_transaction::build_avoid_guard(found.tool, [self.name()]));
             return Ok(vec![ResourceChange { brings: Vec::new(), judged_then, guard, ..change }]);
         }

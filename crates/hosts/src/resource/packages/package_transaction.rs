@@ -66,6 +66,25 @@ impl PackageTransaction {
         self.format_calls(|step| only_removes || step.action != PackageAction::Avoid)
     }
 
+    /// The script that prints all packages which this transaction and the `earlier` ones would install. `None` if it
+    /// installs nothing, or if a package comes from a file or a chosen repository.
+    pub fn to_preview_script(&self, earlier: &[&PackageTransaction]) -> Option<String> {
+        let installs = |step: &&PackageStep| matches!(step.action, PackageAction::Install | PackageAction::Latest);
+        let first = self.steps.iter().find(installs)?;
+        let steps = earlier.iter().chain([&self]).flat_map(|transaction| &transaction.steps);
+        let mut words = vec![self.tool.rules().name.to_owned(), format!("-,{}", first.allow.join(","))];
+        for step in steps.filter(|step| step.action != PackageAction::Keep) {
+            (!step.spec.contains('@')).then_some(())?;
+            words.push(format!("{}{}", step.spec, if step.action.removes() { "-" } else { "" }));
+        }
+        Some(format!("package_preview {}\n", shell::join(words.iter().map(String::as_str))))
+    }
+
+    /// The names of its packages.
+    pub fn list_names(&self) -> impl Iterator<Item = &str> {
+        self.steps.iter().filter_map(|step| step.spec.split(['=', '@']).next())
+    }
+
     fn format_calls(&self, keep: impl Fn(&&PackageStep) -> bool) -> String {
         self.format_groups(keep)
             .iter()

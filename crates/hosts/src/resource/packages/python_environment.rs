@@ -175,7 +175,9 @@ impl Resource for PythonEnvironment {
             },
             diff,
             action,
-            judged_then: (!has_python).then(|| "python3 must come with a package".to_owned()).or(writer),
+            judged_then: (!has_python)
+                .then(|| ChangeNote::Precondition("python3 must come with a package".to_owned()))
+                .or(writer),
             brings: vec![Effect::Path(self.name().to_owned()), Effect::Filled(self.name().to_owned())],
             ..ResourceChange::default()
         }])

@@ -214,7 +214,7 @@ impl RepositoryResource {
             out.guard = Some(CommandGuard::only_if(&tests.join(" || "), "it does not exist"));
             let (bringer, judged) = path::name_bringer(&side.source, effects);
             out.title.push_str(&format!(" if {bringer} brings it"));
-            out.judged_then = Some(judged.to_owned());
+            out.judged_then = Some(ChangeNote::Precondition(judged.to_owned()));
         }
         let mut script = format!("repository_keep {}\n", shell::join(paths));
         for (path, change) in changes {
@@ -223,7 +223,7 @@ impl RepositoryResource {
             let told = change.diff.attributes.into_iter().filter(|attribute| attribute.before.is_some());
             let told = told.map(|attribute| AttributeDiff { name: format!("{path} {}", attribute.name), ..attribute });
             out.diff.attributes.extend(told);
-            match change.diff.text {
+            match change.diff.text.filter(|text| !text.is_excerpt || path == side.source) {
                 // The text of a key is not useful in a diff.
                 Some(text) if path != side.source => {
                     let digest = |text: &str| {

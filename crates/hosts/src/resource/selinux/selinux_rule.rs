@@ -40,9 +40,9 @@ pub(super) fn expect_from_package(
     resource: &dyn Resource,
     what: &str,
     effects: &PlannedEffects,
-) -> Result<String, Problem> {
+) -> Result<ChangeNote, Problem> {
     if effects.any_new_package_but(TOOLS_PACKAGE) {
-        return Ok(format!("the policy has no {what} yet; an earlier package must bring it"));
+        return Ok(ChangeNote::Precondition(format!("the policy has no {what} yet; an earlier package must bring it")));
     }
     let what = format!("{} `{}`: the policy of the node has no {what}", resource.kind(), resource.name());
     Err(add_place(resource, Problem::new(what))

@@ -396,7 +396,7 @@ impl ServiceResource {
         let must_end = |state: Option<bool>| state == Some(false) && self.may_be_installed(effects);
         let steps = self.steps(&UnitState::after_install(must_end(self.running), must_end(self.enabled)));
         let after = if self.is_brought(effects) { "its unit file is written" } else { "the package is installed" };
-        let judged = (self.masked != Some(true)).then(|| format!("known only after {after}"));
+        let judged = (self.masked != Some(true)).then(|| ChangeNote::Precondition(format!("known only after {after}")));
         let words = steps.title();
         Ok(vec![ResourceChange {
             guards_access: is_access_unit(&self.unit),

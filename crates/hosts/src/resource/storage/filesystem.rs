@@ -138,7 +138,9 @@ impl Resource for FilesystemResource {
             diff: ResourceDiff::default().attribute("type", Some("empty".to_owned()), Some(self.kind.clone())),
             action: OperationAction::call("filesystem_make", words),
             remarks: (!self.options.is_empty()).then(|| ("with", self.options.join(" "))).into_iter().collect(),
-            judged_then: is_planned.then(|| "known only after the device exists".to_owned()),
+            judged_then: is_planned
+                .then(|| "known only after the device exists".to_owned())
+                .map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
     }

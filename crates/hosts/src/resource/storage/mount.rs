@@ -176,7 +176,7 @@ impl Resource for MountResource {
             diff,
             action: OperationAction::script(script),
             brings: if shall_not { Vec::new() } else { vec![Effect::Path(self.name().to_owned())] },
-            judged_then: self.describe_boot_risks(fields).filter(|_| saved != wanted),
+            judged_then: self.describe_boot_risks(fields).filter(|_| saved != wanted).map(ChangeNote::Advice),
             remarks: is_remounted.then(|| ("options", REMOUNT_NOTE.to_owned())).into_iter().collect(),
             replaces: vec![ReplacedFile::unseen("/etc/fstab")],
             guards_access,

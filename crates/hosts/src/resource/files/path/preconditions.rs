@@ -3,7 +3,7 @@
 use super::{ContentDetail, PathState, PathType, parent_folder, request_path};
 use crate::resource::files::file_access::is_access_path;
 use crate::resource::{
-    CommandGuard, Effect, Facts, OperationAction, OperationVerb, PlannedEffects, ReplacedFile, Resource,
+    ChangeNote, CommandGuard, Effect, Facts, OperationAction, OperationVerb, PlannedEffects, ReplacedFile, Resource,
     ResourceChange, ResourceDiff,
 };
 use suil_base::core::{Problem, shell};
@@ -68,18 +68,17 @@ pub fn check_parent(
     path: &str,
     facts: &Facts,
     effects: &PlannedEffects,
-) -> Result<Option<String>, Problem> {
+) -> Result<Option<ChangeNote>, Problem> {
     let folder = parent_folder(path);
     let found = PathState::read(facts, &request_path(folder, ContentDetail::Nothing))
         .map_err(|words| unknown_state_problem(resource, &words))?;
     reject_stray_link(resource, &found)?;
+    let expect_from = |source: &str| Ok(Some(ChangeNote::Precondition(format!("{folder} must come with {source}"))));
     match found.follow_links().0 {
         PathType::Directory => Ok(None),
         _ if effects.has(&Effect::Path(folder.to_owned())) => Ok(None),
-        PathType::Missing if effects.is_filled(folder) => {
-            Ok(Some(format!("{folder} must come with an earlier operation")))
-        }
-        PathType::Missing if effects.any_package() => Ok(Some(format!("{folder} must come with a package"))),
+        PathType::Missing if effects.is_filled(folder) => expect_from("an earlier operation"),
+        PathType::Missing if effects.any_package() => expect_from("a package"),
         PathType::Missing => {
             let what = format!("{} `{}`: `{folder}` does not exist", resource.kind(), resource.name());
             Err(add_place(resource, Problem::new(what)).help(format!("declare directory(\"{folder}\") before it")))
@@ -104,7 +103,7 @@ pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: &st
         title: format!("remove {path} if {bringer} brings it"),
         guard: Some(CommandGuard::only_if(&exists, "it does not exist")),
         action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
-        judged_then: Some(judged.to_owned()),
+        judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
         guards_access: is_access_path(path),
         ..ResourceChange::default()
     }]

@@ -1,0 +1,59 @@
+//! Chooses what the short form of a plan says about an operation. It leaves out what the title or an earlier operation
+//! already says, and the scripts of stock modules.
+
+use super::list_notes;
+use crate::ui::terminal_text::format_count;
+use suil_base::core::Mask;
+use suil_hosts::plan::Operation;
+use suil_hosts::resource::{AttributeDiff, ChangeNote};
+
+/// The largest number of triggers that are named.
+const NAMED_TRIGGERS: usize = 3;
+
+/// `· MODULE · KIND`. The title names the resources.
+pub fn format_origin(operation: &Operation) -> String {
+    let kind = operation.resources.first().map(|id| id.kind()).unwrap_or_default();
+    let has_guards = matches!(operation.change.judged_then, Some(ChangeNote::Guards(_)));
+    let condition = if has_guards && operation.is_of_stock_module() { " · if needed" } else { "" };
+    format!("· {} · {kind}{condition}", operation.module)
+}
+
+/// The labelled lines below an operation.
+pub fn list_brief_notes(operation: &Operation, mask: &Mask) -> Vec<(&'static str, String)> {
+    let note = operation.change.judged_then.as_ref().filter(|note| match note {
+        ChangeNote::Precondition(_) => false,
+        ChangeNote::Guards(_) | ChangeNote::Validation(_) => !operation.is_of_stock_module(),
+        ChangeNote::Advice(_) => true,
+    });
+    let note = note.map(|note| note.as_str().to_owned()).unwrap_or_default();
+    let triggers = match operation.triggered_by.as_slice() {
+        [first, others @ ..] if others.len() >= NAMED_TRIGGERS => format!("{first} and {} more", others.len()),
+        all => all.iter().map(|id| id.as_str()).collect::<Vec<_>>().join(", "),
+    };
+    list_notes(operation, [format_packages(&operation.further_packages), note, triggers], mask)
+}
+
+/// Names the programs, and counts the libraries, so that a server among them stands out.
+fn format_packages(names: &[String]) -> String {
+    let (libraries, programs): (Vec<&str>, Vec<&str>) =
+        names.iter().map(String::as_str).partition(|name| name.starts_with("lib"));
+    match (libraries.len(), programs.is_empty()) {
+        (..=1, _) => names.join(", "),
+        (count, true) => format_count(count, "library"),
+        (count, false) => format!("{} and {}", programs.join(", "), format_count(count, "library")),
+    }
+}
+
+/// False for an attribute that repeats the title, has the usual value of a new path, or belongs to a stock module's script.
+pub fn is_worth_showing(operation: &Operation, attribute: &AttributeDiff) -> bool {
+    let (None, Some(value)) = (&attribute.before, attribute.after.as_deref()) else { return true };
+    let kind = operation.resources.first().map(|id| id.kind()).unwrap_or_default();
+    match (kind, attribute.name.as_str()) {
+        ("package", _) => value != "installed",
+        ("command", "environment") => !operation.is_of_stock_module(),
+        ("directory", "mode") => value != "0755",
+        (_, "mode") => value != "0644",
+        (_, "owner" | "group") => value != "root",
+        _ => value != operation.change.title,
+    }
+}
