@@ -105,10 +105,11 @@ fn conflict_problem(
     second: &dyn Resource,
     why: DeclarationConflict,
 ) -> Problem {
+    let id = if first.id() == second.id() { second.id() } else { to_normal_id(second) };
     let mut problem = Problem::new(if first_module == module {
-        format!("node `{node}`: module `{module}` declares `{}` twice, differently", second.id())
+        format!("node `{node}`: module `{module}` declares `{id}` twice, differently")
     } else {
-        format!("node `{node}`: modules `{first_module}` and `{module}` declare `{}` differently", second.id())
+        format!("node `{node}`: modules `{first_module}` and `{module}` declare `{id}` differently")
     });
     problem = problem.expected("expected one declaration, or two that agree");
     if let Some(place) = second.place() {
@@ -130,7 +131,7 @@ fn conflict_problem(
             problem = problem.note(format!("`{name}` is {one} in the first and {other} in the second"));
         }
     }
-    problem.help(format!("declare `{}` in one module only", second.id()))
+    problem.help(format!("declare `{id}` in one module only"))
 }
 
 fn compare_attributes(a: &PlainValue, b: &PlainValue) -> Vec<(String, String, String)> {
@@ -201,6 +202,16 @@ mod tests {
             let inputs = resolve(&[&[(kind, name, first)], &[(kind, name, second)]]).expect(second);
             let (module, wanted) = owner(&inputs, &format!("{kind} {name}"));
             assert_eq!((module.as_str(), wanted.contains(want)), ("m0", true), "{wanted}");
+        }
+    }
+
+    #[test]
+    fn a_machine_has_one_zone_one_name_and_one_locale() {
+        for (kind, first, second) in [("timezone", "UTC", "CET"), ("hostname", "a", "b"), ("locale", "C", "POSIX")] {
+            resolve(&[&[(kind, first, "{}")], &[(kind, first, "{}")]]).expect("they agree");
+            let problems = resolve(&[&[(kind, first, "{}")], &[(kind, second, "{}")]]).expect_err(kind);
+            let want = format!("node `n`: modules `m0` and `m1` declare `{kind} of the machine` differently");
+            assert_eq!(problems.iter().map(|problem| &problem.what).collect::<Vec<_>>(), [&want]);
         }
     }
 

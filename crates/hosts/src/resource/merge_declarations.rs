@@ -44,6 +44,9 @@ fn merge_attributes(first: &dyn Resource, second: &dyn Resource) -> Result<Resou
             (None, None) => {}
         }
     }
+    if wanted.get("name") != other_wanted.get("name") {
+        conflicts.push("name".to_owned());
+    }
     let digest = |declaration: &ResourceDeclaration| declaration.content.as_ref().map(FileContent::sha256);
     if digest(one).zip(digest(other)).is_some_and(|(a, b)| a != b) {
         conflicts.push("sha256".to_owned());

@@ -44,6 +44,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
 impl Resource for HostnameResource {
     common_methods!("hostname");
 
+    fn normal_name(&self) -> String {
+        super::ONLY_ONE.to_owned()
+    }
+
     fn requests(&self) -> Vec<FactRequest> {
         vec![FactRequest::new("hostname", [])]
     }

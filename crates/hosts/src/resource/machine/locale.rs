@@ -35,6 +35,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
 impl Resource for LocaleResource {
     common_methods!("locale");
 
+    fn normal_name(&self) -> String {
+        super::ONLY_ONE.to_owned()
+    }
+
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

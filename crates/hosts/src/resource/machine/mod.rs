@@ -7,3 +7,6 @@ pub(super) mod reboot;
 pub(super) mod sysctl;
 mod sysctl_value;
 pub(super) mod timezone;
+
+/// The normal name of a setting that a machine has once, so that two declarations with different values conflict.
+const ONLY_ONE: &str = "of the machine";
