@@ -41,6 +41,26 @@ boot_check() {
 	done
 }
 
+# boot_forbids_login USER: prints `yes` if USER exists, and sshd would refuse the user of this session.
+boot_forbids_login() {
+	[ -n "$boot_port" ] && id -u "$1" >/dev/null || return 0
+	if boot_admits "$suil_login"; then
+		boot_has_credentials "$suil_login" || echo yes
+	elif [ -n "$boot_option" ]; then
+		echo yes
+	fi
+}
+
+# boot_has_credentials USER: false if USER has no key, and the settings that boot_admits has read accept nothing else.
+boot_has_credentials() {
+	boot_has 'authorizedkeyscommand none' && boot_has 'trustedusercakeys none' &&
+		boot_has 'authorizedkeysfile( \.ssh/authorized_keys2?)+' && home_of "$1" || return 0
+	[ ! -s "$home/.ssh/authorized_keys" ] && [ ! -s "$home/.ssh/authorized_keys2" ] || return 0
+	! boot_has '(gssapi|hostbased)authentication yes' || return 0
+	boot_has '(password|kbdinteractive)authentication yes' &&
+		{ [ "$(id -u "$1")" != 0 ] || boot_has 'permitrootlogin yes'; }
+}
+
 # boot_configures_link: true if a file of ifupdown, networkd, NetworkManager or netplan is meant for boot_link, the
 # interface that has the address of this session.
 boot_configures_link() {

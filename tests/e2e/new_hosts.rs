@@ -1,6 +1,6 @@
 //! Tests the first run on a host that has only root.
 
-use crate::common::fleet::{FleetWorkspace, fleet_dir};
+use crate::common::fleet::{FleetWorkspace, fleet_dir, run_on_console};
 use std::fs;
 
 const NODE: &str = "debian3";
@@ -24,4 +24,20 @@ fn the_first_run_as_root_creates_the_user_of_all_later_runs() {
     workspace.suil(&["apply", "--plan", "saved", "--confirm", "--user", "root"]).expect(0);
     workspace.apply(NODE, 0);
     assert_eq!(workspace.outcome(NODE), "nothing to do");
+}
+
+/// fail2ban counts each refused login, also one from before it was installed.
+#[test]
+#[ignore = "needs the fleet"]
+fn a_run_that_forbids_root_leaves_no_refused_login() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let common = workspace.read("data/common.yaml").replace("ssh_user: deploy", &format!("ssh_user: {USER}"));
+    workspace.write("data/common.yaml", &common);
+    let key = fs::read_to_string(fleet_dir().join("key.pub")).expect("a key");
+    let user = format!("{{name: {USER}, ssh_keys: ['{}'], admin: true}}", key.trim());
+    workspace.role(&format!("modules: [accounts, ssh]\naccounts: {{users: [{user}]}}\nssh: {{root_login: 'no'}}\n"));
+    workspace.suil(&["apply", "--node", NODE, "--user", "root", "--confirm"]).expect(0);
+    let log = run_on_console(NODE, "journalctl --sync; journalctl -q -o cat -t sshd").expect("a log");
+    assert!(log.contains(&format!("Accepted publickey for {USER}")), "{log}");
+    assert!(!log.contains("REFUSED") && !log.contains("authenticating user"), "{log}");
 }

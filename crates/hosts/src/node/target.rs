@@ -21,6 +21,8 @@ pub struct NodeTarget {
     pub usual_user: Option<String>,
     /// The node no longer accepts the user of `--user`. Each further attempt would count as a failed login.
     pub prefers_usual_user: bool,
+    /// The files of sshd refuse the user of `--user`, so suil does not try it at all.
+    pub is_login_forbidden: bool,
     pub key: Option<String>,
     pub accept_unknown_hosts: bool,
     /// `Option=value` for ssh, as it follows `-o`.
@@ -97,6 +99,7 @@ impl NodeTarget {
             user: None,
             usual_user: None,
             prefers_usual_user: false,
+            is_login_forbidden: false,
             key: None,
             accept_unknown_hosts: false,
             options: Vec::new(),

@@ -294,6 +294,7 @@ fn explain_rollback(
 
 /// A daemon refuses connections for a moment while it reloads. That does not count as lost access.
 async fn retry_access_proof(planned_node: &mut PlannedNode, limit: Duration) -> Result<(), NodeFailure> {
+    next_boot::choose_login(planned_node).await?;
     let begun = clock::instant();
     let mut refused_logins = 0;
     loop {

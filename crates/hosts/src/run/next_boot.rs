@@ -1,4 +1,5 @@
-//! Changes of the access that act only at the next boot, so that no test login shows them.
+//! Judges the access from the files of a node, without a login. Some changes act only at the next boot, so that no test
+//! login shows them.
 
 use super::plan_nodes::PlannedNode;
 use crate::node::{NodeFailure, NodeFailureReason};
@@ -23,6 +24,15 @@ pub(super) async fn check_login(planned_node: &mut PlannedNode) -> Result<(), No
         "" => Ok(()),
         why => Err(NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(Problem::new(why.to_owned())) }),
     }
+}
+
+/// Chooses the user of the next logins, so that none fails: fail2ban would count it. This matters only with `--user`.
+pub(super) async fn choose_login(planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
+    if planned_node.session.usual_user().is_some() {
+        let is_forbidden = call_function(planned_node, "boot_forbids_login").await?.trim() == "yes";
+        planned_node.session.set_login_forbidden(is_forbidden);
+    }
+    Ok(())
 }
 
 async fn call_function(planned_node: &mut PlannedNode, function: &str) -> Result<String, NodeFailure> {

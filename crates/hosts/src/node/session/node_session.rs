@@ -245,6 +245,7 @@ impl NodeSession {
         context: &SessionContext,
     ) -> Result<NodeSession, NodeFailure> {
         let (first, second) = match target.to_usual() {
+            Some(usual) if target.is_login_forbidden => (usual, None),
             Some(usual) if target.prefers_usual_user => (usual, Some(target.clone())),
             usual => (target.clone(), usual),
         };
@@ -254,6 +255,13 @@ impl NodeSession {
             }
             (opened, _) => opened,
         }
+    }
+
+    /// Says whether sshd now refuses the user of this session. If so, new logins use the user of the data.
+    pub fn set_login_forbidden(&mut self, is_forbidden: bool) {
+        // After an undo, the user of the data may be gone.
+        self.target.prefers_usual_user &= !self.target.is_login_forbidden;
+        self.target.is_login_forbidden = is_forbidden;
     }
 
     /// The user of the data, if this session logged in as another one.
