@@ -167,7 +167,7 @@ suil_keep_unit() {
 	active | activating | reloading)
 		suil_line="$suil_line
 systemctl reset-failed -- $1
-systemctl reload-or-restart -- $1"
+systemctl $(service_reload_verb "$1") -- $1"
 		;;
 	# A unit that no longer exists by then cannot be stopped.
 	*) suil_line="$suil_line

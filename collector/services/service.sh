@@ -10,6 +10,12 @@ service_change() {
     shift
     service_later=''
     service_know "$service_unit"
+    # systemctl refuses to enable an alias, such as `bind9` for `named`. A new package may have brought it.
+    case " $* " in *' enable '* | *' disable '*)
+        service_get Id
+        case $service_value in *.service) service_unit=$service_value service_known=$service_value ;; esac
+        ;;
+    esac
     if [ "$1" = enable ] && service_starts_first "${2:-}"; then
         service_later=enable
         shift
@@ -26,8 +32,8 @@ service_change() {
                 service_know "$service_unit"
                 ! service_is_active || service_verb=restart
                 ;;
-            reload) service_verb=reload-or-restart ;;
-            try-reload) service_verb=try-reload-or-restart ;;
+            reload) service_verb=$(service_reload_verb "$service_unit") ;;
+            try-reload) service_verb=try-$(service_reload_verb "$service_unit") ;;
         esac
         case $service_verb in
             start | *restart)
@@ -69,6 +75,12 @@ service_change() {
     done
 }
 
+# service_reload_verb UNIT: the verb of systemctl that makes it read its files again. If systemd listens for sshd, a reload
+# kills sshd: it tries to open the ports itself. A restart leaves open sessions alone.
+service_reload_verb() {
+    if [ "$1" = ssh.service ] && systemctl is-active -q -- ssh.socket; then echo restart; else echo reload-or-restart; fi
+}
+
 # load_new_unit UNIT PATH: after its file was created. systemd loads a unit when it is first needed, unless it knows an
 # earlier state of it. Reading all units again takes much longer.
 load_new_unit() {
@@ -81,8 +93,8 @@ service_known=''
 service_know() {
     [ "$service_known" != "$1" ] || return 0
     service_known=$1
-    service_shown=$lib_newline$(systemctl show -p Type -p LoadState -p ActiveState -p SubState -p Result -p UnitFileState \
-        -p NeedDaemonReload -p Job -p NRestarts -p MainPID -p Conflicts -p ConflictedBy -p BoundBy -p RequiredBy \
+    service_shown=$lib_newline$(systemctl show -p Id -p Type -p LoadState -p ActiveState -p SubState -p Result \
+        -p UnitFileState -p NeedDaemonReload -p Job -p NRestarts -p MainPID -p Conflicts -p ConflictedBy -p BoundBy -p RequiredBy \
         -p InactiveExitTimestampMonotonic \
         -p ActiveEnterTimestampMonotonic -p ActiveExitTimestampMonotonic -- "$1" 2>/dev/null) || :
     service_shown=$service_shown$lib_newline

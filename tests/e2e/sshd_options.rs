@@ -95,3 +95,17 @@ fn a_new_port_is_listened_on_where_systemd_listens() {
     assert!(shut.stderr.contains("were undone"), "{}", shut.stderr);
     assert_eq!(run_on_node(NODE, ports), ":22 :2222 ");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_node_with_only_the_socket_enabled_keeps_it_and_its_sshd() {
+    run_on_node(NODE, "systemctl disable -q --now ssh.service; systemctl enable -q --now ssh.socket");
+    for tries in [3, 4] {
+        let workspace = workspace(&format!("  options: {{MaxAuthTries: {tries}}}\n"));
+        workspace.apply(NODE, 0);
+        workspace.apply(NODE, 0);
+        assert_eq!(workspace.outcome(NODE), "nothing to do");
+    }
+    let state = "systemctl is-enabled ssh.service ssh.socket; journalctl -q -o cat -u ssh | grep 'Cannot bind' || :";
+    assert_eq!(run_on_node(NODE, state), "disabled\nenabled\n");
+}

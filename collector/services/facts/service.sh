@@ -71,13 +71,18 @@ facts_service() {
         fi
         # `systemctl disable` removes the links of an init script, although its unit is generated.
         case "$facts_enabled $facts_source $facts_by " in "generated /etc/"*init.d/*".target "*) facts_enabled=enabled ;; esac
+        facts_socket=''
+        case "$facts_unit $facts_by " in 'ssh.service'*' ssh.socket '*)
+            [ ! -L /etc/systemd/system/sockets.target.wants/ssh.socket ] || facts_socket=ssh.socket
+            ;;
+        esac
         # It ended several times by itself, the last time less than a minute ago.
         facts_since=$((${facts_uptime%%.*} - facts_since))
         if [ "$facts_restarts" -lt 2 ] || [ "$facts_since" -lt 0 ] || [ "$facts_since" -ge 60 ]; then facts_restarts=''; fi
         fact "$facts_id" "unit=$facts_unit" "type=$facts_type" "remains=$facts_remains" "load=$facts_load" \
             "active=$facts_active" "sub=$facts_sub" "enabled=$facts_enabled" "need_reload=$facts_need" \
             "started_at=$facts_started" "changed_at=$facts_changed" "pulled_by=$facts_by" \
-            ${facts_restarts:+"restarts=$facts_restarts"}
+            ${facts_restarts:+"restarts=$facts_restarts"} ${facts_socket:+"socket=$facts_socket"}
     done
 }
 

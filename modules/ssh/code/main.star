@@ -36,6 +36,9 @@ systemctl reset-failed ssh.service ssh.socket || true
 systemctl restart ssh.socket
 systemctl start ssh.service"""
 
+# If systemd listens for sshd, a reload kills sshd.
+RELOAD_ON_DEBIAN = "if systemctl is-active -q ssh.socket; then systemctl restart ssh; else systemctl reload ssh; fi"
+
 # Succeeds if the node has no file of suil yet, and sshd would have the same settings with it. The new lines come first, as
 # they will in sshd_config.
 SAME = """\
@@ -64,14 +67,14 @@ def resources(config):
     systems = [pair for pair in pairs if pair[0].lower() == "subsystem" and pair[1]]
     if config.drop_in:
         named = ["Subsystem " + value.split()[0] for _, value in systems]
-        before = without_others(config, named, "sshd-subsystems", unit, server)
+        before = without_others(config, named, "sshd-subsystems", server)
         own = drop_in(text(pairs) + match_blocks(config), before, family)
     else:
         own = [subsystem(value) for _, value in systems]
         own += top_block([pair for pair in pairs if pair not in systems], match_blocks(config))
-    after = without_others(config, [name for name in ADDED_UP if name.lower() in names], "sshd-lists", unit, server)
+    after = without_others(config, [name for name in ADDED_UP if name.lower() in names], "sshd-lists", server)
     if config.drop_in:
-        after += without_earlier(config, names, unit, server)
+        after += without_earlier(config, names, server)
     files = own + after
     socket = [listening(config, pairs, after)] if family == "debian" and config.drop_in else []
     ports = [selinux_port(str(port), type = "ssh_port_t") for port in {port: True for port in config.port} if port != 22]
@@ -187,13 +190,13 @@ def text(pairs):
     return "".join(["%s %s\n" % pair for pair in pairs])
 
 # sshd takes the first value of all other options. Lines above the Include, and files that sort before suil's own, would win.
-def without_earlier(config, names, unit, server):
+def without_earlier(config, names, server):
     added_up = [name.lower() for name in ADDED_UP] + ["subsystem"]
     first = [name for name in names if name not in added_up]
-    return without_others(config, first, "sshd-earlier", unit, server, earlier = True)
+    return without_others(config, first, "sshd-earlier", server, earlier = True)
 
 # Removes the lines of these options from all other files, or with `earlier` from those that sshd reads before suil's own.
-def without_others(config, names, kept, unit, server, earlier = False):
+def without_others(config, names, kept, server, earlier = False):
     if not names:
         return []
     ports = [str(port) for port in config.port] if "Port" in names and "ListenAddress" not in names else []
@@ -214,7 +217,7 @@ def without_others(config, names, kept, unit, server, earlier = False):
         unless = script(True),
         needs = [server],
         guards_access = True,
-        undo = RESTORE + ("rc-service sshd reload" if config.suil.family == "alpine" else "systemctl reload " + unit),
+        undo = RESTORE + {"alpine": "rc-service sshd reload", "debian": RELOAD_ON_DEBIAN}.get(config.suil.family, "systemctl reload sshd"),
     )]
 
 # For nodes on which systemd listens in place of sshd, as on Ubuntu.

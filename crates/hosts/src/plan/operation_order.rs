@@ -2,7 +2,7 @@
 
 use super::{NodePlan, Operation, module_input::ModuleInput, trigger_list};
 use crate::resource::{
-    Facts, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction,
+    Effect, Facts, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction,
     find_coming_packages, plan_changes, sort_resources,
 };
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -299,7 +299,10 @@ fn build_reaction_step(
     let after = |step: &&OperationDraft| last.is_none_or(|last| step.turn > last);
     let own = steps.iter().filter(|s| s.ids.contains(&reaction.id)).filter(after);
     let present: Vec<ResourceChange> = own.map(|s| s.change.clone()).collect();
-    let mut change = resource.fire(what, facts, &present)?;
+    let installs = |step: &OperationDraft| step.change.brings.iter().any(|one| matches!(one, Effect::NewPackage(_)));
+    let is_after_install = || steps.iter().any(|step| Some(step.turn) <= last && installs(step));
+    let late = || resource.fire_after_install(what, facts).filter(|_| is_after_install());
+    let mut change = resource.fire(what, facts, &present).or_else(late)?;
     if let Some(service) = &mut change.service {
         // Each declaration of the service contributes its part.
         let others = reaction.sites.iter().filter_map(|(_, other)| other.fire(what, facts, &present)?.service);

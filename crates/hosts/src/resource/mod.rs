@@ -44,8 +44,8 @@ pub use action::{ActionCode, FileContent, FileUpload, OperationAction, ServiceSt
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
 pub use build_resource::build_resource;
 pub use change::{
-    AttributeDiff, ChangeNote, CommandGuard, LastingDifference, OperationAttempts, OperationVerb, ResourceChange, ResourceDiff,
-    TextDiff,
+    AttributeDiff, ChangeNote, CommandGuard, LastingDifference, OperationAttempts, OperationVerb, ResourceChange,
+    ResourceDiff, TextDiff,
 };
 pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resources};
 pub use effects::{Effect, PlannedEffects};
@@ -135,6 +135,11 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
     /// The change that a trigger requests: a restart, a reload, a command. `None` if the resource's own changes include
     /// it, for example if this plan starts the service anyway.
     fn fire(&self, _what: TriggerAction, _facts: &Facts, _own_changes: &[ResourceChange]) -> Option<ResourceChange> {
+        None
+    }
+
+    /// The reaction if [`Resource::fire`] has none, but a new package comes before the trigger and may bring the resource.
+    fn fire_after_install(&self, _what: TriggerAction, _facts: &Facts) -> Option<ResourceChange> {
         None
     }
 

@@ -166,7 +166,8 @@ impl Resource for ServiceResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found = UnitState::read(facts, &self.unit).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let mut found =
+            UnitState::read(facts, &self.unit).map_err(|words| path::unknown_state_problem(self, &words))?;
         if found.is_openrc && self.masked == Some(true) {
             return Err(self
                 .problem("it cannot be masked: the node uses OpenRC, which has no such state")
@@ -190,6 +191,10 @@ impl Resource for ServiceResource {
             return Err(self
                 .problem(&format!("{} has no [Install] section, so nothing starts it at boot", self.unit))
                 .help("add `[Install]` and `WantedBy=multi-user.target` to the unit, or remove `enabled`"));
+        }
+        let is_declared = |socket: &String| effects.declared.iter().any(|one| one.name() == socket);
+        if self.enabled == Some(true) && found.socket.as_ref().is_some_and(|socket| !is_declared(socket)) {
+            found.enabled = "enabled".to_owned();
         }
         let steps = self.steps(&found);
         let mut changes = Vec::new();
@@ -237,6 +242,25 @@ impl Resource for ServiceResource {
         Some(ResourceChange {
             guards_access: is_access_unit(&self.unit),
             ..self.change(&[verb], OperationVerb::Run, word, ResourceDiff::default())
+        })
+    }
+
+    fn fire_after_install(&self, what: TriggerAction, facts: &Facts) -> Option<ResourceChange> {
+        let is_new = UnitState::read(facts, &self.unit).is_ok_and(|found| found.load == "not-found");
+        if !is_new || self.running.is_some() || self.masked == Some(true) {
+            return None;
+        }
+        let (verb, word) = match what {
+            TriggerAction::Reload => (ServiceStep::TryReload, "reload"),
+            _ => (ServiceStep::TryRestart, "restart"),
+        };
+        let runs = format!("systemctl is-active -q -- {}", shell::quote(&self.unit));
+        let change = self.change(&[verb], OperationVerb::Run, word, ResourceDiff::default());
+        Some(ResourceChange {
+            title: format!("{} if its package has started it", change.title),
+            guard: Some(CommandGuard::only_if(&runs, "it does not run")),
+            guards_access: is_access_unit(&self.unit),
+            ..change
         })
     }
 
@@ -528,6 +552,8 @@ pub struct UnitState {
     pub need_reload: bool,
     /// The units that start this one; `None` if the node was not asked.
     pulled_by: Option<String>,
+    /// The enabled socket that starts sshd at the first login. It counts as `enabled`, unless the data declares it, too.
+    socket: Option<String>,
     started_at: Option<FactTimestamp>,
     changed_at: Option<FactTimestamp>,
     /// How often systemd has restarted it, if it still does.
@@ -552,6 +578,7 @@ impl UnitState {
             enabled: text("enabled"),
             need_reload: text("need_reload") == "yes",
             pulled_by: fields.text("pulled_by"),
+            socket: fields.text("socket"),
             started_at: FactTimestamp::parse(&text("started_at")),
             changed_at: FactTimestamp::parse(&text("changed_at")),
             restarts: fields.text("restarts").filter(|count| !count.is_empty()),
