@@ -142,7 +142,10 @@ impl Module {
                 lines.values.extend((is_renamed && !is_judged).then(|| resource.name().to_owned()));
                 lines
             };
-            search.add_parts([resource.name()]);
+            // A name that stays in a trial has its likeness to a secret by chance, and masking it would reveal that.
+            if is_renamed || others.shifted.as_ref().is_none_or(Option::is_none) {
+                search.add_parts([resource.name()]);
+            }
             search.compare(&list_lines(&**resource), &others.map(|other| other.as_deref().map(&list_lines)));
         }
         search.finish()
