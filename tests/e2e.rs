@@ -15,6 +15,7 @@ mod containers_on_nodes;
 mod databases_on_nodes;
 mod docker_on_nodes;
 mod effects_on_nodes;
+mod first_plans;
 mod first_server;
 mod guarded_host;
 mod homes_on_nodes;

@@ -199,3 +199,38 @@ fn jinja_in_data_gets_a_warning_and_templates_of_other_programs_do_not() {
         );
     }
 }
+
+#[test]
+fn a_refusal_of_a_stock_module_points_at_the_data() {
+    for (module, data, place) in [
+        ("valkey", "{port: 6380, settings: {bind: all}}", "3:33"),
+        ("valkey", "{port: 6380, listen: [192.0.2.1]}", "3:31"),
+        ("ssh", "{port: [22], root_login: 'no'}", "3:19"),
+    ] {
+        let sandbox = Sandbox::with(&[
+            (
+                "data/common.yaml",
+                "deployment: {ssh_user: root}\nhierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']\n",
+            ),
+            ("data/roles/web.yaml", "modules: []\n"),
+            ("data/nodes/web.yaml", &format!("role: web\nmodules: [{module}]\n{module}: {data}\n")),
+            ("facts/web/suil.yaml", "facts: {family: debian, release: 12}\n"),
+        ]);
+        let refused = sandbox.run(&["validate"]).expect(1).stderr;
+        assert!(refused.contains(&format!("--> data/nodes/web.yaml:{place}\n")), "{refused}");
+        assert!(!refused.contains("stock:") && !refused.contains(&format!("`: {module}: ")), "{refused}");
+    }
+}
+
+#[test]
+fn habits_from_ansible_get_their_remedy() {
+    for (file, text, help) in [
+        ("data/main.yaml", "workers: 2\n", "help: put the module's defaults below a key with its name"),
+        ("code/main.star", "def resources(config):\n    print(config)\n", "help: module code cannot print"),
+    ] {
+        let sandbox = reef();
+        sandbox.write(&format!("modules/surf/{file}"), text);
+        let refused = sandbox.run(&["validate"]).expect(1).stderr;
+        assert!(refused.contains(help), "{refused}");
+    }
+}

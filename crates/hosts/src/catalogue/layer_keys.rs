@@ -69,6 +69,7 @@ pub fn check(file: &TaggedValue, kind: YamlLayerKind, library: &ModuleLibrary, g
         let known = library.iter().map(|module| module.name.as_str()).chain(steering);
         problems.push(match find_nearest(key, known) {
             Some(near) if near != key => problem.help(format!("did you mean `{near}`?")),
+            _ if kind == YamlLayerKind::Module => problem.help("put the module's defaults below a key with its name"),
             _ if kind == YamlLayerKind::Node && member.value.plain().is_some_and(|value| value.scalar().is_some()) => {
                 problem.help(format!(
                     "if it names a group, add `{key}/{{{key}}}.yaml` to the `hierarchy` of data/common.yaml"
