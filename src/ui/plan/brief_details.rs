@@ -33,7 +33,7 @@ pub fn list_brief_notes(operation: &Operation, mask: &Mask) -> Vec<(&'static str
     list_notes(operation, [format_packages(&operation.further_packages), note, triggers], mask)
 }
 
-/// Names the programs, and counts the libraries, so that a server among them stands out.
+/// Names the programs, and counts the libraries, so that a server among them is easy to see.
 fn format_packages(names: &[String]) -> String {
     let (libraries, programs): (Vec<&str>, Vec<&str>) =
         names.iter().map(String::as_str).partition(|name| name.starts_with("lib"));

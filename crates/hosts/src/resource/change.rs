@@ -45,7 +45,7 @@ pub struct ResourceChange {
 /// The note of a change. Its variant decides whether the short form of a plan shows it. Saved plans cover its text.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ChangeNote {
-    /// What the change expects from an earlier operation of the same plan. Never shown.
+    /// Something that the change expects from an earlier operation of the same plan. Only the full plan shows it.
     Precondition(String),
     /// The guards of a command. Shown if the user wrote them.
     Guards(String),

@@ -34,7 +34,7 @@ pub trait ContentRewrite {
     /// path of the file, and prints the new content.
     fn deferred(&self) -> String;
 
-    /// What the edit looks for, as labelled lines of a plan that cannot show it in a diff.
+    /// The text that the edit searches for, as labelled lines of a plan, since no diff can show it.
     fn describe_search(&self) -> Vec<(&'static str, String)>;
 }
 
