@@ -43,7 +43,7 @@ boot_check() {
 
 # boot_forbids_login USER: prints `yes` if USER exists, and sshd would refuse the user of this session.
 boot_forbids_login() {
-	[ -n "$boot_port" ] && id -u "$1" >/dev/null || return 0
+	[ -n "$boot_port" ] && boot_is_below_sshd && id -u "$1" >/dev/null || return 0
 	if boot_admits "$suil_login"; then
 		boot_has_credentials "$suil_login" || echo yes
 	elif [ -n "$boot_option" ]; then

@@ -167,11 +167,9 @@ impl ContentRewrite for ReplaceResource {
     }
 
     fn describe_search(&self) -> Vec<(&'static str, String)> {
-        let show = |part: &ReplacementPart| match part {
-            ReplacementPart::Text(text) => text.clone(),
-            ReplacementPart::Group(group) => format!("\\{group}"),
-        };
-        let with: String = self.with.iter().map(show).collect();
+        // As it was written: the mask would not know a secret whose escapes were resolved.
+        let written = ["text", "with"].into_iter().find_map(|key| self.declaration().attributes.get(key)?.as_str());
+        let with = written.unwrap_or_default();
         vec![("replaces", format!("`{}`", self.pattern)), ("with", format!("`{with}`"))]
     }
 
@@ -230,5 +228,19 @@ mod tests {
             let words_found = rewrite(yaml, "a a").expect_err(yaml);
             assert!(words_found.contains(words), "{words_found}");
         }
+    }
+
+    #[test]
+    fn the_plan_for_a_file_of_a_package_shows_the_text_as_written() {
+        let attributes =
+            PlainValue::from_iter([("match", PlainValue::from("^a")), ("text", PlainValue::from(r"b\\c"))]);
+        let replace = build_resource("replace", "/etc/f", &attributes, None, None).expect("built");
+        let mut facts = Facts::default();
+        for request in replace.requests() {
+            facts.insert(request, FactAnswer::Known(FactFields::from_pairs([("type", "missing")])));
+        }
+        let effects = PlannedEffects { brought: [Effect::Package("p".to_owned())].into(), ..PlannedEffects::default() };
+        let changes = replace.compare(&facts, &effects, false).expect("planned");
+        assert_eq!(changes[0].remarks, [("replaces", "`^a`".to_owned()), ("with", r"`b\\c`".to_owned())]);
     }
 }
