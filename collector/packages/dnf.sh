@@ -22,7 +22,7 @@ dnf_preview() {
     with_words "$(dnf_options "$@") -- $(dnf_specs "$@")" \
         "$(dnf_tool)" -C --assumeno "--setopt=logdir=$dnf_logs" --setopt=exit_on_lock=True install |
         awk '/^[^ ]/ { is_new = /^Installing/ } is_new && /^ [^ ]/ { print $1 }'
-    rm -rf "$dnf_logs"
+    rm -f -- "$dnf_logs"/* && rmdir -- "$dnf_logs"
 }
 
 dnf_wait() {

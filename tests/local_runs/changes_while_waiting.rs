@@ -52,13 +52,11 @@ fn what_changes_during_the_question_is_not_overwritten() {
     let sandbox = sandbox();
     let ran = apply_on_terminal(&sandbox, || sandbox.write_node_file("port", "3")).expect(3);
     assert_eq!(sandbox.read_node_file("port"), "3");
-    assert!(
-        ran.stdout.contains("changed since its plan was made, so the plan was not applied there"),
-        "{}",
-        ran.stdout
-    );
+    // A terminal gets broken lines.
+    let said = ran.stdout.replace("\r\n", "\n").replace("\n      ", " ");
+    assert!(said.contains("changed since its plan was made, so the plan was not applied there"), "{said}");
     let moved = format!("`file {}/port` on node `{NODE}` changed since the plan was made", sandbox.node().display());
-    assert!(ran.stdout.replace("\r\n", "\n").contains(&moved), "{}", ran.stdout);
+    assert!(said.contains(&moved), "{said}");
     apply_on_terminal(&sandbox, || {}).expect(0);
     assert_eq!((sandbox.read_node_file("port").as_str(), readings(&sandbox)), ("2", 2));
 }

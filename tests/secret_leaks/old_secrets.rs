@@ -77,7 +77,7 @@ def resources(config):
     assert!(shown.contains("-‹not shown") && shown.contains("-password=‹not shown"), "{shown}");
     set_secret(&sandbox, "another-one");
     let shown = plan(&sandbox);
-    assert!(shown.contains("-‹not shown") && shown.contains("+password=‹secret "), "{shown}");
+    assert!(shown.matches("-password=‹not shown").count() == 2 && shown.contains("+password=‹secret "), "{shown}");
 }
 
 #[test]
