@@ -18,7 +18,7 @@ fn build_command(workspace: &FleetWorkspace, args: &[&str]) -> Command {
     command
 }
 
-/// A workspace with this role, in which `PASSWORD` stands for an encrypted value.
+/// Creates a workspace with this role, and replaces the word `PASSWORD` in it with the encrypted password.
 fn build_workspace(role: &str) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
     let encrypted = build_command(&workspace, &["encrypt", PASSWORD]).output().expect("suil runs");
@@ -26,8 +26,8 @@ fn build_workspace(role: &str) -> FleetWorkspace {
     workspace
 }
 
-/// Compares the plan with `wanted`, in which `…` stands for any text. The node loses its package lists first, since the
-/// packages of a mirror change.
+/// Compares the plan with `wanted`, where `…` matches any text. It first deletes the package lists of the node, because
+/// the packages on a mirror change over time.
 #[track_caller]
 fn check_plan(workspace: &FleetWorkspace, wanted: &str) {
     run_on_node(NODE, "rm -rf /var/lib/apt/lists/*");
@@ -127,7 +127,7 @@ fn a_service_that_cannot_have_its_port_names_the_owner() {
     assert!(failed.contains("port 80 is used by python3 (pid "), "{failed}");
 }
 
-/// A package that starts its service `named` with the alias `bind9`, as those of Debian do.
+/// A package that starts its service `named` with the alias `bind9`, as Debian's package of BIND does.
 const STARTING_PACKAGE: &str = r#"mkdir -p /tmp/p/DEBIAN /tmp/p/etc /tmp/p/lib/systemd/system && cd /tmp/p
 printf 'Package: dns\nVersion: 1\nArchitecture: all\nMaintainer: a <a@example.com>\nDescription: a\n' >DEBIAN/control
 printf '#!/bin/sh\nsystemctl enable --now named\n' >DEBIAN/postinst && chmod 755 DEBIAN/postinst

@@ -10,7 +10,8 @@ struct WrittenWord<'a> {
     place: Place,
 }
 
-/// Returns the place of the first key or value that `message` names, or else that of the first key of the data.
+/// Returns the place of the first key or value that `message` names. If it names none, returns the place of the
+/// first key in the data.
 pub fn find_refused_value(data: &YamlValue, message: &str) -> Option<Place> {
     let mut written = Vec::new();
     list_written_words(data, &mut written);

@@ -76,7 +76,7 @@ pub struct Operation {
     pub change: ResourceChange,
     /// The files of `change.replaces` whose originals the node keeps first.
     pub originals: Vec<ReplacedFile>,
-    /// The packages that the package tool would install with those of the operation. Saved plans do not cover them.
+    /// The dependencies and recommended packages that this operation also installs. Saved plans do not cover them.
     pub further_packages: Vec<String>,
     /// The resources whose change triggered it.
     pub triggered_by: Vec<ResourceId>,
