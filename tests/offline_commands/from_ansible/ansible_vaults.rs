@@ -146,3 +146,29 @@ fn a_vault_id_may_contain_spaces() {
     sandbox.run(&["keygen", "--workspace", "new"]).expect(0);
     assert_eq!(decrypt_layer(&sandbox, "data/roles/web.yaml"), ["CANARY-0123456789abcdef0123456"]);
 }
+
+/// `ansible-inventory --list` copies `group_vars` into each host, and decrypts the vaults.
+#[test]
+fn a_saved_inventory_gives_no_plain_copy_of_a_vault() {
+    let saved = "all:\n  children:\n    web:\n      hosts:\n        w1: {port: 80, own: 1, vault_db: CANARY-db, vault_pin: 73519046}\n        \
+                 w2: {port: 81, vault_db: CANARY-db, copy: [CANARY-name]}\n";
+    for password in [&["--vault-password-file", "first"][..], &[]] {
+        let saved = if password.is_empty() { saved.replace("copy", "copy_token") } else { saved.to_owned() };
+        let sandbox = Sandbox::with(&[
+            ("a/inventory.yaml", &saved),
+            ("a/group_vars/web/main.yml", "port: 80\n"),
+            ("a/group_vars/web/vault.yml", FILE),
+            ("first", "first password\n"),
+        ]);
+        sandbox.run(&["keygen"]).expect(0);
+        sandbox.run(&[&["init", "--from-ansible", "a/inventory.yaml", "new"], password].concat()).expect(0);
+        assert_no_canary(&sandbox.path().join("new"));
+        let [first, second] = ["w1", "w2"].map(|host| file(&sandbox, &format!("data/nodes/{host}.yaml")));
+        assert!(first.contains("own: 1") && !first.contains("port") && !first.contains("!ENC"), "{first}");
+        assert!(second.contains("port: 81"), "{second}");
+        if !password.is_empty() {
+            sandbox.run(&["keygen", "--workspace", "new"]).expect(0);
+            assert_eq!(decrypt_layer(&sandbox, "data/nodes/w2.yaml"), ["CANARY-name"]);
+        }
+    }
+}

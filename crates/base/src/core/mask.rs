@@ -1,5 +1,6 @@
 //! The mask: replaces known secrets in everything that suil writes.
 
+use super::output_mask::is_distinctive;
 use super::secret_digest::{self, DigestForm};
 use super::{PlainValue, SubstringSet, digest, secret_forms::list_secret_forms};
 use std::borrow::Cow;
@@ -117,6 +118,25 @@ impl Mask {
         let inner = self.inner.read().unwrap_or_else(|e| e.into_inner());
         let covered = inner.substrings.replace(text, &inner.words, |(word, _)| word, |(_, cover)| cover);
         covered.unwrap_or_else(|| text.to_owned())
+    }
+
+    /// Masks only the secrets that cannot occur by chance; `None` if `text` has none.
+    pub(super) fn cover_distinctive_words(&self, text: &str) -> Option<String> {
+        let inner = self.inner.read().unwrap_or_else(|e| e.into_inner());
+        let ranges = inner.substrings.find_ranges(text, &inner.words, |(word, _)| word);
+        let (mut out, mut done) = (String::new(), 0);
+        for range in ranges {
+            let Some(word) = text.get(range.clone()).filter(|word| is_distinctive(word)) else { continue };
+            out.push_str(text.get(done..range.start)?);
+            out.push_str(&inner.substrings.replace(word, &inner.words, |(word, _)| word, |(_, cover)| cover)?);
+            done = range.end;
+        }
+        (done > 0).then(|| out + text.get(done..).unwrap_or_default())
+    }
+
+    /// True if a clone of the mask exists.
+    pub(super) fn is_shared(&self) -> bool {
+        Arc::strong_count(&self.inner) > 1
     }
 
     /// Returns `value` with every known secret masked, in keys as well. Mask a document before it is written: in its

@@ -23,6 +23,7 @@ pub mod log_mask;
 mod logged_step;
 pub mod mask;
 pub mod nearest;
+pub mod output_mask;
 pub mod own_variables;
 pub mod parallel_map;
 pub mod place;

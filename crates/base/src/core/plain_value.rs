@@ -61,6 +61,16 @@ impl PlainValue {
         }
     }
 
+    /// Calls `visit` with each text in the value, but not with the keys.
+    pub fn visit_texts(&mut self, visit: &mut dyn FnMut(&mut String)) {
+        match self {
+            PlainValue::Str(text) => visit(text),
+            PlainValue::List(items) => items.iter_mut().for_each(|item| item.visit_texts(visit)),
+            PlainValue::Map(map) => map.values_mut().for_each(|item| item.visit_texts(visit)),
+            _ => {}
+        }
+    }
+
     pub fn as_str(&self) -> Option<&str> {
         match self {
             PlainValue::Str(text) => Some(text),

@@ -13,6 +13,8 @@ mod secret_marker;
 pub mod secret_span;
 mod syntax;
 
+pub use misleading_characters::name_invisible_character;
+
 use super::TaggedValue;
 use crate::core::source_text::decode_source_text;
 use crate::core::{FileId, Problem, Problems, Result, problem};

@@ -45,6 +45,14 @@ impl AnsibleVariables {
         self.0.iter()
     }
 
+    pub fn iter_mut(&mut self) -> impl Iterator<Item = &mut AnsibleVariable> {
+        self.0.iter_mut()
+    }
+
+    pub fn retain(&mut self, keep: impl FnMut(&AnsibleVariable) -> bool) {
+        self.0.retain(keep);
+    }
+
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -9,10 +9,12 @@ use crate::commands::Settings;
 use crate::commands::secrets::generate_key::find_default_key_file;
 use aws_lc_rs::cipher::{AES_256, DecryptingKey, DecryptionContext, UnboundCipherKey};
 use aws_lc_rs::{hmac, iv::FixedLength, pbkdf2};
+use std::cell::RefCell;
+use std::collections::HashMap;
 use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 use suil_base::core::source_text::normalize_source_text;
-use suil_base::core::{PlainValue, Problem, Problems, digest::from_hex};
+use suil_base::core::{PlainValue, Problem, Problems, digest::from_hex, digest::sha256};
 use suil_base::data::secret::{self, Recipients};
 use zeroize::Zeroizing;
 
@@ -31,6 +33,8 @@ pub type VaultFailure = (usize, String);
 pub struct AnsibleVault {
     passwords: Vec<SecretBytes>,
     pub recipients: Recipients,
+    /// The results so far, by the sha256 of a value of an encrypted file, or of the ciphertext of a `!vault`.
+    converted: RefCell<HashMap<String, AnsibleValueKind>>,
 }
 
 impl AnsibleVault {
@@ -40,7 +44,16 @@ impl AnsibleVault {
     /// A file has no password, or the user has no key.
     pub fn new(password_files: &[PathBuf], root: &Path) -> Result<AnsibleVault, Problems> {
         let passwords = password_files.iter().map(|path| read_password(path)).collect::<Result<_, _>>()?;
-        Ok(AnsibleVault { passwords, recipients: find_recipients(Settings::read(root)?)? })
+        Ok(AnsibleVault {
+            passwords,
+            recipients: find_recipients(Settings::read(root)?)?,
+            converted: RefCell::default(),
+        })
+    }
+
+    /// Returns the converted form of `text`, if an encrypted file has this value.
+    pub fn find_converted(&self, text: &str) -> Option<AnsibleValueKind> {
+        self.converted.borrow().get(&sha256(text.as_bytes())).cloned()
     }
 
     /// Reads an encrypted file of variables. Each of its values becomes a secret.
@@ -64,6 +77,10 @@ impl AnsibleVault {
                 .map_err(|problem| (line, problem.what)),
             Err(_) => Ok(AnsibleValueKind::Withheld("encrypted, and not UTF-8: a secret of suil is a text")),
         };
+        let digest = match &value.kind {
+            AnsibleValueKind::Vault(text) => Some(sha256(text.trim().as_bytes())),
+            _ => value.to_text().filter(|_| is_secret).map(|text| sha256(Zeroizing::new(text).as_bytes())),
+        };
         value.kind = match &mut value.kind {
             AnsibleValueKind::List(items) => {
                 return items.iter_mut().try_for_each(|item| self.convert_value(item, is_secret));
@@ -71,9 +88,10 @@ impl AnsibleVault {
             AnsibleValueKind::Map(entries) => {
                 return entries.iter_mut().try_for_each(|(_, entry)| self.convert_value(entry, is_secret));
             }
-            AnsibleValueKind::Vault(text) => {
-                encrypt(&self.decrypt(text).map_err(|why| (line, why.to_owned()))?, false)?
-            }
+            AnsibleValueKind::Vault(text) => match self.find_converted(text.trim()) {
+                Some(known) => known,
+                None => encrypt(&self.decrypt(text).map_err(|why| (line, why.to_owned()))?, false)?,
+            },
             _ if !is_secret => return Ok(()),
             AnsibleValueKind::Scalar(PlainValue::Str(text)) if is_template(text) => {
                 AnsibleValueKind::Withheld("an expression in an encrypted file: `ansible-vault view` shows it")
@@ -88,6 +106,7 @@ impl AnsibleVault {
             }
             AnsibleValueKind::Secret { .. } | AnsibleValueKind::Withheld(_) => return Ok(()),
         };
+        self.converted.borrow_mut().extend(digest.map(|digest| (digest, value.kind.clone())));
         Ok(())
     }
 

@@ -4,7 +4,7 @@ use super::ansible_value::{AnsibleValue, AnsibleValueKind, TOO_LARGE};
 use granit_parser::{Event, Parser, ScalarStyle, Span, StrInput};
 use std::collections::HashMap;
 use suil_base::core::PlainValue;
-use suil_base::data::{ResolvedScalar, YamlScalar, scalar_resolution::resolve_scalar};
+use suil_base::data::{ResolvedScalar, YamlScalar, scalar_resolution::resolve_scalar, yaml::name_invisible_character};
 
 /// The deepest nesting, and the largest number of values with aliases expanded.
 const MAX_DEPTH: usize = 64;
@@ -17,6 +17,15 @@ const SEVERAL_MERGES: &str = "it has several `<<`, and all are merged; some vers
 /// # Errors
 /// Why the text is not valid, with its line.
 pub fn parse_yaml(text: &str) -> Result<Option<AnsibleValue>, (usize, String)> {
+    parse_first_document(text).map_err(|(line, words)| {
+        // The parser often stumbles only on the next line.
+        let near = (1..).zip(text.lines()).skip(line.saturating_sub(2)).take(2);
+        let named = near.filter_map(|(line, text)| Some((line, name_invisible_character(text)?))).next();
+        named.map_or((line, words), |(line, name)| (line, format!("unexpected {name}: type the line again")))
+    })
+}
+
+fn parse_first_document(text: &str) -> Result<Option<AnsibleValue>, (usize, String)> {
     let mut options = granit_parser::Options::default();
     options.set_emit_comments(false);
     options.flow_nesting_limit = MAX_DEPTH;

@@ -40,6 +40,8 @@ pub struct InventoryReader<'a> {
     pub vault: Option<&'a AnsibleVault>,
     /// The vaults that could not be converted.
     pub vault_problems: Problems,
+    /// True if an encrypted file was skipped, because there is no password.
+    pub has_closed_vault: bool,
 }
 
 impl InventoryReader<'_> {
@@ -121,9 +123,7 @@ impl InventoryReader<'_> {
         let text = read_source_text(path, &shown)?;
         if text.starts_with("#!") {
             let what = format!("`{shown}` is a program that makes an inventory");
-            return Err(Problem::new(what).help(format!(
-                "save its result, and convert that: `ansible-inventory -i {shown} --list --yaml >inventory.yaml`"
-            )));
+            return Err(Problem::new(what).help(describe_export(shown.as_ref())));
         }
         if text.starts_with(VAULT_HEADER) {
             return Err(Problem::new(format!("`{shown}` is an encrypted inventory"))
@@ -153,9 +153,9 @@ impl InventoryReader<'_> {
             return Err(wrong(root.line, "expected groups, such as `web: {hosts: {…}}`"));
         };
         if let Some(plugin) = root.get("plugin") {
-            return Err(wrong(plugin.line, "it names a plugin that asks for the hosts").help(format!(
-                "save its result, and convert that: `ansible-inventory -i {shown} --list --yaml >inventory.yaml`"
-            )));
+            return Err(
+                wrong(plugin.line, "it names a plugin that asks for the hosts").help(describe_export(shown.as_ref()))
+            );
         }
         for (name, group) in groups {
             self.read_yaml_group(name, group, shown, 0)?;
@@ -354,6 +354,7 @@ impl InventoryReader<'_> {
                 Err(failure) => return self.report_vault(&shown, failure),
             },
             (true, None) => {
+                self.has_closed_vault = true;
                 let why = "encrypted: `--vault-password-file` takes it over";
                 return self.untaken.push(UntakenItem { is_secret: true, ..UntakenItem::new(&shown, 0, &name, why) });
             }
@@ -373,6 +374,12 @@ impl InventoryReader<'_> {
             Err((line, words)) => self.untaken.add(&shown, line, &name, &format!("not valid YAML: {words}")),
         }
     }
+}
+
+/// Without its plugins for variables, Ansible does not copy `group_vars` and decrypted vaults into the result.
+fn describe_export(inventory: &str) -> String {
+    let command = format!("ansible-inventory -i {inventory} --list --yaml --export >inventory.yaml");
+    format!("save its result, and convert that: `ANSIBLE_VARS_ENABLED= {command}`")
 }
 
 fn is_file_name(name: &str) -> bool {

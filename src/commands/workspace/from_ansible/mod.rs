@@ -9,6 +9,7 @@ mod ansible_value;
 mod ansible_vault;
 mod ansible_yaml;
 mod connection_variables;
+mod copied_variables;
 mod expression;
 mod host_range;
 mod inventory_reader;
@@ -68,6 +69,7 @@ pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Pat
         merges,
         vault: vault.as_ref(),
         vault_problems: Problems::new(),
+        has_closed_vault: false,
     };
     let mut layers = read_layers(reader, &found)?;
     let mut of_roles = RoleVariables::read(&found.playbooks, &config.list_role_folders(), &plays);
@@ -137,7 +139,13 @@ fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<Wo
     let to_real = |folder: &Path| ["group_vars", "host_vars"].map(|name| folder.join(name).canonicalize().ok());
     let mut seen = BTreeSet::new();
     let files = folders.filter(|folder| seen.insert(to_real(folder))).map(|folder| reader.read_variable_files(&folder));
-    let files = files.collect::<Result<_, _>>()?;
+    let files: Vec<_> = files.collect::<Result<_, _>>()?;
+    match reader.vault {
+        Some(vault) => copied_variables::encrypt_copies(&mut reader.inventory, &files, vault),
+        None if reader.has_closed_vault => copied_variables::withhold_possible_copies(&mut reader.inventory),
+        None => {}
+    }
+    copied_variables::remove_copies(&mut reader.inventory, &files);
     match reader.vault_problems.is_empty() {
         true => Ok(WorkspaceLayers::new(reader.inventory, files)),
         false => Err(reader.vault_problems),

@@ -20,6 +20,11 @@ fn get_invisible_name(c: char) -> Option<&'static str> {
     })
 }
 
+/// Names the first invisible character of a line, such as `no-break space (U+00A0)`.
+pub fn name_invisible_character(line: &str) -> Option<String> {
+    line.chars().find_map(|c| Some(format!("{} (U+{:04X})", get_invisible_name(c)?, u32::from(c))))
+}
+
 /// True for characters that no language needs inside a word.
 fn is_stray(c: char) -> bool {
     matches!(c, '\u{200b}' | '\u{2060}' | '\u{ad}' | '\u{feff}')
