@@ -14,6 +14,10 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use suil_base::core::Mask;
 use suil_hosts::plan::{Operation, Plan};
 
+/// The number of operations with other titles that an operation is compared with. Their titles may differ only in the
+/// name of the node. Comparing all would take quadratic time.
+const COMPARED: usize = 200;
+
 /// Renders the operations with at most `limit` lines of each content.
 pub fn render(limit: usize, plan: &Plan, addresses: &NodeAddresses, mask: &Mask, paint: Paint) -> String {
     let shown: Vec<_> = plan.nodes.iter().map(|node| (node.node.as_str(), summarize_trees(&node.operations))).collect();
@@ -52,20 +56,29 @@ fn find_shared_operations<'a>(
 ) -> FoundOperations<'a> {
     let mut operations: Vec<SharedOperation<'a>> = Vec::new();
     let mut by_key: HashMap<_, Vec<usize>> = HashMap::new();
+    let mut by_title: HashMap<&str, Vec<usize>> = HashMap::new();
     let mut groups: Vec<(Vec<usize>, Vec<usize>)> = Vec::new();
     let mut known_groups: HashMap<Vec<usize>, usize> = HashMap::new();
     for (n, (node, own)) in nodes.iter().enumerate().filter(|(_, (_, own))| !own.is_empty()) {
         let names = OwnNames::new(node, addresses);
         let mut sequence: Vec<usize> = Vec::new();
         let mut taken: HashSet<usize> = HashSet::new();
+        let mut first_free: HashMap<_, usize> = HashMap::new();
         for operation in own {
+            let namesakes = by_title.entry(&operation.change.title).or_default();
             let operation = SharedOperation::new(operation, &names, mask);
-            let alike = by_key.entry(operation.key()).or_default();
+            let (key, start) = (operation.key(), first_free.entry(operation.key()).or_default());
+            let alike = by_key.entry(key).or_default();
+            *start += alike.iter().skip(*start).take_while(|known| taken.contains(known)).count();
+            let next = alike.iter().skip(*start).take(COMPARED);
             // A node may have two equal operations, and both are shown.
-            let mut others = alike.iter().copied().filter(|known| !taken.contains(known));
-            let known = others.find(|known| operations.get_mut(*known).is_some_and(|known| known.merge(&operation)));
+            let mut others = next.chain(&*namesakes).copied().filter(|known| !taken.contains(known));
+            let known = others.find(|known| {
+                operations.get_mut(*known).is_some_and(|known| known.key() == key && known.merge(&operation))
+            });
             sequence.push(known.unwrap_or_else(|| {
                 alike.push(operations.len());
+                namesakes.push(operations.len());
                 operations.push(operation);
                 operations.len() - 1
             }));

@@ -260,9 +260,16 @@ fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: &mut Vec<Op
         pending.extend(now.into_iter().map(|(owed, reaction)| (reaction, owed)));
     }
     pending.sort_by_key(|(reaction, _)| reaction.turn);
+    let mut waiting: BTreeSet<ResourceId> = pending.iter().map(|(reaction, _)| reaction.id.clone()).collect();
+    let mut own_steps: BTreeMap<ResourceId, Vec<usize>> = BTreeMap::new();
+    for (at, step) in steps.iter().enumerate() {
+        step.ids
+            .iter()
+            .filter(|id| waiting.contains(id))
+            .for_each(|id| own_steps.entry(id.clone()).or_default().push(at));
+    }
     while !pending.is_empty() {
-        let is_other =
-            |own: &ResourceId, id: &ResourceId| id != own && pending.iter().any(|(other, _)| other.id == *id);
+        let is_other = |own: &ResourceId, id: &ResourceId| id != own && waiting.contains(id);
         let is_ready =
             |reaction: &ResourceReaction<'_>| !reaction.triggers().any(|(_, t)| is_other(&reaction.id, &t.on));
         let has_needs = |reaction: &ResourceReaction<'_>| !reaction.needs().any(|need| is_other(&reaction.id, &need));
@@ -270,7 +277,9 @@ fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: &mut Vec<Op
         let next = pending.iter().position(|(reaction, _)| is_ready(reaction) && has_needs(reaction));
         let next = next.or_else(|| pending.iter().position(|(reaction, _)| is_ready(reaction))).unwrap_or(0);
         let (reaction, owed) = pending.remove(next);
-        if let Some(step) = build_reaction_step(&reaction, owed, facts, steps, &changed) {
+        waiting.remove(&reaction.id);
+        let own = own_steps.remove(&reaction.id).unwrap_or_default();
+        if let Some(step) = build_reaction_step(&reaction, owed, facts, (steps, &own), &changed) {
             for id in &step.ids {
                 let turn = changed.entry(id.clone()).or_insert(step.turn);
                 *turn = (*turn).max(step.turn);
@@ -280,12 +289,13 @@ fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: &mut Vec<Op
     }
 }
 
-/// The operation of a resource with triggers, after the last change that triggers it or that it needs.
+/// The operation of a resource with triggers, after the last change that triggers it or that it needs. `own` has
+/// the indexes of the resource's other steps.
 fn build_reaction_step(
     reaction: &ResourceReaction<'_>,
     owed: PendingReaction,
     facts: &Facts,
-    steps: &[OperationDraft],
+    (steps, own): (&[OperationDraft], &[usize]),
     changed: &BTreeMap<ResourceId, OperationPosition>,
 ) -> Option<OperationDraft> {
     let asked: Vec<(usize, ResourceTrigger)> =
@@ -297,7 +307,7 @@ fn build_reaction_step(
     let last = asked.iter().filter_map(|(_, t)| changed.get(&t.on).copied()).max();
     // A start before the last change does not replace the restart: the service started with the old files.
     let after = |step: &&OperationDraft| last.is_none_or(|last| step.turn > last);
-    let own = steps.iter().filter(|s| s.ids.contains(&reaction.id)).filter(after);
+    let own = own.iter().filter_map(|at| steps.get(*at)).filter(after);
     let present: Vec<ResourceChange> = own.map(|s| s.change.clone()).collect();
     let installs = |step: &OperationDraft| step.change.brings.iter().any(|one| matches!(one, Effect::NewPackage(_)));
     let is_after_install = || steps.iter().any(|step| Some(step.turn) <= last && installs(step));
@@ -310,12 +320,8 @@ fn build_reaction_step(
     }
     let needed = reaction.needs().filter_map(|need| changed.get(&need).copied());
     let turn = needed.chain(last).fold(reaction.turn, Ord::max);
-    let mut triggered_by: Vec<ResourceId> = Vec::with_capacity(asked.len());
-    for (_, trigger) in asked {
-        if !triggered_by.contains(&trigger.on) {
-            triggered_by.push(trigger.on);
-        }
-    }
+    let mut named = BTreeSet::new();
+    let triggered_by = asked.iter().map(|(_, trigger)| &trigger.on).filter(|id| named.insert(*id)).cloned().collect();
     Some(OperationDraft {
         turn: (turn.0, turn.1, AFTER),
         module,

@@ -39,6 +39,12 @@ pub fn plan_changes(
     let mut expected = effects.expected.take();
     let mut problems = Problems::new();
     let mut planned = ChangeList::default();
+    let mut owners: BTreeMap<String, Vec<Arc<dyn Resource>>> = BTreeMap::new();
+    for resource in resources.iter().chain(&effects.settled) {
+        if let Some((path, _)) = resource.claim() {
+            owners.entry(path.to_owned()).or_default().push(resource.clone());
+        }
+    }
     for index in order {
         let Some(resource) = resources.get(index) else { continue };
         let mut changes = match compare_resource(&**resource, expected.as_ref().unwrap_or(found), effects, force) {
@@ -51,7 +57,8 @@ pub fn plan_changes(
         if changes.is_empty() {
             continue;
         }
-        cover_private_lines(&mut changes, &**resource, found, resources.iter().chain(&effects.settled));
+        let owners = resource.claim().and_then(|(path, _)| owners.get(path));
+        cover_private_lines(&mut changes, &**resource, found, owners.map_or(&[], Vec::as_slice));
         effects.changed.insert(resource.id());
         effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
         effects.settled.push(resource.clone());

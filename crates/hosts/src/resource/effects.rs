@@ -53,12 +53,13 @@ impl PlannedEffects {
 
     /// True if the plan installs a package earlier, which may provide what is missing now.
     pub fn any_package(&self) -> bool {
-        self.brought.iter().any(|b| matches!(b, Effect::Package(_)))
+        matches!(self.brought.range(Effect::Package(String::new())..).next(), Some(Effect::Package(_)))
     }
 
     /// True if the plan installs a new package earlier, other than `name`.
     pub fn any_new_package_but(&self, name: &str) -> bool {
-        self.brought.iter().any(|b| matches!(b, Effect::NewPackage(new) if new != name))
+        let mut first = self.brought.range(Effect::NewPackage(String::new())..).take(2);
+        first.any(|effect| matches!(effect, Effect::NewPackage(new) if new != name))
     }
 
     /// True if an earlier operation fills or replaces a folder above `path`.

@@ -9,13 +9,13 @@ use std::sync::Arc;
 
 /// Adds placeholders for the private lines in the texts that `changes` of `resource` replace.
 ///
-/// A line may be shown if one of `resources` contains it, or if all users of the node can read the file. In the latter
+/// A line may be shown if one of the `owners` of the file contains it, or if all users of the node can read the file. In the latter
 /// case, values that are secrets by their names are replaced. `found` are the facts before the run.
-pub fn cover_private_lines<'a>(
+pub fn cover_private_lines(
     changes: &mut [ResourceChange],
     resource: &dyn Resource,
     found: &Facts,
-    resources: impl Iterator<Item = &'a Arc<dyn Resource>>,
+    owners: &[Arc<dyn Resource>],
 ) {
     let texts = changes.iter_mut().filter_map(|change| change.diff.text.as_mut());
     let mut texts = texts.filter(|text| !text.before.is_empty()).peekable();
@@ -23,9 +23,7 @@ pub fn cover_private_lines<'a>(
         return;
     }
     let public = is_readable_by_all(resource, found);
-    let path = resource.claim().map(|(path, _)| path);
-    let owners = resources.filter(|other| path.is_some() && other.claim().map(|(path, _)| path) == path);
-    let wanted: BTreeSet<String> = owners.flat_map(|owner| list_wanted_lines(&**owner, found)).collect();
+    let wanted: BTreeSet<String> = owners.iter().flat_map(|owner| list_wanted_lines(&**owner, found)).collect();
     for text in texts {
         let after: BTreeSet<&str> = if text.shared { BTreeSet::new() } else { text.after.lines().collect() };
         let own = text.before.lines().filter(|line| !line.trim().is_empty());
@@ -61,7 +59,9 @@ fn is_readable_by_all(resource: &dyn Resource, facts: &Facts) -> bool {
             let folders = std::iter::successors(Some(parent_folder(path)), |folder| {
                 (*folder != "/").then(|| parent_folder(folder))
             });
-            folders.filter_map(|folder| find_request(folder, facts)).all(|request| is_open_to_all(request, facts))
+            folders
+                .filter_map(|folder| facts.find(PATH_FACT, folder))
+                .all(|(request, _)| is_open_to_all(request, facts))
         })
 }
 
@@ -75,13 +75,6 @@ fn is_open_to_all(request: &FactRequest, facts: &Facts) -> bool {
         _ => 0o004,
     };
     access.mode.is_some_and(|mode| mode & needed != 0)
-}
-
-/// The request for the facts of a path.
-fn find_request<'a>(path: &str, facts: &'a Facts) -> Option<&'a FactRequest> {
-    let from = FactRequest { kind: PATH_FACT, args: vec![path.to_owned()] };
-    let (request, _) = facts.answers.range(from..).next()?;
-    (request.kind == PATH_FACT && request.args.first().is_some_and(|asked| asked == path)).then_some(request)
 }
 
 #[cfg(test)]

@@ -99,8 +99,7 @@ impl Resource for LinkResource {
             return;
         };
         let real = self.absolute_target().unwrap_or_default();
-        let there =
-            facts.iter().find(|(request, _)| request.kind == path::PATH_FACT && request.args.first() == Some(&real));
+        let there = facts.find(path::PATH_FACT, &real);
         let there = match there {
             Some((_, FactAnswer::Known(fields))) => fields.clone(),
             _ => FactFields::from_pairs([("type", "missing")]),

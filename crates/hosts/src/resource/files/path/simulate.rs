@@ -1,6 +1,6 @@
 //! Changes the facts about a path to the expected result of a run.
 
-use super::{PATH_FACT, is_below};
+use super::PATH_FACT;
 use crate::resource::{FactAnswer, FactFields, FactRequest, Facts, FileContent};
 
 /// Applies `change` to all answers about `path`, whichever details were requested.
@@ -33,11 +33,11 @@ pub fn forget_content(facts: &mut Facts, path: &str) {
 
 /// Makes all paths in `folder` missing.
 pub fn simulate_emptied_folder(facts: &mut Facts, folder: &str) {
-    let is_inside = |path: &String| path != folder && is_below(path, folder);
-    for (request, answer) in &mut facts.answers {
-        if let (PATH_FACT, true, FactAnswer::Known(fields)) =
-            (request.kind, request.args.first().is_some_and(is_inside), answer)
-        {
+    // The paths in a folder are neighbours in the order of the requests, and `0` is the character after `/`.
+    let [first, end] =
+        ['/', '0'].map(|c| FactRequest::new(PATH_FACT, [&*format!("{}{c}", folder.trim_end_matches('/'))]));
+    for (request, answer) in facts.answers.range_mut(first..end) {
+        if let (true, FactAnswer::Known(fields)) = (request.args.first().is_some_and(|path| path != folder), answer) {
             *fields = build_missing_fields(fields);
         }
     }
