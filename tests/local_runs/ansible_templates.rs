@@ -1,6 +1,7 @@
 //! The dialects of templates, and fields that are not set, from the module's code to the file on the node.
 
-use crate::common::node_sandbox::NodeSandbox;
+use crate::common::node_sandbox::{NODE, NodeSandbox};
+use crate::common::processes::CommandOutput;
 
 const SCHEMA: &str = "b = t.string(optional = True), free = t.any(optional = True), \
     sites = t.list(t.object(name = t.string(), port = t.port(optional = True)), default = [])";
@@ -88,4 +89,47 @@ fn an_unknown_name_gets_the_near_one_or_the_dialect() {
         let done = build_workspace(first, "template = \"t.j2\"", template).suil(&["validate"]);
         assert!(done.status == 1 && done.stderr.contains(want), "{}", done.stderr);
     }
+}
+
+#[test]
+fn a_template_that_meant_something_else_in_an_earlier_version_gets_a_warning() {
+    let content = "content = render(\"t.j2\", config, own = {\"key\": None})";
+    for (template, text, place) in [
+        ("{{ 2 | bool }}", "False", "t.j2:1:8"),
+        ("{{ 'yes' | bool }} {{ 'enabled' | bool }}", "True False", "t.j2:1:35"),
+        ("{{ sites | bool }}", "False", "t.j2:1:12"),
+        ("{{ own.key is defined }}", "False", "t.j2:1:4"),
+        ("{{ none_ is defined }} {{ own['key'] | default(1) }}", "False 1", "t.j2:1:27"),
+        (
+            "{{ 'no' | bool }} {{ [] | bool }} {{ b is defined }} {{ sites[1].port | default(1) }}",
+            "False False False 1",
+            "",
+        ),
+        ("{{ own.key is defined and own.key }} {{ own.key | default(1, true) }}", "False 1", ""),
+    ] {
+        let (written, said) = apply(&build_workspace("", content, template));
+        assert_eq!(written, text);
+        assert_eq!(said.matches("warning").count(), usize::from(!place.is_empty()), "{template}: {said}");
+        assert!(said.contains(place), "{template}: {said}");
+    }
+}
+
+#[test]
+fn a_node_without_facts_does_not_hide_a_later_error() {
+    let content = "template = \"t.j2\", dialect = \"ansible\"";
+    let said =
+        build_workspace("", content, "{{ ansible_fqdn }} {{ no_such_name }}").suil(&["validate"]).expect(0).stderr;
+    assert!(said.contains("t.j2:1:23") && said.contains("with example facts"), "{said}");
+    assert_eq!(build_workspace("", content, "{{ ansible_fqdn }}").suil(&["validate"]).expect(0).stderr, "");
+}
+
+/// Without a memory of its results, each of the trials would compute the hash again.
+#[test]
+fn a_password_is_hashed_once_for_all_trials() {
+    let template = "{{ 'word' | password_hash('sha512', 'salt', rounds=100000) }}";
+    let sandbox = build_workspace("", "template = \"t.j2\", dialect = \"ansible\"", template);
+    sandbox.data(&format!("app: {{free: {{{}}}}}\n", (0..500).map(|n| format!("k{n}: v, ")).collect::<String>()));
+    let resource = format!("file {}/out", sandbox.node().display());
+    let limited = format!("ulimit -t 60; exec {} explain --resource {NODE} '{resource}'", sandbox.suil_path());
+    CommandOutput::from(sandbox.command_of("sh", &["-c", &limited]).output().expect("sh runs")).expect(0);
 }

@@ -5,7 +5,7 @@ use super::render_context::RenderState;
 use super::rewritten_template::{RewrittenTemplate, TemplateEdit};
 use super::template_error::{self, wrap_problem};
 use super::{ModuleFiles, TemplateWhitespace, check_relative_path};
-use super::{ansible, build_environment, missing_values, print_value, template_header};
+use super::{ansible, build_environment, changed_meanings, missing_values, print_value, template_header};
 use crate::core::source_text::{decode_source_text, normalize_source_text};
 use crate::core::{FileId, Place, Problem};
 use minijinja::Environment;
@@ -77,7 +77,7 @@ impl TemplateEngine {
             environment.set_syntax(template_header::read_header(file, environment.syntax())?);
         }
         missing_values::add_functions(&mut environment);
-        ansible::add_bool_filter(&mut environment);
+        changed_meanings::add_bool_filter(&mut environment);
         if dialect == TemplateDialect::Ansible {
             ansible::add_functions(&mut environment, &folder.files);
         }
@@ -131,9 +131,10 @@ fn rewrite_template(file: FileId, dialect: TemplateDialect, syntax: &SyntaxConfi
     // The header may contain delimiters. Blanks in its place keep the positions.
     let body = " ".repeat(header) + text.get(header..).unwrap_or_default();
     let mut edits = missing_values::collect_edits(&body, syntax);
-    if dialect == TemplateDialect::Ansible {
-        edits.extend(ansible::collect_edits(&body, syntax));
-    }
+    edits.extend(match dialect {
+        TemplateDialect::Ansible => ansible::collect_edits(&body, syntax),
+        TemplateDialect::Suil => changed_meanings::collect_edits(&body, syntax),
+    });
     // Other edits come after the first delimiter.
     edits.extend((header > 0).then(|| TemplateEdit { at: 0, away: header, words: String::new() }));
     let rewritten = RewrittenTemplate::with_edits(&text, edits).into_owned();

@@ -6,6 +6,8 @@ use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use minijinja::{Error, State};
 use sha2::Digest;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 pub const FILTERS: &[FilterDefinition] = &[
     ("hash", "hashtype", |_, call| digest_text(call, call.text("hashtype", "sha1")?)),
@@ -79,12 +81,25 @@ fn hash_password(_: &mut State, call: &FilterCall) -> FilterResult {
     let params = (rounds <= MOST_ROUNDS).then(|| sha_crypt::Params::new(rounds as u32).ok()).flatten();
     let params = params.ok_or_else(|| call.refuse("needs 1,000 to 1,000,000 rounds"))?;
     let password = call.input_string()?.as_bytes();
-    let (id, hash) = match is_long {
-        true => (6, encode_crypt(&sha_crypt::sha512_crypt(password, salt.as_bytes(), params))),
-        false => (5, encode_crypt(&sha_crypt::sha256_crypt(password, salt.as_bytes(), params))),
-    };
     let rounds = if rounds == 5000 { String::new() } else { format!("rounds={rounds}$") };
-    Ok(format!("${id}${rounds}{salt}${hash}").into())
+    let head = format!("${}${rounds}{salt}$", if is_long { 6 } else { 5 });
+    let known = find_hash(sha2::Sha256::new().chain_update(&head).chain_update(password).finalize().into());
+    let hash = known.get_or_init(|| match is_long {
+        true => encode_crypt(&sha_crypt::sha512_crypt(password, salt.as_bytes(), params)),
+        false => encode_crypt(&sha_crypt::sha256_crypt(password, salt.as_bytes(), params)),
+    });
+    Ok(format!("{head}{hash}").into())
+}
+
+/// A hash is slow on purpose, and a template is rendered for each node and each trial. So each is computed once.
+fn find_hash(inputs: [u8; 32]) -> Arc<OnceLock<String>> {
+    const MOST_KEPT: usize = 10_000;
+    static HASHES: Mutex<BTreeMap<[u8; 32], Arc<OnceLock<String>>>> = Mutex::new(BTreeMap::new());
+    let mut hashes = HASHES.lock().unwrap_or_else(PoisonError::into_inner);
+    if hashes.len() >= MOST_KEPT {
+        hashes.clear();
+    }
+    Arc::clone(hashes.entry(inputs).or_default())
 }
 
 const CRYPT_DIGITS: &[u8; 64] = b"./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";

@@ -21,6 +21,7 @@ mod variable_template;
 mod yaml_text;
 
 pub use magic_variables::{Omit, explain_missing_name, find_variable, warn_of_differing_facts};
+pub use number_filters::to_bool;
 pub use source_edits::collect_edits;
 pub use variable_template::{VariableEvaluation, VariableTemplate};
 
@@ -63,13 +64,6 @@ pub fn list_filters() -> Vec<&'static str> {
 
 pub fn list_tests() -> Vec<&'static str> {
     value_tests::TESTS.iter().flat_map(|(names, ..)| names.split(' ')).collect()
-}
-
-/// Adds `bool`, which is Ansible's in both dialects.
-pub fn add_bool_filter(environment: &mut Environment<'static>) {
-    environment.add_filter("bool", |state: &State, value: Value| {
-        minijinja::filters::bool(state, &value).map(|_| number_filters::to_bool(&value))
-    });
 }
 
 pub fn add_functions(environment: &mut Environment<'static>, files: &Arc<dyn ModuleFiles>) {

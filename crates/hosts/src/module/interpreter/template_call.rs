@@ -35,7 +35,10 @@ impl ModuleContext {
         let dialect = dialect.map_or_else(|| self.read_module_dialect(), Ok)?;
         let mut unset = BTreeSet::new();
         collect_null_keys(&vars, &mut unset);
-        let request = RenderRequest { name, vars: &vars, dialect, unset };
+        let mut of_config = BTreeSet::new();
+        collect_null_keys(&self.config().plain, &mut of_config);
+        let passed_none = &unset - &of_config;
+        let request = RenderRequest { name, vars: &vars, dialect, unset, passed_none };
         let rendered = self.inner.templates().render_request(&request)?;
         self.config().add_warnings(rendered.warnings);
         if let Some(story) = &self.story {
