@@ -52,6 +52,7 @@ mod outside_links; // links of a workspace or tree that lead elsewhere
 mod run_records; // `.runs/`: list, show, diff, prune, report
 mod saved_plans; // `suil plan --out` and `suil apply PLAN`
 mod ssh_logins; // logins to an sshd on this machine, beside ssh
+mod stock_line_breaks;
 mod stock_modules; // the modules inside the binary, and data-example
 mod strange_repositories; // programs that a cloned repository names
 mod system_resources; // packages, services, users: facts in, plan out

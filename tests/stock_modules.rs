@@ -141,7 +141,7 @@ fn modules_refuse_exactly_the_systems_that_the_manual_names() {
     crate::common::processes::CommandOutput::from(output).expect(0);
 }
 
-fn find_stock_module(_: LoadScope, name: &str) -> Option<Arc<dyn ModuleFiles>> {
+pub fn find_stock_module(_: LoadScope, name: &str) -> Option<Arc<dyn ModuleFiles>> {
     Some(Arc::new(stock_modules().find(|folder| folder.name == name)?))
 }
 
@@ -155,4 +155,19 @@ fn postgresql_warns_only_of_rules_that_no_new_rule_covers() {
     script.env("path", old.path()).env("rules", "host app app,report ::1/128 md5\nhost all ben ::1/128 md5\n");
     let lost = "the rule `host app anna ::1/128 md5`\nthe rule `host replication ben ::1/128 md5`\n";
     crate::common::processes::CommandOutput::from(script.output().expect("sh runs")).is(0, lost, "");
+}
+
+#[test]
+fn postgresql_knows_wider_networks_and_other_methods_for_passwords() {
+    let old = tempfile::NamedTempFile::new().expect("a file");
+    let covered =
+        ["10.1.2.0/24 md5", "10.1.0.7/32 password", "2001:db8:0:1::/64 md5", "2001:DB8::1/128 md5", "::1/128 md5"];
+    let lost = ["10.2.0.0/24 md5", "10.0.0.0/8 md5", "10.1.2.0/24 trust", "2001:db9::/64 md5", "::2/128 md5"];
+    let write = |rules: &[&str], form: &str| rules.iter().map(|rule| form.replace('@', rule)).collect::<String>();
+    std::fs::write(old.path(), write(&[covered, lost].concat(), "hostssl app app @\n")).expect("a file");
+    let mut script = std::process::Command::new("sh");
+    script.arg(concat!(env!("CARGO_MANIFEST_DIR"), "/modules/postgresql/templates/read-old-rules.sh"));
+    let rules = write(&["10.1.0.0/16", "2001:db8::/32", "::1/128"], "host app app @ scram-sha-256\n");
+    let output = script.env("path", old.path()).env("rules", rules).output().expect("sh runs");
+    crate::common::processes::CommandOutput::from(output).is(0, &write(&lost, "the rule `hostssl app app @`\n"), "");
 }

@@ -1,3 +1,5 @@
+load("@stock//packages/code/patterns.star", "LINE")
+
 Config = schema(
     groups = t.list(
         t.object(
@@ -24,7 +26,7 @@ Config = schema(
             ssh_keys = t.list(t.string(), default = [], doc = "public keys that may log in, each a line as in authorized_keys"),
             admin = t.bool(default = False, doc = "may do everything through sudo. A written `no` also removes a file /etc/sudoers.d/NAME of others, and with it the administrators' group, unless `groups` contains it; the default removes only what suil has added"),
             admin_password = t.bool(default = False, doc = "sudo asks for the password"),
-            sudo = t.list(t.string(), default = [], doc = "further rules of sudo for this user, each a line as in sudoers(5)"),
+            sudo = t.list(t.string(pattern = LINE), default = [], doc = "further rules of sudo for this user, each a line as in sudoers(5)"),
             absent = t.bool(default = False, doc = "remove the user; the home folder is kept"),
         ),
         default = [],

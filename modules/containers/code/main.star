@@ -57,6 +57,9 @@ def podman(config):
 
 # The kind `container` reads this file when it fetches an image.
 def logins(config):
+    for registry in config.registries:
+        if len((registry.password or "").strip().splitlines()) > 1:
+            fail("containers: the password for `%s` has several lines, expected one" % registry.address)
     lines = ["%s %s %s\n" % (registry.address, registry.user, registry.password) for registry in config.registries if registry.user]
     if not lines:
         return file("/etc/containers/registry-logins", ensure = "absent")

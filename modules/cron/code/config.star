@@ -1,3 +1,5 @@
+load("@stock//packages/code/patterns.star", "LINE")
+
 NAME = "[A-Za-z0-9_-]+"
 
 Config = schema(
@@ -13,7 +15,7 @@ Config = schema(
         doc = "jobs by name",
     ),
     files = t.map(
-        t.list(t.string(), min = 1),
+        t.list(t.string(pattern = LINE), min = 1),
         keys = t.string(pattern = NAME),
         default = {},
         doc = "whole files in /etc/cron.d by name, each with its lines",

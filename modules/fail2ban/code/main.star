@@ -10,7 +10,7 @@ def resources(config):
         fail("fail2ban: not supported on family `%s`, expected one of %s" % (family, ", ".join(sorted(FAMILIES))))
     for name, options in config.jails.items():
         for text in [name] + options.keys() + options.values():
-            if "\n" in text.strip():
+            if len(text.strip().splitlines()) > 1:
                 fail("fail2ban: jail `%s` has a value of several lines, expected one" % name)
 
     # Bans go through nftables. Where that is missing, fail2ban reports bans that have no effect.

@@ -26,7 +26,8 @@ def resources(config):
     given = sized(config) | dict(config.settings.items())
     check_socket_login(given)
     settings = {key: for_server(key, given[key]) for key in sorted(given)}
-    conf = file(path, content = render("suil.cnf.j2", config, lines = [line_of(*pair) for pair in settings.items()]), validate = CHECK)
+    text = render("suil.cnf.j2", config, lines = [line_of(*pair) for pair in settings.items()])
+    conf = file(path, content = text, validate = CHECK)
     server = service("mariadb", enabled = True, running = True, restart_on = [conf])
     cleanup = [clean("remove users without a name", "%s | mariadb" % NAMELESS, NAMELESS, server)]
     if "test" not in [d.name for d in config.databases]:
@@ -42,9 +43,18 @@ def resources(config):
     )
     port = settings.get("port", "3306")
     ports = [selinux_port(port, type = "mysqld_port_t")] if port.isdigit() and int(port) not in [0, 3306] else []
-    checks = [keep_addresses("mariadb", "mariadb", path, [conf]) if listen else None, names_with_capitals(settings, conf)]
+    checks = [keep_addresses("mariadb", "mariadb", path, [conf]) if listen else None, names_with_capitals(settings, conf), check_include(path, text, conf)]
     order = wait_for_addresses("mariadb", (config.listen if listen else bound).split(","))
     return [package("mariadb-server")] + ports + checks + [conf, order, server, in_use] + cleanup + content(config) + [logins(config, server), wider_rights(config, server), unwritable_logs(settings, server)]
+
+# A `my.cnf` that was written by hand may not include the folder of suil's file.
+def check_include(path, text, conf):
+    return in_force(
+        "files that MariaDB reads",
+        read = assign(own = path, text = text.rstrip("\n")) + render("read-includes.sh"),
+        blocks = [conf],
+        help = "add this line at its end: `!includedir %s/`. The other files in that folder then apply, too" % path.rpartition("/")[0],
+    )
 
 # The server starts without such a log, and still reports it as on.
 def unwritable_logs(settings, server):

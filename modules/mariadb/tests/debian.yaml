@@ -6,6 +6,7 @@ config:
 resources:
   - package mariadb-server
   - in_force addresses of mariadb before suil
+  - in_force files that MariaDB reads
   - file /etc/mysql/mariadb.conf.d/60-suil.cnf:
       content: |
         # Written by suil.

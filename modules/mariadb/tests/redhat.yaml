@@ -2,6 +2,7 @@ node: {family: redhat, release: 9}
 resources:
   - package mariadb-server
   - in_force addresses of mariadb before suil
+  - in_force files that MariaDB reads
   - file /etc/my.cnf.d/suil.cnf
   - service mariadb
   - in_force settings of MariaDB

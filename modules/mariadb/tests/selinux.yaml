@@ -5,6 +5,7 @@ resources:
   - package mariadb-server
   - selinux_port 3344/tcp: {type: mysqld_port_t}
   - in_force addresses of mariadb before suil
+  - in_force files that MariaDB reads
   - file /etc/my.cnf.d/suil.cnf
   - service mariadb
   - in_force settings of MariaDB

@@ -20,6 +20,7 @@ MAIN = "/etc/nginx/nginx.conf"
 def resources(config):
     check_default_sites(config.sites)
     check_names(config.sites)
+    warn_of_closed_ports(config.sites)
     family = config.suil.family
     if family not in SYSTEMS:
         fail("nginx: this module does not support family `%s`, expected one of %s" % (family, ", ".join(SYSTEMS)))
@@ -196,6 +197,18 @@ def folders_of_others(sites, needs):
         help = "give them to the user of the pool, or set `user` of the pool to their owner",
         needs = needs,
     ) if reads else None
+
+def warn_of_closed_ports(sites):
+    firewall = module_config("firewall")
+    if not firewall or firewall.get("incoming") != "drop" or firewall.get("extra"):
+        return
+    ranges = [rule["port"].split("-") for rule in firewall["allow"] if rule["protocol"] == "tcp"]
+    for port, name in {port: site.name for site in sites for port in list_ports(site)}.items():
+        if not [ends for ends in ranges if int(ends[0]) <= port and port <= int(ends[-1])]:
+            warn(
+                "the firewall closes port %d of the site `%s`" % (port, name),
+                help = "add `{port: %d}` to `firewall.allow`, with `from: 127.0.0.1` if the site is only for localhost" % port,
+            )
 
 def list_ports(site):
     return [site.listen] + ([443] if site.certificate else [])

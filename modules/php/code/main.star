@@ -42,8 +42,9 @@ def resources(config):
         help = "remove the other setting, or change the data",
         needs = packages + changing + [server],
     )
+    apache = check_apache(config, settings)
     booleans = php_booleans(config.suil.family) if pools else []
-    return packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, socket_owner(config, at), in_use, pools_of_others(config, at), ending_sockets(config, at, pools), extensions_in_force(config, at, packages)]
+    return [apache] + packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, socket_owner(config, at), in_use, pools_of_others(config, at), ending_sockets(config, at, pools), extensions_in_force(config, at, packages)]
 
 # An administrator may have switched one off on purpose, such as a debugger. So suil does not switch it on.
 def extensions_in_force(config, at, needs):
@@ -54,6 +55,16 @@ def extensions_in_force(config, at, needs):
         help = "run `phpenmod -s fpm NAME`, or install its package with `packages.install` instead",
         needs = needs,
     ) if names and config.suil.family == "debian" else None
+
+# With mod_php, Apache runs PHP itself. Without a pool, the settings would then reach no site at all.
+def check_apache(config, settings):
+    return in_force(
+        "settings of PHP for Apache",
+        read = render("read-apache.sh"),
+        warning = "`php.settings` do not apply to the sites of Apache" if config.pools else None,
+        blocks = None if config.pools else [settings],
+        help = "this module configures FPM. Pass the requests of Apache to FPM, or write a file in the `conf.d` of mod_php",
+    ) if config.settings else None
 
 def find_web_user():
     return (module_config("nginx") or {}).get("user")
@@ -214,6 +225,8 @@ WORDS = ["", "yes", "no", "on", "off", "true", "false", "none", "null"]
 
 # `E_ALL & ~E_NOTICE` is an expression, and a name in capitals with an underscore is a constant.
 def format_value(name, value):
+    if "${" in value:
+        warn("`%s` has `${…}`, which PHP now gets as text" % name, help = "write the value of the variable instead")
     is_word = value.lower() in WORDS and not name.endswith("samesite")
     is_constant = value.isupper() and "_" in value and value.replace("_", "").isalnum()
     return value if is_word or is_constant or name == "error_reporting" else quote.php(value)

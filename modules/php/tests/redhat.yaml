@@ -4,6 +4,7 @@ config:
   settings: {date.timezone: Europe/Dublin}
   pools: [{name: www, user: shop}]
 resources:
+  - in_force settings of PHP for Apache
   - package php-fpm
   - package php-mysqlnd
   - package php-gd

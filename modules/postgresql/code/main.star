@@ -188,6 +188,8 @@ def redhat(config):
 def conf(path, settings, check):
     lines = ["%s = %s\n" % (key, quote.postgresql(settings[key])) for key in sorted(settings)]
     for key in settings:
+        if "\\" in settings[key]:
+            warn("`settings.%s` has a backslash, which is no longer an escape" % key, help = "write each character as the server should get it")
         if "\n" in settings[key]:
             fail("postgresql: the setting `%s` has more than one line" % key)
     return file(path, content = "# Written by suil.\n" + "".join(lines), validate = check)

@@ -258,7 +258,7 @@ def options(config):
 def check_option(field, name, value):
     if name.lower().split()[:1] == ["match"]:
         fail("ssh: `%s` is in `%s`, expected it in the field `match`, as `match: {Group sftponly: {X11Forwarding: no}}`" % (name, field))
-    if "\n" in name + value.strip():
+    if len((name + " " + value.strip()).splitlines()) > 1:
         fail("ssh: `%s` in `%s` has several lines, expected one" % (name, field))
 
 # Options for some users only. They come after all others, because a Match block ends only at the next one.

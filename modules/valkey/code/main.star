@@ -178,6 +178,6 @@ def settings(config):
         all += [(key, '""')] if key == "save" else []
         all += [(key, rule) for rule in split_rules(config)] if key == "save" else [(key, config.settings[key])]
     for key, value in all:
-        if "\n" in value:
+        if "\n" in value or "\r" in value:
             fail("valkey: the value of `%s` has more than one line" % key)
     return all

@@ -5,6 +5,10 @@ before: |
   printf '[mysqld]\nbind-address=0.0.0.0\nmax-connections = 77\n' >/etc/mysql/mariadb.conf.d/99-local.cnf
 whole: is 7 sql 'SELECT * FROM shop.orders'
 steps:
+  - run: cd /etc/mysql; mv my.cnf old.cnf; echo '[mysqld]' >my.cnf
+    data: "modules: [mariadb]"
+    fails: ["/etc/mysql/my.cnf does not include", "`!includedir /etc/mysql/mariadb.conf.d/`"]
+    holds: "[ ! -e /etc/mysql/mariadb.conf.d/60-suil.cnf ] || exit; mv /etc/mysql/old.cnf /etc/mysql/my.cnf"
   - data: |
       modules: [mariadb]
       mariadb:

@@ -11,7 +11,16 @@ before: |
   systemctl enable nginx; systemctl restart nginx
 whole: is hand get hand /; has /bin/bash getent passwd web
 steps:
-  - data: |
+  - run: |
+      install_packages libapache2-mod-php8.2
+      echo 'Listen 8088' >/etc/apache2/ports.conf; systemctl restart apache2
+    data: |
+      modules: [php]
+      php: {settings: {memory_limit: 300M}}
+    fails: [Apache runs PHP itself, data/roles/]
+    holds: "[ ! -e /etc/php/8.2/fpm/conf.d/99-suil.ini ]"
+  - run: systemctl disable -q --now apache2
+    data: |
       modules: [php]
       php: {settings: {memory_limit: 300M}}
     fails: ["`memory_limit` is `64M`, not `300M`, because of /etc/php/8.2/fpm/conf.d/zz-local.ini:1"]
