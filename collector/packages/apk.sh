@@ -55,7 +55,7 @@ apk_remove() {
     case $apk_said in
         *'not removed due to:'*)
             apk_said=$(printf '%s\n' "$apk_said" | sed -n '/not removed due to:/,/^$/s/^  //p')
-            fail "refused: other packages need them$lib_newline$apk_said"
+            package_refuse "other packages need them$lib_newline$apk_said"
             return 1
             ;;
     esac

@@ -207,7 +207,7 @@ apt_refuse() {
     done
     set +f
     IFS=$apt_ifs
-    [ -z "$apt_bad" ] || fail "refused: apt would $apt_bad"
+    [ -z "$apt_bad" ] || package_refuse "apt would $apt_bad"
 }
 
 # True if apt has installed NAME by itself, and only as a recommendation of packages that the simulation removes. Such a plugin

@@ -75,7 +75,7 @@ dnf_change() {
     dnf_wait
     if [ "$package_verb" = remove ]; then
         if ! package_allows removals && ! dnf_words=$(rpm -e --test --allmatches -- "$@" 2>&1); then
-            fail "refused: other packages need them$lib_newline$dnf_words"
+            package_refuse "other packages need them$lib_newline$dnf_words"
             return 1
         fi
         # dnf5 prints its table even if it should be quiet.

@@ -167,6 +167,12 @@ has_any_package() {
     return 1
 }
 
+# package_refuse WHY: ends a transaction that would do more than the data allows. suil explains this status.
+package_refuse() {
+    printf 'refused: %s\n' "$1" >&2
+    exit 77
+}
+
 package_allows() {
     case ",$package_allow," in *",$1,"*) return 0 ;; esac
     return 1

@@ -85,7 +85,7 @@ zypper_refuse() {
     done
     set +f
     IFS=$zypper_ifs
-    [ -z "$zypper_bad" ] || fail "refused: zypper would $zypper_bad"
+    [ -z "$zypper_bad" ] || package_refuse "zypper would $zypper_bad"
 }
 
 # zypper_edition NAME PATTERN: prints the newest offered version that fits. zypper itself knows no patterns.

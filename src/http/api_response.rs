@@ -3,7 +3,9 @@
 use crate::ui::hidden_characters::escape_json;
 use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse, Response};
-use suil_base::core::{PlainValue, Problem, Problems, mask::mask_url_passwords, problem::ProblemKind};
+use suil_base::core::{
+    PlainValue, Problem, Problems, mask::mask_url_passwords, output_mask::mask_output, problem::ProblemKind,
+};
 
 /// A value; `version` is added in front.
 pub struct ApiResponse(pub PlainValue);
@@ -43,8 +45,9 @@ fn respond_with_plain(status: StatusCode, value: &PlainValue) -> Response {
     respond_with_json(status, &value.to_json_line())
 }
 
-/// The response contains no passwords of addresses and no terminal control characters.
+/// The response contains no secrets, no passwords of addresses and no terminal control characters.
 fn respond_with_json(status: StatusCode, json: &str) -> Response {
+    let json = &mask_output(json);
     (status, [(header::CONTENT_TYPE, "application/json")], format!("{}\n", escape_json(&mask_url_passwords(json))))
         .into_response()
 }

@@ -46,7 +46,7 @@ pub use progress::{ProgressOutcome, ProgressView};
 pub use table::TextTable;
 
 use std::io::{ErrorKind, Write};
-use suil_base::core::Problem;
+use suil_base::core::{Problem, output_mask::mask_output};
 
 /// When output is coloured.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -68,12 +68,12 @@ pub fn set_colour(colour: ColourChoice) {
     choice.write_global();
 }
 
-/// Writes `text` to stdout. It is no error if the reader has closed the pipe (`suil nodes | head`).
+/// Writes `text` to stdout, without secrets. It is no error if the reader has closed the pipe (`suil nodes | head`).
 ///
 /// # Errors
 /// The output could not be written completely, for example because the disk is full.
 pub fn print_stdout(text: &str) -> Result<(), Problem> {
-    write_and_flush(anstream::stdout().lock(), text.as_bytes())
+    write_and_flush(anstream::stdout().lock(), mask_output(text).as_bytes())
 }
 
 /// The same for data that is not suil's own text: a decrypted value, a JSON document. It is written unchanged.
@@ -91,10 +91,10 @@ fn write_and_flush(mut stdout: impl Write, bytes: &[u8]) -> Result<(), Problem> 
     }
 }
 
-/// Writes `text` to stderr. A failure is ignored, since it could not be reported.
+/// Writes `text` to stderr, without secrets. A failure is ignored, since it could not be reported.
 pub fn print_stderr(text: &str) {
     let mut stderr = anstream::stderr().lock();
-    let _ = stderr.write_all(text.as_bytes()).and_then(|()| stderr.flush());
+    let _ = stderr.write_all(mask_output(text).as_bytes()).and_then(|()| stderr.flush());
 }
 
 /// The columns of the terminal behind stdout; `None` if it is a pipe or a file.
@@ -115,7 +115,7 @@ pub fn is_longer_than_terminal(text: &str) -> bool {
 /// The text as [`print_stdout`] writes it: without colours if they are not wanted.
 pub fn colour_for_stdout(text: &str) -> String {
     match anstream::AutoStream::choice(&std::io::stdout()) {
-        anstream::ColorChoice::Never => anstream::adapter::strip_str(text).to_string(),
-        _ => text.to_owned(),
+        anstream::ColorChoice::Never => anstream::adapter::strip_str(&mask_output(text)).to_string(),
+        _ => mask_output(text).into_owned(),
     }
 }

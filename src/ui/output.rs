@@ -7,7 +7,7 @@ use super::hidden_characters::{write_json, write_quoted_char, write_yaml};
 use super::problem_view::merge_repeated;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use suil_base::core::{Mask, Place, PlainValue, Problem, problem::ProblemKind};
+use suil_base::core::{Mask, Place, PlainValue, Problem, output_mask::mask_output_value, problem::ProblemKind};
 use zeroize::Zeroizing;
 
 /// The version of all formats. It changes only if readers must change.
@@ -57,7 +57,8 @@ pub fn print_result(
     if output == OutputFormat::Text {
         return super::print_stdout(&text());
     }
-    let value = value();
+    let mut value = value();
+    mask_output_value(&mut value);
     let mut kept = lock_pending_output();
     kept.form = output;
     kept.result = Some(value);
@@ -124,8 +125,9 @@ pub(super) fn add_problems(problems: &[Problem], mask: &Mask) {
 pub fn print_pending_output() -> Result<(), Problem> {
     let mut kept = lock_pending_output();
     let (form, open, result) = (kept.form, kept.open.take(), kept.result.take());
-    let problems = PlainValue::List(std::mem::take(&mut kept.problems));
+    let mut problems = PlainValue::List(std::mem::take(&mut kept.problems));
     drop(kept);
+    mask_output_value(&mut problems);
     let none = problems.as_list().is_none_or(<[PlainValue]>::is_empty);
     let text = match (form, open) {
         (OutputFormat::Text, _) => return Ok(()),
@@ -215,7 +217,8 @@ impl ListWriter {
     ///
     /// # Errors
     /// The output cannot be written.
-    pub fn add(&mut self, item: PlainValue) -> Result<(), Problem> {
+    pub fn add(&mut self, mut item: PlainValue) -> Result<(), Problem> {
+        mask_output_value(&mut item);
         let item = self.bare(vec![item]);
         let between = match (self.empty, self.output) {
             (true, _) => self.head(),

@@ -96,3 +96,12 @@ selinux_denials @1000.25"#;
         assert_eq!(String::from_utf8_lossy(&run_on_node(&shell, script)), wanted, "{}", shell.name);
     }
 }
+
+#[test]
+fn the_store_is_where_semanage_conf_says() {
+    let moved = "printf '# store-root=/no\\nstore-root = /etc/selinux' >etc/selinux/semanage.conf";
+    for shell in shells() {
+        let found = run_on_node(&shell, &format!("{moved}\nselinux_is_here\necho \"${{selinux_store#\"$1\"}}\""));
+        assert_eq!(String::from_utf8_lossy(&found), "/etc/selinux/own/active\n", "{}", shell.name);
+    }
+}

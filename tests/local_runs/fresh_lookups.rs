@@ -226,3 +226,14 @@ fn a_node_uses_its_own_fact_in_the_first_run() {
         assert_eq!(sandbox.read_node_file("at-a"), "own", "{value}");
     }
 }
+
+#[test]
+fn a_refused_line_break_names_the_node_that_it_came_from() {
+    let sandbox = create_sandbox();
+    sandbox.module("server", "of = t.list(t.string(pattern = \".*\"))", SERVER);
+    sandbox.write_node_file("key-a", "one\n");
+    sandbox.write_node_file("key-b", "one\ntwo\n");
+    let said = apply(&sandbox, "*").expect(1).stderr;
+    assert!(said.contains("found a line break") && said.contains("from node `b` has several lines"), "{said}");
+    assert!(!said.contains("from node `a`"), "{said}");
+}

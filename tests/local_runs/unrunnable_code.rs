@@ -119,3 +119,11 @@ fn a_misspelt_function_beside_resources_is_a_warning() {
         }
     }
 }
+
+#[test]
+fn code_of_a_module_that_no_node_has_is_a_warning() {
+    let sandbox = build_workspace(&[("code/main.star", EMPTY)]);
+    sandbox.write("modules/old/tasks/main.yml", "- name: a task\n");
+    let said = sandbox.run(VALIDATE).expect(0).stderr;
+    assert!(said.starts_with("suil: warning: module `old`: suil cannot run `modules/old/tasks/main.yml`"), "{said}");
+}

@@ -234,3 +234,33 @@ fn habits_from_ansible_get_their_remedy() {
         assert!(refused.contains(help), "{refused}");
     }
 }
+
+#[test]
+fn a_huge_file_is_refused_before_it_is_read() {
+    let sandbox = crate::common::node_sandbox::NodeSandbox::new(&["motd"]);
+    sandbox.data("motd: {text: !FILE huge}\n");
+    std::fs::File::create(sandbox.path().join("huge")).and_then(|file| file.set_len(1 << 40)).expect("a sparse file");
+    let said = sandbox.suil(&["validate"]).expect(1).stderr;
+    assert!(said.contains("`!FILE huge` is too long"), "{said}");
+}
+
+#[test]
+fn stock_modules_warn_at_the_value() {
+    for (modules, data, warning) in [
+        (&["php"][..], "php: {version: '8.2', settings: {error_log: '${HOME}/log'}}", "`error_log` has `${…}`"),
+        (&["postgresql"], r"postgresql: {settings: {log_line_prefix: 'a\tb'}}", "has a backslash"),
+        (&["nginx", "firewall"], "nginx: {sites: [{name: a, root: /srv/a, listen: 8080}]}", "closes port 8080"),
+        (
+            &["nginx", "firewall"],
+            "nginx: {sites: [{name: a, root: /srv/a, listen: 81}]}\nfirewall: {allow: [{port: 79-82}]}",
+            "",
+        ),
+    ] {
+        let sandbox = crate::common::node_sandbox::NodeSandbox::new(modules);
+        sandbox.data(&format!("{data}\n"));
+        let probe = "version: 1\nfacts: {family: debian, release: 12, id: debian}\n";
+        sandbox.write("facts/here.example.com/suil.yaml", probe);
+        let said = sandbox.suil(&["validate"]).expect(0).stderr;
+        assert!(said.contains(warning) && said.contains(".yaml:2:") != warning.is_empty(), "{said}");
+    }
+}

@@ -10,7 +10,12 @@ selinux_is_here() {
     while IFS='= 	' read -r selinux_key selinux_value _ || [ -n "$selinux_key" ]; do
         [ "$selinux_key" != SELINUXTYPE ] || selinux_policy=$selinux_value
     done <"${selinux_root:-}/etc/selinux/config" || return 1
-    selinux_store=${selinux_root:-}/var/lib/selinux/$selinux_policy/active
+    selinux_store=/var/lib/selinux
+    [ ! -f "${selinux_root:-}/etc/selinux/semanage.conf" ] ||
+        while IFS='= 	' read -r selinux_key selinux_value _ || [ -n "$selinux_key" ]; do
+            [ "$selinux_key" != store-root ] || selinux_store=$selinux_value
+        done <"${selinux_root:-}/etc/selinux/semanage.conf"
+    selinux_store=${selinux_root:-}$selinux_store/$selinux_policy/active
     selinux_etc=${selinux_root:-}/etc/selinux/$selinux_policy
 }
 

@@ -5,7 +5,7 @@ use crate::ui::{
     report::{ReportFormat, ReportSubject, render},
 };
 use std::path::PathBuf;
-use suil_base::core::{Mask, Problem, Problems, file, problem::ProblemKind};
+use suil_base::core::{Mask, Problem, Problems, file, output_mask::mask_output, problem::ProblemKind};
 use suil_hosts::run::run_history::RunReport;
 
 /// A report that the user requested.
@@ -80,7 +80,7 @@ fn write_all(reports: &[ReportFile], subject: &ReportSubject<'_>) -> Result<(), 
     reports.iter().try_for_each(|report| {
         let path = &report.path;
         let kept = path.metadata().ok().map(|found| found.permissions());
-        file::write(path, render(report.form, subject).as_bytes(), 0o600)?;
+        file::write(path, mask_output(&render(report.form, subject)).as_bytes(), 0o600)?;
         let Some(kept) = kept else { return Ok(()) };
         std::fs::set_permissions(path, kept).map_err(|error| Problem::io("set the mode of", path, &error))
     })

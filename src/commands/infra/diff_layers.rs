@@ -31,7 +31,7 @@ const TROUBLE: ExitKind = ExitKind::Other(2);
 
 /// Renders layers from the working tree and from a git revision and prints the differences.
 pub fn diff_layers(options: &DiffLayersOptions, context: &CliContext) -> CliResult {
-    let mask = Mask::new();
+    let mask = Mask::for_output();
     match compare_layers(options, context, &mask) {
         Ok(exit) => Ok(exit),
         Err(problems) => Ok(match ui::print_problems(&problems, &mask) {

@@ -76,7 +76,7 @@ impl HostWorkspace {
             return Ok(Vec::new());
         }
         let Some(base) = &changes.base else { return Ok(asking.iter().map(|stack| stack.key.clone()).collect()) };
-        let mask = Mask::new();
+        let mask = Mask::for_output();
         let options = layer_options::read(false)?;
         let run = |revision: Option<Arc<dyn FileTree>>| {
             let mut render_context = layer_run::begin(&self.context, &self.tree, options.clone(), &mask)?.lenient();

@@ -15,7 +15,7 @@ const TROUBLE: ExitKind = ExitKind::Other(2);
 /// Prints the findings of the layers that `words` name, or of all. Templates may read files outside the tree if
 /// `allow_outside` is set.
 pub fn lint_layers(words: &[String], all: bool, allow_outside: bool, context: &CliContext) -> CliResult {
-    let mask = Mask::new();
+    let mask = Mask::for_output();
     print_findings(words, all, allow_outside, context, &mask).or_else(|problems| {
         Ok(match ui::print_problems(&problems, &mask) {
             ExitKind::Failed => TROUBLE,

@@ -46,7 +46,7 @@ pub fn render_current_layer(
         },
     )?;
     let Some(layer) = layers.first() else { return Ok(Err(ExitKind::Done)) };
-    let mask = Mask::new();
+    let mask = Mask::for_output();
     // Files that the run created for other layers are removed when it is dropped: suil cannot remove them after it was
     // replaced by Terraform.
     let mut render_context = layer_run::begin_for_user(context, &layer.root, options, &mask)?;

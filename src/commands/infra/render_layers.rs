@@ -45,7 +45,7 @@ pub fn render_layers(
     let here = layer_options::find_current_folder()?;
     let layers = layer_selection::select_layers(words, all, &here, &options)?;
     let Some(root) = layers.first().map(|layer| layer.root.clone()) else { return Ok(ExitKind::Done) };
-    let mask = Mask::new();
+    let mask = Mask::for_output();
     let mut render_context = layer_run::begin_for_user(context, &root, options, &mask)?;
     render_context.is_for_terraform = init != TerraformInitPolicy::Never;
     let render_context = Arc::new(render_context);

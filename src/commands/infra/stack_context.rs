@@ -107,7 +107,7 @@ impl StackContext {
     ) -> Result<StackContext, Problems> {
         let cancellation = Cancellation::default();
         listen_for_stop_signals(&cancellation, ui::progress::print_stop_note);
-        Ok(StackContext { affected, ..StackContext::within_run(tree, Mask::new(), cancellation, context)? })
+        Ok(StackContext { affected, ..StackContext::within_run(tree, Mask::for_output(), cancellation, context)? })
     }
 
     /// The context for a command that has a mask and listens for Ctrl-C already.

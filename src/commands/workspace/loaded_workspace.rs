@@ -41,7 +41,7 @@ impl CliContext {
     ) -> Result<LoadedWorkspace, Problems> {
         let root = self.find_workspace_root()?;
         let settings = self.settings(&root)?;
-        let mask = Mask::new();
+        let mask = Mask::for_output();
         let vault = open_vault(&settings, &mask)?;
         let workspace = Workspace::open(&root)?.with_schemas(find_schema_defaults);
         let modules = ModuleSet::open(workspace.library());

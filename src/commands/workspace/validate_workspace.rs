@@ -63,16 +63,23 @@ fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems,
     if workspace.recipients().is_some() {
         problems.extend(loaded.settings.list_recipients(workspace).err());
     }
+    let (catalogue, found) = catalogue::validate_workspace(workspace);
     // Stock modules are only compiled if a node has them, because users cannot fix them here.
     let own = workspace.library().iter().filter(|dir| dir.origin != ModuleOrigin::Stock);
     for module in own.filter_map(|dir| loaded.modules.get(&dir.name)) {
-        problems.extend(module.compile().err().unwrap_or_default());
+        // Code that is not ported yet stops nothing until a node has its module.
+        let is_used = || catalogue.entries.iter().any(|entry| entry.modules.iter().any(|name| name == module.name()));
+        let unrunnable = module.find_unrunnable_code().filter(|_| !is_used());
+        problems.extend(module.compile().err().into_iter().flatten().map(|problem| match &unrunnable {
+            Some(harmless) if *harmless == problem => problem.kind(ProblemKind::Warning),
+            _ => problem,
+        }));
     }
-    let (catalogue, found) = catalogue::validate_workspace(workspace);
     problems.extend(found);
     let layers =
         NodeLayers::new(context, workspace.root(), &loaded.mask, Cancellation::default(), DeferralCheck::default());
     problems.extend(check_nodes(loaded, &catalogue.entries));
+    catalogue::add_lookup_sources(workspace, &catalogue.reads, &mut problems);
     let unprobed = workspace.count_without_os_layers(&catalogue.entries);
     // Not in parallel, because the order of nodes decides which of two gets the problem of a shared layer.
     problems.extend(catalogue.entries.iter().flat_map(|entry| check_node_layers(loaded, &layers, entry)));
@@ -99,17 +106,18 @@ pub fn check_probed_or_not(
     entry: &NodeEntry,
     systems: &OnceLock<Vec<NodeSystem>>,
 ) -> Problems {
-    let mut problems = check_node(loaded, entry);
+    let problems = check_node(loaded, entry);
     if !entry.provisional {
         // A module may need facts that are missing or out of date.
         if let Some(entry) = entry.with_example_facts().filter(|_| !problems.is_empty()) {
             let found = check_node(loaded, &entry);
-            problems.retain(|problem| found.iter().any(|other| other.what == problem.what));
+            return keep_common_problems(problems, Some(found));
         }
         return problems;
     }
+    let mut common: Option<Problems> = None;
     for system in systems.get_or_init(|| loaded.workspace.systems_of_layers()) {
-        if problems.is_empty() {
+        if common.as_ref().unwrap_or(&problems).is_empty() {
             break;
         }
         let mut alone = Catalogue::default();
@@ -118,10 +126,29 @@ pub fn check_probed_or_not(
             // A layer is broken, which the check of all files reports. Other problems are unknown until that is solved.
             Err(_) => Problems::new(),
         };
-        // An OS layer may change the place of a problem, but not its text.
-        problems.retain(|problem| found.iter().any(|other| other.what == problem.what));
+        common.get_or_insert_with(|| found.clone()).retain(|problem| has_problem(&found, problem));
     }
-    problems
+    keep_common_problems(problems, common)
+}
+
+/// An OS layer may change the place of a problem, but not its text.
+fn has_problem(problems: &[Problem], problem: &Problem) -> bool {
+    problems.iter().any(|other| other.what == problem.what)
+}
+
+/// Returns the problems that the node also has with example facts. A missing fact may have stopped a module early, so
+/// the errors that only the examples reach are added as warnings.
+fn keep_common_problems(mut own: Problems, with_examples: Option<Problems>) -> Problems {
+    let Some(found) = with_examples else { return own };
+    own.retain(|problem| has_problem(&found, problem));
+    let later = found.into_iter().filter(|problem| problem.kind != ProblemKind::Warning && !has_problem(&own, problem));
+    let warn = |problem: Problem| {
+        let note =
+            "suil found this with example facts: the module is checked to its end once `suil facts` has read the node";
+        problem.kind(ProblemKind::Warning).note(note)
+    };
+    let later: Problems = later.map(warn).collect();
+    own.into_iter().chain(later).collect()
 }
 
 /// Returns the problems of one node: those of its configs, and of the resources that its modules declare.

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use suil_base::core::output_mask::mask_output;
 use suil_base::core::{Cancellation, Problem, clock};
 use ureq::Agent;
 use ureq::http::{HeaderMap, Method, Request, header};
@@ -437,7 +438,7 @@ impl GithubClient {
         let response = match body {
             Some(body) => {
                 let request = request.header(header::CONTENT_TYPE, "application/json");
-                self.agent.run(request.body(body.to_string()).map_err(invalid)?)
+                self.agent.run(request.body(mask_output(&body.to_string()).into_owned()).map_err(invalid)?)
             }
             None => self.agent.run(request.body(()).map_err(invalid)?),
         };

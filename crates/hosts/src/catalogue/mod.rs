@@ -22,6 +22,7 @@ mod layer_keys;
 mod layer_pattern;
 mod layer_set;
 mod lookup;
+mod lookup_sources;
 mod module_graph;
 mod name_glob;
 mod node_entry;
@@ -61,6 +62,7 @@ pub use lookup::{
     FactSource, LookupResult, SecretOpener, TemplateAnswer, TemplateLookups, join_names, warn_of_failed_sources,
     warn_of_stored_facts,
 };
+pub use lookup_sources::add_lookup_sources;
 pub use module_graph::ModuleGraph;
 pub use name_glob::NameGlob;
 pub use node_entry::NodeEntry;

@@ -35,6 +35,13 @@ pub enum FactReading {
 }
 
 impl DeclaredFact {
+    /// The path or the command.
+    pub fn argument(&self) -> &str {
+        match &self.reading {
+            FactReading::File(text) | FactReading::Exists(text) | FactReading::Output { command: text, .. } => text,
+        }
+    }
+
     pub fn request(&self) -> FactRequest {
         let script = match &self.reading {
             FactReading::File(path) => format!("print_text_of_file {} {}", shell::quote(path), LONGEST + 1),

@@ -2,12 +2,13 @@
 //!
 //! If the code rejects all trials, every text counts as derived, unless the code or the public config contains it.
 
+use super::interpreter::StarlarkCall;
 use super::secret_trials::{SecretTrials, split_words};
-use super::{Module, ModuleConfig, ModuleInner, QueuedOperation};
+use super::{DeclaredFact, Module, ModuleConfig, ModuleInner, QueuedOperation};
 use crate::resource::{Facts, Resource, ResourceId, list_wanted_lines};
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
-use suil_base::core::{Mask, PlainValue, Problems, secret_digest::HIDDEN_SECRET};
+use suil_base::core::{Mask, PlainValue, Problem, Problems, secret_digest::HIDDEN_SECRET};
 use zeroize::Zeroizing;
 
 /// Shorter secrets are never masked.
@@ -55,7 +56,7 @@ impl DerivedTexts {
     }
 }
 
-/// The lines of one resource, or of the operations of `deploy()`.
+/// The lines of one resource, of the operations of `deploy()`, or of the declared facts.
 #[derive(Default)]
 struct WrittenLines {
     content: BTreeSet<String>,
@@ -77,6 +78,11 @@ impl WrittenLines {
             own.values.extend(change.action.to_script().lines().chain([&*change.title]).map(str::to_owned));
         }
         own
+    }
+
+    fn of_facts(declared: &[DeclaredFact]) -> WrittenLines {
+        let values = declared.iter().flat_map(|fact| fact.argument().lines()).map(str::to_owned).collect();
+        WrittenLines { values, ..WrittenLines::default() }
     }
 
     fn add_values(&mut self, value: &PlainValue) {
@@ -128,6 +134,7 @@ impl Module {
                 })
             };
             if others.shifted.is_some() && others.iter().all(is_equal) && !search.has_separators(&others, &**resource) {
+                search.warn_if_guessable(config, resource.name());
                 continue;
             }
             search.found.resources.insert(id);
@@ -170,20 +177,45 @@ impl Module {
     }
 }
 
-impl ModuleInner {
-    /// Hides the parts of secrets in errors of the code, which often quote a value. Whole secrets are masked already.
-    pub(super) fn hide_secret_parts(&self, mut problems: Problems, config: &ModuleConfig) -> Problems {
-        let Some(search) = DerivationSearch::begin(self, config) else { return problems };
-        for problem in &mut problems {
-            let notes = problem.notes.iter_mut().map(|note| &mut note.text);
-            for text in notes.chain([&mut problem.what]).chain(&mut problem.expected).chain(&mut problem.help) {
-                for part in search.find_parts([text.as_str()]) {
-                    *text = text.replace(&part, HIDDEN_SECRET);
-                }
+impl Module {
+    /// The same for the commands and paths that `facts()` has declared.
+    pub fn find_derived_facts(&self, config: &ModuleConfig, declared: &[DeclaredFact]) -> DerivedTexts {
+        let Some(mut search) = DerivationSearch::begin(&self.inner, config).filter(|_| !declared.is_empty()) else {
+            return DerivedTexts::default();
+        };
+        // The answer of a command may repeat a derived word, which does not make the word public.
+        let data = config.public.as_map().into_iter().flatten().filter(|(key, _)| *key != "suil");
+        search.public = data.map(|(_, value)| value.to_json_line()).collect();
+        let trials = self.run_secret_trials(config, |changed| self.declare_facts(changed));
+        search.compare(&WrittenLines::of_facts(declared), &trials.map(|others| Some(WrittenLines::of_facts(others))));
+        search.finish()
+    }
+
+    /// Hides the derived words in errors of the code, which often quote a value. Whole secrets are masked already.
+    pub(super) fn hide_derived_words(&self, mut problems: Problems, call: &StarlarkCall<'_>) -> Problems {
+        let search = (!call.config.is_trial).then(|| DerivationSearch::begin(&self.inner, call.config));
+        let Some(search) = search.flatten() else { return problems };
+        // A trial counts if it fails at the same place.
+        let place = problems.first().and_then(|problem| problem.place);
+        let trials = self.run_secret_trials(call.config, |config| match self.call(&StarlarkCall { config, ..*call }) {
+            Err(mut found) if found.iter().any(|problem| problem.place == place) => {
+                Ok(found.iter_mut().flat_map(list_texts).map(|text| std::mem::take(text) + "\n").collect::<String>())
             }
+            _ => Err(Problems::new()),
+        });
+        for text in problems.iter_mut().flat_map(list_texts) {
+            for part in search.find_parts([text.as_str()]) {
+                *text = text.replace(&part, HIDDEN_SECRET);
+            }
+            *text = search.hide_changing_words(text, &trials);
         }
         problems
     }
+}
+
+fn list_texts(problem: &mut Problem) -> impl Iterator<Item = &mut String> {
+    let notes = problem.notes.iter_mut().map(|note| &mut note.text);
+    notes.chain([&mut problem.what]).chain(&mut problem.expected).chain(&mut problem.help)
 }
 
 impl<T> SecretTrials<T> {
@@ -206,6 +238,16 @@ impl<'a> DerivationSearch<'a> {
 
     fn is_public(&self, text: &str) -> bool {
         self.public.contains(text) || self.module.sources.has_text(text)
+    }
+
+    /// Warns if a name that does not depend on secrets contains one. The mask cannot tell the two apart.
+    fn warn_if_guessable(&self, config: &ModuleConfig, name: &str) {
+        let is_inside = |secret: &Zeroizing<String>| secret.len() >= SHORTEST_MASKED && name.contains(secret.trim());
+        if self.secrets.iter().any(is_inside) {
+            let what = format!("module `{}`: one of its secrets can be guessed from the plan", self.module.name);
+            let note = "it is also a part of a public name, such as a user or a package, which is then masked too";
+            config.add_warnings(Problem::warning(what).note(note).help("replace it with a random value").into());
+        }
     }
 
     /// True if no trial has changed the separators of the secrets, and the resource contains a long row of them.
@@ -263,6 +305,28 @@ impl<'a> DerivationSearch<'a> {
             !(is_in_trials && is_kept || self.is_public(word))
         };
         words.filter(|word| word.len() >= SHORTEST_PART).filter(is_derived).map(str::to_owned).collect()
+    }
+
+    /// Hides the words of a message that the message of a trial lacks. Without a trial, all quoted words may be derived.
+    fn hide_changing_words(&self, message: &str, trials: &SecretTrials<String>) -> String {
+        let is_gap = |c: char| c.is_whitespace() || "\"'`‹›".contains(c);
+        let (mut out, mut quote) = (String::new(), None);
+        let mut is_masked = false;
+        for piece in message.split_inclusive(is_gap) {
+            let word = piece.trim_end_matches(is_gap);
+            let gap = piece.get(word.len()..).unwrap_or_default();
+            let is_kept = match trials.iter().next() {
+                Some(_) => trials.iter().all(|other| other.contains(word)),
+                None => quote.is_none(),
+            };
+            let is_shown = is_masked || is_kept || self.is_public(word);
+            out.extend([if is_shown { word } else { HIDDEN_SECRET }, gap]);
+            is_masked = gap == "‹" || is_masked && gap != "›";
+            if matches!(gap, "\"" | "`") && quote.is_none_or(|open| open == gap) {
+                quote = quote.xor(Some(gap));
+            }
+        }
+        out
     }
 
     fn add_parts<'t>(&mut self, texts: impl IntoIterator<Item = &'t str>) {

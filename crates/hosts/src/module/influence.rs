@@ -209,7 +209,7 @@ impl InfluenceTrials<'_> {
 
     /// Records how the resource changes with another config; false if the module does not accept it.
     fn try_config(&mut self, plain: PlainValue, influence: &mut ValueInfluence) -> bool {
-        let changed = ModuleConfig { plain: RevealedConfig(plain), ..ModuleConfig::clone(self.config) };
+        let changed = ModuleConfig { plain: RevealedConfig(plain), ..self.config.to_trial() };
         if self.left == 0 {
             return false;
         }

@@ -12,6 +12,7 @@ mod influence;
 mod interpreter;
 mod module_config;
 mod module_facts;
+mod placeholder_check;
 mod program_checks;
 mod refused_value;
 mod resource_origin;
@@ -252,6 +253,7 @@ impl Module {
         match self.call(&StarlarkCall { function: "resources", config, more: &[], returns, is_traced: false })? {
             Some(interpreter::StarlarkCallResult { answer: StarlarkReturnValue::Resources(list), .. }) => {
                 secret_content::cover_wanted(&list, &config.mask);
+                self.refuse_foreign_secrets(config, &list, |trial| self.resources(trial))?;
                 Ok(list)
             }
             _ => Ok(Vec::new()),
@@ -277,7 +279,9 @@ impl Module {
     pub fn deploy(&self, config: &Arc<ModuleConfig>, facts: &PlainValue, force: bool) -> Result<Vec<QueuedOperation>> {
         let (more, returns) = (&[facts.clone(), PlainValue::Bool(force)], StarlarkReturnType::Plain);
         let called = self.call(&StarlarkCall { function: "deploy", config, more, returns, is_traced: false })?;
-        Ok(called.map(|called| called.queued).unwrap_or_default())
+        let queued = called.map(|called| called.queued).unwrap_or_default();
+        self.refuse_foreign_secrets(config, &queued, |trial| self.deploy(trial, facts, force))?;
+        Ok(queued)
     }
 
     /// The problems that `check()` returns; empty if the config is valid.
@@ -363,6 +367,7 @@ impl Module {
             return Err(call.config.explain_unread_facts(self.name()).into());
         }
         interpreter::call_function(&self.inner, &program, call)
+            .map_err(|problems| self.hide_derived_words(problems, call))
     }
 }
 
@@ -409,7 +414,7 @@ impl ModuleInner {
             .into_iter()
             .map(|problem| problem.note(format!("in `{function}()` of `{}` for node `{}`", self.name, config.node())))
             .collect();
-        self.hide_secret_parts(mask_problems(problems, config), config)
+        mask_problems(problems, config)
     }
 }
 

@@ -1,6 +1,6 @@
 //! The config of a module: its validated data.
 
-use super::{DeclaredFact, wrong_declaration};
+use super::{DeclaredFact, refused_value::find_refused_value, wrong_declaration};
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem};
 use suil_base::data::{Ciphertext, YamlValue};
@@ -28,14 +28,26 @@ pub struct ModuleConfig {
     /// The secrets in `plain`, to mask messages of the module's code.
     pub(super) mask: Mask,
     pub(super) warnings: super::code_warnings::CodeWarnings,
+    /// True for a copy with other values, whose results and errors are only compared.
+    pub(super) is_trial: bool,
 }
 
 impl ModuleConfig {
+    pub(super) fn to_trial(&self) -> ModuleConfig {
+        ModuleConfig { is_trial: true, declared: None, ..self.clone() }
+    }
+
     /// For a problem at `declared` in a stock module, whose code the user cannot change: the place of the value `text` in
     /// the data, or of the value under the key `text`.
     pub fn find_cause(&self, declared: Option<Place>, text: &str) -> Option<Place> {
         declared.filter(|place| is_stock_place(*place))?;
         wrong_declaration::find_value(self.data.as_ref()?, text)
+    }
+
+    /// The place of a problem that the user can edit: for one in a stock module, the module's data.
+    pub fn find_own_place(&self, problem: &Problem) -> Option<Place> {
+        let in_data = || find_refused_value(self.data.as_ref()?, &problem.what);
+        problem.place.filter(|place| !is_stock_place(*place)).or_else(in_data)
     }
 }
 
@@ -64,16 +76,7 @@ impl std::fmt::Debug for RevealedConfig {
 
 impl Drop for RevealedConfig {
     fn drop(&mut self) {
-        zeroize_value(&mut self.0);
-    }
-}
-
-fn zeroize_value(value: &mut PlainValue) {
-    match value {
-        PlainValue::Str(text) => text.zeroize(),
-        PlainValue::List(items) => items.iter_mut().for_each(zeroize_value),
-        PlainValue::Map(map) => map.values_mut().for_each(zeroize_value),
-        _ => {}
+        self.0.visit_texts(&mut String::zeroize);
     }
 }
 

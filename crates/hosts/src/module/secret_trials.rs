@@ -28,7 +28,7 @@ impl Module {
         call: impl Fn(&Arc<ModuleConfig>) -> Result<T>,
     ) -> SecretTrials<T> {
         let run = |replace: &dyn Fn(&str) -> String| {
-            let mut changed = config.clone();
+            let mut changed = config.to_trial();
             visit_secrets(&mut changed.plain.0, &config.public, &mut |text| *text = replace(text));
             call(&Arc::new(changed)).ok()
         };

@@ -182,6 +182,8 @@ impl DesiredState {
                     let (ModuleState { module, config, .. }, force) = (module_state, force != ForceReason::No);
                     match module.deploy(config, &facts, force) {
                         Ok(queued) => {
+                            let deployed = (queued.as_slice(), &facts, force);
+                            problems.extend(module.refuse_masked_facts(config, deployed).err());
                             let derived = module.find_derived_operations(config, &queued, &facts, force);
                             derived.mask_values(&module_state.run_mask);
                             queued_texts.insert(&module_state.name, derived);
@@ -334,6 +336,11 @@ impl ModuleState {
         ssh_user: &str,
     ) -> Result<ModuleState> {
         let config = Arc::new(modules.build_config(entry, module, ssh_user, &mut make_revealer(vault))?);
+        let mask_values = |derived: &DerivedTexts| {
+            [config.mask(), vault.mask()].into_iter().for_each(|mask| derived.mask_values(mask));
+        };
+        let declared = module.declare_facts(&config)?;
+        mask_values(&module.find_derived_facts(&config, &declared));
         // The run reads the facts with what is known, and then evaluates the module again.
         let (resources, expected) = match config.is_complete {
             true => (module.resources(&config)?, module.expected(&config)?),
@@ -342,7 +349,7 @@ impl ModuleState {
         let family = entry.family().unwrap_or_default().to_owned();
         let system = Facts { family, ssh_user: choose_login_user(entry, ssh_user), ..Facts::default() };
         let derived = module.find_derived_texts(&config, &resources, &system);
-        [config.mask(), vault.mask()].into_iter().for_each(|mask| derived.mask_values(mask));
+        mask_values(&derived);
         let unused = modules.find_unused_code(module).filter(|problem| problem.kind == ProblemKind::Warning);
         config.add_warnings(unused.into_iter().collect());
         let state = ModuleState {
@@ -352,7 +359,7 @@ impl ModuleState {
             resources,
             triggering: Vec::new(),
             expected,
-            declared: module.declare_facts(&config)?,
+            declared,
             collector: module.collector()?,
             signature: module.signature()?,
             module: module.clone(),

@@ -54,7 +54,18 @@ impl From<ActionCode> for OperationAction {
     }
 }
 
+/// The status of `package_refuse`.
+const NOT_ALLOWED: i32 = 77;
+
 impl OperationAction {
+    /// Returns the remedy for an exit status that has a meaning for this action.
+    pub fn explain_status(&self, status: i32) -> Option<&'static str> {
+        (matches!(self.code, ActionCode::Packages(_)) && status == NOT_ALLOWED).then_some(
+            "if you want that, declare the other packages too, as in `packages.remove`. In a module, \
+             `allow = [\"removals\"]` or `[\"downgrades\"]` lets a `package` change any other",
+        )
+    }
+
     pub fn script(script: impl Into<String>) -> OperationAction {
         ActionCode::Script(script.into()).into()
     }

@@ -51,7 +51,7 @@ impl FactFields {
 }
 
 /// All the answers of one node.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Facts {
     pub answers: BTreeMap<FactRequest, FactAnswer>,
     /// The operating system family from the probe, such as `debian` or `redhat`. It decides which tools a resource
@@ -59,6 +59,8 @@ pub struct Facts {
     pub family: String,
     /// The user that suil logs in as.
     pub ssh_user: String,
+    /// The secrets of the run. An answer in the place of a secret may be another secret.
+    pub secrets: suil_base::core::Mask,
 }
 
 impl Facts {
@@ -109,6 +111,12 @@ impl Facts {
             }
             change(&request.args, answer);
         }
+    }
+
+    /// The first answer of `kind` whose first argument is `subject`.
+    pub fn find(&self, kind: &'static str, subject: &str) -> Option<(&FactRequest, &FactAnswer)> {
+        let next = self.answers.range(FactRequest { kind, args: vec![subject.to_owned()] }..).next();
+        next.filter(|(request, _)| request.kind == kind && request.args.first().is_some_and(|first| first == subject))
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&FactRequest, &FactAnswer)> {

@@ -27,6 +27,7 @@ pub(super) fn explain_failed_operation(
     if lines.is_empty() {
         problem = problem.note(format!("it ended with status {} and printed nothing", outcome.status));
     }
+    problem = operation.change.action.explain_status(outcome.status).into_iter().fold(problem, Problem::note);
     if operation.change.attempts.retries > 0 {
         problem = problem.note(format!("suil tried it up to {} times", operation.change.attempts.retries + 1));
     }

@@ -1,7 +1,7 @@
 //! Finds all problems that can be found before suil connects to a node.
 
 use super::{HostRunContext, HostRunOptions, layer_runner};
-use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, add_replaced_values};
+use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, add_lookup_sources, add_replaced_values};
 use crate::node::{NodeTarget, Transport};
 use crate::plan::{DesiredState, Vault};
 use suil_base::core::{Problem, Problems, Result, parallel_map::parallel_map, problem};
@@ -37,6 +37,7 @@ pub fn prepare_usable_nodes(
         entry.check_lookups_are_complete(context.workspace.facts())?;
         prepare_node(context, entry, options).map_err(|mut problems| {
             add_replaced_values(&context.workspace, &entry.name, &mut problems);
+            add_lookup_sources(&context.workspace, &catalogue.reads, &mut problems);
             problems
         })
     });

@@ -72,7 +72,7 @@ impl StateEditTree {
 
     fn new(root: PathBuf, options: TreeOptions, context: &CliContext) -> Result<StateEditTree> {
         layer_run::check_terraform_variables()?;
-        let mask = Mask::new();
+        let mask = Mask::for_output();
         let render_context = Arc::new(layer_run::begin(context, &root, options, &mask)?);
         let tool = TerraformTool::new(&render_context.options.terraform);
         Ok(StateEditTree { root, render_context, tool, mask, by: host_run::describe_invocation(None) })

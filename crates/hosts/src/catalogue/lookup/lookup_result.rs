@@ -3,10 +3,11 @@
 
 use super::super::workspace::Workspace;
 use super::LookupAnswer;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use suil_base::core::{Place, Problem};
 use suil_base::data::{
-    LookupQuery,
+    LookupQuery, YamlValue,
     yaml_value::{IpFilter, LookupSource},
 };
 
@@ -54,6 +55,19 @@ impl LookupResult {
         let names: Vec<&str> = workspace.node_names().collect();
         let name = |number: u32| names.get(number as usize).map(|name| (*name).to_owned());
         self.answer.nodes().into_iter().filter_map(name).collect()
+    }
+
+    /// The names of the nodes with such a value.
+    pub fn find_nodes(&self, workspace: &Workspace, is_wanted: impl Fn(&YamlValue) -> bool) -> Vec<String> {
+        let found =
+            self.answer.values().iter().zip(self.answer.list_value_nodes()).filter(|(value, _)| is_wanted(value));
+        let numbers: BTreeSet<usize> = found.map(|(_, number)| *number as usize).collect();
+        workspace
+            .node_names()
+            .enumerate()
+            .filter(|(at, _)| numbers.contains(at))
+            .map(|(_, name)| name.to_owned())
+            .collect()
     }
 
     /// The warning if fewer nodes have values than `before`.

@@ -42,10 +42,11 @@ fn read_text(tree: &dyn FileTree, path: &str) -> Result<YamlValue, Problem> {
     if !is_visible_path(&real) || real.starts_with("facts/") {
         return Err(refuse("leads to a private file").expected("expected a file of the workspace that git can have"));
     }
-    let bytes = tree.read(path).map_err(explain)?;
-    if bytes.len() > LONGEST_TEXT {
+    let size = tree.real_path(path).and_then(|real| real.metadata().ok()).map_or(0, |found| found.len());
+    let bytes = (size <= LONGEST_TEXT as u64).then(|| tree.read(path)).transpose().map_err(explain)?;
+    let Some(bytes) = bytes.filter(|bytes| bytes.len() <= LONGEST_TEXT) else {
         return Err(refuse("is too long").expected("expected up to 1 MiB").help("put it into `files/` of a module"));
-    }
+    };
     let shown = tree.display_path(path);
     let text = normalize_source_text(decode_source_text(&shown, &bytes)?);
     if text.contains("AGE-SECRET-KEY-") || text.contains(" PRIVATE KEY-----") {

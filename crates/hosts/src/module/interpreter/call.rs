@@ -11,7 +11,6 @@ use super::resource_value::ResourceValue;
 use super::starlark_error::{StarlarkSources, from_starlark_error};
 use super::value_conversion::{to_plain_value, to_starlark, type_name};
 use crate::module::declared_fact::DeclaredFact;
-use crate::module::refused_value::find_refused_value;
 use crate::module::wrong_declaration::WrongDeclaration;
 use crate::module::{ModuleConfig, ModuleInner, ResourceBuilder};
 use crate::resource::{FileContent, Resource};
@@ -213,10 +212,8 @@ pub fn call_function(
         let main = inner.files.display_path(crate::module::MAIN).display().to_string();
         let definition = program.sources.definition(&main, function);
         for problem in problems.iter_mut().filter(|problem| problem.place.is_none()) {
-            problem.place = match definition.is_some_and(crate::module::is_stock_place) {
-                true => config.data.as_ref().and_then(|data| find_refused_value(data, &problem.what)),
-                false => definition,
-            };
+            problem.place = definition;
+            problem.place = definition.and_then(|_| config.find_own_place(problem));
         }
         inner.add_context(problems, function, config)
     })

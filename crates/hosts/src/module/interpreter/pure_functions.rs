@@ -1,4 +1,4 @@
-//! `render`, `module_config`, `diff`, `touches`, `names`: functions without side effects.
+//! `render`, `module_config`, `warn`, `diff`, `touches`, `names`: functions without an effect on the node.
 
 use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkCallContext};
@@ -17,6 +17,7 @@ pub fn add_pure_functions(builder: &mut GlobalsBuilder) {
         ("render", render_template as super::builtin::StarlarkBuiltinBody),
         ("module_config", read_module_config),
         ("is_given", is_given_in_data),
+        ("warn", add_warning),
         ("diff", diff_facts),
         ("touches", is_path_changed),
         ("names", list_changed_names),
@@ -93,6 +94,19 @@ fn is_given_in_data<'v>(
     }
     let is_null = |value: &YamlValue| value.scalar().is_some_and(|scalar| scalar.resolved == ResolvedScalar::Null);
     Ok(Value::new_bool(value.is_some_and(|value| !is_null(value))))
+}
+
+/// `warn(text, help =)`: as `fail`, but the run goes on.
+fn add_warning<'v>(mut args: StarlarkArguments<'v>, call: StarlarkCallContext<'v, '_>) -> Result<Value<'v>, Problems> {
+    let Some(context) = call.context else { return Err(args.problem("it cannot warn while the file loads").into()) };
+    let text = args.next("text")?;
+    let text = text.unpack_str().ok_or_else(|| args.problem("its text is not a string"))?;
+    let help = args.text("help")?;
+    args.reject_unused()?;
+    let warning =
+        Problem { place: args.place, help, ..Problem::warning(format!("module `{}`: {text}", context.inner.name)) };
+    context.config().add_warnings(vec![Problem { place: context.config().find_own_place(&warning), ..warning }]);
+    Ok(Value::new_none())
 }
 
 fn read_plain(value: Value, args: &StarlarkArguments) -> Result<PlainValue, Problem> {

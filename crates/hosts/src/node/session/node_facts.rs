@@ -24,7 +24,7 @@ pub struct CollectorJob {
 }
 
 /// The facts of a node.
-#[derive(Clone, PartialEq, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct NodeFacts {
     pub facts: Facts,
     /// By module: the output of its collector, or why it failed.
@@ -110,6 +110,7 @@ impl NodeSession {
             facts.explain_late_answers(&format!("timed out after {} s", limits.facts.as_secs()));
         }
         facts.ssh_user = self.user().to_owned();
+        facts.secrets = self.context.mask.clone();
         if let Ok(probe) = self.probe() {
             facts.family = probe.family;
         }

@@ -42,6 +42,8 @@ struct ValueDifference {
     attribute: AttributeDiff,
     /// The place of the setting that wins. `None`: the program has only left its files, or has not read them.
     source: Option<String>,
+    /// True if the wanted value contains a secret.
+    is_secret: bool,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -166,12 +168,15 @@ impl InForceResource {
         let lines = stdout.split('\n').filter(|line| !line.is_empty());
         let Some(values) = &self.values else {
             let attribute = |line: &str| AttributeDiff { name: "found".into(), before: Some(line.into()), after: None };
-            return Ok(lines.map(|line| ValueDifference { attribute: attribute(line), source: None }).collect());
+            return Ok(lines
+                .map(|line| ValueDifference { attribute: attribute(line), source: None, is_secret: false })
+                .collect());
         };
         let compare = |(name, wanted): &(String, String)| {
             let rest = lines.clone().find_map(|line| line.strip_prefix(name)?.strip_prefix('\t'));
             let (found, source) = rest.map(|rest| rest.rsplit_once('\t').unwrap_or((rest, ""))).unzip();
             (found != Some(wanted)).then(|| ValueDifference {
+                is_secret: facts.secrets.is_in(wanted.as_bytes()),
                 attribute: AttributeDiff {
                     name: name.clone(),
                     before: found.map(str::to_owned),
@@ -211,7 +216,11 @@ impl ValueDifference {
     fn describe(&self) -> String {
         let AttributeDiff { name, before, after } = &self.attribute;
         let Some(wanted) = after else { return before.clone().unwrap_or_default() };
-        let found = before.as_ref().map_or("not set".to_owned(), |found| format!("`{found}`"));
+        let found = match before {
+            None => "not set".to_owned(),
+            Some(found) if self.is_secret && !found.is_empty() => "another value".to_owned(),
+            Some(found) => format!("`{found}`"),
+        };
         let source = self.source.as_ref().map(|source| format!(", because of {source}")).unwrap_or_default();
         format!("`{name}` is {found}, not `{wanted}`{source}")
     }

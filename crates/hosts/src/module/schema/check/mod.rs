@@ -153,6 +153,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             data: None,
             mask: self.mask,
             warnings: Default::default(),
+            is_trial: false,
         })
     }
 

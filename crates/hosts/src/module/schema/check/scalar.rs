@@ -42,7 +42,10 @@ impl SchemaValidator<'_, '_> {
                     Some(pattern) if !pattern.is_match(text) => {
                         let source = pattern.as_str();
                         let source = source.strip_prefix("^(?:").and_then(|s| s.strip_suffix(")$")).unwrap_or(source);
-                        let words = format!("expected a string that matches `{source}`, found `{text}`");
+                        let words = match text.trim_end().contains(['\n', '\r']) {
+                            true => "expected one line, found a line break".to_owned(),
+                            false => format!("expected a string that matches `{source}`, found `{text}`"),
+                        };
                         let problem = self.problem("does not match its pattern").at(value.place).expected(words);
                         self.problems.push(add_rule_note(problem, field));
                         return None;
