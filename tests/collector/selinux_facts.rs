@@ -99,7 +99,7 @@ selinux_denials @1000.25"#;
 
 #[test]
 fn the_store_is_where_semanage_conf_says() {
-    let moved = "printf '# store-root=/no\\nstore-root = /etc/selinux' >etc/selinux/semanage.conf";
+    let moved = "printf '# store-root=/no\\nstore-root = /etc/selinux' >\"$1\"/etc/selinux/semanage.conf";
     for shell in shells() {
         let found = run_on_node(&shell, &format!("{moved}\nselinux_is_here\necho \"${{selinux_store#\"$1\"}}\""));
         assert_eq!(String::from_utf8_lossy(&found), "/etc/selinux/own/active\n", "{}", shell.name);

@@ -106,7 +106,9 @@ fn a_group_cannot_name_a_file_elsewhere() {
 
 #[test]
 fn a_no_break_space_in_an_inventory_is_named() {
-    let sandbox = Sandbox::with(&[("a/hosts.yml", "web:\u{a0}\n  hosts:\n    w1:\n")]);
-    let said = sandbox.run(&["init", "--from-ansible", "a/hosts.yml", "new"]).expect(1).stderr;
-    assert!(said.contains("line 1: unexpected no-break space (U+00A0)"), "{said}");
+    for text in ["web:\u{a0}\n  hosts:\n    w1:\n", "web:\u{a0}\n  hosts: {w1: {}}\n"] {
+        let sandbox = Sandbox::with(&[("a/hosts.yml", text)]);
+        let said = sandbox.run(&["init", "--from-ansible", "a/hosts.yml", "new"]).expect(1).stderr;
+        assert!(said.contains("line 1: unexpected no-break space (U+00A0)"), "{said}");
+    }
 }

@@ -118,9 +118,7 @@ fn find_undefined_expression(sources: TemplateSourceLookup, error: &Error) -> Op
 fn describe_error(error: &Error) -> String {
     let detail = error.detail().unwrap_or_default();
     match (error.kind(), detail) {
-        (ErrorKind::OutOfFuel, _) => {
-            "the template needs more than ten million steps, or makes too much text".to_owned()
-        }
+        (ErrorKind::OutOfFuel, _) => "the template needs more than ten million steps".to_owned(),
         (_, "range has too many elements") => "`range` has more than 100,000 items".to_owned(),
         (kind, "") => kind.to_string(),
         (ErrorKind::UnknownFilter, detail) => match detail.strip_prefix("filter ").and_then(|d| d.split_once(" is ")) {

@@ -18,7 +18,7 @@ const SEVERAL_MERGES: &str = "it has several `<<`, and all are merged; some vers
 /// Why the text is not valid, with its line.
 pub fn parse_yaml(text: &str) -> Result<Option<AnsibleValue>, (usize, String)> {
     parse_first_document(text).map_err(|(line, words)| {
-        // The parser often stumbles only on the next line.
+        // The parser often fails only on the next line.
         let near = (1..).zip(text.lines()).skip(line.saturating_sub(2)).take(2);
         let named = near.filter_map(|(line, text)| Some((line, name_invisible_character(text)?))).next();
         named.map_or((line, words), |(line, name)| (line, format!("unexpected {name}: type the line again")))

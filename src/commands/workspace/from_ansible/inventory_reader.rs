@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use suil_base::core::source_text::{decode_source_text, normalize_source_text};
 use suil_base::core::{PlainValue, Problem, Problems, file, shell};
+use suil_base::data::yaml::name_invisible_character;
 
 /// The endings of files with variables, in Ansible's order.
 const ENDINGS: [&str; 4] = ["", ".yml", ".yaml", ".json"];
@@ -135,7 +136,7 @@ impl InventoryReader<'_> {
         let is_yaml = matches!(ending.as_str(), "yml" | "yaml" | "json")
             || looks_like_yaml.is_some_and(|line| line == "---" || line.ends_with(':') && !line.contains(' '));
         match is_yaml {
-            true => self.read_yaml(&text, &shown)?,
+            true => self.read_yaml(&text, &shown).map_err(|problem| add_invisible_character(problem, &text))?,
             false => self.read_ini(&text, &shown)?,
         }
         match self.inventory.groups.keys().find(|name| !is_file_name(name)) {
@@ -373,6 +374,15 @@ impl InventoryReader<'_> {
             },
             Err((line, words)) => self.untaken.add(&shown, line, &name, &format!("not valid YAML: {words}")),
         }
+    }
+}
+
+/// With a no-break space after a key, the text is still YAML, but has another structure.
+fn add_invisible_character(problem: Problem, text: &str) -> Problem {
+    let found = (1..).zip(text.lines()).find_map(|(number, line)| Some((number, name_invisible_character(line)?)));
+    match found.filter(|(_, name)| !problem.what.contains(name)) {
+        Some((number, name)) => problem.note(format!("line {number}: unexpected {name}: type the line again")),
+        None => problem,
     }
 }
 
