@@ -95,10 +95,10 @@ async fn a_collector_that_prints_for_ever_spoils_only_its_own_facts() {
     // The second one's shell ends at once, and its child prints until it is killed.
     for endless in ["yes '[[],[],[]],'", "(trap '' TERM; yes '[[],[],[]],'); :"] {
         let jobs = [job("endless", endless), job("good", "echo '{\"a\": 1}'")];
-        let (session, facts) =
-            NodeSession::open_with_facts(&target(), &SessionContext::default(), &[], &jobs).await.expect("a session");
+        // `open_with_facts` would read nothing while another test has unfinished work on this machine.
+        let mut session = NodeSession::open(&target(), &SessionContext::default()).await.expect("a session");
+        let facts = session.read_facts(&[], &jobs).await.expect("facts");
         session.close().await;
-        let facts = facts.expect("facts");
         assert_eq!(facts.collected["endless"], Err("printed more than 16 MiB and was terminated".to_owned()));
         assert_eq!(facts.collected["good"].as_ref().map(|value| value.to_json_line()), Ok(r#"{"a":1}"#.to_owned()));
     }

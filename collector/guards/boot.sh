@@ -41,14 +41,16 @@ boot_check() {
 	done
 }
 
-# boot_forbids_login USER: prints `yes` if USER exists, and sshd would refuse the user of this session.
-boot_forbids_login() {
-	[ -n "$boot_port" ] && boot_is_below_sshd && id -u "$1" >/dev/null || return 0
-	if boot_admits "$suil_login"; then
-		boot_has_credentials "$suil_login" || echo yes
-	elif [ -n "$boot_option" ]; then
-		echo yes
-	fi
+# boot_choose_login USER: if USER exists and sshd would refuse the user of this session, prints `usual`, or `neither`
+# if it would refuse USER too.
+boot_choose_login() {
+	[ -n "$boot_port" ] && boot_is_below_sshd && id -u "$1" >/dev/null && boot_refuses "$suil_login" || return 0
+	if boot_refuses "$1"; then echo neither; else echo usual; fi
+}
+
+# boot_refuses USER: true if it is certain that the files of sshd keep USER out.
+boot_refuses() {
+	if boot_admits "$1"; then ! boot_has_credentials "$1"; else [ -n "$boot_option" ]; fi
 }
 
 # boot_has_credentials USER: false if USER has no key, and the settings that boot_admits has read accept nothing else.

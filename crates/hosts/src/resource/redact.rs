@@ -65,7 +65,8 @@ impl TextDiff {
     }
 }
 
-/// Hides a removed line, except the words at its start and end that a line of `added` shows at the same positions.
+/// Hides a removed line, except the words at its start and end that a line of `added` shows at the same positions. If
+/// the new value of that setting is public, an ordinary old value is shown too.
 fn hide_differing_part(line: &str, added: &[Vec<&str>]) -> String {
     let old = split_words(line);
     let count_common = |new: &Vec<&str>| {
@@ -75,10 +76,34 @@ fn hide_differing_part(line: &str, added: &[Vec<&str>]) -> String {
     };
     // The two lines are about the same setting only if they begin with the same word.
     let has_name = |start: usize| old.iter().take(start).any(|word| word.contains(char::is_alphanumeric));
-    let common = added.iter().map(count_common).filter(|(start, _)| has_name(*start));
-    let (start, end) = common.max_by_key(|(start, end)| start + end).unwrap_or_default();
+    let common = added.iter().map(|new| (count_common(new), new)).filter(|((start, _), _)| has_name(*start));
+    let Some(((start, end), new)) = common.max_by_key(|((start, end), _)| start + end) else {
+        return HIDDEN.to_owned();
+    };
+    let is_public_now = !new.iter().any(|word| word.contains('‹'));
+    let mut differing = old.iter().take(old.len() - end).skip(start);
+    if is_public_now && !may_name_a_secret(line) && differing.all(|word| is_ordinary_value(word)) {
+        return line.to_owned();
+    }
     let hidden = (start + end < old.len()).then_some(&HIDDEN);
     old.iter().take(start).chain(hidden).chain(old.iter().skip(old.len() - end)).copied().collect()
+}
+
+fn may_name_a_secret(line: &str) -> bool {
+    let line = line.to_lowercase();
+    ["pass", "pw", "pin", "secret", "token", "key", "auth", "cred", "salt", "hash", "code"]
+        .iter()
+        .any(|name| line.contains(name))
+}
+
+/// True for a separator, a short word in lower case, an address, and a small number with its unit.
+fn is_ordinary_value(word: &str) -> bool {
+    let number = word.trim_end_matches(|c: char| c.is_ascii_alphabetic() || c == '%');
+    let is_small = |digits: &str| digits.len() <= 5 && digits.bytes().all(|byte| byte.is_ascii_digit());
+    match number {
+        "" => word.len() <= 10 && !word.contains(char::is_uppercase),
+        _ => word.len() == 1 || word.len() - number.len() <= 3 && number.splitn(5, ['.', '/']).all(is_small),
+    }
 }
 
 /// The words of a line, and each separator between them.
@@ -156,13 +181,30 @@ mod tests {
     fn a_hidden_line_shows_only_the_words_that_its_successor_shows() {
         let hide = |old: &str, new: &str| hide_differing_part(old, &[split_words("other line"), split_words(new)]);
         assert_eq!(
-            hide("host app anna 10.0.0.0/8 md5", "host app ben 10.0.0.0/8 md5"),
+            hide("host app Anna7 10.0.0.0/8 md5", "host app ben 10.0.0.0/8 md5"),
             format!("host app {HIDDEN} 10.0.0.0/8 md5")
         );
         assert_eq!(hide("pass \"hunter2\"", "pass \"hunter3\""), format!("pass \"{HIDDEN}\""));
         assert_eq!(hide("save 1", "save 1 2"), "save 1");
         assert_eq!(hide("  old key", "  new key"), HIDDEN);
-        assert_eq!(hide("a a a", "a a"), format!("a a{HIDDEN}"));
+        assert_eq!(hide("a a A", "a a"), format!("a a{HIDDEN}"));
+    }
+
+    #[test]
+    fn an_ordinary_old_value_is_shown_if_the_new_one_is_public() {
+        let is_shown = |old: &str, new: &str| hide_differing_part(old, &[split_words(new)]) == old;
+        assert!(is_shown("maxmemory 128mb", "maxmemory 256mb") && is_shown("LOG=info", "LOG=debug"));
+        assert!(is_shown("AllowUsers anna deploy", "AllowUsers ben") && is_shown("bind 10.0.0.1", "bind ::"));
+        for (old, new) in [
+            ("login hunter", "login ‹secret 0123›"),
+            ("pin 1234", "pin none"),
+            ("requirepass hunter", "requirepass no"),
+            ("login hunter2", "login none"),
+            ("login 73519046", "login 0"),
+            ("login correcthorse", "login none"),
+        ] {
+            assert!(!is_shown(old, new), "{old}");
+        }
     }
 
     /// The block in the file has an old secret until the next operation; a line of the same file comes first.

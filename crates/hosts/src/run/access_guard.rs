@@ -3,7 +3,7 @@
 //! by itself.
 
 use super::apply_node::NodeRun;
-use super::next_boot;
+use super::next_boot::{self, AdmittedUser};
 use super::plan_nodes::PlannedNode;
 use super::unapplied_changes::UnappliedChanges;
 use crate::node::{AccessBackup, NodeFailure, NodeFailureReason, RollbackStatus, ScriptOutput};
@@ -69,7 +69,21 @@ pub async fn prove_access(
     // A restart of the machine ends the session, which would undo proven changes.
     let more = later.take_while(|later| later.change.restart.is_none()).any(|later| later.change.guards_access)
         || UnappliedChanges::find(node_run.plan, operation.id + 1, &[]).is_some();
-    match retry_access_proof(&mut node_run.planned_node, RELOAD).await {
+    let is_unapplied = UnappliedChanges::find(node_run.plan, operation.id + usize::from(!has_failed), &[]).is_some();
+    let planned_node = &mut node_run.planned_node;
+    let proof = async {
+        // While the run hands the access over to another user, no login can be expected to work.
+        let is_in_transition = match next_boot::choose_login(planned_node).await? {
+            AdmittedUser::Own => false,
+            AdmittedUser::Usual => is_unapplied,
+            AdmittedUser::Neither => true,
+        };
+        match is_in_transition && (more || has_failed) {
+            true => planned_node.session.postpone_proof().await,
+            false => retry_login(planned_node, RELOAD).await,
+        }
+    };
+    match proof.await {
         Ok(()) if more || has_failed => Ok(()),
         Ok(()) => match next_boot::check_login(&mut node_run.planned_node).await {
             // A later operation may still add the user to a group, or enable another unit: see `end_open_guard`.
@@ -138,7 +152,11 @@ pub async fn end_guard_early(
 
 /// Ends the guard after a login has worked, unless the next start of sshd would lock everyone out.
 async fn end_guard(node_run: &mut NodeRun<'_>, operation: &Operation) -> Result<(), AccessLost> {
-    let checked = next_boot::check_login(&mut node_run.planned_node).await;
+    let planned_node = &mut node_run.planned_node;
+    let mut checked = next_boot::check_login(planned_node).await;
+    if checked.is_ok() && planned_node.session.is_proof_due {
+        checked = retry_access_proof(planned_node, RELOAD).await;
+    }
     disarm_or_undo(node_run, operation, checked).await
 }
 
@@ -163,7 +181,7 @@ async fn disarm_or_undo(
 /// Restores all of the saved state, because `failure` shows that the access is lost.
 async fn undo_all(node_run: &mut NodeRun<'_>, operation: &Operation, failure: &NodeFailure) -> AccessLost {
     let node = &node_run.planned_node.node.clone();
-    let problem = explain_lost_access(node, operation, node_run.plan.operations.len(), failure);
+    let problem = explain_lost_access(node_run, operation, failure);
     if failure.reason == NodeFailureReason::Lost {
         return wait_for_rollback(node_run, operation, problem).await;
     }
@@ -209,8 +227,8 @@ pub async fn recover_lost_access(
     operation: &Operation,
     failure: &NodeFailure,
 ) -> Option<AccessLost> {
-    let (planned, was_armed) = (node_run.plan.operations.len(), node_run.planned_node.session.is_rollback_armed());
-    let problem = explain_lost_access(&node_run.planned_node.node, operation, planned, failure);
+    let was_armed = node_run.planned_node.session.is_rollback_armed();
+    let problem = explain_lost_access(node_run, operation, failure);
     match regain_node(node_run).await {
         // The network had not changed, so the node had nothing to undo.
         Ok(RollbackStatus::Silent) if !was_armed => None,
@@ -218,7 +236,10 @@ pub async fn recover_lost_access(
     }
 }
 
-fn explain_lost_access(node: &str, operation: &Operation, planned: usize, failure: &NodeFailure) -> Problem {
+fn explain_lost_access(node_run: &NodeRun<'_>, operation: &Operation, failure: &NodeFailure) -> Problem {
+    let (PlannedNode { node, session, desired, .. }, planned) =
+        (&node_run.planned_node, node_run.plan.operations.len());
+    let login = session.usual_user().map(|_| format!(" --user {}", session.user())).unwrap_or_default();
     // If the session answers, the access is not lost: the problem is the next start of sshd.
     let shut = match failure.reason {
         NodeFailureReason::Local if failure.problem.what.contains("sudo refuses its files") => "breaks sudo",
@@ -227,13 +248,12 @@ fn explain_lost_access(node: &str, operation: &Operation, planned: usize, failur
     };
     let what = format!("node `{node}`: operation {} of {planned}, `{}`, {shut}", operation.id, operation.change.title);
     let problem = Problem::new(what).note(failure.problem.what.clone()).help(match shut {
-        "breaks sudo" => format!("fix the rule, then run `suil apply --node {node}`"),
-        _ => format!("change what locks suil out, then run `suil apply --node {node}`"),
+        "breaks sudo" => format!("fix the rule, then run `suil apply --node {node}{login}`"),
+        _ => format!("change what locks suil out, then run `suil apply --node {node}{login}`"),
     });
-    match operation.place {
-        Some(place) => problem.at(place),
-        None => problem,
-    }
+    let problem = Problem { place: operation.place, ..problem };
+    let module = desired.parts.iter().find(|module| module.name == operation.module);
+    Problem { place: module.and_then(|module| module.config.find_own_place(&problem)).or(problem.place), ..problem }
 }
 
 /// The problem of a node that does not answer any more. Nothing shows whether the operation or a power cut is the reason.
@@ -244,7 +264,7 @@ fn explain_silent_node(node: &str, operation: &Operation, planned: usize, last_t
     );
     let problem = Problem::new(what)
         .note(last_try)
-        .note("it is down, or the operation shut suil out and was not undone within three minutes")
+        .note("it is down, or fail2ban has banned you, or the operation shut suil out and was not undone within three minutes")
         .help(format!("look at `{node}`, for example on its console, then run `suil apply --node {node}`"));
     match operation.place {
         Some(place) => problem.at(place),
@@ -292,9 +312,13 @@ fn explain_rollback(
     AccessLost { problem: problem.note(note), in_doubt }
 }
 
-/// A daemon refuses connections for a moment while it reloads. That does not count as lost access.
 async fn retry_access_proof(planned_node: &mut PlannedNode, limit: Duration) -> Result<(), NodeFailure> {
     next_boot::choose_login(planned_node).await?;
+    retry_login(planned_node, limit).await
+}
+
+/// A daemon refuses connections for a moment while it reloads. That does not count as lost access.
+async fn retry_login(planned_node: &mut PlannedNode, limit: Duration) -> Result<(), NodeFailure> {
     let begun = clock::instant();
     let mut refused_logins = 0;
     loop {

@@ -26,13 +26,28 @@ pub(super) async fn check_login(planned_node: &mut PlannedNode) -> Result<(), No
     }
 }
 
+/// The user that the files of sshd admit.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum AdmittedUser {
+    /// The user of this session, as far as suil can tell.
+    Own,
+    /// Only the user of the data.
+    Usual,
+    Neither,
+}
+
 /// Chooses the user of the next logins, so that none fails: fail2ban would count it. This matters only with `--user`.
-pub(super) async fn choose_login(planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
-    if planned_node.session.usual_user().is_some() {
-        let is_forbidden = call_function(planned_node, "boot_forbids_login").await?.trim() == "yes";
-        planned_node.session.set_login_forbidden(is_forbidden);
+pub(super) async fn choose_login(planned_node: &mut PlannedNode) -> Result<AdmittedUser, NodeFailure> {
+    if planned_node.session.usual_user().is_none() {
+        return Ok(AdmittedUser::Own);
     }
-    Ok(())
+    let admitted = match call_function(planned_node, "boot_choose_login").await?.trim() {
+        "usual" => AdmittedUser::Usual,
+        "neither" => AdmittedUser::Neither,
+        _ => AdmittedUser::Own,
+    };
+    planned_node.session.set_login_forbidden(admitted != AdmittedUser::Own);
+    Ok(admitted)
 }
 
 async fn call_function(planned_node: &mut PlannedNode, function: &str) -> Result<String, NodeFailure> {

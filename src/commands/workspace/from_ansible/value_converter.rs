@@ -332,6 +332,9 @@ impl<'a> ValueConverter<'a> {
         }
         let variables = self.variables;
         let Some(variable) = variables.get(name) else {
+            if ["groups", "group_names", "hostvars"].contains(&name) {
+                return Err(Refusal::default());
+            }
             let why = format!("a host has no variable `{name}` in the inventory");
             return Err(Refusal { why, is_secret: name.contains("vault") });
         };

@@ -137,6 +137,7 @@ impl NodeSession {
     /// # Errors
     /// The access is lost. The reason is that of the second login, or [`NodeFailureReason::Lost`].
     pub async fn prove_access(&mut self) -> Result<(), NodeFailure> {
+        self.is_proof_due = false;
         let mut target = self.target.clone();
         target.persist = Duration::ZERO;
         let second = NodeSession::open_as_any_user(&target, &self.context).await?;
@@ -148,6 +149,15 @@ impl NodeSession {
             Some(_) => Err(NodeFailure::lost(&self.target, "the test of a new login", &self.channel.stderr_text())),
             None => self.evaluate(if self.armed { "suil_end_step" } else { "true" }).await,
         }
+    }
+
+    /// Ends a guarded operation without a test login. The guard must not end before [`NodeSession::prove_access`].
+    ///
+    /// # Errors
+    /// The connection was lost.
+    pub async fn postpone_proof(&mut self) -> Result<(), NodeFailure> {
+        self.is_proof_due = true;
+        self.evaluate("suil_end_step").await
     }
 
     /// Checks that sshd could start again with the changed files, which the running one has not read.

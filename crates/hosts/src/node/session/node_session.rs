@@ -35,6 +35,8 @@ pub struct NodeSession {
     pub(crate) guarded: bool,
     /// State that affects the access is saved, and the access is not proven yet.
     pub(crate) armed: bool,
+    /// True if a guarded change was not yet followed by a test login.
+    pub(crate) is_proof_due: bool,
     /// The node's report about this session, if it ended unexpectedly.
     pub(crate) regained: Option<RollbackStatus>,
 }
@@ -82,6 +84,7 @@ impl NodeSession {
             can_change: false,
             guarded: false,
             armed: false,
+            is_proof_due: false,
             regained: None,
         }
     }
