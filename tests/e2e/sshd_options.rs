@@ -109,3 +109,30 @@ fn a_node_with_only_the_socket_enabled_keeps_it_and_its_sshd() {
     let state = "systemctl is-enabled ssh.service ssh.socket; journalctl -q -o cat -u ssh | grep 'Cannot bind' || :";
     assert_eq!(run_on_node(NODE, state), "disabled\nenabled\n");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_drop_in_of_the_socket_takes_effect_in_the_same_run() {
+    run_on_node(NODE, "systemctl disable -q --now ssh.service; systemctl enable -q --now ssh.socket");
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let unit = r#"unit("ssh.socket.d/listen.conf", content = "[Socket]\nListenStream=\nListenStream=22\nListenStream=2222\n")"#;
+    workspace.write("modules/ports/code/main.star", &format!("def resources(config):\n    return [{unit}]\n"));
+    workspace.role("modules: [ports, ssh]\nssh: {port: [22, 2222]}\n");
+    workspace.apply(NODE, 0);
+    assert!(run_on_node(NODE, "ss -Hltn").contains(":2222 "));
+}
+
+/// fail2ban would count each refused login, and ban the administrator who tries again.
+#[test]
+#[ignore = "needs the fleet"]
+fn a_certain_lockout_is_undone_without_a_refused_login() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [ssh]\nssh:\n  password_login: no\n  allow_groups: [misspelt]\n");
+    let said = workspace.apply(NODE, 1).stderr;
+    assert!(
+        said.contains("because of AllowGroups") && said.contains(".yaml:4:3") && said.contains("were undone"),
+        "{said}"
+    );
+    let log = run_on_node(NODE, "journalctl --sync; journalctl -q -o cat -t sshd");
+    assert!(log.contains("Accepted publickey") && !log.contains("not allowed"), "{log}");
+}

@@ -194,3 +194,17 @@ fn a_secret_that_is_also_a_public_name_gets_a_warning() {
         assert_eq!(said.contains("can be guessed from the plan"), is_guessable, "{said}");
     }
 }
+
+#[test]
+fn the_help_names_the_whole_path_of_a_secret_of_another_module() {
+    let sandbox = nest("def resources(config):\n    return []\n");
+    sandbox.module("app", "pw = t.any(secrets = True)", "def resources(config):\n    return []\n");
+    let code = "def resources(config):\n    return [file(\"@/a\", content = module_config(\"app\").pw[1].word)]\n";
+    sandbox.module("reader", "", code);
+    set_secret(&sandbox, "some-4711");
+    let node_file = sandbox.read(&format!("data/nodes/{NODE}.yaml"));
+    let secret = node_file.split('"').nth(1).expect("a secret");
+    sandbox.data(&format!("modules: [app, reader]\napp: {{pw: [\"{secret}\", {{word: \"{secret}\"}}]}}\n"));
+    let said = sandbox.suil(&["validate"]).expect(1).stderr;
+    assert!(said.contains("`!VALUE app.pw.1.word`"), "{said}");
+}

@@ -1,6 +1,6 @@
 //! The list of what was not taken over, and where it is.
 
-use crate::ui::terminal_text::format_count;
+use crate::ui::terminal_text::{break_line, format_count};
 use suil_base::core::PlainValue;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -62,7 +62,8 @@ impl UntakenItems {
 pub fn render_untaken_items(untaken: &[UntakenItem], limit: usize, elsewhere: &str) -> String {
     let mut text = format!("not taken over: {}\n", format_count(untaken.len(), "item"));
     for item in untaken.iter().take(limit) {
-        text.push_str(&format!("  {}  {}: {}\n", item.place(), item.name, item.why));
+        let line = format!("  {}  {}: {}", item.place(), item.name, item.why);
+        text.push_str(&(break_line(&line, "    ", crate::ui::terminal_width().unwrap_or(usize::MAX)) + "\n"));
     }
     if untaken.len() > limit {
         text.push_str(&format!("  … and {} more {elsewhere}\n", untaken.len() - limit));

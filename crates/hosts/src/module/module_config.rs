@@ -1,6 +1,7 @@
 //! The config of a module: its validated data.
 
-use super::{DeclaredFact, refused_value::find_refused_value, wrong_declaration};
+use super::refused_value::{find_first_key, find_refused_value};
+use super::{DeclaredFact, wrong_declaration};
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem};
 use suil_base::data::{Ciphertext, YamlValue};
@@ -44,10 +45,17 @@ impl ModuleConfig {
         wrong_declaration::find_value(self.data.as_ref()?, text)
     }
 
-    /// The place of a problem that the user can edit: for one in a stock module, the module's data.
+    /// The place of a problem that the user can edit: for one in a stock module, the data that the problem names.
+    pub fn find_named_place(&self, problem: &Problem) -> Option<Place> {
+        problem
+            .place
+            .filter(|place| !is_stock_place(*place))
+            .or_else(|| find_refused_value(self.data.as_ref()?, problem))
+    }
+
+    /// The same, or else the start of the module's data.
     pub fn find_own_place(&self, problem: &Problem) -> Option<Place> {
-        let in_data = || find_refused_value(self.data.as_ref()?, &problem.what);
-        problem.place.filter(|place| !is_stock_place(*place)).or_else(in_data)
+        self.find_named_place(problem).or_else(|| find_first_key(self.data.as_ref()?))
     }
 }
 

@@ -25,6 +25,27 @@ fn replace_placeholders(value: &PlainValue) -> Option<PlainValue> {
     (changed != *value).then_some(changed)
 }
 
+/// The dotted path of each placeholder in `value`, with a copy of `value` in which only that placeholder is replaced.
+fn list_single_changes(value: &PlainValue) -> Vec<(String, PlainValue)> {
+    let mut all = Vec::new();
+    for (key, item) in value.as_map().into_iter().flatten() {
+        for (path, item) in list_single_changes(item) {
+            let mut changed = value.clone();
+            changed.set(key, item);
+            all.push((format!(".{key}{path}"), changed));
+        }
+    }
+    let items = value.as_list().unwrap_or_default();
+    for (at, item) in items.iter().enumerate() {
+        for (path, item) in list_single_changes(item) {
+            let changed = items.iter().enumerate().map(|(n, other)| if n == at { &item } else { other });
+            all.push((format!(".{at}{path}"), changed.cloned().collect()));
+        }
+    }
+    all.extend(value.as_str().and_then(|_| replace_placeholders(value)).map(|changed| (String::new(), changed)));
+    all
+}
+
 impl Module {
     /// Refuses a result of `call` that depends on a secret of another module.
     pub(super) fn refuse_foreign_secrets<T: NodeEffect>(
@@ -40,15 +61,12 @@ impl Module {
                 find_affected(result, &call(&Arc::new(trial)).ok()?)
             };
             let Some(affected) = replace_placeholders(values).and_then(try_values) else { continue };
-            let is_used = |(key, value): &(&String, &PlainValue)| {
-                let mut changed = values.clone();
-                replace_placeholders(value).map(|value| changed.set(*key, value)).is_some()
-                    && try_values(changed).is_some()
-            };
-            let key = values.as_map().into_iter().flatten().find(is_used).map_or("KEY", |(key, _)| key);
-            let problem = self.describe_affected(affected, &format!("a secret in `{other}.{key}`"));
+            let used =
+                list_single_changes(values).into_iter().find(|(_, changed)| try_values(changed.clone()).is_some());
+            let key = used.map_or(".KEY".to_owned(), |(path, _)| path);
+            let problem = self.describe_affected(affected, &format!("a secret in `{other}{key}`"));
             return Err(problem.note("`module_config()` returns a placeholder instead of each secret").help(format!(
-                "add a field `t.secret()` to this module, and set it to `!VALUE {other}.{key}` in the data"
+                "add a field `t.secret()` to this module, and set it to `!VALUE {other}{key}` in the data"
             )));
         }
         Ok(())

@@ -1,7 +1,7 @@
 //! Finds the line of the user's data that a refusal of a stock module is about.
 
 use super::is_stock_place;
-use suil_base::core::Place;
+use suil_base::core::{Place, Problem};
 use suil_base::data::{YamlKind, YamlValue};
 
 /// A key or a value that the user wrote.
@@ -10,13 +10,10 @@ struct WrittenWord<'a> {
     place: Place,
 }
 
-/// Returns the place of the first key or value that `message` names. If it names none, returns the place of the
-/// first key in the data.
-pub fn find_refused_value(data: &YamlValue, message: &str) -> Option<Place> {
-    let mut written = Vec::new();
-    list_written_words(data, &mut written);
-    written.retain(|word| !is_stock_place(word.place));
-    let message = message.split_once("`: ").map_or(message, |(_, rest)| rest);
+/// Returns the place of the first key or value that `problem` names.
+pub fn find_refused_value(data: &YamlValue, problem: &Problem) -> Option<Place> {
+    let written = list_own_words(data);
+    let message = problem.what.split_once("`: ").map_or(problem.what.as_str(), |(_, rest)| rest);
     // `root_login: no` and `settings.port` name a key.
     let quoted = message.split('`').skip(1).step_by(2).flat_map(|text| {
         let path = text.split_once(": ").map_or(text, |(path, _)| path);
@@ -25,7 +22,24 @@ pub fn find_refused_value(data: &YamlValue, message: &str) -> Option<Place> {
     // Addresses and numbers need no quotes, but a plain word may equal a value by chance.
     let bare = message.split([' ', ',']).filter(|word| word.contains(|c: char| c.is_ascii_digit()));
     let named = quoted.chain(bare).find_map(|text| written.iter().find(|word| word.text == text));
-    named.or(written.first()).map(|word| word.place)
+    // A note may name the option of a program, such as `AllowGroups` for `allow_groups`.
+    let words = problem.notes.iter().flat_map(|note| note.text.split([' ', ',', '`']));
+    let mut options = words.filter(|word| word.starts_with(char::is_uppercase) || word.parse::<u16>().is_ok());
+    let find_option =
+        |option: &str| written.iter().find(|word| word.text.replace('_', "").eq_ignore_ascii_case(option));
+    named.or_else(|| options.find_map(find_option)).map(|word| word.place)
+}
+
+pub fn find_first_key(data: &YamlValue) -> Option<Place> {
+    list_own_words(data).first().map(|word| word.place)
+}
+
+/// The keys and values that are not defaults of a stock module.
+fn list_own_words(data: &YamlValue) -> Vec<WrittenWord<'_>> {
+    let mut written = Vec::new();
+    list_written_words(data, &mut written);
+    written.retain(|word| !is_stock_place(word.place));
+    written
 }
 
 fn list_written_words<'a>(value: &'a YamlValue, words: &mut Vec<WrittenWord<'a>>) {

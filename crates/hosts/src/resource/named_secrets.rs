@@ -20,7 +20,9 @@ pub fn cover_named_secrets<'a>(text: &'a str, cover: &dyn Fn(&str) -> String) ->
 fn cover_line<'a>(line: &'a str, cover: &dyn Fn(&str) -> String) -> Cow<'a, str> {
     let text = line.trim_end();
     // The value is the rest of the line, since it may contain anything.
-    let named = split_at_assignments(text).filter(|(name, _)| ends_with_secret_name(name));
+    let spaced = text.trim_start().split_once([' ', '\t']).map(|(name, value)| (name, value.trim_start()));
+    let spaced = spaced.filter(|(_, value)| !value.contains([' ', '\t']) && !value.starts_with(['=', ':']));
+    let named = split_at_assignments(text).chain(spaced).filter(|(name, _)| ends_with_secret_name(name));
     let secret =
         named.map(|(_, value)| text.split_at(text.len() - value.len())).find(|(name, value)| is_secret(name, value));
     match secret {
@@ -54,6 +56,7 @@ mod tests {
             ("//nas/x /x cifs username=a,password=CANARY 0 0", "//nas/x /x cifs username=a,password=*"),
             ("password=no password2, secret=CANARY", "password=*"),
             ("url = postgres://kim:CANARY@db/x", "url = postgres://kim:***@db/x"),
+            ("  remote_password CANARY", "  remote_password *"),
             ("DB_PASS = 'CANARY'\r\n", "DB_PASS = *\r\n"),
         ] {
             assert_eq!(cover_named_secrets(text, &|_| "*".to_owned()), want);

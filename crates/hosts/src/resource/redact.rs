@@ -13,7 +13,7 @@ pub const HIDDEN: &str = "‹not shown: it may hold an earlier secret›";
 /// Replaces a line that depends on a secret.
 pub const MADE_FROM_SECRET: &str = "‹not shown: made from a secret›";
 
-/// The largest number of added lines that each hidden line is compared with.
+/// The largest number of wanted lines that each hidden line is compared with.
 const COMPARED_LINES: usize = 200;
 
 /// Attributes with few possible values, none of which is a secret.
@@ -32,7 +32,9 @@ impl TextDiff {
             return (mask.apply(&self.before), masked);
         }
         let lines = diff_lines(&self.before, &self.after);
-        let added = lines.iter_all_changes().filter(|change| change.tag() == ChangeTag::Insert);
+        let with_tag = |tag| lines.iter_all_changes().filter(move |change| change.tag() == tag);
+        // The unchanged lines are wanted lines too, unless others also edit the file.
+        let added = with_tag(ChangeTag::Insert).chain(with_tag(ChangeTag::Equal).filter(|_| !self.shared));
         let added = added.map(|change| change.value().trim_end_matches(['\n', '\r']));
         let added = added.filter(|line| !self.covers.contains_key(*line)).take(COMPARED_LINES);
         let added: Vec<String> = added.map(|line| mask.apply(line)).collect();
@@ -174,6 +176,8 @@ mod tests {
         assert!(after.starts_with("a\nkey=‹secret ") && after.ends_with("\nb\n"));
         let (before, _) = text("a\nkey=new-secret\nb\n", "key=new-secret\n").redacted(&mask);
         assert!(before.starts_with(&format!("{HIDDEN}\nkey=‹secret ")), "{before}");
+        let (before, _) = text("Port 22\nPort 2222\nnew-secret\n", "Port 2222\nnew-secret\n").redacted(&mask);
+        assert!(before.starts_with("Port 22\n"), "{before}");
         assert_eq!(text("a\n", "b\n").redacted(&mask), ("a\n".to_owned(), "b\n".to_owned()));
     }
 

@@ -6,8 +6,9 @@ use super::apply_node::NodeRun;
 use super::next_boot::{self, AdmittedUser};
 use super::plan_nodes::PlannedNode;
 use super::unapplied_changes::UnappliedChanges;
+use crate::module::ModuleConfig;
 use crate::node::{AccessBackup, NodeFailure, NodeFailureReason, RollbackStatus, ScriptOutput};
-use crate::plan::{NodePlan, Operation, Reach, ResourceId};
+use crate::plan::{NodePlan, Operation, OperationVerb, Reach, ResourceId};
 use std::time::Duration;
 use suil_base::core::{Problem, clock};
 
@@ -78,10 +79,16 @@ pub async fn prove_access(
             AdmittedUser::Usual => is_unapplied,
             AdmittedUser::Neither => true,
         };
-        match is_in_transition && (more || has_failed) {
-            true => planned_node.session.postpone_proof().await,
-            false => retry_login(planned_node, RELOAD).await,
+        if is_in_transition && (more || has_failed) {
+            return planned_node.session.postpone_proof().await;
         }
+        let unit = operation.change.service.as_ref().map(|service| service.unit.as_str());
+        if !has_failed && matches!(unit, Some("ssh.service" | "sshd.service")) {
+            next_boot::check_reloaded_files(planned_node).await?;
+        }
+        // Only a daemon that is still starting may refuse the first login and accept the second.
+        retry_login(planned_node, RELOAD, u32::from(operation.change.verb != OperationVerb::Run && unit.is_none()))
+            .await
     };
     match proof.await {
         Ok(()) if more || has_failed => Ok(()),
@@ -253,7 +260,10 @@ fn explain_lost_access(node_run: &NodeRun<'_>, operation: &Operation, failure: &
     });
     let problem = Problem { place: operation.place, ..problem };
     let module = desired.parts.iter().find(|module| module.name == operation.module);
-    Problem { place: module.and_then(|module| module.config.find_own_place(&problem)).or(problem.place), ..problem }
+    let name = operation.resources.first().map(|id| id.name().split(": ").next().unwrap_or_default());
+    let find =
+        |config: &ModuleConfig| config.find_named_place(&problem).or_else(|| config.find_cause(operation.place, name?));
+    Problem { place: module.map_or(operation.place, |module| find(&module.config)), ..problem }
 }
 
 /// The problem of a node that does not answer any more. Nothing shows whether the operation or a power cut is the reason.
@@ -314,13 +324,17 @@ fn explain_rollback(
 
 async fn retry_access_proof(planned_node: &mut PlannedNode, limit: Duration) -> Result<(), NodeFailure> {
     next_boot::choose_login(planned_node).await?;
-    retry_login(planned_node, limit).await
+    retry_login(planned_node, limit, 0).await
 }
 
-/// A daemon refuses connections for a moment while it reloads. That does not count as lost access.
-async fn retry_login(planned_node: &mut PlannedNode, limit: Duration) -> Result<(), NodeFailure> {
+/// A daemon refuses connections for a moment while it reloads. That does not count as lost access. With
+/// `refused_logins` of 1, a refused login is not repeated.
+async fn retry_login(
+    planned_node: &mut PlannedNode,
+    limit: Duration,
+    mut refused_logins: u32,
+) -> Result<(), NodeFailure> {
     let begun = clock::instant();
-    let mut refused_logins = 0;
     loop {
         match planned_node.session.prove_access().await {
             Err(failure) if is_worth_another_try(failure.reason, &mut refused_logins) && begun.elapsed() < limit => {

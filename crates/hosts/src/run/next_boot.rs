@@ -50,6 +50,14 @@ pub(super) async fn choose_login(planned_node: &mut PlannedNode) -> Result<Admit
     Ok(admitted)
 }
 
+/// Fails if sshd has just read files that newly refuse every login of suil. A test login would only count for fail2ban.
+pub(super) async fn check_reloaded_files(planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
+    match call_function(planned_node, "boot_choose_login").await?.trim() {
+        "neither" => check_login(planned_node).await,
+        _ => Ok(()),
+    }
+}
+
 async fn call_function(planned_node: &mut PlannedNode, function: &str) -> Result<String, NodeFailure> {
     let session = &mut planned_node.session;
     if !session.is_remote() {

@@ -298,7 +298,7 @@ fn explain_moved_port(mut failure: NodeFailure, prepared: &PreparedNode) -> Node
         && ports.iter().any(is_wanted)
     {
         failure.problem = Box::new(failure.problem.note(format!(
-            "`ssh.port` moves sshd to {port}: apply with both ports first, then change `deployment.ssh_port`, then drop the old port"
+            "`ssh.port` moves sshd to {port}: apply with both ports first, then change `deployment.ssh_port`, then drop the old port. If the port has worked before, fail2ban may have banned you"
         )));
     }
     failure
