@@ -242,7 +242,8 @@ impl<'a> DerivationSearch<'a> {
 
     /// Warns if a name that does not depend on secrets contains one. The mask cannot tell the two apart.
     fn warn_if_guessable(&self, config: &ModuleConfig, name: &str) {
-        let is_inside = |secret: &Zeroizing<String>| secret.len() >= SHORTEST_MASKED && name.contains(secret.trim());
+        let is_inside =
+            |secret: &Zeroizing<String>| secret.trim().len() >= SHORTEST_MASKED && name.contains(secret.trim());
         if self.secrets.iter().any(is_inside) {
             let what = format!("module `{}`: one of its secrets can be guessed from the plan", self.module.name);
             let note = "it is also a part of a public name, such as a user or a package, which is then masked too";
@@ -317,7 +318,7 @@ impl<'a> DerivationSearch<'a> {
             let gap = piece.get(word.len()..).unwrap_or_default();
             let is_kept = match trials.iter().next() {
                 Some(_) => trials.iter().all(|other| other.contains(word)),
-                None => quote.is_none(),
+                None => quote.is_none() || word == self.module.name || word.ends_with("()"),
             };
             let is_shown = is_masked || is_kept || self.is_public(word);
             out.extend([if is_shown { word } else { HIDDEN_SECRET }, gap]);

@@ -86,9 +86,7 @@ pub async fn prove_access(
         if !has_failed && matches!(unit, Some("ssh.service" | "sshd.service")) {
             next_boot::check_reloaded_files(planned_node).await?;
         }
-        // Only a daemon that is still starting may refuse the first login and accept the second.
-        retry_login(planned_node, RELOAD, u32::from(operation.change.verb != OperationVerb::Run && unit.is_none()))
-            .await
+        retry_login(planned_node, RELOAD, unit.is_some() || operation.change.verb == OperationVerb::Run).await
     };
     match proof.await {
         Ok(()) if more || has_failed => Ok(()),
@@ -324,16 +322,17 @@ fn explain_rollback(
 
 async fn retry_access_proof(planned_node: &mut PlannedNode, limit: Duration) -> Result<(), NodeFailure> {
     next_boot::choose_login(planned_node).await?;
-    retry_login(planned_node, limit, 0).await
+    retry_login(planned_node, limit, true).await
 }
 
-/// A daemon refuses connections for a moment while it reloads. That does not count as lost access. With
-/// `refused_logins` of 1, a refused login is not repeated.
+/// A daemon refuses connections for a moment while it reloads. That does not count as lost access. A refused login
+/// is repeated only if a daemon `may_be_starting`.
 async fn retry_login(
     planned_node: &mut PlannedNode,
     limit: Duration,
-    mut refused_logins: u32,
+    may_be_starting: bool,
 ) -> Result<(), NodeFailure> {
+    let mut refused_logins = u32::from(!may_be_starting);
     let begun = clock::instant();
     loop {
         match planned_node.session.prove_access().await {
