@@ -65,3 +65,21 @@ fn a_new_administrator_replaces_the_old_one_without_a_refused_login() {
         assert!(!log.contains("not allowed") && !log.contains("authenticating user"), "{log}");
     }
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_key_whose_removal_was_undone_is_still_suils_own() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let old = fs::read_to_string(fleet_dir().join("key.pub")).expect("a key");
+    let new = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
+    let user = |key: &str| format!("{{name: {USER}, ssh_keys: ['{}'], admin: true}}", key.trim());
+    workspace.apply_users(NODE, &user(&old), 0);
+    let common = workspace.read("data/common.yaml");
+    workspace.write("data/common.yaml", &common.replace("ssh_user: deploy", &format!("ssh_user: {USER}")));
+    let said = workspace.apply_users(NODE, &user(new), 1).stderr;
+    assert!(said.contains("shut suil out") && said.contains("were undone"), "{said}");
+    workspace.write("data/common.yaml", &common);
+    workspace.apply_users(NODE, &user(new), 0);
+    let keys = run_on_console(NODE, &format!("cat /home/{USER}/.ssh/authorized_keys")).expect("the keys");
+    assert_eq!(keys.trim(), new);
+}

@@ -128,6 +128,11 @@ impl ManagedListUpdate {
         self.changes.insert(id, (None, None));
     }
 
+    /// The entries that it removes.
+    pub fn list_removed(&self) -> impl Iterator<Item = &ResourceId> {
+        self.changes.iter().filter(|(_, (origin, _))| origin.is_none()).map(|(id, _)| id)
+    }
+
     /// Adds the changes of a later operation.
     pub fn join(&mut self, later: ManagedListUpdate) {
         self.changes.extend(later.changes);

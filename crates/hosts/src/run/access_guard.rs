@@ -3,6 +3,7 @@
 //! by itself.
 
 use super::apply_node::NodeRun;
+use super::managed_updates;
 use super::next_boot::{self, AdmittedUser};
 use super::plan_nodes::PlannedNode;
 use super::unapplied_changes::UnappliedChanges;
@@ -214,6 +215,12 @@ async fn undo_and_log_in(node_run: &mut NodeRun<'_>, operations: &[usize]) -> Re
     node_run.report_phase("undoing the changes");
     let outcome = node_run.planned_node.session.roll_back(operations).await?;
     retry_access_proof(&mut node_run.planned_node, RECOVERY).await?;
+    let is_undone =
+        |one: &&Operation| one.change.guards_access && (operations.is_empty() || operations.contains(&one.id));
+    let script = managed_updates::build_undo_script(node_run, node_run.plan.operations.iter().filter(is_undone));
+    if !script.is_empty() {
+        node_run.planned_node.session.run("updating the list of what suil manages", &script, RECOVERY).await?;
+    }
     Ok(outcome)
 }
 

@@ -32,6 +32,17 @@ pub(super) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> Man
     update
 }
 
+/// The script that lists resources as made by suil again, after the operations that removed them were undone.
+pub(super) fn build_undo_script<'a>(node_run: &NodeRun<'_>, undone: impl Iterator<Item = &'a Operation>) -> String {
+    let Ok(Some(list)) = ManagedList::read(&node_run.planned_node.facts) else { return String::new() };
+    let mut update = ManagedListUpdate::default();
+    for operation in undone {
+        let removal = build_update(node_run, operation);
+        removal.list_removed().filter(|id| list.is_made(id)).for_each(|id| update.add_made(id.clone(), None));
+    }
+    update.scripts(&node_run.planned_node.node).concat()
+}
+
 fn is_public(id: &ResourceId, mask: &Mask) -> bool {
     mask.apply(id.as_str()) == id.as_str()
 }
