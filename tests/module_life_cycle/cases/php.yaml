@@ -12,7 +12,7 @@ before: |
 whole: is hand get hand /; has /bin/bash getent passwd web
 steps:
   - run: |
-      install_packages libapache2-mod-php8.2
+      install_packages apache2 libapache2-mod-php8.2
       echo 'Listen 8088' >/etc/apache2/ports.conf; systemctl restart apache2
     data: |
       modules: [php]

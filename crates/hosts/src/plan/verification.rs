@@ -84,7 +84,7 @@ impl DesiredState {
         let problem = &mut difference.problem;
         problem.what = format!("node `{}`: {}", self.node, problem.what);
         let place = difference.subjects.iter().find_map(|text| module_state.config.find_cause(problem.place, text));
-        problem.place = place.or_else(|| module_state.config.find_own_place(problem));
+        problem.place = place.or_else(|| module_state.config.find_own_place(problem)).or(problem.place);
         difference
     }
 }
