@@ -7,9 +7,8 @@ use super::managed_updates;
 use super::next_boot::{self, AdmittedUser};
 use super::plan_nodes::PlannedNode;
 use super::unapplied_changes::UnappliedChanges;
-use crate::module::ModuleConfig;
 use crate::node::{AccessBackup, NodeFailure, NodeFailureReason, RollbackStatus, ScriptOutput};
-use crate::plan::{NodePlan, Operation, OperationVerb, Reach, ResourceId};
+use crate::plan::{ModuleState, NodePlan, Operation, OperationVerb, Reach, ResourceId};
 use std::time::Duration;
 use suil_base::core::{Problem, clock};
 
@@ -266,9 +265,10 @@ fn explain_lost_access(node_run: &NodeRun<'_>, operation: &Operation, failure: &
     let problem = Problem { place: operation.place, ..problem };
     let module = desired.parts.iter().find(|module| module.name == operation.module);
     let name = operation.resources.first().map(|id| id.name().split(": ").next().unwrap_or_default());
-    let find =
-        |config: &ModuleConfig| config.find_named_place(&problem).or_else(|| config.find_cause(operation.place, name?));
-    Problem { place: module.map_or(operation.place, |module| find(&module.config)), ..problem }
+    let find = |part: &ModuleState| {
+        part.config.find_named_place(&problem).or_else(|| part.config.find_cause(operation.place, name?))
+    };
+    Problem { place: module.map_or(operation.place, find), ..problem }
 }
 
 /// The problem of a node that does not answer any more. Nothing shows whether the operation or a power cut is the reason.
