@@ -1,8 +1,6 @@
-load("@stock//packages/code/patterns.star", "LINE")
-
 Config = schema(
     text = t.string(default = "", doc = "text shown after login; if empty, only the node's name and role"),
-    contact = t.string(pattern = LINE, optional = True, doc = "contact for questions about this host"),
+    contact = t.string(optional = True, doc = "contact for questions about this host, shown as it is written"),
     own_lines = t.bool(default = True, doc = "keep the distribution's own login message"),
     own_files = t.list(t.path(), default = [], doc = "files that create that message; set for each release"),
 )

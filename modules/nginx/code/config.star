@@ -1,3 +1,5 @@
+load("@stock//packages/code/patterns.star", "LINE")
+
 # The forms that `server_name` accepts: names with `*`, a name after a dot, `_`, and a regular expression after `~`.
 SERVER_NAME = "[A-Za-z0-9._*:-]+|~[^\\s\"']+|\\$hostname"
 
@@ -5,10 +7,10 @@ SERVER_NAME = "[A-Za-z0-9._*:-]+|~[^\\s\"']+|\\$hostname"
 WORDS = "[^;{}#\\r\\n]*"
 
 Config = schema(
-    workers = t.string(default = "auto", pattern = WORDS, doc = "worker processes: a number or auto"),
+    workers = t.string(default = "auto", pattern = LINE, doc = "worker processes: a number or auto"),
     connections = t.int(min = 16, max = 1048576, default = 1024, doc = "connections of one worker"),
-    user = t.string(optional = True, pattern = WORDS, doc = "user of the workers; default: www-data on Debian, nginx elsewhere"),
-    max_body = t.string(default = "1m", pattern = WORDS, doc = "largest request body, as client_max_body_size takes it"),
+    user = t.string(optional = True, pattern = LINE, doc = "user of the workers; default: www-data on Debian, nginx elsewhere"),
+    max_body = t.string(default = "1m", pattern = LINE, doc = "largest request body, as client_max_body_size takes it"),
     settings = t.map(
         t.string(pattern = WORDS),
         keys = t.string(pattern = "[a-z][a-z0-9_]*"),

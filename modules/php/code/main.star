@@ -44,7 +44,7 @@ def resources(config):
     )
     apache = check_apache(config, settings)
     booleans = php_booleans(config.suil.family) if pools else []
-    return [apache] + packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, socket_owner(config, at), in_use, pools_of_others(config, at), ending_sockets(config, at, pools), extensions_in_force(config, at, packages)]
+    return apache + packages + booleans + composer(config) + accounts + folders + ([] if pools else [stop_without_pools(config, at)]) + changing + [server, socket_owner(config, at), in_use, pools_of_others(config, at), ending_sockets(config, at, pools), extensions_in_force(config, at, packages)]
 
 # An administrator may have switched one off on purpose, such as a debugger. So suil does not switch it on.
 def extensions_in_force(config, at, needs):
@@ -57,14 +57,15 @@ def extensions_in_force(config, at, needs):
     ) if names and config.suil.family == "debian" else None
 
 # With mod_php, Apache runs PHP itself. Without a pool, the settings would then reach no site at all.
+# If nothing uses FPM, the settings would have no effect at all.
 def check_apache(config, settings):
-    return in_force(
-        "settings of PHP for Apache",
-        read = render("read-apache.sh"),
-        warning = "`php.settings` do not apply to the sites of Apache" if config.pools else None,
-        blocks = None if config.pools else [settings],
-        help = "this module configures FPM. Pass the requests of Apache to FPM, or write a file in the `conf.d` of mod_php",
-    ) if config.settings else None
+    is_used = "true" if config.pools else "grep -Rqs '^[^#]*fastcgi_pass' /etc/nginx/conf.d /etc/nginx/sites-enabled"
+    help = "this module configures FPM. Pass the requests of Apache to FPM, or write a file in the `conf.d` of mod_php"
+    read = render("read-apache.sh")
+    return [
+        in_force("settings of PHP for Apache", read = "! %s || exit 0\n%s" % (is_used, read), blocks = [settings], help = help),
+        in_force("sites of Apache", read = "%s || exit 0\n%s" % (is_used, read), warning = "`php.settings` do not apply to the sites of Apache", help = help),
+    ] if config.settings else []
 
 def find_web_user():
     return (module_config("nginx") or {}).get("user")

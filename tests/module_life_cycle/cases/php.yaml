@@ -14,11 +14,14 @@ steps:
   - run: |
       install_packages apache2 libapache2-mod-php8.2
       echo 'Listen 8088' >/etc/apache2/ports.conf; systemctl restart apache2
+      mv /etc/nginx/conf.d/hand.conf /root
     data: |
       modules: [php]
       php: {settings: {memory_limit: 300M}}
     fails: [Apache runs PHP itself, data/roles/]
     holds: "[ ! -e /etc/php/8.2/fpm/conf.d/99-suil.ini ]"
+  - run: mv /root/hand.conf /etc/nginx/conf.d
+    fails: [do not apply to the sites of Apache, "`memory_limit` is `64M`"]
   - run: systemctl disable -q --now apache2
     data: |
       modules: [php]

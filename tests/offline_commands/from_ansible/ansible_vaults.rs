@@ -149,6 +149,13 @@ fn a_vault_id_may_contain_spaces() {
 
 /// `ansible-inventory --list` copies `group_vars` into each host, and decrypts the vaults.
 #[test]
+fn a_password_written_in_an_ini_inventory_is_kept_beside_a_closed_vault() {
+    let sandbox = Sandbox::with(&[("a/hosts", "[web]\nw1 db_password=plain1\n"), ("a/group_vars/web/vault.yml", FILE)]);
+    sandbox.run(&["init", "--from-ansible", "a/hosts", "new"]).expect(0);
+    assert!(file(&sandbox, "data/nodes/w1.yaml").contains("plain1"));
+}
+
+#[test]
 fn a_saved_inventory_gives_no_plain_copy_of_a_vault() {
     let saved = "all:\n  children:\n    web:\n      hosts:\n        w1: {port: 80, own: 1, vault_db: CANARY-db, vault_pin: 73519046}\n        \
                  w2: {port: 81, vault_db: CANARY-db, copy: [CANARY-name]}\n";

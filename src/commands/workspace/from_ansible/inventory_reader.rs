@@ -43,6 +43,8 @@ pub struct InventoryReader<'a> {
     pub vault_problems: Problems,
     /// True if an encrypted file was skipped, because there is no password.
     pub has_closed_vault: bool,
+    /// True if an inventory is YAML or JSON. `ansible-inventory --list` writes no INI.
+    pub may_be_saved: bool,
 }
 
 impl InventoryReader<'_> {
@@ -135,6 +137,7 @@ impl InventoryReader<'_> {
             text.lines().map(str::trim).find(|line| !line.is_empty() && !line.starts_with(['#', ';']));
         let is_yaml = matches!(ending.as_str(), "yml" | "yaml" | "json")
             || looks_like_yaml.is_some_and(|line| line == "---" || line.ends_with(':') && !line.contains(' '));
+        self.may_be_saved |= is_yaml;
         match is_yaml {
             true => self.read_yaml(&text, &shown).map_err(|problem| add_invisible_character(problem, &text))?,
             false => self.read_ini(&text, &shown)?,

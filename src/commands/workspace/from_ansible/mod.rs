@@ -70,6 +70,7 @@ pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Pat
         vault: vault.as_ref(),
         vault_problems: Problems::new(),
         has_closed_vault: false,
+        may_be_saved: false,
     };
     let mut layers = read_layers(reader, &found)?;
     let mut of_roles = RoleVariables::read(&found.playbooks, &config.list_role_folders(), &plays);
@@ -142,7 +143,7 @@ fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<Wo
     let files: Vec<_> = files.collect::<Result<_, _>>()?;
     match reader.vault {
         Some(vault) => copied_variables::encrypt_copies(&mut reader.inventory, &files, vault),
-        None if reader.has_closed_vault => copied_variables::withhold_possible_copies(&mut reader.inventory),
+        None if reader.has_closed_vault && reader.may_be_saved => copied_variables::withhold_possible_copies(&mut reader.inventory),
         None => {}
     }
     copied_variables::remove_copies(&mut reader.inventory, &files);
