@@ -50,6 +50,10 @@ suil_leave() {
 	trap - EXIT
 	# This comes first: the next session may begin at once, and must see that this one has ended.
 	! suil_lives "$suil_folder/work" || true >"$suil_folder/left"
+	if need suil_has_open_services && suil_has_open_services; then
+		[ -s "$suil_folder/title" ] || echo 'the watch of a service' >"$suil_folder/title"
+		true >"$suil_folder/left"
+	fi
 	! suil_runs || suil_stop
 	[ -z "$suil_watch" ] || kill "$suil_watch" 2>/dev/null
 	! need suil_end_watches || suil_end_watches </dev/null >/dev/null 2>&1
@@ -61,8 +65,13 @@ suil_leave() {
 		rm -f -- "$suil_folder"/kept-*
 		[ "$suil_own" != 0 ] || ! printf '%s\n' "$suil_line" >"$suil_folder/taken" || suil_ended=$suil_folder
 	fi
+	! need suil_finish_services || suil_finish_services </dev/null >/dev/null 2>&1
 	suil_unstage
 	managed_recover "$suil_folder" 2>/dev/null
+	if [ -n "${journal_own:-}" ]; then
+		[ -e "$journal_own/closed" ] || journal_close </dev/null >/dev/null
+		[ "$suil_folder" != "$suil_ended" ] || rm -rf -- "$journal_own"
+	fi
 	! suil_owns || rm -rf -- "$suil_locked"
 	[ ! -d "$suil_folder" ] || [ "$suil_folder" = "$suil_ended" ] || rm -rf -- "$suil_folder"
 	exit 0

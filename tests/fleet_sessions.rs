@@ -534,10 +534,12 @@ async fn doas_works_where_it_asks_nothing() {
 async fn a_change_that_shuts_the_door_is_seen_and_taken_back() {
     let mut session = open(&target("debian2", "deploy")).await;
     let conf = "/etc/ssh/sshd_config.d/00-shut.conf";
-    let keep =
-        AccessBackup { paths: vec![conf.to_owned()], unit: Some("ssh.service".to_owned()), ..AccessBackup::default() };
+    let keep = AccessBackup { operation: 1, paths: vec![conf.to_owned()], ..AccessBackup::default() };
+    session.open_journal("journal_open debian2").await;
     session.back_up_access(&keep).await.map_err(|f| f.problem).expect("kept");
-    let shut = format!("echo 'AllowUsers nobody-at-all' >{conf}; systemctl reload ssh");
+    let shut = format!(
+        "journal_step=1; keep_for_undo {conf} ssh.service; journal_record told ssh.service reload\necho 'AllowUsers nobody-at-all' >{conf}; systemctl reload ssh"
+    );
     assert_eq!(session.run("shut the door", &shut, STEP).await.expect("outcome").status, 0);
     wait_for_login("debian2", Some(NodeFailureReason::Login)).await;
     let failure = session.prove_access().await.expect_err("the door is shut");

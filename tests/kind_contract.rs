@@ -130,6 +130,11 @@ fn on_nodes_each_row_finds_a_planted_fault() {
                      triggered_by = ['file ' + name])]",
             "did not make",
         ),
+        (
+            "undo",
+            "[file(name, **given), command('c', run = 'touch /srv/c/c', creates = '/srv/c/c', undo = 'true')]",
+            "earlier state",
+        ),
     ];
     assert_eq!(faults.map(|(row, ..)| row), ROWS.map(|(row, _)| row));
     let node = Container::start();

@@ -28,5 +28,6 @@ mod rolling_runs;
 mod run_command;
 mod shrinking_lookups;
 mod triggers;
+mod undone_runs;
 mod unrunnable_code;
 mod values_in_force;

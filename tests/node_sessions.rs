@@ -503,13 +503,15 @@ under_every_shell!(what_could_cut_the_access_is_taken_back, session, shell, {
         suil_base::core::shell::quote(&new)
     );
     let again = format!("cat {} >{seen}", suil_base::core::shell::quote(&old));
+    let [files, again] = [vec![old.as_str(), &new], vec![&again]].map(suil_base::core::shell::join);
+    let save = format!("journal_step=1\nkeep_for_undo {files}\njournal_script late again {again}");
     let read = |path: &str| std::fs::read_to_string(path).ok();
     let guard = async |session: &mut NodeSession| {
-        let keep = AccessBackup {
-            paths: vec![old.clone(), new.clone()],
-            script: Some(again.clone()),
-            ..AccessBackup::default()
-        };
+        let keep = AccessBackup { operation: 1, ..AccessBackup::default() };
+        if !session.has_journal() {
+            session.open_journal("journal_open web-1").await;
+        }
+        said(session, &save).await;
         session.back_up_access(&keep).await.map_err(|f| f.problem).expect("kept");
         said(session, &change).await;
         assert_eq!((read(&old), read(&new)), (Some("after\n".into()), Some("after\n".into())), "{shell:?}");

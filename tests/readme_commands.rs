@@ -14,7 +14,7 @@ use std::sync::LazyLock;
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
 
 /// The pages, and the folder in which their first command runs.
-const PAGES: [(&str, &str); 14] = [
+const PAGES: [(&str, &str); 15] = [
     ("README.md", ""),
     ("docs/start/tour.md", ""),
     ("docs/hosts/collectors.md", "data-example"),
@@ -23,6 +23,7 @@ const PAGES: [(&str, &str); 14] = [
     ("docs/hosts/impact.md", "data-example"),
     ("docs/hosts/plans.md", "data-example"),
     ("docs/hosts/secrets.md", "data-example"),
+    ("docs/hosts/undo.md", "data-example"),
     ("docs/stacks/affected.md", "stacks-example"),
     ("docs/migrate/cisco-stacks.md", "stacks-example"),
     ("docs/stacks/layer-secrets.md", "stacks-example"),

@@ -39,6 +39,7 @@ user_lock() {
     fi
     for go_keys in authorized_keys authorized_keys2; do
         if [ ! -e "$go_home/.ssh/$go_keys" ] && [ ! -L "$go_home/.ssh/$go_keys" ]; then continue; fi
+        keep_for_undo "$go_home/.ssh/$go_keys" "$go_home/.ssh/$go_keys.removed"
         go_beside "$go_home/.ssh/$go_keys" || exit 1
         mv -f -- "$entry" "$entry.removed" || exit 1
         cd /
@@ -48,9 +49,11 @@ user_lock() {
 # user_drop_jobs NAME: otherwise a later account with the same name would get the crontab, and systemd would still start
 # the user's services at boot. The crontab is moved to the home folder.
 user_drop_jobs() {
+    [ ! -e "/var/lib/systemd/linger/$1" ] || keep_for_undo "/var/lib/systemd/linger/$1"
     rm -f -- "/var/lib/systemd/linger/$1"
     for go_jobs in /var/spool/cron/crontabs /var/spool/cron /etc/crontabs; do
         if [ ! -f "$go_jobs/$1" ]; then continue; fi
+        keep_for_undo "$go_jobs/$1" "$go_home/crontab.removed"
         if [ -d "$go_home" ]; then (user_keep_jobs "$go_jobs/$1") || fail "the crontab of $1 could not be kept in $go_home"; fi
         rm -f -- "$go_jobs/$1"
     done

@@ -283,7 +283,8 @@ put_file() {
         change_access /proc/self/fd/9 "$put_owner" "${put_group%% *}" "$put_mode" || exit 1
         if [ -n "$put_like" ]; then keep_capabilities "$put_like"; fi
     fi
-    sync -- /proc/self/fd/9 2>/dev/null || sync
+    # The copy of the old file in the journal must reach the disk first.
+    sync -- /proc/self/fd/9 ${journal_unsynced:+"$journal_unsynced" "${journal_unsynced%/*}/log"} 2>/dev/null || sync
     rename_path "$put_staged" "$entry" || {
         rm -f -- "$put_staged"
         fail "cannot replace $2"
@@ -396,11 +397,6 @@ put_link() {
     mv -fT -- "$entry.suil-$$" "$entry" 2>/dev/null || ln -sfn -- "$1" "$entry"
     label "$2"
     cd /
-}
-
-# guard_saves COMMAND…: in an operation that could cut suil's access, saves a state with a function of guards/paths.sh.
-guard_saves() {
-    [ -z "${suil_job_steps:-}" ] || suil_keep_in_job "$@" || fail "$2 was not changed: its state could not be saved"
 }
 
 # at_path PATH COMMAND…: runs COMMAND in the folder of PATH, with the file name as the last argument. Does nothing if PATH

@@ -3,13 +3,13 @@
 # The removal of folders, and the mount points that forbid it. Needs common/base.sh and common/facts.sh.
 
 # remove_folder PATH: removes PATH with everything in it. No other code does that, except with suil's temporary folders.
-# A symlink at PATH is removed, not followed.
+# A symlink at PATH is removed, not followed. An operation that can be undone names the function that saves the folder first.
 remove_folder() (
     if [ ! -e "$1" ] && [ ! -L "$1" ]; then exit 0; fi
     go_beside "$1" || exit 1
     case $entry in ./ | ./. | ./..) fail "$1 is not removed: the path does not end with a name" ;; esac
     refuse_mounts "${PWD%/}/${entry#./}" || exit 1
-    guard_saves suil_keep_tree "${PWD%/}/${entry#./}"
+    [ -z "${journal_saves_removals:-}" ] || "$journal_saves_removals" "${PWD%/}/${entry#./}" || exit 1
     rm -rf -- "$entry" || fail "cannot remove $1"
 )
 

@@ -284,15 +284,16 @@ git -c advice.detachedHead=false checkout -q --no-overwrite-ignore --detach "$su
 git config suil.commit "$suil_commit"
 if [ "$suil_submodules" = yes ]; then git submodule update -q --init --recursive $depth; fi'
 
-# read_commit FOLDER: prints the commit of a checkout. Fails if it has none.
-read_commit() {
-    # shellcheck disable=SC2016
-    [ -e "$1/.git" ] && git_in_checkout "$1" 'git rev-parse --verify HEAD'
+# The state of a checkout in the journal.
+state_read_checkout() {
+    [ -e "$1/.git" ] && state_value=$(git_in_checkout "$1" 'git rev-parse -q --verify HEAD') || return 0
+    state_line commit "$state_value"
+    state_line stays 'a checkout may hold data'
 }
 
-# return_to_commit FOLDER COMMIT: for a commit that the checkout had before.
-return_to_commit() {
-    export suil_commit="$2"
+state_restore_checkout() {
+    state_get commit
+    export suil_commit="$state_value"
     # shellcheck disable=SC2016
     git_in_checkout "$1" 'git -c advice.detachedHead=false checkout -q --detach "$suil_commit" &&
         git config suil.commit "$suil_commit" && git submodule update -q --no-fetch --recursive'

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2030,SC2031
 # (common/managed-list.sh sets managed_file, and the session suil_folder. Subshells keep their own variables.)
-# Keeps the originals of files that suil did not make, restores the files of a failed operation, and writes to the disks.
+# Keeps the originals of files that suil did not make, and writes to the disks.
 
 # keep_original PATH: copies the file, or the target of the symlink, unless it is larger than 10 MiB, or this session
 # has changed it.
@@ -58,48 +58,6 @@ store_original() (
     rm -rf -- "$original_new"
     [ "$original_status" = 0 ] || fail "$1 was not changed: its original cannot be kept in $original_top"
 )
-
-# hold_files REVERT PATH…: if the operation ends before release_files, restores the files and runs the code REVERT.
-hold_files() {
-    hold_revert=$1 hold_count=0
-    shift
-    for hold_path; do
-        hold_path=$(end_of_links "$hold_path" 2>/dev/null) || continue
-        hold_count=$((hold_count + 1))
-        eval "hold_path_$hold_count=\$hold_path"
-        rm -f -- "$suil_folder/held-$hold_count"
-        [ ! -f "$hold_path" ] || cp -a -- "$hold_path" "$suil_folder/held-$hold_count"
-    done
-    trap restore_held_files EXIT
-    trap 'exit 1' HUP INT TERM
-}
-
-release_files() {
-    trap - EXIT HUP INT TERM
-}
-
-restore_held_files() {
-    hold_status=$?
-    set +e
-    while [ "$hold_count" -gt 0 ]; do
-        eval "hold_path=\$hold_path_$hold_count"
-        (restore_held_file "$suil_folder/held-$hold_count" "$hold_path") || echo "$hold_path was not restored" >&2
-        hold_count=$((hold_count - 1))
-    done
-    (eval "$hold_revert") >/dev/null 2>&1
-    exit "$hold_status"
-}
-
-# restore_held_file COPY PATH
-restore_held_file() {
-    if [ ! -f "$1" ]; then
-        [ ! -f "$2" ] || at_path "$2" rm -f
-    elif [ ! -f "$2" ] || [ "$(sha256sum <"$1")" != "$(sha256sum <"$2")" ]; then
-        rewrite "$2" cat -- "$1"
-        # shellcheck disable=SC2046 # three words
-        set_access "$2" $(stat -c '%u %g %a' -- "$1")
-    fi
-}
 
 # sync_disks: waits until the changes are on the local disks. A plain `sync` would also wait for a share that is down.
 sync_disks() {

@@ -4,7 +4,7 @@
 
 # set_access_below PATH OWNER GROUP MODE: sets owner, group and mode by the rules of find_access; `-` changes nothing.
 set_access_below() {
-    guard_saves suil_keep_access_below "$@"
+    journal_save_access_below "$@"
     own_ids
     # If another user can change a folder, a path could be exchanged meanwhile, so that each one is opened first.
     if [ -n "$(cd -P -- "$1" && find . -type d ! -user "$own_uid" | head -n 1)" ]; then

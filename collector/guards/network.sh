@@ -17,17 +17,22 @@ suil_keep_net() {
 
 # suil_save_net NAME
 suil_save_net() {
-	suil_at=$suil_folder/kept-net-$1
-	if need nft; then suil_snap nft nft list ruleset; fi
-	for suil_tool in iptables ip6tables; do
-		if need "$suil_tool-save"; then suil_snap "$suil_tool" suil_rules "$suil_tool"; fi
-	done
+	suil_save_rules "$1"
 	if need ip; then
 		suil_snap links ip -o link show up
 		suil_snap devices suil_devices
 		suil_snap addresses ip -o addr show
 		for suil_tool in 4 6; do suil_snap "routes-$suil_tool" suil_routes "$suil_tool"; done
 	fi
+}
+
+# suil_save_rules NAME
+suil_save_rules() {
+	suil_at=$suil_folder/kept-net-$1
+	if need nft; then suil_snap nft nft list ruleset; fi
+	for suil_tool in iptables ip6tables; do
+		if need "$suil_tool-save"; then suil_snap "$suil_tool" suil_rules "$suil_tool"; fi
+	done
 }
 
 # suil_snap PART COMMAND…: saves the output of COMMAND; nothing if it fails.
@@ -80,15 +85,53 @@ suil_devices() {
 	ip -o link show | sed -n -e 's/^[0-9]*: \([^:@]*\)[^ ]* <[^>]*> mtu \([0-9]*\)/\1 \2 ;/; s/;.* master \([^ ]*\) .*/\1;/; s/ *;.*//p'
 }
 
-# suil_keep_new_links: after an operation, adds the removal of the bonds, bridges and VLANs that it made. Links that
-# appear between two guarded operations belong to other programs, such as Docker.
-suil_keep_new_links() {
-	suil_file=$suil_folder/kept-net-$suil_links_of-devices suil_links_of=''
-	[ -f "$suil_file" ] || return 0
-	for suil_dev in $(suil_devices | sed -n 's/^\([[:alnum:]_.-]*\) .*/\1/p'); do
-		grep -q "^$suil_dev " "$suil_file" || ! grep -qsxE 'DEVTYPE=(bond|bridge|vlan)' "/sys/class/net/$suil_dev/uevent" ||
-			suil_back "[ ! -e /sys/class/net/$suil_dev ] || ip link del dev $suil_dev"
+# suil_record_net: after an operation, adds its changes of the network to the journal: the bonds, bridges and VLANs that it made,
+# and the rules. Changes between two guarded operations belong to other programs, such as Docker.
+suil_record_net() {
+	[ -n "$suil_links_of" ] || return 0
+	(
+		journal_step=$suil_links_of suil_file=$suil_folder/kept-net-$suil_links_of-devices
+		[ ! -f "$suil_file" ] || for suil_dev in $(suil_devices | sed -n 's/^\([[:alnum:]_.-]*\) .*/\1/p'); do
+			grep -q "^$suil_dev " "$suil_file" || ! grep -qsxE 'DEVTYPE=(bond|bridge|vlan)' "/sys/class/net/$suil_dev/uevent" ||
+				journal_script early "remove the link $suil_dev" "[ ! -e /sys/class/net/$suil_dev ] || ip link del dev $suil_dev"
+		done
+		! journal_is_kept || suil_record_rules
+	)
+	suil_links_of=''
+}
+
+suil_record_rules() {
+	suil_save_rules now
+	! suil_parts_same "$journal_step" nft iptables ip6tables || return 0
+	if ! journal_find firewall; then
+		for suil_part in nft iptables ip6tables; do
+			suil_file=$suil_folder/kept-net-$journal_step-$suil_part
+			[ ! -f "$suil_file" ] || journal_store "firewall-$suil_part" "$(cat -- "$suil_file")"
+		done
+		journal_store firewall "$(suil_print_rules "$journal_step")"
+		journal_record state firewall - firewall
+	fi
+	journal_store firewall-after "$(suil_print_rules now)"
+}
+
+# The state of the firewall in the journal is a digest. The rules themselves are in the files `firewall-TOOL`.
+state_read_firewall() {
+	suil_save_rules now
+	suil_print_rules now
+}
+
+suil_print_rules() {
+	state_line '!rules' "$(suil_net_text "$1" nft iptables ip6tables | sha256sum)"
+}
+
+state_restore_firewall() {
+	set +e
+	suil_at=$journal_source/firewall suil_wrong=0
+	for suil_part in iptables ip6tables; do
+		grep -qs . "$suil_at-$suil_part" || true >|"$suil_at-$suil_part"
 	done
+	suil_firewall_back
+	return "$suil_wrong"
 }
 
 # suil_net_back: restores the network as it was before the first operation that is undone.

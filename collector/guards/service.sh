@@ -1,66 +1,12 @@
 # shellcheck shell=sh
-# Evaluated by the session program, after guards/access.sh, before the first operation that changes files of a service. The
-# earlier state is saved in a folder for each operation. The whole configuration of a running service is checked before
-# the service reads it. If the check or the service fails, this run's changes are undone.
+# Evaluated by the session program, after guards/access.sh, before the first operation of a service. The whole configuration
+# of a running service is checked before the service reads it. If the check or the service fails, this run's changes are undone.
 
 # shellcheck disable=SC2154,SC2030,SC2031,SC2034 # of the session program and guards/access.sh; subshells keep their own
 : "$suil_folder"
 
 # suil sets them for each operation: the beginning of the paths of its files, and the seconds of its watch.
 suil_service=$suil_folder/service suil_watch_time=3
-
-# suil_keep_change ID PATH [through]: saves the state of PATH before operation ID changes it; with `through`, also the
-# target of a symlink there. If that is not possible, the operation still runs, but cannot be undone later.
-suil_keep_change() (
-	set +eu
-	suil_folder=$suil_folder/change-$1 suil_restore='' suil_kept=0 suil_step=0
-	# An earlier attempt to write several files together has saved it.
-	[ ! -e "$suil_folder-why" ] || exit 0
-	{
-		{ { [ ! -e "$2" ] && [ ! -L "$2" ]; } || mkdir -- "$suil_folder"; } && suil_keep_entry "$2" &&
-			if [ "${3:-}" = through ] && [ -L "$2" ]; then suil_end=$(end_of_links "$2") && suil_keep_entry "$suil_end"; fi &&
-			printf '%s\n' "$suil_restore" >"$suil_folder-restore"
-	} 2>"$suil_folder-why" || rm -f -- "$suil_folder"/kept-* "$suil_folder-restore"
-	exit 0
-)
-
-# suil_keep_commit ID FOLDER: saves the commit of a checkout. A new one stays, since no service has run with it.
-suil_keep_commit() (
-	set +eu
-	suil_line=:
-	if suil_words=$(read_commit "$2" 2>/dev/null); then
-		suil_line="(return_to_commit $(suil_quote "$2") $(suil_quote "$suil_words")) || suil_bad=1"
-	fi
-	printf '%s\n' "$suil_line" >"$suil_folder/change-$1-restore"
-)
-
-# suil_keep_entry PATH: saves a file, a symlink, or that the path does not exist. The private folder may be in memory.
-suil_keep_entry() {
-	if [ ! -L "$1" ] && [ -e "$1" ]; then
-		[ -f "$1" ] || refuse "$1 is not a regular file" || return 1
-		[ "$(stat -c %s -- "$1")" -le 10485760 ] || refuse "$1 is larger than 10 MiB" || return 1
-	fi
-	suil_keep_path "$1" "$(suil_quote "$1")"
-}
-
-# suil_keep_service UNIT reload|restart|new: saves the state of the service before the operation; `new`: the unit did
-# not exist before this run.
-suil_keep_service() (
-	set +eu
-	suil_again='' suil_units=' ' suil_step=0
-	if [ "$2" = new ]; then
-		printf '%s\n' "$1" >"$suil_service-new"
-		suil_keep_conflicts "$1"
-	else
-		suil_keep_unit "$1"
-	fi
-	case $2$suil_again in
-	# A reload is not enough for a process that was started with the new files.
-	restart*reload-or-restart*) suil_again=${suil_again%%reload-or-restart*}restart${suil_again#*reload-or-restart} ;;
-	restart*stop*) suil_again="${suil_again}systemctl reset-failed -- $1 2>/dev/null" ;;
-	esac
-	printf '%s\n' "$suil_again" >"$suil_service-before"
-)
 
 # suil_check_service UNIT: checks the whole configuration with the service's own tool. Without a running service, a
 # start cannot break anything, and requirements of the check may be missing: host keys, a folder in /run.
@@ -93,12 +39,14 @@ suil_judge() {
 $suil_words"
 }
 
-# suil_service_told UNIT reload|restart|new: records that the service may have read the new files.
+# suil_service_told UNIT reload|restart: records that the service may have read the new files.
 suil_service_told() {
 	printf '%s\n' "$1" >"$suil_service-told"
 	: >"$suil_service-started"
 	service_unit=$1 service_begun=$(service_clock) suil_told=started
 	service_know "$1"
+	unit_find_name "$1"
+	[ -z "${journal_step:-}" ] || journal_record told "$unit_name" "$2"
 	service_get NRestarts
 	suil_restarts=${service_value:-0} suil_was_up=no suil_watched=$suil_watch_time suil_workers=''
 	! service_is_active || suil_was_up=yes
@@ -194,7 +142,7 @@ suil_time_since_start() {
 # suil_stays_up: fails if the service exits, or systemd restarts it, within its watch time after a start or reload. If it had
 # ended by itself before, it is watched for longer.
 suil_stays_up() {
-	need systemctl || return 0
+	need systemctl && [ -f "$suil_service-told" ] || return 0
 	# A new login proves sshd. If systemd listens for it, its own process may end, and the next login starts another one.
 	case ${service_unit%.service} in ssh | sshd) return 0 ;; esac
 	suil_wait=0 suil_delays=0 suil_entered='' suil_left=$((suil_watched * 100 - $(suil_time_since_start)))
@@ -248,77 +196,30 @@ suil_is_restarted_with_other() {
 	case $service_shown in *"${lib_newline}Job="[1-9]*) ;; *) [ "$suil_from" != "$suil_entered" ] && service_is_active ;; esac
 }
 
-# suil_reads_earlier_files UNIT SCRIPT: repeats the operation of a service whose files were restored for another one.
-suil_reads_earlier_files() (
-	service_known='' suil_service=$suil_service-other
-	suil_service_told "$1" restart
-	(
-		set -eu
-		eval "$2"
-	)
-	suil_status=$?
-	{ [ "$suil_status" = 0 ] && suil_stays_up; } || fail "$1 reads the restored files as well, and does not keep running with them"
-)
-
-# suil_runs_again: restores the earlier state of the service. Fails if it ran before and does not stay up now.
-suil_runs_again() {
-	suil_lines=$(cat -- "$suil_service-before")
-	read -r suil_unit <"$suil_service-told"
-	eval "$suil_lines"
-	case $suil_lines in *restart*) ;; *) return 0 ;; esac
-	service_known=''
-	suil_service_told "$suil_unit" restart
-	suil_stays_up || refuse "$suil_unit does not keep running with its earlier files either"
-}
-
-# suil_has_saved ID…: fails with the reason if the files of one of these operations were not saved.
-suil_has_saved() {
-	for suil_id; do
-		[ ! -f "$suil_folder/change-$suil_id-restore" ] || continue
-		cat -- "$suil_folder/change-$suil_id-why" >&2
-		return 1
-	done
-}
-
-# suil_restore_files ID…
-suil_restore_files() (
-	suil_bad=0
-	for suil_id; do
-		(
-			suil_folder=$suil_folder/change-$suil_id
-			# shellcheck disable=SC1090
-			. "$suil_folder-restore"
-			exit "$suil_bad"
-		) || suil_bad=1
-	done
-	exit "$suil_bad"
-)
-
-# suil_take_back ID…: undoes the changes of these operations, the last one first, and then restores the service. Prints
-# `told` if the service had read the new files. Status 2: a part was not saved, so nothing was undone.
+# suil_take_back ID…: rolls these operations back, and watches the services that have read the earlier files again. Prints what
+# journal_roll_back prints.
 suil_take_back() (
 	set +eu
-	suil_has_saved "$@" || exit 2
-	suil_bad=0
-	# Before its unit file is removed, since the symlinks that enable it would stay otherwise.
-	if read -r suil_unit 2>/dev/null <"$suil_service-new"; then
-		echo told
-		# systemd cannot stop a unit whose file it refused.
-		systemctl stop -- "$suil_unit" || ! systemctl is-active -q -- "$suil_unit" || suil_bad=1
-		case $(systemctl is-enabled -- "$suil_unit" 2>/dev/null) in
-		# The service of a quadlet disappears with its file.
-		generated | transient) ;;
-		*) systemctl disable -- "$suil_unit" 2>&1 || suil_bad=1 ;;
-		esac
-	fi
-	suil_restore_files "$@" || suil_bad=1
-	! need systemctl || systemctl daemon-reload || suil_bad=1
-	if [ -f "$suil_service-new" ]; then
-		# shellcheck disable=SC1090
-		. "$suil_service-before"
-	elif [ -f "$suil_service-told" ]; then
-		echo told
-		suil_runs_again || suil_bad=1
-	fi
+	suil_words=$(journal_roll_back "$@")
+	suil_bad=$?
+	printf '%s\n' "$suil_words"
+	for suil_step; do rm -f -- "$suil_folder/service-$suil_step-steps"; done
+	set --
+	for suil_unit in $(printf '%s\n' "$suil_words" | sed -n 's/^told //p'); do
+		{ suil_watch_again "$suil_unit" || refuse "$suil_unit does not keep running with its earlier files either"; } 2>"$suil_folder/again-$suil_unit" &
+		set -- "$@" "$! $suil_unit"
+	done
+	for suil_unit; do
+		wait "${suil_unit%% *}" || { cat -- "$suil_folder/again-${suil_unit#* }" >&2 && suil_bad=1; }
+	done
 	exit "$suil_bad"
+)
+
+# suil_watch_again UNIT: fails if a unit that was started a moment ago does not stay up.
+suil_watch_again() (
+	service_known='' suil_service=$suil_folder/again-$1 journal_step=''
+	suil_service_told "$1" restart
+	service_get NRestarts
+	suil_restarts=${service_value:-0} suil_watched=$suil_watch_time
+	suil_stays_up
 )

@@ -1,21 +1,21 @@
 # shellcheck shell=sh
 # Evaluated by the session program after the other guards: watches services and the network while later steps run. All
 # state is in files of the private folder, since steps and watches are processes of their own.
-#   kept-watch-ID    the network is watched for operation ID; contains the script that undoes it
+#   kept-watch-ID    the network is watched for operation ID; lists the operations that a rollback of it takes back
 #   kept-net-state   the network before the first of these operations
-#   service-ID-…     the watch of a service
+#   service-ID-…     the watch of a service; `-steps` has the same list until the service is proven or rolled back
 
 # shellcheck disable=SC2154,SC2030,SC2031,SC2034 # of the session program and the other guards; subshells keep their own
 : "$suil_folder"
 
-# suil_watch_net ID UNDO: begins to watch the network. If it cannot be saved, it is not watched.
+# suil_watch_net ID STEPS: begins to watch the network. If it cannot be saved, it is not watched.
 suil_watch_net() (
 	set +eu
 	if ! suil_watches_net && ! suil_net_same; then
 		suil_save_net watch
 		suil_net_state >|"$suil_folder/kept-net-state" || exit 0
 	fi
-	printf ':\n%s\n' "$2" >|"$suil_folder/kept-watch-$1"
+	printf '%s\n' "$2" >|"$suil_folder/kept-watch-$1"
 	exit 0
 )
 
@@ -50,7 +50,7 @@ suil_arm_watches() {
 	if suil_watches_net && ! suil_net_same; then
 		for suil_step in $(for suil_file in "$suil_folder"/kept-watch-*; do echo "${suil_file##*-}"; done | sort -n); do
 			echo "$suil_step"
-			suil_keep_script "$(cat -- "$suil_folder/kept-watch-$suil_step")"
+			suil_steps="$suil_steps$(cat -- "$suil_folder/kept-watch-$suil_step") "
 			[ -z "$suil_net" ] || continue
 			suil_net="$suil_step "
 			for suil_file in "$suil_folder"/kept-net-watch-*; do
@@ -89,7 +89,7 @@ suil_await_service() {
 	read -r _ <&6 || :
 	exec 6<&-
 	read -r suil_verdict 2>/dev/null <"$suil_service-verdict" || fail 'the process that watched the service was killed'
-	[ "$suil_verdict" != 0 ] || return 0
+	[ "$suil_verdict" != 0 ] || { true >|"$suil_service-steps" && return; }
 	cat -- "$suil_service-said" >&2
 	exit 1
 }
@@ -100,4 +100,36 @@ suil_end_watches() {
 		! suil_lives "$suil_file" || kill "$suil_pid"
 	done
 	[ -n "$suil_quit" ] || suil_arm_watches
+}
+
+# suil_has_open_services: true if a service has neither been proven nor rolled back. Sets suil_service to the first one.
+suil_has_open_services() {
+	for suil_service in "$suil_folder"/service-*-steps; do
+		[ ! -s "$suil_service" ] || { suil_service=${suil_service%-steps} && return; }
+	done
+	return 1
+}
+
+# suil_finish_services: at the end of a session that suil has lost. The node watches the open services by itself, and rolls back
+# those that fail. The next session reports that.
+suil_finish_services() {
+	while suil_has_open_services; do
+		read -r suil_unit suil_watch_time suil_line <"$suil_service-steps"
+		true >|"$suil_service-steps"
+		# The access guard has rolled it back.
+		case ${suil_armed:+$suil_steps} in *" ${suil_service##*-} "*) continue ;; esac
+		read -r suil_verdict <"$suil_service-verdict" || suil_verdict=''
+		case $suil_verdict in
+		0) continue ;;
+		'') [ ! -f "$suil_service-told" ] || ! suil_watch_again "$suil_unit" 2>|"$suil_service-said" || continue ;;
+		esac
+		{
+			[ ! -f "$suil_service-said" ] || cat -- "$suil_service-said"
+			# shellcheck disable=SC2086 # numbers
+			if { suil_take_back $suil_line >/dev/null; } 2>&1; then echo "the node has undone the changes that $suil_unit reads"; fi
+		} >|"$suil_folder/err"
+		echo "start $suil_unit" >|"$suil_folder/title"
+		echo 1 >|"$suil_folder/ended"
+		[ "$suil_own" != 0 ] || suil_ended=$suil_folder
+	done
 }

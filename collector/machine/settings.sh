@@ -7,7 +7,6 @@ sysctl_save() {
     sysctl_old=/dev/null
     if [ -e "$sysctl_file" ]; then sysctl_old=$sysctl_file; elif [ $# -lt 3 ]; then return 0; fi
     mkdir -p -- "${sysctl_file%/*}"
-    guard_saves suil_keep_one "$(end_of_links "$sysctl_file")"
     rewrite "$sysctl_file" sysctl_lines "$@"
     if [ ! -s "$sysctl_file" ] && [ ! -L "$sysctl_file" ]; then rm -f -- "$sysctl_file"; fi
 }
@@ -39,7 +38,6 @@ sysctl_lines() {
 # sysctl_save_module FILE MODULE: has the boot load the module, which it does before it sets the keys.
 sysctl_save_module() {
     mkdir -p -- "${1%/*}"
-    guard_saves suil_keep_one "$1"
     rewrite "$1" printf '%s\n' "$2"
 }
 
@@ -59,11 +57,6 @@ hostname_set() {
     if [ -f /etc/hosts ] && ! hostname_lines "$1" "$hostname_old" | cmp -s - /etc/hosts; then
         rewrite /etc/hosts hostname_lines "$1" "$hostname_old"
     fi
-}
-
-# hostname_back NAME: gives the running kernel its earlier name.
-hostname_back() {
-    printf %s "$1" 2>/dev/null >/proc/sys/kernel/hostname || hostname "$1"
 }
 
 # hostname_lines NAME OLD: prints /etc/hosts with the node's name in the line of 127.0.1.1, because programs such as

@@ -11,3 +11,31 @@ alternative_set() {
     fi
     update-alternatives --set "$1" "$2" >/dev/null
 }
+
+# The state in the journal: the chosen program, and each registered one with its link and priority.
+state_read_alternative() {
+    read_alternative "$1" -
+    state_for_each "$(printf '%s\n' "$alternative_text" | sed -n "s/^\(\/.*\) - .*priority \(-*[0-9]*\).*/\1$fact_tab\2/p")" alternative_print
+    case $alternative_text in
+    *'auto mode'* | *'status is auto'*) state_line choice auto ;;
+    *) state_line choice "$(readlink -- "/etc/alternatives/$1")" ;;
+    esac
+}
+
+alternative_print() {
+    state_line "program $1" "$2 $alternative_link"
+}
+
+state_restore_alternative() {
+    state_for_each "$state_changes" alternative_restore_program "$1" || return 1
+    state_get choice || return 0
+    if [ "$state_value" = auto ]; then update-alternatives --auto "$1"; else update-alternatives --set "$1" "$state_value"; fi >/dev/null
+}
+
+# alternative_restore_program NAME LINE VALUE
+alternative_restore_program() {
+    case $2:$3 in
+    program*:) update-alternatives --remove "$1" "${2#program }" ;;
+    program*) update-alternatives --install "${3#* }" "$1" "${2#program }" "${3%% *}" ;;
+    esac >/dev/null
+}

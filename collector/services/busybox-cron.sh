@@ -10,9 +10,11 @@ crontab_set() {
     crontab_name=$1
     for crontab_file in "$crontab_folder"/*; do
         if [ ! -f "$crontab_file" ] || [ "${crontab_file##*/}" = "${2:-}" ]; then continue; fi
-        ! grep -qxF -e "# BEGIN cron $crontab_name" "$crontab_file" || rewrite "$crontab_file" crontab_without "$crontab_file"
+        ! grep -qxF -e "# BEGIN cron $crontab_name" "$crontab_file" ||
+            { keep_for_undo "$crontab_file" && rewrite "$crontab_file" crontab_without "$crontab_file"; }
     done
     [ $# -ge 3 ] || return 0
+    keep_for_undo "$crontab_folder/$2"
     mkdir -p -- "$crontab_folder"
     crontab_new=no
     [ -e "$crontab_folder/$2" ] || crontab_new=yes

@@ -64,7 +64,7 @@ container_wait() {
 
 # container_set_aside ENGINE NAME NEW: stops the container, and keeps it as NEW. It no longer starts by itself.
 container_set_aside() {
-    "$1" container inspect -f '{{.State.Running}} {{.HostConfig.RestartPolicy.Name}}' "$2" >"$suil_folder/container-$2" || exit 1
+    "$1" container inspect -f '{{.State.Running}} {{.HostConfig.RestartPolicy.Name}}' "$2" >"$undo_folder/container" || exit 1
     container_said=$("$1" rename "$2" "$3" 2>&1) || fail "$container_said"
     # Podman has this option from version 5.1 on.
     "$1" update --restart no "$3" >/dev/null 2>&1 || :
@@ -73,7 +73,7 @@ container_set_aside() {
 
 # container_bring_back ENGINE NAME NEW: undoes that. A container of `--rm` has ended with its stop.
 container_bring_back() {
-    read -r container_ran container_policy <"$suil_folder/container-$2" || return 1
+    read -r container_ran container_policy <"$undo_folder/container" || return 1
     "$1" container inspect -f x "$3" >/dev/null || return 1
     container_remove "$1" "$2"
     "$1" rename "$3" "$2" || return 1

@@ -35,6 +35,8 @@ service_change() {
             reload) service_verb=$(service_reload_verb "$service_unit") ;;
             try-reload) service_verb=try-$(service_reload_verb "$service_unit") ;;
         esac
+        # A stopped service stays so, and needs no watch.
+        case ${suil_was_up:-}:$service_verb in no:try-*) rm -f -- "${suil_service:?}-told" ;; esac
         case $service_verb in
             start | *restart)
                 selinux_prepare_start "$service_unit"

@@ -170,7 +170,7 @@ mount_back() {
     rmdir "$mount_kept"
 }
 
-# mount_restore PATH WORD SAVED NOW ROOT: returns to the state that facts_mount has reported, for the access guard.
+# mount_restore PATH WORD SAVED NOW ROOT: returns to the state that facts_mount has reported.
 mount_restore() {
     mount_status=0
     if mount_at "$1" && [ "${facts_value% *} $facts_root" = "${4% *} $5" ]; then
@@ -180,7 +180,9 @@ mount_restore() {
         [ "$facts_value" = "$4" ] || mount_run "$1" "$4" remount,bind,suid,dev,exec || mount_status=1
         mount_write "$2" "$3" || return 1
     else
-        [ -z "$facts_value" ] || umount "$1" 2>/dev/null || umount -l "$1" || mount_status=1
+        # Only a lost access justifies taking a filesystem away from the programs that use it.
+        [ -z "$facts_value" ] || [ -z "${journal_source:-}" ] || mount_release "$1"
+        ! mount_at "$1" || [ -z "$facts_value" ] || umount "$1" 2>/dev/null || umount -l "$1" || mount_status=1
         mount_write "$2" "$3" || return 1
         # Without a line, only a whole filesystem can be found again.
         [ -z "$4" ] || { [ -n "$3" ] || [ "$5" = / ] && mount_run "$1" "${3:-$4}"; } || mount_status=1
@@ -260,4 +262,14 @@ swap_on() {
 # swap_off PATH
 swap_off() {
     ! swap_is_used "$1" || swapoff "$1"
+}
+
+# The state of a swap area in the journal. /etc/fstab is saved as a file.
+state_read_swap() {
+    if swap_is_used "$1"; then state_line used yes; else state_line used no; fi
+}
+
+state_restore_swap() {
+    state_get used
+    if [ "$state_value" = yes ]; then swap_on "$1"; else swap_off "$1"; fi
 }

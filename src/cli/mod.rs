@@ -34,6 +34,7 @@ mod serve;
 mod shell_completion;
 mod ssh;
 mod test;
+mod undo;
 mod unlock;
 mod update;
 mod validate;
@@ -81,6 +82,7 @@ pub struct Cli {
 enum CliCommand {
     Apply(LazyArgs<apply::Args>),
     Plan(LazyArgs<plan::Args>),
+    Undo(LazyArgs<undo::Args>),
     Run(LazyArgs<run::Args>),
     Ssh(LazyArgs<ssh::Args>),
     Unlock(LazyArgs<unlock::Args>),
@@ -169,6 +171,7 @@ fn run_command(cli: Cli) -> ExitKind {
         None => crate::commands::hosts::pick_roles::pick_roles(&context),
         Some(CliCommand::Apply(LazyArgs(args))) => apply::run(args, &context),
         Some(CliCommand::Plan(LazyArgs(args))) => plan::run(args, &context),
+        Some(CliCommand::Undo(LazyArgs(args))) => undo::run(args, &context),
         Some(CliCommand::Run(LazyArgs(args))) => run::run(args, &context),
         Some(CliCommand::Ssh(LazyArgs(args))) => ssh::run(args, &context),
         Some(CliCommand::Unlock(LazyArgs(args))) => unlock::run(args, &context),

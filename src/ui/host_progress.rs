@@ -94,9 +94,12 @@ impl HostRunObserver for HostProgressView {
         if let HostRunEvent::RecordFailed { problem } = event {
             return self.warn_of_record(problem);
         }
+        let mask = self.mask.get().cloned().unwrap_or_default();
+        if let HostRunEvent::Warning { problem } = event {
+            return self.pause(|| super::print_warnings(std::slice::from_ref(*problem), &mask));
+        }
         let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(progress) = &*progress else { return };
-        let mask = self.mask.get().cloned().unwrap_or_default();
         match event {
             HostRunEvent::Phase { node, phase } => progress.phase(node, &mask.apply(phase)),
             HostRunEvent::Planned { node, well } => {
@@ -109,6 +112,8 @@ impl HostRunObserver for HostProgressView {
             | HostRunEvent::Sent { .. }
             | HostRunEvent::Printed { .. }
             | HostRunEvent::Applying { .. }
+            | HostRunEvent::Undone { .. }
+            | HostRunEvent::Warning { .. }
             | HostRunEvent::RecordFailed { .. } => {}
             // The output of the command says so.
             HostRunEvent::Skipped { operation, .. } if operation.module.is_empty() => {}

@@ -48,8 +48,11 @@ impl NodeEnd {
     fn new(outcome: &NodeOutcome) -> NodeEnd {
         let (state, steps) = match outcome {
             NodeOutcome::Failed { planned: 0, .. } => ("failed", "nothing changed, see the error".to_owned()),
-            NodeOutcome::Failed { performed, planned, problems } => {
-                let steps = format!("{performed} of {}", format_count(*planned, "operation"));
+            NodeOutcome::Failed { performed, planned, problems, operations } => {
+                let mut steps = format!("{performed} of {}", format_count(*planned, "operation"));
+                if !operations.undone.is_empty() {
+                    steps += &format!(", {} undone", operations.undone.len());
+                }
                 match problems.iter().all(|problem| problem.kind == ProblemKind::Interrupted) {
                     true => ("stopped", format!("after {steps}")),
                     false => ("failed", steps),
@@ -83,8 +86,7 @@ mod tests {
     #[test]
     fn nodes_with_the_same_end_share_a_line() {
         let done = |operations| NodeOutcome::Done { operations };
-        let failed =
-            |kind| NodeOutcome::Failed { performed: 1, planned: 3, problems: vec![Problem::new("x").kind(kind)] };
+        let failed = |kind| NodeOutcome::failed(1, 3, vec![Problem::new("x").kind(kind)]);
         let outcomes = [
             ("db-1", NodeOutcome::NotReached { problems: vec![] }),
             ("web-01", done(3)),

@@ -5,6 +5,9 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+/// A journal of the session alone, and a guarded operation.
+const OPEN: &str = "journal_open web-1; journal_step=0; suil_arm ''";
+
 /// Runs `text` with the functions of the guard; `$R` is the folder of the test.
 fn guarded(shell: &Shell, root: &Path, text: &str) -> String {
     let program = concat!(
@@ -16,7 +19,7 @@ fn guarded(shell: &Shell, root: &Path, text: &str) -> String {
     fs::create_dir_all(&folder).expect("a folder");
     let head =
         format!("R='{}' suil_folder='{}' suil_armed=\nsuil_guard() {{ :; }}\n", root.display(), folder.display());
-    let output = shell.run(&format!("{head}{program}\n{text}\n"), &[]);
+    let output = shell.run(&format!("{head}{program}\n{OPEN}\n{text}\n"), &[]);
     let said = String::from_utf8_lossy(&output.stderr);
     assert_eq!(said, "", "{}", shell.name);
     String::from_utf8(output.stdout).expect("text")
@@ -33,12 +36,11 @@ fn files_links_and_folders_come_back_as_they_were_before_the_first_change() {
         fs::set_permissions(at("folder"), fs::Permissions::from_mode(0o750)).expect("its mode");
         std::os::unix::fs::symlink("it's", at("link")).expect("a link");
         let text = r#"
-keep() { suil_keep_path "$R/$1" "\"\$R/$1\""; }
+keep() { journal_save_entry "$R/$1" unknown; }
 keep "it's" && keep link && keep folder && keep new || exit 1
 echo two >"$R/it's"; keep "it's"; echo three >"$R/it's"; chmod 600 "$R/it's"
 rm "$R/link"; chmod 777 "$R/folder"; mkdir "$R/new"; keep new/x; touch "$R/new/x"
-suil_undo; echo "$?"
-suil_settled; ls "$suil_folder""#;
+suil_undo; echo "$?""#;
         assert_eq!(guarded(&shell, root.path(), text), "0\n", "{}", shell.name);
         let mode = |name: &str| fs::metadata(at(name)).expect("it").permissions().mode() & 0o777;
         assert_eq!(fs::read_to_string(at("it's")).expect("a file"), "one\n", "{}", shell.name);
@@ -51,8 +53,8 @@ suil_settled; ls "$suil_folder""#;
 fn a_new_folder_stays_with_an_older_file_that_was_moved_into_it() {
     let text = r#"
 echo old >"$R/old"
-suil_keep_path "$R/new" "$R/new" && mkdir "$R/new" && mv "$R/old" "$R/new"
-suil_keep_path "$R/new/link" "$R/new/link" && ln -s . "$R/new/link"
+keep_for_undo "$R/new" && mkdir "$R/new" && mv "$R/old" "$R/new"
+keep_for_undo "$R/new/link" && ln -s . "$R/new/link"
 suil_undo && ls "$R/new""#;
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
@@ -64,7 +66,7 @@ suil_undo && ls "$R/new""#;
 fn a_step_that_fails_is_said_and_keeps_none_from_being_done() {
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
-        let text = "suil_keep_script 'echo first'\nsuil_keep_script 'exit 3'\nsuil_keep_script 'echo last'\nsuil_undo\necho $?";
+        let text = "journal_script late title 'echo first'\njournal_script late title 'exit 3'\njournal_script late title 'echo last'\nsuil_undo 2>&1\necho $?";
         assert_eq!(guarded(&shell, root.path(), text), "last\nfirst\n1\n", "{}", shell.name);
     }
 }
@@ -157,7 +159,7 @@ suil_net_same || echo changed"#;
 #[ignore = "needs attr"]
 fn a_removed_file_comes_back_with_its_extended_attributes() {
     let text = r#"
-echo one >"$R/a" && setfattr -n user.note -v kept "$R/a" && suil_keep_path "$R/a" "$R/a" && rm "$R/a"
+echo one >"$R/a" && setfattr -n user.note -v kept "$R/a" && keep_for_undo "$R/a" && rm "$R/a"
 suil_undo && getfattr --absolute-names --only-values -n user.note "$R/a""#;
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
@@ -168,9 +170,9 @@ suil_undo && getfattr --absolute-names --only-values -n user.note "$R/a""#;
 #[test]
 fn only_chosen_operations_that_ran_are_undone() {
     let text = r#"
-for suil_step in 1 2 12 13; do suil_keep_script "echo $suil_step"; done
-suil_skip_step
-suil_undo 12 13; echo all; suil_undo"#;
+for suil_step in 1 2 12; do journal_step=$suil_step; suil_arm ''; journal_script late title "echo $suil_step"; done
+suil_step=13; suil_arm ''
+suil_undo 12 13 2>&1; echo all; suil_undo 2>&1"#;
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
         assert_eq!(guarded(&shell, root.path(), text), "12\nall\n12\n2\n1\n", "{}", shell.name);

@@ -9,10 +9,15 @@ const ALLOWED: &[(&str, &str)] = &[
     // Words for `at_path`.
     ("common/base.sh", "= 'rm -rf' ]"),
     ("directory.rs", "let command ="),
+    ("preconditions.rs", "if command == "),
     ("format_1_script.rs", "find_map(removed)"),
     // Temporary folders of suil.
     ("session.sh", "rm -rf -- \"$suil_"),
     ("services/container.sh", "rm -rf -- \"$container_folder\""),
+    ("undo/paths.sh", "rm -rf -- \"$journal_file\""),
+    ("undo/journal.sh", "rm -rf -- \"$@\""),
+    ("session.sh", "rm -rf -- \"$journal_own\""),
+    ("journal_session.rs", "$journal_own"),
     ("files/originals.sh", "rm -rf -- \"$original_new\""),
     ("files/written-files.sh", "staged\""),
 ];

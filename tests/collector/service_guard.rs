@@ -20,15 +20,18 @@ systemctl() {
         show)
             active=ActiveState=active
             [ -z "${down:-}" ] || active=ActiveState=inactive
-            printf '%s\n' "NRestarts=${restarts:-0}" UnitFileState=enabled ${state:-$active}
+            printf '%s\n' "NRestarts=${restarts:-0}" "UnitFileState=${enabled:-enabled}" ${state:-$active}
             ;;
-        *) echo "systemctl $*" ;;
+        *) echo "systemctl $*" >&7 ;;
     esac
 }
 service_clock() { echo @0; }
 service_journal() { echo 'cannot bind port'; }
 sleep() { :; }
 need() { case $1 in systemctl | nginx) ;; *) return 1 ;; esac; }
+exec 7>&1
+journal_open web-1
+journal_step=1
 set -eu
 "#;
     let functions = ["services/service.sh", "guards/access.sh", "guards/service.sh"].map(code).concat();
@@ -46,54 +49,53 @@ fn changes_are_taken_back_from_the_last_to_the_first() {
         fs::write(at("behind"), "one\n").expect("a file");
         std::os::unix::fs::symlink("behind", at("link")).expect("a link");
         let text = r#"
-suil_keep_change 1 "$R/it's" through; echo two >"$R/it's"
-suil_keep_change 2 "$R/it's" through; echo three >"$R/it's"
-suil_keep_change 3 "$R/link" through; echo two >"$R/behind"
-suil_keep_change 4 "$R/new" through; echo two >"$R/new"
+journal_step=1; keep_for_undo "$R/it's"; echo two >"$R/it's"
+journal_step=2; keep_for_undo "$R/it's"; echo three >"$R/it's"
+journal_step=3; keep_for_undo "$R/link"; echo two >"$R/behind"
+journal_step=4; keep_for_undo "$R/new"; echo two >"$R/new"
 suil_take_back 2; cat "$R/it's"
 suil_take_back 4 3 2 1; cat "$R/it's" "$R/behind"; ls "$R""#;
-        let reload = "systemctl daemon-reload\n";
-        let want = format!("{reload}two\n{reload}one\none\nbehind\nit's\nlink\nprivate\n");
+        let want = "\ntwo\n\none\none\nbehind\nit's\nlink\nprivate\n".to_owned();
         assert_eq!(guarded(&shell, root.path(), text), (want, String::new()), "{}", shell.name);
         assert_eq!(fs::read_link(at("link")).expect("a link"), Path::new("behind"), "{}", shell.name);
     }
 }
 
 #[test]
-fn nothing_is_taken_back_where_something_was_not_kept() {
+fn a_file_that_was_not_kept_is_named_and_the_others_come_back() {
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
         let large = fs::File::create(root.path().join("large")).expect("a file");
         large.set_len(10 * 1024 * 1024 + 1).expect("its size");
         let text = r#"
 echo one >"$R/a"
-suil_keep_change 1 "$R/a"; echo two >"$R/a"
-suil_keep_change 2 "$R/large"
+keep_for_undo "$R/a"; echo two >"$R/a"
+journal_step=2; keep_for_undo "$R/large"
 suil_take_back 2 1 || echo "$?"; cat "$R/a""#;
         let (out, said) = guarded(&shell, root.path(), text);
-        assert_eq!(out, "2\ntwo\n", "{}", shell.name);
-        assert!(said.ends_with("/large is larger than 10 MiB\n"), "{}: {said}", shell.name);
+        assert_eq!(out, "\n1\none\n", "{}", shell.name);
+        assert!(said.contains("/large was not restored: it was larger than 10 MiB\n"), "{}: {said}", shell.name);
     }
 }
 
 #[test]
 fn a_service_is_told_again_only_if_it_was_told_before() {
-    let check = "suil_keep_service nginx.service reload\nsuil_check_service nginx.service && suil_service_told nginx.service reload || echo refused\n";
+    let check = "journal_save_unit nginx.service\nsuil_check_service nginx.service && suil_service_told nginx.service reload || echo refused\n";
     for shell in shells() {
         let run = |nginx: &str| {
             let root = tempfile::tempdir().expect("a folder");
-            guarded(&shell, root.path(), &format!("nginx() {{ {nginx}; }}\n{check}suil_take_back"))
+            guarded(&shell, root.path(), &format!("nginx() {{ {nginx}; }}\n{check}suil_take_back 1"))
         };
         let (out, said) = run("echo 'no such directive'; return 1");
-        assert_eq!(out, "refused\nsystemctl daemon-reload\n", "{}", shell.name);
+        assert_eq!(out, "refused\n\n", "{}", shell.name);
         assert_eq!(said, "`nginx -t` refuses the configuration:\nno such directive\n", "{}", shell.name);
         let (out, said) = run("echo 'all is well'");
-        assert!(out.contains("told\n") && out.ends_with("systemctl reload-or-restart -- nginx.service\n"), "{out}");
+        assert!(out.ends_with("systemctl reload-or-restart -- nginx.service\ntold nginx.service\n"), "{out}");
         assert_eq!(said, "", "{}", shell.name);
         let root = tempfile::tempdir().expect("a folder");
-        let text = "suil_keep_service app.service restart\nsuil_service_told app.service restart\nsuil_take_back";
+        let text = "journal_save_unit app.service\nsuil_service_told app.service restart\nsuil_take_back 1";
         let (out, _) = guarded(&shell, root.path(), text);
-        assert!(out.ends_with("systemctl restart -- app.service\n"), "{out}");
+        assert!(out.ends_with("systemctl restart -- app.service\ntold app.service\n"), "{out}");
         let (out, said) = guarded(
             &shell,
             root.path(),
@@ -111,10 +113,9 @@ fn a_service_is_told_again_only_if_it_was_told_before() {
 fn a_service_that_does_not_run_is_not_judged_by_default_and_a_new_one_is_stopped_and_disabled() {
     for shell in shells() {
         let root = tempfile::tempdir().expect("a folder");
-        let text = "down=3\nnginx() { return 1; }\nsuil_keep_service nginx.service new\n\
-                    suil_check_service nginx.service\nsuil_service_told nginx.service new\nsuil_take_back";
-        let want =
-            "told\nsystemctl stop -- nginx.service\nsystemctl disable -- nginx.service\nsystemctl daemon-reload\n";
+        let text = "down=3 enabled=disabled\nnginx() { return 1; }\njournal_save_unit nginx.service\n\
+                    suil_check_service nginx.service\nsuil_service_told nginx.service restart\nenabled=enabled\nsuil_take_back 1";
+        let want = "systemctl stop -- nginx.service\nsystemctl reset-failed -- nginx.service\nsystemctl disable -- nginx.service\nstopped nginx.service\n";
         assert_eq!(guarded(&shell, root.path(), text), (want.to_owned(), String::new()), "{}", shell.name);
     }
 }

@@ -202,7 +202,7 @@ fn another_control_machine_does_what_a_failed_run_still_owes() {
     first.node("n06", &node_address("debian6"), "");
     first.suil(&["apply", "--node", "n06", "--confirm"]).expect(0);
     assert_eq!(run_on_node("debian6", LOGS), "started\nstarted\nreacted\n");
-    assert_eq!(run_on_node("debian6", "ls /var/lib/suil"), "managed\n");
+    assert_eq!(run_on_node("debian6", "ls /var/lib/suil"), "managed\nundo\n");
 
     first.role("modules: [owing]\nowing: {text: two}\n");
     run_on_node("debian6", "touch /run/roll-break");
@@ -230,7 +230,7 @@ fn another_control_machine_does_what_a_failed_run_still_owes() {
     let second = second(&first);
     second.suil(&["apply", "--node", "n06", "--confirm"]).expect(0);
     assert_eq!(run_on_node("debian6", LOGS), "started\nstarted\nstarted\nreloaded\nreacted\nreacted\n");
-    assert_eq!(run_on_node("debian6", "ls /var/lib/suil"), "managed\n");
+    assert_eq!(run_on_node("debian6", "ls /var/lib/suil"), "managed\nundo\n");
     // The first machine uses the node's current list, not its own older copy.
     for workspace in [&first, &second] {
         workspace.suil(&["apply", "--node", "n06", "--confirm"]).expect(0);

@@ -143,9 +143,12 @@ fn the_content_of_a_folder_returns() {
 #[test]
 #[ignore = "needs the fleet"]
 fn of_a_large_folder_the_keys_return_and_suil_says_that_the_rest_did_not() {
-    run_on_node(NODE, "cd ~deploy; seq 300 | xargs touch; chown deploy *; chown root .; chmod 755 .");
+    run_on_node(NODE, "cd ~deploy; seq 2100 | xargs touch; chown deploy *; chown root .; chmod 755 .");
     let error = apply_failing(r#"directory("/home/deploy", owner = "root", recursive = True)"#, "in doubt");
-    assert!(error.contains("while a login works") && error.contains("restored only in part"), "{error}");
+    assert!(
+        error.contains("while a login works") && error.contains("was not restored: it has too many paths"),
+        "{error}"
+    );
 }
 
 #[test]

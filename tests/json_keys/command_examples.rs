@@ -430,7 +430,7 @@ impl ExampleRecorder {
         }
         let here = ["--node", "here"];
         let both = ["--node", "*"];
-        let plan = "`suil plan`, `suil apply --dry-run`";
+        let plan = "`suil plan`, `suil apply --dry-run`, `suil undo --dry-run`";
         self.record(&sandbox, "`suil facts`", &[&["facts"], &both[..]].concat(), ILL, true);
         let of = |name: &str| format!("{node}/{name}");
         for name in ["shared", "one"] {
@@ -444,7 +444,7 @@ impl ExampleRecorder {
         // The run fails in the middle. A trigger is still pending, and the next run reports it.
         self.record(
             &sandbox,
-            "`suil apply`",
+            "`suil apply`, `suil undo`",
             &["apply", "--confirm", "--role", "demo", "--module", "demo"],
             ILL,
             false,
@@ -457,12 +457,18 @@ impl ExampleRecorder {
         self.same(&sandbox, "`suil runs show`", &["runs", "show"], WELL);
         self.same(&sandbox, plan, &[&["plan"], &here[..]].concat(), WELL);
         fs::write(format!("{node}/open"), "").expect("a file");
-        self.record(&sandbox, "`suil apply`", &[&["apply", "--confirm"], &here[..]].concat(), WELL, false);
+        self.record(&sandbox, "`suil apply`, `suil undo`", &[&["apply", "--confirm"], &here[..]].concat(), WELL, false);
         sandbox
             .write("data/nodes/here.yaml", "role: demo\ntwin: {address: 192.0.2.1}\ndemo: {text: b, mode: '0600'}\n");
         self.same(&sandbox, plan, &[&["plan", "--out", "plan.saved", "--force"], &here[..]].concat(), WELL);
         self.file(&sandbox, "`.runs/latest/plan.json`", ".runs/latest/plan.json");
-        self.record(&sandbox, "`suil apply`", &["apply", "--confirm", "--plan", "plan.saved"], &[0, 3], false);
+        self.record(
+            &sandbox,
+            "`suil apply`, `suil undo`",
+            &["apply", "--confirm", "--plan", "plan.saved"],
+            &[0, 3],
+            false,
+        );
         for (section, file) in [
             ("`.runs/latest/plan.json`", "plan.json"),
             ("`.runs/latest/events.jsonl`", "events.jsonl"),
@@ -495,6 +501,31 @@ impl ExampleRecorder {
         self.same(&sandbox, "`suil runs prune`", &["runs", "prune", "--keep", "1", "--dry-run"], WELL);
         self.record(&sandbox, "`suil run`", &["run", "--node", "*", "--", "echo", "hello"], ILL, false);
         self.record(&sandbox, "`suil unlock`", &["unlock", "*", "--dry-run"], ILL, true);
+        self.record_undos(&sandbox, &node);
+    }
+
+    fn record_undos(&mut self, sandbox: &Sandbox, node: &str) {
+        let (plan, apply) = ("`suil plan`, `suil apply --dry-run`, `suil undo --dry-run`", "`suil apply`, `suil undo`");
+        let declare = |more: &str| {
+            let resources =
+                format!("file('{node}/new', content = 'a'), command('c', run = 'true', unless = 'false'){more}");
+            sandbox
+                .write("modules/last/code/main.star", &format!("def resources(config):\n    return [{resources}]\n"));
+        };
+        sandbox.write("modules/last/code/config.star", "Config = schema()\n");
+        sandbox.write("data/nodes/here.yaml", "role: demo\nmodules: !replace [last]\n");
+        declare(", command('d', run = 'false', unless = 'false')");
+        self.record(sandbox, apply, &["apply", "--node", "here", "--confirm", "--undo-on-failure"], ILL, false);
+        for file in ["events.jsonl", "summary.yaml"] {
+            self.file(sandbox, &format!("`.runs/latest/{file}`"), &format!(".runs/latest/{file}"));
+        }
+        self.record(sandbox, apply, &["apply", "--node", "here", "--confirm"], ILL, false);
+        self.same(sandbox, plan, &["undo", "--node", "here", "--dry-run"], WELL);
+        fs::write(format!("{node}/new"), "edited").expect("a file");
+        self.same(sandbox, "`suil undo --list`", &["undo", "--list"], ILL);
+        self.record(sandbox, apply, &["undo", "--node", "here", "--confirm", "--force"], WELL, false);
+        sandbox.write("data/nodes/here.yaml", "role: demo\nmodules: !replace [last]\ndeployment: {undo: no}\n");
+        self.same(sandbox, plan, &["plan", "--node", "here"], WELL);
     }
 
     /// A node that waits for an output of another node's layer. A script stands for Terraform.
@@ -520,7 +551,12 @@ impl ExampleRecorder {
             &sandbox.path().join("tool"),
             &format!("#!/bin/sh\ncase $2 in show) cat <<'END'\n{would}\nEND\nesac\n"),
         );
-        self.same(&sandbox, "`suil plan`, `suil apply --dry-run`", &["plan", "--node", "*"], WELL);
+        self.same(
+            &sandbox,
+            "`suil plan`, `suil apply --dry-run`, `suil undo --dry-run`",
+            &["plan", "--node", "*"],
+            WELL,
+        );
         self.file(&sandbox, "`.runs/latest/plan.json`", ".runs/latest/plan.json");
         self.file(&sandbox, "`facts/NODE/MODULE.yaml`", "facts/cloud/infra.yaml");
         commit(&sandbox);

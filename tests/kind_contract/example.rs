@@ -61,7 +61,7 @@ impl Example {
         let is_answer = |value: Option<&PlainValue>| {
             value.is_some_and(|value| value.as_map().is_some() || value.as_str().is_some_and(|why| why.contains(' ')))
         };
-        let rows = ROWS.iter().map(|(row, _)| *row).filter(|row| !["twice", "removal"].contains(row));
+        let rows = ROWS.iter().map(|(row, _)| *row).filter(|row| !["twice", "removal", "undo"].contains(row));
         let mut gaps: Vec<String> = rows.filter(|row| !is_answer(self.fields.get(row))).map(str::to_owned).collect();
         let texts = ["node", "holds"].into_iter().chain(self.is_pruned().then_some("gone"));
         gaps.extend(texts.filter(|key| self.text(key).is_empty()).map(str::to_owned));

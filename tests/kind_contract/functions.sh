@@ -71,7 +71,7 @@ break_tool() {
 
 # The tools for accounts and packages write some files themselves.
 find_watched() {
-    find /etc /srv/c /home -xdev ! -name '*-' ! -name ld.so.cache ! -name .pwd.lock ! -path '/etc/lvm/*' "$@"
+    find /etc /srv/c /home -xdev ! -name '*-' ! -name ld.so.cache ! -name .pwd.lock ! -name .sudo_as_admin_successful ! -path '/etc/lvm/*' "$@"
 }
 
 list_contents() {
@@ -81,6 +81,10 @@ list_contents() {
 list_state() {
     find_watched ! -type d -printf '%p %y %m %u %g %l\n'
     find_watched -type f -exec sha256sum '{}' +
+}
+
+list_folders() {
+    find_watched -type d -printf '%p %m %u %g\n'
 }
 
 # list_replaced LIST: the files in an output of list_contents that have another content now, or none.

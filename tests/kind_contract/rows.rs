@@ -7,13 +7,14 @@ use suil_hosts::resource::FailedChange;
 
 pub type Row = fn(&Trial<'_>) -> Verdict;
 
-pub const ROWS: [(&str, Row); 6] = [
+pub const ROWS: [(&str, Row); 7] = [
     ("twice", apply_twice),
     ("changes", change_each_attribute),
     ("texts", put_hard_texts),
     ("in_the_way", put_things_in_the_way),
     ("failure", make_it_fail),
     ("removal", remove_from_data),
+    ("undo", undo_each_change),
 ];
 
 const HARD_TEXT: &str = r#"it's "5%s" $(id>injected) \t #x"#;
@@ -183,12 +184,7 @@ fn check_failure(trial: &Trial<'_>, attributes: &PlainValue, case: &PlainValue) 
         ran.status == 1 && has_operations(&ran.stdout),
         &format!("no operation failed:\n{}{}", ran.stdout, ran.stderr),
     )?;
-    let after = read_state()?;
-    let only = |one: &str, other: &str| {
-        one.lines().filter(|line| !other.lines().any(|known| known == *line)).collect::<Vec<_>>().join("\n")
-    };
-    let lines = format!("lost:\n{}\nnew:\n{}\n{}", only(&before, &after), only(&after, &before), ran.stderr);
-    ensure(after == before, &format!("the node has not its earlier state; {lines}"))?;
+    compare_states(&before, &read_state()?, &ran.stderr)?;
     if trial.example.kind.failure != FailedChange::Partial {
         trial.check("a reaction is pending", "! grep reaction /var/lib/suil/owed")?;
     }
@@ -218,4 +214,73 @@ fn remove_from_data(trial: &Trial<'_>) -> Verdict {
     trial.apply(None, &["--prune"])?;
     let holds = first.map_or(example.text("holds"), |(_, case)| read_text(case, "holds"));
     trial.check("`--prune` has removed what suil did not make", holds)
+}
+
+/// Each change is applied, undone, and applied again for the next one.
+fn undo_each_change(trial: &Trial<'_>) -> Verdict {
+    let (example, mut attributes) = (trial.example, trial.example.attributes());
+    trial.reset()?;
+    let is_undone = apply_and_undo(trial, Some(&attributes), &[])?;
+    ensure(
+        is_undone == example.text("undo").is_empty(),
+        "the example must say in `undo` why something stays, and only then",
+    )?;
+    if is_undone {
+        trial.check("it is still there", example.text("gone"))?;
+        ensure(trial.has_plan()?, "the next plan does not show the change")?;
+    }
+    trial.apply(Some(&attributes), &[])?;
+    if example.is_pruned() && apply_and_undo(trial, None, &["--prune"])? {
+        trial.check("it has not returned after `--prune`", example.text("holds"))?;
+    }
+    let mut holds = example.text("holds");
+    for (name, case) in example.list_cases("changes") {
+        trial.apply(Some(&attributes), &[])?;
+        trial.check("the node was not prepared", read_text(case, "before"))?;
+        attributes = change_attributes(&attributes, name, case);
+        let is_checked = |is_undone| is_undone && case.get("before").is_none();
+        let verdict = apply_and_undo(trial, Some(&attributes), &[]).and_then(|is_undone| {
+            trial.check("it has not its earlier state", if is_checked(is_undone) { holds } else { "" })
+        });
+        trial.record(&format!("`{name}`"), verdict);
+        holds = read_text(case, "holds");
+    }
+    Ok(())
+}
+
+/// The node must be as before, except for the paths that the undo has named. False if it has named anything else.
+fn apply_and_undo(trial: &Trial<'_>, attributes: Option<&PlainValue>, flags: &[&str]) -> Result<bool, String> {
+    let state = trial.example.case("failure").map(|case| read_text(case, "state")).unwrap_or_default();
+    let state = Some(trial.example.text("undo_state")).filter(|own| !own.is_empty()).unwrap_or(state);
+    let ignored =
+        shell::quote(Some(trial.example.text("undo_ignores")).filter(|path| !path.is_empty()).unwrap_or("/nothing"));
+    let read_state =
+        || trial.read(&format!("{{ list_state; list_folders; }} | grep -vF {ignored}\n(set +e\n{state}\n:)"));
+    let before = read_state()?;
+    let plans = trial.apply(attributes, flags)? + &trial.undo()?;
+    let block =
+        plans.split_once("\nstays on ").unwrap_or_default().1.lines().skip(1).take_while(|line| !line.is_empty());
+    let named: Vec<&str> = block
+        .filter_map(|line| line.trim().split("· ").next())
+        .map(str::trim)
+        .filter(|thing| !thing.is_empty())
+        .collect();
+    if !named.iter().all(|thing| thing.starts_with('/')) {
+        return Ok(false);
+    }
+    let keep_others = |state: &str| {
+        Vec::from_iter(state.lines().filter(|line| !named.iter().any(|path| line.contains(path)))).join("\n")
+    };
+    compare_states(&keep_others(&before), &keep_others(&read_state()?), &plans).map(|()| true)
+}
+
+fn compare_states(before: &str, after: &str, output: &str) -> Verdict {
+    let only = |one: &str, other: &str| {
+        one.lines().filter(|line| !other.lines().any(|known| known == *line)).collect::<Vec<_>>().join("\n")
+    };
+    let (lost, new) = (only(before, after), only(after, before));
+    ensure(
+        lost.is_empty() && new.is_empty(),
+        &format!("the node has not its earlier state; lost:\n{lost}\nnew:\n{new}\n{output}"),
+    )
 }

@@ -90,6 +90,12 @@ impl<'a> Trial<'a> {
         if ran.status == 0 { Ok(ran.stdout) } else { Err(format!("the run failed:\n{}{}", ran.stdout, ran.stderr)) }
     }
 
+    /// Undoes the newest run, which must work, and returns the output.
+    pub fn undo(&self) -> Result<String, String> {
+        let ran = self.node.run_suil(&["undo", "--role", "web", "--confirm"]);
+        if ran.status == 0 { Ok(ran.stdout) } else { Err(format!("the undo failed:\n{}{}", ran.stdout, ran.stderr)) }
+    }
+
     /// True if the next run has something to do.
     pub fn has_plan(&self) -> Result<bool, String> {
         let ran = self.run_suil(&["--dry-run"]);

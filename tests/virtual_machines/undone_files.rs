@@ -34,13 +34,9 @@ fn restored_files_keep_their_selinux_labels() {
 #[test]
 #[ignore = "needs a virtual machine"]
 fn attributes_survive_a_private_folder_that_cannot_store_them() {
-    let script = concat!(
-        "suil_folder=/mnt suil_mine=0\n",
-        include_str!("../../collector/common/base.sh"),
-        include_str!("../../collector/guards/access.sh"),
-        include_str!("../../collector/guards/network.sh"),
-        "mount -t ramfs none /mnt && echo old >/srv/a && setcap cap_net_raw=ep /srv/a &&
-         suil_keep_path /srv/a /srv/a && rm /srv/a && suil_undo && cat /srv/a && getcap /srv/a",
-    );
-    assert_eq!(Machine::fresh().run(script), "old\n/srv/a cap_net_raw=ep\n");
+    let steps = "suil_folder=/mnt suil_mine=0 journal_step=1
+        mount -t ramfs none /mnt && journal_open vm && echo old >/srv/a && setcap cap_net_raw=ep /srv/a &&
+        keep_for_undo /srv/a && rm /srv/a && journal_roll_back 1 && cat /srv/a && getcap /srv/a";
+    let script = crate::common::files::read_node_library() + steps;
+    assert_eq!(Machine::fresh().run(&script), "old\n/srv/a cap_net_raw=ep\n");
 }

@@ -14,7 +14,7 @@ def resources(config):
         [logins(config)] +
         packages +
         [network(name, config.engine) for name in distinct(config.networks)] +
-        [command("create " + path, run = ["mkdir", "-p", path], creates = path) for path in folders] +
+        [command("create " + path, run = "keep_for_undo {0}\nmkdir -p {0}".format(quote.shell(path)), creates = path, undo = "true") for path in folders] +
         volume_labels(folders) +
         [item_container(item, config) for item in wanted] +
         ([service("podman-auto-update.timer", enabled = True, running = True)] if config["update"] else [])
@@ -70,6 +70,8 @@ def network(name, engine):
         "create the network " + name,
         run = [engine, "network", "create", name],
         unless = "%s network inspect %s" % (engine, name),
+        # A network that other containers have joined stays.
+        undo = "%s network rm %s || :" % (engine, name),
     )
 
 # The folders of the node that are created if they are missing. In other places, and with a dot in the name, a path may be

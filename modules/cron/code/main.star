@@ -34,7 +34,7 @@ def old_lines(config):
     lines = "".join(["%s\t%s\n" % (user, text) for user in config.crontabs for text in config.crontabs[user] if text.strip()])
     library = assign(earlier = EARLIER_LINES, wanted = lines, folder = FOLDERS[config.suil.family]) + render("arrange-lines.sh")
     return [
-        in_force("crontabs without old or misplaced lines", read = library + "for_users list_changes", repair = library + "for_users make_changes"),
+        in_force("crontabs without old or misplaced lines", read = library + "for_users list_changes", repair = library + "for_users make_changes", undo = "true"),
         file(EARLIER_LINES, content = lines, mode = "0600", diff = False) if lines else file(EARLIER_LINES, ensure = "absent"),
     ]
 

@@ -64,5 +64,7 @@ list_changes() {
 }
 
 make_changes() {
-    [ -z "$(list_changes "$1")" ] || rewrite "$table" arrange "$1" file
+    [ -n "$(list_changes "$1")" ] || return 0
+    keep_for_undo "$table"
+    rewrite "$table" arrange "$1" file
 }

@@ -142,6 +142,7 @@ def access(name):
         "add %s to the group docker" % name,
         run = ["usermod", "-aG", "docker", name],
         unless = "id -nG %s | tr ' ' '\\n' | grep -qx docker" % name,
+        undo = "gpasswd -d %s docker" % name,
     )
 
 def pruning(config):

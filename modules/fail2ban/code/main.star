@@ -35,6 +35,7 @@ def resources(config):
             read = render("read-jails.sh"),
             values = {"%s.%s" % (name, key): value.strip() for name, options in config.jails.items() for key, value in (usual | options).items()},
             repair = "fail2ban-client -t\nsystemctl restart fail2ban\ntimeout 30 sh -c 'until fail2ban-client ping; do sleep 1; done'\nsleep 1",
+            undo = "true",
             help = "remove the other setting, or give the jail that option in the data",
             needs = [conf, "service fail2ban"],
         ) if config.jails else None,

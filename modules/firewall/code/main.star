@@ -10,30 +10,23 @@ PATHS = {
 UFW_RUNS = "ufw status 2>/dev/null | grep -q '^Status: active'"
 UFW_STARTS_AT_BOOT = "grep -qsiE '^ENABLED=.?yes' /etc/ufw/ufw.conf && command -v ufw >/dev/null"
 
-# The commands that bring a firewall back are kept in the private folder of the session. If the rules of ufw are not loaded,
-# only its setting for the boot changes: an undo must not load them.
+# If the rules of ufw are not loaded, only its setting for the boot changes: an undo must not load them.
 STOP_UFW = """\
 if %s; then
-    echo 'ufw --force enable' >"$suil_folder/kept-ufw"
+    echo 'ufw --force enable' >"$undo_folder/start"
     ufw disable
 else
-    echo 'sed -i s/^ENABLED=no/ENABLED=yes/ /etc/ufw/ufw.conf' >"$suil_folder/kept-ufw"
+    keep_for_undo /etc/ufw/ufw.conf
     sed -i 's/^ENABLED=.*/ENABLED=no/' /etc/ufw/ufw.conf
 fi""" % UFW_RUNS
-STOP_FIREWALLD = """\
-{
-    ! systemctl is-enabled --quiet firewalld || echo 'systemctl enable firewalld || exit'
-    ! systemctl is-active --quiet firewalld || echo 'systemctl start firewalld'
-} >"$suil_folder/kept-firewalld"
-systemctl disable --now firewalld"""
+STOP_FIREWALLD = "keep_for_undo firewalld.service\nsystemctl disable --now firewalld"
 
 # Another firewall of the distribution. Both at once would drop what one of them allows. It is switched off last, so that
 # a run that fails never leaves the node without a firewall.
 OTHERS = {
-    "ufw": {"only_if": UFW_STARTS_AT_BOOT + " || " + UFW_RUNS, "run": STOP_UFW},
-    "firewalld": {"only_if": "systemctl is-active --quiet firewalld || systemctl is-enabled --quiet firewalld", "run": STOP_FIREWALLD},
+    "ufw": {"only_if": UFW_STARTS_AT_BOOT + " || " + UFW_RUNS, "run": STOP_UFW, "undo": '[ ! -f "$undo_folder/start" ] || . "$undo_folder/start"'},
+    "firewalld": {"only_if": "systemctl is-active --quiet firewalld || systemctl is-enabled --quiet firewalld", "run": STOP_FIREWALLD, "undo": "true"},
 }
-RESTORE_OTHER = '[ ! -f "$suil_folder/kept-{0}" ] || . "$suil_folder/kept-{0}"'
 
 # The rules in force are compared with those that the file makes in a network of its own. A service that does not run
 # loads the file when it starts.
@@ -54,8 +47,8 @@ def resources(config):
     else:
         own_unit = unit("nftables.service.d/suil.conf", content = render("drop_in.conf.j2", config, path = path))
     server = service("nftables", enabled = True, running = True, reload_on = [conf])
-    lost = command("load of the firewall's rules", run = "nft -f " + path, unless = IN_FORCE % path, guards_access = True)
-    others = [command("stop of " + name, guards_access = True, undo = RESTORE_OTHER.format(name), **scripts) for name, scripts in OTHERS.items()]
+    lost = command("load of the firewall's rules", run = "nft -f " + path, unless = IN_FORCE % path, guards_access = True, undo = "true")
+    others = [command("stop of " + name, guards_access = True, **scripts) for name, scripts in OTHERS.items()]
     versions = distinct([family_of(item["from"]) for item in config.forwarding] + [family_of(item.to) for item in config.redirect])
     routing = [sysctl("net.ipv4.ip_forward" if version == "ip" else "net.ipv6.conf.all.forwarding", value = "1") for version in versions]
     return [package("nftables"), closing(config), own_unit, conf, server, lost] + others + routing + rules_of_others(config, path, conf, others) + [ending_advertisements() if "ip6" in versions else None]

@@ -143,7 +143,8 @@ def interfaces(config, active):
         file(path, content = "# Written by suil.\n" + "".join(["-%s = 0\n" % key for key in keys])),
         command(
             "refusal of redirects on each interface",
-            run = 'for path in $(grep -lsvx 0 %s); do echo 0 >"$path"; done' % paths,
+            run = 'grep -Hsvx 0 %s | tee "$undo_folder/values" | while IFS=: read -r path _; do echo 0 >"$path"; done' % paths,
+            undo = 'while IFS=: read -r path value; do [ ! -e "$path" ] || echo "$value" >"$path"; done <"$undo_folder/values"',
             only_if = "grep -qsvx 0 " + paths,
         ),
         in_force(
@@ -207,7 +208,8 @@ def password_age(config):
     tool = [package("shadow")] if config.suil.family == "alpine" else []
     change = command(
         "chage for existing users",
-        run = ages + 'list_users | while read -r name _; do chage -M "$days" -- "$name"; done',
+        run = ages + "limit_ages",
+        undo = 'while IFS=: read -r name days; do chage -M "${days:--1}" -- "$name"; done <"$undo_folder/ages"',
         only_if = ages + "list_users | grep -q .",
         needs = tool,
         guards_access = True,
@@ -246,7 +248,7 @@ def audit(config):
     folder = directory("/etc/audit/rules.d", needs = packages)
     own = file("/etc/audit/rules.d/50-suil.rules", content = AUDIT_RULES, mode = "0640")
     daemon = service("auditd", enabled = True, running = True)
-    return packages + [folder, own, daemon, command("augenrules", run = "augenrules --load", triggered_by = [own], needs = [daemon])]
+    return packages + [folder, own, daemon, command("augenrules", run = "augenrules --load", undo = "augenrules --load", triggered_by = [own], needs = [daemon])]
 
 # Each problem begins with the name of its rule, and ends with the numbers of the benchmark.
 def check(config, facts):

@@ -8,3 +8,10 @@ list_users() {
             print $1 ($3 != "" && $3 > 0 && $3 + days <= today ? " expired" : "")
         }' /etc/shadow
 }
+
+limit_ages() {
+    list_users | while read -r name _; do
+        awk -F: -v name="$name" '$1 == name { print $1 ":" $5 }' /etc/shadow
+        chage -M "$days" -- "$name" >&2
+    done >"$undo_folder/ages"
+}

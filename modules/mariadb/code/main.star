@@ -145,7 +145,7 @@ def sized(config):
 
 # Runs a command if the query finds anything. 69: the query has no answer.
 def clean(title, run, query, server):
-    return command(title, run = run, only_if = "found=$(%s) || exit 69; [ -n \"$found\" ]" % query, needs = [server])
+    return command(title, run = run, only_if = "found=$(%s) || exit 69; [ -n \"$found\" ]" % query, needs = [server], final = "MariaDB keeps no copy")
 
 def content(config):
     users = config.users

@@ -28,6 +28,7 @@ def exporter(config, name, account, files):
         read = assign(unit = name) + render("read-arguments.sh"),
         values = {argument: "given" for argument in arguments(config)},
         repair = "systemctl daemon-reload\nsystemctl restart " + name,
+        undo = "true",
         help = "remove the arguments from the drop-in, or put them into the data",
         needs = files + [server],
     ), in_force(

@@ -17,10 +17,10 @@ def ifupdown(config, links):
     takeover = file(TAKEOVER, content = TAKEOVER_HEAD, mode = "0700", keep = True)
     conf = file(MAIN + ".d/suil", content = render("interfaces.j2", links = [build_stanzas(link) for link in ordered], search = config.search, takeover = TAKEOVER))
     guarded = {"needs": packages, "guards_access": True}
-    include = step("line `source` in " + MAIN, "the file of suil is not read", "! reads_own_file", "add_source", undo = library + "remove_source", **guarded)
+    include = step("line `source` in " + MAIN, "the file of suil is not read", "! reads_own_file", "add_source", undo = "true", **guarded)
     servers = None
     if "resolvconf" in needs and not [link for link in ordered if link["dns"] or link["dhcp"]]:
-        servers = step("copy of the present name servers for resolvconf", "no other setting gives name servers", '[ -n "$(list_ending_servers)" ]', "keep_servers", **guarded)
+        servers = step("copy of the present name servers for resolvconf", "no other setting gives name servers", '[ -n "$(list_ending_servers)" ]', "keep_servers", undo = "resolvconf -u", **guarded)
     ending = in_force(
         "the earlier settings of ifupdown",
         read = library + "list_ending_options",

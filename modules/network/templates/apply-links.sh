@@ -14,7 +14,7 @@ remove_wrong_links() {
     list_differences | while IFS=$tab read -r name found _; do
         case "${name#* }:$found" in
         kind:vlan* | kind:bond* | kind:bridge)
-            echo "${name%% *}" >>"$suil_folder/kept-removed-links"
+            echo "${name%% *}" >>"$undo_folder/removed-links"
             ip link del dev "${name%% *}"
             ;;
         'link monitoring:off') ip link set dev "${name%% *}" type bond miimon 100 2>/dev/null || : ;;
@@ -33,9 +33,9 @@ reset_mtu() {
 
 # For an undo: the backend makes them again from the earlier files.
 remove_remade_links() {
-    [ ! -f "$suil_folder/kept-removed-links" ] || while read -r name; do
+    [ ! -f "$undo_folder/removed-links" ] || while read -r name; do
         [ ! -e "/sys/class/net/$name" ] || ip link del dev "$name"
-    done <"$suil_folder/kept-removed-links"
+    done <"$undo_folder/removed-links"
 }
 
 # Daemons and DHCP work in the background. A login proves the settings only after they are in force.

@@ -72,11 +72,8 @@ reads_own_file() {
 
 # A pattern could also switch on other files in that folder.
 add_source() {
+    keep_for_undo "$main"
     if [ -s "$main" ]; then sed -i "1i source $main.d/suil" "$(readlink -f "$main")"; else echo "source $main.d/suil" >"$main"; fi
-}
-
-remove_source() {
-    sed -i "\\|^source $main.d/suil\$|d" "$(readlink -f "$main")"
 }
 
 # The package resolvconf keeps the servers of the earlier /etc/resolv.conf only until the next boot.
@@ -88,6 +85,7 @@ list_ending_servers() {
 
 keep_servers() {
     servers=$(list_ending_servers)
+    keep_for_undo /etc/resolvconf/resolv.conf.d/base
     printf '%s\n' "$servers" >>/etc/resolvconf/resolv.conf.d/base
     resolvconf -u
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Makes ifupdown apply its files. Only the settings that have started a link can take it down, so both steps keep a copy.
 # `stack` has a line for each link, lower ones first: its name, and those below it.
-old=$suil_folder/kept-interfaces-old new=$suil_folder/kept-interfaces-new chosen=$suil_folder/kept-interfaces-chosen
+old=$undo_folder/interfaces-old new=$undo_folder/interfaces-new chosen=$undo_folder/interfaces-chosen
 
 apply_ifupdown() {
     read_stanzas suil_earlier_content >"$old"

@@ -2,7 +2,7 @@
 # Makes NetworkManager apply its files.
 
 apply_network_manager() {
-    nmcli -g DEVICE,STATE,UUID connection show --active >"$suil_folder/kept-connections"
+    nmcli -g DEVICE,STATE,UUID connection show --active >"$undo_folder/connections"
     # NetworkManager makes a removed link again at once, so it must know the new files first.
     nmcli connection reload
     remove_wrong_links
@@ -23,10 +23,10 @@ undo_network_manager() {
     status=0
     for name in $order; do
         # The profile that was active before, if it still exists.
-        uuid=$(sed -n "s/^$name:.*://p" "$suil_folder/kept-connections")
+        uuid=$(sed -n "s/^$name:.*://p" "$undo_folder/connections")
         nmcli connection show uuid "$uuid" >/dev/null 2>&1 || continue
         # A profile that was still waiting, for DHCP perhaps, need not come up now.
-        grep -q "^$name:activated:" "$suil_folder/kept-connections" && seconds=45 || seconds=0
+        grep -q "^$name:activated:" "$undo_folder/connections" && seconds=45 || seconds=0
         nmcli --wait "$seconds" connection up uuid "$uuid" || status=1
     done
     return "$status"

@@ -78,6 +78,7 @@ def worker_groups(system, runs_as, needs):
         "groups of the workers of nginx",
         read = library + "list_missing_groups",
         repair = library + 'nginx -s reload\nfor _ in 1 2 3 4 5; do [ -z "$(list_missing_groups)" ] || sleep 1; done',
+        undo = "true",
         needs = needs,
     )
 
@@ -249,6 +250,7 @@ def temporary_certificate(name):
         "temporary certificate for " + name,
         run = TEMPORARY.replace("NAME", name).replace("FOLDER", ACME),
         creates = "%s/%s/fullchain.pem" % (ACME, name),
+        undo = "remove_folder %s/%s" % (ACME, name),
     )
 
 TEMPORARY = """if [ -e /etc/letsencrypt/live/NAME/fullchain.pem ]; then

@@ -83,7 +83,7 @@ def held(family, versions):
         shown = "\n".join(['name = "%s"\nvalue = "%s"' % (name, versions[name]) for name in exact])
         entries = "\n".join([DNF5 % (name, versions[name]) for name in exact])
         script = lambda text: text.replace("LINES", lines).replace("SHOWN", shown).replace("ENTRIES", entries)
-        return [command("hold versions in dnf", run = script(BLOCKS + LOCK), only_if = script(BLOCKS + UNLOCKED))]
+        return [command("hold versions in dnf", run = script(BLOCKS + LOCK), only_if = script(BLOCKS + UNLOCKED), undo = "true")]
     return []
 
 # The plugin versionlock of dnf reads the first file. Nodes without the plugin do not have it. dnf5 reads the second one, and
@@ -101,7 +101,8 @@ blocks() {
 UNLOCKED = """{ [ -f "$old" ] && [ "$(sed -n '/^# BEGIN suil$/,/^# END suil$/p' "$old")" != 'LINES' ]; } ||
 { command -v dnf5 >/dev/null && [ "$(blocks 1 | grep '^name = \\|^value = ')" != 'SHOWN' ]; }"""
 
-LOCK = """if [ -f "$old" ]; then
+LOCK = """keep_for_undo "$old" "$new"
+if [ -f "$old" ]; then
     others=$(sed '/^# BEGIN suil$/,/^# END suil$/d' "$old") && printf '%s\\n' "$others" 'LINES' >"$old"
 fi
 if command -v dnf5 >/dev/null; then

@@ -39,6 +39,7 @@ def resources(config):
         read = assign(own = at.settings, pools = at.pools, pid = at.pid) + render("read-settings.sh"),
         values = {"files": "read by FPM"} | {"pool " + pool.name: "that of the data" for pool in config.pools} | config.settings,
         repair = "%s -t\nsystemctl reload %s\nsleep 1" % (at.program, at.service),
+        undo = "true",
         help = "remove the other setting, or change the data",
         needs = packages + changing + [server],
     )
@@ -109,7 +110,8 @@ def stop_without_pools(config, at):
     gone = " ".join([name + ".conf" for name in config.absent_pools])
     return command(
         "stop %s, which has no pool" % at.service,
-        run = "systemctl disable --now " + at.service,
+        run = "keep_for_undo {0}.service\nsystemctl disable --now {0}".format(at.service),
+        undo = "true",
         unless = render("has-pool.sh.j2", folder = at.pools, gone = gone, unit = at.service),
     )
 
@@ -244,12 +246,13 @@ def known(settings, at):
 def replace_pools(config, at):
     names = " ".join([pool.name for pool in config.pools])
     find = "# the pools differ from those of the data\n" + assign(folder = at.pools, names = names, sockets = at.sockets, pid = at.pid) + render("find-pools.sh")
-    title, remove, has_old = "remove pools that are no longer in the data", find + "rm -f -- $old", find + '[ -n "$old" ]'
+    title, remove, has_old = "remove pools that are no longer in the data", find + "keep_for_undo $old\nrm -f -- $old", find + '[ -n "$old" ]'
     if not [site for site in (module_config("nginx") or {}).get("sites", []) if site.get("php")]:
-        return [command(title, run = remove, only_if = has_old)]
+        return [command(title, run = remove, only_if = has_old, undo = "true")]
     start = command(
         "start new pools beside the old ones",
         run = find + render("start-pools.sh.j2", unit = at.service, program = at.program),
         only_if = find + '[ -n "$old$new" ]',
+        undo = "true",
     )
-    return [start, command(title, run = remove, only_if = has_old, triggered_by = [start], needs = ["service nginx"])]
+    return [start, command(title, run = remove, only_if = has_old, undo = "true", triggered_by = [start], needs = ["service nginx"])]

@@ -5,6 +5,7 @@ config:
   pools: [{name: www, user: shop}]
 resources:
   - in_force settings of PHP for Apache
+  - in_force sites of Apache
   - package php-fpm
   - package php-mysqlnd
   - package php-gd

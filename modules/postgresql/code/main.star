@@ -67,6 +67,7 @@ def resources(config):
         read = find_data + ask("settings.sql", rows = [[in_sql(key), in_sql(settings[key])] for key in settings]),
         values = settings,
         repair = "systemctl reload %s\nsleep 1" % unit,
+        undo = "true",
         help = "change the data, or remove the other setting and restart PostgreSQL. `ALTER SYSTEM RESET NAME` removes it from postgresql.auto.conf",
         needs = [at_start, others, server],
     )

@@ -25,6 +25,7 @@ def ended_daemons(config):
         "daemons of init scripts",
         read = library + 'for name in $(list_ended); do echo "$name has ended"; done',
         repair = library + 'for name in $(list_ended); do systemctl restart -- "$name"; done',
+        undo = "true",
     ) if names else None
 
 def state(name, wanted):

@@ -48,13 +48,6 @@ SAME = """\
     cat %s
 } | sshd -T -f /dev/stdin | sort -u) && [ "$now" = "$new" ]"""
 
-# The old content of other files is kept in the private folder of the session. All of it is restored, newest first.
-RESTORE = """\
-for kept in "$suil_folder/sshd-earlier" "$suil_folder/sshd-lists" "$suil_folder/sshd-subsystems"; do
-    [ ! -d "$kept" ] || (cd "$kept" && find . -type f | while read -r file; do cat "$file" >"/$file"; done)
-done
-"""
-
 def resources(config):
     family = config.suil.family
     server = package("openssh-server" if family in ("debian", "redhat") else "openssh")
@@ -67,12 +60,12 @@ def resources(config):
     systems = [pair for pair in pairs if pair[0].lower() == "subsystem" and pair[1]]
     if config.drop_in:
         named = ["Subsystem " + value.split()[0] for _, value in systems]
-        before = without_others(config, named, "sshd-subsystems", server)
+        before = without_others(config, named, server)
         own = drop_in(text(pairs) + match_blocks(config), before, family)
     else:
         own = [subsystem(value) for _, value in systems]
         own += top_block([pair for pair in pairs if pair not in systems], match_blocks(config))
-    after = without_others(config, [name for name in ADDED_UP if name.lower() in names], "sshd-lists", server)
+    after = without_others(config, [name for name in ADDED_UP if name.lower() in names], server)
     if config.drop_in:
         after += without_earlier(config, names, server)
     files = own + after
@@ -149,10 +142,10 @@ def drop_in(content, before, family):
         # The file may be missing. Then sshd reads its own in /usr/etc, which has the line.
         include = command(
             "Include line of sshd_config",
-            run = "sed -i '1i Include /etc/ssh/sshd_config.d/*.conf' " + CONF,
+            run = "keep_for_undo %s\nsed -i '1i Include /etc/ssh/sshd_config.d/*.conf' %s" % (CONF, CONF),
             only_if = "[ -f %s ] && ! grep -q '^Include  */etc/ssh/sshd_config\\.d/' %s" % (CONF, CONF),
             guards_access = True,
-            undo = "sed -i '1{/^Include/d}' %s\nsystemctl reload sshd" % CONF,
+            undo = "systemctl reload sshd",
         )
     else:
         include = line(
@@ -193,10 +186,10 @@ def text(pairs):
 def without_earlier(config, names, server):
     added_up = [name.lower() for name in ADDED_UP] + ["subsystem"]
     first = [name for name in names if name not in added_up]
-    return without_others(config, first, "sshd-earlier", server, earlier = True)
+    return without_others(config, first, server, earlier = True)
 
 # Removes the lines of these options from all other files, or with `earlier` from those that sshd reads before suil's own.
-def without_others(config, names, kept, server, earlier = False):
+def without_others(config, names, server, earlier = False):
     if not names:
         return []
     ports = [str(port) for port in config.port] if "Port" in names and "ListenAddress" not in names else []
@@ -207,7 +200,6 @@ def without_others(config, names, kept, server, earlier = False):
         ports = ports,
         list_lines = define_list_lines(config),
         own_file = DROP_IN,
-        kept = kept,
         earlier = earlier,
         test = test,
     )
@@ -217,7 +209,7 @@ def without_others(config, names, kept, server, earlier = False):
         unless = script(True),
         needs = [server],
         guards_access = True,
-        undo = RESTORE + {"alpine": "rc-service sshd reload", "debian": RELOAD_ON_DEBIAN}.get(config.suil.family, "systemctl reload sshd"),
+        undo = {"alpine": "rc-service sshd reload", "debian": RELOAD_ON_DEBIAN}.get(config.suil.family, "systemctl reload sshd"),
     )]
 
 # For nodes on which systemd listens in place of sshd, as on Ubuntu.
@@ -237,7 +229,7 @@ def listening(config, pairs, needs):
         only_if = script(True),
         needs = needs,
         guards_access = True,
-        undo = RESTORE + RESTART_SOCKET,
+        undo = RESTART_SOCKET,
     )
 
 def options(config):

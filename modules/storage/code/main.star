@@ -62,7 +62,8 @@ def swapping(size, family):
     conf = file("/etc/systemd/zram-generator.conf", content = "# Written by suil.\n[zram0]\nzram-size = min(ram / 2, 4096)\n")
     start = command(
         "use compressed memory as swap",
-        run = "systemctl daemon-reload && systemctl start dev-zram0.swap",
+        run = "systemctl daemon-reload && keep_for_undo dev-zram0.swap && systemctl start dev-zram0.swap",
+        undo = "true",
         unless = "systemctl is-active -q dev-zram0.swap",
     )
     return [package(ZRAM[family]), conf, start]

@@ -51,14 +51,14 @@ def any_client(config):
     name, daemon = ("chrony", CHRONY[family][1]) if usual_client(config) == "chrony" else ("systemd-timesyncd", "systemd-timesyncd")
     packages = [] if family == "arch" else [package(name, instead = [other for other in CLIENTS if other != name])]
     script = lambda test: render("any-client.sh.j2", daemon = daemon, is_alpine = family == "alpine", test = test)
-    start = command("start of a time client", run = script(False), unless = script(True), needs = packages)
+    start = command("start of a time client", run = script(False), unless = script(True), undo = "true", needs = packages)
     return packages + [start, without_servers(config)]
 
 # Removes the servers that have left the data from the files that suil wrote.
 def without_servers(config):
     path, daemon = CHRONY[config.suil.family]
-    script = lambda test: render("old-servers.sh.j2", config, path = path, daemon = daemon, pool = POOL[config.suil.family], test = test)
-    return command("removal of the earlier time servers", run = script(False), only_if = script(True))
+    script = lambda part: render("old-servers.sh.j2", config, path = path, daemon = daemon, pool = POOL[config.suil.family], part = part)
+    return command("removal of the earlier time servers", run = script("run"), only_if = script("test"), undo = script("undo"))
 
 def chrony(config):
     family = config.suil.family

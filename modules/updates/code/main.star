@@ -31,9 +31,10 @@ RandomizedDelaySec=0
 
 # systemd makes up for a time of today that is earlier than now. The stamp tells it that today is done.
 STOP_TIMER = """\
-systemctl stop %s.timer
+keep_for_undo {0}.timer
+systemctl stop {0}.timer
 mkdir -p /var/lib/systemd/timers
-touch /var/lib/systemd/timers/stamp-%s.timer"""
+touch /var/lib/systemd/timers/stamp-{0}.timer"""
 
 def resources(config):
     family = config.suil.family
@@ -141,7 +142,8 @@ def at_time(name, at):
     content = TIMER % time(at)
     stop = command(
         "systemctl stop %s.timer to reschedule it" % name,
-        run = STOP_TIMER % (name, name),
+        run = STOP_TIMER.format(name),
+        undo = "true",
         unless = "grep -qxF 'OnCalendar=*-*-* %s' /etc/systemd/system/%s" % (time(at), drop_in),
     )
     conf = unit(drop_in, content = content)

@@ -32,13 +32,6 @@ def resources(config):
     name = server + "-server" if family == "debian" else server
     folder = "/etc/" + server
     text = "\n".join(["# Written by suil."] + ["%s %s" % pair for pair in settings(config)])
-    path = folder + "/suil.conf"
-    own = file(path, content = text + "\n", owner = "root", group = server, mode = "0640")
-
-    # The server rewrites its own file, and may add settings at its end. So it reads the file of suil after that one.
-    start = "/usr/bin/%s-server %s/%s.conf --include %s/suil.conf --supervised systemd --daemonize no" % (server, folder, server, folder)
-    data = find_data_folder(config)
-    drop_in = unit(name + ".service.d/suil.conf", content = "[Service]\nExecStart=\nExecStart=%s\n" % start + (OPEN_FOLDER % (quote.unit("-" + data), quote.unit(data)) if data else ""))
     installed = package(name)
     script = "# the server would find its keys\n" + render("keep-data.sh", config)
     keep = command(
@@ -47,9 +40,17 @@ def resources(config):
         unless = script + '[ -z "$step" ]',
         environment = {"SERVER": server, "UNIT": name, "SETTINGS": text},
         needs = [installed],
+        final = "the earlier settings would load older keys",
     )
+    path = folder + "/suil.conf"
+    own = file(path, content = text + "\n", owner = "root", group = server, mode = "0640", needs = [keep])
+
+    # The server rewrites its own file, and may add settings at its end. So it reads the file of suil after that one.
+    start = "/usr/bin/%s-server %s/%s.conf --include %s/suil.conf --supervised systemd --daemonize no" % (server, folder, server, folder)
+    data = find_data_folder(config)
+    drop_in = unit(name + ".service.d/suil.conf", content = "[Service]\nExecStart=\nExecStart=%s\n" % start + (OPEN_FOLDER % (quote.unit("-" + data), quote.unit(data)) if data else ""), needs = [keep])
     main = "%s/%s.conf" % (folder, server)
-    changing = [own, drop_in] + ([without_old_password(config, main, installed)] if config.password else [])
+    changing = [own, drop_in] + ([without_old_password(config, main, keep)] if config.password else [])
     unwritable = list_unwritable_paths(server, [data + "/."]) if data else None
     running = service(name, enabled = True, running = True, restart_on = changing, check = "! (%s) | grep ." % unwritable if data else None)
     rules = [selinux_port(str(config.port), type = "redis_port_t")] if config.port != 6379 else []
@@ -95,14 +96,15 @@ def other_server(config, server, blocks):
     )
 
 # CONFIG REWRITE writes the password of that time into a line that wins against `requirepass`.
-def without_old_password(config, main, installed):
+def without_old_password(config, main, keep):
     find = "line='^user default on .* +@all$'\nsum=$(printf %s \"$PASSWORD\" | sha256sum)\n"
     return command(
         "remove the earlier password from " + main,
-        run = find + 'sed -i "/$line/{/ ~\\* /d}" ' + main,
+        run = find + 'keep_for_undo %s\nsed -i "/$line/{/ ~\\* /d}" %s' % (main, main),
+        undo = "true",
         only_if = find + 'grep -s "$line" %s | grep -F " ~* " | grep -qv "#${sum%%%% *}"' % main,
         environment = {"PASSWORD": config.password},
-        needs = [installed],
+        needs = [keep],
     )
 
 def readings(config, server, main, needs):

@@ -7,7 +7,7 @@ use super::{
     host_run::HostRun,
     loaded_plan::{LoadedPlan, open_plan},
     plan_file,
-    print_outcomes::{RunNodes, choose_exit, print_outcomes, summarize_outcomes},
+    print_outcomes::{OutcomeView, RunNodes, summarize_outcomes},
     report_file,
 };
 use crate::commands::workspace::open_workspace::note_stacks;
@@ -37,6 +37,9 @@ pub struct ApplyOptions {
     /// Show the plan and change nothing
     #[arg(long)]
     pub dry_run: bool,
+    /// Undo the whole run on each node that fails
+    #[arg(long, conflicts_with = "dry_run")]
+    pub undo_on_failure: bool,
     /// Record this reason in the lock of each node that is changed
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
@@ -102,6 +105,8 @@ fn apply_rounds(mut options: ApplyOptions, saved: Option<&LoadedPlan>, context: 
         };
         let mut host_run = host_run.map_err(|problems| plan_file::write_empty_plan(&options, problems))?;
         saved.iter().for_each(|saved| host_run.restrict(saved.modules()));
+        let run_options = host_run.options_mut();
+        (run_options.is_confirmed, run_options.undo_on_failure) = (options.confirm, options.undo_on_failure);
         let mask = host_run.mask();
         let round = host_run.run_then_shutdown(|host_run| {
             ApplyRound { options: &options, saved, context, host_run, before: &mut before }.apply()
@@ -204,6 +209,14 @@ impl ApplyRound<'_> {
     /// True if the output is for people.
     pub fn is_text(&self) -> bool {
         self.context.output == OutputFormat::Text
+    }
+
+    fn view(&self) -> OutcomeView<'_> {
+        OutcomeView {
+            host_run: self.host_run,
+            is_text: self.is_text(),
+            detailed_exitcode: self.options.detailed_exitcode,
+        }
     }
 
     /// Plans every node that can be planned now.
@@ -338,7 +351,7 @@ impl ApplyRound<'_> {
         if !go? && self.is_text() && !self.options.dry_run && !self.host_run.cancellation.is_requested() {
             ui::print_stdout("Nothing was changed.\n")?;
         }
-        let exit = print_outcomes(&self, &record.nodes, &outcomes, problems)?;
+        let exit = self.view().print_outcomes(&record.nodes, &outcomes, problems)?;
         let exit = plan_file::report_plan_file(out, written, exit, &self)?;
         self.before.add_outcomes(outcomes);
         Ok(RoundResult { exit, next: Vec::new() })
@@ -398,7 +411,7 @@ impl ApplyRound<'_> {
         }
         let reported = self.finish_record(record, &outcomes, &problems);
         problems.extend(reported.err());
-        let exit = print_outcomes(&self, &record.nodes, &outcomes, problems)?;
+        let exit = self.view().print_outcomes(&record.nodes, &outcomes, problems)?;
         self.before.applied = true;
         self.before.add_outcomes(outcomes);
         if self.is_text() && !next.is_empty() {
@@ -449,7 +462,7 @@ impl ApplyRound<'_> {
         outcomes: &[(String, run::NodeOutcome)],
         beside: &Problems,
     ) -> Result<(), Problem> {
-        let code = choose_exit(self, outcomes, beside).code();
+        let code = self.view().choose_exit(outcomes, beside).code();
         // Failures of earlier rounds belong to this record too, because `--failed` only reads the last one.
         let left = self.before.outcomes.iter().filter(|(_, outcome)| outcome.is_failure());
         let all: Vec<(String, run::NodeOutcome)> = left.chain(outcomes).cloned().collect();

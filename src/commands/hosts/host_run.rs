@@ -110,6 +110,8 @@ impl HostRun {
             login_user: loaded.context.login_user.clone(),
             mode: RunMode::Apply,
             only_reads_facts: args.only_reads_facts,
+            is_confirmed: args.only_reads_facts,
+            undo_on_failure: false,
         };
         let host_run = HostRun::from_parts(loaded, catalogue, options, deferred)?;
         host_run.add_broken_nodes(broken);
@@ -126,10 +128,7 @@ impl HostRun {
         selection: &SelectionArgs,
         parallel: u16,
     ) -> Result<HostRun, Problems> {
-        if !selection.modules.is_empty() {
-            let problem = Problem::usage("`--module` cannot be used here: this command works on whole nodes");
-            return Err(problem.help("select the nodes of a role with `--role ROLE`").into());
-        }
+        selection.refuse_modules()?;
         let loaded = context.load_workspace()?;
         let selected = selection.select_nodes(&loaded)?;
         HostRun::only_connections(loaded, &selected, parallel)
@@ -157,6 +156,8 @@ impl HostRun {
             login_user: loaded.context.login_user.clone(),
             mode: RunMode::Command,
             only_reads_facts: false,
+            is_confirmed: false,
+            undo_on_failure: false,
         };
         let host_run = HostRun::from_parts(loaded, catalogue, options, DeferredWork::default())?;
         host_run.add_broken_nodes(broken);
@@ -207,6 +208,11 @@ impl HostRun {
         Arc::make_mut(&mut self.options).modules = modules.iter().cloned().collect();
     }
 
+    /// The options, to change them before the run connects.
+    pub fn options_mut(&mut self) -> &mut HostRunOptions {
+        Arc::make_mut(&mut self.options)
+    }
+
     /// The context of the run.
     pub fn context(&self) -> &HostRunContext {
         &self.run_context
@@ -229,6 +235,7 @@ impl HostRun {
             cancellation: self.cancellation.clone(),
             restarts: Arc::default(),
             lookups: Arc::default(),
+            run_id: Arc::default(),
         }
     }
 
@@ -305,7 +312,7 @@ impl HostRun {
     }
 
     /// The nodes with invalid data, which the caller reports.
-    fn take_broken_nodes(&self) -> Vec<BrokenNode> {
+    pub fn take_broken_nodes(&self) -> Vec<BrokenNode> {
         std::mem::take(&mut *self.lock_broken_nodes())
     }
 
@@ -357,13 +364,24 @@ impl HostRun {
         steps: &CommandSteps,
         rollout: Rollout,
     ) -> Result<PlannedRun, Problems> {
-        let work = |targets| self.block_on(self.runner(self.screen.clone()).connect_nodes(targets));
-        let connected =
-            self.ask_nodes(targets, "connecting", work, |found| (&found.node, found.session.as_ref().err()))?;
-        let mut planned_run = run::plan_command(connected, &self.catalogue.entries, steps, rollout);
+        let mut planned_run = run::plan_command(self.connect(targets)?, &self.catalogue.entries, steps, rollout);
         planned_run.add_unreached_nodes(self.take_broken_nodes());
         planned_run.warn_of_shared_machines();
         Ok(planned_run)
+    }
+
+    /// Connects to all `targets`. Unknown hosts are handled as in [`HostRun::run_command`].
+    ///
+    /// # Errors
+    /// As [`HostRun::plan_nodes`].
+    pub fn connect(&self, targets: Vec<NodeTarget>) -> Result<Vec<run::ConnectedNode>, Problems> {
+        let work = |targets| self.block_on(self.runner(self.screen.clone()).connect_nodes(targets));
+        self.ask_nodes(targets, "connecting", work, |found| (&found.node, found.session.as_ref().err()))
+    }
+
+    /// Waits for some work of the runner.
+    pub fn with_runner<T>(&self, work: impl AsyncFnOnce(&HostRunner) -> T) -> T {
+        self.block_on(work(&self.runner(self.screen.clone())))
     }
 
     /// Reads the locks of all `targets`. Unknown hosts are handled as in [`HostRun::run_command`].

@@ -1,6 +1,6 @@
 //! The end of an apply: how it ended by node, the problems, the exit code.
 
-use super::{apply_nodes::ApplyRound, loaded_plan::LoadedPlan};
+use super::{host_run::HostRun, loaded_plan::LoadedPlan};
 use crate::ui::{self, ExitKind, Paint, node_problems::combine_problems, own_names::NodeAddresses};
 use std::collections::BTreeSet;
 use suil_base::core::{PlainValue, Problem, Problems, problem::ProblemKind};
@@ -32,40 +32,64 @@ pub struct RunNodes {
     pub were_applied: bool,
 }
 
-/// Prints how the run ended by node, and every problem. Returns the exit code.
-pub fn print_outcomes(
-    round: &ApplyRound<'_>,
-    nodes: &RunNodes,
-    outcomes: &[(String, run::NodeOutcome)],
-    beside: Problems,
-) -> Result<ExitKind, Problems> {
-    let host_run = &round.host_run;
-    if round.is_text() {
-        // The plan has just said what is planned, and where nothing is to do.
-        let is_told = |(node, outcome): &&(String, run::NodeOutcome)| match outcome {
-            run::NodeOutcome::Planned { .. } => true,
-            run::NodeOutcome::Nothing => !nodes.changing.contains(node),
-            _ => false,
-        };
-        let lines = outcomes.iter().filter(|end| !is_told(end)).map(|(node, outcome)| (node.as_str(), outcome));
-        ui::print_stdout(&ui::node_outcomes::render(lines, Paint::ON))?;
+/// Prints the end of an apply or an undo.
+pub struct OutcomeView<'a> {
+    pub host_run: &'a HostRun,
+    /// True if the output is for people.
+    pub is_text: bool,
+    pub detailed_exitcode: bool,
+}
+
+impl OutcomeView<'_> {
+    /// Prints how the run ended by node, and every problem. Returns the exit code.
+    pub fn print_outcomes(
+        &self,
+        nodes: &RunNodes,
+        outcomes: &[(String, run::NodeOutcome)],
+        beside: Problems,
+    ) -> Result<ExitKind, Problems> {
+        let host_run = self.host_run;
+        if self.is_text {
+            // The plan has just said what is planned, and where nothing is to do.
+            let is_told = |(node, outcome): &&(String, run::NodeOutcome)| match outcome {
+                run::NodeOutcome::Planned { .. } => true,
+                run::NodeOutcome::Nothing => !nodes.changing.contains(node),
+                _ => false,
+            };
+            let lines = outcomes.iter().filter(|end| !is_told(end)).map(|(node, outcome)| (node.as_str(), outcome));
+            ui::print_stdout(&ui::node_outcomes::render(lines, Paint::ON))?;
+        }
+        let problems = collect_problems(outcomes, &beside);
+        if host_run.cancellation.is_requested() && problems.is_empty() {
+            let what = Problem::new("interrupted").kind(ProblemKind::Interrupted).note(describe_interruption(outcomes));
+            ui::print_problems(&[what], &host_run.mask());
+        }
+        if !problems.is_empty() {
+            let by_node: Vec<(&str, &Problem)> = outcomes
+                .iter()
+                .flat_map(|(node, outcome)| outcome.problems().into_iter().map(move |problem| (node.as_str(), problem)))
+                .collect();
+            let mut combined = combine_problems(by_node.iter().copied(), &nodes.addresses, nodes.were_applied);
+            let is_new = |problem: &&Problem| !by_node.iter().any(|(_, known)| known == problem);
+            combined.extend(beside.iter().filter(is_new).cloned());
+            ui::problem_view::print_combined_problems(&combined, &problems, &host_run.mask());
+        }
+        Ok(self.choose_exit(outcomes, &beside))
     }
-    let problems = collect_problems(outcomes, &beside);
-    if host_run.cancellation.is_requested() && problems.is_empty() {
-        let what = Problem::new("interrupted").kind(ProblemKind::Interrupted).note(describe_interruption(outcomes));
-        ui::print_problems(&[what], &host_run.mask());
+
+    /// Returns the exit code for these outcomes.
+    pub fn choose_exit(&self, outcomes: &[(String, run::NodeOutcome)], beside: &Problems) -> ExitKind {
+        if self.host_run.cancellation.is_requested() {
+            return ExitKind::Interrupted;
+        }
+        let problems = collect_problems(outcomes, beside);
+        if !problems.is_empty() {
+            return ui::problem_view::to_exit_kind(&problems);
+        }
+        let waits =
+            outcomes.iter().any(|(_, o)| matches!(o, run::NodeOutcome::Planned { operations } if *operations > 0));
+        if waits && self.detailed_exitcode { ExitKind::Differences } else { ExitKind::Done }
     }
-    if !problems.is_empty() {
-        let by_node: Vec<(&str, &Problem)> = outcomes
-            .iter()
-            .flat_map(|(node, outcome)| outcome.problems().into_iter().map(move |problem| (node.as_str(), problem)))
-            .collect();
-        let mut combined = combine_problems(by_node.iter().copied(), &nodes.addresses, nodes.were_applied);
-        let is_new = |problem: &&Problem| !by_node.iter().any(|(_, known)| known == problem);
-        combined.extend(beside.iter().filter(is_new).cloned());
-        ui::problem_view::print_combined_problems(&combined, &problems, &host_run.mask());
-    }
-    Ok(choose_exit(round, outcomes, &beside))
 }
 
 /// Returns every problem of a run once. Nodes that did not start for the same reason share one problem.
@@ -77,19 +101,6 @@ fn collect_problems(outcomes: &[(String, run::NodeOutcome)], beside: &Problems) 
         }
     }
     problems
-}
-
-/// Returns the exit code for these outcomes.
-pub fn choose_exit(round: &ApplyRound<'_>, outcomes: &[(String, run::NodeOutcome)], beside: &Problems) -> ExitKind {
-    if round.host_run.cancellation.is_requested() {
-        return ExitKind::Interrupted;
-    }
-    let problems = collect_problems(outcomes, beside);
-    if !problems.is_empty() {
-        return ui::problem_view::to_exit_kind(&problems);
-    }
-    let waits = outcomes.iter().any(|(_, o)| matches!(o, run::NodeOutcome::Planned { operations } if *operations > 0));
-    if waits && round.options.detailed_exitcode { ExitKind::Differences } else { ExitKind::Done }
 }
 
 /// Returns the note for an interrupted run without a problem.

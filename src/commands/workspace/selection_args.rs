@@ -52,6 +52,19 @@ impl SelectionArgs {
         }
     }
 
+    /// For commands that work on whole nodes.
+    ///
+    /// # Errors
+    /// A module is selected.
+    pub fn refuse_modules(&self) -> Result<(), Problem> {
+        let problem = Problem::usage("`--module` cannot be used here: this command works on whole nodes");
+        if self.modules.is_empty() {
+            Ok(())
+        } else {
+            Err(problem.help("select the nodes of a role with `--role ROLE`"))
+        }
+    }
+
     /// True if the module is selected.
     pub fn has_module(&self, name: &str) -> bool {
         self.modules.is_empty() || self.modules.iter().any(|m| m == name)

@@ -94,6 +94,7 @@ fn render_node(node: &NodeReport, timed: bool, details: &OperationDetails, paint
 fn render_operation(step: &OperationReport, timed: bool, known: Option<&String>, paint: Paint) -> String {
     let (sign, words) = match step.fate {
         OperationStatus::Done => (paint.added("✓"), String::new()),
+        OperationStatus::Undone => (paint.quiet("↶"), " · undone".to_owned()),
         OperationStatus::Failed => (paint.bad("✗"), String::new()),
         OperationStatus::InDoubt => (paint.bad("?"), " · in doubt".to_owned()),
         OperationStatus::NotPerformed => (paint.quiet("·"), " · not performed".to_owned()),

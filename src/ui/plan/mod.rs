@@ -9,6 +9,7 @@ mod leftovers;
 mod operation_sequence;
 mod plan_layout;
 mod shared_operation;
+mod undone_runs;
 pub(super) mod unified_diff;
 
 pub(super) use plan_layout::PlanLayout;
@@ -56,11 +57,13 @@ pub fn render(plan: &Plan, form: &PlanForm<'_>, mask: &Mask, paint: Paint) -> St
 
 /// Renders the plan with at most `lines` lines of each content.
 fn render_with_limit(lines: usize, plan: &Plan, form: &PlanForm<'_>, mask: &Mask, paint: Paint) -> String {
-    let mut out = match form {
+    let mut out = undone_runs::render_runs(plan, mask, paint);
+    out += &match form {
         PlanForm::Brief(addresses) => brief_plan::render(lines, plan, addresses, mask, paint),
         PlanForm::Full => render_full(plan, mask, paint),
     };
     out.push_str(&leftovers::render(plan, mask, paint));
+    out.push_str(&undone_runs::render_remainders(plan, mask, paint));
     out.push_str(&batches::render(if lines == usize::MAX { lines } else { BATCHES }, plan, mask, paint));
     out.push_str(&render_summary(plan, paint));
     out
@@ -108,6 +111,8 @@ pub fn render_summary(plan: &Plan, paint: Paint) -> String {
             .collect();
         let total = format_count(plan.operations(), "operation");
         parts.push(format!("{total} on {} ({})", format_count(changed, "node"), kinds.join(", ")));
+        let lasting: usize = plan.nodes.iter().map(NodePlan::count_lasting_operations).sum();
+        parts.extend((lasting > 0).then(|| format!("{lasting} cannot be undone")));
     }
     if nothing > 0 || (changed == 0 && stuck.is_empty()) {
         parts.push(format!("nothing to do on {}", format_count(nothing, "node")));
@@ -214,7 +219,12 @@ fn list_notes(op: &Operation, [packages, note, triggers]: [String; 3], mask: &Ma
     let notes = [("also installs", packages), ("note", note), ("triggered by", triggers), ("owed", owed)];
     let notes = notes.into_iter().filter(|(_, text)| !text.is_empty());
     let remarks = op.change.remarks.iter().cloned().chain(op.describe_originals().map(|text| ("keeps", text)));
-    notes.chain(remarks).map(|(label, text)| (label, terminal_text::clean_line(&mask.apply(&text)))).collect()
+    let limit = op.change.undo.describe_limit().map(|why| ("cannot be undone", why));
+    notes
+        .chain(remarks)
+        .chain(limit)
+        .map(|(label, text)| (label, terminal_text::clean_line(&mask.apply(&text))))
+        .collect()
 }
 
 #[cfg(test)]

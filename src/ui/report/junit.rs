@@ -87,6 +87,7 @@ fn build_operation_case(node: &str, step: &OperationReport) -> JunitCase {
         OperationStatus::Done => JunitResult::Passed,
         OperationStatus::Failed => JunitResult::Failure(problem.clone(), told()),
         OperationStatus::InDoubt => JunitResult::Error(format!("in doubt: {problem}"), told()),
+        OperationStatus::Undone => JunitResult::Skipped("undone".to_owned()),
         OperationStatus::NotPerformed => JunitResult::Skipped("not performed".to_owned()),
         OperationStatus::Planned => JunitResult::Skipped("planned".to_owned()),
     };

@@ -33,3 +33,4 @@ texts:
   only_if: it is code for sh
 in_the_way: it is the program of the user
 failure: {with: {run: "false", creates: /srv/c/never}}
+undo: its command has no `undo`

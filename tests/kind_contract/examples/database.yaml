@@ -13,3 +13,4 @@ changes:
 texts: {}
 in_the_way: it has no path
 failure: {with: {owner: nobody}, state: sql postgres '\l'}
+undo: a database holds data

@@ -13,3 +13,4 @@ texts:
 in_the_way: it has no path
 failure: {with: {password: two, options: [pg_nothing]}, state: sql postgres 'TABLE pg_authid'}
 gone: "! log_in one 'SELECT 1'"
+undo_state: sql postgres "SELECT to_jsonb(role) - 'oid' FROM pg_authid AS role"

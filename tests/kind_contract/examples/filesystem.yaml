@@ -13,3 +13,4 @@ texts:
   options: they only count for an empty device
 in_the_way: {path: /srv/c/disk}
 failure: {before: truncate -s 8M /srv/c/other, with: {name: /srv/c/other, options: [-b, "7"]}}
+undo: a file system holds data

@@ -23,3 +23,4 @@ texts:
 in_the_way: it is the program of the user
 failure: {with: {values: {word: two}, repair: "false"}}
 no_originals: it is the program of the user
+undo: its repair has no `undo`

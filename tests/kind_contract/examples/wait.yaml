@@ -17,3 +17,4 @@ texts:
   run: it is code for sh
 in_the_way: it changes nothing
 failure: {before: rmdir /srv/c/begun, with: {path: /srv/c/never, timeout: 1s}}
+undo: the command beside it has no `undo`

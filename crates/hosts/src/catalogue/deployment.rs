@@ -20,10 +20,11 @@ enum ConnectionSettingKind {
     Command,
     Sudo,
     Transport,
+    Journal,
 }
 
 /// Each key, its type, and its description.
-const KEYS: [(&str, ConnectionSettingKind, &str); 12] = [
+const KEYS: [(&str, ConnectionSettingKind, &str); 13] = [
     ("ssh_host", ConnectionSettingKind::Text, "name or address; default: the node's name"),
     ("ssh_port", ConnectionSettingKind::Port, "port of its SSH server"),
     ("ssh_user", ConnectionSettingKind::Text, "login user"),
@@ -52,7 +53,15 @@ const KEYS: [(&str, ConnectionSettingKind, &str); 12] = [
         ConnectionSettingKind::ShortTime,
         "how long a service must stay up after its start, such as `10s`",
     ),
+    (
+        "undo",
+        ConnectionSettingKind::Journal,
+        "how many runs and days `suil undo` can go back: `{keep: 5, days: 14}`, or `no`",
+    ),
 ];
+
+/// The keys of `undo`.
+const JOURNAL_LIMITS: [&str; 2] = ["keep", "days"];
 
 const TRANSPORTS: [&str; 5] = ["auto", "openssh", "russh", "local", "exec"];
 
@@ -170,6 +179,10 @@ impl ConnectionSettingKind {
                 editor_schema::any_of([editor_schema::boolean(), editor_schema::one_of_words(&["sudo", "doas"])])
             }
             ConnectionSettingKind::Transport => editor_schema::one_of_words(&TRANSPORTS),
+            ConnectionSettingKind::Journal => {
+                let limits = JOURNAL_LIMITS.into_iter().map(|key| (key, editor_schema::integer())).collect();
+                editor_schema::any_of([editor_schema::boolean(), editor_schema::closed_mapping(limits)])
+            }
         }
     }
 
@@ -209,6 +222,13 @@ impl ConnectionSettingKind {
                 _ => matches!(value.as_str(), Some("sudo" | "doas")),
             },
             ConnectionSettingKind::Transport => value.as_str().is_some_and(|name| TRANSPORTS.contains(&name)),
+            ConnectionSettingKind::Journal => match value.map() {
+                Some(map) => map.iter().all(|(key, slot)| {
+                    JOURNAL_LIMITS.contains(&&**key)
+                        && matches!(get_resolved(&slot.value), Some(ResolvedScalar::Int(1..=10_000)))
+                }),
+                None => matches!(get_resolved(value), Some(ResolvedScalar::Bool(_))),
+            },
         }
     }
 
@@ -223,6 +243,9 @@ impl ConnectionSettingKind {
             ConnectionSettingKind::Command => "expected a command that starts a shell, such as `docker exec -i web sh`",
             ConnectionSettingKind::Sudo => "expected true, false or `doas`",
             ConnectionSettingKind::Transport => "expected one of `auto`, `openssh`, `russh`, `local`, `exec`",
+            ConnectionSettingKind::Journal => {
+                "expected `no`, or `keep` and `days` from 1 to 10000, as in `{keep: 5, days: 14}`"
+            }
         }
     }
 }

@@ -24,6 +24,7 @@ pub use node_failure::{NodeFailure, NodeFailureReason};
 pub use os_release::{SystemRelease, find_family, identify_system};
 pub use remote_revision::RevisionCache;
 pub use session::access_backup::{AccessBackup, RollbackStatus};
+pub use session::journal_session::JournalLimits;
 pub use session::node_facts::{CollectorJob, NodeFacts};
 pub use session::node_lock::NodeLock;
 pub use session::node_session::{NodeSession, ScriptOutput};

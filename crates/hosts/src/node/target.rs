@@ -1,5 +1,6 @@
 //! The connection settings of one node.
 
+use super::JournalLimits;
 use super::SshDestination;
 use super::transport::prompts::AskpassSettings;
 use crate::resource::ServiceGuard;
@@ -36,6 +37,8 @@ pub struct NodeTarget {
     pub escalation: PrivilegeEscalation,
     /// How long a service must stay up after its start, unless it has a time of its own.
     pub service_watch_time: Duration,
+    /// `None` if the node keeps no journal.
+    pub undo: Option<JournalLimits>,
     pub connect_timeout: Duration,
     /// The part of it that was already spent on a kept connection that did not answer.
     pub spent: Duration,
@@ -108,6 +111,7 @@ impl NodeTarget {
             exec: Vec::new(),
             escalation: PrivilegeEscalation::default(),
             service_watch_time: ServiceGuard::DEFAULT_WATCH_TIME,
+            undo: Some(JournalLimits::default()),
             connect_timeout: CONNECT,
             spent: Duration::ZERO,
             sudo_refused: false,
@@ -165,6 +169,7 @@ impl NodeTarget {
                 let time = to_duration(value).filter(|time| *time <= ServiceGuard::LONGEST_WATCH_TIME);
                 self.service_watch_time = time.ok_or("a duration such as `10s`, up to `1h`")?;
             }
+            "undo" => self.undo = parse_journal_limits(value).ok_or("`no`, or numbers for `keep` and `days`")?,
             "transport" => {
                 self.transport = match value.as_str() {
                     Some("auto") => Transport::Auto,
@@ -284,6 +289,17 @@ fn format_value(value: &PlainValue) -> String {
 }
 
 /// Accepts a list of `Option=value`, a mapping of options, or one option.
+fn parse_journal_limits(value: &PlainValue) -> Option<Option<JournalLimits>> {
+    let default = JournalLimits::default();
+    if let Some(is_kept) = value.as_bool() {
+        return Some(is_kept.then_some(default));
+    }
+    value.as_map()?;
+    let runs = value.get("keep").map_or(Some(default.runs), |runs| runs.as_int()?.try_into().ok())?;
+    let days = value.get("days").map_or(Some(default.days), |days| days.as_int()?.try_into().ok())?;
+    Some(Some(JournalLimits { runs, days }))
+}
+
 fn parse_ssh_options(value: &PlainValue) -> Option<Vec<String>> {
     let one = |text: &str| {
         let text = text.trim();

@@ -19,15 +19,16 @@ pub mod resource_explanation;
 pub mod rollout;
 pub mod saved_plan;
 pub mod service_reports;
+pub mod undo;
 mod verification;
 
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::files::{shared_content, written_file};
 pub use crate::resource::{
-    ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileRollback,
-    MachineRestart, OperationAction, OperationAttempts, OperationVerb, REMOTE_REVISION_FACT, Reach, RemoteRevision,
-    ReplacedFile, Resource, ResourceChange, ResourceDiff, ResourceId, SavedLayerPlan, ServiceGuard, ServiceStep,
-    managed_list, removal, secret_content, to_user_id, trigger_list,
+    ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileContent, FileCopy,
+    FoundFile, MachineRestart, NodeState, OperationAction, OperationAttempts, OperationVerb, REMOTE_REVISION_FACT,
+    Reach, RemoteRevision, ReplacedFile, Resource, ResourceChange, ResourceDiff, ResourceId, SavedLayerPlan,
+    ScriptTurn, ServiceGuard, ServiceStep, UndoLimit, managed_list, removal, secret_content, to_user_id, trigger_list,
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
@@ -60,6 +61,10 @@ pub struct NodePlan {
     pub has_unknown_facts: bool,
     /// The resources that are not in the data, and that this plan does not remove.
     pub leftovers: Vec<LeftoverReport>,
+    /// True if the node will keep no journal of this run, so that none of its operations can be undone.
+    pub lacks_journal: bool,
+    /// Set if this plan undoes a run.
+    pub undo: Option<undo::UndoSummary>,
 }
 
 /// One step that changes a node.
@@ -137,6 +142,14 @@ impl NodePlan {
         self.operations
             .iter()
             .for_each(|operation| secret_content::cover_change(&operation.change.diff, &operation.change.action, mask));
+    }
+
+    /// The number of operations that `suil undo` could not take back completely.
+    pub fn count_lasting_operations(&self) -> usize {
+        self.operations
+            .iter()
+            .filter(|operation| self.lacks_journal || operation.change.undo.describe_limit().is_some())
+            .count()
     }
 
     /// The modules that have operations.

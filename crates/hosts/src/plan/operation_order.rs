@@ -3,7 +3,7 @@
 use super::{NodePlan, Operation, module_input::ModuleInput, trigger_list};
 use crate::resource::{
     Effect, Facts, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction,
-    find_coming_packages, plan_changes, sort_resources,
+    UndoLimit, complete_undo, find_coming_packages, plan_changes, sort_resources,
 };
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -75,6 +75,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
         plan.operations = steps.into_iter().enumerate().map(|(n, step)| build_operation(n + 1, step, inputs)).collect();
     }
     mark_trees(&mut plan, &effects.declared);
+    mark_dependents_of_final(&mut plan, &effects.declared);
     plan.problems = problems;
     plan
 }
@@ -360,7 +361,27 @@ fn find_last_positions(steps: &[OperationDraft]) -> BTreeMap<ResourceId, Operati
     turns
 }
 
-fn build_operation(id: usize, step: OperationDraft, inputs: &[ModuleInput]) -> Operation {
+/// Marks the operations that need a final one. The node could not return to their earlier state either.
+fn mark_dependents_of_final(plan: &mut NodePlan, resources: &[Arc<dyn Resource>]) {
+    let finals =
+        plan.operations.iter().filter(|operation| matches!(operation.change.undo.limit, Some(UndoLimit::Final(_))));
+    let mut causes: BTreeMap<ResourceId, UndoLimit> = BTreeMap::new();
+    for cause in finals {
+        let needing =
+            resources.iter().filter(|resource| resource.needs().iter().any(|need| cause.resources.contains(need)));
+        let title = cause.change.judged_then.is_none().then(|| cause.change.title.clone());
+        causes.extend(needing.map(|resource| (resource.id(), UndoLimit::Follows(cause.id, title.clone()))));
+    }
+    for operation in
+        plan.operations.iter_mut().filter(|operation| !causes.is_empty() && operation.change.service.is_none())
+    {
+        let limit = &mut operation.change.undo.limit;
+        *limit = limit.take().or_else(|| operation.resources.iter().find_map(|id| causes.get(id)).cloned());
+    }
+}
+
+fn build_operation(id: usize, mut step: OperationDraft, inputs: &[ModuleInput]) -> Operation {
+    complete_undo(&mut step.change, step.resource.as_deref());
     let module = inputs.get(step.module).map(|w| w.module.clone()).unwrap_or_default();
     Operation {
         id,

@@ -54,6 +54,12 @@ impl Serialize for NodeDocument<'_> {
         if !node.leftovers.is_empty() {
             map.serialize_entry("leftovers", &LazyList(|| node.leftovers.iter().map(|one| one.to_plain_value(mask))))?;
         }
+        if node.lacks_journal {
+            map.serialize_entry("journal", &false)?;
+        }
+        if let Some(undo) = &node.undo {
+            map.serialize_entry("undo", &mask.apply_to_plain_value(&undo.to_plain_value()))?;
+        }
         map.end()
     }
 }
@@ -100,6 +106,7 @@ impl Operation {
                     self.describe_originals().reduce(|all, more| format!("{all}; {more}")).as_deref().map(&masked),
                 ),
             ),
+            ("cannot_be_undone", PlainValue::from(self.change.undo.describe_limit().map(|why| masked(&why)))),
             ("owed", PlainValue::from(self.owed.as_deref().map(&masked))),
             ("place", PlainValue::from(self.place.map(|place| place.to_string()))),
         ])

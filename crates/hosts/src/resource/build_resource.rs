@@ -7,7 +7,7 @@ use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem};
 
 /// Attributes of every kind.
-pub const SHARED: &[&str] = &["needs"];
+pub const SHARED: &[&str] = &["needs", "final"];
 
 /// Builds a resource. `content` was read by the module from `content`, `source` or `template`; if it is given, these
 /// attributes are ignored. Other resources (`needs`, `restart_on`, …) are lists of ids.
@@ -41,6 +41,9 @@ pub fn build_resource(
             .problem(&format!("unknown attribute `{unknown}`"))
             .expected(format!("expected one of {}", known.join(", ")));
         return Err(add_suggestion(problem, unknown, &known));
+    }
+    if attributes.line("final")?.is_some_and(|why| why.trim().is_empty()) {
+        return Err(attributes.problem("`final` is empty").expected("expected the reason why it cannot be undone"));
     }
     (kind.build)(&attributes)
 }

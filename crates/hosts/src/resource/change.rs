@@ -1,6 +1,6 @@
 //! A change of a resource, and the differences that it shows.
 
-use super::{Effect, MachineRestart, OperationAction, ReplacedFile, ResourceId, ServiceGuard};
+use super::{Effect, MachineRestart, OperationAction, ReplacedFile, ResourceId, ServiceGuard, Undo};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use suil_base::core::{Problem, shell};
@@ -21,13 +21,9 @@ pub struct ResourceChange {
     pub brings: Vec<Effect>,
     /// The files whose content it replaces, edits or removes. The node keeps their originals.
     pub replaces: Vec<ReplacedFile>,
-    /// The script that runs if the change fails, for state that is in no file of `replaces`.
-    pub revert: Option<String>,
+    pub undo: Undo,
     /// True if the operation could cut suil's own access to the node.
     pub guards_access: bool,
-    /// The script that undoes the change if it cuts the access, in addition to the saved state of files, accounts,
-    /// services and the network.
-    pub undo: Option<String>,
     /// The service that the change starts, restarts or reloads.
     pub service: Option<ServiceGuard>,
     /// The commands that run on the node right before the change.

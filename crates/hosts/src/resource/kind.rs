@@ -1,6 +1,6 @@
 //! The rules that a kind of resource declares. None has a default, so that a new kind must answer each question.
 
-use super::{Resource, ResourceAttributes, ResourceChange, ResourceId, build_resource};
+use super::{Resource, ResourceAttributes, ResourceChange, ResourceId, UndoRule, build_resource};
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem};
 
@@ -12,7 +12,7 @@ pub type BuiltResource = Result<Arc<dyn Resource>, Problem>;
 pub struct ResourceKind {
     /// The name in module code.
     pub name: &'static str,
-    /// Its attributes, besides `needs`.
+    /// Its attributes, besides `needs` and `final`.
     pub attributes: &'static [&'static str],
     pub build: fn(&ResourceAttributes<'_>) -> BuiltResource,
     /// Joins the changes of several resources of a module into one transaction, in the given order.
@@ -25,7 +25,7 @@ pub struct ResourceKind {
     /// The programs besides sh, coreutils, grep and sed that its changes run on a node, and that its facts do not cover.
     pub tools: &'static [&'static str],
     pub failure: FailedChange,
-    pub rollback: FileRollback,
+    pub undo: UndoRule,
     /// `None` if it is not in the node's list, and so is neither named nor removed after it has left the data.
     pub removal: Option<RemovalRule>,
     pub mount_order: MountOrder,
@@ -86,23 +86,10 @@ impl Footprint {
 pub enum FailedChange {
     /// The earlier one, because a single last step makes the change, or the change restores it by itself.
     Unchanged,
-    /// The earlier one, because the node restores [`ResourceChange::replaces`].
+    /// The earlier one, because the node restores it from the journal.
     Restored,
     /// A part of the change may be done.
     Partial,
-}
-
-/// How the paths of a resource are restored if a service fails with them.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum FileRollback {
-    /// The file, also behind a symlink.
-    File,
-    /// The symlink itself.
-    Link,
-    /// The commit of a git checkout.
-    Commit,
-    /// They stay as they are.
-    Never,
 }
 
 /// The reason for which a mount that moves to an earlier place takes a resource along.

@@ -128,9 +128,16 @@ impl ManagedListUpdate {
         self.changes.insert(id, (None, None));
     }
 
-    /// The entries that it removes.
-    pub fn list_removed(&self) -> impl Iterator<Item = &ResourceId> {
-        self.changes.iter().filter(|(_, (origin, _))| origin.is_none()).map(|(id, _)| id)
+    /// The entries that it changes in `list`, each with the word for its origin there.
+    pub fn list_earlier_entries<'a>(
+        &'a self,
+        list: &'a ManagedList,
+    ) -> impl Iterator<Item = (&'a ResourceId, &'static str)> {
+        self.changes.iter().filter_map(|(id, (origin, _))| {
+            let earlier = list.entries.get(id).copied();
+            let is_same = earlier == *origin || earlier.is_some() && *origin == Some(ManagedOrigin::Found);
+            (!is_same).then(|| (id, earlier.map_or("gone", ManagedOrigin::word)))
+        })
     }
 
     /// Adds the changes of a later operation.

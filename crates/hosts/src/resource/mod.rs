@@ -37,6 +37,7 @@ pub mod selinux;
 pub mod services;
 pub mod storage;
 pub mod trigger_list;
+mod undo;
 
 pub use accounts::authorized_key::parse_public_key;
 pub use accounts::user::to_user_id;
@@ -55,8 +56,8 @@ pub use fetch::web_source::ControlDownload;
 pub use files::file::is_reported_file;
 pub use files::path_conflict::find_conflicts;
 pub use kind::{
-    BuiltResource, Creation, FailedChange, FileRollback, Footprint, MountOrder, Reach, RemovalGuard, RemovalRule,
-    RemovalTurn, ResourceKind, build_absent,
+    BuiltResource, Creation, FailedChange, Footprint, MountOrder, Reach, RemovalGuard, RemovalRule, RemovalTurn,
+    ResourceKind, build_absent,
 };
 pub use kinds::{KINDS, find_kind};
 pub use machine::reboot::MachineRestart;
@@ -67,7 +68,11 @@ pub use packages::package_tool::PackageTool;
 pub use private_lines::list_wanted_lines;
 pub use resource_id::ResourceId;
 pub use saved_layer_plan::SavedLayerPlan;
+pub use services::service::is_access_unit;
 pub use services::service_guard::ServiceGuard;
+pub use undo::{
+    FileCopy, NodeState, ScriptTurn, Undo, UndoLimit, UndoRule, UndoScript, complete_undo, is_part_of_login,
+};
 
 use accounts::{group, user};
 use fetch::archive;

@@ -5,14 +5,14 @@
 
 use super::files::path::{PathState, PathType};
 use super::managed_list::{ManagedList, ManagedOrigin};
-use super::{FileRollback, ResourceId};
+use super::{ResourceId, files::link};
 use std::collections::BTreeSet;
 use suil_base::core::shell;
 
 const ENTRY: &str = "original";
 
 /// No larger file is kept. `collector/files/originals.sh` has the same limit.
-const LARGEST: u64 = 10 << 20;
+pub(super) const LARGEST: u64 = 10 << 20;
 
 /// A path whose content a change replaces, edits or removes.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -85,7 +85,7 @@ impl ReplacedFile {
 pub fn list_written_files(list: &ManagedList) -> BTreeSet<String> {
     let paths = |id: &ResourceId| match id.rules() {
         // The file behind a symlink of suil may be that of another person.
-        Some(kind) if kind.rollback != FileRollback::Link => id.footprint().paths,
+        Some(kind) if kind.name != link::KIND.name => id.footprint().paths,
         _ => (id.kind() == ENTRY).then(|| id.name().to_owned()).into_iter().collect(),
     };
     list.iter().filter(|(_, origin)| *origin == ManagedOrigin::Made).flat_map(|(id, _)| paths(id)).collect()

@@ -74,6 +74,7 @@ pub fn build_layer_change(name: &str, plan: &PlainValue) -> Option<ResourceChang
         title: format!("apply {name}: {}", parts.join(", ")),
         diff,
         action,
+        undo: super::Undo::never("suil keeps no journal of Terraform's changes"),
         ..ResourceChange::default()
     })
 }

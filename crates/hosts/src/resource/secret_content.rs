@@ -2,7 +2,7 @@
 //!
 //! If the template is known, a weak secret can be guessed from the sha256 of the whole file as easily as from its own.
 
-use super::{FactAnswer, Facts, FileContent, OperationAction, Resource, ResourceDiff};
+use super::{FactAnswer, Facts, FileContent, OperationAction, Resource, ResourceDiff, TextDiff};
 use std::sync::Arc;
 use suil_base::core::{Mask, digest, secret_digest};
 
@@ -33,6 +33,12 @@ pub fn cover_resource(resource: &dyn Resource, facts: &Facts) {
             secret_digest::cover_sha256(&sha256);
         }
     }
+}
+
+/// True if one of the two texts has a secret of this run, or a line that is made from one.
+pub fn has_secret(text: &TextDiff, mask: &Mask) -> bool {
+    text.covers.values().any(|cover| cover == super::redact::MADE_FROM_SECRET)
+        || mask.has_secrets() && (mask.is_in(text.after.as_bytes()) || mask.is_in(text.before.as_bytes()))
 }
 
 fn list_contents<'a>(diff: &'a ResourceDiff, action: &'a OperationAction) -> impl Iterator<Item = &'a [u8]> {

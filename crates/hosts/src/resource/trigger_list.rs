@@ -78,11 +78,11 @@ impl TriggerListUpdate {
 }
 
 /// Escapes a word so that it contains no tab and no line end.
-pub(super) fn escape_word(word: &str) -> String {
+pub fn escape_word(word: &str) -> String {
     word.replace('\\', r"\\").replace('\t', r"\t").replace('\n', r"\n").replace('\r', r"\r")
 }
 
-pub(super) fn unescape_word(word: &str) -> String {
+pub fn unescape_word(word: &str) -> String {
     let mut out = String::with_capacity(word.len());
     let mut chars = word.chars();
     while let Some(c) = chars.next() {

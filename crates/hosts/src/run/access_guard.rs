@@ -3,7 +3,6 @@
 //! by itself.
 
 use super::apply_node::NodeRun;
-use super::managed_updates;
 use super::next_boot::{self, AdmittedUser};
 use super::plan_nodes::PlannedNode;
 use super::unapplied_changes::UnappliedChanges;
@@ -22,7 +21,9 @@ pub struct AccessLost {
 
 /// Saves the state that the operation could change. If the session ends before the access was proven, the node restores
 /// it by itself, since a lost connection cannot request that.
-pub async fn back_up_access(planned_node: &mut PlannedNode, operation: &Operation) -> Result<(), NodeFailure> {
+pub async fn back_up_access(node_run: &mut NodeRun<'_>, operation: &Operation) -> Result<(), NodeFailure> {
+    node_run.unproven.insert(operation.id);
+    let planned_node = &mut node_run.planned_node;
     planned_node.session.back_up_access(&build_access_backup(operation)).await?;
     next_boot::record_login(planned_node).await
 }
@@ -36,22 +37,19 @@ pub fn may_change_network(operation: &Operation) -> bool {
 
 /// The state that the operation could change and that affects the access.
 fn build_access_backup(operation: &Operation) -> AccessBackup {
-    let beside = operation.change.action.uploads.iter().filter_map(|upload| upload.beside.clone());
-    let mut backup =
-        AccessBackup { operation: operation.id, script: operation.change.undo.clone(), ..AccessBackup::default() };
-    let mut paths: Vec<String> = beside.collect();
+    let change = &operation.change;
+    let beside = change.action.uploads.iter().filter_map(|upload| upload.beside.clone());
+    let paths = beside.chain(change.undo.list_paths().map(str::to_owned)).collect();
+    let mut backup = AccessBackup { operation: operation.id, paths, ..AccessBackup::default() };
     for footprint in operation.resources.iter().map(ResourceId::footprint) {
+        backup.paths.extend(footprint.paths);
         match footprint.reach {
-            Reach::Paths => paths.extend(footprint.paths),
+            Reach::Paths | Reach::Keys(_) => {}
             Reach::Accounts => backup.accounts = true,
-            Reach::Keys(user) => backup.keys_of = Some(user),
-            Reach::Unit(unit) => (backup.net, backup.unit) = (true, Some(unit)),
+            Reach::Unit(_) => backup.net = true,
             Reach::Node | Reach::Program => (backup.net, backup.accounts) = (true, true),
         }
     }
-    paths.sort();
-    paths.dedup();
-    backup.paths = paths;
     backup
 }
 
@@ -178,7 +176,10 @@ async fn disarm_or_undo(
         session.disarm_rollback().await
     };
     match ended.await {
-        Ok(()) => Ok(()),
+        Ok(()) => {
+            node_run.unproven.clear();
+            Ok(())
+        }
         Err(failure) => Err(undo_all(node_run, operation, &failure).await),
     }
 }
@@ -214,11 +215,8 @@ async fn undo_and_log_in(node_run: &mut NodeRun<'_>, operations: &[usize]) -> Re
     node_run.report_phase("undoing the changes");
     let outcome = node_run.planned_node.session.roll_back(operations).await?;
     retry_access_proof(&mut node_run.planned_node, RECOVERY).await?;
-    let is_undone =
-        |one: &&Operation| one.change.guards_access && (operations.is_empty() || operations.contains(&one.id));
-    let script = managed_updates::build_undo_script(node_run, node_run.plan.operations.iter().filter(is_undone));
-    if !script.is_empty() {
-        node_run.planned_node.session.run("updating the list of what suil manages", &script, RECOVERY).await?;
+    if outcome.status == 0 {
+        node_run.undone.extend(node_run.unproven.iter().filter(|id| operations.is_empty() || operations.contains(id)));
     }
     Ok(outcome)
 }
@@ -259,6 +257,9 @@ fn explain_lost_access(node_run: &NodeRun<'_>, operation: &Operation, failure: &
     };
     let what = format!("node `{node}`: operation {} of {planned}, `{}`, {shut}", operation.id, operation.change.title);
     let problem = Problem::new(what).note(failure.problem.what.clone()).help(match shut {
+        _ if node_run.planned_node.undo.is_some() => {
+            "give `deployment.ssh_user` and `ssh_port` the values that worked before the run".to_owned()
+        }
         "breaks sudo" => format!("fix the rule, then run `suil apply --node {node}{login}`"),
         _ => format!("change what locks suil out, then run `suil apply --node {node}{login}`"),
     });
@@ -294,7 +295,11 @@ async fn wait_for_rollback(node_run: &mut NodeRun<'_>, operation: &Operation, pr
 
 async fn regain_node(node_run: &mut NodeRun<'_>) -> Result<RollbackStatus, NodeFailure> {
     node_run.report_phase("connection lost: waiting for the node to undo the changes");
-    node_run.planned_node.session.wait_for_rollback().await
+    let status = node_run.planned_node.session.wait_for_rollback().await?;
+    if status == RollbackStatus::Taken {
+        node_run.undone.append(&mut node_run.unproven);
+    }
+    Ok(status)
 }
 
 fn explain_rollback(
@@ -396,9 +401,7 @@ mod tests {
         assert_eq!(keep("file /etc/ssh/sshd_config.d/a, b").paths, ["/etc/ssh/sshd_config.d/a, b"]);
         assert_eq!(keep("line /etc/sudoers: deploy").paths, ["/etc/sudoers"]);
         assert!(keep("user deploy").accounts && !keep("user deploy").net);
-        assert_eq!(keep("authorized_key deploy: ssh-ed25519 …AAAA").keys_of.as_deref(), Some("deploy"));
-        let service = keep("service nftables");
-        assert!(service.net && service.unit.as_deref() == Some("nftables.service"));
+        assert!(keep("service nftables").net);
         assert!(keep("command rules").net && keep("deploy").accounts);
     }
 

@@ -15,7 +15,7 @@ use super::pending_triggers::PendingTriggers;
 use super::plan_index::PlanIndex;
 use super::plan_nodes::{PlannedNode, PlannedRun};
 use crate::node::NodeFailure;
-use crate::plan::{NodePlan, Operation, ServiceReports, managed_list::ManagedListUpdate};
+use crate::plan::{NodePlan, Operation, ServiceReports};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
@@ -34,7 +34,7 @@ impl HostRunner {
             runner.observer.event(&HostRunEvent::Finished { node: &node, outcome: &outcome });
             outcome
         };
-        let failed = |problem| NodeOutcome::Failed { performed: 0, planned: 0, problems: vec![problem] };
+        let failed = |problem| NodeOutcome::failed(0, 0, vec![problem]);
         let ended = self.run_tasks(turns, work).await.into_iter();
         ended.map(|(node, outcome)| (node, outcome.unwrap_or_else(failed))).collect()
     }
@@ -71,18 +71,39 @@ pub(super) struct NodeRun<'a> {
     pub index: PlanIndex<'a>,
     /// The ids of the operations that have succeeded.
     pub performed: BTreeSet<usize>,
+    pub failed: BTreeSet<usize>,
+    /// The operations that have left nothing on the node, because they were rolled back or failed before any change.
+    pub undone: BTreeSet<usize>,
+    /// The operations that the access guard would roll back.
+    pub unproven: BTreeSet<usize>,
+    /// The first line of its journal, once the node keeps one.
+    pub journal_head: Option<String>,
+    /// True if the node had no room for it.
+    pub has_lost_journal: bool,
 }
 
 impl<'a> NodeRun<'a> {
-    fn new(runner: &'a HostRunner, plan: &'a NodePlan, planned_node: PlannedNode) -> NodeRun<'a> {
+    pub(super) fn new(runner: &'a HostRunner, plan: &'a NodePlan, planned_node: PlannedNode) -> NodeRun<'a> {
         let index = PlanIndex::with_resources(plan, &planned_node, runner.context.workspace.graph());
-        NodeRun { runner, plan, planned_node, index, performed: BTreeSet::new() }
+        let [performed, failed, undone, unproven] = Default::default();
+        NodeRun {
+            runner,
+            plan,
+            planned_node,
+            index,
+            performed,
+            failed,
+            undone,
+            unproven,
+            journal_head: None,
+            has_lost_journal: false,
+        }
     }
 
     /// Performs all operations and checks the node. `waited` as for [`NodeRun::lock_and_recheck`].
-    async fn apply(mut self, waited: bool) -> NodeOutcome {
+    pub(super) async fn apply(mut self, waited: bool) -> NodeOutcome {
         let planned = self.plan.operations.len();
-        if planned > 0 {
+        if planned > 0 || self.planned_node.undo.is_some() {
             self = match self.lock_and_recheck(waited).await {
                 Ok(locked) => locked,
                 Err(outcome) => return outcome,
@@ -103,15 +124,15 @@ impl<'a> NodeRun<'a> {
         let performed = self.performed.len();
         match access_guard::end_open_guard(&mut self, planned).await {
             Ok(()) => {}
-            Err(AccessLost { problem, in_doubt: true }) => return NodeOutcome::InDoubt { performed, planned, problem },
+            Err(AccessLost { problem, in_doubt: true }) => return self.end_in_doubt(problem),
             Err(AccessLost { problem, .. }) => return self.end_failed(vec![problem], &progress.pending).await,
         }
-        let problems = self.check_and_close(progress.pending, began).await;
-        match (problems.is_empty(), if problems.is_empty() { performed } else { planned }) {
-            (true, 0) => NodeOutcome::Nothing,
-            (true, operations) => NodeOutcome::Done { operations },
-            (false, planned) => NodeOutcome::Failed { performed, planned, problems },
+        let problems = self.finish(progress.pending, began).await;
+        if !problems.is_empty() {
+            return self.end_with_problems(problems).await;
         }
+        self.planned_node.session.close().await;
+        if performed == 0 { NodeOutcome::Nothing } else { NodeOutcome::Done { operations: performed } }
     }
 
     /// Ends a node before the operation `next`, because a stop was requested.
@@ -172,47 +193,41 @@ impl<'a> NodeRun<'a> {
             Err(shut) => failure = add_lost_access(failure, shut),
         }
         if !failure.is_in_doubt {
+            self.undone.extend(&failure.undone);
             progress.pending.forget_undone(self, operation.id, progress.last.max(operation.id), &failure.undone).await;
         }
         failure
     }
 
     fn end_in_doubt(self, problem: Problem) -> NodeOutcome {
+        let problem = self.offer_undo(problem);
         NodeOutcome::InDoubt { performed: self.performed.len(), planned: self.plan.operations.len(), problem }
     }
 
     /// Records the facts of a node that failed, and ends its session.
     async fn end_failed(mut self, mut problems: Problems, pending: &PendingTriggers) -> NodeOutcome {
         // The failure of the operation is more important.
-        let _ = self.sync_disks().await;
+        let _ = self.close_journal().await;
         problems.extend(self.record_failed_node(pending).await);
-        self.planned_node.session.close().await;
-        NodeOutcome::Failed { performed: self.performed.len(), planned: self.plan.operations.len(), problems }
+        self.end_with_problems(problems).await
     }
 
-    /// Checks the node after its last operation, and ends its session.
-    async fn check_and_close(mut self, pending: PendingTriggers, began: std::time::Instant) -> Problems {
+    /// Checks the node after its last operation, and completes its lists and its journal.
+    async fn finish(&mut self, pending: PendingTriggers, began: std::time::Instant) -> Problems {
         let mut problems = self.check(began).await;
-        problems.extend(pending.clear(&mut self).await);
+        problems.extend(pending.clear(self).await);
+        problems.extend(self.finish_undo().await.err());
         if self.plan.operations.is_empty() {
-            problems.extend(managed_updates::update_idle_node(&mut self).await);
+            problems.extend(managed_updates::update_idle_node(self).await);
+            self.trim_journal().await;
         }
         if !self.plan.operations.is_empty() && self.runner.options.mode != super::RunMode::Command {
-            problems.extend(self.sync_disks().await.err());
+            problems.extend(self.close_journal().await.err());
         }
         if problems.is_empty() {
             problems.extend(self.check_usual_login().await);
         }
-        self.planned_node.session.close().await;
         problems
-    }
-
-    /// Waits until the changes are on the disks, so that a power cut does not take them back.
-    async fn sync_disks(&mut self) -> Result<(), Problem> {
-        let limit = self.runner.options.operation_limit;
-        let script = format!("{}sync_disks\n", ManagedListUpdate::FLUSH);
-        self.planned_node.session.run("writing to the disks", &script, limit).await?;
-        Ok(())
     }
 
     fn explain_interruption(&self) -> Problem {

@@ -33,7 +33,8 @@ impl HostRunner {
     pub async fn apply_plan(&self, planned_run: PlannedRun, record: &Path) -> HostRunResult {
         let PlannedRun { nodes, plan, was_confirmed, .. } = planned_run;
         let restarts = Arc::new(RestartQueue::new(plan.rollout.has_batch_size));
-        let runner = &HostRunner { restarts, ..self.clone() };
+        let run_id = record.file_name().unwrap_or_default().to_string_lossy().into();
+        let runner = &HostRunner { restarts, run_id, ..self.clone() };
         let order: Vec<String> = nodes.iter().map(|(node, _)| node.clone()).collect();
         let batches = list_batches(&plan.rollout, &order);
         self.observer.event(&HostRunEvent::Applying { batches: batches.len(), mode: self.options.mode });

@@ -111,7 +111,7 @@ pub fn plan_command(
 }
 
 /// A node without a desired state, so that no facts are read or recorded.
-fn build_planned_node(session: NodeSession, entry: &NodeEntry) -> PlannedNode {
+pub(super) fn build_planned_node(session: NodeSession, entry: &NodeEntry) -> PlannedNode {
     let node = session.node().to_owned();
     let desired = DesiredState {
         node: node.clone(),
@@ -131,6 +131,7 @@ fn build_planned_node(session: NodeSession, entry: &NodeEntry) -> PlannedNode {
         bystanders: Vec::new(),
         probe: PlainValue::Null,
         read_at: clock::instant(),
+        undo: None,
     }
 }
 

@@ -4,7 +4,9 @@ use super::apply_node::NodeRun;
 use super::layer_runner;
 use crate::node::{CollectorJob, NodeFacts};
 use crate::plan::secret_content;
-use crate::plan::{CollectorKind, DesiredState, FactRequest, ModuleState, managed_list, trigger_list};
+use crate::plan::{
+    CollectorKind, DesiredState, FactRequest, ModuleState, managed_list, trigger_list, undo::JournalRun,
+};
 use suil_base::core::Problems;
 
 /// The modules' own collectors, each with the public config as its input.
@@ -22,13 +24,17 @@ pub fn build_collector_jobs<'a>(parts: impl IntoIterator<Item = &'a ModuleState>
         .collect()
 }
 
-/// The requests for the node as a whole: the facts of its resources, its pending triggers, and the list of managed
-/// resources.
+/// The requests for the node as a whole: the facts of its resources, its pending triggers, the list of managed
+/// resources, and the runs in its journal.
 pub fn build_fact_requests(desired: &DesiredState) -> Vec<FactRequest> {
     desired
         .requests()
         .into_iter()
-        .chain([trigger_list::request_triggers(), managed_list::request_managed_list(&desired.node)])
+        .chain([
+            trigger_list::request_triggers(),
+            managed_list::request_managed_list(&desired.node),
+            JournalRun::request_listing(&desired.node),
+        ])
         .collect()
 }
 

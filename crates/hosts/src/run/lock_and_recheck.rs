@@ -58,6 +58,11 @@ impl NodeRun<'_> {
 /// Reads the whole node again.
 async fn recheck_plan(node_run: &mut NodeRun<'_>) -> Result<(), Problem> {
     node_run.report_phase("reading facts again");
+    if node_run.runner.options.mode == RunMode::Undo {
+        let moved = node_run.recheck_undo().await?;
+        let problem = |moved| explain_changed_node(&node_run.plan.node, moved).help("run `suil undo` again");
+        return if moved.is_empty() { Ok(()) } else { Err(problem(moved)) };
+    }
     let NodeRun { runner, plan, planned_node, .. } = node_run;
     let (options, mask) = (&runner.options, runner.context.vault.mask());
     let none = BTreeMap::new();

@@ -1,11 +1,13 @@
 //! Updates the node's list of managed resources with each operation.
 
 use super::apply_node::NodeRun;
+use super::journal_records::format_record;
 use super::lock;
 use super::plan_nodes::PlannedNode;
 use crate::node::NodeFailureReason;
 use crate::plan::managed_list::{ManagedList, ManagedListUpdate};
 use crate::plan::{Operation, OperationVerb, ReplacedFile, Resource, ResourceId, removal, shared_content};
+use std::collections::HashSet;
 use std::sync::Arc;
 use suil_base::core::{Mask, Problems};
 
@@ -13,7 +15,12 @@ use suil_base::core::{Mask, Problems};
 /// does not have yet.
 pub(super) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> ManagedListUpdate {
     let (planned_node, mask) = (&node_run.planned_node, node_run.runner.context.vault.mask());
-    let mut update = if operation.id == 1 { build_missing_entries(planned_node, mask) } else { Default::default() };
+    let update = if operation.id == 1 { build_missing_entries(planned_node, mask) } else { Default::default() };
+    build_own_update(node_run, operation, update)
+}
+
+fn build_own_update(node_run: &NodeRun<'_>, operation: &Operation, mut update: ManagedListUpdate) -> ManagedListUpdate {
+    let mask = node_run.runner.context.vault.mask();
     let originals = operation.originals.iter().filter_map(ReplacedFile::list_entry);
     originals.filter(|id| is_public(id, mask)).for_each(|id| update.add_made(id, None));
     // The next file at the path of a removed one is that of another person again.
@@ -32,15 +39,21 @@ pub(super) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> Man
     update
 }
 
-/// The script that lists resources as made by suil again, after the operations that removed them were undone.
-pub(super) fn build_undo_script<'a>(node_run: &NodeRun<'_>, undone: impl Iterator<Item = &'a Operation>) -> String {
+/// The records of the journal with the entries that the run changes, as they are now. Each belongs to the first operation that
+/// changes the entry, or else to the run as a whole, which has the id 0.
+pub(super) fn build_list_records(node_run: &NodeRun<'_>) -> String {
     let Ok(Some(list)) = ManagedList::read(&node_run.planned_node.facts) else { return String::new() };
-    let mut update = ManagedListUpdate::default();
-    for operation in undone {
-        let removal = build_update(node_run, operation);
-        removal.list_removed().filter(|id| list.is_made(id)).for_each(|id| update.add_made(id.clone(), None));
+    let missing = build_missing_entries(&node_run.planned_node, node_run.runner.context.vault.mask());
+    let operations = node_run.plan.operations.iter().filter(|operation| node_run.needs_records(operation));
+    let updates =
+        operations.map(|operation| (operation.id, build_own_update(node_run, operation, ManagedListUpdate::default())));
+    let (mut seen, mut records) = (HashSet::new(), String::new());
+    for (step, update) in updates.chain(node_run.keeps_journal().then_some((0, missing))) {
+        for (id, origin) in update.list_earlier_entries(&list).filter(|(id, _)| seen.insert((*id).clone())) {
+            records += &format_record(step, ["list", id.kind(), id.name(), origin]);
+        }
     }
-    update.scripts(&node_run.planned_node.node).concat()
+    records
 }
 
 fn is_public(id: &ResourceId, mask: &Mask) -> bool {

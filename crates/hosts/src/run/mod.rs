@@ -10,7 +10,6 @@ pub mod command_replies;
 mod fact_requests;
 pub mod facts_folder;
 mod failed_operation;
-mod file_copies;
 mod find_leftovers;
 mod for_each_node;
 mod fresh_facts;
@@ -18,6 +17,8 @@ mod full_file_system;
 mod further_packages;
 mod git_commit;
 mod hook_call;
+mod journal_records;
+mod journal_upkeep;
 pub mod layer_runner;
 mod lock;
 mod lock_and_recheck;
@@ -50,6 +51,8 @@ mod service_rollback;
 mod step_scripts;
 mod step_sequence;
 mod unapplied_changes;
+pub mod undo_nodes;
+mod undo_on_failure;
 pub mod unlock_nodes;
 mod unselected_listener;
 mod usual_login;
@@ -102,6 +105,8 @@ pub struct HostRunner {
     pub cancellation: HostRunCancellation,
     pub restarts: Arc<RestartQueue>,
     pub lookups: Arc<SharedLookups>,
+    /// The id of the run's record; empty until a plan is applied.
+    pub run_id: Arc<str>,
 }
 
 /// The options of a run.
@@ -124,6 +129,10 @@ pub struct HostRunOptions {
     pub mode: RunMode,
     /// True if only the facts of the plan are used. Then a module may have code that suil cannot run.
     pub only_reads_facts: bool,
+    /// True if the plan is applied without a question. Then the nodes are not asked beforehand for what the run shows anyway.
+    pub is_confirmed: bool,
+    /// True if a node that fails takes back the whole run.
+    pub undo_on_failure: bool,
 }
 
 /// The kind of a run.
@@ -134,6 +143,8 @@ pub enum RunMode {
     DryRun,
     /// `suil run` changes the nodes. Its plan does not come from the data.
     Command,
+    /// `suil undo`. Its plan comes from the journals of the nodes.
+    Undo,
 }
 
 impl RunMode {
@@ -143,6 +154,7 @@ impl RunMode {
             RunMode::Apply => "apply",
             RunMode::DryRun => "dry run",
             RunMode::Command => "command",
+            RunMode::Undo => "undo",
         }
     }
 }
@@ -155,6 +167,8 @@ impl HostRunOptions {
         match (self.mode, node) {
             (RunMode::Command, Some(node)) => format!("run the command again with `--node {node}`"),
             (RunMode::Command, None) => "run the command again with `--node` and the nodes that are left".to_owned(),
+            (RunMode::Undo, Some(node)) => format!("run `suil undo --node {node}{flags}` to continue"),
+            (RunMode::Undo, None) => "run `suil undo` with `--node` and the nodes that are left".to_owned(),
             (_, Some(node)) => format!("run `suil apply --node {node}{flags}` to continue"),
             (_, None) => format!("run `suil apply --failed{flags}` to continue"),
         }

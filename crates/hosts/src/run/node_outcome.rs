@@ -12,8 +12,8 @@ pub enum NodeOutcome {
     Done { operations: usize },
     /// No operation was needed.
     Nothing,
-    /// An operation or the check failed. Changes that were made before are not undone.
-    Failed { performed: usize, planned: usize, problems: Vec<Problem> },
+    /// An operation or the check failed.
+    Failed { performed: usize, planned: usize, problems: Vec<Problem>, operations: UndoneOperations },
     /// The connection was lost during an operation, which may or may not have been performed.
     InDoubt { performed: usize, planned: usize, problem: Problem },
     /// Nothing was changed: the node was not reached, or the run ended before its batch.
@@ -22,7 +22,19 @@ pub enum NodeOutcome {
     Planned { operations: usize },
 }
 
+/// The ids of the operations that had succeeded on a node that failed.
+#[derive(Clone, Debug, Default)]
+pub struct UndoneOperations {
+    pub undone: Vec<usize>,
+    pub kept: Vec<usize>,
+}
+
 impl NodeOutcome {
+    /// A failure after which nothing was undone.
+    pub fn failed(performed: usize, planned: usize, problems: Vec<Problem>) -> NodeOutcome {
+        NodeOutcome::Failed { performed, planned, problems, operations: UndoneOperations::default() }
+    }
+
     /// The name in the last line of a node and in `summary.yaml`.
     pub fn as_str(&self) -> &'static str {
         match self {
@@ -56,8 +68,8 @@ impl NodeOutcome {
         match self {
             NodeOutcome::Done { operations } => NodeOutcome::Done { operations: operations + done },
             NodeOutcome::Nothing => NodeOutcome::Done { operations: *done },
-            NodeOutcome::Failed { performed, planned, problems } => {
-                NodeOutcome::Failed { performed: performed + done, planned: planned + done, problems }
+            NodeOutcome::Failed { performed, planned, problems, operations } => {
+                NodeOutcome::Failed { performed: performed + done, planned: planned + done, problems, operations }
             }
             NodeOutcome::InDoubt { performed, planned, problem } => {
                 NodeOutcome::InDoubt { performed: performed + done, planned: planned + done, problem }
@@ -70,19 +82,17 @@ impl NodeOutcome {
     #[must_use]
     pub fn with_problem(self, problem: Problem) -> NodeOutcome {
         match self {
-            NodeOutcome::Nothing => NodeOutcome::Failed { performed: 0, planned: 0, problems: vec![problem] },
-            NodeOutcome::Done { operations } => {
-                NodeOutcome::Failed { performed: operations, planned: operations, problems: vec![problem] }
-            }
-            NodeOutcome::Failed { performed, planned, mut problems } => {
+            NodeOutcome::Nothing => NodeOutcome::failed(0, 0, vec![problem]),
+            NodeOutcome::Done { operations } => NodeOutcome::failed(operations, operations, vec![problem]),
+            NodeOutcome::Failed { performed, planned, mut problems, operations } => {
                 problems.push(problem);
-                NodeOutcome::Failed { performed, planned, problems }
+                NodeOutcome::Failed { performed, planned, problems, operations }
             }
             other => other,
         }
     }
 
-    /// `{outcome, operations, planned, problems}`.
+    /// `{outcome, operations, planned, problems}`, and `undone` and `not_undone` after a rollback.
     pub fn to_plain_value(&self) -> PlainValue {
         let (operations, planned) = match self {
             NodeOutcome::Done { operations } => (*operations, *operations),
@@ -92,11 +102,19 @@ impl NodeOutcome {
             NodeOutcome::Planned { operations } => (0, *operations),
             NodeOutcome::Nothing | NodeOutcome::NotReached { .. } => (0, 0),
         };
-        PlainValue::from_iter([
+        let mut outcome = PlainValue::from_iter([
             ("outcome", PlainValue::from(self.as_str())),
             ("operations", PlainValue::from(operations)),
             ("planned", PlainValue::from(planned)),
             ("problems", self.problems().into_iter().map(|p| PlainValue::from(&p.what)).collect()),
-        ])
+        ]);
+        if let NodeOutcome::Failed { operations: UndoneOperations { undone, kept }, .. } = self
+            && !undone.is_empty()
+        {
+            for (key, ids) in [("undone", undone), ("not_undone", kept)] {
+                outcome.set(key, ids.iter().copied().map(PlainValue::from).collect::<PlainValue>());
+            }
+        }
+        outcome
     }
 }

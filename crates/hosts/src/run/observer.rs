@@ -32,6 +32,10 @@ pub enum HostRunEvent<'a> {
     Hook { hook: &'a str, batch: usize, of: usize, nodes: &'a [String], ended: Option<(f64, Option<&'a str>, &'a str)> },
     /// A part of the record on this machine cannot be written. The run continues.
     RecordFailed { problem: &'a Problem },
+    /// The operations with these ids had succeeded, and were undone.
+    Undone { node: &'a str, operations: &'a [usize] },
+    /// A problem of a node that does not change its result.
+    Warning { problem: &'a Problem },
     /// A node ended.
     Finished { node: &'a str, outcome: &'a NodeOutcome },
 }

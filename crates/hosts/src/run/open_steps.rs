@@ -141,26 +141,21 @@ impl<'a> NodeRun<'a> {
         }
         open.ends.sort_by_key(|end| end.operation.id);
         if !open.is_lost() && !open.ends.iter().any(|end| end.has_reason(NodeFailureReason::Locked)) {
-            self.roll_back_services(open).await;
+            self.roll_back_services(open, progress.last).await;
             self.prove_guarded_operation(open).await;
             self.prove_watched_network(open).await;
         }
         self.recover_connection(progress, open).await;
     }
 
-    /// Undoes the changes that failed services have read, the last one first.
-    async fn roll_back_services(&mut self, open: &mut OpenSteps<'a>) {
-        let has_succeeded = |operation: &&Operation| {
-            let is_its_end = |end: &OperationEnd<'_>| end.operation.id == operation.id && !end.has_failed();
-            self.performed.contains(&operation.id) || open.ends.iter().any(is_its_end)
-        };
-        let services = self.plan.operations.iter().filter(|operation| operation.change.service.is_some());
-        let good: Vec<&Operation> = services.filter(has_succeeded).collect();
+    /// Undoes the changes that failed services have read. `last` is the id of the last operation that has begun.
+    async fn roll_back_services(&mut self, open: &mut OpenSteps<'a>, last: usize) {
         let failed: Vec<&Operation> =
             open.ends.iter().filter(|end| end.has_failed_on_node()).map(|end| end.operation).collect();
-        service_rollback::restore_files_first(self, &failed).await;
-        for end in open.ends.iter_mut().rev().filter(|end| end.has_failed_on_node()) {
-            end.rollback = service_rollback::take_back_changes(self, end.operation, [&good, &failed]).await;
+        for (id, rollback) in service_rollback::take_back_changes(self, &failed, last).await {
+            if let Some(end) = open.ends.iter_mut().find(|end| end.operation.id == id) {
+                end.rollback = Some(rollback);
+            }
         }
     }
 
@@ -168,11 +163,6 @@ impl<'a> NodeRun<'a> {
     /// starts also cuts the access.
     async fn prove_guarded_operation(&mut self, open: &mut OpenSteps<'a>) {
         let Some(end) = open.ends.iter_mut().find(|end| end.operation.change.guards_access) else { return };
-        if end.find_refusal().is_some()
-            && let Err(failure) = self.planned_node.session.discard_last_backup().await
-        {
-            end.result = Err(failure);
-        }
         if !end.has_reason(NodeFailureReason::Lost) {
             end.shut = access_guard::prove_access(self, end.operation, end.has_failed()).await.err();
         }
@@ -189,6 +179,9 @@ impl<'a> NodeRun<'a> {
             Ok(ids) => ids,
             Err(failure) => return open.ends.last_mut().into_iter().for_each(|end| end.result = Err(failure.clone())),
         };
+        let watched: Vec<&Operation> =
+            self.plan.operations.iter().filter(|operation| ids.contains(&operation.id)).collect();
+        self.unproven.extend(service_rollback::find_rollback_steps(&watched, self.plan));
         let mut suspects = open.ends.iter_mut().rev().filter(|end| ids.contains(&end.operation.id));
         let Some(last) = suspects.next() else { return };
         last.shut = access_guard::prove_access(self, last.operation, has_failed).await.err();

@@ -3,12 +3,11 @@
 use super::access_guard::AccessLost;
 use super::apply_node::NodeRun;
 use super::failed_operation::explain_failed_operation;
-use super::file_copies;
 use super::node_progress::NodeProgress;
 use super::observer::HostRunEvent;
 use super::service_rollback::ServiceRollback;
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{CommandGuard, Operation};
+use crate::plan::{CommandGuard, FailedChange, Operation};
 use suil_base::core::Problem;
 
 pub(super) struct OperationEnd<'a> {
@@ -103,6 +102,8 @@ impl<'a> NodeRun<'a> {
         if failure.is_none() {
             self.performed.insert(operation.id);
             progress.pending.complete(operation);
+        } else {
+            self.failed.insert(operation.id);
         }
         failure
     }
@@ -114,7 +115,8 @@ impl<'a> NodeRun<'a> {
     fn explain_end(&self, end: OperationEnd<'a>, progress: &NodeProgress<'a>) -> Option<OperationFailure> {
         let OperationEnd { operation, result, shut, rollback, .. } = end;
         let is_partly_written = progress.is_partly_written && operation.id <= progress.written_alone;
-        let unchanged = if is_partly_written { Vec::new() } else { file_copies::list_unchanged(operation) };
+        let is_unchanged = !is_partly_written && operation.failure() != FailedChange::Partial;
+        let unchanged = Vec::from_iter(is_unchanged.then_some(operation.id));
         let (problem, undone) = match result {
             Ok(output) if output.status == 0 => return shut.map(OperationFailure::from),
             Ok(output) => (explain_failed_operation(self, operation, &output), unchanged),

@@ -69,6 +69,7 @@ impl<'a> NodeRun<'a> {
             open.has_stopped = true;
             return self.settle_steps(progress, open).await;
         }
+        self.open_journal().await;
         let sequence = StepSequence::build(self, progress);
         let Some(&(first, _)) = sequence.steps.first() else {
             if let Some(operation) = progress.rest(self.plan).first() {
@@ -176,7 +177,7 @@ impl<'a> NodeRun<'a> {
             return self.end_step(result, progress, open);
         }
         if change.guards_access
-            && let Err(failure) = access_guard::back_up_access(&mut self.planned_node, operation).await
+            && let Err(failure) = access_guard::back_up_access(self, operation).await
         {
             self.end_step(Err(failure), progress, open);
             return self.recover_connection(progress, open).await;

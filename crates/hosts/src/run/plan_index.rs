@@ -4,7 +4,7 @@ use super::plan_nodes::PlannedNode;
 use super::watched_service::WatchedService;
 use crate::catalogue::ModuleGraph;
 use crate::plan::{NodePlan, Operation, Resource, ResourceId};
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 #[derive(Default)]
@@ -13,8 +13,8 @@ pub(super) struct PlanIndex<'a> {
     resources: HashMap<ResourceId, Arc<dyn Resource>>,
     /// For each resource, the operations that its change triggers.
     reactions: HashMap<&'a ResourceId, Vec<&'a Operation>>,
-    /// For each resource, the id of the last operation whose service reads it.
-    last_readers: HashMap<&'a ResourceId, usize>,
+    /// For each resource, the ids of the operations whose services read it.
+    readers: HashMap<&'a ResourceId, Vec<usize>>,
     /// By the id of the operation.
     services: HashMap<usize, WatchedService>,
 }
@@ -26,7 +26,7 @@ impl<'a> PlanIndex<'a> {
         for operation in &plan.operations {
             operation.triggered_by.iter().for_each(|id| index.reactions.entry(id).or_default().push(operation));
             let read = operation.change.service.iter().flat_map(|service| &service.reacts_to);
-            index.last_readers.extend(read.map(|id| (id, operation.id)));
+            read.for_each(|id| index.readers.entry(id).or_default().push(operation.id));
         }
         index
     }
@@ -60,7 +60,14 @@ impl<'a> PlanIndex<'a> {
 
     /// True if the service of a later operation reads what `operation` changes.
     pub fn is_read_later(&self, operation: &Operation) -> bool {
-        operation.resources.iter().any(|id| self.last_readers.get(id).is_some_and(|reader| *reader > operation.id))
+        operation.resources.iter().filter_map(|id| self.readers.get(id)).flatten().any(|reader| *reader > operation.id)
+    }
+
+    /// The ids of the later operations that `operation` triggers, or whose services read it.
+    pub fn list_readers(&self, operation: &Operation) -> BTreeSet<usize> {
+        let services = operation.resources.iter().filter_map(|id| self.readers.get(id)).flatten().copied();
+        let triggered = self.list_reactions(operation).into_iter().map(|later| later.id);
+        services.chain(triggered).filter(|reader| *reader > operation.id).collect()
     }
 
     /// `None` if the operation has no service that is watched.

@@ -38,6 +38,8 @@ pub struct PlannedNode {
     pub probe: PlainValue,
     /// When suil began to read its facts.
     pub read_at: Instant,
+    /// Set if the plan undoes a run.
+    pub undo: Option<super::undo_nodes::PlannedUndo>,
 }
 
 /// The planned nodes, in the order of the catalogue.
@@ -89,7 +91,7 @@ impl HostRunner {
                 Ok(now) => *plan = now,
                 Err(problems) => {
                     *plan = NodePlan { node: node.clone(), problems: problems.clone(), ..NodePlan::default() };
-                    let outcome = NodeOutcome::Failed { performed: 0, planned: 0, problems };
+                    let outcome = NodeOutcome::failed(0, 0, problems);
                     if let Ok(planned_node) = std::mem::replace(found, Err(outcome)) {
                         planned_node.session.close().await;
                     }
@@ -101,7 +103,7 @@ impl HostRunner {
 }
 
 impl PlannedRun {
-    fn add(&mut self, node: String, found: Result<(PlannedNode, NodePlan), UnplannedNode>) {
+    pub(super) fn add(&mut self, node: String, found: Result<(PlannedNode, NodePlan), UnplannedNode>) {
         let (planned_node, plan) = match found {
             Ok((planned_node, plan)) => (Ok(planned_node), plan),
             Err(UnplannedNode { outcome, again }) => {
@@ -177,7 +179,7 @@ impl From<NodeFailure> for UnplannedNode {
 impl From<Problems> for UnplannedNode {
     /// The node was reached, and nothing was changed on it.
     fn from(problems: Problems) -> UnplannedNode {
-        NodeOutcome::Failed { performed: 0, planned: 0, problems }.into()
+        NodeOutcome::failed(0, 0, problems).into()
     }
 }
 
@@ -222,6 +224,7 @@ async fn plan_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
             let untested = super::next_boot::warn_of_untested_firewalls(&mut planned_node, &plan).await;
             plan.warnings.extend(untested);
             super::further_packages::add_further_packages(&mut planned_node.session, &mut plan).await;
+            super::journal_upkeep::check_journal(runner, &mut planned_node, &mut plan).await;
             Ok((planned_node, plan))
         }
         Err(problems) => {
@@ -278,8 +281,19 @@ async fn read_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
         .map(|module_state| (module_state.name.clone(), folder.read_record(&module_state.name)))
         .collect();
     let bystanders = Vec::new();
-    let planned_node =
-        PlannedNode { node, session, desired, facts, collected, recorded, entry, bystanders, probe, read_at };
+    let planned_node = PlannedNode {
+        node,
+        session,
+        desired,
+        facts,
+        collected,
+        recorded,
+        entry,
+        bystanders,
+        probe,
+        read_at,
+        undo: None,
+    };
     Ok((planned_node, finished))
 }
 

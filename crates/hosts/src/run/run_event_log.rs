@@ -81,7 +81,7 @@ pub(super) fn describe_event(event: &HostRunEvent<'_>) -> PlainValue {
         }
         HostRunEvent::Applying { batches, mode } => {
             // `--failed` continues the last run with `applying`.
-            line.set("event", if *mode == RunMode::Command { "running" } else { "applying" });
+            line.set("event", if matches!(mode, RunMode::Command | RunMode::Undo) { "running" } else { "applying" });
             line.set("batches", *batches);
         }
         HostRunEvent::Batch { batch, of, nodes, begins } => {
@@ -105,7 +105,12 @@ pub(super) fn describe_event(event: &HostRunEvent<'_>) -> PlainValue {
             }
         }
         // Not written: the disk is full, or another event contains the same.
-        HostRunEvent::RecordFailed { .. } | HostRunEvent::Printed { .. } => {}
+        HostRunEvent::RecordFailed { .. } | HostRunEvent::Printed { .. } | HostRunEvent::Warning { .. } => {}
+        HostRunEvent::Undone { node, operations } => {
+            line.set("event", "undone");
+            line.set("node", *node);
+            line.set("operations", operations.iter().copied().map(PlainValue::from).collect::<PlainValue>());
+        }
         HostRunEvent::Finished { node, outcome } => {
             line.set("event", "finished");
             line.set("node", *node);

@@ -228,7 +228,10 @@ impl HostRunObserver for RunRecorder {
         {
             beside.push((*problem).to_owned());
         }
-        if !matches!(event, HostRunEvent::RecordFailed { .. } | HostRunEvent::Printed { .. }) {
+        if !matches!(
+            event,
+            HostRunEvent::RecordFailed { .. } | HostRunEvent::Printed { .. } | HostRunEvent::Warning { .. }
+        ) {
             self.append(&describe_event(event));
         }
     }

@@ -1,18 +1,18 @@
-//! Undoes a change that breaks a service. Before this run changes files that trigger a service, they are saved on the
-//! node. The service's configuration is checked before the service reads it. If the check or the service fails, the
-//! files and the service are restored.
+//! Undoes a change that breaks a service. The service's configuration is checked before the service reads it. If the check
+//! or the service fails, the node rolls back from its journal the changes that the service reads, and everything that must
+//! agree with them.
 
 use super::apply_node::NodeRun;
-use super::plan_index::PlanIndex;
-use crate::plan::{FileRollback, NodePlan, Operation, ResourceId, ServiceGuard};
-use std::collections::HashSet;
+use crate::plan::{NodePlan, Operation, ResourceId, ServiceGuard};
+use std::collections::{BTreeSet, HashSet};
 use std::time::Duration;
 use suil_base::core::{Problem, shell};
 
 /// The result of undoing changes after a service failed.
 pub struct ServiceRollback {
     unit: String,
-    is_new: bool,
+    /// The other services that read the restored files.
+    others: Vec<String>,
     paths: Vec<String>,
     /// The ids of the operations whose changes should be undone.
     operations: Vec<usize>,
@@ -20,57 +20,66 @@ pub struct ServiceRollback {
 }
 
 enum RollbackEnd {
-    /// The files are restored. `told`: so is the service, which had read the new ones.
-    Taken {
-        told: bool,
-    },
-    /// Something was not saved, so nothing was restored.
-    Impossible(String),
+    /// The unit is new, and is off again.
+    Stopped,
+    /// The service had read the new files, and is in its earlier state again.
+    Restored,
+    Unread,
     Failed(String),
 }
+
+/// The number of paths that a message names.
+const NAMED_PATHS: usize = 10;
 
 impl ServiceRollback {
     /// The ids of the operations whose changes were undone.
     pub fn taken_back(&self) -> Vec<usize> {
-        match self.end {
-            RollbackEnd::Taken { .. } => self.operations.clone(),
-            _ => Vec::new(),
-        }
+        if matches!(self.end, RollbackEnd::Failed(_)) { Vec::new() } else { self.operations.clone() }
     }
 
     /// Adds to the failure of the operation what was done with the files.
     pub fn explain(&self, problem: Problem, node: &str) -> Problem {
-        let (unit, paths) = (&self.unit, self.paths.join(", "));
-        match &self.end {
-            RollbackEnd::Taken { .. } if self.is_new => {
-                let files = if paths.is_empty() { String::new() } else { format!(": {paths}") };
-                problem.note(format!(
-                    "{unit} is new: it was stopped and disabled, and the changes of this run were undone{files}"
-                ))
+        let (unit, others) = (&self.unit, self.others.join(", "));
+        let mut paths: String = self.paths.iter().take(NAMED_PATHS).map(|path| format!(", {path}")).collect();
+        paths = paths.replacen(',', ":", 1);
+        if self.paths.len() > NAMED_PATHS {
+            paths += &format!(" and {} more", self.paths.len() - NAMED_PATHS);
+        }
+        let problem = problem.note(match &self.end {
+            RollbackEnd::Stopped => {
+                format!("{unit} is new: it was stopped and disabled, and the changes of this run were undone{paths}")
             }
-            RollbackEnd::Taken { told: true } => problem.note(format!(
-                "the changes of this run were undone, and {unit} is in its earlier state again: {paths}"
-            )),
-            RollbackEnd::Taken { told: false } => {
-                problem.note(format!("the changes of this run were undone before {unit} read them: {paths}"))
+            RollbackEnd::Restored => {
+                format!("the changes of this run were undone, and {unit} is in its earlier state again{paths}")
             }
-            RollbackEnd::Impossible(words) => problem
-                .note(format!("nothing was undone, because not everything could be backed up: {words}"))
-                .note(format!("{unit} may not start again on `{node}`: {paths}")),
-            RollbackEnd::Failed(words) => problem
-                .note(format!("undoing the changes of this run failed: {words}"))
-                .note(format!("check {unit} on `{node}` now: {paths}")),
+            RollbackEnd::Unread => format!("the changes of this run were undone before {unit} read them{paths}"),
+            RollbackEnd::Failed(words) => format!("undoing the changes of this run failed: {words}"),
+        });
+        match (&self.end, others.is_empty()) {
+            (RollbackEnd::Failed(_), true) => problem.note(format!("check {unit} on `{node}` now{paths}")),
+            (RollbackEnd::Failed(_), false) => {
+                problem.note(format!("check {unit} and {others} on `{node}` now{paths}"))
+            }
+            (_, true) => problem,
+            (_, false) => {
+                problem.note(format!("the changes for {others} were undone too, because the same files are involved"))
+            }
         }
     }
 }
 
-/// Returns the script before an operation. It saves the files that trigger a service, or it checks the configuration of
-/// the operation's own service.
+/// Returns the script before the operation of a service, which checks its configuration. If suil is lost from then on, the
+/// node watches the service and rolls it back by itself.
 pub fn build_preparation(node_run: &NodeRun<'_>, operation: &Operation) -> String {
-    match &operation.change.service {
-        Some(service) => select_service(node_run, operation) + &build_check_script(service),
-        None => build_backup_script(operation, &node_run.index),
+    let Some(service) = &operation.change.service else { return String::new() };
+    let mut script = select_service(node_run, operation);
+    if needs_rollback(operation, node_run.plan) {
+        let (seconds, steps) =
+            (find_watch_time(node_run, operation).as_secs(), format_rollback_steps(operation, node_run.plan));
+        let line = shell::quote(&format!("{} {seconds} {steps}", service.unit));
+        script += &format!("printf '%s\\n' {line} >|\"$suil_service-steps\"\n");
     }
+    script + &build_check_script(service)
 }
 
 /// Returns the line after which the functions of `collector/guards/service.sh` are about the service of this operation.
@@ -87,12 +96,7 @@ pub fn find_watch_time(node_run: &NodeRun<'_>, operation: &Operation) -> Duratio
 
 fn build_check_script(service: &ServiceGuard) -> String {
     let unit = shell::quote(&service.unit);
-    let step = match (service.is_new, service.is_reload) {
-        (true, _) => "new",
-        (_, true) => "reload",
-        (_, false) => "restart",
-    };
-    let mut script = format!("service_know {unit}\nsuil_keep_service {unit} {step}\n");
+    let mut script = format!("service_know {unit}\n");
     for check in service.checks.iter().filter(|check| !check.trim().is_empty()) {
         let name = if check.trim().contains('\n') { "its check".to_owned() } else { format!("`{check}`") };
         let words = format!("{name} refuses the configuration");
@@ -103,246 +107,118 @@ fn build_check_script(service: &ServiceGuard) -> String {
     if service.checks.is_empty() {
         script.push_str(&format!("suil_check_service {unit}\n"));
     }
-    script.push_str(&format!("suil_service_told {unit} {step}\n"));
-    script
-}
-
-fn build_backup_script(operation: &Operation, index: &PlanIndex<'_>) -> String {
-    if !index.is_read_later(operation) {
-        return String::new();
-    }
-    let steps = find_changed_paths(operation).into_iter().enumerate().map(|(index, (path, rollback))| {
-        let (name, path) = (format_backup_name(operation, index), shell::quote(&path));
-        match rollback {
-            FileRollback::Commit => format!("suil_keep_commit {name} {path}\n"),
-            FileRollback::File => format!("suil_keep_change {name} {path} through\n"),
-            FileRollback::Link | FileRollback::Never => format!("suil_keep_change {name} {path}\n"),
-        }
-    });
-    steps.collect()
-}
-
-/// The name under which the node saves one of the paths that an operation changes.
-fn format_backup_name(operation: &Operation, index: usize) -> String {
-    if index == 0 { operation.id.to_string() } else { format!("{}-{index}", operation.id) }
-}
-
-/// The paths of an operation that a rollback restores, and how.
-fn find_changed_paths(operation: &Operation) -> Vec<(String, FileRollback)> {
-    let ids = operation.resources.iter().filter_map(|id| Some((id, id.rules()?.rollback)));
-    ids.filter(|(_, rollback)| *rollback != FileRollback::Never)
-        .flat_map(|(id, rollback)| id.footprint().paths.into_iter().map(move |path| (path, rollback)))
-        .collect()
-}
-
-fn reacts_to(service: &ServiceGuard, operation: &Operation) -> bool {
-    service.reacts_to.iter().any(|on| operation.resources.contains(on))
+    script + &format!("suil_service_told {unit} {}\n", if service.is_reload { "reload" } else { "restart" })
 }
 
 /// The operations of this run whose changes the service has just read for the first time, the last one first. Changes
 /// that it read before and continued with are good.
-pub fn find_unproven_changes<'a>(
-    operation: &Operation,
-    service: &ServiceGuard,
-    plan: &'a NodePlan,
-) -> Vec<&'a Operation> {
+pub fn find_unproven_changes<'a>(operation: &Operation, plan: &'a NodePlan) -> Vec<&'a Operation> {
+    let Some(service) = &operation.change.service else { return Vec::new() };
     let read: HashSet<&ResourceId> = service.reacts_to.iter().collect();
     let earlier = plan.operations.iter().rev().filter(|earlier| earlier.id < operation.id);
     let unproven =
         earlier.take_while(|earlier| earlier.change.service.as_ref().is_none_or(|other| other.unit != service.unit));
     unproven
         .filter(|earlier| earlier.resources.iter().any(|id| read.contains(id)))
-        .filter(|earlier| earlier.change.service.is_none() && !find_changed_paths(earlier).is_empty())
+        .filter(|earlier| earlier.change.service.is_none() && earlier.change.undo.can_roll_back())
         .collect()
 }
 
-/// Returns the script that undoes this run's changes of the files that trigger a service, for a service that cuts
-/// suil's access.
-pub fn build_undo_script(node_run: &NodeRun<'_>, operation: &Operation) -> String {
-    let Some(service) = &operation.change.service else { return String::new() };
-    let changes = find_unproven_changes(operation, service, node_run.plan);
-    let earlier = node_run.plan.operations.iter().filter(|earlier| earlier.id < operation.id);
-    select_service(node_run, operation) + &build_rollback_script(service, &changes, earlier)
+/// False for a known service that only reads the files with which it has worked.
+fn needs_rollback(operation: &Operation, plan: &NodePlan) -> bool {
+    operation.change.service.as_ref().is_some_and(|service| service.is_new)
+        || !find_unproven_changes(operation, plan).is_empty()
 }
 
-/// Undoes this run's changes of the files that trigger the service of a failed operation. `good` and `failed` are all
-/// operations of services that have ended.
-pub async fn take_back_changes(
-    node_run: &mut NodeRun<'_>,
-    operation: &Operation,
-    [good, failed]: [&[&Operation]; 2],
-) -> Option<ServiceRollback> {
-    let service = operation.change.service.as_ref()?;
-    let changes =
-        add_changes_of_same_paths(find_unproven_changes(operation, service, node_run.plan), failed, node_run.plan);
-    if changes.is_empty() && !service.is_new {
-        return None;
-    }
-    node_run.report_phase("undoing the changes");
-    let script = select_service(node_run, operation) + &build_rollback_script(service, &changes, good.iter().copied());
-    let limit = node_run.runner.options.operation_limit + find_watch_time(node_run, operation);
-    let end = match node_run.planned_node.session.run("undoing the changes", &script, limit).await {
-        Ok(outcome) => {
-            let words = || outcome.stderr.trim().lines().last().unwrap_or("it printed nothing").to_owned();
-            match outcome.status {
-                0 => RollbackEnd::Taken { told: outcome.stdout.lines().any(|line| line == "told") },
-                2 => RollbackEnd::Impossible(words()),
-                _ => RollbackEnd::Failed(words()),
+/// The ids of the operations that must be rolled back together with these: the changes that a service among them reads, the
+/// later changes of the same paths, and the other services that read any of it. Some may not have begun.
+pub fn find_rollback_steps(failed: &[&Operation], plan: &NodePlan) -> BTreeSet<usize> {
+    let mut steps: BTreeSet<usize> = BTreeSet::new();
+    let mut services = failed.to_vec();
+    while !services.is_empty() {
+        steps.extend(services.iter().map(|service| service.id));
+        steps.extend(
+            services.drain(..).flat_map(|service| find_unproven_changes(service, plan)).map(|change| change.id),
+        );
+        let (mut paths, mut changed): (HashSet<&str>, HashSet<&ResourceId>) = Default::default();
+        for operation in &plan.operations {
+            let undo = &operation.change.undo;
+            match &operation.change.service {
+                Some(_) if steps.contains(&operation.id) => {}
+                Some(service) => {
+                    services.extend(service.reacts_to.iter().any(|id| changed.contains(id)).then_some(operation))
+                }
+                None if steps.contains(&operation.id) || undo.list_paths().any(|path| paths.contains(path)) => {
+                    steps.insert(operation.id);
+                    paths.extend(undo.list_paths());
+                    changed.extend(&operation.resources);
+                }
+                None => {}
             }
         }
-        Err(failure) => RollbackEnd::Failed(failure.problem.what),
-    };
-    let mut paths: Vec<String> =
-        changes.iter().flat_map(|change| find_changed_paths(change)).map(|(path, _)| path).collect();
-    paths.sort();
-    paths.dedup();
-    let operations = changes.iter().map(|change| change.id).collect();
-    Some(ServiceRollback { unit: service.unit.clone(), is_new: service.is_new, paths, operations, end })
+    }
+    steps
 }
 
-/// Adds the changes of other failed services to the same paths, the last one first. The copy that was made before a
-/// change contains all earlier ones, so it would bring them back.
-fn add_changes_of_same_paths<'a>(
-    mut changes: Vec<&'a Operation>,
+/// The same for one operation, as words for the node.
+pub fn format_rollback_steps(operation: &Operation, plan: &NodePlan) -> String {
+    join_ids(&find_rollback_steps(&[operation], plan))
+}
+
+fn join_ids(ids: &BTreeSet<usize>) -> String {
+    Vec::from_iter(ids.iter().map(usize::to_string)).join(" ")
+}
+
+/// Rolls back the `failed` operations of services together, since one service may need another. `last` is the id of the last
+/// operation that has begun. Returns the result for each of them that had something to roll back.
+pub async fn take_back_changes(
+    node_run: &mut NodeRun<'_>,
     failed: &[&Operation],
-    plan: &'a NodePlan,
-) -> Vec<&'a Operation> {
-    let paths: HashSet<String> =
-        changes.iter().flat_map(|change| find_changed_paths(change)).map(|(path, _)| path).collect();
-    let all =
-        failed.iter().filter_map(|other| Some(find_unproven_changes(other, other.change.service.as_ref()?, plan)));
-    changes
-        .extend(all.flatten().filter(|change| find_changed_paths(change).iter().any(|(path, _)| paths.contains(path))));
-    changes.sort_by_key(|change| std::cmp::Reverse(change.id));
-    changes.dedup_by_key(|change| change.id);
-    changes
-}
-
-/// Restores the files of several failed services before any of them starts again, since one may need another. The file of a
-/// new unit stays until that is disabled. [`take_back_changes`] reports what fails.
-pub async fn restore_files_first(node_run: &mut NodeRun<'_>, failed: &[&Operation]) {
-    let restore = |operation: &&Operation| {
-        let service = operation.change.service.as_ref().filter(|service| !service.is_new)?;
-        let names = list_backup_names(&find_unproven_changes(operation, service, node_run.plan));
-        Some(format!("suil_has_saved{names} && suil_restore_files{names}\n"))
+    last: usize,
+) -> Vec<(usize, ServiceRollback)> {
+    let plan = node_run.plan;
+    let failed: Vec<&Operation> = failed.iter().copied().filter(|operation| needs_rollback(operation, plan)).collect();
+    let Some(slowest) = failed.iter().max_by_key(|operation| find_watch_time(node_run, operation)) else {
+        return Vec::new();
     };
-    let script: String = failed.iter().filter_map(restore).collect();
-    if failed.len() > 1 && !script.is_empty() {
-        let limit = node_run.runner.options.operation_limit;
-        let _ = node_run.planned_node.session.run("undoing the changes", &script, limit).await;
-    }
+    node_run.report_phase("undoing the changes");
+    let steps = join_ids(&find_rollback_steps(&failed, plan));
+    let script = format!("{}suil_take_back {steps}\n", select_service(node_run, slowest));
+    let limit = node_run.runner.options.operation_limit + find_watch_time(node_run, slowest);
+    let result = match node_run.planned_node.session.run("undoing the changes", &script, limit).await {
+        Ok(output) if output.status == 0 => Ok(output.stdout),
+        Ok(output) => Err(output.stderr.trim().lines().last().unwrap_or("it printed nothing").to_owned()),
+        Err(failure) => Err(failure.problem.what),
+    };
+    let describe = |operation: &&Operation| Some((operation.id, describe_rollback(operation, plan, last, &result)?));
+    failed.iter().filter_map(describe).collect()
 }
 
-/// The names under which the node has saved the paths of these changes, each after a space.
-fn list_backup_names(changes: &[&Operation]) -> String {
-    let names = changes.iter().flat_map(|change| {
-        (0..find_changed_paths(change).len()).rev().map(|index| format!(" {}", format_backup_name(change, index)))
-    });
-    names.collect()
-}
-
-fn build_rollback_script<'a>(
-    service: &ServiceGuard,
-    changes: &[&Operation],
-    good: impl Iterator<Item = &'a Operation>,
-) -> String {
-    let mut script = format!("suil_take_back{} || exit\n", list_backup_names(changes));
-    script.extend(service.restore_predecessor.iter().map(|restore| format!("({restore}) || exit 1\n")));
-    // Other services that have read the same files in this run, and continued with them.
-    for earlier in good {
-        let shares = |other: &ServiceGuard| {
-            other.unit != service.unit
-                && changes.iter().any(|change| change.id < earlier.id && reacts_to(other, change))
-        };
-        if let Some(other) = earlier.change.service.as_ref().filter(|other| shares(other)) {
-            let words = shell::join([other.unit.as_str(), &earlier.change.action.to_script()]);
-            script.push_str(&format!("suil_reads_earlier_files {words}\n[ $? = 0 ] || exit 1\n"));
-        }
-    }
-    script
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::plan::{OperationAction, ResourceChange};
-
-    fn operation(id: usize, resource: &str, service: Option<&[&str]>) -> Operation {
-        let guard = |reacts_to: &[&str]| ServiceGuard {
-            unit: format!("{}.service", resource.trim_start_matches("service ")),
-            checks: Vec::new(),
-            reacts_to: reacts_to.iter().map(|on| (*on).into()).collect(),
-            is_new: false,
-            is_reload: true,
-            watch_time: None,
-            restore_predecessor: None,
-        };
-        let action = OperationAction::script(format!("do {id}\n"));
-        let change = ResourceChange { action, service: service.map(guard), ..ResourceChange::default() };
-        Operation { id, resources: vec![resource.into()], change, ..Operation::default() }
-    }
-
-    #[test]
-    fn what_a_service_read_and_went_on_with_is_not_taken_back() {
-        let both = ["file /a", "line /b: x: y", "command c"];
-        let plan = NodePlan {
-            operations: vec![
-                operation(1, "file /a", None),
-                operation(2, "service web", Some(&both)),
-                operation(3, "line /b: x: y", None),
-                operation(4, "file /c", None),
-                operation(5, "service mail", Some(&["line /b: x: y"])),
-                operation(6, "command c", None),
-                operation(7, "service web", Some(&both)),
-            ],
-            ..NodePlan::default()
-        };
-        let kept: Vec<String> =
-            plan.operations.iter().map(|one| build_backup_script(one, &PlanIndex::new(&plan))).collect();
-        assert_eq!(kept, ["suil_keep_change 1 /a through\n", "", "suil_keep_change 3 /b through\n", "", "", "", ""]);
-        let failed = plan.operations.last().expect("one");
-        let service = failed.change.service.as_ref().expect("a service");
-        let changes = find_unproven_changes(failed, service, &plan);
-        assert_eq!(changes.iter().map(|change| change.id).collect::<Vec<_>>(), [3]);
-        // The other service is running with the file that is restored.
-        let script = build_rollback_script(service, &changes, plan.operations.iter());
-        assert_eq!(
-            script,
-            "suil_take_back 3 || exit\nsuil_reads_earlier_files mail.service 'do 5\n'\n[ $? = 0 ] || exit 1\n"
-        );
-    }
-
-    #[test]
-    fn a_check_of_the_module_takes_the_place_of_the_default() {
-        let script = |checks: &[&str]| {
-            let mut service = operation(1, "service web", Some(&[])).change.service.expect("a service");
-            service.checks = checks.iter().map(|check| (*check).to_owned()).collect();
-            build_check_script(&service)
-        };
-        let (before, after) = (
-            "service_know web.service\nsuil_keep_service web.service reload\n",
-            "suil_service_told web.service reload\n",
-        );
-        assert_eq!(script(&[]), format!("{before}suil_check_service web.service\n{after}"));
-        assert_eq!(script(&[""]), format!("{before}{after}"));
-        let judged = "(\nset +eu\nweb -t\n) >&2 || fail '`web -t` refuses the configuration'\n";
-        assert_eq!(script(&["web -t", ""]), format!("{before}{judged}{after}"));
-    }
-
-    #[test]
-    fn both_units_of_a_timer_are_kept() {
-        let plan = NodePlan {
-            operations: vec![operation(1, "timer tidy", None), operation(2, "timer tidy", Some(&["timer tidy"]))],
-            ..NodePlan::default()
-        };
-        let [write, start] = plan.operations.as_slice() else { panic!("two operations") };
-        assert_eq!(
-            build_backup_script(write, &PlanIndex::new(&plan)),
-            "suil_keep_change 1 /etc/systemd/system/tidy.service through\n\
-             suil_keep_change 1-1 /etc/systemd/system/tidy.timer through\n"
-        );
-        let service = start.change.service.as_ref().expect("a service");
-        let changes = find_unproven_changes(start, service, &plan);
-        assert_eq!(build_rollback_script(service, &changes, [].into_iter()), "suil_take_back 1-1 1 || exit\n");
-    }
+/// `result` is the output of `suil_take_back`, or its last words.
+fn describe_rollback(
+    operation: &Operation,
+    plan: &NodePlan,
+    last: usize,
+    result: &Result<String, String>,
+) -> Option<ServiceRollback> {
+    let ServiceGuard { unit, is_new, .. } = operation.change.service.as_ref()?;
+    let has_line =
+        |word: &str| result.as_ref().is_ok_and(|output| output.lines().any(|line| line == format!("{word} {unit}")));
+    let end = match result {
+        Err(words) => RollbackEnd::Failed(words.clone()),
+        Ok(_) if *is_new && has_line("stopped") => RollbackEnd::Stopped,
+        Ok(_) if *is_new || has_line("told") || has_line("stopped") => RollbackEnd::Restored,
+        Ok(_) => RollbackEnd::Unread,
+    };
+    let operations: Vec<usize> = find_rollback_steps(&[operation], plan).range(..=last).copied().collect();
+    let changes = || operations.iter().filter_map(|id| plan.operations.get(id - 1)).map(|operation| &operation.change);
+    let paths: BTreeSet<&str> = changes().flat_map(|change| change.undo.list_paths()).collect();
+    let others: BTreeSet<&String> = changes().filter_map(|change| Some(&change.service.as_ref()?.unit)).collect();
+    Some(ServiceRollback {
+        unit: unit.clone(),
+        others: others.into_iter().filter(|other| *other != unit).cloned().collect(),
+        paths: paths.into_iter().map(str::to_owned).collect(),
+        operations,
+        end,
+    })
 }

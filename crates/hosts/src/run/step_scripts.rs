@@ -2,13 +2,13 @@
 
 use super::apply_node::NodeRun;
 use super::pending_triggers::PendingTriggers;
-use super::{access_guard, file_copies, managed_updates, service_rollback};
+use super::{access_guard, journal_records, managed_updates, service_rollback};
 use crate::node::SessionStep;
 use crate::plan::{
-    ActionCode, Operation, OperationAction, Reach, managed_list::ManagedListUpdate, trigger_list::TriggerListUpdate,
+    ActionCode, Operation, OperationAction, Reach, ReplacedFile, managed_list::ManagedListUpdate,
+    trigger_list::TriggerListUpdate,
 };
 use std::borrow::Cow;
-use suil_base::core::shell;
 
 impl<'a> NodeRun<'a> {
     /// The step of an operation, which begins with the questions of its guard. `triggers` are those that it requests.
@@ -31,15 +31,16 @@ impl<'a> NodeRun<'a> {
         if may_take_long(operation) {
             step.before.push_str(ManagedListUpdate::FLUSH);
         }
+        let [save, release] = self.build_journal_scripts(operation);
+        step.before.push_str(&save);
         let is_watched = self.index.find_service(operation).is_some();
         if self.watches_network(operation) {
-            let undo = service_rollback::build_undo_script(self, operation);
-            step.before.push_str(&format!("suil_watch_net {id} {}\n", shell::quote(&undo)));
+            let steps = service_rollback::format_rollback_steps(operation, self.plan);
+            step.before.push_str(&format!("suil_watch_net {id} '{steps}'\n"));
             step.after = format!("suil_check_net {id} {}\n", if is_watched { "goes-on" } else { "ends" });
         }
         step.before.push_str(&service_rollback::build_preparation(self, operation));
-        let [copy, release] = file_copies::build_scripts(operation);
-        step.before.push_str(&copy);
+        step.before.extend(operation.originals.iter().map(ReplacedFile::to_script));
         step.after.insert_str(0, &release);
         if is_watched {
             step.before.push_str("service_is_watched=yes\n");
@@ -52,7 +53,7 @@ impl<'a> NodeRun<'a> {
 
     /// The step that completes the operation of a watched service.
     pub(super) fn build_verdict_step(&self, operation: &'a Operation, pending: &PendingTriggers) -> SessionStep<'a> {
-        let [hold, release] = file_copies::build_revert_scripts(operation);
+        let [hold, release] = journal_records::build_hold_scripts(operation);
         let mut step = SessionStep {
             title: operation.change.title.as_str().into(),
             before: service_rollback::select_service(self, operation) + &hold,
@@ -80,7 +81,7 @@ impl<'a> NodeRun<'a> {
 
     /// True if the step of the operation calls functions of `collector/guards/`.
     pub(super) fn needs_guard_functions(&self, operation: &Operation) -> bool {
-        operation.change.service.is_some() || self.watches_network(operation) || self.index.is_read_later(operation)
+        operation.change.service.is_some() || self.watches_network(operation)
     }
 }
 

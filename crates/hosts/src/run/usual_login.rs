@@ -31,7 +31,7 @@ impl NodeRun<'_> {
     /// Logs in as the user of the data, if this run logged in as another one.
     pub(super) async fn check_usual_login(&mut self) -> Option<Problem> {
         let session = &mut self.planned_node.session;
-        let user = session.usual_user().filter(|_| self.runner.options.mode != RunMode::Command)?.to_owned();
+        let user = session.usual_user().filter(|_| self.runner.options.mode == RunMode::Apply)?.to_owned();
         let failure = session.prove_usual_login().await.err()?;
         let what = format!("node `{}`: the next run cannot log in as `{user}`", self.planned_node.node);
         let problem = failure

@@ -26,7 +26,7 @@ impl WatchedService {
         }
         let watch = |operation: &Operation| {
             let service = operation.change.service.as_ref()?;
-            let changes = service_rollback::find_unproven_changes(operation, service, plan);
+            let changes = service_rollback::find_unproven_changes(operation, plan);
             // A process that continues with known files needs no proof.
             if service.is_reload && changes.is_empty() {
                 return None;

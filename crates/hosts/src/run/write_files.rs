@@ -1,12 +1,15 @@
 //! Writes the files of consecutive operations in one step.
 
 use super::apply_node::NodeRun;
-use super::{file_copies, managed_updates, service_rollback, step_sequence};
+use super::{managed_updates, step_sequence};
 use crate::node::SessionStep;
 use crate::plan::managed_list::ManagedListUpdate;
 use crate::plan::written_file::{WrittenFile, build_writing_script};
-use crate::plan::{Operation, OperationAction, trigger_list::TriggerListUpdate};
+use crate::plan::{
+    FileCopy, NodeState, Operation, OperationAction, OperationVerb, ReplacedFile, trigger_list::TriggerListUpdate,
+};
 use std::borrow::Cow;
+use suil_base::core::shell;
 
 /// The largest step: a run that is interrupted finishes the step that has begun.
 const MOST_FILES: usize = 250;
@@ -20,11 +23,10 @@ impl<'a> NodeRun<'a> {
     /// problem. `triggers` are those that the first one requests.
     pub(super) fn build_files_step(&self, operations: &[Operation], triggers: &TriggerListUpdate) -> SessionStep<'a> {
         let mut managed = ManagedListUpdate::default();
-        let mut before = triggers.script();
+        let mut before = triggers.script() + &self.build_saving_script(operations);
         for operation in operations {
             managed.join(managed_updates::build_update(self, operation));
-            before.push_str(&service_rollback::build_preparation(self, operation));
-            before.push_str(&file_copies::build_originals_script(operation));
+            before.extend(operation.originals.iter().map(ReplacedFile::to_script));
         }
         let [begin, after] = managed.deferred_scripts(&self.planned_node.node);
         let files: Vec<WrittenFile<'_>> = operations.iter().filter_map(read_written_file).collect();
@@ -37,6 +39,25 @@ impl<'a> NodeRun<'a> {
             after,
             has_contents: true,
         }
+    }
+
+    /// The script that saves the files of these operations in the journal.
+    fn build_saving_script(&self, operations: &[Operation]) -> String {
+        let (mut records, mut folder, mut lists) = (String::new(), "", [String::new(), String::new()]);
+        for operation in operations.iter().filter(|operation| self.needs_records(operation)) {
+            let Some(file) = read_written_file(operation) else { continue };
+            records += &self.build_step_records(operation);
+            folder = file.folder;
+            lists[usize::from(file.is_changed)] += &format!("{}:{} ", operation.id, file.name);
+        }
+        if records.is_empty() {
+            return String::new();
+        }
+        format!(
+            "journal_write {}\njournal_save_files {}\n",
+            shell::quote(&records),
+            shell::join([folder, &lists[0], &lists[1]])
+        )
     }
 }
 
@@ -59,7 +80,8 @@ fn read_written_file(operation: &Operation) -> Option<WrittenFile<'_>> {
     let is_plain = operation.resources.len() == 1
         && operation.triggered_by.is_empty()
         && !step_sequence::runs_alone(operation)
-        && operation.change.undo.is_none()
+        && (operation.change.verb == OperationVerb::Create
+            || matches!(operation.change.undo.states[..], [NodeState::File(_, FileCopy::Small)]))
         && operation.change.service.is_none()
         && operation.change.guard.is_none();
     WrittenFile::read(operation.change.verb, &operation.change.action).filter(|_| is_plain)
@@ -86,7 +108,12 @@ mod tests {
             [found(1), found(2), found(4)]
         };
         assert_eq!(count(&|_| {}), [5, 4, 2]);
-        assert_eq!(count(&|operation| operation.change.verb = OperationVerb::Change), [5, 4, 2]);
+        let replace = |operation: &mut Operation, copy| {
+            operation.change.verb = OperationVerb::Change;
+            operation.change.undo.states = vec![NodeState::File("/srv/4".to_owned(), copy)];
+        };
+        assert_eq!(count(&|operation| replace(operation, FileCopy::Small)), [5, 4, 2]);
+        assert_eq!(count(&|operation| replace(operation, FileCopy::Private)), [3, 2, 0]);
         assert_eq!(count(&|operation| operation.change.verb = OperationVerb::Remove), [3, 2, 0]);
         assert_eq!(count(&|operation| operation.change.guards_access = true), [3, 2, 0]);
         assert_eq!(count(&|operation| operation.triggered_by = vec!["file /srv/1".into()]), [3, 2, 0]);

@@ -5,7 +5,8 @@ def resources(config):
     # Runs only after a change of the page.
     sums = command(
         "checksum of the status page",
-        run = "sha256sum status.txt >SHA256SUMS",
+        run = 'keep_for_undo "$PWD/SHA256SUMS"; sha256sum status.txt >SHA256SUMS',
+        undo = "true",
         cwd = config.folder,
         triggered_by = [page],
     )

@@ -143,7 +143,9 @@ fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<Wo
     let files: Vec<_> = files.collect::<Result<_, _>>()?;
     match reader.vault {
         Some(vault) => copied_variables::encrypt_copies(&mut reader.inventory, &files, vault),
-        None if reader.has_closed_vault && reader.may_be_saved => copied_variables::withhold_possible_copies(&mut reader.inventory),
+        None if reader.has_closed_vault && reader.may_be_saved => {
+            copied_variables::withhold_possible_copies(&mut reader.inventory)
+        }
         None => {}
     }
     copied_variables::remove_copies(&mut reader.inventory, &files);

@@ -1,6 +1,6 @@
-//! Protects suil's access to a node. Before an operation that could cut it, the affected state is saved on the node.
-//! Afterwards a second login proves the access. If that fails and the first connection is lost as well, the node
-//! restores the saved state itself.
+//! Protects suil's access to a node. Before an operation that could cut it, the node is armed. Afterwards a second
+//! login proves the access. If that fails and the first connection is lost as well, the node rolls the operation back
+//! from its journal by itself.
 
 use super::login::build_connector;
 use super::node_session::NodeSession;
@@ -11,7 +11,6 @@ use suil_base::core::{Problem, clock};
 
 const PROGRAM: &[&str] = &[
     include_str!("../../../collector/guards/access.sh"),
-    include_str!("../../../collector/guards/paths.sh"),
     include_str!("../../../collector/guards/network.sh"),
     include_str!("../../../collector/guards/service.sh"),
     include_str!("../../../collector/guards/watch.sh"),
@@ -23,40 +22,25 @@ const UNDO: Duration = Duration::from_secs(180);
 const REGAIN: Duration = Duration::from_secs(180);
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// The state that an operation could change and that affects the access.
+/// The state that a guarded operation could change, besides what it saves in the journal itself.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct AccessBackup {
     /// The id of the operation, by which it can be undone alone.
     pub operation: usize,
-    /// Files, symlinks and folders, or that the path does not exist.
+    /// The paths that it changes. They show whether sshd and sudo must be asked about their files.
     pub paths: Vec<String>,
-    /// Users, groups and passwords.
+    /// All users, groups and passwords.
     pub accounts: bool,
-    /// The keys with which this user may log in.
-    pub keys_of: Option<String>,
-    /// A systemd unit. The backup contains whether it is active and enabled.
-    pub unit: Option<String>,
     /// Firewall rules, network links, addresses and routes.
     pub net: bool,
-    /// A script that undoes the rest.
-    pub script: Option<String>,
 }
 
 impl AccessBackup {
     fn render(&self) -> String {
         let mut steps = vec![format!("suil_step={}", self.operation)];
-        for path in &self.paths {
-            let quoted = session_program::quote_word(path);
-            steps.push(format!("suil_keep_path {quoted} {}", session_program::quote_word(&quoted)));
-        }
-        steps.extend(self.keys_of.as_ref().map(|user| format!("suil_keep_keys {}", session_program::quote_word(user))));
         steps.extend(self.accounts.then(|| "suil_keep_accounts".to_owned()));
         steps.extend(self.net.then(|| "suil_keep_net".to_owned()));
-        steps.extend(self.unit.as_ref().map(|unit| format!("suil_keep_unit {}", session_program::quote_word(unit))));
-        steps.extend(
-            self.script.as_ref().map(|script| format!("suil_keep_script {}", session_program::quote_word(script))),
-        );
-        steps.push("suil_arm".to_owned());
+        steps.push(format!("suil_arm {}", session_program::quote_word(&self.paths.join(" "))));
         steps.join(" && ")
     }
 }
@@ -101,7 +85,7 @@ impl NodeSession {
         Ok(())
     }
 
-    /// Sends the functions that save and restore files, without waiting for an answer.
+    /// Sends the functions of the guards, without waiting for an answer.
     pub async fn load_guard(&mut self) {
         if !std::mem::replace(&mut self.guarded, true) {
             self.load_change_library().await;
@@ -166,14 +150,6 @@ impl NodeSession {
     /// It could not start; the message is sshd's own. Or the connection was lost.
     pub async fn check_next_start(&mut self) -> Result<(), NodeFailure> {
         self.evaluate("suil_next_start").await
-    }
-
-    /// Records that the operation of the last [`NodeSession::back_up_access`] did not run, so that it is never undone.
-    ///
-    /// # Errors
-    /// The connection was lost.
-    pub async fn discard_last_backup(&mut self) -> Result<(), NodeFailure> {
-        self.evaluate("suil_skip_step").await
     }
 
     /// Undoes the operations with these ids over this connection; without ids, everything since the first

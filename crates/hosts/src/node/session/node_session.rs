@@ -31,6 +31,8 @@ pub struct NodeSession {
     functions: Option<LibrarySelection>,
     /// The functions that change a node have been sent.
     can_change: bool,
+    /// The session program has an open journal.
+    pub(super) has_journal: bool,
     /// The program of the access guard has been sent.
     pub(crate) guarded: bool,
     /// State that affects the access is saved, and the access is not proven yet.
@@ -82,6 +84,7 @@ impl NodeSession {
             facts_memory: ResponseMemoryShare::default(),
             functions: Some(functions),
             can_change: false,
+            has_journal: false,
             guarded: false,
             armed: false,
             is_proof_due: false,

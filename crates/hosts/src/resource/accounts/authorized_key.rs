@@ -13,7 +13,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |name| Footprint::without_paths(Reach::Keys(find_key_user(name).to_owned())),
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Saves(|name| vec![NodeState::Keys(find_key_user(name).to_owned())]),
     removal: Some(RemovalRule {
         build: |id| Ok(key_removal::build_key_removal(id.name())),
         ..RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)

@@ -15,7 +15,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::without_paths(Reach::Accounts),
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Saves(|name| vec![NodeState::Value("group", name.to_owned())]),
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Groups, RemovalGuard::Never)),
     mount_order: MountOrder::Owner,
 };

@@ -17,7 +17,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |name| Footprint::of_path(&format!("/etc/sudoers.d/{name}")),
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Login(user::is_login_user))),
     mount_order: MountOrder::ByPath,
 };

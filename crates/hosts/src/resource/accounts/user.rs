@@ -50,7 +50,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::without_paths(Reach::Accounts),
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Saves(|name| vec![NodeState::Value("user", name.to_owned())]),
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Users, RemovalGuard::Login(is_login_user))),
     mount_order: MountOrder::Owner,
 };
@@ -550,10 +550,11 @@ impl UserResource {
             words.into_iter().filter_map(|(key, value)| value.map(|value| format!("{key}={value}"))).collect();
         let action = OperationAction::call("user_set", [self.name().to_owned()].into_iter().chain(words).chain(more));
         let mut brings = vec![Effect::User(self.name().to_owned())];
+        let new_home =
+            (!there && self.create_home).then(|| self.home.clone().unwrap_or_else(|| format!("/home/{}", self.name())));
         if !there {
             brings.extend(self.group.is_none().then(|| Effect::Group(self.name().to_owned())));
-            let home = self.home.clone().unwrap_or_else(|| format!("/home/{}", self.name()));
-            brings.extend(self.create_home.then_some(Effect::Path(home)));
+            brings.extend(new_home.clone().map(Effect::Path));
         }
         let after = if differs("groups") { self.groups_after(found) } else { found.to_vec() };
         let list_lacking = |all: &[String], others: &[String]| {
@@ -566,6 +567,9 @@ impl UserResource {
             title: format!("{} user {}", if there { "change" } else { "create" }, self.name()),
             diff,
             action,
+            undo: new_home
+                .map(|home| Undo::leaves(home, "it may hold data; a later user may get its uid"))
+                .unwrap_or_default(),
             brings,
             ..ResourceChange::default()
         }
@@ -604,6 +608,7 @@ impl UserResource {
             title: format!("remove user {}", self.name()),
             diff,
             action: OperationAction::call("user_remove", [self.name(), home]),
+            undo: if self.remove_home { Undo::of_removals() } else { Undo::default() },
             guards_access: facts.ssh_user == self.common.name,
             ..ResourceChange::default()
         })

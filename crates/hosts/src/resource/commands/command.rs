@@ -30,7 +30,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::without_paths(Reach::Program),
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::ByChange("the command has no `undo`"),
     // It leaves nothing that suil knows.
     removal: None,
     mount_order: MountOrder::ByPath,
@@ -209,7 +209,7 @@ impl CommandResource {
         self.settings.add_environment(&command)
     }
 
-    /// A guard, run as the user of the command.
+    /// A guard or an undo, run as the user of the command.
     fn build_test(&self, test: &str) -> String {
         self.settings.run_as_user(self.add_surroundings(test))
     }
@@ -298,6 +298,7 @@ impl CommandResource {
             None => format!("(\nset +u\n{run}\n)\n"),
         };
         script.push_str(&run);
+        let surround = |code: &str| self.build_test(&format!("set -e\n{code}"));
         Some(ResourceChange {
             verb: OperationVerb::Run,
             title: format!("run {}", self.name()),
@@ -305,7 +306,7 @@ impl CommandResource {
             action: OperationAction::script(script),
             judged_then,
             guards_access: self.guard.guards_access,
-            undo: self.guard.undo.clone(),
+            undo: self.guard.build_undo(&run, !self.triggered_by.is_empty(), surround),
             guard: self.build_guard(run),
             attempts: self.settings.attempts,
             brings: self.creates.iter().map(|path| Effect::Path(path.clone())).collect(),

@@ -1,7 +1,7 @@
 //! The user, the environment and the attempts of a command: for the resource `command`, and for `run()` in `deploy()`.
 
 use crate::resource::attributes::ResourceAttributes;
-use crate::resource::{AttributeDiff, OperationAttempts};
+use crate::resource::{AttributeDiff, NodeState, OperationAttempts, ScriptTurn, Undo, UndoScript};
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
 use suil_base::core::{PlainValue, Problem, digest, shell};
@@ -98,24 +98,33 @@ impl CommandSettings {
     }
 }
 
-/// The access guard around a script of the user.
+/// The access guard around a script of the user, and its way back.
 #[derive(Debug)]
 pub struct ScriptGuard {
     /// True if the script could cut suil's own access.
     pub guards_access: bool,
     /// Restores what suil cannot save itself.
-    pub undo: Option<String>,
+    undo: Option<String>,
 }
 
 impl ScriptGuard {
     pub fn read(from: &ResourceAttributes<'_>) -> Result<ScriptGuard, Problem> {
-        let (guards_access, undo) = (from.boolean("guards_access")?.unwrap_or(false), from.text("undo")?);
-        if undo.is_some() && !guards_access {
-            return Err(from
-                .problem("`undo` is set, but would never run")
-                .expected("expected `guards_access = True` as well"));
-        }
-        Ok(ScriptGuard { guards_access, undo })
+        Ok(ScriptGuard { guards_access: from.boolean("guards_access")?.unwrap_or(false), undo: from.text("undo")? })
+    }
+
+    /// The undo of the script `run`. `surround` gives its code the folder, the environment and the user of the script.
+    ///
+    /// If the script makes a program read files, so does its undo, and runs after they are restored. A guarded undo runs as
+    /// root, and goes on after a failure.
+    pub fn build_undo(&self, run: &str, reads_files: bool, surround: impl Fn(&str) -> String) -> Undo {
+        let turn = if reads_files { ScriptTurn::Late } else { ScriptTurn::Early };
+        let script = match self.undo.as_deref().map(str::trim) {
+            None => return Undo::default(),
+            Some("true") => UndoScript::new(String::new(), turn),
+            Some(code) if self.guards_access => UndoScript::new(format!("set +eu\n{code}"), ScriptTurn::Late),
+            Some(code) => UndoScript::new(format!("set -e +u\n{}", surround(code)), turn),
+        };
+        Undo { script: Some(script), ..Undo::saves(run.contains("keep_for_undo").then_some(NodeState::KeptByScript)) }
     }
 }
 

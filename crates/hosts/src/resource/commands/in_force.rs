@@ -15,7 +15,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::without_paths(Reach::Program),
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::ByChange("its `repair` has no `undo`"),
     // It leaves nothing that suil knows.
     removal: None,
     mount_order: MountOrder::ByPath,
@@ -107,7 +107,7 @@ impl Resource for InForceResource {
             diff: ResourceDiff { attributes, text: None },
             action: OperationAction::script(format!("(\nset +u\n{}\n)\n", self.add_values(repair))),
             guards_access: self.guard.guards_access,
-            undo: self.guard.undo.clone(),
+            undo: self.guard.build_undo(repair, true, str::to_owned),
             ..ResourceChange::default()
         }])
     }

@@ -15,7 +15,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Needless,
     // It leaves nothing that suil knows.
     removal: None,
     mount_order: MountOrder::ByPath,

@@ -17,7 +17,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     // Programs keep data in it.
     removal: None,
     mount_order: MountOrder::ByPath,
@@ -174,11 +174,20 @@ impl Resource for DatabaseResource {
         if !steps.is_empty() {
             diff.text = Some(TextDiff { after: format!("{steps}\n"), ..TextDiff::default() });
         }
+        let state_type =
+            if self.server == DatabaseServer::MariaDb { "mariadb_database" } else { "postgresql_database" };
         Ok(vec![ResourceChange {
             verb,
             title: format!("{word} database {}", self.name()),
             diff,
             action: self.server.run(self.server.main_database(), &self.build_statements()),
+            undo: Undo {
+                stays: Vec::from_iter(
+                    (!steps.is_empty())
+                        .then(|| (format!("the changes inside {}", self.id()), "data may depend on them")),
+                ),
+                ..Undo::saves([NodeState::Value(state_type, self.name().to_owned())])
+            },
             judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
@@ -351,6 +360,7 @@ FROM pg_database WHERE datname = '{name}' AND pg_get_userbyid(datdba) <> '{owner
             title: format!("remove database {}", self.name()),
             diff,
             action: self.server.run(self.server.main_database(), &self.build_removal()),
+            undo: Undo::never("the database is dropped"),
             judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         })

@@ -22,7 +22,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         build: build_removal,
         ..RemovalRule::by_ensure(RemovalTurn::Logins, RemovalGuard::Refusal("a database that stays needs it"))
@@ -177,6 +177,7 @@ impl Resource for DatabaseUserResource {
             title: format!("{word} database user {}", self.name()),
             diff,
             action,
+            undo: Undo::saves([NodeState::Value("postgresql_user", self.name().to_owned())]),
             judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
@@ -296,6 +297,10 @@ impl DatabaseUserResource {
                 false => diff.attribute("rights in", Some(used_in.replace(' ', ", ")), None),
             },
             action: self.server.run(main, &statements),
+            undo: Undo {
+                states: vec![NodeState::Value("postgresql_user", name.to_owned())],
+                ..if used_in.is_empty() { Undo::default() } else { Undo::never("its rights and tables do not return") }
+            },
             judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         })

@@ -19,7 +19,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         build: build_removal,
         ..RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)
@@ -226,6 +226,7 @@ impl Resource for GrantResource {
             title: describe_grant(self.present, &self.rights, &on, to) + self.spared.as_ref().map_or("", |_| SPARING),
             diff,
             action: self.server.run(&self.database, &statements),
+            undo: Undo::saves([NodeState::Value("postgresql_rights", format!("{} in {}", self.to, self.database))]),
             judged_then: later.map(ChangeNote::Precondition),
             remarks: Vec::from_iter(self.list_shut_out(fields, effects).map(|users| ("shuts out", users))),
             ..ResourceChange::default()

@@ -162,6 +162,7 @@ impl Resource for MariaDbGrant {
                 + self.spared.as_ref().map_or("", |_| SPARING),
             diff,
             action: SERVER.run(SERVER.main_database(), &statements),
+            undo: Undo::saves([NodeState::Value("mariadb_user", self.to())]),
             judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])

@@ -120,6 +120,7 @@ impl Resource for MariaDbUser {
                 verb: OperationVerb::Remove,
                 title: format!("remove database user {name}"),
                 action: SERVER.run(SERVER.main_database(), &format!("DROP USER IF EXISTS {account};\n")),
+                undo: Undo::saves([NodeState::Value("mariadb_user", name.to_owned())]),
                 judged_then: later.clone().map(ChangeNote::Precondition),
                 ..ResourceChange::default()
             };
@@ -154,6 +155,7 @@ impl Resource for MariaDbUser {
             title: format!("{word} database user {name}"),
             diff,
             action: SERVER.run_secret(SERVER.main_database(), &statements),
+            undo: Undo::saves([NodeState::Value("mariadb_user", name.to_owned())]),
             judged_then: later.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])

@@ -19,7 +19,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_tool,
     tools: &["awk", "find"],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::ByChange("the earlier owners are not saved"),
     // Programs keep data in it.
     removal: None,
     mount_order: MountOrder::ByPath,
@@ -189,6 +189,11 @@ impl Resource for ArchiveResource {
             },
             diff,
             action: OperationAction { uploads, ..OperationAction::script(script) },
+            undo: Undo {
+                states: vec![NodeState::Tree(self.name().to_owned()), NodeState::Entry(self.mark_path())],
+                limit: (state == "full").then(|| UndoLimit::Unsaved(UndoLimit::LARGE_FOLDER.to_owned())),
+                ..Undo::default()
+            },
             judged_then,
             remarks: self.describe_settings().map(|text| ("with", text)).into_iter().collect(),
             brings: vec![Effect::Path(self.name().to_owned()), Effect::Replaced(self.name().to_owned())],
@@ -224,6 +229,12 @@ impl Resource for ArchiveResource {
 }
 
 impl ArchiveResource {
+    /// The file beside the folder that says which archive it is from.
+    fn mark_path(&self) -> String {
+        let (folder, name) = self.name().rsplit_once('/').unwrap_or_default();
+        format!("{folder}/.{name}.archive")
+    }
+
     fn request(&self) -> FactRequest {
         FactRequest::new(FACT, [self.name()])
     }

@@ -18,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
     mount_order: MountOrder::ByPath,
 };

@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_tool,
     tools: &["awk"],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Never("the files of the release are deleted"),
     // It leaves nothing that suil knows.
     removal: None,
     mount_order: MountOrder::ByPath,

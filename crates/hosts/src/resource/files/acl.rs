@@ -5,7 +5,6 @@ use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::managed_list::ManagedList;
 use crate::resource::*;
-use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "acl",
@@ -17,7 +16,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::without_paths(Reach::Paths),
     tools: &["setfacl"],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         build: build_removal,
         ..RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)
@@ -136,7 +135,6 @@ impl Resource for AclResource {
             false => ManagedList::read(facts).ok().flatten().is_some_and(|list| list.is_made(&self.to_default_entry())),
         };
         let guards_access = found.is_access_path(&self.path);
-        let mode = access.mode.map(|mode| format!("set_given_access {} - - {mode:o}\n", shell::quote(&self.path)));
         Ok(vec![ResourceChange {
             verb,
             title: format!("{word} the ACL {}", self.name()),
@@ -145,8 +143,7 @@ impl Resource for AclResource {
             made_parts: is_first_default.then(|| self.to_default_entry()).into_iter().collect(),
             judged_then,
             guards_access,
-            undo: guards_access
-                .then(|| self.build_action(account, before, false).to_script() + &mode.unwrap_or_default()),
+            undo: Undo::saves([NodeState::Value("acl", self.path.clone())]),
             ..ResourceChange::default()
         }])
     }

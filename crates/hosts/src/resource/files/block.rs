@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_part,
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::File,
+    undo: UndoRule::BY_CHANGE,
     // Others write the rest of the file.
     removal: None,
     mount_order: MountOrder::ByPath,

@@ -18,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Folders, RemovalGuard::Entries)),
     mount_order: MountOrder::ByPath,
 };
@@ -160,6 +160,7 @@ impl Resource for DirectoryResource {
         };
         change.brings = vec![Effect::Path(self.name().to_owned())];
         change.guards_access = found.is_access_path(self.name());
+        change.undo = Undo::saves([NodeState::Access(self.name().to_owned())]);
         changes.insert(0, change);
         Ok(changes)
     }
@@ -235,6 +236,11 @@ impl DirectoryResource {
             },
             diff: ResourceDiff { attributes: found.to_attributes(name, None, Some(&values.join(" "))), text: None },
             action: OperationAction::script(below.build_script()),
+            // The node finds the paths, and saves their access.
+            undo: Undo {
+                limit: (found.count > 2000).then(|| UndoLimit::Unsaved("it changes more than 2000 paths".to_owned())),
+                ..Undo::needless()
+            },
             judged_then: unknown.map(ChangeNote::Advice),
             guards_access: file_access::contains_access_path(name),
             ..ResourceChange::default()

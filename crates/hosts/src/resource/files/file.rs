@@ -30,7 +30,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::File,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
     mount_order: MountOrder::ByPath,
 };
@@ -284,6 +284,7 @@ impl FileResource {
                     shell::quote(real),
                     self.access.script_arguments(found, Some(there))
                 )),
+                undo: Undo::saves([NodeState::Access(self.path.clone())]),
                 ..ResourceChange::default()
             }
         };
@@ -362,6 +363,10 @@ impl FileResource {
             diff: ResourceDiff { attributes, text },
             action: OperationAction::from(code).with_upload(content.clone(), Some(real)),
             remarks: found.describe_hard_links(),
+            undo: Undo::saves(match !differs && found.size > SHOWN {
+                true => Some(NodeState::Access(self.path.clone())),
+                false => NodeState::from_file(&self.to_replaced_file(found)),
+            }),
             replaces: differs.then(|| self.to_replaced_file(found)).into_iter().collect(),
             ..ResourceChange::default()
         }
@@ -387,7 +392,7 @@ impl FileResource {
         } else {
             return change;
         }
-        ResourceChange { replaces: Vec::new(), ..change }
+        ResourceChange { replaces: Vec::new(), undo: Undo::saves([NodeState::Access(self.path.clone())]), ..change }
     }
 
     fn remove(&self, found: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {

@@ -191,6 +191,7 @@ impl ExclusiveFolder {
                 text: None,
             },
             action: OperationAction::script(script),
+            undo: Undo::of_removals(),
             replaces: vec![ReplacedFile::new(&self.folder, FoundFile::Folder(outer))],
             guards_access: file_access::contains_access_path(&self.folder),
             ..ResourceChange::default()
@@ -205,6 +206,7 @@ impl ExclusiveFolder {
             verb: OperationVerb::Remove,
             title: format!("remove what {bringer} adds to {}", self.folder),
             action: OperationAction::script(format!("remove_strays {words}\n")),
+            undo: Undo::of_removals(),
             guard: Some(CommandGuard::only_if(&format!("has_strays {words}"), "nothing was added")),
             judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
             guards_access: file_access::contains_access_path(&self.folder),

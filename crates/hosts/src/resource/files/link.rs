@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Link,
+    undo: UndoRule::Saves(|path| vec![NodeState::Entry(path.to_owned())]),
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Links, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };

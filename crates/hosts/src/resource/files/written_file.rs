@@ -10,12 +10,12 @@ const LONGEST: usize = 64 * 1024;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct WrittenFile<'a> {
     pub folder: &'a str,
-    name: &'a str,
+    pub name: &'a str,
     /// `OWNER GROUP MODE`, quoted for sh.
     pub access: &'a str,
     pub content: &'a [u8],
     /// The file exists already.
-    is_changed: bool,
+    pub is_changed: bool,
 }
 
 impl<'a> WrittenFile<'a> {

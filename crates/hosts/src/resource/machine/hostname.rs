@@ -4,7 +4,6 @@ use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::*;
-use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "hostname",
@@ -15,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &["awk"],
     failure: FailedChange::Restored,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Saves(|_| vec![NodeState::Value("hostname", "-".to_owned())]),
     // Each node has such a setting.
     removal: None,
     mount_order: MountOrder::ByPath,
@@ -78,7 +77,6 @@ impl Resource for HostnameResource {
             diff,
             action: OperationAction::call("hostname_set", [self.name()]),
             replaces: ["/etc/hostname", "/etc/hosts"].map(ReplacedFile::unseen).into(),
-            revert: fields.text("now").map(|old| format!("hostname_back {}", shell::quote(&old))),
             brings: vec![Effect::Path("/etc/hostname".to_owned())],
             ..ResourceChange::default()
         }])

@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Restored,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Saves(|name| vec![NodeState::Value("kernel_module", name.to_owned())]),
     removal: Some(RemovalRule {
         creation: Creation::Stated,
         ..RemovalRule::by_ensure(RemovalTurn::Kernel, RemovalGuard::Never)

@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Restored,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     // Each node has such a setting.
     removal: None,
     mount_order: MountOrder::ByPath,

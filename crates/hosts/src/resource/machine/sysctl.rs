@@ -25,7 +25,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &["awk"],
     failure: FailedChange::Restored,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         creation: Creation::Stated,
         build: build_removal,
@@ -181,14 +181,10 @@ impl Resource for SysctlResource {
             return Ok(Vec::new());
         }
         let guards = file_access::is_access_sysctl(&key);
-        let revert = fields.text("value").filter(|_| self.now);
-        let revert = revert
-            .map(|old| format!("sysctl_now {}", shell::join([self.proc_path().as_str(), &normalize_value(&old)])));
         Ok(vec![ResourceChange {
             creates,
             guards_access: guards,
-            undo: revert.clone().filter(|_| guards),
-            revert,
+            undo: Undo::saves(set_now.then(|| NodeState::Value("sysctl", self.proc_path()))),
             replaces,
             title: format!("set {key} to {value}"),
             diff,

@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Restored,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Saves(|_| vec![NodeState::Entry("/etc/localtime".to_owned())]),
     // Each node has such a setting.
     removal: None,
     mount_order: MountOrder::ByPath,

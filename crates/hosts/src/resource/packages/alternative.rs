@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &["update-alternatives"],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Saves(|name| vec![NodeState::Value("alternative", name.to_owned())]),
     // Each node has such a setting.
     removal: None,
     mount_order: MountOrder::ByPath,

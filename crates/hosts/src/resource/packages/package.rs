@@ -2,7 +2,7 @@
 
 use super::installed_package::{InstalledPackage, PackageState, version_fits};
 use super::package_source::{PackageFile, PackageSource};
-use super::package_transaction::{PackageAction, PackageStep, PackageTransaction, join_changes};
+use super::package_transaction::{PackageAction, PackageStep, PackageTransaction, STAYS, join_changes};
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{file_access, path};
@@ -21,7 +21,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(
         RemovalTurn::Packages,
         RemovalGuard::Login(|name, _| file_access::PACKAGES.contains(&name)),
@@ -380,11 +380,30 @@ impl PackageResource {
     fn change(&self, found: &InstalledPackage, change: PackageChange<'_>) -> ResourceChange {
         let PackageChange { verb, title, after, action, allow, spec } = change;
         let step = PackageStep { action, allow: allow.to_vec(), spec: spec.to_owned(), title };
+        let title = format!("{} {}", step.title.0, step.title.1);
+        let transaction = PackageTransaction { tool: found.tool, steps: vec![step] };
+        let undo = match (action, verb) {
+            _ if allow.iter().any(|word| word == "removals" || word == "downgrades") => {
+                Undo::never("other packages that it removes or downgrades do not return")
+            }
+            (PackageAction::Purge, _) => Undo::never("a purge deletes the settings and data of a package"),
+            (PackageAction::Install | PackageAction::Latest, OperationVerb::Change) => {
+                Undo::never("a package keeps its new version")
+            }
+            _ => Undo::needless(),
+        };
+        let is_new = verb == OperationVerb::Create;
         ResourceChange {
             verb,
-            title: format!("{} {}", step.title.0, step.title.1),
+            title,
+            undo: Undo {
+                states: Vec::from_iter(is_new.then_some(NodeState::NewUnits)),
+                stays: Vec::from_iter(is_new.then(|| (self.id().to_string(), STAYS))),
+                script: transaction.build_reinstall().or(undo.script),
+                limit: undo.limit,
+            },
             diff: ResourceDiff::default().attribute(self.name(), found.describe(), after),
-            action: ActionCode::Packages(PackageTransaction { tool: found.tool, steps: vec![step] }).into(),
+            action: ActionCode::Packages(transaction).into(),
             brings: match verb {
                 OperationVerb::Create => {
                     vec![Effect::Package(self.name().to_owned()), Effect::NewPackage(self.name().to_owned())]

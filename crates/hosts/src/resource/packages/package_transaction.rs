@@ -1,7 +1,10 @@
 //! The changes of several packages as one transaction.
 
-use crate::resource::{ActionCode, CommandGuard, OperationVerb, PackageTool, ResourceChange};
+use crate::resource::{ActionCode, CommandGuard, OperationVerb, PackageTool, ResourceChange, ScriptTurn, UndoScript};
 use suil_base::core::shell;
+
+/// Why an undo leaves a new package.
+pub const STAYS: &str = "new packages are not removed";
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PackageTransaction {
@@ -80,6 +83,18 @@ impl PackageTransaction {
         Some(format!("package_preview {}\n", shell::join(words.iter().map(String::as_str))))
     }
 
+    /// The script that installs the removed packages again. They may conflict with the packages that took their place.
+    pub fn build_reinstall(&self) -> Option<UndoScript> {
+        let is_removal = |step: &&PackageStep| matches!(step.action, PackageAction::Remove | PackageAction::Purge);
+        let names: Vec<&str> = self.steps.iter().filter(is_removal).map(|step| step.spec.as_str()).collect();
+        let allow = if self.steps.iter().all(|step| step.action.removes()) { "-" } else { "removals" };
+        (!names.is_empty()).then(|| UndoScript {
+            code: format!("package_change {} install {allow} {}", self.tool.rules().name, names.join(" ")),
+            turn: ScriptTurn::OnlyInUndo,
+            title: Some(format!("install {} again", names.join(", "))),
+        })
+    }
+
     /// The names of its packages.
     pub fn list_names(&self) -> impl Iterator<Item = &str> {
         self.steps.iter().filter_map(|step| step.spec.split(['=', '@']).next())
@@ -138,6 +153,10 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
         brings: shown.iter().flat_map(|change| change.brings.clone()).collect(),
         ..ResourceChange::default()
     };
+    changes.iter().for_each(|change| joined.undo.join(change.undo.clone()));
+    if let ActionCode::Packages(transaction) = &joined.action.code {
+        joined.undo.script = transaction.build_reinstall().or(joined.undo.script);
+    }
     joined.diff.attributes = shown.iter().flat_map(|change| change.diff.attributes.clone()).collect();
     joined
 }

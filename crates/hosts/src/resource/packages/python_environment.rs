@@ -16,7 +16,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_tool,
     tools: &["awk", "find"],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::ByChange("the packages of pip stay as they are"),
     removal: Some(RemovalRule {
         build: |id| build_absent(directory::KIND.name, id.name(), []),
         ..RemovalRule::by_ensure(RemovalTurn::Folders, RemovalGuard::Always("its program may keep data in it"))
@@ -175,6 +175,10 @@ impl Resource for PythonEnvironment {
             },
             diff,
             action,
+            undo: match state.as_str() {
+                "absent" => Undo::leaves(self.name().to_owned(), "a Python environment may hold data"),
+                _ => Undo::default(),
+            },
             judged_then: (!has_python)
                 .then(|| ChangeNote::Precondition("python3 must come with a package".to_owned()))
                 .or(writer),

@@ -33,7 +33,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |name| Footprint { paths: list_repository_paths(name), ..Footprint::NODE },
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Repositories, RemovalGuard::Never)),
     mount_order: MountOrder::Tool,
 };
@@ -220,6 +220,7 @@ impl RepositoryResource {
         for (path, change) in changes {
             let first = out.action.uploads.len();
             out.replaces.extend(change.replaces);
+            out.undo.join(change.undo);
             let told = change.diff.attributes.into_iter().filter(|attribute| attribute.before.is_some());
             let told = told.map(|attribute| AttributeDiff { name: format!("{path} {}", attribute.name), ..attribute });
             out.diff.attributes.extend(told);

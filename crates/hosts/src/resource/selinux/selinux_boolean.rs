@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         creation: Creation::Stated,
         turn: RemovalTurn::Kernel,
@@ -82,7 +82,11 @@ impl Resource for SelinuxBooleanResource {
             diff,
             action: set(wanted),
             guards_access,
-            undo: guards_access.then(|| set(&now).to_script()),
+            undo: if now.is_empty() {
+                Undo::never("a package brings the boolean")
+            } else {
+                Undo::runs(set(before).to_script())
+            },
             judged_then: now.is_empty().then(|| expect_from_package(self, "such boolean", effects)).transpose()?,
             ..recorded
         }])

@@ -17,7 +17,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         creation: Creation::Stated,
         turn: RemovalTurn::Kernel,
@@ -100,7 +100,6 @@ impl Resource for SelinuxLabelResource {
         };
         if self.name().ends_with("/.ssh") && self.rule.type_name() != "ssh_home_t" {
             change.guards_access = true;
-            change.undo = Some(self.build_action(&found.saved).to_script());
         }
         add_tools(self, change, &found, facts, effects)
     }
@@ -169,6 +168,7 @@ impl SelinuxLabelResource {
             title: format!("restore the SELinux labels in {}", self.name()),
             diff: ResourceDiff::default().attribute("label", Some(label), Some(found.effective.clone())),
             action: OperationAction::call("selinux_relabel", [self.name()]),
+            undo: Undo::never("the earlier labels are not saved"),
             ..ResourceChange::default()
         })
     }

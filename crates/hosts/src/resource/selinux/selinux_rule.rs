@@ -2,7 +2,7 @@
 
 use super::value_history::ValueHistory;
 use crate::resource::files::path::{add_place, unknown_state_problem};
-use crate::resource::packages::package_transaction::{PackageAction, PackageStep, PackageTransaction};
+use crate::resource::packages::package_transaction::{self, PackageAction, PackageStep, PackageTransaction};
 use crate::resource::*;
 
 /// The package with `semanage` on Debian, EL and openSUSE.
@@ -179,6 +179,7 @@ pub(super) fn compare_rule(
         title: format!("{word} the SELinux type of {}", subject.describe()),
         diff: ResourceDiff::default().attribute("type", shown(before), shown(new)),
         action: subject.build_action(new),
+        undo: Undo::runs(subject.build_action(&found.saved).to_script()),
         judged_then: is_unknown.then(|| expect_from_package(subject, &format!("type `{new}`"), effects)).transpose()?,
         ..recorded
     }))
@@ -215,6 +216,7 @@ pub(super) fn add_tools(
         title: format!("install {TOOLS_PACKAGE}, which has semanage"),
         action: ActionCode::Packages(PackageTransaction { tool, steps: vec![step] }).into(),
         brings: vec![installed],
+        undo: Undo::leaves(format!("package {TOOLS_PACKAGE}"), package_transaction::STAYS),
         ..ResourceChange::default()
     };
     Ok(vec![install, change])

@@ -36,7 +36,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: find_footprint,
     tools: &[],
     failure: FailedChange::Restored,
-    rollback: FileRollback::File,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Containers, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };
@@ -221,14 +221,12 @@ impl Resource for ContainerResource {
                 let starts = changes.iter_mut().filter(|change| change.service.is_some());
                 starts.for_each(|change| change.action.surround("", &format!("container_wait {}\n", self.name())));
             }
-            let (set_aside, bring_back) = found.set_aside(self.name()).unzip();
             // The service depends on the files that its own operations write.
             for guard in changes.iter_mut().filter_map(|change| change.service.as_mut()) {
                 guard.reacts_to.push(self.id());
                 guard.is_new |= is_new;
-                guard.restore_predecessor = bring_back.clone().filter(|_| is_new);
             }
-            all.extend(set_aside.into_iter().chain(changes));
+            all.extend(found.set_aside(self.name()).into_iter().chain(changes));
         }
         // The old container runs until the new image is on the node.
         if !all.is_empty() && (!found.has_image || spec.pull == "always") {
@@ -307,6 +305,7 @@ impl ContainerResource {
             verb: OperationVerb::Run,
             title,
             action: OperationAction::call("container_fetch", [self.engine.as_str(), spec.pull, &spec.image]),
+            undo: Undo::needless(),
             ..ResourceChange::default()
         }
     }
@@ -329,6 +328,8 @@ impl ContainerResource {
                 title: format!("remove the container {}", self.name()),
                 diff: ResourceDiff::default().attribute("container", Some(found.state.clone()), None),
                 action: OperationAction::call("container_remove", [found.engine.as_str(), self.name()]),
+                // Its unit starts a new one.
+                undo: if found.files.is_empty() { Undo::never("the container is deleted") } else { Undo::needless() },
                 ..ResourceChange::default()
             });
         }

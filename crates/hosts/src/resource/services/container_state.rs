@@ -101,14 +101,15 @@ impl ContainerState {
         )
     }
 
-    /// The change that keeps a container of another person under another name, and the script that brings it back.
-    pub fn set_aside(&self, name: &str) -> Option<(ResourceChange, String)> {
+    /// The change that keeps a container of another person under another name.
+    pub fn set_aside(&self, name: &str) -> Option<ResourceChange> {
         let words = [self.engine.as_str(), name, &format!("{name}-before-suil")];
-        let change = ResourceChange {
+        let bring_back = UndoScript::new(format!("container_bring_back {}", shell::join(words)), ScriptTurn::Late);
+        self.is_foreign().then(|| ResourceChange {
             title: format!("stop the container {name} that suil did not start, and keep it as {name}-before-suil"),
             action: OperationAction::call("container_set_aside", words),
+            undo: Undo { script: Some(bring_back), ..Undo::default() },
             ..ResourceChange::default()
-        };
-        self.is_foreign().then(|| (change, format!("container_bring_back {}", shell::join(words))))
+        })
     }
 }

@@ -18,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |name| Footprint::of_path(&format!("/etc/cron.d/{name}")),
     tools: &[],
     failure: FailedChange::Unchanged,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Jobs, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };

@@ -109,6 +109,8 @@ pub(crate) fn compare_crontab_job(
     Ok(vec![ResourceChange {
         verb,
         title,
+        // The node finds the crontabs, and saves them.
+        undo: Undo::needless(),
         diff: ResourceDiff::default().attribute("crontab", found.map(show), wanted.map(show)),
         action: OperationAction {
             uploads: content.into_iter().map(|content| FileUpload { content, beside: None }).collect(),

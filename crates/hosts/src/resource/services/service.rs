@@ -22,7 +22,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: find_footprint,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         creation: Creation::Stated,
         build: build_stopped,
@@ -461,31 +461,20 @@ impl ServiceResource {
             title: format!("{words} {}", self.name()),
             diff,
             action: ActionCode::Service { unit: self.unit.clone(), steps: verbs.to_vec() }.into(),
-            revert: self.build_revert(verbs),
+            undo: match verbs {
+                [ServiceStep::ReloadUnits] => Undo::needless(),
+                _ => Undo::saves([NodeState::Unit(self.unit.clone())]),
+            },
             service: verbs.iter().any(|verb| verb.loads_files()).then(|| ServiceGuard {
                 unit: self.unit.clone(),
                 checks: self.check.iter().cloned().collect(),
                 reacts_to: self.proven_resources(),
                 watch_time: self.watch_time,
-                restore_predecessor: None,
                 is_new: verb == OperationVerb::Create,
                 is_reload: verbs.iter().all(|verb| matches!(verb, ServiceStep::Reload | ServiceStep::TryReload)),
             }),
             ..ResourceChange::default()
         }
-    }
-
-    /// The script that undoes the steps that last beyond the next boot.
-    fn build_revert(&self, verbs: &[ServiceStep]) -> Option<String> {
-        let opposite = |step: &ServiceStep| match step {
-            ServiceStep::Enable => Some("disable"),
-            ServiceStep::Disable => Some("enable"),
-            ServiceStep::Mask => Some("unmask"),
-            ServiceStep::Unmask => Some("mask"),
-            _ => None,
-        };
-        let undo = |verb| format!("systemctl {verb} -- {}\n", shell::quote(&self.unit));
-        Some(verbs.iter().rev().filter_map(opposite).map(undo).collect::<String>()).filter(|script| !script.is_empty())
     }
 
     /// The ids of the resources that a start proves: those that trigger the service, and always its own unit file.

@@ -19,8 +19,6 @@ pub struct ServiceGuard {
     pub is_reload: bool,
     /// How long it must stay up. `None`: the time of the node.
     pub watch_time: Option<Duration>,
-    /// The script that brings back what a new service has replaced, after the service is stopped and its files are gone.
-    pub restore_predecessor: Option<String>,
 }
 
 impl ServiceGuard {

@@ -27,7 +27,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: find_footprint,
     tools: &[],
     failure: FailedChange::Restored,
-    rollback: FileRollback::File,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Timers, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };

@@ -16,7 +16,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |name| Footprint::of_path(&find_unit_path(name)),
     tools: &[],
     failure: FailedChange::Restored,
-    rollback: FileRollback::File,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(
         RemovalTurn::Units,
         RemovalGuard::Login(|name, _| service::is_access_unit(name)),
@@ -192,9 +192,9 @@ impl Resource for UnitResource {
             };
             action.surround("", &(load + "\n"));
             change.action = action;
-            let enable = format!("systemctl enable -- {}\n", shell::quote(&self.unit));
-            let was_enabled = !self.present && !is_drop_in && found.is_enabled();
-            change.revert = Some(format!("systemctl daemon-reload\n{}", if was_enabled { &enable } else { "" }));
+            if !self.present && !is_drop_in && !service::is_template(&self.unit) {
+                change.undo.states.push(NodeState::Unit(self.unit.clone()));
+            }
             // Without the path: it would make a later operation reload systemd, which this one already does.
             change.brings.clear();
             if self.present {
@@ -207,6 +207,7 @@ impl Resource for UnitResource {
                 verb: OperationVerb::Run,
                 title: format!("reload systemd's unit files for {}", self.unit),
                 action: OperationAction::script("systemctl daemon-reload\n"),
+                undo: Undo::needless(),
                 ..ResourceChange::default()
             });
         }

@@ -18,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_tool,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::ByChange("suil never erases a filesystem"),
     // Programs keep data in it.
     removal: None,
     mount_order: MountOrder::Device,
@@ -183,6 +183,7 @@ impl FilesystemResource {
             title: format!("label {}", self.name()),
             diff: ResourceDiff::default().attribute("label", Some(found.to_owned()), Some(label.clone())),
             action: OperationAction::call("filesystem_label", words),
+            undo: Undo::runs(OperationAction::call("filesystem_label", [self.name(), &self.kind, found]).to_script()),
             ..ResourceChange::default()
         }]
     }

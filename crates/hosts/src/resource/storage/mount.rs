@@ -20,7 +20,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_tool,
     tools: &["awk", "mount"],
     failure: FailedChange::Restored,
-    rollback: FileRollback::Never,
+    undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         build: build_removal,
         ..RemovalRule::by_ensure(RemovalTurn::Mounts, RemovalGuard::Never)
@@ -180,7 +180,10 @@ impl Resource for MountResource {
             remarks: is_remounted.then(|| ("options", REMOUNT_NOTE.to_owned())).into_iter().collect(),
             replaces: vec![ReplacedFile::unseen("/etc/fstab")],
             guards_access,
-            undo: guards_access.then(|| self.build_undo_script(fields)),
+            undo: Undo {
+                states: Vec::from_iter((!mounted && !shall_not).then(|| NodeState::Access(self.name().to_owned()))),
+                ..Undo::runs(self.build_undo_script(fields))
+            },
             ..ResourceChange::default()
         }])
     }

@@ -112,6 +112,7 @@ impl Resource for SwapResource {
                 .into_iter()
                 .collect(),
             replaces: vec![ReplacedFile::unseen("/etc/fstab")],
+            undo: Undo::saves([NodeState::Value("swap", self.device())]),
             ..ResourceChange::default()
         }])
     }

@@ -18,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: Footprint::of_tool,
     tools: &["awk", "mkswap"],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::ByChange("the earlier content of a swap area is not kept"),
     removal: Some(RemovalRule {
         creation: Creation::Stated,
         ..RemovalRule::by_ensure(RemovalTurn::Swap, RemovalGuard::Never)
@@ -125,6 +125,7 @@ impl Resource for SwapAreaResource {
             title: format!("{what} {}", self.name()),
             diff: ResourceDiff::default().attribute("size", found.map(format_size), self.size.map(format_size)),
             action: OperationAction::call("swap_make", [self.name(), &size]),
+            undo: Undo::saves((is_missing && self.size.is_some()).then(|| NodeState::Entry(self.name().to_owned()))),
             remarks: shortage.map(|shortage| ("space", format!("{shortage} before this run"))).into_iter().collect(),
             ..ResourceChange::default()
         }];

@@ -18,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,
-    rollback: FileRollback::Never,
+    undo: UndoRule::Never("suil never shrinks or removes a volume"),
     // Programs keep data in it.
     removal: None,
     mount_order: MountOrder::Device,

@@ -6,13 +6,13 @@ use crate::run::RunMode;
 use suil_base::core::Problem;
 
 impl RunRecord {
-    /// True for a `suil run`. Its record has no configs.
+    /// True for a `suil run` and a `suil undo`. Its record has no configs.
     ///
     /// # Errors
     /// `run.yaml` exists and cannot be read.
     pub fn is_command(&self) -> Result<bool, Problem> {
         let mode = self.metadata()?.map(|about| get_text(&about, "mode"));
-        Ok(mode.as_deref() == Some(RunMode::Command.as_str()))
+        Ok([RunMode::Command, RunMode::Undo].iter().any(|own| mode.as_deref() == Some(own.as_str())))
     }
 
     /// True if the run applied its plan. A dry run, a run that the user declined and a refused plan did not.

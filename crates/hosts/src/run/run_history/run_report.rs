@@ -4,7 +4,7 @@ use super::RunRecord;
 use super::recorded_outcome::{RecordedOutcome, get_text, get_texts, to_number};
 use super::run_summary::{HostRunState, RunSummary};
 use serde::{Serialize, Serializer};
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use suil_base::core::{PlainValue, Problem, clock};
 
 /// The report of a run, for `suil runs show` and other outputs.
@@ -77,6 +77,8 @@ pub struct OperationReport {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum OperationStatus {
     Done,
+    /// It succeeded, and was undone after another one failed.
+    Undone,
     Failed,
     /// It began, and its result is unknown.
     InDoubt,
@@ -90,6 +92,7 @@ impl OperationStatus {
     pub fn as_str(self) -> &'static str {
         match self {
             OperationStatus::Done => "done",
+            OperationStatus::Undone => "undone",
             OperationStatus::Failed => "failed",
             OperationStatus::InDoubt => "in doubt",
             OperationStatus::NotPerformed => "not performed",
@@ -144,13 +147,18 @@ struct OperationEvents<'a> {
     ended: HashMap<(&'a str, i64), &'a PlainValue>,
     /// For each node, the last operation that it may have started.
     begun: HashMap<&'a str, i64>,
+    undone: HashSet<(&'a str, i64)>,
 }
 
 impl<'a> OperationEvents<'a> {
     fn from_events(events: &'a [PlainValue]) -> OperationEvents<'a> {
-        let mut told = OperationEvents { ended: HashMap::new(), begun: HashMap::new() };
+        let mut told = OperationEvents { ended: HashMap::new(), begun: HashMap::new(), undone: HashSet::new() };
         for event in events {
             let word = |key: &str| event.get(key).and_then(PlainValue::as_str);
+            if let (Some("undone"), Some(node)) = (word("event"), word("node")) {
+                let ids = event.get("operations").and_then(PlainValue::as_list).unwrap_or_default();
+                told.undone.extend(ids.iter().filter_map(PlainValue::as_int).map(|id| (node, id)));
+            }
             let (Some(node), Some(id)) = (word("node"), event.get("operation").and_then(PlainValue::as_int)) else {
                 continue;
             };
@@ -172,6 +180,7 @@ impl<'a> OperationEvents<'a> {
         let problem = ended.and_then(|event| event.get("problem")).and_then(PlainValue::as_str);
         let may_have_begun = self.begun.get(node).is_some_and(|last| id <= *last);
         let fate = match (ended, problem) {
+            (Some(_), None) if self.undone.contains(&(node, id)) => OperationStatus::Undone,
             (Some(_), None) => OperationStatus::Done,
             (Some(_), Some(_)) if end.outcome == "in doubt" => OperationStatus::InDoubt,
             (Some(_), Some(_)) => OperationStatus::Failed,

@@ -3,8 +3,8 @@
 use super::{ContentDetail, PathState, PathType, parent_folder, request_path};
 use crate::resource::files::file_access::is_access_path;
 use crate::resource::{
-    ChangeNote, CommandGuard, Effect, Facts, OperationAction, OperationVerb, PlannedEffects, ReplacedFile, Resource,
-    ResourceChange, ResourceDiff,
+    ChangeNote, CommandGuard, Effect, Facts, NodeState, OperationAction, OperationVerb, PlannedEffects, ReplacedFile,
+    Resource, ResourceChange, ResourceDiff, Undo,
 };
 use suil_base::core::{Problem, shell};
 
@@ -104,6 +104,7 @@ pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: &st
         guard: Some(CommandGuard::only_if(&exists, "it does not exist")),
         action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
         judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
+        undo: build_removal_undo(path, command),
         guards_access: is_access_path(path),
         ..ResourceChange::default()
     }]
@@ -130,7 +131,12 @@ pub fn build_removal(path: &str, found: &PathState, command: &str) -> ResourceCh
         diff: ResourceDiff::default().attribute("ensure", Some(found.kind.noun()), Some("absent".to_owned())),
         action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
         replaces: (found.kind == PathType::File).then(|| ReplacedFile::with_state(path, found)).into_iter().collect(),
+        undo: if found.kind == PathType::File { Undo::default() } else { build_removal_undo(path, command) },
         guards_access: found.is_access_path(path),
         ..ResourceChange::default()
     }
+}
+
+fn build_removal_undo(path: &str, command: &str) -> Undo {
+    if command == "rm -rf" { Undo::of_removals() } else { Undo::saves([NodeState::Entry(path.to_owned())]) }
 }

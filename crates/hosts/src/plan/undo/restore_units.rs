@@ -1,0 +1,157 @@
+//! The operations of an undo that stop new services, and start or reload the others with their earlier files.
+
+use super::journal_report::{JournalRecord, SavedThing, ServiceReaction, StateLines};
+use super::{UndoPlanner, UndoTurn};
+
+use crate::resource::{
+    ActionCode, NodeState, OperationVerb, ResourceChange, ResourceDiff, ResourceId, ServiceGuard, ServiceStep, Undo,
+    is_access_unit,
+};
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+/// Everything that an undo does with one unit.
+#[derive(Default)]
+struct UnitRestore<'a> {
+    /// Its earliest record, and its state before the run; `None` if no operation of the unit has begun.
+    saved: Option<(&'a JournalRecord, &'a StateLines)>,
+    /// The operations of the run in which it has read files that the undo restores.
+    reactions: BTreeMap<usize, &'a ServiceReaction>,
+    /// The resources that the undo changes for it.
+    reads: Vec<ResourceId>,
+}
+
+/// Some steps with a unit, with their words and their diff.
+#[derive(Default)]
+struct UnitSteps {
+    steps: Vec<ServiceStep>,
+    words: Vec<&'static str>,
+    diff: ResourceDiff,
+}
+
+fn read_unit(lines: &StateLines) -> (&str, bool) {
+    (lines.get("enabled").map_or("no", String::as_str), lines.get("running").is_some_and(|running| running == "yes"))
+}
+
+impl UnitSteps {
+    fn add(&mut self, step: ServiceStep, word: &'static str, change: Option<(&str, bool)>) {
+        self.steps.push(step);
+        self.words.push(word);
+        if let Some((name, is_on)) = change {
+            let (before, after) = if is_on { ("no", "yes") } else { ("yes", "no") };
+            self.diff = std::mem::take(&mut self.diff).attribute(name, Some(before.to_owned()), Some(after.to_owned()));
+        }
+    }
+
+    fn to_change(&self, unit: &str) -> Option<(ResourceId, ResourceChange)> {
+        let name = unit.strip_suffix(".service").unwrap_or(unit);
+        let change = ResourceChange {
+            verb: if self.diff.attributes.is_empty() { OperationVerb::Run } else { OperationVerb::Change },
+            title: format!("{} {name}", self.words.join(" and ")),
+            diff: self.diff.clone(),
+            action: ActionCode::Service { unit: unit.to_owned(), steps: self.steps.clone() }.into(),
+            guards_access: is_access_unit(unit),
+            undo: Undo::saves([NodeState::Unit(unit.to_owned())]),
+            ..ResourceChange::default()
+        };
+        (!self.steps.is_empty()).then(|| (ResourceId::new("service", name), change))
+    }
+}
+
+impl<'a> UndoPlanner<'a> {
+    /// Comes after all other parts of the plan, since it needs to know what they restore.
+    pub(super) fn restore_units(&mut self) {
+        let mut units: BTreeMap<&str, UnitRestore<'a>> = BTreeMap::new();
+        for (step, ids) in &self.restored {
+            for reader in self.find_step(*step).into_iter().flat_map(|step| &step.readers) {
+                let Some(reaction) = self.find_step(*reader).and_then(|reader| reader.reaction.as_ref()) else {
+                    continue;
+                };
+                let restore = units.entry(&reaction.unit).or_default();
+                restore.reactions.insert(*reader, reaction);
+                restore.reads.extend(ids.iter().cloned());
+            }
+        }
+        for state in self.list_states().into_iter().filter(|state| state.kind == NodeState::UNIT) {
+            let is_changed = state.after.or(state.now) != Some(state.before);
+            self.plan.has_changes |= is_changed;
+            if is_changed || units.contains_key(state.key) {
+                units.entry(state.key).or_default().saved = Some((state.record, state.before));
+            }
+        }
+        for (unit, restore) in units {
+            if let Some(now) = self.report.now.find_state(&format!("unit\t{unit}")) {
+                let wanted = restore.saved.map_or(now, |(_, before)| before);
+                self.turn_off(unit, &restore, read_unit(now), read_unit(wanted));
+                self.turn_on(unit, restore, read_unit(now), read_unit(wanted));
+            }
+        }
+    }
+
+    /// A unit stops where its own first operation was. The operations after that one may need it, such as those of a database.
+    fn turn_off(
+        &mut self,
+        unit: &str,
+        restore: &UnitRestore<'a>,
+        (enabled, runs): (&str, bool),
+        (was_enabled, ran): (&str, bool),
+    ) {
+        let mut off = UnitSteps::default();
+        if runs && !ran {
+            off.add(ServiceStep::Stop, "stop", Some(("running", false)));
+        }
+        match (enabled, was_enabled) {
+            ("yes", "masked") if restore.saved.is_some_and(|(_, before)| before.contains_key("?linked")) => {}
+            ("yes", "no" | "masked") => off.add(ServiceStep::Disable, "disable", Some(("enabled", false))),
+            ("masked", "no" | "yes") => off.add(ServiceStep::Unmask, "unmask", Some(("masked", false))),
+            _ => {}
+        }
+        let is_own = |record: &&JournalRecord| matches!(&record.saved, SavedThing::State { kind, key, file } if kind == NodeState::UNIT && key == unit && file != "unit-off");
+        let record = self.report.records.iter().find(is_own).or(restore.saved.map(|(record, _)| record));
+        if let Some(((id, change), record)) = off.to_change(unit).zip(record) {
+            self.plan.checked.push(change.title.clone());
+            self.add_operation(record.step, UndoTurn::reverse(record), id, change);
+        }
+    }
+
+    fn turn_on(
+        &mut self,
+        unit: &str,
+        restore: UnitRestore<'a>,
+        (enabled, runs): (&str, bool),
+        (was_enabled, ran): (&str, bool),
+    ) {
+        let mut on = UnitSteps::default();
+        match (enabled, was_enabled) {
+            ("no" | "masked", "yes") => on.add(ServiceStep::Enable, "enable", Some(("enabled", true))),
+            ("no" | "yes", "masked") => on.add(ServiceStep::Mask, "mask", Some(("masked", true))),
+            _ => {}
+        }
+        let reactions = || restore.reactions.values();
+        let is_reload = runs && reactions().all(|reaction| reaction.is_reload);
+        match (ran, runs, restore.reactions.is_empty()) {
+            (true, false, _) => on.add(ServiceStep::StartAnew, "start", Some(("running", true))),
+            (true, true, false) if is_reload => on.add(ServiceStep::Reload, "reload", None),
+            (true, true, false) => on.add(ServiceStep::Restart, "restart", None),
+            _ => {}
+        }
+        let step = restore.reactions.keys().next_back().copied().or(restore.saved.map(|(record, _)| record.step));
+        let Some(((id, mut change), step)) = on.to_change(unit).zip(step) else { return };
+        if !on.diff.attributes.is_empty() {
+            self.plan.checked.push(change.title.clone());
+        }
+        let check = reactions().find_map(|reaction| reaction.check.as_deref());
+        change.service = on.steps.iter().any(|step| step.loads_files()).then(|| ServiceGuard {
+            unit: unit.to_owned(),
+            // With two lines, messages call it "its check".
+            checks: Vec::from_iter(
+                check.map(|file| format!(":\n{}", self.call_with_run(["journal_run_script", file]))),
+            ),
+            watch_time: reactions().filter_map(|reaction| reaction.watch_seconds).max().map(Duration::from_secs),
+            reacts_to: restore.reads.clone(),
+            is_new: false,
+            is_reload,
+        });
+        self.add_operation(step, UndoTurn::after_files(step, change.guards_access), id, change);
+    }
+}

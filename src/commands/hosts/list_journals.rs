@@ -1,0 +1,87 @@
+//! Lists the runs in the journals of nodes, and deletes them: `suil undo --list` and `--forget`.
+
+use super::host_run::HostRun;
+use super::undo_runs::{UndoOptions, explain_missing_run};
+use crate::commands::{CliContext, CliResult};
+use crate::ui::{self, ExitKind, Paint, TextTable, terminal_text::format_count};
+use suil_base::core::{Mask, PlainValue, Problems};
+use suil_hosts::plan::undo::UndoPlan;
+use suil_hosts::run::undo_nodes::{NodeJournal, UndoChoice};
+
+pub const QUESTION: &str = "Delete these runs from the journals?";
+
+/// Prints the chosen runs of the nodes. With `--forget`, asks and deletes them.
+pub fn list_journals(
+    options: &UndoOptions,
+    context: &CliContext,
+    host_run: &mut HostRun,
+    choice: &UndoChoice,
+) -> CliResult {
+    let targets = host_run.targets()?;
+    let (connected, mask) = (host_run.connect(targets)?, host_run.mask());
+    let journals = host_run.with_runner(async |runner| runner.read_journals(connected, choice).await);
+    // A run that has left no change is not offered, but its copies are deleted.
+    let is_shown = |plan: &UndoPlan| plan.has_changes || options.forget;
+    let count = list_runs(&journals).filter(|(_, plan)| is_shown(plan)).count();
+    let table = render_runs(list_runs(&journals).filter(|(_, plan)| is_shown(plan)), &mask);
+    let describe = |journal| describe_journal(journal, is_shown);
+    let document =
+        PlainValue::from_iter([("version", PlainValue::Int(1)), ("nodes", journals.iter().map(describe).collect())]);
+    ui::print_result(context.output, || table.clone(), || mask.apply_to_plain_value(&document))?;
+    let forget = match options.forget && !options.dry_run && count > 0 && !host_run.cancellation.is_requested() {
+        true if !options.confirm => {
+            ui::prompt::show_before_question(context.output, || table);
+            host_run.confirm(QUESTION)
+        }
+        is_wanted => Ok(is_wanted),
+    };
+    let mut problems: Problems =
+        host_run.with_runner(async |runner| runner.close_journals(journals, forget == Ok(true)).await);
+    problems.extend(host_run.take_broken_nodes().into_iter().flat_map(|node| node.problems));
+    if forget? && problems.is_empty() && context.output == ui::OutputFormat::Text {
+        ui::print_stdout(&format!("deleted {}\n", format_count(count, "run")))?;
+    }
+    match &choice.run {
+        _ if !problems.is_empty() => Err(problems),
+        Some(run) if count == 0 => Err(explain_missing_run(run).into()),
+        _ => Ok(ExitKind::Done),
+    }
+}
+
+fn list_runs(journals: &[NodeJournal]) -> impl Iterator<Item = (&str, &UndoPlan)> {
+    journals.iter().flat_map(|journal| {
+        journal.answer.iter().flat_map(|(_, plans)| plans).map(|plan| (journal.node.as_str(), plan))
+    })
+}
+
+fn render_runs<'a>(runs: impl Iterator<Item = (&'a str, &'a UndoPlan)>, mask: &Mask) -> String {
+    let mut table = TextTable::new(["NODE", "RUN", "TO UNDO", "BY"]);
+    for (node, plan) in runs {
+        let (run, mut work) = (&plan.summary.run, format_count(plan.operations.len(), "operation"));
+        if !plan.conflicts.is_empty() {
+            work += if run.is_sealed { ", changed since" } else { ", cut off" };
+        }
+        table.row([node.to_owned(), run.id.clone(), work, mask.apply(&run.purpose)]);
+    }
+    if table.is_empty() {
+        "no run can be undone\n".to_owned()
+    } else {
+        table.render_whole(ui::terminal_width(), Paint::ON)
+    }
+}
+
+/// `{node, runs: [{run, started, by, stays, operations, changed_since}], problem}`
+fn describe_journal(journal: &NodeJournal, is_shown: impl Fn(&UndoPlan) -> bool) -> PlainValue {
+    let describe = |plan: &UndoPlan| {
+        let mut run = plan.summary.to_plain_value();
+        run.set("operations", PlainValue::from(plan.operations.len()));
+        run.set("changed_since", plan.conflicts.iter().map(PlainValue::from).collect::<PlainValue>());
+        run
+    };
+    let plans = journal.answer.iter().flat_map(|(_, plans)| plans);
+    PlainValue::from_iter([
+        ("node", PlainValue::from(&journal.node)),
+        ("runs", plans.filter(|plan| is_shown(plan)).map(describe).collect()),
+        ("problem", journal.answer.as_ref().err().map(|problem| PlainValue::from(&problem.what)).into()),
+    ])
+}

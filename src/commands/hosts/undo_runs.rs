@@ -1,0 +1,217 @@
+//! Takes back a run: plans its undo from the journals of the nodes, asks, performs the operations, and records them.
+
+use super::print_outcomes::{OutcomeView, RunNodes, summarize_outcomes};
+use super::{
+    host_run::HostRun, list_journals, login_args::LoginArgs, rollout_args::RolloutArgs, run_command::list_addresses,
+};
+use crate::commands::workspace::loaded_workspace::LoadedWorkspace;
+use crate::commands::{CliContext, CliResult, SelectionArgs, pager::print_paged};
+use crate::ui::{self, OutputFormat, Paint, plan::PlanForm};
+use std::sync::Arc;
+use suil_base::core::{PlainValue, Problem, Problems, clock};
+use suil_hosts::catalogue::NodeSelection;
+use suil_hosts::plan::{Plan, PlanDocument};
+use suil_hosts::run::run_history::{RecordedOutcome, RunHistory};
+use suil_hosts::run::{HostRunResult, NewRunRecord, NodeOutcome, PlannedRun, RunMode, undo_nodes::UndoChoice};
+
+#[derive(clap::Args, Debug)]
+pub struct UndoOptions {
+    /// The id of a run, or its beginning [default: the newest run of each node]
+    #[arg(value_name = "RUN", allow_negative_numbers = true)]
+    run: Option<String>,
+    #[command(flatten)]
+    selection: SelectionArgs,
+    #[command(flatten)]
+    login: LoginArgs,
+    #[command(flatten)]
+    rolling: RolloutArgs,
+    /// Show the runs that can be undone
+    #[arg(long, conflicts_with_all = ["forget", "force", "confirm", "dry_run"])]
+    list: bool,
+    /// Delete the journal, or only RUN, with the old files and secrets in it
+    #[arg(long, conflicts_with = "force")]
+    pub forget: bool,
+    /// Also overwrite what has changed after the run; the node keeps a copy
+    #[arg(long)]
+    force: bool,
+    /// Undo without asking
+    #[arg(long, conflicts_with = "dry_run")]
+    pub confirm: bool,
+    /// Show the plan and change nothing
+    #[arg(long)]
+    pub dry_run: bool,
+    /// Show the whole plan of each node, with every attribute
+    #[arg(long)]
+    full: bool,
+    /// Record this reason in the lock of each node that is changed
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+    /// Work on this many nodes at once
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..))]
+    parallel: u16,
+}
+
+const QUESTION: &str = "Undo?";
+
+/// Undoes, lists or forgets the runs of the selected nodes.
+pub fn undo_runs(options: &UndoOptions, context: &CliContext) -> CliResult {
+    if options.selection.is_empty() && options.run.is_none() && !options.list {
+        return Err(Problem::usage("no node and no run is selected")
+            .help("select nodes with `--role ROLE` or `--node NODE`, or name a run; `suil undo --list` shows the runs")
+            .into());
+    }
+    options.selection.refuse_modules()?;
+    if !options.confirm && !options.dry_run && !options.list {
+        ui::prompt::require_terminal(
+            if options.forget { list_journals::QUESTION } else { QUESTION },
+            "see what would happen with `--dry-run`, or go on without asking with `--confirm`",
+        )?;
+    }
+    let context = &CliContext { reason: options.reason.clone(), ..options.login.clone().to_context(context) };
+    let loaded = context.load_workspace()?;
+    let (run, selected) = select_run_and_nodes(options, &loaded)?;
+    let choice = UndoChoice { run, force: options.force };
+    let mut host_run = HostRun::only_connections(loaded, &selected, options.parallel)?;
+    host_run.options_mut().mode = RunMode::Undo;
+    let mask = host_run.mask();
+    let work = |host_run: &mut HostRun| match options.list || options.forget {
+        true => list_journals::list_journals(options, context, host_run, &choice),
+        false => undo_on_nodes(options, context, host_run, &choice),
+    };
+    host_run.run_then_shutdown(work).or_else(|problems| Ok(ui::print_problems(&problems, &mask)))
+}
+
+/// The record of a run, if this clone has it, gives its whole id and the nodes that it changed. Otherwise all nodes are asked.
+fn select_run_and_nodes(
+    options: &UndoOptions,
+    loaded: &LoadedWorkspace,
+) -> Result<(Option<String>, NodeSelection), Problems> {
+    let mut selected = options.selection.select_nodes(loaded)?;
+    let Some(name) = &options.run else { return Ok((None, selected)) };
+    let history = RunHistory::open(loaded.workspace.root())?;
+    let record = match history.find(name) {
+        Ok(record) => record,
+        Err(_) if !history.all().iter().any(|run| run.id.starts_with(name)) => {
+            return Ok((Some(name.clone()), selected));
+        }
+        Err(problem) => return Err(problem.into()),
+    };
+    if record.is_command()? {
+        return Err(Problem::new(format!("run {} was no apply, so no journal has it", record.id))
+            .help("`suil undo --list` shows the runs that can be undone")
+            .into());
+    }
+    let may_have_changed =
+        |outcome: &RecordedOutcome| !["nothing to do", "planned", "not reached"].contains(&outcome.outcome.as_str());
+    let changed = record.outcomes()?.into_iter().filter(|(_, outcome)| may_have_changed(outcome)).map(|(node, _)| node);
+    let changed: Vec<String> = changed.filter(|node| loaded.workspace.node_names().any(|name| name == node)).collect();
+    if options.selection.is_empty() && !changed.is_empty() {
+        selected = NodeSelection::names(changed.iter().map(String::as_str));
+    }
+    Ok((Some(record.id.clone()), selected))
+}
+
+/// The problem of a run that no selected node has in its journal.
+pub fn explain_missing_run(run: &str) -> Problem {
+    Problem::new(format!("no selected node can undo run {run}"))
+        .note("it has changed nothing there, or it is already undone, or it has left the journal")
+        .help("`suil undo --list` shows the runs that can be undone")
+}
+
+fn undo_on_nodes(
+    options: &UndoOptions,
+    context: &CliContext,
+    host_run: &mut HostRun,
+    choice: &UndoChoice,
+) -> CliResult {
+    ui::print_warnings(&host_run.catalogue.warnings, &host_run.mask());
+    let targets = host_run.targets()?;
+    let (host_run, addresses) = (&*host_run, list_addresses(&targets));
+    let rollout = host_run.rollout(&options.rolling, true)?;
+    let connected = host_run.connect(targets)?;
+    let entries = &host_run.catalogue.entries;
+    let mut planned_run = host_run.with_runner(async |runner| runner.plan_undos(connected, entries, choice).await);
+    planned_run.plan.rollout = rollout;
+    planned_run.add_unreached_nodes(host_run.take_broken_nodes());
+    let is_missing = planned_run.plan.nodes.iter().all(|node| node.undo.is_none() && node.problems.is_empty());
+    if let Some(run) = choice.run.as_ref().filter(|_| is_missing) {
+        host_run.close_sessions(planned_run);
+        return Err(explain_missing_run(run).into());
+    }
+    let changing =
+        planned_run.plan.nodes.iter().filter(|node| node.undo.is_some()).map(|node| node.node.clone()).collect();
+    let view = OutcomeView { host_run, is_text: context.output == OutputFormat::Text, detailed_exitcode: false };
+    let nodes = RunNodes { addresses, changing, were_applied: false };
+    UndoRun { options, context, view, nodes }.confirm_and_perform(planned_run)
+}
+
+/// A planned undo.
+struct UndoRun<'a> {
+    options: &'a UndoOptions,
+    context: &'a CliContext,
+    view: OutcomeView<'a>,
+    nodes: RunNodes,
+}
+
+impl UndoRun<'_> {
+    fn confirm_and_perform(mut self, mut planned_run: PlannedRun) -> CliResult {
+        let (host_run, mask) = (self.view.host_run, self.view.host_run.mask());
+        let warnings = planned_run.plan.nodes.iter().flat_map(|node| node.warnings.clone());
+        ui::print_warnings(&warnings.collect::<Problems>(), &mask);
+        let go = self.show_and_confirm(&planned_run.plan);
+        if !matches!(go, Ok(true)) {
+            let document =
+                PlainValue::from_serialize(&PlanDocument { plan: &planned_run.plan, mask: &mask, more: &[] });
+            let outcomes = host_run.close_sessions(planned_run);
+            let is_declined = !go? && !self.options.dry_run && !host_run.cancellation.is_requested();
+            ui::print_result(
+                self.context.output,
+                || String::from(if is_declined { "Nothing was changed.\n" } else { "" }),
+                || document,
+            )?;
+            return self.view.print_outcomes(&self.nodes, &outcomes, Problems::new());
+        }
+        (planned_run.was_confirmed, self.nodes.were_applied) = (!self.options.confirm, true);
+        let record = NewRunRecord {
+            root: host_run.root(),
+            started: clock::now(),
+            about: &host_run.describe_run(&self.options.selection, false),
+            nodes: &[],
+            plan: PlanDocument { plan: &planned_run.plan, mask: &mask, more: &[] },
+        };
+        let recorder = Arc::new(record.write()?);
+        host_run.watch_record(&recorder);
+        let HostRunResult { outcomes, problems } = host_run.perform(planned_run, &recorder);
+        recorder.finish(&outcomes, self.view.choose_exit(&outcomes, &problems).code());
+        host_run.prune();
+        let exit = self.view.print_outcomes(&self.nodes, &outcomes, problems)?;
+        let is_undone = outcomes.iter().any(|(_, outcome)| matches!(outcome, NodeOutcome::Done { .. }));
+        let reminder = "The data still asks for this change: edit it, or the same apply makes it again.\n";
+        let summary = || mask.apply_to_plain_value(&summarize_outcomes(&outcomes, None));
+        ui::print_result(self.context.output, || String::from(if is_undone { reminder } else { "" }), summary)?;
+        Ok(exit)
+    }
+
+    /// Prints the plan, and returns true if it is to be performed.
+    fn show_and_confirm(&self, plan: &Plan) -> Result<bool, Problems> {
+        let UndoRun { options, view: OutcomeView { host_run, is_text, .. }, .. } = *self;
+        let form = if options.full { PlanForm::Full } else { PlanForm::Brief(&self.nodes.addresses) };
+        let text = match plan.nodes.iter().all(|node| node.undo.is_none() && node.problems.is_empty()) {
+            true => "no run can be undone\n".to_owned(),
+            false => ui::plan::render(plan, &form, &host_run.mask(), Paint::ON),
+        };
+        if is_text && options.confirm {
+            ui::print_stdout(&text)?;
+        } else if is_text && print_paged(&text, &host_run.cancellation)? {
+            ui::print_stdout(&ui::plan::render_summary(plan, Paint::ON))?;
+        }
+        if options.dry_run || host_run.cancellation.is_requested() {
+            return Ok(false);
+        }
+        if options.confirm || self.nodes.changing.is_empty() {
+            return Ok(true);
+        }
+        ui::prompt::show_before_question(self.context.output, || text);
+        host_run.confirm(QUESTION)
+    }
+}
