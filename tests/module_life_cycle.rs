@@ -19,6 +19,13 @@ const ON_TRIXIE: [(&str, &str); 6] = [
 ];
 const FUNCTIONS: &str = include_str!("kind_contract/functions.sh");
 const INSTALL: &str = r#"install_packages() { DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }"#;
+/// Files, accounts, units and ports. New packages stay, with their accounts and their entries in the lists of other packages.
+const LIST_OLD_SERVER: &str = r#"own() { find /etc /var/spool/cron -xdev ! -name '*-' ! -name ld.so.cache ! -path '/etc/alternatives/*' ! -path /etc/ssl/private "$@" 2>/dev/null; }
+own -printf '%y %m %u %g %l %p\n'
+own -type f ! -regex '/etc/\(passwd\|g?shadow\|group\|sub.id\|mailcap\|shells\)' -exec md5sum '{}' +
+cat /etc/passwd /etc/shadow; cut -d : -f 1-3 /etc/group
+systemctl list-units --plain --no-legend --state running,waiting,listening --type service,timer,socket | cut -d ' ' -f 1 | grep -v '^user@\|^systemd-.*d.service'
+ss -Hltn | awk '{ sub(/.*:/, "port ", $4); print $4 }'"#;
 const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 
 macro_rules! life_cycles_on {
@@ -66,11 +73,21 @@ fn live_through(node: &str, name: &str) {
     workspace.write("data/common.yaml", &format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml")));
     run_script(node, "before", &case, "before");
     let steps = case.get("steps").and_then(PlainValue::as_list).expect("steps");
+    let mut is_taken_over = false;
     for (index, step) in steps.iter().enumerate() {
         let name = format!("step {}", index + 1);
+        run_script(node, &name, step, "run");
+        if let Some(data) = step.get("data").and_then(PlainValue::as_str) {
+            workspace.role(&encrypt_secrets(&workspace, data));
+        }
+        if !is_taken_over && undo_takeover(node, &workspace) {
+            is_taken_over = true;
+            run_script(node, "after the undo", &case, "whole");
+        }
         take_step(node, &workspace, &name, step);
         run_script(node, &name, &case, "whole");
     }
+    assert!(is_taken_over, "no step was undone");
     restart_node(node);
     run_script(node, "after the restart", steps.last().expect("a step"), "holds");
     run_script(node, "after the restart", &case, "whole");
@@ -80,11 +97,27 @@ fn live_through(node: &str, name: &str) {
     run_script(node, "after the removal", &case, "whole");
 }
 
-fn take_step(node: &str, workspace: &FleetWorkspace, name: &str, step: &PlainValue) {
-    run_script(node, name, step, "run");
-    if let Some(data) = step.get("data").and_then(PlainValue::as_str) {
-        workspace.role(&encrypt_secrets(workspace, data));
+/// Applies the data and undoes that. Everything that the node had must be as before, unless the undo has named it.
+/// False if the apply has changed nothing.
+fn undo_takeover(node: &str, workspace: &FleetWorkspace) -> bool {
+    let before = run_on_node(node, LIST_OLD_SERVER);
+    let applied = run_suil(workspace, &["apply", "--node", node, "--confirm"]).stdout;
+    if run_suil(workspace, &["undo", "--list"]).expect(0).stdout == "no run can be undone\n" {
+        return false;
     }
+    let undone = run_suil(workspace, &["undo", "--node", node, "--confirm"]).expect(0).stdout;
+    let named = undone.split_once("\nstays on ").unwrap_or_default().1;
+    let after = run_on_node(node, LIST_OLD_SERVER);
+    let is_lost = |line: &&str| {
+        !after.lines().any(|now| now == *line)
+            && !line.split(' ').next_back().is_some_and(|thing| named.contains(thing))
+    };
+    let lost: Vec<&str> = before.lines().filter(is_lost).collect();
+    assert!(lost.is_empty(), "the undo has not restored {lost:#?}\n{applied}{undone}");
+    true
+}
+
+fn take_step(node: &str, workspace: &FleetWorkspace, name: &str, step: &PlainValue) {
     let prune = step.get("prune").map(|_| "--prune");
     let args: Vec<&str> = ["apply", "--node", node, "--confirm"].into_iter().chain(prune).collect();
     let ran = run_suil(workspace, &args);

@@ -10,6 +10,7 @@ mod storage;
 mod undone_files;
 mod undone_firewall;
 mod undone_network;
+mod undone_runs;
 
 use crate::common::fleet::FleetWorkspace;
 use crate::common::processes::CommandOutput;

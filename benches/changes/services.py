@@ -16,6 +16,8 @@ PREPARE = "apt-get -q update && apt-get -q install -y --no-install-recommends fi
 
 def measure(args: argparse.Namespace, folder: Path) -> None:
     programs = {"script": (five.prepare_script, Path()), "suil": (five.prepare_suil, args.suil)}
+    if args.against:
+        programs["other suil"] = (five.prepare_suil, args.against)
     if args.tools:
         subprocess.run(["python3", "-m", "venv", args.tools], check=True)
         install = [args.tools / "bin/pip", "install", "--quiet", "--disable-pip-version-check"]
@@ -40,4 +42,4 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
                         expect(f"{name}, {case.name}", near.run(STATE).split(), ["active", "enabled", case.text] * 5)
                         old = set(earlier) & set(near.run(STARTS).split())
                         expect(f"{name}, {case.name}: services that did not restart", old, set())
-    results.print(watch=3)
+    results.print(watch=0 if args.against else 3)

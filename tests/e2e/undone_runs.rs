@@ -1,0 +1,149 @@
+//! Tests the rollbacks and the undo of runs with services and accounts.
+
+use crate::common::fleet::{
+    FleetWorkspace, extend_watches_for_failing_services, file_exists, node_address, run_on_node, wait_for_success,
+};
+use crate::common::processes::wait_until;
+
+const NODE: &str = "debian1";
+
+/// `app(name, text, …)` declares a service whose program is its own configuration file.
+const APP: &str = r#"
+def app(name, text, reads = [], **more):
+    files = [file("/etc/" + name, content = text + "\n"), unit(name + ".service", content = UNIT % name)]
+    return files + [service(name, running = True, enabled = True, restart_on = files + reads, **more)]
+UNIT = "[Service]\nExecStart=/bin/sh /etc/%s\n[Install]\nWantedBy=multi-user.target\n"
+GOOD = "exec sleep infinity"
+"#;
+
+fn create_workspace() -> FleetWorkspace {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.node(NODE, &node_address(NODE), "  service_watch_time: 1s\n");
+    workspace.role("modules: [app]\n");
+    workspace
+}
+
+fn declare(workspace: &FleetWorkspace, resources: &str) {
+    workspace.module("app", "Config = schema()\n", &format!("{APP}def resources(config):\n    return {resources}\n"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_node_restores_a_failing_service_by_itself_if_suil_dies() {
+    let workspace = create_workspace();
+    declare(&workspace, "app('a', GOOD)");
+    workspace.apply(NODE, 0);
+    declare(
+        &workspace,
+        "app('a', 'touch /run/begun; until [ -e /run/end ]; do sleep 0.1; done; exit 1', watch_time = '10s')",
+    );
+    let mut suil = workspace.start(&["apply", "--node", NODE, "--confirm"]);
+    wait_for_success(NODE, "test -e /run/begun");
+    suil.kill().and_then(|()| suil.wait()).expect("suil ends");
+    run_on_node(NODE, "touch /run/end");
+    wait_for_success(NODE, "grep -qx 'exec sleep infinity' /etc/a && systemctl is-active a");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_rollback_restores_all_files_that_must_agree_and_names_them() {
+    let workspace = create_workspace();
+    let resources = |version: &str, a: &str| {
+        format!(
+            "[file('/etc/shared', content = '{version}'), line('/etc/lines', line = 'a={version}', match = '^a='),
+            line('/etc/lines', line = 'later={version}', match = '^later=')] +
+            app('b', 'grep -qx {version} /etc/shared && ' + GOOD, ['file /etc/shared']) +
+            app('a', {a}, ['file /etc/shared', 'line /etc/lines: ^a='])"
+        )
+        .replace('\n', " ")
+    };
+    run_on_node(NODE, "touch /etc/lines");
+    declare(&workspace, &resources("1", "GOOD"));
+    workspace.apply(NODE, 0);
+    extend_watches_for_failing_services(NODE);
+    declare(&workspace, &resources("2", "'exit 1'"));
+    let ran = workspace.suil(&["apply", "--node", NODE, "--confirm", "--output", "json"]).expect(1);
+    assert!(ran.stderr.contains("the changes for b.service were undone too"), "{}", ran.stderr);
+    assert_eq!(
+        run_on_node(NODE, "systemctl is-active a b; cat /etc/lines /etc/shared"),
+        "active\nactive\na=1\nlater=1\n1"
+    );
+    assert_eq!(ran.json()["nodes"][0]["not_undone"], serde_json::json!([]), "{}", ran.stdout);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_unit_that_cannot_be_masked_keeps_running() {
+    let workspace = create_workspace();
+    run_on_node(
+        NODE,
+        "printf '[Service]\\nExecStart=/bin/sleep infinity\\n' >/etc/systemd/system/a.service; systemctl start a",
+    );
+    declare(&workspace, "[service('a', masked = True, running = False)]");
+    workspace.apply(NODE, 1);
+    assert_eq!(run_on_node(NODE, "systemctl is-active a"), "active\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_skipped_operation_does_not_stop_the_rollback_of_nginx() {
+    let workspace = create_workspace();
+    let role = |site: &str, packages: &str| {
+        format!(
+            "modules: [packages, nginx]\npackages: {{install: [{packages}]}}\nnginx: {{sites: [{{name: a.test, default_site: yes, root: /srv{site}}}]}}\n"
+        )
+    };
+    workspace.role(&role("", ""));
+    workspace.apply(NODE, 0);
+    workspace.role(&role(", extra: 'typo on;'", "tree"));
+    let ran = workspace.apply(NODE, 1);
+    assert!(ran.stderr.contains("the changes of this run were undone"), "{}", ran.stderr);
+    run_on_node(NODE, "systemctl restart nginx && ! grep -r typo /etc/nginx");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_node_without_room_for_its_journal_says_so_and_is_configured() {
+    let workspace = create_workspace();
+    run_on_node(NODE, "mkdir -p /var/lib/suil/undo && mount -t tmpfs -o size=16k,mode=700 small /var/lib/suil/undo");
+    declare(&workspace, "[file('/etc/a', content = 'a')]");
+    let plan = workspace.suil(&["plan", "--node", NODE]).expect(0);
+    assert!(plan.stdout.contains("1 cannot be undone"), "{}", plan.stdout);
+    for ran in [plan, workspace.apply(NODE, 0)] {
+        assert!(ran.stderr.contains("has no room for its journal"), "{}", ran.stderr);
+    }
+    assert_eq!(run_on_node(NODE, "cat /etc/a; ls /var/lib/suil/undo"), "a");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn an_undo_that_would_shut_suil_out_is_rolled_back() {
+    let workspace = create_workspace();
+    let conf = "/etc/ssh/sshd_config.d/a.conf";
+    run_on_node(NODE, &format!("echo 'DenyUsers deploy' >{conf}"));
+    declare(
+        &workspace,
+        &format!("[file('{conf}', content = ''), service('ssh', running = True, reload_on = ['file {conf}'])]"),
+    );
+    workspace.suil(&["apply", "--node", NODE, "--confirm", "--user", "root"]).expect(0);
+    let ran = workspace.suil(&["undo", "--node", NODE, "--confirm"]);
+    assert!(ran.status != 0 && ran.stderr.contains("shut suil out"), "{}", ran.stderr);
+    wait_until("the lock is free", || !file_exists(NODE, "/run/suil.lock"));
+    assert!(workspace.apply(NODE, 0).stdout.contains("nothing to do"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_removed_user_does_not_return_to_a_uid_that_another_has_taken() {
+    let workspace = create_workspace();
+    run_on_node(NODE, "useradd -u 4321 fred");
+    declare(&workspace, "[user('fred', ensure = 'absent')]");
+    workspace.apply(NODE, 0);
+    run_on_node(NODE, "useradd -u 4321 gina");
+    let undo = || workspace.suil(&["undo", "--node", NODE, "--confirm"]);
+    let error = undo().expect(3).stderr;
+    assert!(error.contains("user fred had the uid 4321, which now belongs to gina"), "{error}");
+    run_on_node(NODE, "userdel gina");
+    undo().expect(0);
+    assert_eq!(run_on_node(NODE, "id -u fred"), "4321\n");
+}
