@@ -243,12 +243,12 @@ fn undo_each_change(trial: &Trial<'_>) -> Verdict {
             trial.check("it has not its earlier state", if is_checked(is_undone) { holds } else { "" })
         });
         trial.record(&format!("`{name}`"), verdict);
-        holds = read_text(case, "holds");
+        holds = if case.get("before").is_none() { read_text(case, "holds") } else { "" };
     }
     Ok(())
 }
 
-/// The node must be as before, except for the paths that the undo has named. False if it has named anything else.
+/// The node must be as before, except for the paths that the undo has named. False if it has named the resource, or no path.
 fn apply_and_undo(trial: &Trial<'_>, attributes: Option<&PlainValue>, flags: &[&str]) -> Result<bool, String> {
     let state = trial.example.case("failure").map(|case| read_text(case, "state")).unwrap_or_default();
     let state = Some(trial.example.text("undo_state")).filter(|own| !own.is_empty()).unwrap_or(state);
@@ -265,7 +265,7 @@ fn apply_and_undo(trial: &Trial<'_>, attributes: Option<&PlainValue>, flags: &[&
         .map(str::trim)
         .filter(|thing| !thing.is_empty())
         .collect();
-    if !named.iter().all(|thing| thing.starts_with('/')) {
+    if !named.iter().all(|thing| thing.starts_with('/') && *thing != read_text(&trial.example.attributes(), "name")) {
         return Ok(false);
     }
     let keep_others = |state: &str| {

@@ -35,7 +35,8 @@ fn a_run_is_undone_after_a_reboot_and_stays_undone() {
     machine.apply(ROLE, 0);
     machine.reboot();
     assert_eq!(machine.run("hostname; cat /proc/sys/vm/swappiness"), "changed\n7\n");
-    let undone = machine.workspace.suil(&["undo", "--role", "web", "--confirm"]).expect(0).stdout;
+    let undone =
+        machine.control("net", &[env!("CARGO_BIN_EXE_suil"), "undo", "--node", "vm", "--confirm"]).expect(0).stdout;
     let expect_earlier_state = |when: &str| {
         let now = machine.run(STATE);
         let only = |one: &str, other: &str| Vec::from_iter(one.lines().filter(|line| !other.contains(line))).join("\n");

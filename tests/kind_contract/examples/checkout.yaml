@@ -22,3 +22,4 @@ texts:
   name: {to: "/srv/c/{text}", holds: is v1 cat "/srv/c/$TEXT/version"}
 in_the_way: {path: /srv/c/g}
 failure: {with: {name: /srv/c/h, revision: "0123456789012345678901234567890123456789"}, state: ls /srv/c}
+undo: a checkout may hold data

@@ -14,3 +14,4 @@ texts:
 in_the_way: {path: /srv/c/disk}
 failure: {before: truncate -s 8M /srv/c/other, with: {name: /srv/c/other, options: [-b, "7"]}}
 undo: a file system holds data
+undo_ignores: /srv/c/disk

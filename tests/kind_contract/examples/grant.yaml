@@ -18,4 +18,4 @@ failure:
   with: {rights: write}
   state: sql shop '\dp'
 gone: "! sql shop 'SET ROLE report; TABLE a'"
-undo_state: sql shop "SELECT * FROM information_schema.table_privileges WHERE grantee = 'report'; TABLE pg_default_acl"
+undo_state: sql shop "SELECT * FROM information_schema.table_privileges WHERE grantee = 'report'; SELECT defaclobjtype, defaclacl FROM pg_default_acl"

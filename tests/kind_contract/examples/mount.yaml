@@ -18,3 +18,5 @@ texts:
 in_the_way: {path: /srv/c/m, mount: the plan says that it unmounts another source}
 failure: {with: {options: notime}, state: findmnt /srv/c/m}
 gone: "! findmnt /srv/c/m && ! findmnt -s /srv/c/m"
+# A remount of a tmpfs keeps the size that it has.
+undo_state: findmnt /srv/c/m | sed s/,size=.*//

@@ -18,3 +18,4 @@ in_the_way: {path: /srv/c/app/2c8b08da5ce6}
 failure:
   before: mkdir /srv/c/app/2c8b08da5ce6 && echo one >/srv/c/app/2c8b08da5ce6/app && read_only /srv/c
   after: umount /srv/c && rm -r /srv/c/app/2c8b08da5ce6
+undo: the releases are deleted

@@ -23,3 +23,4 @@ texts:
   name: {to: "/srv/c/{text}", holds: is 1 "/srv/c/$TEXT/bin/python" -Bm web}
 in_the_way: {path: /srv/c/venv}
 failure: {with: {packages: [web==1, shop]}}
+undo: an environment may hold data

@@ -22,4 +22,4 @@ texts:
 in_the_way: it has no path
 failure: {with: {name: bad, enabled: true}}
 gone: "! systemctl is-active app"
-undo_ignores: /srv/c/log
+undo_ignores: "/srv/c/log\n/srv/c/checked"

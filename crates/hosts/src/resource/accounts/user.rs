@@ -560,6 +560,8 @@ impl UserResource {
         let list_lacking = |all: &[String], others: &[String]| {
             all.iter().filter(|group| !others.contains(group)).map(|group| self.to_membership(group)).collect()
         };
+        let home = new_home.map(|home| (home, "it may hold data; a later user may get its uid"));
+        let key = differs("ssh_key").then(|| (format!("the ssh key of {}", self.name()), "others may know it by now"));
         ResourceChange {
             made_parts: list_lacking(&after, found),
             removed_parts: list_lacking(found, &after),
@@ -567,9 +569,7 @@ impl UserResource {
             title: format!("{} user {}", if there { "change" } else { "create" }, self.name()),
             diff,
             action,
-            undo: new_home
-                .map(|home| Undo::leaves(home, "it may hold data; a later user may get its uid"))
-                .unwrap_or_default(),
+            undo: Undo { stays: home.into_iter().chain(key).collect(), ..Undo::default() },
             brings,
             ..ResourceChange::default()
         }

@@ -393,12 +393,15 @@ impl PackageResource {
             _ => Undo::needless(),
         };
         let is_new = verb == OperationVerb::Create;
+        let version = action
+            .removes()
+            .then(|| (format!("the version of {}", self.name()), "the package returns in its newest version"));
         ResourceChange {
             verb,
             title,
             undo: Undo {
                 states: Vec::from_iter(is_new.then_some(NodeState::NewUnits)),
-                stays: Vec::from_iter(is_new.then(|| (self.id().to_string(), STAYS))),
+                stays: Vec::from_iter(is_new.then(|| (self.id().to_string(), STAYS)).or(version)),
                 script: transaction.build_reinstall().or(undo.script),
                 limit: undo.limit,
             },

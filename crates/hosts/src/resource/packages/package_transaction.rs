@@ -47,7 +47,7 @@ impl PackageAction {
         }
     }
 
-    fn removes(self) -> bool {
+    pub fn removes(self) -> bool {
         matches!(self, PackageAction::Remove | PackageAction::Purge | PackageAction::Avoid)
     }
 }
