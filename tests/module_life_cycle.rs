@@ -73,6 +73,7 @@ fn live_through(node: &str, name: &str) {
     workspace.write("data/common.yaml", &format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml")));
     run_script(node, "before", &case, "before");
     let steps = case.get("steps").and_then(PlainValue::as_list).expect("steps");
+    let first_undone = case.get("undone_step").and_then(PlainValue::as_int).unwrap_or(1);
     let mut is_taken_over = false;
     for (index, step) in steps.iter().enumerate() {
         let name = format!("step {}", index + 1);
@@ -80,7 +81,7 @@ fn live_through(node: &str, name: &str) {
         if let Some(data) = step.get("data").and_then(PlainValue::as_str) {
             workspace.role(&encrypt_secrets(&workspace, data));
         }
-        if !is_taken_over && undo_takeover(node, &workspace) {
+        if !is_taken_over && index as i64 + 1 >= first_undone && undo_takeover(node, &workspace) {
             is_taken_over = true;
             run_script(node, "after the undo", &case, "whole");
         }

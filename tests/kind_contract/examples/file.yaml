@@ -7,7 +7,7 @@ changes:
   group: {to: devs, holds: is devs stat -c %G /srv/c/f}
   mode: {to: "0604", holds: is 604 stat -c %a /srv/c/f}
   source: {to: /etc/hostname, with: {content: null}, holds: cmp /etc/hostname /srv/c/f}
-  backup: {to: true, with: {source: null, content: "three\n"}, shown: backup, holds: cmp /etc/hostname /srv/c/f.*~}
+  backup: {to: true, with: {source: null, content: "three\n"}, shown: backup, holds: 'set -- /srv/c/f.*~; cmp /etc/hostname $1'}
   validate: {to: "grep -q four %s", with: {content: "four\n"}, holds: is four cat /srv/c/f}
   ensure: {to: absent, with: {content: null}, holds: "[ ! -e /srv/c/f ]"}
   template: the module renders it to a content
@@ -23,3 +23,5 @@ texts:
 in_the_way: {path: /srv/c/f}
 failure: {with: {content: "two\n", validate: "false %s"}}
 gone: "[ ! -e /srv/c/f ]"
+# The copies that `backup = True` has asked for stay.
+undo_ignores: /srv/c/f.2

@@ -4,6 +4,8 @@ before: |
   sql "CREATE DATABASE shop; CREATE TABLE shop.orders AS SELECT 7; CREATE USER root@'%' IDENTIFIED BY 'x'"
   printf '[mysqld]\nbind-address=0.0.0.0\nmax-connections = 77\n' >/etc/mysql/mariadb.conf.d/99-local.cnf
 whole: is 7 sql 'SELECT * FROM shop.orders'
+# The server has a setting that it has not loaded, and the steps before this one need it so.
+undone_step: 15
 steps:
   - run: cd /etc/mysql; mv my.cnf old.cnf; echo '[mysqld]' >my.cnf
     data: "modules: [mariadb]"

@@ -12,6 +12,8 @@ before: |
   sql shop -c "CREATE ROLE readers; GRANT SELECT ON orders TO readers; CREATE USER report IN ROLE readers PASSWORD 'r'"
   sed -i s/scram-sha-256/md5/ /etc/postgresql/15/main/pg_hba.conf; systemctl reload postgresql@15-main
 whole: is 7 sql shop -c 'TABLE orders'
+# The server has a setting that it has not loaded, and the steps before this one need it so.
+undone_step: 10
 steps:
   - data: |
       modules: [postgresql]
