@@ -111,7 +111,7 @@ suil_has_open_services() {
 }
 
 # suil_finish_services: at the end of a session that suil has lost. The node watches the open services by itself, and rolls back
-# those that fail. The next session reports that.
+# each one that fails. The next session reports that.
 suil_finish_services() {
 	while suil_has_open_services; do
 		read -r suil_unit suil_watch_time suil_line <"$suil_service-steps"

@@ -186,7 +186,7 @@ impl Undo {
         self.limit = self.limit.take().or(other.limit);
     }
 
-    /// The script, unless it is that of [`Undo::needless`].
+    /// The script, unless it is empty as in [`Undo::needless`].
     pub fn find_script(&self) -> Option<&UndoScript> {
         self.script.as_ref().filter(|script| !script.code.is_empty())
     }

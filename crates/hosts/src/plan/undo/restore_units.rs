@@ -88,7 +88,7 @@ impl<'a> UndoPlanner<'a> {
         }
     }
 
-    /// A unit stops where its own first operation was. The operations after that one may need it, such as those of a database.
+    /// A unit stops only after the later operations are undone, since they may need it: a grant needs its database server.
     fn turn_off(
         &mut self,
         unit: &str,
