@@ -1,7 +1,7 @@
 """Measures suil's own process on a large fleet, and prints one line of JSON for each run. Needs root on Debian.
 
-`plan` finds nothing to do, and `apply` changes one line on every node. The role has three modules, about 110 resources, a
-secret, and a file with the addresses of all nodes. The work of the nodes is not counted.
+`plan` finds nothing to do, and `apply` changes one line on every node. The role has three modules with about 110 resources,
+or with --replay 12 modules. It has a secret, and a file with the addresses of all nodes. The work of the nodes is not counted.
 """
 
 import argparse
@@ -14,19 +14,23 @@ import tempfile
 import time
 from pathlib import Path
 
+from fleet_workspace import FleetWorkspace
+from replayed_fleet import ReplayedFleet
 from simulated_fleet import SimulatedFleet
 
+PLAN = ["plan", "--role", "web", "--detailed-exitcode"]
 
-def measure(fleet: SimulatedFleet, program: Path, open_files: int | None, *arguments: str) -> None:
+
+def measure(fleet: FleetWorkspace, program: Path, open_files: int | None, *arguments: str) -> None:
     """Prints the figures of one run, and exits if it fails."""
 
     def limit_files() -> None:
         if open_files:
             resource.setrlimit(resource.RLIMIT_NOFILE, (open_files, open_files))
 
-    output, descriptors, peak = fleet.workspace.with_name("output"), 0, 0
+    output, descriptors, peak = fleet.root.with_name("output"), 0, 0
     with output.open("w") as file:
-        suil = subprocess.Popen([program, *arguments], cwd=fleet.workspace, env=fleet.environment, stdout=file, stderr=file,
+        suil = subprocess.Popen([program, *arguments], cwd=fleet.root, env=fleet.environment, stdout=file, stderr=file,
                                 stdin=subprocess.DEVNULL, preexec_fn=limit_files)  # noqa: PLW1509 - no threads here
     process = Path(f"/proc/{suil.pid}")
     # Until the ended process is collected, its own time can be read without the time of its children.
@@ -38,39 +42,52 @@ def measure(fleet: SimulatedFleet, program: Path, open_files: int | None, *argum
     ticks = sum(map(int, (process / "stat").read_text().rpartition(")")[2].split()[11:13]))
     if suil.wait() != 0:
         sys.exit(f"{program} {arguments[0]} exited with {suil.returncode}:\n{output.read_text()[-2000:]}")
-    record = sum(file.stat().st_size for file in (fleet.workspace / ".runs/latest/").rglob("*") if file.is_file())
+    record = sum(file.stat().st_size for file in (fleet.root / ".runs/latest/").rglob("*") if file.is_file())
     print(json.dumps({"program": program.name, "run": arguments[0], "nodes": len(fleet.names),
                       "cpu_seconds": ticks / os.sysconf("SC_CLK_TCK"), "peak_mib": round(peak / 1024),
                       "descriptors": descriptors, "record_kib": round(record / 1024)}), flush=True)
+
+
+def measure_shells(programs: list[tuple[Path, int | None]], folder: Path, size: int) -> None:
+    fleet = SimulatedFleet(programs[0][0], folder, size)
+    try:
+        fleet.apply_first_node()
+        fleet.start_shells()
+        for program, open_files in programs:
+            measure(fleet.workspace, program, open_files, *PLAN)
+        for number, (program, open_files) in enumerate(programs):
+            fleet.workspace.set_level(f"level{number}")
+            measure(fleet.workspace, program, open_files, "apply", "--role", "web", "--confirm")
+            if fleet.count_nodes_with(f"level{number}") != size:
+                sys.exit(f"{program} has not changed every node")
+    finally:
+        fleet.stop()
+
+
+def measure_replays(programs: list[tuple[Path, int | None]], folder: Path, size: int) -> None:
+    for number, (program, open_files) in enumerate(programs):
+        # Stock modules differ between releases, so each program configures a node of its own.
+        fleet = ReplayedFleet(program, folder / str(number), size)
+        try:
+            fleet.apply_first_node()
+            fleet.start_replays()
+        finally:
+            fleet.stop()
+        measure(fleet.workspace, program, open_files, *PLAN)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("suil", type=Path, metavar="SUIL")
     parser.add_argument("nodes", type=int, metavar="NODES")
-    parser.add_argument("--replay", action="store_true", help="replay the answer of one node, and only plan")
+    parser.add_argument("--replay", action="store_true", help="replay the answer of a real node, and only plan")
     parser.add_argument("--open-files", type=int, metavar="N", help="the limit of open files for SUIL")
     parser.add_argument("--against", type=Path, metavar="PROGRAM", help="also measure this suil")
     options = parser.parse_args()
     programs = [(options.suil.resolve(), options.open_files)]
     programs += [(options.against.resolve(), None)] if options.against else []
     with tempfile.TemporaryDirectory() as folder:
-        fleet = SimulatedFleet(programs[0][0], Path(folder), options.nodes)
-        try:
-            fleet.apply_first_node()
-            if options.replay:
-                fleet.start_replays()
-            else:
-                fleet.start_shells()
-            for program, open_files in programs:
-                measure(fleet, program, open_files, "plan", "--role", "web", "--detailed-exitcode")
-            for number, (program, open_files) in enumerate([] if options.replay else programs):
-                fleet.set_level(f"level{number}")
-                measure(fleet, program, open_files, "apply", "--role", "web", "--confirm")
-                if fleet.count_nodes_with(f"level{number}") != options.nodes:
-                    sys.exit(f"{program} has not changed every node")
-        finally:
-            fleet.stop()
+        (measure_replays if options.replay else measure_shells)(programs, Path(folder), options.nodes)
 
 
 if __name__ == "__main__":

@@ -104,7 +104,7 @@ impl HostRunObserver for HostProgressView {
                 progress.phase(node, &format!("{}/{of} {}", operation.id, mask.apply(&operation.change.title)));
             }
             HostRunEvent::Ended { .. }
-            | HostRunEvent::Sent { .. }
+            | HostRunEvent::Sent { .. } | HostRunEvent::Unproven { .. }
             | HostRunEvent::Printed { .. }
             | HostRunEvent::Applying { .. }
             | HostRunEvent::Undone { .. }

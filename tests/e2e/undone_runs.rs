@@ -35,6 +35,10 @@ fn a_node_restores_a_failing_service_by_itself_if_suil_dies() {
     suil.kill().and_then(|()| suil.wait()).expect("suil ends");
     run_on_node(NODE, "touch /run/end");
     wait_for_success(NODE, "grep -qx 'exec sleep infinity' /etc/a && systemctl is-active a");
+    let shown = workspace.suil(&["runs", "show", "--output", "json"]).expect(0);
+    let report: serde_json::Value = serde_json::from_str(&shown.stdout).expect("JSON");
+    let operation = &report["nodes"][0]["operations"][0];
+    assert_eq!([&operation["resource"], &operation["status"]], ["file /etc/a", "in doubt"]);
 }
 
 #[test]

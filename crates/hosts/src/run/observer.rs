@@ -16,6 +16,8 @@ pub enum HostRunEvent<'a> {
     Planned { node: &'a str, well: bool },
     /// The node may now start the operations up to `last` by itself, and no later one.
     Sent { node: &'a str, last: usize },
+    /// If the node loses suil before the end of `operation`, it may undo these earlier `operations` by itself.
+    Unproven { node: &'a str, operation: usize, operations: &'a [usize] },
     /// An operation starts.
     Starting { node: &'a str, operation: &'a Operation, of: usize },
     /// An operation ended. `problem` is set if it failed; `output` is the masked output of the node.

@@ -9,7 +9,7 @@ use super::step_sequence::{PlanStep, StepSequence, runs_alone};
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput, SessionStep};
 use crate::plan::{CommandGuard, Operation};
 use crate::run::for_each_node;
-use crate::run::guards::access_guard;
+use crate::run::guards::{access_guard, service_rollback};
 use crate::run::layer_runner;
 use crate::run::observer::HostRunEvent;
 use std::collections::BTreeSet;
@@ -98,7 +98,8 @@ impl<'a> NodeRun<'a> {
             );
             return self.settle_steps(progress, open).await;
         }
-        let mut operations = sequence.steps.iter().flat_map(|(step, _)| step.operations());
+        self.report_unproven(&sequence);
+let mut operations = sequence.steps.iter().flat_map(|(step, _)| step.operations());
         if operations.any(|operation| self.needs_guard_functions(operation)) {
             self.planned_node.session.load_guard().await;
         }
@@ -213,6 +214,21 @@ impl<'a> NodeRun<'a> {
             self.wait_on_node(attempts.delay).await?;
         }
         Ok(ScriptOutput::default())
+    }
+
+    /// Records which operations the guards of the node may undo without suil, for the case that suil is lost.
+    fn report_unproven(&self, sequence: &StepSequence<'a>) {
+        let operations = || sequence.steps.iter().flat_map(|(step, _)| step.operations());
+        let guarded = operations().filter(|operation| self.needs_guard_functions(operation));
+        let services = guarded.map(|operation| (operation.id, service_rollback::find_rollback_steps(&[operation], self.plan)));
+        let access = (sequence.last(), self.unproven.iter().copied().collect());
+        for (operation, mut ids) in BTreeSet::from_iter(services.chain([access])) {
+            ids.remove(&operation);
+            if !ids.is_empty() {
+                let (node, operations) = (&self.planned_node.node, &Vec::from_iter(ids));
+                self.runner.observer.event(&HostRunEvent::Unproven { node, operation, operations });
+            }
+        }
     }
 
     /// Records which operations the node may start, for the case that suil is killed.

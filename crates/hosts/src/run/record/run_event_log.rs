@@ -54,6 +54,12 @@ pub(crate) fn describe_event(event: &HostRunEvent<'_>) -> PlainValue {
             line.set("node", *node);
             line.set("operation", *last);
         }
+        HostRunEvent::Unproven { node, operation, operations } => {
+            line.set("event", "unproven");
+            line.set("node", *node);
+            line.set("operation", *operation);
+            line.set("operations", operations.iter().copied().map(PlainValue::from).collect::<PlainValue>());
+        }
         HostRunEvent::Starting { node, operation, .. } => {
             line.set("event", "starting");
             line.set("node", *node);

@@ -80,7 +80,7 @@ pub enum OperationStatus {
     /// It succeeded, and was undone after another one failed.
     Undone,
     Failed,
-    /// It began, and its result is unknown.
+    /// It began, and its result is unknown, or the node may have undone it.
     InDoubt,
     #[default]
     NotPerformed,
@@ -124,7 +124,8 @@ impl RunRecord {
         for (node, end) in ends {
             let operations =
                 by_node.remove(&node).and_then(|plan| plan.get("operations")).and_then(PlainValue::as_list);
-            let steps = operations.unwrap_or_default().iter().map(|op| told.to_report(&node, op, &end)).collect();
+            let mut steps: Vec<OperationReport> = operations.unwrap_or_default().iter().map(|op| told.to_report(&node, op, &end)).collect();
+            told.doubt_unproven(&node, &mut steps);
             nodes.push(NodeReport { node, end, steps, ..NodeReport::default() });
         }
         if head.state == HostRunState::Configs {
@@ -143,16 +144,19 @@ impl RunRecord {
 }
 
 /// The events of operations, by node and id.
+#[derive(Default)]
 struct OperationEvents<'a> {
     ended: HashMap<(&'a str, i64), &'a PlainValue>,
     /// For each node, the last operation that it may have started.
     begun: HashMap<&'a str, i64>,
     undone: HashSet<(&'a str, i64)>,
+    /// The events that name the operations which a node may undo by itself.
+    unproven: HashMap<&'a str, Vec<&'a PlainValue>>,
 }
 
 impl<'a> OperationEvents<'a> {
     fn from_events(events: &'a [PlainValue]) -> OperationEvents<'a> {
-        let mut told = OperationEvents { ended: HashMap::new(), begun: HashMap::new(), undone: HashSet::new() };
+        let mut told = OperationEvents::default();
         for event in events {
             let word = |key: &str| event.get(key).and_then(PlainValue::as_str);
             if let (Some("undone"), Some(node)) = (word("event"), word("node")) {
@@ -168,10 +172,23 @@ impl<'a> OperationEvents<'a> {
                 }
                 Some("sent") => drop(told.begun.insert(node, id)),
                 Some("ended") => drop(told.ended.insert((node, id), event)),
+Some("unproven") => told.unproven.entry(node).or_default().push(event),
                 _ => {}
             }
         }
         told
+    }
+
+    /// An operation that is done is still in doubt if the node may have undone it after it lost suil.
+    fn doubt_unproven(&self, node: &str, steps: &mut [OperationReport]) {
+        let read_id = |id: &PlainValue| usize::try_from(id.as_int()?).ok();
+        let open: HashSet<usize> = steps.iter().filter(|step| step.fate == OperationStatus::InDoubt).map(|step| step.id).collect();
+        let events = self.unproven.get(node).into_iter().flatten();
+        let events = events.filter(|event| event.get("operation").and_then(read_id).is_some_and(|id| open.contains(&id)));
+        let unproven: HashSet<usize> = events.filter_map(|event| event.get("operations")?.as_list()).flatten().filter_map(read_id).collect();
+        for step in steps.iter_mut().filter(|step| step.fate == OperationStatus::Done && unproven.contains(&step.id)) {
+            step.fate = OperationStatus::InDoubt;
+        }
     }
 
     fn to_report(&self, node: &str, operation: &PlainValue, end: &RecordedOutcome) -> OperationReport {
