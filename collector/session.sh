@@ -659,7 +659,9 @@ unset suil_early
 while read -r suil_verb suil_size suil_token; do
 	suil_text=
 	if [ "$suil_size" -gt 0 ]; then
-		suil_text=$(suil_take "$suil_size")
+		# The usual request takes one process instead of two.
+		[ "$suil_size" -le 65536 ] && suil_text=$(exec dd bs="$suil_size" count=1 iflag=fullblock 2>/dev/null) ||
+			suil_text=$(suil_take "$suil_size")
 		case $suil_text in *"#$suil_token") ;; *) exit 0 ;; esac
 	fi
 	case $suil_verb in job | ask | do) suil_settle ;; esac

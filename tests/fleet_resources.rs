@@ -146,7 +146,7 @@ fn performed(action: &OperationAction) -> String {
             Some(beside) => format!("{beside}.staged-{n}"),
             None => format!("/tmp/suil-test-{n}"),
         };
-        let bytes = base64::engine::general_purpose::STANDARD.encode(bytes);
+        let bytes = base64::engine::general_purpose::STANDARD.encode(&**bytes);
         text.push_str(&format!("printf %s {bytes} | base64 -d >{place}\n"));
         places.push(place);
     }

@@ -35,6 +35,7 @@ const CRATES: &[(&str, &[Room])] = &[
             ("module", &["edition", "resource"]),
             ("node", &["resource"]),
             ("plan", &["edition", "library", "catalogue", "resource", "module"]),
+            ("module_test", &["edition", "catalogue", "resource", "module", "plan"]),
             ("run", &["catalogue", "node", "plan"]),
         ],
     ),

@@ -9,8 +9,9 @@ from pathlib import Path
 from fleet_workspace import FIRST, FleetWorkspace, format_users, write
 
 FLEET = Path(__file__).resolve().parents[2] / "tests/fleet/fleet"
-ROLE = f"""modules: [accounts, cron, firewall, fail2ban, metrics, motd, nginx, packages, ssh, sysctl, updates, app]
+ROLE = f"""modules: [accounts, cron, files, firewall, fail2ban, metrics, nginx, packages, ssh, sysctl, updates, app]
 accounts: {{users: {format_users(8)}}}
+files: {{files: {{/etc/bench.conf: {{content: one}}}}}}
 firewall: {{allow: [{{port: 80}}]}}
 nginx: {{sites: [{{name: www.example.com, root: /srv/www}}]}}
 """

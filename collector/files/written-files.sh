@@ -1,4 +1,4 @@
-# shellcheck shell=sh disable=SC2154,SC2059
+# shellcheck shell=sh disable=SC2154,SC2059,SC2034
 # Writes the files of several operations together, with the same few programs for 1 file as for 200. The files are
 # complete, and have their owner and mode, in a private folder beside their final paths. Then they are renamed.
 
@@ -63,4 +63,37 @@ copy_attributes() {
     case $(stat -c %A ..) in ?????w* | ????????w*) fail "other users can write in the folder" ;; esac
     # shellcheck disable=SC2086 # plain names
     cp --attributes-only --preserve=all --no-preserve=links -- $write_old . 2>/dev/null && touch -- "$@" || exit 1
+}
+
+# unpack_entries FOLDER: after write_files_in, unpacks the upload, which is verified and open as 9. It has the new files and
+# folders in `new/`, and their lines for the journal and the list. These lines name paths below FOLDER, so it must be no symlink.
+unpack_entries() {
+    [ "${PWD%/*}" = "${1%/}" ] || fail "$1 leads through a symlink"
+    tar -xmf - </proc/self/fd/9 && cd new || exit 1
+}
+
+# set_new_access OWNER GROUP MODE PATH…
+set_new_access() {
+    write_owner=$1:$2 write_mode=$3
+    shift 3
+    chown -- "$write_owner" "$@" && chmod -- "0$write_mode" "$@" || exit 1
+}
+
+# put_entries NODE PATH…: gives the top level of the unpacked archive its final paths, or fails without a change.
+put_entries() {
+    managed_before "$1" ''
+    shift
+    for write_name; do
+        if [ -e "../../$write_name" ] || [ -L "../../$write_name" ]; then fail "$write_name was created after the plan was made"; fi
+    done
+    [ ! -s ../records ] || journal_write "$(cat ../records)$lib_newline"
+    managed_new=$(cat ../listed)$lib_newline
+    cat ../claims 2>/dev/null >>"$managed_claims" || :
+    sync -f . 2>/dev/null || sync
+    if ! mv -f -- "$@" ../..; then
+        for write_name; do [ -e "$write_name" ] || mv -- "../../$write_name" .; done
+        exit 1
+    fi
+    managed_later
+    cd ../.. && label -R "$@"
 }

@@ -43,9 +43,9 @@ suil_snap() {
 }
 
 # suil_net_state: prints the rules, links, addresses and routes, without counters and ages.
-suil_net_state() (
-	set +eu
+suil_net_state() {
 	{
+		set +eu
 		! need nft || nft list ruleset
 		for suil_tool in iptables ip6tables; do
 			echo "$suil_tool"
@@ -53,7 +53,7 @@ suil_net_state() (
 		done
 		! need ip || { ip -o link show up; ip -o addr show; ip -o -4 route show; ip -o -6 route show; }
 	} 2>/dev/null | sed -e "$suil_no_counters" -e "$suil_no_comments" -e "$suil_lasting_routes"
-)
+}
 
 # Scripts of sed that remove what changes by itself.
 suil_no_counters='s/packets [0-9]* bytes [0-9]*//; s/ valid_lft .*//; s/ tentative//; s/ optimistic//; s/ deprecated//'

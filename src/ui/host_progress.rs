@@ -104,7 +104,8 @@ impl HostRunObserver for HostProgressView {
                 progress.phase(node, &format!("{}/{of} {}", operation.id, mask.apply(&operation.change.title)));
             }
             HostRunEvent::Ended { .. }
-            | HostRunEvent::Sent { .. } | HostRunEvent::Unproven { .. }
+            | HostRunEvent::Sent { .. }
+            | HostRunEvent::Unproven { .. }
             | HostRunEvent::Printed { .. }
             | HostRunEvent::Applying { .. }
             | HostRunEvent::Undone { .. }

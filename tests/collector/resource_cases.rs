@@ -110,7 +110,7 @@ fn perform(shell: &Shell, action: &OperationAction) -> std::process::Output {
         let FileContent::Bytes(bytes) = &upload.content else { panic!("no stream here") };
         let beside = upload.beside.as_ref().expect("a place");
         let path = Path::new(beside).parent().expect("a folder").join(format!(".suil-{n}"));
-        std::fs::write(&path, bytes).expect("staged");
+        std::fs::write(&path, &**bytes).expect("staged");
         staged.push(path.to_str().expect("text").to_owned());
     }
     let words: Vec<&str> = staged.iter().map(String::as_str).collect();

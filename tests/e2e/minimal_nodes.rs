@@ -152,3 +152,23 @@ fn a_path_with_a_line_break_works_or_is_refused_with_its_place() {
         _ => assert!(ran.stderr.contains("modules/odd/code/main.star:2:"), "{}", ran.stderr),
     }
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_tree_gets_its_owner_with_any_tar_and_without_one() {
+    for (node, change, single_folders) in
+        [("debian1", "true", 1), ("busybox1", "true", 1), ("debian2", "rm /usr/bin/tar", 4)]
+    {
+        let workspace = FleetWorkspace::new(&[node]);
+        workspace.role("modules: [site]\n");
+        let tree = "tree('/srv/site', source = 'site', owner = 'deploy', group = '4712', mode = '0640')";
+        workspace.module("site", "Config = schema()\n", &format!("def resources(config):\n    return {tree}\n"));
+        (0..90)
+            .for_each(|number| workspace.write(&format!("modules/site/files/site/{}/{number}", number % 3), "page\n"));
+        run_on_node(node, change);
+        let log = workspace.suil(&["apply", "--node", node, "--confirm", "-vv"]).expect(0).stderr;
+        assert_eq!(log.matches("make_directory /srv/site").count(), single_folders, "{node}");
+        let access = run_on_node(node, "find /srv/site -exec stat -c '%U:%g %a' {} + | sort | uniq -c | tr -s ' '");
+        assert_eq!(access, " 90 deploy:4712 640\n 4 deploy:4712 750\n", "{node}");
+    }
+}

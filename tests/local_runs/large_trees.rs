@@ -1,6 +1,7 @@
 //! Tests a `tree` with more files than a plan can show.
 
 use crate::common::node_sandbox::NodeSandbox;
+use std::os::unix::fs::MetadataExt;
 
 fn build_sandbox() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
@@ -57,4 +58,38 @@ fn a_symlink_among_many_files_is_not_taken_for_its_target() {
             "set mode of @/site/1/1 through the symlink to @/folder/1"
         ]
     );
+}
+
+#[test]
+fn a_new_tree_arrives_in_one_archive_and_can_be_undone() {
+    let sandbox = build_sandbox();
+    let odd = ["-a b/it's \"é\" $x*", "back\\slash", &format!("{0}/{0}", "long".repeat(40))];
+    odd.iter().for_each(|name| sandbox.write(&format!("modules/demo/files/site/{name}"), "#!/bin/sh\n"));
+    let log = sandbox.apply(&["--confirm", "-vv"]).expect(0).stderr;
+    assert_eq!(["unpack_entries", "write_files_in", "put_file "].map(|word| log.matches(word).count()), [1, 1, 0]);
+    let mode = |path: &str| sandbox.node().join("site").join(path).metadata().expect(path).mode() & 0o7777;
+    assert_eq!([mode("0"), mode("0/2"), mode(odd[0]), mode(odd[1]), mode(odd[2])], [0o755, 0o644, 0o755, 0o755, 0o755]);
+    assert_eq!((sandbox.read_node_file("site/1/599").as_str(), sandbox.performed().len()), ("page 599\n", 608));
+    assert_eq!(sandbox.managed_list().matches(" made\n").count(), 608);
+    assert!(sandbox.apply(&["--confirm"]).expect(0).stdout.contains("nothing to do"));
+
+    sandbox.suil(&["undo", "--role", "demo", "--confirm"]).expect(0);
+    assert!(!sandbox.node().join("site").exists());
+    assert_eq!(sandbox.managed_list(), "");
+}
+
+#[test]
+fn an_archive_does_not_replace_a_folder_that_has_appeared_meanwhile() {
+    let sandbox = build_sandbox();
+    let early = "command('early', run = 'mkdir -p @/site/1; echo own >@/site/1/own', unless = 'test -e @/site')";
+    sandbox.module(
+        "demo",
+        "",
+        &format!("def resources(config):\n    return [{early}, tree('@/site', source = 'site')]\n"),
+    );
+    let log = sandbox.apply(&["--confirm", "-vv"]).expect(0).stderr;
+    assert_eq!(log.matches("unpack_entries").count(), 1);
+    assert_eq!(["site/1/own", "site/1/599"].map(|path| sandbox.read_node_file(path)), ["own\n", "page 599\n"]);
+    assert!(sandbox.managed_list().contains("@/site/1 found\n"), "{}", sandbox.managed_list());
+    assert_eq!(std::fs::read_dir(sandbox.node().join("site")).expect("a folder").count(), 2);
 }

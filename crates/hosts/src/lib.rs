@@ -11,7 +11,7 @@
 //! - [`plan`]: compares what is wanted with what was found;
 //! - [`run`]: applies a plan, checks the result and records it.
 //!
-//! [`edition`] has the differences between the editions of a workspace.
+//! [`edition`] has the differences between the editions of a workspace, and [`module_test`] runs the tests of a module.
 //!
 //! Begin reading at [`catalogue::Catalogue::build`], then [`run`].
 
@@ -22,6 +22,7 @@ pub mod catalogue;
 pub mod edition;
 pub mod library;
 pub mod module;
+pub mod module_test;
 pub mod node;
 pub mod plan;
 pub mod resource;

@@ -110,6 +110,7 @@ fn apply_selection(options: &ApplyOptions, saved: Option<&ExpectedPlan>, context
         undo_on_failure: options.undo_on_failure,
         taken_over: options.take_over.clone(),
         accepted: options.accept.clone(),
+        batch: rolling.batch.clone(),
         saved_form: saved
             .map(|plan| SavedForm::Given(plan.digests.clone()))
             .or(options.out.as_ref().map(|_| SavedForm::New)),

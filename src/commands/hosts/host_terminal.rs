@@ -25,6 +25,7 @@ pub fn build_run_options(context: &CliContext, mode: RunMode, parallel: u16) -> 
         purpose: describe_invocation(context.reason.as_deref()),
         operation_limit: OPERATION_LIMIT,
         login_user: context.login_user.clone(),
+        batch: Vec::new(),
         ..HostRunOptions::default()
     }
 }

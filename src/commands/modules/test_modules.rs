@@ -1,9 +1,5 @@
 //! The tests of modules, without a node.
 
-mod absent_facts;
-mod test_case;
-mod test_runner;
-
 use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::project::workspace::loaded_workspace::unknown_module_problem;
@@ -12,7 +8,7 @@ use std::path::Path;
 use suil_base::core::{Mask, PlainValue, Problem, Problems, problem};
 use suil_hosts::library::{ModuleDir, ModuleOrigin};
 use suil_hosts::module::Module;
-use test_case::ModuleTestCase;
+use suil_hosts::module_test::{ModuleTestCase, run_case};
 
 /// The result of one test.
 struct ModuleTestResult {
@@ -92,7 +88,7 @@ fn run_module_tests(
         let test = Path::new(file).file_stem().map(|s| s.to_string_lossy().into_owned()).unwrap_or_default();
         let bytes = dir.read(&path)?.unwrap_or_default();
         let problems = match ModuleTestCase::read(&dir.name, &test, &dir.display_path(&path), &bytes) {
-            Ok(case) => test_runner::run_case(module, &case, warnings),
+            Ok(case) => run_case(module, &case, warnings),
             Err(problems) => problems,
         };
         done.push(ModuleTestResult { module: dir.name.clone(), test, problems });

@@ -20,7 +20,7 @@ mod schema;
 mod secret_trials;
 mod shell_programs;
 mod signature;
-mod source_digests;
+mod source_files;
 #[cfg(test)]
 mod template_tests;
 #[cfg(test)]
@@ -70,7 +70,7 @@ struct ModuleInner {
     program: OnceLock<Result<Option<Arc<ModuleProgram>>>>,
     templates: OnceLock<suil_base::template::ModuleTemplates>,
     contents: OnceLock<Result<signature::ModuleFileDigests, Problem>>,
-    digests: source_digests::SourceDigests,
+    source_files: source_files::SourceFiles,
     read_modules: OnceLock<Vec<String>>,
     /// The results of `declares_facts` and `takes_facts`.
     fact_usage: OnceLock<(bool, bool)>,
@@ -100,7 +100,7 @@ impl Module {
             program: OnceLock::new(),
             templates: OnceLock::new(),
             contents: OnceLock::new(),
-            digests: source_digests::SourceDigests::default(),
+            source_files: source_files::SourceFiles::default(),
             read_modules: OnceLock::new(),
             fact_usage: OnceLock::new(),
             unrunnable: OnceLock::new(),
@@ -326,7 +326,7 @@ impl Module {
     }
 
     fn load_digests(&self) -> Result<&signature::ModuleFileDigests, Problem> {
-        let read = || signature::digest_files(&self.inner.files, self.inner.others.as_ref());
+        let read = || signature::digest_files(&self.inner.files, self.inner.others.as_ref(), &self.inner.source_files);
         self.inner.contents.get_or_init(read).as_ref().map_err(Problem::clone)
     }
 

@@ -1,5 +1,6 @@
 //! Trial runs of module code with other secrets. A text that changes in a trial is derived from a secret.
 
+use super::module_config::RevealedConfig;
 use super::{Module, ModuleConfig};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -59,7 +60,15 @@ impl ModuleConfig {
     /// The plaintexts of its secrets, without placeholders.
     pub(super) fn list_secrets(&self) -> Vec<Zeroizing<String>> {
         let mut secrets = Vec::new();
-        visit_secrets(&mut self.plain.clone().0, &self.public, &mut |text| secrets.push(text.clone().into()));
+        for (key, value) in self.plain.as_map().into_iter().flatten() {
+            // Only values with secrets are copied: another one may list thousands of nodes.
+            let public = self.public.get(key).unwrap_or(&PlainValue::Null);
+            if value != public {
+                visit_secrets(&mut RevealedConfig(value.clone()).0, public, &mut |text| {
+                    secrets.push(text.clone().into())
+                });
+            }
+        }
         secrets
     }
 }

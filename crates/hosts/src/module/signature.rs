@@ -1,5 +1,6 @@
 //! A module's signature: the digest of all files that affect its behaviour.
 
+use super::source_files::{DiskFile, SourceFiles};
 use sha2::{Digest, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -12,26 +13,24 @@ const FOLDERS: [&str; 6] = ["code", "data", "facts", "files", "scripts", "templa
 pub type ModuleFileDigests = BTreeMap<String, (u64, String)>;
 
 /// Reads all files that affect the module's behaviour, with the code of other modules that it loads.
-pub fn digest_files(files: &Arc<dyn ModuleFiles>, others: Option<&ModuleFinder>) -> Result<ModuleFileDigests, Problem> {
+pub fn digest_files(
+    files: &Arc<dyn ModuleFiles>,
+    others: Option<&ModuleFinder>,
+    sources: &SourceFiles,
+) -> Result<ModuleFileDigests, Problem> {
     let mut paths = vec!["requires.yaml".to_owned()];
     for folder in FOLDERS {
         paths.extend(files.walk(folder)?);
     }
-    let mut contents = ModuleFileDigests::new();
-    for path in paths {
-        if let Some(found) = digest_file(&**files, &path)? {
-            contents.insert(path, found);
-        }
-    }
+    let mut contents = digest_paths(&**files, &paths, sources)?;
     let mut open = vec![files.clone()];
     let mut seen = BTreeSet::new();
     while let (Some(files), Some(find)) = (open.pop(), others) {
         for name in list_loaded_modules(&*files)?.into_iter().filter(|name| seen.insert(name.clone())) {
             // If the module does not exist, `load()` fails.
             let Some(other) = find(LoadScope::Workspace, &name) else { continue };
-            for path in other.walk("code")?.into_iter().chain(other.walk("scripts")?) {
-                contents.extend(digest_file(&*other, &path)?.map(|found| (format!("@modules//{name}/{path}"), found)));
-            }
+            let code = digest_paths(&*other, &[other.walk("code")?, other.walk("scripts")?].concat(), sources)?;
+            contents.extend(code.into_iter().map(|(path, found)| (format!("@modules//{name}/{path}"), found)));
             open.push(other);
         }
     }
@@ -47,15 +46,20 @@ pub fn compute_signature(contents: &ModuleFileDigests) -> String {
     format!("sha256:{}", digest::to_hex(&hash.finalize()))
 }
 
-/// The size and digest of a file. A file on the disk is streamed, since those in `files/` may be large.
-fn digest_file(files: &dyn ModuleFiles, path: &str) -> Result<Option<(u64, String)>, Problem> {
-    if let Some(real) = files.real_path(path)
-        && let Ok(file) = std::fs::File::open(&real)
-        && file.metadata().is_ok_and(|meta| meta.is_file())
-    {
-        return digest::sha256_reader(file).map(Some).map_err(|e| Problem::io("read", &files.display_path(path), &e));
-    }
-    Ok(files.read(path)?.map(|bytes| (bytes.len() as u64, digest::sha256(&bytes))))
+/// The digests of those `paths` that exist.
+fn digest_paths(
+    files: &dyn ModuleFiles,
+    paths: &[String],
+    sources: &SourceFiles,
+) -> Result<ModuleFileDigests, Problem> {
+    let digests = DiskFile::map_all(files, paths, |path, found| match found {
+        Some(found) => {
+            sources.digest(&found).map(Some).map_err(|error| Problem::io("read", &files.display_path(path), &error))
+        }
+        None => Ok(files.read(path)?.map(|bytes| (bytes.len() as u64, digest::sha256(&bytes)))),
+    });
+    let existing = paths.iter().zip(digests).filter_map(|(path, found)| Some((path, found.transpose()?)));
+    existing.map(|(path, found)| Ok((path.clone(), found?))).collect()
 }
 
 #[cfg(test)]
@@ -73,7 +77,7 @@ mod tests {
         let base = [("code/main.star", "a"), ("data/main.yaml", "b"), ("requires.yaml", "c")];
         let of = |more: &[(&'static str, &'static str)]| {
             let files: Arc<dyn ModuleFiles> = Memory::of(base.iter().chain(more).copied());
-            compute_signature(&digest_files(&files, Some(&others)).expect("contents"))
+            compute_signature(&digest_files(&files, Some(&others), &SourceFiles::default()).expect("contents"))
         };
         let plain = of(&[]);
         assert_eq!(plain.len(), "sha256:".len() + 64);

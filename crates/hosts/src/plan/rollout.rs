@@ -12,6 +12,15 @@ pub enum NodeCount {
     Percent(usize),
 }
 
+impl std::fmt::Display for NodeCount {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            NodeCount::Nodes(count) => write!(f, "{count}"),
+            NodeCount::Percent(share) => write!(f, "{share}%"),
+        }
+    }
+}
+
 impl NodeCount {
     /// Reads `3` or `25%`.
     pub fn parse(text: &str) -> Option<NodeCount> {

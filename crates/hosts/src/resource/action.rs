@@ -2,9 +2,7 @@
 
 use super::files::file::build_put_script;
 use super::packages::package_transaction::PackageTransaction;
-use super::{ControlDownload, SavedLayerPlan};
-use std::path::PathBuf;
-use std::sync::Arc;
+use super::{FileContent, SavedLayerPlan};
 use suil_base::core::shell;
 
 /// The code that runs on the node: a POSIX sh script as root, with the functions of `collector/`, `LC_ALL=C`, the sbin
@@ -28,6 +26,11 @@ pub enum ActionCode {
     },
     /// Replaces a file with the only upload. `access` is `OWNER GROUP MODE`, quoted for sh.
     WriteFile {
+        path: String,
+        access: String,
+    },
+    /// Creates a folder, and the missing folders above it. `access` as for a file.
+    MakeDirectory {
         path: String,
         access: String,
     },
@@ -90,6 +93,7 @@ impl OperationAction {
         match &self.code {
             ActionCode::Call { function, args } => call(*function, args.iter().map(String::as_str).collect()),
             ActionCode::WriteFile { path, access } => build_put_script(path, access, None, None),
+            ActionCode::MakeDirectory { path, access } => format!("make_directory {} {access}\n", shell::quote(path)),
             ActionCode::Packages(transaction) => transaction.to_script(),
             ActionCode::PackageUpdates => "package_updates\n\
                 if reboot_why; then printf 'a restart is required: %s\\n' \"$reboot_reason\"; fi\n"
@@ -171,45 +175,4 @@ pub struct FileUpload {
     pub content: FileContent,
     /// The path beside which the upload is staged, so that a rename is atomic; `None`: in the session's private folder.
     pub beside: Option<String>,
-}
-
-/// The content of a file on a node.
-#[derive(Clone, PartialEq, Eq)]
-pub enum FileContent {
-    Bytes(Arc<[u8]>),
-    /// A file of the control machine. It is streamed, never read into memory as a whole.
-    File {
-        path: PathBuf,
-        size: u64,
-        sha256: String,
-    },
-    /// A file of another server, which the control machine downloads right before the operation.
-    Download(Arc<ControlDownload>),
-}
-
-impl FileContent {
-    /// The digest; empty for a download without one.
-    pub fn sha256(&self) -> String {
-        match self {
-            FileContent::Bytes(bytes) => suil_base::core::digest::sha256(bytes),
-            FileContent::File { sha256, .. } => sha256.clone(),
-            FileContent::Download(download) => download.sha256.clone().unwrap_or_default(),
-        }
-    }
-
-    /// The size; 0 for a download.
-    pub fn size(&self) -> u64 {
-        match self {
-            FileContent::Bytes(bytes) => bytes.len() as u64,
-            FileContent::File { size, .. } => *size,
-            FileContent::Download(_) => 0,
-        }
-    }
-}
-
-impl std::fmt::Debug for FileContent {
-    /// Never prints the bytes: they may contain a secret.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "Content({} bytes)", self.size())
-    }
 }

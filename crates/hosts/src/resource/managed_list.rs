@@ -7,6 +7,7 @@
 use super::trigger_list::{escape_word, unescape_word};
 use super::{FactRequest, Facts, ResourceId};
 use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::shell;
 
 /// The kind of an entry for a user's membership in a group. Its name is `USER: GROUP`.
@@ -33,10 +34,14 @@ impl ManagedOrigin {
 pub struct ManagedList {
     /// False if only an older suil has changed the node. Then all its resources count as found.
     pub exists: bool,
-    entries: BTreeMap<ResourceId, ManagedOrigin>,
+    entries: Arc<BTreeMap<ResourceId, ManagedOrigin>>,
     /// Invalid lines. Their resources count as found.
     pub broken: Vec<String>,
 }
+
+/// The list that was read last, with its text. Many resources ask for the list, and it may have thousands of lines.
+#[derive(Clone, Debug, Default)]
+pub struct ManagedListCache(Arc<Mutex<Option<(Vec<u8>, ManagedList)>>>);
 
 /// The kind of the request for the list.
 pub const FACT: &str = "managed";
@@ -52,15 +57,25 @@ impl ManagedList {
     /// # Errors
     /// The list could not be read; the message is the node's.
     pub fn read(facts: &Facts) -> Result<Option<ManagedList>, String> {
-        let request = facts.iter().map(|(request, _)| request).find(|request| request.kind == FACT);
+        let next = facts.answers.range(FactRequest::new(FACT, [])..).next();
+        let request = next.map(|(request, _)| request).filter(|request| request.kind == FACT);
         let fields = facts.known_fields(request.unwrap_or(&request_managed_list("")))?;
         match fields.text("state").as_deref() {
             Some("nowhere") => return Ok(None),
             Some("nothing") => return Ok(Some(ManagedList::default())),
             _ => {}
         }
-        let mut list = ManagedList { exists: true, ..ManagedList::default() };
-        for line in fields.text("managed").unwrap_or_default().lines() {
+        let text = fields.bytes("managed").unwrap_or_default();
+        let mut cache = facts.managed_list.0.lock().unwrap_or_else(PoisonError::into_inner);
+        cache.take_if(|(known, _)| known != text);
+        let (_, list) =
+            cache.get_or_insert_with(|| (text.to_vec(), ManagedList::parse(&String::from_utf8_lossy(text))));
+        Ok(Some(list.clone()))
+    }
+
+    fn parse(text: &str) -> ManagedList {
+        let (mut entries, mut broken) = (BTreeMap::new(), Vec::new());
+        for line in text.lines() {
             let words: Vec<String> = line.split('\t').map(unescape_word).collect();
             let origins = [ManagedOrigin::Made, ManagedOrigin::Found];
             let entry = match words.as_slice() {
@@ -68,11 +83,11 @@ impl ManagedList {
                 _ => None,
             };
             match entry {
-                Some((kind, name, origin)) => drop(list.entries.insert(ResourceId::new(kind, name), origin)),
-                None => list.broken.push(line.to_owned()),
+                Some((kind, name, origin)) => drop(entries.insert(ResourceId::new(kind, name), origin)),
+                None => broken.push(line.to_owned()),
             }
         }
-        Ok(Some(list))
+        ManagedList { exists: true, entries: Arc::new(entries), broken }
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&ResourceId, ManagedOrigin)> {
@@ -160,18 +175,34 @@ impl ManagedListUpdate {
         self.build_scripts(node, "managed_later\n")
     }
 
+    /// For paths that are known to be missing: the lines for the list, and the claims that `managed_recover` reads.
+    pub fn format_new_entries(&self) -> [String; 2] {
+        let (mut entries, mut claims) = (String::new(), String::new());
+        for (key, origin, path) in self.list_changes() {
+            entries.extend([&key, "\t", origin, "\n"]);
+            if !path.is_empty() {
+                claims.extend([&key, "\t", path, "\n"]);
+            }
+        }
+        [entries, claims]
+    }
+
+    /// Each change as the node reads it: kind and name, the origin, and the path or nothing.
+    fn list_changes(&self) -> impl Iterator<Item = (String, &'static str, &str)> {
+        self.changes.iter().map(|(id, (origin, path))| {
+            // The node tests the path literally, so a path that needs escapes is left out.
+            let path = path.as_deref().filter(|path| escape_word(path) == **path).unwrap_or_default();
+            let key = format!("{}\t{}", escape_word(id.kind()), escape_word(id.name()));
+            (key, origin.map_or("gone", ManagedOrigin::word), path)
+        })
+    }
+
     fn build_scripts(&self, node: &str, end: &str) -> [String; 2] {
         if self.is_empty() {
             return Default::default();
         }
-        let line = |(id, (origin, path)): (&ResourceId, &(Option<ManagedOrigin>, Option<String>))| {
-            let (kind, name) = (id.kind(), id.name());
-            let origin = origin.map_or("gone", ManagedOrigin::word);
-            // The script tests the path literally, so a path that needs escapes is left out.
-            let path = path.as_deref().filter(|path| escape_word(path) == **path).unwrap_or_default();
-            format!("{}\t{}\t{origin}\t{path}\n", escape_word(kind), escape_word(name))
-        };
-        let lines: String = self.changes.iter().map(line).collect();
+        let lines: String =
+            self.list_changes().map(|(key, origin, path)| format!("{key}\t{origin}\t{path}\n")).collect();
         let words = [escape_word(node), lines].map(|word| shell::quote(&word));
         let content = |path: &String| format!("managed_content {}\n", shell::join([path.as_str(), &escape_word(path)]));
         let contents: String = self.contents.iter().map(content).collect();

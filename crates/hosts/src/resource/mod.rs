@@ -17,6 +17,7 @@ pub mod fact;
 mod fact_protocol;
 mod fact_simulation;
 pub mod fetch;
+mod file_content;
 pub mod files;
 mod kind;
 pub mod kinds;
@@ -41,7 +42,7 @@ mod undo;
 
 pub use accounts::authorized_key::parse_public_key;
 pub use accounts::user::to_user_id;
-pub use action::{ActionCode, FileContent, FileUpload, OperationAction, ServiceStep};
+pub use action::{ActionCode, FileUpload, OperationAction, ServiceStep};
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
 pub use build_resource::build_resource;
 pub use change::{
@@ -54,6 +55,7 @@ pub use effects::{Effect, PlannedEffects};
 pub use fact::{FactAnswer, FactFields, FactRequest, Facts};
 pub use fetch::checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRevision};
 pub use fetch::web_source::ControlDownload;
+pub use file_content::FileContent;
 pub use files::file::is_reported_file;
 pub use files::path_conflict::find_conflicts;
 pub use kind::{

@@ -41,7 +41,7 @@ fn a_sudo_rule_is_checked_by_sudo_before_it_is_put_there() {
                 `visudo -c -q -f %s` refused the new content'\nput_file \"$1\" /etc/sudoers.d/deploy root root 0440\n";
     assert_eq!(change.action.to_script(), want);
     let [upload] = change.action.uploads.as_slice() else { panic!("one upload") };
-    assert_eq!(upload.content, FileContent::Bytes(Arc::from(b"deploy ALL=(ALL:ALL) NOPASSWD: ALL\n".as_slice())));
+    assert_eq!(upload.content, FileContent::Bytes(b"deploy ALL=(ALL:ALL) NOPASSWD: ALL\n".as_slice().into()));
 }
 
 #[test]
@@ -191,7 +191,7 @@ fn a_force_asserts_what_already_matches() {
 
 #[test]
 fn a_content_that_is_no_text_or_not_to_be_shown_is_a_digest_in_the_diff() {
-    let binary = FileContent::Bytes(Arc::from(b"s3cret\0".as_slice()));
+    let binary = FileContent::Bytes(b"s3cret\0".as_slice().into());
     for (attributes, content) in [("{}", Some(binary)), ("{content: s3cret, diff: false}", None)] {
         let yaml = PlainValue::from_yaml(attributes).expect("yaml");
         let resources = [build_resource("file", "/d/f", &yaml, content, None).expect("built")];

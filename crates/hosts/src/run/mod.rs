@@ -120,6 +120,8 @@ pub struct HostRunOptions {
     pub accepted: Vec<String>,
     /// Set if the plan is saved, or compared with a saved one.
     pub saved_form: Option<SavedForm>,
+    /// The sizes of `--batch`, for the command that continues a stopped run.
+    pub batch: Vec<crate::plan::NodeCount>,
     /// The time in which a node must be read.
     pub plan_timeout: Option<Duration>,
     /// True if lookups use the facts in `facts/`, and log in to no other node.
@@ -161,7 +163,11 @@ impl HostRunOptions {
             (RunMode::Undo, Some(node)) => format!("run `suil undo --node {node}{flags}` to continue"),
             (RunMode::Undo, None) => "run `suil undo` with `--node` and the nodes that are left".to_owned(),
             (_, Some(node)) => format!("run `suil apply --node {node}{flags}` to continue"),
-            (_, None) => format!("run `suil apply --failed{flags}` to continue"),
+            (_, None) if self.batch.is_empty() => format!("run `suil apply --failed{flags}` to continue"),
+            (_, None) => {
+                let sizes = Vec::from_iter(self.batch.iter().map(ToString::to_string)).join(",");
+                format!("run `suil apply --failed --batch {sizes}{flags}` to continue")
+            }
         }
     }
 }

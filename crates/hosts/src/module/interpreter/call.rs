@@ -11,6 +11,7 @@ use super::resource_value::ResourceValue;
 use super::starlark_error::{StarlarkSources, from_starlark_error};
 use super::value_conversion::{to_plain_value, to_starlark, type_name};
 use crate::module::declared_fact::DeclaredFact;
+use crate::module::source_files::DiskFile;
 use crate::module::wrong_declaration::WrongDeclaration;
 use crate::module::{ModuleConfig, ModuleInner, ResourceBuilder};
 use crate::resource::{FileContent, Resource};
@@ -24,9 +25,6 @@ use std::cell::RefCell;
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem, Problems};
 use suil_base::template::check_relative_path;
-
-/// Larger files of a module are streamed from the disk.
-const HELD: usize = 1 << 20;
 
 /// Data for built-in functions while a function of the module runs.
 #[derive(ProvidesStaticType)]
@@ -84,46 +82,50 @@ impl ModuleContext {
             wrong(format!("source `{path}` is outside the module")).expected("expected a path inside `files/`")
         })?;
         let path = format!("files/{path}");
-        if let Some(real) = inner.files.real_path(&path)
-            && let Ok(meta) = std::fs::metadata(&real)
-            && meta.is_file()
-        {
-            let explain = |error| Problem::io("read", &inner.files.display_path(&path), &error);
-            if meta.len() <= HELD as u64 {
-                return Ok(FileContent::Bytes(suil_base::core::file::read(&real).map_err(explain)?.into()));
-            }
-            let (size, sha256) = inner.digests.get(&real, &meta).map_err(explain)?;
-            return Ok(FileContent::File { path: real, size, sha256 });
-        }
-        match inner.files.read(&path)? {
-            Some(bytes) => Ok(FileContent::Bytes(bytes)),
-            None => {
-                let known = inner.files.walk("files")?;
-                let problem = wrong(format!("file `{}` does not exist", inner.files.display_path(&path).display()));
-                Err(match suil_base::core::nearest::find_nearest(&path, known.iter().map(String::as_str)) {
-                    Some(near) => problem.help(format!("did you mean `{}`?", near.trim_start_matches("files/"))),
-                    None => problem,
-                })
-            }
-        }
+        inner.read_source(&path, DiskFile::find(&*inner.files, &path))
     }
 
-    /// The files in a folder under `files/`, as paths from that folder.
-    pub fn list_source_files(&self, folder: &str) -> Result<Vec<String>, Problem> {
+    /// The files in a folder under `files/`, with their paths from that folder.
+    pub fn read_source_folder(&self, folder: &str) -> Result<Vec<(String, FileContent)>, Problem> {
         let inner = &self.inner;
         let wrong = |text: String| Problem::new(format!("module `{}`: {text}", inner.name));
         check_relative_path(folder).ok_or_else(|| {
             wrong(format!("source `{folder}` is outside the module")).expected("expected a folder inside `files/`")
         })?;
-        let folder = format!("files/{folder}");
-        let files = inner.files.walk(&folder)?;
-        let files: Vec<String> =
-            files.iter().filter_map(|path| Some(path.strip_prefix(&folder)?.strip_prefix('/')?.to_owned())).collect();
-        match files.is_empty() {
-            true => Err(wrong(format!("folder `{}` has no files", inner.files.display_path(&folder).display()))
-                .expected("expected a folder with at least one file")),
-            false => Ok(files),
+        let folder = format!("files/{}", folder.trim_end_matches('/'));
+        let paths = inner.files.walk(&folder)?;
+        if paths.is_empty() {
+            return Err(wrong(format!("folder `{}` has no files", inner.files.display_path(&folder).display()))
+                .expected("expected a folder with at least one file"));
         }
+        let read = |path: &str, found| {
+            let content = inner.read_source(path, found)?;
+            // The content keeps its digest, and here all cores compute them.
+            content.sha256();
+            Ok((path.strip_prefix(&folder).unwrap_or(path).trim_start_matches('/').to_owned(), content))
+        };
+        DiskFile::map_all(&*inner.files, &paths, read).into_iter().collect()
+    }
+}
+
+impl ModuleInner {
+    /// `found` is the file at `path`, if it is on the disk.
+    fn read_source(&self, path: &str, found: Option<DiskFile>) -> Result<FileContent, Problem> {
+        if let Some(found) = found {
+            return self
+                .source_files
+                .read(found)
+                .map_err(|error| Problem::io("read", &self.files.display_path(path), &error));
+        }
+        if let Some(bytes) = self.files.read(path)? {
+            return Ok(FileContent::Bytes(bytes.to_vec().into()));
+        }
+        let (known, shown) = (self.files.walk("files")?, self.files.display_path(path));
+        let problem = Problem::new(format!("module `{}`: file `{}` does not exist", self.name, shown.display()));
+        Err(match suil_base::core::nearest::find_nearest(path, known.iter().map(String::as_str)) {
+            Some(near) => problem.help(format!("did you mean `{}`?", near.trim_start_matches("files/"))),
+            None => problem,
+        })
     }
 }
 

@@ -11,7 +11,6 @@ use crate::resource::{
     Effect, FileContent, OperationAction, OperationVerb, ReplacedFile, ResourceChange, ResourceDiff, TextDiff,
 };
 use starlark::values::Value;
-use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, Problems, shell};
 
 /// Larger contents are not shown in the plan.
@@ -86,7 +85,7 @@ fn take_content<'v>(
             return Err(problem.expected("expected only one of `content`, `source`, `template`").into());
         }
     };
-    Ok(FileContent::Bytes(Arc::from(text.as_bytes())))
+    Ok(FileContent::Bytes(text.as_bytes().into()))
 }
 
 /// The arguments of `put_file`: owner, group and mode, or `-` to keep those of an existing file.

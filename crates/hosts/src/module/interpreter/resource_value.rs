@@ -49,8 +49,17 @@ fn has_content(kind: &str) -> bool {
 
 /// Declares one resource, or one for each of several names.
 pub fn declare_resource<'v>(
+    args: StarlarkArguments<'v>,
+    call: StarlarkCallContext<'v, '_>,
+) -> Result<Value<'v>, Problems> {
+    declare_with_content(args, call, None)
+}
+
+/// The same, with the content of `source` if the caller has read it.
+pub fn declare_with_content<'v>(
     mut args: StarlarkArguments<'v>,
     call: StarlarkCallContext<'v, '_>,
+    known: Option<FileContent>,
 ) -> Result<Value<'v>, Problems> {
     let kind = args.function.clone();
     let Some(context) = call.context else {
@@ -61,7 +70,10 @@ pub fn declare_resource<'v>(
     };
     let (names, several) = take_names(&mut args)?;
     let source = args.named.get("source").and_then(|value| value.unpack_str()).map(str::to_owned);
-    let content = take_content(&kind, &mut args, &call)?;
+    let content = match known {
+        Some(content) => args.take("source").and(Some(content)),
+        None => take_content(&kind, &mut args, &call)?,
+    };
     let mut attributes = PlainValue::map();
     let mut problems = Problems::new();
     for (name, value) in &args.named {
@@ -185,7 +197,7 @@ fn take_content<'v>(
         return Err(args.problem("`vars` is given without `template`").into());
     }
     if let Some(text) = text {
-        return Ok(Some(FileContent::Bytes(Arc::from(text.as_bytes()))));
+        return Ok(Some(FileContent::Bytes(text.as_bytes().into())));
     }
     if let Some(source) = source {
         return Ok(Some(context.source(&source).map_err(|p| add_call_place(p, args))?));
@@ -196,7 +208,7 @@ fn take_content<'v>(
         Some(value) => to_plain_value(value).map_err(|found| args.problem(format_args!("`vars` cannot be {found}")))?,
     };
     let text = context.render(&template, vars, take_dialect(args)?).map_err(|p| add_call_place(p, args))?;
-    Ok(Some(FileContent::Bytes(Arc::from(text.as_bytes()))))
+    Ok(Some(FileContent::Bytes(text.as_bytes().into())))
 }
 
 /// Adds the place of the call to a problem: as a note if the problem has a place of its own.

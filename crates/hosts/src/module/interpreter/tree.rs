@@ -2,7 +2,7 @@
 
 use super::arguments::StarlarkArguments;
 use super::builtin::StarlarkCallContext;
-use super::resource_value::{add_call_place, declare_resource};
+use super::resource_value::{add_call_place, declare_with_content};
 use crate::resource::FileContent;
 use crate::resource::files::path::{format_mode, parse_mode};
 use indexmap::IndexMap;
@@ -44,38 +44,42 @@ pub fn declare_tree<'v>(
     args.reject_unused()?;
     // Users who may read a file may enter its folder, and run it if it is a script.
     let open = format_mode(bits | (bits & 0o444) >> 2);
-    let files = context.list_source_files(&source).map_err(|problem| add_call_place(problem, &args))?;
+    let files = context.read_source_folder(&source).map_err(|problem| add_call_place(problem, &args))?;
     let heap = call.heap;
-    let declare = |kind: &str, path: &str, own: &[(&str, Value<'v>)]| {
+    let declare = |kind: &str, path: &str, own: &[(&str, Value<'v>)], content| {
         let named: IndexMap<String, Value<'v>> =
             shared.iter().chain(own).map(|(key, value)| ((*key).to_owned(), *value)).collect();
         let arguments = StarlarkArguments::new(kind.to_owned(), vec![heap.alloc(path)], named, args.place);
-        declare_resource(arguments, StarlarkCallContext { heap, context: call.context, calls: call.calls.clone() })
+        declare_with_content(
+            arguments,
+            StarlarkCallContext { heap, context: call.context, calls: call.calls.clone() },
+            content,
+        )
     };
     let parents = |file: &str| {
         file.match_indices('/').filter_map(|(end, _)| file.get(..end).map(str::to_owned)).collect::<Vec<_>>()
     };
-    let folders: BTreeSet<String> = files.iter().flat_map(|file| parents(file)).collect();
+    let folders: BTreeSet<String> = files.iter().flat_map(|(file, _)| parents(file)).collect();
     let folder_mode: Vec<(&str, Value<'v>)> = mode.iter().map(|_| ("mode", heap.alloc(open.as_str()))).collect();
     let mut own = folder_mode.clone();
     if only {
-        let ids: Vec<String> = files.iter().map(|file| format!("file {folder}/{file}")).collect();
+        let ids: Vec<String> = files.iter().map(|(file, _)| format!("file {folder}/{file}")).collect();
         own.push(("only", heap.alloc(AllocList(ids.iter().map(String::as_str)))));
     }
-    let mut made = vec![declare("directory", &folder, &own)?];
+    let mut made = vec![declare("directory", &folder, &own, None)?];
     for inner in &folders {
-        made.push(declare("directory", &format!("{folder}/{inner}"), &folder_mode)?);
+        made.push(declare("directory", &format!("{folder}/{inner}"), &folder_mode, None)?);
     }
-    for file in &files {
+    for (file, content) in files {
         let path = format!("{source}/{file}");
-        let content = context.source(&path).map_err(|problem| add_call_place(problem, &args))?;
+
         let is_script = matches!(&content, FileContent::Bytes(bytes) if bytes.starts_with(b"#!"));
         let mode = if is_script { Some(open.clone()) } else { mode.as_ref().map(|_| format_mode(bits)) };
         let own = [
             ("source", heap.alloc(path.as_str())),
             ("mode", heap.alloc(mode.as_deref().map_or(NoneOr::None, NoneOr::Other))),
         ];
-        made.push(declare("file", &format!("{folder}/{file}"), &own)?);
+        made.push(declare("file", &format!("{folder}/{file}"), &own, Some(content))?);
     }
     Ok(heap.alloc(AllocList(made)))
 }

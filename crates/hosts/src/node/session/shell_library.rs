@@ -1,14 +1,14 @@
 //! Selects the shell functions that a text needs, so that a node neither receives nor parses the others.
 
 use super::session_program::{read_function_name, strip_comments};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::OnceLock;
 
 /// Shell code as a list of functions, with the code between them.
 pub(crate) struct ShellLibrary {
     parts: Vec<LibraryPart>,
     /// The functions by name.
-    functions: BTreeMap<&'static [u8], usize>,
+    functions: HashMap<&'static [u8], usize>,
 }
 
 /// The two halves of a library. Code for reading never brings code for changing with it, even if it names some.
@@ -42,7 +42,7 @@ impl ShellLibrary {
     /// Splits texts in which a function begins with a line `name() {` and ends with a line `}`, both without a margin, and
     /// has an empty line after it. It may also have round brackets, and redirections at its end.
     pub fn new(texts: impl IntoIterator<Item = (LibraryHalf, &'static str)>) -> ShellLibrary {
-        let mut library = ShellLibrary { parts: Vec::new(), functions: BTreeMap::new() };
+        let mut library = ShellLibrary { parts: Vec::new(), functions: HashMap::new() };
         for (half, text) in texts {
             let (mut name, mut start, mut at, mut has_ended) = (None, 0, 0, false);
             for whole in text.split_inclusive('\n') {
@@ -78,19 +78,19 @@ impl ShellLibrary {
     /// `${tool}_change`, names all functions that begin or end with it.
     fn find_calls(&self, text: &str, half: LibraryHalf) -> Vec<usize> {
         let words = text.as_bytes().split(|byte| !matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'_'));
-        let mut found = Vec::new();
+        let (mut found, mut fragments) = (Vec::new(), HashSet::new());
         for word in words {
             match word {
-                [b'a'..=b'z', .., b'_'] => {
-                    let named = self.functions.range(word..).take_while(|(name, _)| name.starts_with(word));
-                    found.extend(named.map(|(_, at)| *at));
-                }
-                [b'_', b'a'..=b'z', ..] => {
-                    found.extend(self.functions.iter().filter(|(name, _)| name.ends_with(word)).map(|(_, at)| *at));
-                }
+                [b'a'..=b'z', .., b'_'] | [b'_', b'a'..=b'z', ..] => drop(fragments.insert(word)),
                 [b'a'..=b'z', ..] => found.extend(self.functions.get(word)),
                 _ => {}
             }
+        }
+        for fragment in fragments {
+            let is_named = |name: &[u8]| {
+                if fragment.starts_with(b"_") { name.ends_with(fragment) } else { name.starts_with(fragment) }
+            };
+            found.extend(self.functions.iter().filter(|(name, _)| is_named(name)).map(|(_, at)| *at));
         }
         found.retain(|at| self.parts.get(*at).is_some_and(|part| part.half <= half));
         found

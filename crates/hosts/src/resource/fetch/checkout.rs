@@ -221,7 +221,8 @@ impl Resource for CheckoutResource {
         }
         script.push_str(&format!("check_out {words}{key}\n"));
         let uploads = self.key.iter();
-        let uploads = uploads.map(|key| FileUpload { content: FileContent::Bytes(key.0.clone()), beside: None });
+        let uploads =
+            uploads.map(|key| FileUpload { content: FileContent::Bytes(key.0.to_vec().into()), beside: None });
         Ok(vec![ResourceChange {
             verb: if state == "clone" { OperationVerb::Change } else { OperationVerb::Create },
             title: format!("check out {} in {}", self.repo, self.name()),

@@ -144,5 +144,5 @@ fn upload_headers(headers: &[String]) -> Vec<FileUpload> {
         return Vec::new();
     }
     let text = headers.join("\n") + "\n";
-    vec![FileUpload { content: FileContent::Bytes(Arc::from(text.into_bytes())), beside: None }]
+    vec![FileUpload { content: FileContent::Bytes(text.into_bytes().into()), beside: None }]
 }

@@ -133,7 +133,7 @@ impl Resource for DirectoryResource {
                     verb: OperationVerb::Create,
                     title: format!("make directory {}{through}", self.name()),
                     diff: ResourceDiff { attributes: self.initial_access.new_attributes(&found), text: None },
-                    action: OperationAction::script(format!("make_directory {path} {words}\n")),
+                    action: ActionCode::MakeDirectory { path: self.name().to_owned(), access: words }.into(),
                     ..ResourceChange::default()
                 }
             }

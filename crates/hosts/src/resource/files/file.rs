@@ -223,7 +223,7 @@ impl Resource for FileResource {
             if let Some(content) = self.insert_kept_lines(fields.bytes("content")).as_ref().or(self.content.as_ref()) {
                 path::simulate_content(fields, prefix, content);
             } else if fields.bytes("sha256").is_none() {
-                path::simulate_content(fields, prefix, &FileContent::Bytes(Arc::from([])));
+                path::simulate_content(fields, prefix, &FileContent::Bytes([].into()));
             }
             self.access.simulate(fields, prefix, made);
         });
@@ -386,7 +386,7 @@ impl FileResource {
     ) -> ResourceChange {
         let (kind, there) = found.follow_links();
         let fresh = *kind == PathType::Missing;
-        let empty = FileContent::Bytes(Arc::from([]));
+        let empty = FileContent::Bytes([].into());
         let content = self.content.as_ref().unwrap_or(&empty);
         let text = if self.shown && differs { diff_text(found, content, fresh) } else { None };
         if text.is_none() && differs {

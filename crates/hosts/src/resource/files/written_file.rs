@@ -1,6 +1,7 @@
 //! Files that a node writes together: an operation for each would cost it ten programs and a round trip.
 
-use crate::resource::{ActionCode, FileContent, FileUpload, OperationAction, OperationVerb};
+use super::path::{ContentDetail, PathState, parent_folder, request_path};
+use crate::resource::{ActionCode, Facts, FileContent, FileUpload, OperationAction, OperationVerb};
 use suil_base::core::{digest, shell};
 
 /// Longer contents are sent as an upload.
@@ -38,13 +39,60 @@ impl<'a> WrittenFile<'a> {
     }
 }
 
+/// A file or a folder that an operation creates, and the operation does nothing else.
+#[derive(Clone, Copy)]
+pub struct NewEntry<'a> {
+    pub path: &'a str,
+    /// `OWNER GROUP MODE`, quoted for sh.
+    pub access: &'a str,
+    /// `None` for a folder.
+    pub content: Option<&'a [u8]>,
+}
+
+impl<'a> NewEntry<'a> {
+    pub fn read(verb: OperationVerb, action: &'a OperationAction) -> Option<NewEntry<'a>> {
+        match (verb, &action.code, action.uploads.as_slice()) {
+            (
+                OperationVerb::Create,
+                ActionCode::WriteFile { path, access },
+                [FileUpload { content: FileContent::Bytes(bytes), .. }],
+            ) => Some(NewEntry { path, access, content: Some(bytes) }),
+            // A user other than root can neither fill nor move a folder without all rights of its owner.
+            (OperationVerb::Create, ActionCode::MakeDirectory { path, access }, [])
+                if access.chars().nth_back(2) == Some('7') =>
+            {
+                Some(NewEntry { path, access, content: None })
+            }
+            _ => None,
+        }
+    }
+
+    pub fn folder(&self) -> &'a str {
+        parent_folder(self.path)
+    }
+
+    /// Its path from a folder above it.
+    pub fn name_below(&self, folder: &str) -> &'a str {
+        self.path.strip_prefix(folder).unwrap_or(self.path).trim_start_matches('/')
+    }
+}
+
+/// True if the facts say that the path of `folder` contains no symlink.
+pub fn is_plain_folder(facts: &Facts, folder: &str) -> bool {
+    PathState::read(facts, &request_path(folder, ContentDetail::Nothing)).is_ok_and(|found| found.real.is_none())
+}
+
+/// The line that creates the private folder `staging` in `folder`, and changes to it.
+pub fn build_staging_line(folder: &str, staging: &str) -> String {
+    let staged = shell::quote(&shell::quote(&format!("{}/{staging}", folder.trim_end_matches('/'))));
+    format!("write_files_in {} {staging} {staged}\n", shell::quote(folder))
+}
+
 /// The script that writes these files, which have the same folder and access. `staging` is the name of a folder that does
 /// not exist yet. If the script fails, it has created no file, but may have replaced some.
 pub fn build_writing_script(files: &[WrittenFile<'_>], staging: &str) -> String {
     let Some(first) = files.first() else { return String::new() };
-    let folder = first.folder.trim_end_matches('/');
-    let staged = shell::quote(&shell::quote(&format!("{folder}/{staging}")));
-    let mut script = format!("write_files_in {} {staging} {staged}\n", shell::quote(first.folder));
+    let mut script = build_staging_line(first.folder, staging);
     for file in files {
         let function = if file.is_changed { "changed_file" } else { "new_file" };
         script.push_str(&format!("{function} {} {}\n", file.name, shell::quote_for_printf(file.content)));
@@ -59,7 +107,7 @@ pub fn build_writing_script(files: &[WrittenFile<'_>], staging: &str) -> String 
 /// The action that writes a new file.
 #[cfg(test)]
 pub fn build_test_action(path: &str, text: &str) -> OperationAction {
-    let content = FileContent::Bytes(std::sync::Arc::from(text.as_bytes()));
+    let content = FileContent::Bytes(text.as_bytes().into());
     let code = ActionCode::WriteFile { path: path.to_owned(), access: "root root 0644".to_owned() };
     OperationAction::from(code).with_upload(content, Some(path))
 }

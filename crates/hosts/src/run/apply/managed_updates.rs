@@ -15,9 +15,13 @@ use suil_base::core::{Mask, Problems};
 /// The change of the list for `operation`. The first operation of a run also adds resources in the data that the list
 /// does not have yet.
 pub(crate) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> ManagedListUpdate {
-    let (planned_node, mask) = (&node_run.planned_node, node_run.runner.context.vault.mask());
-    let update = if operation.id == 1 { build_missing_entries(planned_node, mask) } else { Default::default() };
+    let update = if operation.id == 1 { build_first_update(node_run) } else { Default::default() };
     build_own_update(node_run, operation, update)
+}
+
+fn build_first_update(node_run: &NodeRun<'_>) -> ManagedListUpdate {
+    let created = node_run.plan.operations.iter().flat_map(|operation| &operation.created).collect();
+    build_missing_entries(&node_run.planned_node, node_run.runner.context.vault.mask(), &created)
 }
 
 fn build_own_update(node_run: &NodeRun<'_>, operation: &Operation, mut update: ManagedListUpdate) -> ManagedListUpdate {
@@ -44,7 +48,7 @@ fn build_own_update(node_run: &NodeRun<'_>, operation: &Operation, mut update: M
 /// changes the entry, or else to the run as a whole, which has the id 0.
 pub(crate) fn build_list_records(node_run: &NodeRun<'_>) -> String {
     let Ok(Some(list)) = ManagedList::read(&node_run.planned_node.facts) else { return String::new() };
-    let missing = build_missing_entries(&node_run.planned_node, node_run.runner.context.vault.mask());
+    let missing = build_first_update(node_run);
     let operations = node_run.plan.operations.iter().filter(|operation| node_run.needs_records(operation));
     let updates =
         operations.map(|operation| (operation.id, build_own_update(node_run, operation, ManagedListUpdate::default())));
@@ -83,11 +87,13 @@ fn add_resource(update: &mut ManagedListUpdate, operation: &Operation, resource:
     }
 }
 
-/// Entries for resources in the data that the list lacks, and the removal of entries that are no longer needed.
-fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask) -> ManagedListUpdate {
+/// Entries for resources in the data that the list lacks, and the removal of entries that are no longer needed. A resource that
+/// is still to be `created` gets its entry from its own operation.
+fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask, created: &HashSet<&ResourceId>) -> ManagedListUpdate {
     let mut update = build_content_entries(planned_node, mask);
     let Ok(Some(list)) = ManagedList::read(&planned_node.facts) else { return update };
-    let wanted = planned_node.desired.resources().filter(|resource| resource.is_wanted());
+    let wanted =
+        planned_node.desired.resources().filter(|resource| resource.is_wanted() && !created.contains(&resource.id()));
     let ids =
         wanted.flat_map(|resource| removal::find_managed_id(&**resource).into_iter().chain(resource.scope_entry()));
     ids.filter(|id| !list.contains(id) && is_public(id, mask)).for_each(|id| update.add_found(id));
@@ -110,8 +116,12 @@ fn build_content_entries(planned_node: &PlannedNode, mask: &Mask) -> ManagedList
 /// resources that stay.
 pub(crate) fn build_idle_update(runner: &HostRunner, planned_node: &PlannedNode) -> Option<String> {
     let is_first = matches!(ManagedList::read(&planned_node.facts), Ok(Some(list)) if !list.exists);
-    let build = if is_first || runner.options.prune { build_missing_entries } else { build_content_entries };
-    let [before, after] = build(planned_node, runner.context.vault.mask()).scripts(&planned_node.node);
+    let mask = runner.context.vault.mask();
+    let update = match is_first || runner.options.prune {
+        true => build_missing_entries(planned_node, mask, &HashSet::new()),
+        false => build_content_entries(planned_node, mask),
+    };
+    let [before, after] = update.scripts(&planned_node.node);
     (!before.is_empty()).then(|| before + &after)
 }
 

@@ -18,4 +18,5 @@ pub(crate) mod restart_machine;
 pub(crate) mod step_scripts;
 pub(crate) mod step_sequence;
 pub(crate) mod watched_service;
+pub(crate) mod write_archive;
 pub(crate) mod write_files;

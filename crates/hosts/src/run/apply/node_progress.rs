@@ -17,6 +17,8 @@ pub(crate) struct NodeProgress<'a> {
     pub written_alone: usize,
     /// True if that attempt may have replaced some of them.
     pub is_partly_written: bool,
+    /// True after the node has failed to unpack an archive, for example because it has no tar.
+    pub avoids_archives: bool,
 }
 
 #[derive(Clone)]

@@ -78,7 +78,7 @@ impl<'a> NodeRun<'a> {
         open.has_stopped |= status != Some(0);
         let mut end = OperationEnd::new(operation, result, started.elapsed().as_secs_f64());
         match step {
-            PlanStep::Files(operations) if status == Some(0) => {
+            PlanStep::Files(operations) | PlanStep::Archive(operations) if status == Some(0) => {
                 return self.end_files(operations, end.seconds, progress);
             }
             PlanStep::Files(operations) if !end.has_reason(NodeFailureReason::Lost) => {
@@ -86,7 +86,11 @@ impl<'a> NodeRun<'a> {
                 progress.is_partly_written = status.is_none_or(|status| status == write_files::PARTLY_WRITTEN);
                 return;
             }
-            PlanStep::Operation(_) | PlanStep::Files(_) => {
+            PlanStep::Archive(_) if !end.has_reason(NodeFailureReason::Lost) => {
+                progress.avoids_archives = true;
+                return;
+            }
+            PlanStep::Operation(_) | PlanStep::Files(_) | PlanStep::Archive(_) => {
                 progress.pending.add(self, operation);
                 progress.last = operation.id;
                 if let (Ok(output @ ScriptOutput { status: 0, .. }), Some(_)) =

@@ -99,7 +99,7 @@ impl<'a> NodeRun<'a> {
             return self.settle_steps(progress, open).await;
         }
         self.report_unproven(&sequence);
-let mut operations = sequence.steps.iter().flat_map(|(step, _)| step.operations());
+        let mut operations = sequence.steps.iter().flat_map(|(step, _)| step.operations());
         if operations.any(|operation| self.needs_guard_functions(operation)) {
             self.planned_node.session.load_guard().await;
         }
@@ -220,7 +220,8 @@ let mut operations = sequence.steps.iter().flat_map(|(step, _)| step.operations(
     fn report_unproven(&self, sequence: &StepSequence<'a>) {
         let operations = || sequence.steps.iter().flat_map(|(step, _)| step.operations());
         let guarded = operations().filter(|operation| self.needs_guard_functions(operation));
-        let services = guarded.map(|operation| (operation.id, service_rollback::find_rollback_steps(&[operation], self.plan)));
+        let services =
+            guarded.map(|operation| (operation.id, service_rollback::find_rollback_steps(&[operation], self.plan)));
         let access = (sequence.last(), self.unproven.iter().copied().collect());
         for (operation, mut ids) in BTreeSet::from_iter(services.chain([access])) {
             ids.remove(&operation);

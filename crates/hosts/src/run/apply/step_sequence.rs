@@ -19,6 +19,8 @@ pub(crate) enum PlanStep<'a> {
     Operation(&'a Operation),
     /// Operations whose files are written together.
     Files(&'a [Operation]),
+    /// Operations whose files and folders arrive in one archive.
+    Archive(&'a [Operation]),
     /// Waits for the end of the watch of a service.
     Verdict(&'a Operation),
 }
@@ -27,7 +29,7 @@ impl<'a> PlanStep<'a> {
     pub fn operations(self) -> &'a [Operation] {
         match self {
             PlanStep::Operation(operation) | PlanStep::Verdict(operation) => std::slice::from_ref(operation),
-            PlanStep::Files(operations) => operations,
+            PlanStep::Files(operations) | PlanStep::Archive(operations) => operations,
         }
     }
 }
@@ -69,7 +71,9 @@ impl<'a> StepSequence<'a> {
     fn add_steps(&mut self, node_run: &NodeRun<'a>) {
         while let Some(operation) = self.ahead.rest(node_run.plan).first() {
             self.add_verdicts(node_run, |service| runs_alone(operation) || holds_back(node_run, service, operation));
-            let must_be_first = runs_alone(operation) || SessionStep::has_streamed_uploads(&operation.change.action);
+            let must_be_first = runs_alone(operation)
+                || self.may_need_archive(node_run)
+                || SessionStep::has_streamed_uploads(&operation.change.action);
             if self.is_full() || must_be_first && !self.steps.is_empty() || !self.ahead.pending.is_needed(operation) {
                 return;
             }
@@ -81,6 +85,13 @@ impl<'a> StepSequence<'a> {
             self.add_verdicts(node_run, |_| operation.change.action.changes_packages());
         }
         self.add_verdicts(node_run, |_| true);
+    }
+
+    /// True if the next operations are too many for a step without an archive.
+    fn may_need_archive(&self, node_run: &NodeRun<'a>) -> bool {
+        let rest = self.ahead.rest(node_run.plan);
+        let next = rest.get(..=write_files::MOST_FILES).unwrap_or(rest);
+        !self.ahead.avoids_archives && !node_run.find_archived_operations(next, |_| true).is_empty()
     }
 
     fn is_full(&self) -> bool {
@@ -111,7 +122,13 @@ impl<'a> StepSequence<'a> {
                 && !ahead.watched.iter().any(|service| holds_back(node_run, service.operation, later))
         };
         let rest = if operation.id > ahead.written_alone { ahead.rest(node_run.plan) } else { &[] };
+        // An upload must be at the start of a sequence.
+        let may_upload = self.steps.is_empty() && !ahead.avoids_archives;
+        let archived = if may_upload { node_run.find_archived_operations(rest, is_free) } else { &[] };
         let (step, script) = match write_files::find_written_files(rest, is_free) {
+            _ if !archived.is_empty() => {
+                (PlanStep::Archive(archived), node_run.build_archive_step(archived, &triggers))
+            }
             files @ [_, _, ..] => (PlanStep::Files(files), node_run.build_files_step(files, &triggers)),
             _ => (PlanStep::Operation(operation), node_run.build_operation_step(operation, &triggers, &ahead.pending)),
         };

@@ -12,7 +12,7 @@ use std::borrow::Cow;
 use suil_base::core::shell;
 
 /// The largest step: a run that is interrupted finishes the step that has begun.
-const MOST_FILES: usize = 250;
+pub(crate) const MOST_FILES: usize = 250;
 const MOST_BYTES: usize = 256 * 1024;
 
 /// The status of a step that has failed after it may have replaced some files. See `put_files` on the node.
@@ -30,8 +30,7 @@ impl<'a> NodeRun<'a> {
         }
         let [begin, after] = managed.deferred_scripts(&self.planned_node.node);
         let files: Vec<WrittenFile<'_>> = operations.iter().filter_map(read_written_file).collect();
-        let first = operations.first().map_or(0, |first| first.id);
-        let staging = format!(".suil-{}-{first}", self.planned_node.session.name());
+        let staging = self.name_staging_folder(operations);
         SessionStep {
             title: format!("write {} files in {}", files.len(), files.first().map_or("", |file| file.folder)).into(),
             before: before + &begin,
@@ -39,6 +38,10 @@ impl<'a> NodeRun<'a> {
             after,
             has_contents: true,
         }
+    }
+
+    pub(crate) fn name_staging_folder(&self, operations: &[Operation]) -> String {
+        format!(".suil-{}-{}", self.planned_node.session.name(), operations.first().map_or(0, |first| first.id))
     }
 
     /// The script that saves the files of these operations in the journal.
@@ -75,16 +78,20 @@ pub(crate) fn find_written_files(operations: &[Operation], is_free: impl Fn(&Ope
     operations.get(..count).unwrap_or_default()
 }
 
-/// The file of an operation that needs nothing before or after it.
-fn read_written_file(operation: &Operation) -> Option<WrittenFile<'_>> {
-    let is_plain = operation.resources.len() == 1
+/// True for an operation that needs nothing before or after it.
+pub(crate) fn is_plain(operation: &Operation) -> bool {
+    operation.resources.len() == 1
         && operation.triggered_by.is_empty()
         && !step_sequence::runs_alone(operation)
-        && (operation.change.verb == OperationVerb::Create
-            || matches!(operation.change.undo.states[..], [NodeState::File(_, FileCopy::Small)]))
         && operation.change.service.is_none()
-        && operation.change.guard.is_none();
-    WrittenFile::read(operation.change.verb, &operation.change.action).filter(|_| is_plain)
+        && operation.change.guard.is_none()
+}
+
+fn read_written_file(operation: &Operation) -> Option<WrittenFile<'_>> {
+    let change = &operation.change;
+    let is_easily_saved =
+        change.verb == OperationVerb::Create || matches!(change.undo.states[..], [NodeState::File(_, FileCopy::Small)]);
+    WrittenFile::read(change.verb, &change.action).filter(|_| is_easily_saved && is_plain(operation))
 }
 
 #[cfg(test)]

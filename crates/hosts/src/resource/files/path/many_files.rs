@@ -4,6 +4,7 @@
 use super::{ContentDetail, PATH_FACT, build_missing_fields, is_below, parent_folder, parse_path_answer, request_path};
 use crate::resource::{FactAnswer, FactFields, FactRequest, Facts};
 use std::collections::HashMap;
+use suil_base::core::digest;
 
 /// Fewer files are not worth a possible second round trip.
 const FEWEST_FILES: usize = 100;
@@ -50,10 +51,11 @@ impl<'a> BundledRequests<'a> {
                 Some(FactAnswer::Known(fields)) => ["stats", "sums"].map(|name| fields.text(name).unwrap_or_default()),
                 _ => Default::default(),
             };
+            let is_same = sums == "same";
             let (stats, sums) = (index_by_name(&stats, ":./"), index_by_name(&sums, "  ./"));
             for file in &bundle.files {
                 let name = bundle.name(file);
-                let stat = stats.get(name).filter(|_| sums.get(name) == Some(&file.sha256));
+                let stat = stats.get(name).filter(|_| is_same || sums.get(name) == Some(&file.sha256));
                 match file.build_answer(stat.copied(), facts) {
                     Some(answer) => facts.insert(file.request.clone(), answer),
                     None => open.push(file.request.clone()),
@@ -84,7 +86,9 @@ impl<'a> FileBundle<'a> {
 
     fn to_request(&self) -> FactRequest {
         let names: Vec<String> = self.files.iter().map(|file| format!("./{}", self.name(file))).collect();
-        FactRequest::new("many_files", [self.folder, &names.join("\n")])
+        let sums: String =
+            self.files.iter().zip(&names).map(|(file, name)| format!("{}  {name}\n", file.sha256)).collect();
+        FactRequest::new("many_files", [self.folder, &names.join("\n"), &digest::sha256(sums.as_bytes())])
     }
 }
 

@@ -124,7 +124,8 @@ impl RunRecord {
         for (node, end) in ends {
             let operations =
                 by_node.remove(&node).and_then(|plan| plan.get("operations")).and_then(PlainValue::as_list);
-            let mut steps: Vec<OperationReport> = operations.unwrap_or_default().iter().map(|op| told.to_report(&node, op, &end)).collect();
+            let mut steps: Vec<OperationReport> =
+                operations.unwrap_or_default().iter().map(|op| told.to_report(&node, op, &end)).collect();
             told.doubt_unproven(&node, &mut steps);
             nodes.push(NodeReport { node, end, steps, ..NodeReport::default() });
         }
@@ -172,7 +173,7 @@ impl<'a> OperationEvents<'a> {
                 }
                 Some("sent") => drop(told.begun.insert(node, id)),
                 Some("ended") => drop(told.ended.insert((node, id), event)),
-Some("unproven") => told.unproven.entry(node).or_default().push(event),
+                Some("unproven") => told.unproven.entry(node).or_default().push(event),
                 _ => {}
             }
         }
@@ -182,10 +183,13 @@ Some("unproven") => told.unproven.entry(node).or_default().push(event),
     /// An operation that is done is still in doubt if the node may have undone it after it lost suil.
     fn doubt_unproven(&self, node: &str, steps: &mut [OperationReport]) {
         let read_id = |id: &PlainValue| usize::try_from(id.as_int()?).ok();
-        let open: HashSet<usize> = steps.iter().filter(|step| step.fate == OperationStatus::InDoubt).map(|step| step.id).collect();
+        let open: HashSet<usize> =
+            steps.iter().filter(|step| step.fate == OperationStatus::InDoubt).map(|step| step.id).collect();
         let events = self.unproven.get(node).into_iter().flatten();
-        let events = events.filter(|event| event.get("operation").and_then(read_id).is_some_and(|id| open.contains(&id)));
-        let unproven: HashSet<usize> = events.filter_map(|event| event.get("operations")?.as_list()).flatten().filter_map(read_id).collect();
+        let events =
+            events.filter(|event| event.get("operation").and_then(read_id).is_some_and(|id| open.contains(&id)));
+        let unproven: HashSet<usize> =
+            events.filter_map(|event| event.get("operations")?.as_list()).flatten().filter_map(read_id).collect();
         for step in steps.iter_mut().filter(|step| step.fate == OperationStatus::Done && unproven.contains(&step.id)) {
             step.fate = OperationStatus::InDoubt;
         }

@@ -1,11 +1,11 @@
 //! One test file of a module.
 
+use crate::catalogue::{NodeHardware, NodeIdentity};
+use crate::edition::Edition;
+use crate::module::ModuleConfigHeader;
 use std::path::Path;
 use suil_base::core::{Place, PlainValue, Problem, Problems, nearest::find_nearest};
 use suil_base::data::{self, YamlValue};
-use suil_hosts::catalogue::{NodeHardware, NodeIdentity};
-use suil_hosts::edition::Edition;
-use suil_hosts::module::ModuleConfigHeader;
 
 const KEYS: [&str; 12] = [
     "about",

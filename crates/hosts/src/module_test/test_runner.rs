@@ -2,13 +2,13 @@
 
 use super::absent_facts;
 use super::test_case::{ModuleTestCase, ModuleTestResource};
+use crate::module::{Module, ModuleConfig};
+use crate::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
+use crate::resource::{self, FactAnswer, Facts, FileContent, Resource};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::differences::diff_lines_within;
 use suil_base::core::{Place, PlainValue, Problem, Problems, digest};
-use suil_hosts::module::{Module, ModuleConfig};
-use suil_hosts::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
-use suil_hosts::resource::{self, FactAnswer, Facts, FileContent, Resource};
 
 /// Runs a test, and returns every difference from its expected results. The warnings of the module's code are added to
 /// `warnings`.
@@ -168,7 +168,7 @@ fn build_facts(
 /// Builds the resource that a test describes.
 fn build_resource(thing: &ModuleTestResource) -> Result<Arc<dyn Resource>, Problem> {
     let content = thing.attributes.get("content").and_then(PlainValue::as_str);
-    let content = content.map(|text| FileContent::Bytes(Arc::from(text.as_bytes())));
+    let content = content.map(|text| FileContent::Bytes(text.as_bytes().into()));
     let mut attributes = thing.attributes.clone();
     if let PlainValue::Map(map) = &mut attributes
         && content.is_some()

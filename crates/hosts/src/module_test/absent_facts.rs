@@ -1,9 +1,9 @@
 //! Facts of a node on which nothing exists yet.
 
+use crate::resource::files::path::parent_folder;
+use crate::resource::{FactAnswer, FactFields, FactRequest, Facts, PackageTool, Resource};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_hosts::resource::files::path::parent_folder;
-use suil_hosts::resource::{FactAnswer, FactFields, FactRequest, Facts, PackageTool, Resource};
 
 /// Adds the facts of a node on which none of the resources exists yet. Their parent folders exist, unless they are
 /// resources themselves.

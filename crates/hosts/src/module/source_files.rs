@@ -1,0 +1,116 @@
+//! The files of a module on the disk. Each file is read once for all nodes, and again only after a change.
+
+use crate::resource::FileContent;
+use std::collections::HashMap;
+use std::fs::{self, File, Metadata};
+use std::path::PathBuf;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use suil_base::core::{FileStamp, digest, file, parallel_map::parallel_map_in_chunks};
+use suil_base::template::ModuleFiles;
+
+/// Larger files are streamed from the disk.
+const HELD: u64 = 1 << 20;
+
+/// A regular file, with its symlinks resolved.
+pub struct DiskFile {
+    path: PathBuf,
+    metadata: Metadata,
+}
+
+impl DiskFile {
+    /// `None` if `path` is no regular file on the disk that the module may read.
+    pub fn find(files: &dyn ModuleFiles, path: &str) -> Option<DiskFile> {
+        let path = files.real_path(path)?;
+        Some(DiskFile { metadata: fs::metadata(&path).ok().filter(Metadata::is_file)?, path })
+    }
+
+    /// Does `work` for many files in parallel. Each folder is resolved only once, since that takes longer than reading a file.
+    pub fn map_all<R: Send>(
+        files: &dyn ModuleFiles,
+        paths: &[String],
+        work: impl Fn(&str, Option<DiskFile>) -> R + Sync,
+    ) -> Vec<R> {
+        let mut folders = HashMap::new();
+        for (folder, _) in paths.iter().filter_map(|path| path.rsplit_once('/')) {
+            folders.entry(folder).or_insert_with(|| files.real_path(folder));
+        }
+        let find_in_folder = |path: &str| {
+            let (folder, name) = path.rsplit_once('/')?;
+            let path = folders.get(folder)?.as_ref()?.join(name);
+            Some(DiskFile { metadata: fs::symlink_metadata(&path).ok().filter(Metadata::is_file)?, path })
+        };
+        parallel_map_in_chunks(paths, |path| work(path, find_in_folder(path).or_else(|| DiskFile::find(files, path))))
+    }
+}
+
+type ContentsByPath = HashMap<PathBuf, (FileStamp, FileContent)>;
+
+#[derive(Default)]
+pub struct SourceFiles {
+    by_path: Mutex<ContentsByPath>,
+    /// Locked while a large file is read, so that two nodes do not read it at the same time.
+    streaming: Mutex<()>,
+}
+
+impl SourceFiles {
+    /// The content of a file that a resource needs.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn read(&self, found: DiskFile) -> std::io::Result<FileContent> {
+        let streaming = (found.metadata.len() > HELD).then(|| self.streaming.lock());
+        if let Some(known) = self.find_known(&found) {
+            return Ok(known);
+        }
+        let content = match streaming {
+            Some(_) => {
+                let (size, sha256) = digest::sha256_reader(File::open(&found.path)?)?;
+                FileContent::File { path: found.path.clone(), size, sha256 }
+            }
+            None => FileContent::Bytes(file::read(&found.path)?.into()),
+        };
+        self.lock().insert(found.path, (FileStamp::from_metadata(&found.metadata), content.clone()));
+        Ok(content)
+    }
+
+    /// The size and the digest of any file. A content that no resource has needed is not kept.
+    ///
+    /// # Errors
+    /// The file cannot be read.
+    pub fn digest(&self, found: &DiskFile) -> std::io::Result<(u64, String)> {
+        match self.find_known(found) {
+            Some(content) => Ok((content.size(), content.sha256())),
+            None => digest::sha256_reader(File::open(&found.path)?),
+        }
+    }
+
+    fn find_known(&self, found: &DiskFile) -> Option<FileContent> {
+        let (stamp, content) = self.lock().get(&found.path)?.clone();
+        (stamp == FileStamp::from_metadata(&found.metadata)).then_some(content)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, ContentsByPath> {
+        self.by_path.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_file_is_read_again_only_after_a_change() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let (path, sources) = (folder.path().join("image"), SourceFiles::default());
+        let read = |metadata: &Metadata| {
+            sources.read(DiskFile { path: path.clone(), metadata: metadata.clone() }).expect("a content").sha256()
+        };
+        for size in [3, 2 << 20] {
+            fs::write(&path, vec![7; size]).expect("written");
+            let metadata = fs::metadata(&path).expect("there");
+            assert_eq!(read(&metadata), digest::sha256(&vec![7; size]));
+            fs::remove_file(&path).expect("removed");
+            assert_eq!(read(&metadata), digest::sha256(&vec![7; size]));
+        }
+    }
+}
