@@ -93,3 +93,23 @@ fn an_archive_does_not_replace_a_folder_that_has_appeared_meanwhile() {
     assert!(sandbox.managed_list().contains("@/site/1 found\n"), "{}", sandbox.managed_list());
     assert_eq!(std::fs::read_dir(sandbox.node().join("site")).expect("a folder").count(), 2);
 }
+
+#[test]
+fn an_empty_folder_of_the_source_is_made_and_keeps_what_the_node_puts_into_it() {
+    let sandbox = build_sandbox();
+    std::fs::create_dir_all(sandbox.path().join("modules/demo/files/site/var/uploads")).expect("a folder");
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert!(sandbox.node().join("site/var/uploads").is_dir());
+    sandbox.write_node_file("site/var/uploads/picture", "kept");
+    assert!(sandbox.apply(&["--confirm"]).expect(0).stdout.contains("nothing to do"));
+}
+
+#[test]
+fn a_file_that_only_removes_is_no_leftover() {
+    let sandbox = build_sandbox();
+    sandbox.apply(&["--confirm"]).expect(0);
+    std::fs::remove_file(sandbox.path().join("modules/demo/files/site/0/2")).expect("removed");
+    let plan = sandbox.apply(&["--confirm"]).expect(0).stdout;
+    assert_eq!(sandbox.performed(), ["remove 1 path from @/site"]);
+    assert!(!plan.contains("--prune"), "{plan}");
+}

@@ -97,7 +97,7 @@ fn a_failed_batch_stops_the_rest_and_the_next_run_takes_what_is_left() {
     for words in [
         "1 node failed, and `--max-failures` is 0; batch 3 of 3 was not started",
         "not reached: e",
-        "suil apply --failed",
+        "suil apply --failed --batch 2`",
     ] {
         assert!(ran.stderr.contains(words), "{words} in\n{}", ran.stderr);
     }

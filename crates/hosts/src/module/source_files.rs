@@ -43,6 +43,24 @@ impl DiskFile {
     }
 }
 
+/// The folders below `folder` that contain nothing, as sorted paths from there. Only a disk has them.
+pub fn list_empty_folders(files: &dyn ModuleFiles, folder: &str) -> Vec<String> {
+    let (mut empty, mut open) = (Vec::new(), Vec::from_iter(files.real_path(folder).map(|real| (real, String::new()))));
+    while let Some((real, name)) = open.pop() {
+        let Ok(entries) = fs::read_dir(real) else { continue };
+        let mut entries = entries.flatten().peekable();
+        if entries.peek().is_none() && !name.is_empty() {
+            empty.push(name.trim_start_matches('/').to_owned());
+        }
+        let folders = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
+        open.extend(
+            folders.filter_map(|entry| Some((entry.path(), format!("{name}/{}", entry.file_name().to_str()?)))),
+        );
+    }
+    empty.sort();
+    empty
+}
+
 type ContentsByPath = HashMap<PathBuf, (FileStamp, FileContent)>;
 
 #[derive(Default)]

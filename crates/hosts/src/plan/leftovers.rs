@@ -37,7 +37,7 @@ struct Leftover {
     kept: Option<&'static str>,
     /// For a file that others may write, too: the digests of what suil wrote.
     own_digests: Vec<String>,
-    /// True if it is neither named nor removed, because another leftover includes it.
+    /// True if it is neither named nor removed, because another leftover includes it, or a folder with `only` loses it.
     is_covered: bool,
 }
 
@@ -74,6 +74,7 @@ impl Leftovers {
         ssh_user: &str,
     ) -> Leftovers {
         let mut found = Vec::new();
+        let exclusive = Vec::from_iter(modules.iter().filter_map(|(_, resource)| resource.exclusive_folder()));
         for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
             let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
             let spared = removal.spare_declared(modules);
@@ -82,7 +83,8 @@ impl Leftovers {
             if is_declared && spared.is_none() {
                 continue;
             }
-            let is_covered = spared.is_some() && !is_declared;
+            let is_swept = removal.claim().is_some_and(|(path, _)| exclusive.iter().any(|folder| folder.removes(path)));
+            let is_covered = spared.is_some() && !is_declared || is_swept;
             let removal = spared.unwrap_or(removal);
             let whole = removal.part_of().filter(|whole| declared.wholes.contains(whole));
             let part_of = whole.as_ref().and_then(|whole| {

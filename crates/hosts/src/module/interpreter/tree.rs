@@ -3,6 +3,7 @@
 use super::arguments::StarlarkArguments;
 use super::builtin::StarlarkCallContext;
 use super::resource_value::{add_call_place, declare_with_content};
+use crate::module::source_files::list_empty_folders;
 use crate::resource::FileContent;
 use crate::resource::files::path::{format_mode, parse_mode};
 use indexmap::IndexMap;
@@ -59,11 +60,14 @@ pub fn declare_tree<'v>(
     let parents = |file: &str| {
         file.match_indices('/').filter_map(|(end, _)| file.get(..end).map(str::to_owned)).collect::<Vec<_>>()
     };
-    let folders: BTreeSet<String> = files.iter().flat_map(|(file, _)| parents(file)).collect();
+    let empty = list_empty_folders(&*context.inner.files, &format!("files/{source}"));
+    let paths = files.iter().map(|(file, _)| file).chain(&empty);
+    let folders: BTreeSet<String> = paths.flat_map(|path| parents(path)).chain(empty.iter().cloned()).collect();
     let folder_mode: Vec<(&str, Value<'v>)> = mode.iter().map(|_| ("mode", heap.alloc(open.as_str()))).collect();
     let mut own = folder_mode.clone();
     if only {
-        let ids: Vec<String> = files.iter().map(|(file, _)| format!("file {folder}/{file}")).collect();
+        let files = files.iter().map(|(file, _)| format!("file {folder}/{file}"));
+        let ids: Vec<String> = files.chain(empty.iter().map(|inner| format!("directory {folder}/{inner}"))).collect();
         own.push(("only", heap.alloc(AllocList(ids.iter().map(String::as_str)))));
     }
     let mut made = vec![declare("directory", &folder, &own, None)?];
