@@ -43,7 +43,7 @@ def main() -> None:
     parser.add_argument("--seed", type=int, default=1, help="for `interrupt`: the seed of the first moment")
     parser.add_argument("--tools", type=lambda text: Path(text).absolute(), help="for `services`: "
                         "a folder for pyinfra, BundleWrap and Ansible, which are then installed there and measured")
-    parser.add_argument("--against", type=lambda text: Path(text).absolute(), help="for `services`: another suil")
+    parser.add_argument("--against", type=lambda text: Path(text).absolute(), help="for `services`, `tree`: another suil")
     parser.add_argument("--without", nargs="+", default=[], help="for `services`: the tools to leave out")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="changes-") as folder:

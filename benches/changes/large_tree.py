@@ -26,7 +26,7 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
     results, plans = Results(), []
     with borrow_node(folder) as node:
         node.write_workspace(folder, {"modules": ["site"]})
-        apply = [str(args.suil), "apply", "--node", "n", "--confirm"]
+        programs = {"suil": args.suil} | ({"other suil": args.against} if args.against else {})
         unpack = shlex.join(node.ssh("mkdir /srv/site && tar -x -C /srv/site && sync"))
         rsync = ["rsync", "-rpci", "--delete", "-e", shlex.join(["ssh", *node.ssh_options()]), f"{source}/"]
         rsync.append(f"{node.address}:/srv/site")
@@ -35,12 +35,17 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
             results.add("first apply", "tar", time_command(["sh", "-c", f"tar -c -C {source} . | {unpack}"], folder))
             node.run(RESET)
             plans.append(time_command([str(args.suil), "plan", "--node", "n"], folder))
-            results.add("first apply", "suil", time_command(apply, folder))
-            expect("the files", node.run(f"cd /srv/site && export LC_ALL=C && {DIGEST}"), wanted)
-            idle = {"suil": time_command(apply, folder), "rsync": time_command(rsync, folder)}
-            expect("changes", ("nothing to do" in idle["suil"].output, idle["rsync"].output), (True, ""))
-            for program, run in idle.items():
-                results.add("nothing to do", program, run)
+            for name, program in programs.items():
+                node.run(RESET)
+                apply = [str(program), "apply", "--node", "n", "--confirm"]
+                results.add("first apply", name, time_command(apply, folder))
+                expect("the files", node.run(f"cd /srv/site && export LC_ALL=C && {DIGEST}"), wanted)
+                idle = time_command(apply, folder)
+                expect("an empty plan", "nothing to do" in idle.output, True)
+                results.add("nothing to do", name, idle)
+            idle = time_command(rsync, folder)
+            expect("the changes of rsync", idle.output, "")
+            results.add("nothing to do", "rsync", idle)
     results.print()
     seconds = statistics.median(plan.processor_seconds for plan in plans)
     megabytes, lines_shown = max(plan.megabytes for plan in plans), plans[0].output.count("\n")

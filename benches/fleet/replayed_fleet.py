@@ -12,6 +12,7 @@ FLEET = Path(__file__).resolve().parents[2] / "tests/fleet/fleet"
 ROLE = f"""modules: [accounts, cron, files, firewall, fail2ban, metrics, nginx, packages, ssh, sysctl, updates, app]
 accounts: {{users: {format_users(8)}}}
 files: {{files: {{/etc/bench.conf: {{content: one}}}}}}
+ssh: {{password_login: false}}
 firewall: {{allow: [{{port: 80}}]}}
 nginx: {{sites: [{{name: www.example.com, root: /srv/www}}]}}
 """
