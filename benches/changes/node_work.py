@@ -7,7 +7,8 @@ import five_services as five
 from fleet_node import KEY, FleetNode, Link, borrow_node
 from timing import expect, time_command
 
-MODULES = "accounts cron files firewall fail2ban metrics motd nginx packages ssh sysctl updates".split()
+MODULES = ["accounts", "cron", "files", "firewall", "fail2ban", "metrics", "motd", "nginx", "packages", "ssh", "sysctl",
+           "updates"]
 
 
 def build_role(line: str) -> dict[str, object]:

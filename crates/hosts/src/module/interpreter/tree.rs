@@ -76,7 +76,6 @@ pub fn declare_tree<'v>(
     }
     for (file, content) in files {
         let path = format!("{source}/{file}");
-
         let is_script = matches!(&content, FileContent::Bytes(bytes) if bytes.starts_with(b"#!"));
         let mode = if is_script { Some(open.clone()) } else { mode.as_ref().map(|_| format_mode(bits)) };
         let own = [
