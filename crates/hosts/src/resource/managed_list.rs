@@ -41,7 +41,9 @@ pub struct ManagedList {
 
 /// The list that was read last, with its text. Many resources ask for the list, and it may have thousands of lines.
 #[derive(Clone, Debug, Default)]
-pub struct ManagedListCache(Arc<Mutex<Option<(Vec<u8>, ManagedList)>>>);
+pub struct ManagedListCache(Arc<Mutex<Option<ParsedList>>>);
+
+type ParsedList = (Vec<u8>, ManagedList);
 
 /// The kind of the request for the list.
 pub const FACT: &str = "managed";
