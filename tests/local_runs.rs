@@ -2,6 +2,7 @@
 //! root.
 
 mod adopted_nodes;
+mod ansible_blocks;
 mod ansible_templates;
 mod broken_nodes;
 mod changes_while_waiting;
@@ -30,6 +31,7 @@ mod record_format;
 mod repeated_apply;
 mod rolling_runs;
 mod run_command;
+mod secret_stores;
 mod shards;
 mod shrinking_lookups;
 mod triggers;

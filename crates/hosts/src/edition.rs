@@ -81,7 +81,13 @@ impl EditionRule {
         setting: "`suil undo` takes the run back",
     };
 
-    pub const ALL: [EditionRule; 9] = [
+    pub const IMPORTED_VARIABLE: EditionRule = EditionRule {
+        subject: "a template of Ansible that gets a default instead of an imported variable",
+        effects: ["gives a warning", "stops the node"],
+        setting: "set the field in the data, for example to `!VALUE vars.NAME`",
+    };
+
+    pub const ALL: [EditionRule; 10] = [
         EditionRule::TAKEOVER,
         EditionRule::HEALTH,
         EditionRule::FILE_ACCESS,
@@ -111,6 +117,7 @@ impl EditionRule {
             effects: ["stays", "is removed"],
             setting: "remove it by hand",
         },
+        EditionRule::IMPORTED_VARIABLE,
     ];
 
     pub fn find(subject: &str) -> Option<EditionRule> {

@@ -11,6 +11,7 @@ use std::time::Duration;
 use suil_base::core::{Cancellation, Mask, Problem, Problems};
 use suil_hosts::catalogue::Catalogue;
 use suil_hosts::node::HostKey;
+use suil_hosts::run::StoreReader;
 use suil_hosts::run::driver::{HostDriver, HostFrontend};
 use suil_hosts::run::{HostRunContext, HostRunEvent, HostRunObserver, HostRunOptions, RunMode};
 
@@ -42,6 +43,7 @@ pub fn drive_run(
     let screen = Arc::new(HostProgressView::new(&cancellation));
     screen.use_mask(&mask);
     let layers = NodeLayers::new(&context, workspace.root(), &mask, cancellation.clone()).with_facts(workspace.facts());
+    let vault = vault.with_fetcher(StoreReader::new(&workspace));
     let context = HostRunContext {
         workspace,
         modules: Arc::new(modules),

@@ -82,6 +82,15 @@ pub fn write_plan(
     let PlannedRound { planned_run, waiting, .. } = round;
     let digest_key =
         secret_digest::key().sealed().map_or(PlanDigestKey::None, |marker| PlanDigestKey::Sealed(marker.to_owned()));
+    let has_secrets = driver.context.vault.has_revealed();
+    if has_secrets && matches!(digest_key, PlanDigestKey::None) {
+        return Err(Problem::new(format!(
+            "`{}` was not written: a saved plan with secrets needs an age key",
+            path.display()
+        ))
+        .note("without one, suil could not notice that a value in a secret store has changed")
+        .help("`suil keygen` makes your key"));
+    }
     let (mask, nodes) = (SavedForm::New.to_mask(driver.mask()), planned_run.take_saved_nodes());
     if nodes.is_empty() {
         return Err(Problem::new(format!("no node could be planned, and `{}` was not written", path.display())));

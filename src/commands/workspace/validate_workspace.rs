@@ -25,7 +25,11 @@ pub fn validate_workspace(context: &CliContext) -> CliResult {
     let text = || match exit {
         ExitKind::Done => {
             let size = loaded.as_ref().map(describe_size).unwrap_or_default();
-            format!("{size}: no problem{}\n", format_missing_os_layers(unprobed))
+            let drafts = match loaded.as_ref().map(count_drafts) {
+                None | Some(0) => String::new(),
+                Some(count) => format!(", but {} with todos", format_count(count, "module")),
+            };
+            format!("{size}: no problem{drafts}{}\n", format_missing_os_layers(unprobed))
         }
         _ => String::new(),
     };
@@ -49,6 +53,11 @@ fn count_roles(loaded: &LoadedWorkspace) -> usize {
     loaded.workspace.role_names().map(Iterator::count).unwrap_or_default()
 }
 
+fn count_drafts(loaded: &LoadedWorkspace) -> usize {
+    let own = loaded.workspace.library().iter().filter(|dir| dir.origin != ModuleOrigin::Stock);
+    own.filter_map(|dir| loaded.modules.get(&dir.name)?.list_todos()).count()
+}
+
 fn describe_size(loaded: &LoadedWorkspace) -> String {
     format!("{}, {}", format_count(count_nodes(loaded), "node"), format_count(count_roles(loaded), "role"))
 }
@@ -65,6 +74,7 @@ fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems,
     // Stock modules are only compiled if a node has them, because users cannot fix them here.
     let own = workspace.library().iter().filter(|dir| dir.origin != ModuleOrigin::Stock);
     for module in own.filter_map(|dir| loaded.modules.get(&dir.name)) {
+        problems.extend(module.list_todos());
         // Code that is not ported yet stops nothing until a node has its module.
         let is_used = || catalogue.entries.iter().any(|entry| entry.modules.iter().any(|name| name == module.name()));
         let unrunnable = module.find_unrunnable_code().filter(|_| !is_used());
@@ -181,6 +191,10 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
         match module.resources(&config) {
             Ok(resources) => {
                 inputs.push(ModuleInput { module: module.name().to_owned(), resources, ..ModuleInput::default() })
+            }
+            // The cause is often a todo, and no run applies such a module.
+            Err(found) if module.warn_of_todos().is_some() => {
+                problems.extend(found.into_iter().map(|problem| problem.kind(ProblemKind::Warning)))
             }
             Err(found) => problems.extend(found),
         }

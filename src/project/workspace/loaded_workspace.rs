@@ -2,6 +2,7 @@
 
 use crate::project::{CliContext, Settings};
 use suil_base::core::{Mask, Problem, Problems, nearest::find_nearest};
+use suil_base::data::Ciphertext;
 use suil_base::data::secret::{NO_KEY, Vault};
 use suil_hosts::catalogue::{NodeEntry, Workspace};
 use suil_hosts::module::{Module, ModuleConfig, RevealedSecret};
@@ -49,7 +50,7 @@ impl CliContext {
     }
 }
 
-/// The handling of secrets for which no key is set.
+/// The handling of secrets for which no key is set, and of secrets in stores.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MissingKeyPolicy {
     /// Show that there is no key; module code cannot run then.
@@ -69,18 +70,22 @@ impl LoadedWorkspace {
         module: &Module,
         closed: MissingKeyPolicy,
     ) -> Result<ModuleConfig, Problems> {
-        let mut reveal = |cipher: &_, place, path: &str| match (self.vault.has_keys(), closed) {
-            (false, MissingKeyPolicy::Mark) => Ok(RevealedSecret::Marker(NO_KEY.to_owned())),
-            (false, MissingKeyPolicy::Pretend) => Ok(RevealedSecret::Plaintext(Zeroizing::new(NO_KEY.to_owned()))),
-            (true, _) => {
-                let plaintext = self.vault.reveal(cipher, path, place)?;
-                let text = plaintext.as_str().ok_or_else(|| {
-                    Problem::new(format!("the secret `{path}` is not text"))
-                        .at(place)
-                        .expected("expected UTF-8")
-                        .help("encode it, for example as base64, before you encrypt it")
-                })?;
-                Ok(RevealedSecret::Plaintext(Zeroizing::new(text.to_owned())))
+        let mut reveal = |cipher: &Ciphertext, place, path: &str| {
+            let mut stores = cipher.list_stored().map(|secret| self.workspace.secret_stores().find(secret));
+            stores.try_for_each(|store| store.map(drop)).map_err(|problem| problem.at(place))?;
+            match (self.vault.can_reveal(cipher), closed) {
+                (false, MissingKeyPolicy::Mark) => Ok(RevealedSecret::Marker(cipher.to_placeholder())),
+                (false, MissingKeyPolicy::Pretend) => Ok(RevealedSecret::Plaintext(Zeroizing::new(NO_KEY.to_owned()))),
+                (true, _) => {
+                    let plaintext = self.vault.reveal(cipher, path, place)?;
+                    let text = plaintext.as_str().ok_or_else(|| {
+                        Problem::new(format!("the secret `{path}` is not text"))
+                            .at(place)
+                            .expected("expected UTF-8")
+                            .help("encode it, for example as base64, before you encrypt it")
+                    })?;
+                    Ok(RevealedSecret::Plaintext(Zeroizing::new(text.to_owned())))
+                }
             }
         };
         let deployment = entry.deployment();

@@ -20,7 +20,8 @@ pub fn list_custom_tags() -> Vec<String> {
     let forms =
         |strategy: MergeStrategy| ["scalar", "sequence", "mapping"].map(|form| format!("{} {form}", strategy.name()));
     let fixed =
-        ["!LOOKUP mapping", "!VALUE scalar", "!TEXT scalar", "!FILE scalar", "!ENC sequence"].map(str::to_owned);
+        ["!LOOKUP mapping", "!VALUE scalar", "!TEXT scalar", "!FILE scalar", "!ENC sequence", "!SECRET_FROM mapping"]
+            .map(str::to_owned);
     MergeStrategy::ALL.into_iter().flat_map(forms).chain(fixed).collect()
 }
 
@@ -62,9 +63,13 @@ pub fn build_definitions() -> PlainValue {
         ("minItems", PlainValue::from(1)),
         ("maxItems", PlainValue::from(1)),
     ]);
+    let stored = PlainValue::from_iter([
+        ("type", PlainValue::from("object")),
+        ("required", ["store", "key"].into_iter().map(PlainValue::from).collect()),
+    ]);
     let secret = PlainValue::from_iter([
         ("description", PlainValue::from("a secret, `!ENC[…]`; `suil encrypt` makes one")),
-        ("anyOf", PlainValue::List(vec![marker, inline])),
+        ("anyOf", PlainValue::List(vec![marker, inline, stored])),
     ]);
     let removed = PlainValue::from_iter([
         ("description", PlainValue::from("`!delete` alone, `!VALUE`, or a `!LOOKUP` of one value")),

@@ -7,9 +7,10 @@ mod secret_keys;
 mod vault;
 
 pub use secret_keys::{Recipients, SecretKeys, generate_identity};
-pub use vault::{NO_KEY, Vault, explain_missing_key};
+pub use vault::{NO_KEY, SecretFetcher, Vault, explain_missing_key};
 
-use super::{Ciphertext, yaml_value::TextPart};
+use super::Ciphertext;
+use super::yaml_value::{StoredSecret, TextPart};
 use crate::core::{Problem, digest, secret_digest};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -57,7 +58,34 @@ impl Ciphertext {
             TextPart::Plain(text) => format!("{text:?}"),
             TextPart::Secret(cipher) => cipher.marker(),
         };
-        Ciphertext { base64: digest::sha256(parts.iter().map(describe).collect::<String>().as_bytes()), parts }
+        Ciphertext {
+            base64: digest::sha256(parts.iter().map(describe).collect::<String>().as_bytes()),
+            parts,
+            stored: None,
+        }
+    }
+
+    pub fn from_stored(secret: StoredSecret) -> Ciphertext {
+        let base64 = digest::sha256(format!("{secret:?}").as_bytes());
+        Ciphertext { base64, parts: Vec::new(), stored: Some(secret) }
+    }
+
+    /// The secrets of stores that this secret is made of.
+    pub fn list_stored(&self) -> impl Iterator<Item = &StoredSecret> {
+        let parts = self.parts.iter().filter_map(|part| match part {
+            TextPart::Secret(cipher) => cipher.stored.as_ref(),
+            TextPart::Plain(_) => None,
+        });
+        self.stored.iter().chain(parts)
+    }
+
+    pub fn needs_store(&self) -> bool {
+        self.list_stored().next().is_some()
+    }
+
+    /// The text that output has for this secret if it cannot be revealed.
+    pub fn to_placeholder(&self) -> String {
+        self.list_stored().next().map_or(NO_KEY.to_owned(), |secret| format!("secret ({secret})"))
     }
 
     /// Reads a marker: `!ENC[<base64>]`, white space of no account.
@@ -66,6 +94,14 @@ impl Ciphertext {
     /// The marker is invalid. The text says what was found, and follows the word "found".
     pub fn parse(marker: &str) -> Result<Ciphertext, String> {
         super::yaml::parse_marker(marker)
+    }
+}
+
+impl std::fmt::Display for StoredSecret {
+    /// `password of app/db in vault`
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.field.iter().try_for_each(|field| write!(f, "{field} of "))?;
+        write!(f, "{} in {}", self.key, self.store)
     }
 }
 
@@ -95,7 +131,7 @@ pub fn encrypt(plaintext: &[u8], recipients: &Recipients) -> Result<Ciphertext, 
         writer.finish().map(drop)
     };
     write(&mut sealed).map_err(|e| failed(e.to_string()))?;
-    Ok(Ciphertext { base64: STANDARD.encode(sealed), parts: Vec::new() })
+    Ok(Ciphertext { base64: STANDARD.encode(sealed), ..Ciphertext::default() })
 }
 
 /// Opens a ciphertext with the first identity that fits.

@@ -11,6 +11,7 @@ mod misleading_characters;
 pub mod own_value_tags;
 mod secret_marker;
 pub mod secret_span;
+mod stored_secret_tag;
 mod syntax;
 
 pub use misleading_characters::name_invisible_character;

@@ -16,7 +16,7 @@ pub enum YamlKind {
     Scalar(YamlScalar),
     List(Arc<Vec<YamlValue>>),
     Map(Arc<YamlMap>),
-    /// `!ENC[…]`, not decrypted.
+    /// `!ENC[…]` or `!SECRET_FROM`, not revealed.
     Secret(Arc<Ciphertext>),
     /// `!LOOKUP {…}`, `!VALUE`, `!TEXT` or `!FILE`, not expanded.
     Lookup(Arc<LookupQuery>),
@@ -51,13 +51,23 @@ pub enum ResolvedScalar {
     Str,
 }
 
-/// The ciphertext of a secret.
+/// A secret that is not revealed: its ciphertext, or its key in a store.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Ciphertext {
-    /// The base64 between `!ENC[` and `]`, white space removed. For a joined text, a digest of its parts.
+    /// The base64 between `!ENC[` and `]`, white space removed. For the other forms, a digest that identifies them.
     pub base64: String,
     /// Empty unless the secret is a `!TEXT` with a secret in it.
     pub parts: Vec<TextPart>,
+    /// Set for `!SECRET_FROM`.
+    pub stored: Option<StoredSecret>,
+}
+
+/// The address of a secret in one of the workspace's `secret_stores`.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct StoredSecret {
+    pub store: String,
+    pub key: String,
+    pub field: Option<String>,
 }
 
 /// A part of a `!TEXT`, with its value.

@@ -26,7 +26,10 @@ mod template_header;
 mod tojson_filter;
 mod unknown_names;
 
-pub use ansible::{VariableEvaluation, VariableTemplate};
+pub use ansible::{
+    OnlyTemplate, VariableEvaluation, VariableTemplate, apply_operator, find_ansible_fact, is_ansible_fact,
+    is_ansible_filter,
+};
 pub use module_files::{LoadScope, ModuleFiles, ModuleFinder, check_relative_path, list_loaded_modules};
 pub use module_templates::{ModuleTemplates, RenderRequest, RenderedText, TemplateDialect};
 pub use source_map::TemplateSpan;

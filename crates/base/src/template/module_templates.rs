@@ -100,6 +100,26 @@ impl ModuleTemplates {
         names.iter().filter_map(|name| self.folder.read(name).ok()?).any(|one| one.file.text().contains(word))
     }
 
+    /// The variables that a template reads in Ansible's dialect, without those of the templates that it includes.
+    ///
+    /// # Errors
+    /// It does not compile.
+    pub fn list_variables(&self, name: &str) -> Result<BTreeSet<String>, Problem> {
+        let (vars, dialect) = (&PlainValue::Null, TemplateDialect::Ansible);
+        let request = RenderRequest { name, vars, dialect, unset: BTreeSet::new(), passed_none: BTreeSet::new() };
+        let (engine, _) = self.open(&request)?;
+        let template =
+            engine.environment.get_template(name).map_err(|error| self.explain(&engine, &error, &request))?;
+        let is_function = |name: &str| engine.environment.globals().any(|(function, _)| function == name);
+        Ok(template.undeclared_variables(false).into_iter().filter(|name| !is_function(name)).collect())
+    }
+
+    /// True if one of the templates reads this variable in Ansible's dialect.
+    pub fn reads_variable(&self, variable: &str) -> bool {
+        let reads = |name: &String| self.list_variables(name).is_ok_and(|names| names.contains(variable));
+        self.mentions(variable) && self.list_names().unwrap_or_default().iter().any(reads)
+    }
+
     /// Renders `name` in suil's dialect, with every null as a value.
     ///
     /// # Errors

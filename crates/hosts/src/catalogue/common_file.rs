@@ -1,8 +1,9 @@
-//! `data/common.yaml`: the edition, the hierarchy, the connection defaults, the recipients of secrets, how long runs are kept.
+//! `data/common.yaml`: the edition, the hierarchy, the connection defaults, the recipients and stores of secrets, how long runs are kept.
 
 use super::batch_hooks::BatchHooks;
 use super::hierarchy::Hierarchy;
 use super::run_retention::RunRetention;
+use super::secret_stores::SecretStores;
 use super::yaml_layer::{YamlLayer, is_absent};
 use crate::edition::Edition;
 use std::sync::Arc;
@@ -66,6 +67,11 @@ impl CommonFile {
         }
     }
 
+    pub fn secret_stores(&self) -> Result<SecretStores> {
+        let written = self.file.get(SecretStores::KEY).map(|member| member.value.resolve_tags()).transpose()?.flatten();
+        Ok(written.as_ref().map(SecretStores::read).transpose()?.unwrap_or_default())
+    }
+
     pub fn hierarchy(&self) -> Result<Hierarchy> {
         match self.file.get("hierarchy") {
             Some(member) => match member.value.resolve_tags()? {
@@ -122,7 +128,7 @@ impl CommonFile {
     }
 
     pub fn warnings(&self) -> Problems {
-        const KNOWN: [&str; 8] = [
+        const KNOWN: [&str; 9] = [
             Edition::KEY,
             "deployment",
             "hierarchy",
@@ -131,6 +137,7 @@ impl CommonFile {
             "before_batch",
             "after_batch",
             LINKED_FOLDERS,
+            SecretStores::KEY,
         ];
         let mut warnings = Problems::new();
         for (key, member) in self.file.members() {

@@ -10,7 +10,7 @@ use super::workspace::Workspace;
 use super::yaml_layer::collect_problems;
 use std::sync::Arc;
 use suil_base::core::{Place, Problems, Result, problem};
-use suil_base::data::{YamlKind, YamlMap, YamlValue, secret::Vault, yaml_value};
+use suil_base::data::{YamlKind, YamlMap, YamlValue, secret::Vault};
 
 const KEY: &str = "deployment";
 
@@ -41,34 +41,33 @@ impl Catalogue {
         Ok((Catalogue { entries, warnings, reads }, problems))
     }
 
-    /// Decrypts all secrets of the selected nodes that the keys of `vault` can decrypt, and so adds them to its mask.
-    /// Invalid data and secrets for other keys are skipped.
+    /// Reveals all secrets of the selected nodes that `vault` can reveal, and so adds them to its mask. Invalid data and
+    /// secrets that fail are skipped.
     pub fn open_secrets(workspace: &Workspace, selection: &NodeSelection, vault: &Vault) {
-        if !vault.has_keys() {
+        if !vault.has_keys() && workspace.secret_stores().is_empty() {
             return;
         }
         let Ok((catalogue, _)) = Catalogue::build_valid(workspace, selection) else { return };
-        catalogue.entries.iter().for_each(|entry| entry.open_secrets(vault));
+        catalogue.entries.iter().for_each(|entry| entry.open_secrets(vault, |_| true));
     }
 }
 
 impl NodeEntry {
-    /// As [`Catalogue::open_secrets`], for this node.
-    pub fn open_secrets(&self, vault: &Vault) {
-        if self.has_secrets() && vault.has_keys() {
-            self.merged().iter().for_each(|data| reveal_secrets(data, vault));
+    /// As [`Catalogue::open_secrets`], for this node. Stores are asked only for those of its modules that `is_used` accepts.
+    pub fn open_secrets(&self, vault: &Vault, is_used: impl Fn(&str) -> bool) {
+        let data = self.has_secrets().then(|| self.merged()).flatten();
+        for (key, slot) in data.as_ref().and_then(YamlValue::map).into_iter().flatten() {
+            reveal_secrets(&slot.value, vault, is_used(key) && self.modules.iter().any(|name| **name == **key));
         }
     }
 }
 
-fn reveal_secrets(value: &YamlValue, vault: &Vault) {
+fn reveal_secrets(value: &YamlValue, vault: &Vault, asks_stores: bool) {
     match &value.kind {
-        yaml_value::YamlKind::Secret(cipher) => {
-            let _ = vault.reveal(cipher, "", value.place);
-        }
-        yaml_value::YamlKind::List(list) => list.iter().for_each(|item| reveal_secrets(item, vault)),
-        yaml_value::YamlKind::Map(map) => map.values().for_each(|slot| reveal_secrets(&slot.value, vault)),
-        yaml_value::YamlKind::Scalar(_) | yaml_value::YamlKind::Lookup(_) => {}
+        YamlKind::Secret(cipher) if asks_stores || !cipher.needs_store() => drop(vault.reveal(cipher, "", value.place)),
+        YamlKind::List(list) => list.iter().for_each(|item| reveal_secrets(item, vault, asks_stores)),
+        YamlKind::Map(map) => map.values().for_each(|slot| reveal_secrets(&slot.value, vault, asks_stores)),
+        YamlKind::Secret(_) | YamlKind::Scalar(_) | YamlKind::Lookup(_) => {}
     }
 }
 
@@ -97,5 +96,5 @@ fn has_own_value(value: &YamlValue) -> bool {
 
 fn wrap_deployment(value: YamlValue, place: Place) -> YamlValue {
     let entry = suil_base::data::YamlEntry { key: value.place, value };
-    YamlValue { kind: yaml_value::YamlKind::Map(Arc::new(YamlMap::from_iter([(Arc::from(KEY), entry)]))), place }
+    YamlValue { kind: YamlKind::Map(Arc::new(YamlMap::from_iter([(Arc::from(KEY), entry)]))), place }
 }

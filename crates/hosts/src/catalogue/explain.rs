@@ -149,6 +149,9 @@ fn find_key_path(value: &YamlValue, path: &str) -> Option<Vec<String>> {
 
 /// The final value of `role` or `modules`, which are not a part of the node's merged data.
 fn build_final_value(entry: &NodeEntry, key: &str, last: &ExplanationStep) -> Option<YamlValue> {
+    if key == "roles" {
+        return Some(YamlValue::from_plain_value(&entry.roles.to_plain_value(), last.place));
+    }
     if key != "modules" {
         return last.after.clone();
     }

@@ -11,7 +11,10 @@ use suil_base::core::{Problem, Problems, nearest::find_nearest};
 /// neither a role nor modules. `files` are all layers, as paths below `data/`.
 pub fn check_group_layers(workspace: &Workspace, files: &[String], problems: &mut Problems) {
     let nodes: Vec<Arc<NodeFile>> = workspace.node_names().filter_map(|node| workspace.node_file(node).ok()).collect();
-    for node in nodes.iter().filter(|node| node.roles.is_empty() && node.layer.whole.get("modules").is_none()) {
+    let has_no_modules = |node: &NodeFile| {
+        node.layer.whole.get("modules").is_none() && node.list_modules(workspace).is_ok_and(|listed| listed.is_empty())
+    };
+    for node in nodes.iter().filter(|node| node.roles.is_empty() && has_no_modules(node)) {
         problems.push(
             Problem::warning(format!("node `{}` has no role and no modules, so suil changes nothing on it", node.name))
                 .at(node.role_place)

@@ -20,5 +20,7 @@ pub(super) fn check_jinja(value: &TaggedValue, problems: &mut Problems) {
         );
     }
     value.items().iter().for_each(|item| check_jinja(item, problems));
-    value.members().values().for_each(|member| check_jinja(&member.value, problems));
+    // Templates do evaluate `ansible_managed`.
+    let members = value.members().into_iter().filter(|(key, _)| &**key != "ansible_managed");
+    members.for_each(|(_, member)| check_jinja(&member.value, problems));
 }

@@ -12,6 +12,8 @@ pub enum YamlLayerKind {
     Module,
     Role,
     Node,
+    /// A layer whose pattern has no variable, such as `all.yaml`.
+    AllNodes,
     Other,
 }
 
@@ -25,6 +27,7 @@ pub fn is_control_key(kind: YamlLayerKind, key: &str, groups: &[Arc<str>]) -> bo
             matches!(key, "role" | "roles" | "modules") || groups.iter().any(|group| **group == *key)
         }
         YamlLayerKind::Role => matches!(key, "modules" | "after") || batch_hooks::KEYS.contains(&key),
+        YamlLayerKind::AllNodes => key == "modules",
         YamlLayerKind::Module | YamlLayerKind::Other => false,
     }
 }
@@ -48,13 +51,13 @@ pub fn check(file: &TaggedValue, kind: YamlLayerKind, library: &ModuleLibrary, g
         let problem = Problem::new(what).at(place);
         let problem = match (key, RESERVED.contains(&key)) {
             ("role" | "roles", _) => problem.expected("expected it in node files only"),
-            ("modules", _) => problem.expected("expected it in role and node files only"),
+            ("modules", _) => problem.expected("expected it in role and node files, or in a layer for all nodes"),
             (_, true) => problem.expected("expected no such key in a layer"),
             ("after", _) => problem.expected("expected it in role files only"),
             (hook, _) if batch_hooks::KEYS.contains(&hook) => {
                 problem.expected("expected it in data/common.yaml and role files only")
             }
-            ("edition" | "hierarchy" | "recipients" | "runs", _) => {
+            ("edition" | "hierarchy" | "recipients" | "runs" | "secret_stores", _) => {
                 problem.expected("expected it in data/common.yaml only")
             }
             (group, _) if groups.iter().any(|known| **known == *group) => {

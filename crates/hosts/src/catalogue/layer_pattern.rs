@@ -95,6 +95,10 @@ impl LayerPattern {
         self.parts.contains(&PatternPart::Name(variable))
     }
 
+    pub fn is_for_all_nodes(&self) -> bool {
+        self.parts.iter().all(|part| matches!(part, PatternPart::Text(_)))
+    }
+
     /// True if the path depends on the operating system of the node.
     pub fn is_os(&self) -> bool {
         self.uses(PatternVariable::Family) || self.uses(PatternVariable::Release)

@@ -45,6 +45,8 @@ pub struct LayerSet {
 enum LayerSetStep {
     Shared(Arc<YamlLayer>),
     OfNode(NodeLayerPattern),
+    /// The node's entry in the file of `suil nodes sync`.
+    Synced,
 }
 
 /// A pattern that contains `{node}`, with the other values that it was chosen for.
@@ -129,6 +131,7 @@ impl LayerSets {
             steps.extend(layers.into_iter().map(LayerSetStep::Shared));
         }
         for (number, pattern) in workspace.hierarchy().patterns.iter().enumerate() {
+            steps.extend((number == workspace.hierarchy().node_number()).then_some(LayerSetStep::Synced));
             let modules: Vec<Option<&str>> = match pattern.uses(PatternVariable::Module) {
                 true => modules.iter().map(|module| Some(module.as_str())).collect(),
                 false => vec![None],
@@ -156,10 +159,10 @@ impl LayerSets {
                 problems.extend(layer.problems.iter().cloned());
             }
         }
-        let shared = steps.iter().position(|step| matches!(step, LayerSetStep::OfNode(..))).unwrap_or(steps.len());
+        let shared = steps.iter().position(|step| !matches!(step, LayerSetStep::Shared(_))).unwrap_or(steps.len());
         let layers = steps.iter().take(shared).filter_map(|step| match step {
             LayerSetStep::Shared(layer) => Some(layer),
-            LayerSetStep::OfNode(_) => None,
+            LayerSetStep::OfNode(_) | LayerSetStep::Synced => None,
         });
         let merged = self.merged.lock().unwrap_or_else(|e| e.into_inner()).merge(&layers.collect::<Vec<_>>());
         problems.extend(merged.problems);
@@ -215,6 +218,11 @@ impl LayerSet {
     ) -> Option<Arc<YamlLayer>> {
         match step {
             LayerSetStep::Shared(layer) => Some(layer.clone()),
+            LayerSetStep::Synced => {
+                let layer = workspace.synced_layer(node)?;
+                problems.extend(layer.problems.iter().cloned());
+                Some(layer.clone())
+            }
             LayerSetStep::OfNode(NodeLayerPattern { number, role, module }) => {
                 let pattern = workspace.hierarchy().patterns.get(*number)?;
                 let values = self.layer_key.pattern_values(Some(node), role.as_deref(), module.as_deref());

@@ -1,5 +1,6 @@
 //! A node's own file: its roles, its groups and its modules.
 
+use super::layer_keys::YamlLayerKind;
 use super::layer_set::{LayerKey, LayerSet};
 use super::module_graph::remove_duplicates;
 use super::node_roles::{NodeGroups, NodeRoles};
@@ -10,7 +11,10 @@ use super::yaml_layer::{YamlLayer, collect_problems};
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 use suil_base::core::{Place, Problem, Problems, Result};
-use suil_base::data::{ResolvedScalar, TaggedValue, YamlValue, merge_layer, tagged_value::TaggedContent};
+use suil_base::data::{
+    ResolvedScalar, TaggedValue, YamlValue, merge_layer,
+    tagged_value::{TaggedContent, TaggedEntry},
+};
 
 /// One node of the inventory.
 #[derive(Debug)]
@@ -66,8 +70,17 @@ impl NodeFiles {
             Some((name, number)) => (name.clone(), *number),
             None => (Arc::from(node), u32::MAX),
         };
-        let roles = read_roles(node, &layer.whole)?;
-        let groups = read_groups(workspace, &layer.whole)?;
+        // The node's file overrides its synced entry.
+        let files = [Some(&layer), workspace.synced_layer(node)];
+        let find_file = |keys: &[&str]| {
+            files
+                .into_iter()
+                .flatten()
+                .map(|layer| &layer.whole)
+                .find(|file| keys.iter().any(|key| file.get(key).is_some()))
+        };
+        let roles = read_roles(node, find_file(&["role", "roles"]).unwrap_or(&layer.whole))?;
+        let groups = read_groups(workspace, |key| find_file(&[key])?.get(key))?;
         Ok(Arc::new(NodeFile {
             name,
             number,
@@ -121,11 +134,11 @@ fn read_roles(node: &str, file: &TaggedValue) -> Result<Vec<(String, Place)>> {
 }
 
 /// The values of the keys that the hierarchy names. A node need not have all of them.
-fn read_groups(workspace: &Workspace, file: &TaggedValue) -> Result<NodeGroups> {
+fn read_groups(workspace: &Workspace, find: impl Fn(&str) -> Option<TaggedEntry>) -> Result<NodeGroups> {
     let mut problems = Problems::new();
     let mut groups = Vec::new();
     for key in workspace.groups() {
-        let Some(member) = file.get(key) else { continue };
+        let Some(member) = find(key) else { continue };
         match read_plain_text(&member.value) {
             Some((name, _)) if !name.starts_with('.') && !name.contains('/') => {
                 groups.push((key.clone(), name.into()));
@@ -197,18 +210,27 @@ impl NodeFile {
         self.view.get_or_init(view).clone()
     }
 
-    /// The modules that the roles and the node list, each once.
-    fn list_modules(&self, workspace: &Workspace) -> Result<Arc<[String]>> {
-        let mut problems = Problems::new();
-        let mut roles = Vec::new();
-        for (role, place) in self.roles.iter().zip(&self.role_places) {
-            roles.extend(collect_problems(workspace.role_layer(role, *place), &mut problems).flatten());
+    /// The modules that the layers for all nodes, the roles and the node list, each once.
+    pub(super) fn list_modules(&self, workspace: &Workspace) -> Result<Arc<[String]>> {
+        let (mut problems, mut layers, hierarchy) = (Problems::new(), Vec::new(), workspace.hierarchy());
+        // The node's own list always comes after those of its roles.
+        let own_number = hierarchy.role_number().max(hierarchy.node_number());
+        for (number, pattern) in hierarchy.patterns.iter().enumerate() {
+            if pattern.is_for_all_nodes() {
+                // A broken file is reported when the data is merged.
+                layers.extend(workspace.layer(&pattern.text, YamlLayerKind::AllNodes).ok().flatten());
+            }
+            for (role, place) in self.roles.iter().zip(&self.role_places).filter(|_| number == hierarchy.role_number())
+            {
+                layers.extend(collect_problems(workspace.role_layer(role, *place), &mut problems).flatten());
+            }
+            layers.extend((number == own_number).then(|| self.layer.clone()));
         }
         if !problems.is_empty() {
             return Err(problems);
         }
         let mut modules: Option<YamlValue> = None;
-        for layer in roles.iter().chain([&self.layer]) {
+        for layer in &layers {
             let Some(member) = layer.whole.get("modules") else { continue };
             if member.value.tag.is_none() && !member.value.is_list() {
                 let what = format!("`modules` of `{}` is not a list", layer.shown);

@@ -15,6 +15,8 @@ use super::node_system::NodeSystem;
 use super::requires;
 use super::run_retention::RunRetention;
 use super::schema_defaults::{SchemaDefaults, SchemaDefaultsSource};
+use super::secret_stores::SecretStores;
+use super::synced_nodes::{SyncedLayers, read_synced_layers};
 use super::yaml_layer::{YamlLayer, YamlLayerCache, collect_problems};
 use crate::library::{ModuleDir, ModuleLibrary};
 use std::collections::BTreeMap;
@@ -41,8 +43,10 @@ pub struct Workspace {
     files: YamlLayerCache,
     deployment: Option<Arc<YamlLayer>>,
     recipients: Option<YamlValue>,
+    secret_stores: SecretStores,
     hooks: BatchHooks,
     retention: RunRetention,
+    synced: SyncedLayers,
     nodes: Inventory,
     roles: OnceLock<Inventory>,
     cards: NodeFiles,
@@ -130,15 +134,18 @@ impl Workspace {
             library.add_installed_from(&beside.library);
         }
         let runs = collect_problems(common.run_retention(), &mut problems);
+        let secret_stores = collect_problems(common.secret_stores(), &mut problems);
         let graph =
             library.as_ref().and_then(|library| collect_problems(requires::read_module_graph(library), &mut problems));
-        let (Some(hierarchy), Some(hooks), Some(()), Some(library), Some(graph), Some(runs)) =
-            (hierarchy, hooks, folders, library, graph, runs)
+        let (Some(hierarchy), Some(hooks), Some(()), Some(library), Some(graph), Some(runs), Some(secret_stores)) =
+            (hierarchy, hooks, folders, library, graph, runs, secret_stores)
         else {
             return Err(problems);
         };
-        let nodes = Inventory::list(&*tree, hierarchy.node())?;
+        let mut nodes = Inventory::list(&*tree, hierarchy.node())?;
         let groups = hierarchy.groups();
+        let synced = read_synced_layers(&*tree, &library, &groups)?;
+        nodes.names.extend(synced.keys().cloned());
         let workspace = Workspace {
             files: YamlLayerCache::new(tree.clone(), beside.map(|other| &other.files), groups.clone()),
             groups,
@@ -149,6 +156,8 @@ impl Workspace {
             facts: beside.map_or_else(|| Arc::new(FactStore::new(root)), |other| other.facts.clone()),
             deployment: common.deployment(),
             recipients: common.value("recipients"),
+            secret_stores,
+            synced,
             hooks,
             retention: runs,
             root: root.to_owned(),
@@ -226,6 +235,15 @@ impl Workspace {
     /// `recipients` of `data/common.yaml`.
     pub fn recipients(&self) -> Option<&YamlValue> {
         self.recipients.as_ref()
+    }
+
+    pub fn secret_stores(&self) -> &SecretStores {
+        &self.secret_stores
+    }
+
+    /// The node's entry in the file of `suil nodes sync`.
+    pub(super) fn synced_layer(&self, node: &str) -> Option<&Arc<YamlLayer>> {
+        self.synced.get(node)
     }
 
     pub(super) fn common_hooks(&self) -> &BatchHooks {
@@ -319,6 +337,8 @@ impl Workspace {
 
     /// A layer by its path below `data/`.
     pub(super) fn layer(&self, path: &str, kind: YamlLayerKind) -> Result<Option<Arc<YamlLayer>>> {
+        let is_for_all = || self.hierarchy.patterns.iter().any(|one| one.is_for_all_nodes() && one.text == path);
+        let kind = if kind == YamlLayerKind::Other && is_for_all() { YamlLayerKind::AllNodes } else { kind };
         self.files.layer(&format!("data/{path}"), kind, &self.library)
     }
 
@@ -370,11 +390,11 @@ impl Workspace {
         self.layer(&build_path(self.hierarchy.role(), role), YamlLayerKind::Role)
     }
 
-    /// The file of a node; `None` if it is empty.
+    /// The file of a node, or else its synced entry; `None` if the file is empty.
     pub(super) fn node_layer(&self, node: &str) -> Result<Option<Arc<YamlLayer>>> {
         check_name("node", node)?;
         let path = build_path(self.hierarchy.node(), node);
-        match self.layer(&path, YamlLayerKind::Node)? {
+        match self.layer(&path, YamlLayerKind::Node)?.or_else(|| self.synced_layer(node).cloned()) {
             None if !self.files.exists(&format!("data/{path}")) => Err(self.unknown_node_problem(node).into()),
             layer => Ok(layer),
         }
@@ -387,6 +407,9 @@ impl Workspace {
 
     /// False if the node's file can be read and contains none of these keys.
     fn may_have_key(&self, node: &str, keys: &[&str]) -> bool {
+        if self.synced_layer(node).is_some_and(|layer| keys.iter().any(|key| layer.whole.get(key).is_some())) {
+            return true;
+        }
         match self.layer(&build_path(self.hierarchy.node(), node), YamlLayerKind::Node) {
             Ok(Some(layer)) => keys.iter().any(|key| layer.whole.get(key).is_some()),
             Ok(None) => false,

@@ -23,6 +23,25 @@ pub struct YamlLayer {
     pub problems: Problems,
 }
 
+impl YamlLayer {
+    /// `groups` are the keys of node files that the hierarchy names.
+    pub fn new(
+        id: u32,
+        shown: &Path,
+        whole: TaggedValue,
+        kind: YamlLayerKind,
+        library: &ModuleLibrary,
+        groups: &[Arc<str>],
+    ) -> YamlLayer {
+        let problems = layer_keys::check(&whole, kind, library, groups);
+        let data = match kind {
+            YamlLayerKind::Module | YamlLayerKind::Other => whole.clone(),
+            _ => whole.filtered(|key| !layer_keys::is_control_key(kind, key, groups)),
+        };
+        YamlLayer { id, shown: shown.display().to_string(), whole, data, problems }
+    }
+}
+
 type LoadedLayer = Result<Option<Arc<YamlLayer>>>;
 
 /// The parsed files, by their paths from the workspace.
@@ -109,14 +128,7 @@ impl YamlLayerCache {
                 None => return Ok(None),
             },
         };
-        let problems = layer_keys::check(&whole, kind, library, &self.groups);
-        let below = match kind {
-            YamlLayerKind::Role | YamlLayerKind::Node => {
-                whole.filtered(|key| !layer_keys::is_control_key(kind, key, &self.groups))
-            }
-            _ => whole.clone(),
-        };
-        Ok(Some(Arc::new(YamlLayer { id, shown: shown.display().to_string(), whole, data: below, problems })))
+        Ok(Some(Arc::new(YamlLayer::new(id, shown, whole, kind, library, &self.groups))))
     }
 
     /// The parsed file of the other revision, if it has the same path and text.

@@ -25,6 +25,7 @@ mod source_files;
 mod template_tests;
 #[cfg(test)]
 mod tests;
+mod todos;
 mod unrunnable_code;
 mod wrong_declaration;
 
@@ -33,7 +34,7 @@ pub use declared_fact::DeclaredFact;
 pub use derived_texts::DerivedTexts;
 pub use fact_difference::{FactDifference, compare_facts};
 pub use influence::{LineInfluence, ResourceInfluences, ValueInfluence};
-pub use interpreter::QueuedOperation;
+pub use interpreter::{ANSIBLE_FILTERS, ANSIBLE_TESTS, QueuedOperation};
 pub use module_config::{
     ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer, is_stock_place,
 };
@@ -126,10 +127,19 @@ impl Module {
         if problems.is_empty() { Ok(()) } else { Err(problems) }
     }
 
-    /// The modules whose configs its code reads with `module_config`. Empty if the code does not compile.
+    /// The modules whose configs its code reads with `module_config`, or its templates in Ansible's dialect. Empty if the
+    /// code does not compile.
     pub fn list_read_modules(&self) -> &[String] {
         self.inner.read_modules.get_or_init(|| match self.inner.program() {
-            Ok(Some(program)) => program.sources.list_first_arguments("module_config"),
+            Ok(Some(program)) => {
+                let mut names = program.sources.list_first_arguments("module_config");
+                let has_dialect = program.sources.has_text("dialect") && program.sources.has_text("ansible");
+                let imported = interpreter::IMPORTED_MODULE.to_owned();
+                if has_dialect && self.name() != imported && !names.contains(&imported) {
+                    names.push(imported);
+                }
+                names
+            }
             _ => Vec::new(),
         })
     }
@@ -411,10 +421,25 @@ impl ModuleInner {
         self.templates.get_or_init(|| suil_base::template::ModuleTemplates::new(&self.name, Arc::clone(&self.files)))
     }
 
+    /// Names the likely causes of a missing value: a `todo`, or a field with `if_given` that the data does not set.
+    fn explain_missing_value(&self, mut problem: Problem, config: &ModuleConfig) -> Problem {
+        if !self.sources.list_todos().is_empty() {
+            problem =
+                problem.note("the module has todos, and one of them may be the cause: `suil validate` lists them");
+        }
+        let Ok(Some(schema)) = self.schema() else { return problem };
+        let is_named = |name: &&String| config.plain.get(name).is_none() && problem.what.contains(&format!("`{name}`"));
+        match schema.fields.keys().find(is_named) {
+            Some(name) => problem.help(format!("the data has no value for `{}.{name}`: set one", self.name)),
+            None => problem,
+        }
+    }
+
     /// Adds the node and the function to the problems, and masks the secrets of the config.
     fn add_context(&self, problems: Problems, function: &str, config: &ModuleConfig) -> Problems {
         let problems = problems
             .into_iter()
+            .map(|problem| self.explain_missing_value(problem, config))
             .map(|problem| problem.note(format!("in `{function}()` of `{}` for node `{}`", self.name, config.node())))
             .collect();
         mask_problems(problems, config)

@@ -13,6 +13,7 @@ pub(crate) mod node_description;
 mod node_failure;
 mod os_release;
 mod remote_revision;
+pub mod secret_program;
 pub mod session;
 mod system_probe;
 mod target;

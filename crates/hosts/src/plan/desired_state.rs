@@ -356,7 +356,7 @@ impl ModuleState {
         };
         let resources = resources.into_iter().map(in_edition).collect();
         let unused = modules.find_unused_code(module).filter(|problem| problem.kind == ProblemKind::Warning);
-        config.add_warnings(unused.into_iter().collect());
+        config.add_warnings(unused.into_iter().chain(module.warn_of_todos()).collect());
         let state = ModuleState {
             derived,
             run_mask: vault.mask().clone(),

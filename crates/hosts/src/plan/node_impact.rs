@@ -223,7 +223,12 @@ type ResourceList = Vec<Arc<dyn Resource>>;
 /// The resources that a module declares for a node, unless its config lacks a secret or a fact.
 fn evaluate_module(side: NodeRevision, module: &Module, vault: &Vault) -> Result<Result<ResourceList, UnknownImpact>> {
     let NodeRevision { entry, modules } = side;
+    let mut has_placeholder = false;
     let mut reveal = |cipher: &Ciphertext, place: Place, key: &str| -> Result<RevealedSecret, Problem> {
+        if cipher.needs_store() {
+            has_placeholder = true;
+            return Ok(RevealedSecret::Plaintext(Zeroizing::new(format!("{NO_KEY} {}", cipher.base64))));
+        }
         let Ok(plaintext) = vault.reveal(cipher, key, place) else {
             return Ok(RevealedSecret::Marker(NO_KEY.to_owned()));
         };
@@ -242,7 +247,11 @@ fn evaluate_module(side: NodeRevision, module: &Module, vault: &Vault) -> Result
         };
         return Ok(if module.has_code()? { Err(unknown) } else { Ok(Vec::new()) });
     }
-    let resources = module.resources(&config)?;
+    let resources = match module.resources(&config) {
+        // The code may reject the placeholder.
+        Err(_) if has_placeholder => return Ok(Err(UnknownImpact::Sealed)),
+        resources => resources?,
+    };
     module.find_derived_texts(&config, &resources, &Default::default()).mask_all(vault.mask());
     Ok(Ok(resources))
 }

@@ -71,6 +71,7 @@ pub use packages::package_tool::PackageTool;
 pub use private_lines::list_wanted_lines;
 pub use resource_id::ResourceId;
 pub use saved_layer_plan::SavedLayerPlan;
+pub use services::ansible_jobs::simplify_job_name;
 pub use services::service::is_access_unit;
 pub use services::service_guard::ServiceGuard;
 pub use services::service_readiness::ServiceReadiness;
@@ -111,8 +112,13 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
 
     /// The same without those that only show what a removal would affect. Their answers are not stored.
     fn state_requests(&self) -> Vec<FactRequest> {
-        let of_removals =
-            [mounts_below::FACT, mounts_below::HOME_FACT, archive::ADDITIONS_FACT, directory::ENTRIES_FACT];
+        let of_removals = [
+            mounts_below::FACT,
+            mounts_below::HOME_FACT,
+            archive::ADDITIONS_FACT,
+            directory::ENTRIES_FACT,
+            services::ansible_jobs::FACT,
+        ];
         self.requests().into_iter().filter(|request| !of_removals.contains(&request.kind)).collect()
     }
 

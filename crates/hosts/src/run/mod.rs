@@ -27,6 +27,7 @@ pub use command::unlock_nodes::{LockStatus, UnlockResult};
 pub use layer_runner::{LayerDependencies, LayerRequest, LayerSelection, TerraformLayerRunner};
 pub use node_outcome::NodeOutcome;
 pub use observer::{HostRunEvent, HostRunObserver, ObserverPair};
+pub use read::fetch_secrets::StoreReader;
 pub use read::planned_run::PlannedRun;
 pub use read::prepare::{PreparedNode, build_target, check_waiting_nodes, prepare_usable_nodes};
 pub use read::saved_nodes::SavedForm;

@@ -3,7 +3,7 @@
 use crate::project::workspace::loaded_workspace::LoadedWorkspace;
 use suil_base::core::{PlainValue, Problems, file_tree::LINKED_FOLDERS};
 use suil_base::data::editor_schema;
-use suil_hosts::catalogue::{Workspace, deployment_schema};
+use suil_hosts::catalogue::{SecretStores, Workspace, deployment_schema};
 use suil_hosts::edition::Edition;
 
 /// A kind of file.
@@ -118,7 +118,7 @@ fn build_layer_schema(loaded: &LoadedWorkspace) -> Result<PlainValue, Problems> 
             "modules",
             editor_schema::with_description(
                 editor_schema::list(names),
-                "the modules; in node files, those in addition to the role's; only in role and node files",
+                "the modules, in addition to those of lower layers; only in the files of roles and nodes, and in layers for all nodes",
             ),
         ),
         (
@@ -210,6 +210,13 @@ fn build_common_schema() -> PlainValue {
         ("runs", editor_schema::with_description(build_retention_schema(), "which records of runs are kept")),
         ("before_batch", build_hook_schema("before")),
         ("after_batch", build_hook_schema("after")),
+        (
+            SecretStores::KEY,
+            editor_schema::with_description(
+                editor_schema::of_type("object"),
+                "the commands that print the secrets of `!SECRET_FROM`",
+            ),
+        ),
         (LINKED_FOLDERS, strings("folders outside the workspace that its links may point to")),
     ])
 }

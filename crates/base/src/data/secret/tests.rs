@@ -43,12 +43,12 @@ fn a_changed_or_shortened_ciphertext_is_damaged_and_never_another_key() {
     let cipher = encrypt(&[7; 200], &recipients).expect("encrypts");
     let sealed = STANDARD.decode(&cipher.base64).expect("base64");
     for length in (0..sealed.len()).step_by(7) {
-        let cut = Ciphertext { base64: STANDARD.encode(&sealed[..length]), parts: Vec::new() };
+        let cut = Ciphertext { base64: STANDARD.encode(&sealed[..length]), ..Ciphertext::default() };
         assert_eq!(decrypt(&cut, &keys).expect_err("damaged"), DecryptFailure::Damaged, "{length} bytes");
     }
     let mut changed = sealed;
     *changed.last_mut().expect("bytes") ^= 1;
-    let changed = Ciphertext { base64: STANDARD.encode(changed), parts: Vec::new() };
+    let changed = Ciphertext { base64: STANDARD.encode(changed), ..Ciphertext::default() };
     assert_eq!(decrypt(&changed, &keys).expect_err("damaged"), DecryptFailure::Damaged);
 }
 
@@ -120,7 +120,8 @@ fn a_ciphertext_tells_how_many_can_read_it_and_each_key_whether_it_is_one_of_the
             [0, 2].into_iter().filter(|at| *at < count).flat_map(|at| all[at].1.names()).collect();
         assert_eq!(list_matching_keys(&cipher, &keys), Ok(wanted));
     }
-    let damaged = Ciphertext { base64: STANDARD.encode("age-encryption.org/v1\n-> X25519 abc"), parts: Vec::new() };
+    let damaged =
+        Ciphertext { base64: STANDARD.encode("age-encryption.org/v1\n-> X25519 abc"), ..Ciphertext::default() };
     assert_eq!(
         (
             count_recipients(&damaged),

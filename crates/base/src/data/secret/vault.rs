@@ -1,8 +1,9 @@
-//! The vault of a run: decrypts each ciphertext once and adds the secret to the mask.
+//! The vault of a run: reveals each secret once and adds it to the mask.
 
 use super::{DecryptFailure, Plaintext, SecretKeys, decrypt};
 use crate::core::{Mask, Place, Problem};
-use crate::data::{Ciphertext, yaml_value::TextPart};
+use crate::data::Ciphertext;
+use crate::data::yaml_value::{StoredSecret, TextPart};
 use std::collections::HashMap;
 use std::sync::{Arc, RwLock};
 
@@ -15,10 +16,18 @@ pub fn explain_missing_key(subject: &str) -> Problem {
         .help("set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE; `suil keygen` sets your default key")
 }
 
+/// Reads secrets from the stores outside the workspace.
+pub trait SecretFetcher: Send + Sync {
+    /// # Errors
+    /// The store does not answer with a value.
+    fn fetch(&self, secret: &StoredSecret) -> Result<Arc<Plaintext>, Problem>;
+}
+
 /// The keys of a run and the secrets that they opened so far. Shared between threads.
 #[derive(Default)]
 pub struct Vault {
     keys: Option<SecretKeys>,
+    fetcher: Option<Box<dyn SecretFetcher>>,
     mask: Mask,
     open: RwLock<HashMap<String, Arc<Plaintext>>>,
 }
@@ -26,11 +35,30 @@ pub struct Vault {
 impl Vault {
     /// Every secret is added to `mask` before it is returned to a caller.
     pub fn new(keys: Option<SecretKeys>, mask: Mask) -> Vault {
-        Vault { keys, mask, open: RwLock::default() }
+        Vault { keys, fetcher: None, mask, open: RwLock::default() }
+    }
+
+    /// The same vault, with access to the stores. Without it, a vault starts no program.
+    #[must_use]
+    pub fn with_fetcher(self, fetcher: impl SecretFetcher + 'static) -> Vault {
+        Vault { fetcher: Some(Box::new(fetcher)), ..self }
+    }
+
+    /// False if this secret needs a key or a store, and the vault has none.
+    pub fn can_reveal(&self, cipher: &Ciphertext) -> bool {
+        match (&cipher.stored, cipher.parts.as_slice()) {
+            (Some(_), _) => self.fetcher.is_some(),
+            (None, []) => self.keys.is_some(),
+            (None, parts) => parts.iter().all(|part| !matches!(part, TextPart::Secret(one) if !self.can_reveal(one))),
+        }
     }
 
     pub fn has_keys(&self) -> bool {
         self.keys.is_some()
+    }
+
+    pub fn has_revealed(&self) -> bool {
+        !self.open.read().unwrap_or_else(|e| e.into_inner()).is_empty()
     }
 
     pub fn mask(&self) -> &Mask {
@@ -41,31 +69,41 @@ impl Vault {
     ///
     /// # Errors
     /// No key is set, none fits, or the ciphertext is damaged: with the field, its place and the keys that were tried.
+    /// Or its store fails.
     pub fn reveal(&self, cipher: &Ciphertext, key: &str, place: Place) -> Result<Arc<Plaintext>, Problem> {
         if let Some(plaintext) = self.find_opened(cipher) {
             return Ok(plaintext);
         }
-        let Some(keys) = &self.keys else {
-            return Err(explain_missing_key(&format!("the secret `{key}`")).at(place));
+        let plaintext = match (&cipher.stored, &self.keys) {
+            (Some(secret), _) => self.fetch(secret, key).map_err(|problem| problem.at(place))?,
+            _ if !cipher.parts.is_empty() => Arc::new(self.join_parts(&cipher.parts, key, place)?),
+            (None, Some(keys)) => {
+                Arc::new(decrypt(cipher, keys).map_err(|failure| decrypt_problem(failure, keys, key, place))?)
+            }
+            (None, None) => return Err(explain_missing_key(&format!("the secret `{key}`")).at(place)),
         };
-        let plaintext = Arc::new(match cipher.parts.is_empty() {
-            true => decrypt(cipher, keys).map_err(|failure| decrypt_problem(failure, keys, key, place))?,
-            false => self.join_parts(&cipher.parts, key, place)?,
-        });
         self.mask.add(&String::from_utf8_lossy(plaintext.as_bytes()));
         let mut open = self.open.write().unwrap_or_else(|e| e.into_inner());
         Ok(open.entry(cipher.base64.clone()).or_insert(plaintext).clone())
     }
 
-    /// The placeholder of a secret in the public config: its digest, or [`NO_KEY`] if no key is set.
+    /// The placeholder of a secret in the public config: its digest, or why it cannot be revealed.
     ///
     /// # Errors
     /// As for [`Vault::reveal`], if a key is set.
     pub fn digest_or_no_key(&self, cipher: &Ciphertext, key: &str, place: Place) -> Result<String, Problem> {
-        if self.keys.is_none() {
-            return Ok(NO_KEY.to_owned());
+        if !self.can_reveal(cipher) {
+            return Ok(cipher.to_placeholder());
         }
         self.reveal(cipher, key, place).map(|plaintext| plaintext.digest())
+    }
+
+    fn fetch(&self, secret: &StoredSecret, key: &str) -> Result<Arc<Plaintext>, Problem> {
+        let unread = || {
+            Problem::new(format!("the secret `{key}` is in the store `{}`", secret.store))
+                .note("suil reads stores only for the modules and the logins of the nodes that it connects to")
+        };
+        self.fetcher.as_ref().ok_or_else(unread)?.fetch(secret)
     }
 
     fn join_parts(&self, parts: &[TextPart], key: &str, place: Place) -> Result<Plaintext, Problem> {

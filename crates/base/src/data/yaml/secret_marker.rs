@@ -117,7 +117,7 @@ pub fn parse_marker(text: &str) -> Result<Ciphertext, String> {
         return Err(format!("`{c}`, which is not base64"));
     }
     match STANDARD.decode(&base64) {
-        Ok(_) => Ok(Ciphertext { base64, parts: Vec::new() }),
+        Ok(_) => Ok(Ciphertext { base64, ..Ciphertext::default() }),
         Err(_) => Err("a damaged ciphertext: its base64 has the wrong length".to_owned()),
     }
 }

@@ -17,7 +17,7 @@ impl Object for Omit {
 }
 
 /// The keys of `ansible_facts`.
-const FACTS: &str = "all_ipv4_addresses all_ipv6_addresses architecture default_ipv4 default_ipv6 distribution \
+pub const FACTS: &str = "all_ipv4_addresses all_ipv6_addresses architecture default_ipv4 default_ipv6 distribution \
     distribution_major_version distribution_release distribution_version domain fqdn hostname machine memtotal_mb \
     os_family processor_nproc processor_vcpus system virtualization_role virtualization_type";
 
@@ -138,7 +138,7 @@ pub fn explain_missing_name(name: &str) -> Option<&'static str> {
         "hostvars" | "groups" | "play_hosts" => {
             Some("read the values of other nodes with `!LOOKUP`, and pass them to the template under this name")
         }
-        "role_path" | "role_name" | "playbook_dir" | "group_names" => Some("pass it to the template"),
+        "role_path" | "playbook_dir" | "group_names" => Some("pass it to the template"),
         _ if ["ansible_", "inventory_"].iter().any(|start| name.starts_with(start)) => {
             Some("suil has only some of Ansible's facts, once it has read the node: pass other values to the template")
         }

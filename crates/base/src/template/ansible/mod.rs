@@ -11,6 +11,7 @@ mod mutable_values;
 mod number_filters;
 mod regex_filters;
 mod serial_filters;
+mod single_values;
 mod source_edits;
 mod template_scopes;
 #[cfg(test)]
@@ -22,8 +23,9 @@ mod yaml_text;
 
 pub use magic_variables::{Omit, explain_missing_name, find_variable, warn_of_differing_facts};
 pub use number_filters::to_bool;
+pub use single_values::{apply_operator, find_ansible_fact, is_ansible_fact, is_ansible_filter};
 pub use source_edits::collect_edits;
-pub use variable_template::{VariableEvaluation, VariableTemplate};
+pub use variable_template::{OnlyTemplate, VariableEvaluation, VariableTemplate};
 
 use super::render_context::RenderState;
 use super::template_header::find_header;

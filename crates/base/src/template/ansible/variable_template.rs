@@ -9,8 +9,6 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
-const NAME: &str = "variable";
-
 /// The compiled text of a variable.
 pub struct VariableTemplate {
     engine: TemplateEngine,
@@ -50,7 +48,7 @@ impl VariableTemplate {
     /// `vars` is a mapping. Not even Ansible's own variables are added to it.
     pub fn evaluate(&self, vars: &PlainValue) -> VariableEvaluation {
         let request = RenderRequest {
-            name: NAME,
+            name: OnlyTemplate::NAME,
             vars,
             dialect: TemplateDialect::Ansible,
             unset: BTreeSet::new(),
@@ -63,7 +61,7 @@ impl VariableTemplate {
             missing: Mutex::default(),
         });
         let rendered = environment
-            .get_template(NAME)
+            .get_template(OnlyTemplate::NAME)
             .and_then(|template| template.render(Value::from_dyn_object(context.clone())));
         let value = rendered.ok().filter(|_| state.take_warnings().is_empty()).and_then(|text| match self.is_single {
             true => PlainValue::from_json(&text).ok().filter(|value| !has_rounded_number(value)),
@@ -116,11 +114,15 @@ impl Object for RecordingContext {
 }
 
 /// A folder with one template, so that lookups and includes find nothing.
-struct OnlyTemplate(Arc<[u8]>);
+pub struct OnlyTemplate(pub Arc<[u8]>);
+
+impl OnlyTemplate {
+    pub const NAME: &str = "variable";
+}
 
 impl ModuleFiles for OnlyTemplate {
     fn read(&self, path: &str) -> Result<Option<Arc<[u8]>>, Problem> {
-        Ok((path.strip_prefix("templates/") == Some(NAME)).then(|| Arc::clone(&self.0)))
+        Ok((path.strip_prefix("templates/") == Some(OnlyTemplate::NAME)).then(|| Arc::clone(&self.0)))
     }
 
     fn walk(&self, _: &str) -> Result<Vec<String>, Problem> {

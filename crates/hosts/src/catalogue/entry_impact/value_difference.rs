@@ -137,6 +137,9 @@ impl ValueComparison<'_> {
         before: &YamlValue,
         after: &YamlValue,
     ) -> Option<bool> {
+        if old.stored.is_some() || new.stored.is_some() {
+            return Some(old == new);
+        }
         let key = self.path.join(".");
         let open = |cipher: &Ciphertext, value: &YamlValue| self.vault.reveal(cipher, &key, value.place).ok();
         Some(open(old, before)?.as_bytes() == open(new, after)?.as_bytes())

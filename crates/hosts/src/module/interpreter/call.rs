@@ -24,6 +24,7 @@ use starlark::values::{Value, ValueLike};
 use std::cell::RefCell;
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem, Problems};
+use suil_base::data::YamlValue;
 use suil_base::template::check_relative_path;
 
 /// Data for built-in functions while a function of the module runs.
@@ -53,6 +54,11 @@ impl ModuleContext {
 
     pub fn config(&self) -> &ModuleConfig {
         &self.config
+    }
+
+    /// True for a value in the module's own `data/`.
+    pub fn is_own_data(&self, value: &YamlValue) -> bool {
+        value.place.to_string().contains(&format!("{}/data/", self.inner.name))
     }
 
     pub fn build(

@@ -52,6 +52,8 @@ fn build_globals() -> &'static Globals {
         schema_functions::add_schema_functions(&mut builder);
         pure_functions::add_pure_functions(&mut builder);
         super::edition_functions::add_edition_functions(&mut builder);
+        super::ansible_functions::add_ansible_functions(&mut builder);
+        super::todo_calls::add_todo_function(&mut builder);
         quote_functions::add_quote_functions(&mut builder);
         deploy::add_deploy_functions(&mut builder);
         super::fact_functions::add_fact_functions(&mut builder);
@@ -123,11 +125,12 @@ impl StarlarkLoader<'_> {
                 .into());
         };
         let text = &*normalize_source_text(decode_source_text(Path::new(&shown), &bytes)?);
-        self.sources.add(&shown, text);
+        let file = self.sources.add(&shown, text);
         super::depth::check_nesting(self.name, &shown, text, self.sources)?;
         let failed = |error: starlark::Error| from_starlark_error(self.name, self.sources, &error);
         let dialect = build_dialect();
         let written = AstModule::parse(&shown, text.to_owned(), &dialect).map_err(failed)?;
+        self.sources.add_todos(&shown, super::todo_calls::find_todo_calls(&written, file));
         let (guarded, added) = add_size_guards(&written, text);
         self.sources.add_columns(&shown, added);
         let mut ast = AstModule::parse(&shown, guarded, &dialect).map_err(failed)?;

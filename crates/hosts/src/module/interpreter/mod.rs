@@ -3,6 +3,7 @@
 //! The code has no clock, no network and no files outside the module. Steps, memory and depth of every call are
 //! limited, and a panic of the interpreter becomes a problem.
 
+mod ansible_functions;
 mod arguments;
 mod builtin;
 mod call;
@@ -14,6 +15,7 @@ mod edition_functions;
 mod evaluation_trace;
 mod fact_functions;
 mod guarded_source;
+mod imported_variables;
 mod limit;
 mod namespace;
 mod pure_functions;
@@ -28,6 +30,7 @@ mod starlark_error;
 mod starlark_json;
 mod starlark_mapping;
 mod template_call;
+mod todo_calls;
 mod tree;
 mod value_conversion;
 
@@ -37,10 +40,13 @@ pub(super) use call::{StarlarkCall, StarlarkCallResult, StarlarkReturnType, Star
 pub(super) use compile::{ModuleProgram, compile_program};
 pub(super) use evaluation_trace::{DeclaredResource, EvaluationTrace, RenderedTemplate, StarlarkFrame};
 pub(super) use fact_functions::{FACT_FUNCTIONS, FACT_KEY};
+pub(super) use imported_variables::IMPORTED_MODULE;
 pub(super) use namespace::StarlarkNamespace;
 pub(super) use starlark_error::StarlarkSources;
+pub(super) use todo_calls::TodoCall;
 pub(super) use value_conversion::to_plain_value;
 
+pub use ansible_functions::{ANSIBLE_FILTERS, ANSIBLE_TESTS};
 pub use deploy::QueuedOperation;
 
 #[cfg(test)]

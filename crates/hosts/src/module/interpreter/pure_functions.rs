@@ -99,8 +99,7 @@ fn is_given_in_data<'v>(
         value = value.and_then(|value| value.get(key).or_else(|| value.list()?.get(key.parse::<usize>().ok()?)));
     }
     let is_null = |value: &YamlValue| value.scalar().is_some_and(|scalar| scalar.resolved == ResolvedScalar::Null);
-    let is_own = |value: &YamlValue| value.place.to_string().contains(&format!("{}/data/", context.inner.name));
-    Ok(Value::new_bool(value.is_some_and(|value| !(is_null(value) || by_user && is_own(value)))))
+    Ok(Value::new_bool(value.is_some_and(|value| !(is_null(value) || by_user && context.is_own_data(value)))))
 }
 
 /// `warn(text, help =)`: as `fail`, but the run goes on.

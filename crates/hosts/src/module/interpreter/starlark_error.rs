@@ -3,6 +3,7 @@
 #![allow(unsafe_code, reason = "the interpreter's derive implements an unsafe marker trait; none is written here")]
 
 use super::guarded_source::AddedColumns;
+use super::todo_calls::TodoCall;
 use super::{limit, size_guard};
 use crate::module::is_stock_place;
 use starlark::any::ProvidesStaticType;
@@ -17,6 +18,7 @@ pub struct StarlarkSources {
     files: Mutex<BTreeMap<String, FileId>>,
     /// The texts that suil added to the lines of a file before it was compiled.
     added: Mutex<BTreeMap<String, AddedColumns>>,
+    todos: Mutex<BTreeMap<String, Vec<TodoCall>>>,
 }
 
 impl StarlarkSources {
@@ -29,6 +31,14 @@ impl StarlarkSources {
     /// Adds the inserted columns of a file.
     pub fn add_columns(&self, shown: &str, added: AddedColumns) {
         self.added.lock().unwrap_or_else(|e| e.into_inner()).insert(shown.to_owned(), added);
+    }
+
+    pub fn add_todos(&self, shown: &str, calls: Vec<TodoCall>) {
+        self.todos.lock().unwrap_or_else(|e| e.into_inner()).insert(shown.to_owned(), calls);
+    }
+
+    pub fn list_todos(&self) -> Vec<TodoCall> {
+        self.todos.lock().unwrap_or_else(|e| e.into_inner()).values().flatten().cloned().collect()
     }
 
     /// The place of `def <function>(` in a text, for problems with the result of the function.

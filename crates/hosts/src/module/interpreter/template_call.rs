@@ -33,6 +33,9 @@ impl ModuleContext {
             vars.set("suil", header.clone());
         }
         let dialect = dialect.map_or_else(|| self.read_module_dialect(), Ok)?;
+        if dialect == TemplateDialect::Ansible {
+            self.add_imported_variables(name, &mut vars)?;
+        }
         let mut unset = BTreeSet::new();
         collect_null_keys(&vars, &mut unset);
         let mut of_config = BTreeSet::new();

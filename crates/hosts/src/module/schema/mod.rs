@@ -45,6 +45,8 @@ pub struct SchemaField {
     pub default: Option<PlainValue>,
     /// A missing or null key becomes null.
     pub optional: bool,
+    /// An optional key that is missing stays missing.
+    pub is_left_out: bool,
     pub doc: Option<String>,
     /// The place of the rule.
     pub place: Option<Place>,

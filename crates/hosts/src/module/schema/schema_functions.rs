@@ -136,10 +136,11 @@ fn finish_type<'v>(
     call: StarlarkCallContext<'v, '_>,
 ) -> Result<Value<'v>, Problems> {
     let doc = args.text("doc")?;
-    let optional = args.flag("optional")?;
+    let is_left_out = args.flag("if_given")?;
+    let optional = args.flag("optional")? || is_left_out;
     let default = args.take("default").filter(|v| !v.is_none());
     args.reject_unused()?;
-    let mut field = SchemaField { kind, default: None, optional, doc, place: args.place };
+    let mut field = SchemaField { kind, default: None, optional, is_left_out, doc, place: args.place };
     if let Some(value) = default {
         if matches!(field.kind, SchemaType::Secret) {
             return Err(args.problem("a secret cannot have a default").into());
@@ -243,7 +244,7 @@ fn declare_map<'v>(mut args: StarlarkArguments<'v>, call: StarlarkCallContext<'v
     finish_type(SchemaType::Map { key, value }, args, call)
 }
 
-/// The fields are named arguments. `doc`, `optional` and `default` are fields as well if their value is a type.
+/// The fields are named arguments. Options such as `doc` are fields as well if their value is a type.
 fn declare_object<'v>(
     mut args: StarlarkArguments<'v>,
     call: StarlarkCallContext<'v, '_>,
@@ -251,7 +252,7 @@ fn declare_object<'v>(
     let mut fields = SchemaFields::new();
     let mut rest = indexmap::IndexMap::new();
     for (name, value) in std::mem::take(&mut args.named) {
-        let is_option = matches!(name.as_str(), "doc" | "optional" | "default")
+        let is_option = matches!(name.as_str(), "doc" | "optional" | "if_given" | "default")
             && value.downcast_ref::<SchemaTypeValue>().is_none();
         if is_option {
             rest.insert(name, value);

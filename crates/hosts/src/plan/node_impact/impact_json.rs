@@ -98,7 +98,7 @@ fn format_kind(what: DifferenceKind) -> &'static str {
 pub fn redact_secrets(value: &YamlValue, vault: &Vault) -> PlainValue {
     value.to_plain_value(&mut |cipher, place| match vault.reveal(cipher, "", place) {
         Ok(plaintext) => PlainValue::from(plaintext.digest()),
-        Err(_) => PlainValue::from(suil_base::data::secret::NO_KEY),
+        Err(_) => PlainValue::from(cipher.to_placeholder()),
     })
 }
 

@@ -3,6 +3,7 @@
 use super::file_edit::{ContentRewrite, FileEdit, build_line, join_lines, split_lines, trim_line_end};
 use crate::common_methods;
 use crate::resource::*;
+use std::borrow::Cow;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -105,6 +106,24 @@ impl Resource for BlockResource {
     }
 }
 
+impl BlockResource {
+    /// The first and the last line of the block that Ansible has written for the same purpose: more than half of its lines are
+    /// wanted, or its markers end with the marker of this block.
+    fn find_ansible_twin(&self, lines: &[Cow<'_, [u8]>]) -> Option<(usize, usize)> {
+        let lines: Vec<Cow<str>> = lines.iter().map(|line| String::from_utf8_lossy(trim_line_end(line))).collect();
+        let content = String::from_utf8_lossy(&self.content);
+        let marker = self.begin.split_once(" BEGIN ").map(|(_, marker)| format!(" {marker}"))?;
+        let is_begin = |line: &str| line.contains("BEGIN") && line.to_ascii_lowercase().contains("ansible");
+        lines.iter().enumerate().filter(|(_, line)| is_begin(line)).find_map(|(from, begin)| {
+            let end = begin.replacen("BEGIN", "END", 1);
+            let to = from + lines.iter().skip(from).position(|line| *line == end)?;
+            let inside = lines.get(from + 1..to)?.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
+            let wanted = inside.clone().filter(|line| content.lines().any(|own| own.trim() == *line)).count();
+            (2 * wanted > inside.count() || begin.ends_with(&marker)).then_some((from, to))
+        })
+    }
+}
+
 impl ContentRewrite for BlockResource {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
         let (there, line_end) = split_lines(before);
@@ -122,7 +141,11 @@ impl ContentRewrite for BlockResource {
                 .map(|(at, _)| at)
                 .collect::<Vec<_>>()
         };
-        let (head, tail) = match (places(begin).as_slice(), places(end).as_slice()) {
+        let (mut begins, mut ends) = (places(begin), places(end));
+        if let Some((from, to)) = self.find_ansible_twin(&there).filter(|_| begins.is_empty() && ends.is_empty()) {
+            (begins, ends) = (vec![from], vec![to]);
+        }
+        let (head, tail) = match (begins.as_slice(), ends.as_slice()) {
             ([from], [to]) if from < to => {
                 let block = there.get(*from..=*to).unwrap_or_default();
                 if block.iter().map(|line| trim_line_end(line)).eq(wanted.iter().copied()) {

@@ -1,5 +1,6 @@
 //! `cron`: one job, as a file of its own in `/etc/cron.d`, or under BusyBox as a line in the file of its user.
 
+use super::ansible_jobs::{self, WantedJobs, request_ansible_jobs};
 use super::cron_schedule::check_schedule;
 use super::crontab_job::{CrontabJob, compare_crontab_job, request_crontab_job, simulate_crontab_job};
 use super::job_user::{check_job_user, list_crontab_users, request_account};
@@ -14,7 +15,12 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &["schedule", "command", "user", "environment", "content", "source", "template", "ensure"],
     build,
     join: None,
-    facts: &[("cron_daemon", &["daemon"]), ("crontab_job", &["lines"]), ("account", &["account"])],
+    facts: &[
+        ("cron_daemon", &["daemon"]),
+        ("crontab_job", &["lines"]),
+        (ansible_jobs::FACT, &["jobs"]),
+        ("account", &["account"]),
+    ],
     footprint: |name| Footprint::of_path(&format!("/etc/cron.d/{name}")),
     tools: &[],
     failure: FailedChange::Unchanged,
@@ -82,7 +88,13 @@ impl Resource for CronResource {
         let program = self.file.present.then(request_any_daemon);
         let users = self.users.iter().map(|user| request_account(user));
         let job = request_crontab_job(self.name());
-        self.file.requests().into_iter().chain([request_daemon(), job]).chain(program).chain(users).collect()
+        self.file
+            .requests()
+            .into_iter()
+            .chain([request_daemon(), job, request_ansible_jobs()])
+            .chain(program)
+            .chain(users)
+            .collect()
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -91,7 +103,7 @@ impl Resource for CronResource {
         if has_busybox_daemon(facts) && !effects.has(&cronie) && !effects.coming.contains(&cronie) {
             self.users.iter().try_for_each(|user| check_job_user(self, user, facts, effects))?;
             let job = self.crontab_job.as_ref().map(|job| job.as_ref().map_err(|why| self.build_busybox_problem(why)));
-            return compare_crontab_job(self, job.transpose()?, facts);
+            return Ok(self.wanted_jobs().replace_twins(facts, compare_crontab_job(self, job.transpose()?, facts)?));
         }
         let daemon = facts.known_fields(&request_any_daemon()).ok().and_then(|fields| fields.text("daemon"));
         let comes = effects.any_package()
@@ -104,7 +116,7 @@ impl Resource for CronResource {
             )));
         }
         self.users.iter().try_for_each(|user| check_job_user(self, user, facts, effects))?;
-        self.file.compare(facts, effects, force)
+        Ok(self.wanted_jobs().replace_twins(facts, self.file.compare(facts, effects, force)?))
     }
 
     fn request_verification(&self) -> Option<FactRequest> {
@@ -133,10 +145,20 @@ impl Resource for CronResource {
         self.file.simulate(facts);
         let job = self.crontab_job.as_ref().and_then(|job| job.as_ref().ok());
         simulate_crontab_job(self.name(), job, facts);
+        self.wanted_jobs().simulate(facts);
     }
 }
 
 impl CronResource {
+    fn wanted_jobs(&self) -> WantedJobs<'_> {
+        let content = match &self.file.content {
+            Some(FileContent::Bytes(bytes)) => std::str::from_utf8(bytes).unwrap_or("?"),
+            Some(_) => "?",
+            None => "",
+        };
+        WantedJobs { name: self.name(), content }
+    }
+
     fn build_busybox_problem(&self, why: &str) -> Problem {
         let what = format!("cron `{}`: the node has the cron of BusyBox, and {why}", self.name());
         path::add_place(self, Problem::new(what))

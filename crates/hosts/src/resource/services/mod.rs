@@ -1,5 +1,6 @@
 //! Services, units, scheduled jobs and containers.
 
+pub(super) mod ansible_jobs;
 pub(super) mod container;
 mod container_spec;
 mod container_state;

@@ -1,6 +1,7 @@
 //! Reads nodes and plans them. Nothing here changes a node.
 
 pub(crate) mod fact_requests;
+pub(super) mod fetch_secrets;
 pub(crate) mod find_leftovers;
 pub(crate) mod fresh_facts;
 pub(crate) mod further_packages;

@@ -4,7 +4,7 @@ use crate::catalogue::{BrokenNode, Catalogue, LookupResult, NodeEntry, add_looku
 use crate::node::{NodeTarget, OPEN_NODES, Transport};
 use crate::plan::{DesiredState, Vault};
 use crate::run::HostRunner;
-use crate::run::{HostRunContext, HostRunOptions, layer_runner};
+use crate::run::{HostRunContext, HostRunOptions, RunMode, layer_runner};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems, Result, parallel_map::parallel_map, problem};
 
@@ -52,7 +52,7 @@ pub fn prepare_usable_nodes(
                 return node.evaluate(context, options);
             }
             // Another node may show them before this one is evaluated.
-            entry.open_secrets(&context.vault);
+            entry.open_secrets(&context.vault, |name| options.modules.is_empty() || options.modules.contains(name));
             if checks_all {
                 node.build_desired_state(context, options)?;
             }
@@ -127,8 +127,10 @@ fn evaluate_node(
 ) -> Result<Option<DesiredState>> {
     let is_planned = |name: &&String| options.modules.is_empty() || options.modules.contains(*name);
     let modules = entry.modules.iter().filter(is_planned).filter_map(|name| context.modules.get(name));
+    let todos = modules.clone().filter(|_| options.mode == RunMode::Apply).filter_map(|one| one.refuse_todos());
     let found = modules.filter_map(|one| one.find_unrunnable_code().or_else(|| context.modules.find_unused_code(one)));
-    let unrunnable: Problems = found.filter(|problem| problem.kind != problem::ProblemKind::Warning).collect();
+    let unrunnable: Problems =
+        found.chain(todos).filter(|problem| problem.kind != problem::ProblemKind::Warning).collect();
     if !unrunnable.is_empty() && !options.only_reads_facts {
         return Err(unrunnable);
     }

@@ -148,6 +148,7 @@ impl<'a> YamlBuilder<'a> {
         let place = match mark {
             ParsedTag::Strategy(tag) => tag.place,
             ParsedTag::Lookup(place)
+            | ParsedTag::StoredSecret(place)
             | ParsedTag::OwnValue(_, place)
             | ParsedTag::Open(place)
             | ParsedTag::Secret(_, place)

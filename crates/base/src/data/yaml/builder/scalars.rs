@@ -47,7 +47,7 @@ impl YamlBuilder<'_> {
                 let value = self.untagged(written, plain, place, key);
                 self.apply_tag(mark, value)
             }
-            Some(ParsedTag::Lookup(_) | ParsedTag::OwnValue(..)) => {
+            Some(ParsedTag::Lookup(_) | ParsedTag::OwnValue(..) | ParsedTag::StoredSecret(_)) => {
                 let scalar = YamlScalar { text: Arc::from(written), plain: false, resolved: ResolvedScalar::Str };
                 let node = YamlValue { kind: YamlKind::Scalar(scalar), place }.into();
                 self.apply_tag(mark, node)

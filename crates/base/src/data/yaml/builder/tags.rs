@@ -1,9 +1,9 @@
 //! The tags that suil knows.
 
 use super::super::super::tagged_value::{MergeStrategy, MergeTag, TaggedContent};
-use super::super::super::{TaggedValue, YamlKind, YamlValue, yaml_value::LookupSource};
+use super::super::super::{Ciphertext, TaggedValue, YamlKind, YamlValue, yaml_value::LookupSource};
 use super::super::secret_span::{OPEN, YamlReadMode};
-use super::super::{lookup_tag, own_value_tags};
+use super::super::{lookup_tag, own_value_tags, stored_secret_tag};
 use super::{YamlBuilder, make_placeholder};
 use crate::core::{Place, Problem, nearest::find_nearest};
 use granit_parser::Span;
@@ -15,6 +15,8 @@ pub enum ParsedTag {
     Lookup(Place),
     /// `!VALUE`, `!TEXT` or `!FILE`
     OwnValue(LookupSource, Place),
+    /// `!SECRET_FROM`
+    StoredSecret(Place),
     /// `!SECRET` of a view.
     Open(Place),
     /// The text of an inline `!ENC[…]`.
@@ -37,7 +39,18 @@ pub enum CoreTag {
     Map,
 }
 
-const KNOWN: [&str; 9] = ["!replace", "!append", "!merge", "!delete", "!LOOKUP", "!VALUE", "!TEXT", "!FILE", "!ENC[…]"];
+const KNOWN: [&str; 10] = [
+    "!replace",
+    "!append",
+    "!merge",
+    "!delete",
+    "!LOOKUP",
+    "!VALUE",
+    "!TEXT",
+    "!FILE",
+    "!ENC[…]",
+    stored_secret_tag::TAG,
+];
 
 impl YamlBuilder<'_> {
     pub(super) fn parse_tag(&mut self, tag: Option<&granit_parser::Tag>, span: &Span) -> Option<ParsedTag> {
@@ -50,6 +63,9 @@ impl YamlBuilder<'_> {
         }
         if written == "!LOOKUP" {
             return Some(ParsedTag::Lookup(place));
+        }
+        if written == stored_secret_tag::TAG {
+            return Some(ParsedTag::StoredSecret(place));
         }
         let own = [LookupSource::OwnValue, LookupSource::Text, LookupSource::File];
         if let Some(source) = own.into_iter().find(|source| source.tag() == written) {
@@ -130,6 +146,15 @@ impl YamlBuilder<'_> {
                     }
                 }
             }
+            Some(ParsedTag::StoredSecret(place)) => match stored_secret_tag::parse(&node, place, &self.key()) {
+                Ok(secret) => {
+                    YamlValue { kind: YamlKind::Secret(Arc::new(Ciphertext::from_stored(secret))), place }.into()
+                }
+                Err(problem) => {
+                    self.problem(problem);
+                    make_placeholder(place)
+                }
+            },
             Some(ParsedTag::Secret(_, place) | ParsedTag::Open(place)) => {
                 let found = if node.is_list() { "a list" } else { "a mapping" };
                 self.report_trailing_content(place, found);

@@ -214,7 +214,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             return Some(default.clone().into());
         }
         if field.optional {
-            return Some(PlainValue::Null.into());
+            return (!field.is_left_out).then(|| PlainValue::Null.into());
         }
         if self.partial {
             return None;

@@ -1,0 +1,119 @@
+//! The jobs that Ansible's `cron` has written, each after a line `#Ansible: NAME`. A job of suil never runs beside its twin.
+
+use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::*;
+use suil_base::core::shell;
+
+pub const FACT: &str = "ansible_jobs";
+
+/// A job of Ansible, or a line of a file in `/etc/cron.d`.
+#[derive(PartialEq)]
+struct CronLine<'a> {
+    schedule: Vec<&'a str>,
+    user: &'a str,
+    command: &'a str,
+}
+
+impl<'a> CronLine<'a> {
+    /// `user` is the owner of a crontab, whose lines have no user.
+    fn parse(line: &'a str, user: Option<&'a str>) -> Option<CronLine<'a>> {
+        let mut rest = line.trim();
+        let count = if rest.trim_start_matches('#').starts_with('@') { 1 } else { 5 };
+        let mut take_word = || {
+            let (word, after) = rest.split_once([' ', '\t'])?;
+            rest = after.trim_start();
+            Some(word)
+        };
+        let schedule = (0..count).map(|_| take_word()).collect::<Option<_>>()?;
+        let user = user.or_else(take_word)?;
+        Some(CronLine { schedule, user, command: rest })
+    }
+}
+
+struct AnsibleJob<'a> {
+    /// The line of the fact: the file, the name and the job, with tabs between them.
+    record: &'a str,
+    file: &'a str,
+    name: &'a str,
+    text: &'a str,
+    line: CronLine<'a>,
+}
+
+impl<'a> AnsibleJob<'a> {
+    fn parse(record: &'a str) -> Option<AnsibleJob<'a>> {
+        let (file, rest) = record.split_once('\t')?;
+        let (name, text) = rest.split_once('\t')?;
+        let owner = file.rsplit('/').next().filter(|_| !file.starts_with("/etc/"));
+        Some(AnsibleJob { record, file, name, text, line: CronLine::parse(text, owner)? })
+    }
+
+    fn build_removal(&self) -> ResourceChange {
+        ResourceChange {
+            verb: OperationVerb::Remove,
+            title: format!("remove Ansible's job {} from {}", self.name, self.file),
+            // The script saves the file.
+            undo: Undo::needless(),
+            diff: ResourceDiff::default().attribute("job", Some(self.text.to_owned()), None),
+            action: OperationAction::script(format!("ansible_job_remove {}\n", shell::join([self.file, self.name]))),
+            ..ResourceChange::default()
+        }
+    }
+}
+
+/// The parts of a `cron` resource by which its twins are found.
+pub(super) struct WantedJobs<'a> {
+    pub name: &'a str,
+    /// The content of its file in `/etc/cron.d`; empty if the job should be absent.
+    pub content: &'a str,
+}
+
+pub(super) fn request_ansible_jobs() -> FactRequest {
+    FactRequest::new(FACT, ["-"])
+}
+
+impl WantedJobs<'_> {
+    /// Completes the `changes` of the resource's own file. A job that Ansible has written exactly as it is wanted stays where
+    /// it is. Otherwise the own file replaces Ansible's jobs.
+    pub fn replace_twins(&self, facts: &Facts, mut changes: Vec<ResourceChange>) -> Vec<ResourceChange> {
+        let records = read_records(facts);
+        let twins = self.find_twins(&records);
+        let is_own_file = |job: &AnsibleJob| job.file.strip_prefix("/etc/cron.d/") == Some(self.name);
+        if let ([twin], [only]) = (twins.as_slice(), self.content.lines().collect::<Vec<_>>().as_slice())
+            && CronLine::parse(only, None).as_ref() == Some(&twin.line)
+            && (is_own_file(twin) || changes.iter().any(|change| change.verb == OperationVerb::Create))
+        {
+            return Vec::new();
+        }
+        changes.extend(twins.iter().filter(|job| !is_own_file(job)).map(AnsibleJob::build_removal));
+        changes
+    }
+
+    pub fn simulate(&self, facts: &mut Facts) {
+        let records = read_records(facts);
+        let twins = self.find_twins(&records);
+        let kept: Vec<&str> = records.lines().filter(|record| twins.iter().all(|job| job.record != *record)).collect();
+        simulate_answer(facts, &request_ansible_jobs(), &[], |fields| fields.set("jobs", kept.join("\n")));
+    }
+
+    /// The jobs that equal a wanted one, or have its user and the name of the resource.
+    fn find_twins<'r>(&self, records: &'r str) -> Vec<AnsibleJob<'r>> {
+        let lines =
+            self.content.lines().filter(|line| line.starts_with(|c: char| c.is_ascii_digit() || "*@".contains(c)));
+        let wanted: Vec<CronLine> = lines.filter_map(|line| CronLine::parse(line, None)).collect();
+        let is_twin = |job: &AnsibleJob| {
+            let has_user = self.content.is_empty() || wanted.iter().any(|line| line.user == job.line.user);
+            wanted.contains(&job.line) || has_user && simplify_job_name(job.name) == simplify_job_name(self.name)
+        };
+        records.lines().filter_map(AnsibleJob::parse).filter(is_twin).collect()
+    }
+}
+
+fn read_records(facts: &Facts) -> String {
+    facts.known_fields(&request_ansible_jobs()).ok().and_then(|fields| fields.text("jobs")).unwrap_or_default()
+}
+
+/// "Backup the DB" is the job `backup-the-db`.
+pub fn simplify_job_name(name: &str) -> String {
+    let words = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
+    words.collect::<Vec<_>>().join("-").to_ascii_lowercase()
+}
