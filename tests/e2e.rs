@@ -5,6 +5,7 @@
 
 mod access_lists;
 mod adopted_node;
+mod ansible_roles;
 mod apply_on_nodes;
 mod batches_on_nodes;
 mod cluster_example;

@@ -4,7 +4,7 @@ use regex::Regex;
 use std::path::Path;
 
 /// The first words of a row, the file that defines the constant, and the text before its value.
-const ROWS: [(&str, &str, &str); 29] = [
+const ROWS: [(&str, &str, &str); 31] = [
     ("data file", "crates/base/src/data/yaml.rs", "const MAX_BYTES: usize = "),
     ("nesting of a data file", "crates/base/src/data/yaml.rs", "const MAX_DEPTH: usize = "),
     ("values that the aliases of a data file make", "crates/base/src/data/yaml.rs", "const MAX_ALIASED: usize = "),
@@ -59,6 +59,8 @@ const ROWS: [(&str, &str, &str); 29] = [
     ("connections of `suil serve`", "src/serve/limited_listener.rs", "const CONNECTIONS: usize = "),
     ("silence of such a connection", "src/serve/limited_listener.rs", "const IDLE: Duration = Duration::from_secs("),
     ("`!TEXT`, `!FILE`", "crates/hosts/src/catalogue/lookup/joined_text.rs", "const LONGEST_TEXT: usize = "),
+    ("secret from another store", "crates/hosts/src/node/secret_program.rs", "const LARGEST: usize = "),
+    ("input of `suil nodes sync`", "src/commands/workspace/sync_nodes.rs", "const LARGEST_INPUT: u64 = "),
     ("fact of `facts()`", "crates/hosts/src/module/declared_fact.rs", "const LONGEST: usize = "),
     ("values that read each other", "crates/hosts/src/catalogue/lookup/own_value.rs", "const DEEPEST: usize = "),
     ("lookups that read each other", "crates/hosts/src/catalogue/lookup/lookup_cache.rs", "const DEEPEST: usize = "),

@@ -10,6 +10,7 @@ mod groups_and_values;
 mod init_workspace;
 mod module_tests;
 mod piped_files;
+mod sync_nodes;
 mod terminal_questions;
 mod usage_errors;
 mod validate_workspace;

@@ -5,6 +5,7 @@ use crate::commands::workspace::create_workspace::{self, HostAddress};
 use crate::commands::workspace::from_ansible;
 use crate::project::CliContext;
 use std::path::PathBuf;
+use suil_import::ansible::ImportOptions;
 
 /// Create a workspace: an example, for a host, or from Ansible
 #[derive(clap::Args, Debug)]
@@ -18,6 +19,9 @@ pub struct Args {
     /// Take the hosts, groups and variables of an inventory: a file, or the folder of the playbooks
     #[arg(long, value_name = "DIR")]
     from_ansible: Option<PathBuf>,
+    /// Also write a draft module for each role, and give the nodes the modules of their plays
+    #[arg(long, requires = "from_ansible", conflicts_with = "host")]
+    roles: bool,
     /// Decrypt Ansible's vaults with the password in this file, and encrypt their values for you. May be repeated
     #[arg(long, value_name = "FILE", requires = "from_ansible", conflicts_with = "host")]
     vault_password_file: Vec<PathBuf>,
@@ -26,7 +30,11 @@ pub struct Args {
 pub fn run(args: Args, context: &CliContext) -> CliResult {
     let folder = args.folder.unwrap_or_else(|| PathBuf::from("."));
     match args.from_ansible {
-        Some(source) => from_ansible::create_from_ansible(&source, &args.vault_password_file, &folder, context),
+        Some(source) => {
+            let options =
+                ImportOptions { source: &source, password_files: &args.vault_password_file, drafts_roles: args.roles };
+            from_ansible::create_from_ansible(&options, &folder, context)
+        }
         None => create_workspace::create_workspace(&folder, args.host.as_ref(), context),
     }
 }

@@ -2,11 +2,16 @@
 
 use crate::commands::CliResult;
 use crate::commands::workspace::list_nodes;
+use crate::commands::workspace::sync_nodes::{SyncOptions, sync_nodes};
 use crate::project::CliContext;
+use std::path::PathBuf;
 
 /// List the nodes, their roles and systems
 #[derive(clap::Args, Debug)]
+#[command(args_conflicts_with_subcommands = true)]
 pub struct Args {
+    #[command(subcommand)]
+    command: Option<NodesCommand>,
     /// List the nodes of this role; a glob matches several
     #[arg(short, long = "role", value_name = "ROLE", num_args = 1..)]
     roles: Vec<String>,
@@ -15,6 +20,27 @@ pub struct Args {
     nodes: Vec<String>,
 }
 
+#[derive(clap::Subcommand, Debug)]
+enum NodesCommand {
+    /// Take the nodes of a cloud: `ansible-inventory --list | suil nodes sync -`
+    Sync {
+        /// The JSON of `ansible-inventory --list` or of a script; `-` reads stdin
+        #[arg(value_name = "FILE")]
+        source: PathBuf,
+        /// Allow it to remove more than a tenth of the synced nodes
+        #[arg(long)]
+        confirm: bool,
+        /// Show the difference, and write nothing
+        #[arg(long)]
+        dry_run: bool,
+    },
+}
+
 pub fn run(args: Args, context: &CliContext) -> CliResult {
-    list_nodes::list_nodes(args.roles, args.nodes, context)
+    match args.command {
+        Some(NodesCommand::Sync { source, confirm, dry_run }) => {
+            sync_nodes(&SyncOptions { source: &source, confirm, dry_run }, context)
+        }
+        None => list_nodes::list_nodes(args.roles, args.nodes, context),
+    }
 }

@@ -182,6 +182,14 @@ impl ExampleRecorder {
             ("site.yml", "- {hosts: web, roles: [nginx]}\n"),
         ]);
         self.record(&ansible, "`suil init --from-ansible`", &["init", "--from-ansible", ".", "new"], &[0, 1], false);
+        ansible.write("first.json", r#"{"web": ["n2", "n3"]}"#);
+        ansible.write("next.json", r#"{"web": ["n4"], "other": ["n2"]}"#);
+        ansible.run_in("new", &[], &["nodes", "sync", "../first.json"]).expect(0);
+        let sync = ["nodes", "sync", "next.json", "--workspace", "new", "--dry-run"];
+        self.same(&ansible, "`suil nodes sync`", &sync, WELL);
+        ansible.write("roles/nginx/tasks/main.yml", "- package: name=nginx\n");
+        let with_roles = ["init", "--from-ansible", ".", "drafts", "--roles"];
+        self.record(&ansible, "`suil init --from-ansible`", &with_roles, &[0, 1], false);
         let code = Sandbox::with(&[("envs/dev/main.tf", "terraform {\n  backend \"local\" {}\n}\n")]);
         self.record(&code, "`suil infra init`", &["infra", "init"], &[0, 1], false);
         // Mistakes of several kinds, all of which have a place.

@@ -3,6 +3,8 @@
 mod ansible_vaults;
 mod converted_values;
 mod inventory_layouts;
+mod role_drafts;
+mod role_todos;
 
 use crate::common::sandbox::Sandbox;
 use serde_json::Value;

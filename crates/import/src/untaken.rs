@@ -41,8 +41,17 @@ impl UntakenItems {
         self.push(UntakenItem::new(file, line, name, why));
     }
 
+    /// Adds a whole file that is encrypted.
+    pub fn add_secret(&mut self, file: &str, name: &str, why: &str) {
+        self.push(UntakenItem { is_secret: true, ..UntakenItem::new(file, 0, name, why) });
+    }
+
     pub fn push(&mut self, item: UntakenItem) {
         self.0.push(item);
+    }
+
+    pub fn count(&self) -> usize {
+        self.0.len()
     }
 
     pub fn has_whole_file(&self) -> bool {

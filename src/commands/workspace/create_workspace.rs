@@ -37,12 +37,12 @@ const IGNORED: (&str, &str) = (".gitignore", include_str!("create_workspace/giti
 pub struct CreatedFile {
     /// From the workspace.
     pub path: String,
-    pub text: String,
+    pub content: Vec<u8>,
 }
 
 impl From<(&str, &str)> for CreatedFile {
     fn from((path, text): (&str, &str)) -> CreatedFile {
-        CreatedFile { path: path.to_owned(), text: text.to_owned() }
+        CreatedFile { path: path.to_owned(), content: text.into() }
     }
 }
 
@@ -54,7 +54,7 @@ pub fn create_workspace(root: &Path, host: Option<&HostAddress>, context: &CliCo
     };
     let node = host.map(|host| CreatedFile {
         path: format!("data/nodes/{}.yaml", host.node_name()),
-        text: format!("{}{}", include_str!("create_workspace/server_node.yaml"), host.format_deployment()),
+        content: format!("{}{}", include_str!("create_workspace/server_node.yaml"), host.format_deployment()).into(),
     });
     let paths = create_files(root, files.iter().copied().map(CreatedFile::from).chain(node).collect(), context)?;
     let mut text = format!("created a workspace in {}:\n", root.display());
@@ -96,7 +96,7 @@ pub fn create_files(root: &Path, files: Vec<CreatedFile>, context: &CliContext) 
         paths.push(IGNORED.0.to_owned());
     }
     for file in files {
-        write_file(&root.join(&file.path), &file.text)?;
+        write_file(&root.join(&file.path), &file.content)?;
         paths.push(file.path);
     }
     paths.extend(digest_key::create_in(root, &context.settings(root)?)?);
@@ -107,7 +107,7 @@ pub fn create_files(root: &Path, files: Vec<CreatedFile>, context: &CliContext) 
 fn add_ignored_patterns(root: &Path) -> Result<bool, Problem> {
     let (path, wanted) = (root.join(IGNORED.0), IGNORED.1);
     if path.symlink_metadata().is_err() {
-        return write_file(&path, wanted).map(|()| true);
+        return write_file(&path, wanted.as_bytes()).map(|()| true);
     }
     let old = file::read(&path).map_err(|e| Problem::io("read", &path, &e))?;
     let old = String::from_utf8_lossy(&old);
@@ -118,9 +118,9 @@ fn add_ignored_patterns(root: &Path) -> Result<bool, Problem> {
     file::append_lines(&path, &missing, 0o644).map(|()| true)
 }
 
-fn write_file(path: &Path, text: &str) -> Result<(), Problem> {
+fn write_file(path: &Path, content: &[u8]) -> Result<(), Problem> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder).map_err(|e| Problem::io("make folder", folder, &e))?;
     }
-    file::write(path, text.as_bytes(), 0o644)
+    file::write(path, content, 0o644)
 }

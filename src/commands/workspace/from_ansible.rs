@@ -4,31 +4,33 @@ use super::create_workspace::{CreatedFile, create_files};
 use crate::commands::CliResult;
 use crate::project::{CliContext, Settings, settings::find_default_key_file};
 use crate::ui::{self, ExitKind, terminal_text::format_count, untaken_items::render_untaken_items};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use suil_base::core::{PlainValue, Problem, shell};
 use suil_base::data::secret::Recipients;
-use suil_import::ansible::{ImportedWorkspace, LIST, PlaybookRole, import_inventory};
+use suil_import::ansible::{DraftModule, ImportOptions, ImportedWorkspace, LIST, PlaybookRole, import_inventory};
 use suil_import::untaken::UntakenItem;
 
 /// The number of items that are printed; the rest is in the file.
 const SHOWN: usize = 20;
 
-/// Makes a workspace in `root` from the inventory in `source`, and prints what it could not take over.
-pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Path, context: &CliContext) -> CliResult {
-    let imported = import_inventory(source, password_files, || Ok(find_recipients(Settings::read(root)?)?))?;
-    let ImportedWorkspace { files, node_count, role_count, untaken, fixed, roles, has_recipients } = imported;
+/// Makes a workspace in `root` from an inventory, and prints what it could not take over.
+pub fn create_from_ansible(options: &ImportOptions, root: &Path, context: &CliContext) -> CliResult {
+    let imported = import_inventory(options, || Ok(find_recipients(Settings::read(root)?)?))?;
+    let ImportedWorkspace { files, node_count, role_count, untaken, fixed, roles, drafts, has_recipients } = imported;
     let paths =
-        create_files(root, files.into_iter().map(|(path, text)| CreatedFile { path, text }).collect(), context)?;
+        create_files(root, files.into_iter().map(|(path, content)| CreatedFile { path, content }).collect(), context)?;
     let counts = format!("{} and {}", format_count(node_count, "node"), format_count(role_count, "role"));
     let text = || {
         let folder = shell::quote(&root.to_string_lossy());
         let mut text = format!("created a workspace in {} with {counts}\n", root.display());
+        text.extend(options.drafts_roles.then(|| summarize_drafts(&drafts)));
         text.push_str(&render_items(&untaken));
         if !fixed.is_empty() {
             let count = format_count(fixed.len(), "expression");
             text.push_str(&format!("taken over as fixed values: {count}, listed in {LIST}\n"));
         }
-        let known: Vec<&PlaybookRole> = roles.iter().filter(|role| role.module.is_some()).collect();
+        let known: Vec<&PlaybookRole> =
+            roles.iter().filter(|role| role.module.is_some() && !options.drafts_roles).collect();
         if !known.is_empty() {
             text.push_str("stock modules for roles of the playbooks:\n");
         }
@@ -40,7 +42,7 @@ pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Pat
         text + &format!("next: cd {folder} && {keygen}suil validate, then read {LIST}\n")
     };
     let value = || {
-        PlainValue::from_iter([
+        let mut value = PlainValue::from_iter([
             ("folder", PlainValue::from(root.display().to_string())),
             ("files", paths.iter().map(PlainValue::from).collect()),
             ("nodes", PlainValue::from(node_count)),
@@ -48,10 +50,22 @@ pub fn create_from_ansible(source: &Path, password_files: &[PathBuf], root: &Pat
             ("not_taken", untaken.iter().map(UntakenItem::to_plain_value).collect()),
             ("fixed", fixed.iter().map(UntakenItem::to_plain_value).collect()),
             ("playbook_roles", roles.iter().map(PlaybookRole::to_plain_value).collect()),
-        ])
+        ]);
+        if options.drafts_roles {
+            value.set("drafts", drafts.iter().map(DraftModule::to_plain_value).collect::<PlainValue>());
+        }
+        value
     };
     ui::print_result(context.output, text, value)?;
     Ok(ExitKind::Done)
+}
+
+fn summarize_drafts(drafts: &[DraftModule]) -> String {
+    let sum = |count: fn(&DraftModule) -> usize| drafts.iter().map(count).sum::<usize>();
+    let (modules, tasks) =
+        (format_count(drafts.len(), "draft module"), format_count(sum(|draft| draft.task_count), "task"));
+    let todos = format_count(sum(|draft| draft.todo_count), "todo");
+    format!("{modules}: {} of {tasks} converted, {todos} left\n", sum(|draft| draft.converted_count))
 }
 
 fn render_items(untaken: &[UntakenItem]) -> String {

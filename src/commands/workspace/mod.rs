@@ -10,4 +10,5 @@ pub mod from_ansible;
 pub mod list_nodes;
 pub mod list_roles;
 pub mod print_configs;
+pub mod sync_nodes;
 pub mod validate_workspace;

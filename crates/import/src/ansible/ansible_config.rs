@@ -89,7 +89,7 @@ impl AnsibleConfig {
         paths.filter(|path| !path.is_empty()).map(|path| self.folder.join(path.trim_start_matches("./"))).collect()
     }
 
-    /// The settings for connections, as the variables of the same meaning. Other settings are added to `untaken`.
+    /// The settings for connections and `ansible_managed`, as the variables of the same meaning. Other settings are added to `untaken`.
     pub fn to_variables(&self, untaken: &mut UntakenItems) -> AnsibleVariables {
         let mut variables = AnsibleVariables::default();
         for ConfigSetting { section, name, value, line } in &self.settings {
@@ -97,6 +97,18 @@ impl AnsibleConfig {
                 ("defaults", "remote_user") => "ansible_user",
                 ("defaults", "remote_port") => "ansible_port",
                 ("defaults", "private_key_file") => "ansible_private_key_file",
+                ("defaults", "ansible_managed") => {
+                    match convert_header(value) {
+                        Some(header) => variables.set(to_variable(name, header, *line)),
+                        None => untaken.add(
+                            FILE,
+                            *line,
+                            name,
+                            "it has the time, the user or the host of the run: set `vars.ansible_managed`",
+                        ),
+                    }
+                    continue;
+                }
                 ("defaults", "transport") => "ansible_connection",
                 ("defaults" | "ssh_connection", "host_key_checking") => "ansible_host_key_checking",
                 ("defaults" | "ssh_connection", "timeout") => "ansible_ssh_timeout",
@@ -120,11 +132,24 @@ impl AnsibleConfig {
                     continue;
                 }
             };
-            let value = AnsibleValue::new(AnsibleValueKind::Literal(value.clone()), *line);
-            variables.set(AnsibleVariable::new(variable, value, &FILE.into()));
+            variables.set(to_variable(variable, value.clone(), *line));
         }
         variables
     }
+}
+
+fn to_variable(name: &str, text: String, line: usize) -> AnsibleVariable {
+    AnsibleVariable::new(name, AnsibleValue::new(AnsibleValueKind::Literal(text), line), &FILE.into())
+}
+
+/// Ansible formats the header as Python does, and then with the time. `None` if it would differ from run to run.
+fn convert_header(text: &str) -> Option<String> {
+    let text = text
+        .replace("{{", "\u{1}")
+        .replace("}}", "\u{2}")
+        .replace("%%", "\u{3}")
+        .replace("{file}", "\u{1}\u{1} template_path \u{2}\u{2}");
+    (!text.contains(['{', '%'])).then(|| text.replace('\u{1}', "{").replace('\u{2}', "}").replace('\u{3}', "%"))
 }
 
 fn unquote(text: &str) -> &str {

@@ -1,5 +1,6 @@
 //! Values of Ansible's files, with their lines.
 
+use super::expression::is_template;
 use std::rc::Rc;
 use suil_base::core::PlainValue;
 
@@ -41,6 +42,15 @@ pub const TOO_LARGE: AnsibleValueKind =
     AnsibleValueKind::Unsupported("a number that suil's data cannot have: quote it");
 
 const KEYS_ARE_TEXTS: &str = "its keys that are numbers or booleans are texts now, which are found and sorted as such";
+
+/// Reads a boolean as Ansible's modules do.
+pub fn parse_flag(text: &str) -> Option<bool> {
+    match text.to_lowercase().as_str() {
+        "yes" | "true" | "on" | "y" | "1" => Some(true),
+        "no" | "false" | "off" | "n" | "0" => Some(false),
+        _ => None,
+    }
+}
 
 impl AnsibleValue {
     pub fn new(kind: AnsibleValueKind, line: usize) -> AnsibleValue {
@@ -137,8 +147,48 @@ impl AnsibleValue {
         }
     }
 
-    /// The value in one line; what is no plain data is named.
-    #[cfg(test)]
+    pub fn is_null(&self) -> bool {
+        self.kind == AnsibleValueKind::Scalar(PlainValue::Null)
+    }
+
+    /// The items of a list, or else the value itself.
+    pub fn as_items(&self) -> &[AnsibleValue] {
+        self.list().unwrap_or(std::slice::from_ref(self))
+    }
+
+    pub fn to_flag(&self) -> Option<bool> {
+        parse_flag(&self.to_text()?)
+    }
+
+    /// The value itself and all values in it.
+    fn list_parts(&self) -> Vec<&AnsibleValue> {
+        let inner =
+            self.list().unwrap_or_default().iter().chain(self.map().unwrap_or_default().iter().map(|(_, entry)| entry));
+        [self].into_iter().chain(inner.flat_map(AnsibleValue::list_parts)).collect()
+    }
+
+    pub fn list_texts(&self) -> Vec<&str> {
+        self.list_parts().into_iter().filter_map(AnsibleValue::text).collect()
+    }
+
+    pub fn has_secret(&self) -> bool {
+        self.list_parts().iter().any(|part| matches!(part.kind, AnsibleValueKind::Secret { .. }))
+    }
+
+    /// `None` if it has an expression or a secret.
+    pub fn to_plain(&self) -> Option<PlainValue> {
+        match &self.kind {
+            AnsibleValueKind::Scalar(plain) => Some(plain.clone()).filter(|_| !self.text().is_some_and(is_template)),
+            AnsibleValueKind::Literal(text) => Some(text.into()),
+            AnsibleValueKind::List(items) => items.iter().map(AnsibleValue::to_plain).collect(),
+            AnsibleValueKind::Map(entries) => {
+                entries.iter().map(|(key, entry)| Some((key.as_str(), entry.to_plain()?))).collect()
+            }
+            _ => None,
+        }
+    }
+
+    /// The value in one line, without its places; what is no plain data is named.
     pub fn describe(&self) -> String {
         let join = |parts: Vec<String>| parts.join(",");
         match &self.kind {

@@ -1,7 +1,9 @@
 //! Ansible's connection variables as suil's settings under `deployment`.
 
 use super::ansible_inventory::{AnsibleVariable, AnsibleVariables};
+use super::ansible_value::parse_flag;
 use super::expression::is_template;
+use super::workspace_layers::is_data;
 use crate::untaken::{UntakenItem, UntakenItems};
 use suil_base::core::{PlainValue, shell};
 
@@ -42,8 +44,9 @@ impl ConnectionSettings {
     /// Converts the connection variables of a layer. What suil has no setting for is added to `untaken`.
     pub fn read(variables: &AnsibleVariables, untaken: &mut UntakenItems) -> ConnectionSettings {
         let mut found = ConnectionSettings::default();
-        for variable in
-            variables.iter().filter(|one| one.name.starts_with(PREFIX) && !is_shadowed(&one.name, variables))
+        for variable in variables
+            .iter()
+            .filter(|one| one.name.starts_with(PREFIX) && !is_data(&one.name) && !is_shadowed(&one.name, variables))
         {
             if let Err(why) = found.add(variable) {
                 let is_secret = variable.name.contains("pass");
@@ -85,7 +88,7 @@ impl ConnectionSettings {
             return Err("suil asks for this password once, or takes it from SUIL_SUDO_PASSWORD".to_owned());
         }
         let text = text.ok_or("it is no plain value: write the setting under `deployment`")?;
-        let is_yes = matches!(text.to_lowercase().as_str(), "yes" | "true" | "1" | "on");
+        let is_yes = parse_flag(&text) == Some(true);
         match name {
             _ if key == "ssh_port" => match text.parse::<u16>() {
                 Ok(port) if port > 0 => self.set(key, i64::from(port)),

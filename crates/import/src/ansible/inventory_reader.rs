@@ -45,10 +45,14 @@ pub struct InventoryReader<'a> {
     pub has_closed_vault: bool,
     /// True if an inventory is YAML or JSON. `ansible-inventory --list` writes no INI.
     pub may_be_saved: bool,
+    /// True if hosts may come later, from `suil nodes sync`. Then a program or a plugin is skipped.
+    pub accepts_dynamic: bool,
+    /// True if one was skipped.
+    pub is_dynamic: bool,
 }
 
 impl InventoryReader<'_> {
-    fn show(&self, path: &Path) -> Rc<str> {
+    pub fn show(&self, path: &Path) -> Rc<str> {
         let real = find_real_folder(path.parent().unwrap_or(path)).join(path.file_name().unwrap_or_default());
         let below = path.strip_prefix(self.root).or_else(|_| real.strip_prefix(find_real_folder(self.root)));
         below.unwrap_or(path).display().to_string().into()
@@ -59,13 +63,16 @@ impl InventoryReader<'_> {
     }
 
     /// Parses a file, and converts its `!vault` values if there is a password.
-    fn parse_yaml(&mut self, text: &str, shown: &str) -> Result<Option<AnsibleValue>, (usize, String)> {
+    pub fn parse_yaml(&mut self, text: &str, shown: &str) -> Result<Option<AnsibleValue>, (usize, String)> {
         let mut root = parse_yaml(text)?;
-        if let Some(Err(failure)) = self.vault.zip(root.as_mut()).map(|(vault, root)| vault.convert_value(root, false))
-        {
+        root.iter_mut().for_each(|root| self.convert_vaults(root, shown));
+        Ok(root)
+    }
+
+    pub fn convert_vaults(&mut self, value: &mut AnsibleValue, shown: &str) {
+        if let Some(Err(failure)) = self.vault.map(|vault| vault.convert_value(value, false)) {
             self.report_vault(shown, failure);
         }
-        Ok(root)
     }
 
     fn report_vault(&mut self, shown: &str, (line, why): VaultFailure) {
@@ -124,6 +131,13 @@ impl InventoryReader<'_> {
     fn read_file(&mut self, path: &Path) -> Result<(), Problem> {
         let shown = self.show(path);
         let text = read_source_text(path, &shown)?;
+        let is_plugin = || parse_yaml(&text).is_ok_and(|root| root.is_some_and(|root| root.get("plugin").is_some()));
+        if self.accepts_dynamic && (text.starts_with("#!") || is_plugin()) {
+            self.is_dynamic = true;
+            let why = format!("its hosts come from `ansible-inventory -i {shown} --list | suil nodes sync -`");
+            self.untaken.add(&shown, 1, "hosts", &why);
+            return Ok(());
+        }
         if text.starts_with("#!") {
             let what = format!("`{shown}` is a program that makes an inventory");
             return Err(Problem::new(what).help(describe_export(shown.as_ref())));
@@ -296,6 +310,10 @@ impl InventoryReader<'_> {
     /// A folder cannot be read.
     pub fn read_variable_files(&mut self, folder: &Path) -> Result<VariableFiles, Problem> {
         let mut found = VariableFiles::default();
+        for path in list_folder(&folder.join("group_vars")).unwrap_or_default().iter().filter(|_| self.is_dynamic) {
+            let name = path.file_name().unwrap_or_default().to_string_lossy();
+            self.inventory.group(ENDINGS.iter().rev().find_map(|ending| name.strip_suffix(ending)).unwrap_or(&name));
+        }
         let groups: BTreeSet<String> =
             self.inventory.groups.keys().cloned().chain([ALL, UNGROUPED].map(str::to_owned)).collect();
         let hosts: BTreeSet<String> = self.inventory.hosts.keys().cloned().collect();
@@ -331,7 +349,7 @@ impl InventoryReader<'_> {
             let shown = self.show(&path);
             let name = shown.rsplit('/').next().unwrap_or_default().to_owned();
             if name.contains(".sops.") {
-                self.untaken.push(UntakenItem { is_secret: true, ..UntakenItem::new(&shown, 0, &name, SOPS) });
+                self.untaken.add_secret(&shown, &name, SOPS);
                 continue;
             }
             let why = format!("the inventory has no {kind} of this name, or another file counts");
@@ -340,7 +358,14 @@ impl InventoryReader<'_> {
         Ok(all)
     }
 
-    fn read_variables(&mut self, path: &Path, variables: &mut AnsibleVariables) {
+    /// Returns false if the file is listed as not taken over.
+    pub fn read_variables(&mut self, path: &Path, variables: &mut AnsibleVariables) -> bool {
+        let count = self.untaken.count();
+        self.add_variables(path, variables);
+        self.untaken.count() == count
+    }
+
+    fn add_variables(&mut self, path: &Path, variables: &mut AnsibleVariables) {
         let shown = self.show(path);
         let name = shown.rsplit('/').next().unwrap_or_default().to_owned();
         let text = match read_source_text(path, &shown) {
@@ -360,14 +385,14 @@ impl InventoryReader<'_> {
             (true, None) => {
                 self.has_closed_vault = true;
                 let why = "encrypted: `--vault-password-file` takes it over";
-                return self.untaken.push(UntakenItem { is_secret: true, ..UntakenItem::new(&shown, 0, &name, why) });
+                return self.untaken.add_secret(&shown, &name, why);
             }
         };
         match parsed {
             Ok(None) => {}
             Ok(Some(root)) => match root.map() {
                 Some(_) if root.get("sops").is_some() => {
-                    self.untaken.push(UntakenItem { is_secret: true, ..UntakenItem::new(&shown, 0, &name, SOPS) });
+                    self.untaken.add_secret(&shown, &name, SOPS);
                 }
                 Some(entries) => {
                     entries.iter().for_each(|(key, value)| variables.set(self.to_variable(key, value.clone(), &shown)))
@@ -421,7 +446,7 @@ fn split_host_line(line: &str) -> Option<Vec<String>> {
 }
 
 /// Reads a file that a person wrote; `shown` is its path in messages.
-fn read_source_text(path: &Path, shown: &str) -> Result<String, Problem> {
+pub fn read_source_text(path: &Path, shown: &str) -> Result<String, Problem> {
     let bytes = file::read(path).map_err(|error| Problem::io("read", path, &error))?;
     decode_source_text(Path::new(shown), &bytes).map(|text| normalize_source_text(text).into_owned())
 }

@@ -1,7 +1,8 @@
 //! Makes a workspace from an Ansible inventory.
 //!
 //! Groups become roles, connection variables become `deployment`, and all other variables the data of a small module of
-//! the workspace. Expressions become tags or their results, and vaults become secrets. All else is listed.
+//! the workspace. Expressions become tags or their results, and vaults become secrets. On request, [`roles`] become
+//! draft modules. All else is listed.
 
 mod ansible_config;
 mod ansible_inventory;
@@ -14,10 +15,13 @@ mod expression;
 mod host_range;
 mod inventory_reader;
 mod inventory_search;
+mod listed_hosts;
 mod looked_up_file;
 mod playbook_roles;
 mod python_literal;
 mod role_variables;
+mod roles;
+mod secret_lookups;
 mod used_roles;
 mod value_computer;
 mod value_converter;
@@ -32,12 +36,17 @@ use ansible_inventory::{ALL, AnsibleInventory};
 use ansible_vault::AnsibleVault;
 use inventory_reader::InventoryReader;
 use inventory_search::FoundInventory;
+pub use listed_hosts::ListedHosts;
+use playbook_roles::AnsiblePlay;
 pub use playbook_roles::PlaybookRole;
 use role_variables::RoleVariables;
+pub use roles::DraftModule;
+use roles::{AnsibleRoles, DraftSources, RoleUses};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use suil_base::core::{Problem, Problems};
 use suil_base::data::secret::Recipients;
+use used_roles::RoleFinder;
 use workspace_layers::WorkspaceLayers;
 
 /// The file with the whole list of what was not taken over.
@@ -45,26 +54,34 @@ pub const LIST: &str = "from-ansible.md";
 
 /// A workspace that is not written yet.
 pub struct ImportedWorkspace {
-    /// The path and the text of each file.
-    pub files: Vec<(String, String)>,
+    /// The path and the content of each file.
+    pub files: Vec<(String, Vec<u8>)>,
     pub node_count: usize,
     pub role_count: usize,
     pub untaken: Vec<UntakenItem>,
     /// The expressions that were replaced by their results.
     pub fixed: Vec<UntakenItem>,
     pub roles: Vec<PlaybookRole>,
+    pub drafts: Vec<DraftModule>,
     pub has_recipients: bool,
 }
 
-/// Converts the inventory in `source`. `find_recipients` is called only if there are passwords for vaults.
+pub struct ImportOptions<'a> {
+    /// An inventory, or the folder of the playbooks.
+    pub source: &'a Path,
+    pub password_files: &'a [PathBuf],
+    pub drafts_roles: bool,
+}
+
+/// Converts an inventory. `find_recipients` is called only if there are passwords for vaults.
 ///
 /// # Errors
 /// The inventory cannot be read or has no hosts, or a vault cannot be decrypted.
 pub fn import_inventory(
-    source: &Path,
-    password_files: &[PathBuf],
+    options: &ImportOptions,
     find_recipients: impl FnOnce() -> Result<Recipients, Problems>,
 ) -> Result<ImportedWorkspace, Problems> {
+    let ImportOptions { source, password_files, drafts_roles } = *options;
     let found = inventory_search::find_inventory(source)?;
     let vault = (!password_files.is_empty()).then(|| AnsibleVault::new(password_files, find_recipients)).transpose()?;
     let (config, plays) = (AnsibleConfig::read(&found.playbooks), playbook_roles::find_plays(&found.playbooks));
@@ -77,7 +94,7 @@ pub fn import_inventory(
     let mut inventory = AnsibleInventory::default();
     inventory.group(ALL).variables = lowest;
     let merges = config.get("hash_behaviour") == Some("merge");
-    let reader = InventoryReader {
+    let mut reader = InventoryReader {
         root: &found.playbooks,
         inventory,
         untaken: &mut untaken,
@@ -86,21 +103,53 @@ pub fn import_inventory(
         vault_problems: Problems::new(),
         has_closed_vault: false,
         may_be_saved: false,
+        accepts_dynamic: drafts_roles,
+        is_dynamic: false,
     };
-    let mut layers = read_layers(reader, &found)?;
-    let mut of_roles = RoleVariables::read(&found.playbooks, &config.list_role_folders(), &plays);
-    of_roles.lacks_inventory = untaken.has_whole_file() || config.get("vars_plugins").is_some();
+    let mut layers = read_layers(&mut reader, &found, &plays)?;
+    let finder = RoleFinder { root: found.playbooks.clone(), configured: config.list_role_folders() };
+    let mut of_roles = RoleVariables::read(&finder, &plays);
+    of_roles.lacks_inventory = reader.untaken.has_whole_file() || config.get("vars_plugins").is_some();
+    let all_roles = drafts_roles.then(|| AnsibleRoles::read(finder.clone(), &plays, &mut reader));
+    let uses = all_roles.as_ref().map(|roles| RoleUses::find(roles, &plays, &layers.inventory, &mut reader));
+    let has_closed_vault = reader.has_closed_vault;
+    if !reader.vault_problems.is_empty() {
+        return Err(reader.vault_problems);
+    }
     let of_hosts = layers.merge_host_variables();
-    of_roles.report_overrides(&of_hosts, &mut untaken);
+    if drafts_roles {
+        layers.ensure_lowest_layer();
+    } else {
+        of_roles.report_overrides(&of_hosts, &mut untaken);
+        playbook_roles::report_play_variables(&plays, &mut untaken);
+        used_roles::report_role_vaults(&finder, &plays, &mut untaken);
+    }
     if !merges {
         layers.add_defaults(of_roles.find_read_defaults(of_hosts.values()));
     }
+    let mut written = workspace_writer::write_layers(&layers, &found.playbooks, &of_roles, uses, &mut untaken);
+    let mut drafts = Vec::new();
+    if let Some((roles, layers)) = all_roles.as_ref().zip(written.modules.as_ref()) {
+        let sources =
+            DraftSources { roles, variables: &written.fields, layers, vault: vault.as_ref(), has_closed_vault };
+        drafts.extend(roles.all.iter().map(|role| DraftModule::write(&sources, role, &mut untaken)));
+    }
+    written.stores.extend(drafts.iter().flat_map(|draft| draft.stores.clone()));
     let recipients = vault.map(|vault| vault.recipients.names()).unwrap_or_default();
-    let written = workspace_writer::write_workspace(&layers, &found.playbooks, &of_roles, &recipients, &mut untaken);
+    let common =
+        ("data/common.yaml".to_owned(), workspace_writer::write_common(&layers.plans, &recipients, &written.stores));
     let roles = playbook_roles::find_playbook_roles(&plays, &mut untaken);
     let (untaken, fixed) = (untaken.into_sorted(), written.fixed.into_sorted());
-    let list = write_list(&format_paths(&found.paths), &untaken, &fixed, &roles);
-    let files = written.files.into_iter().chain([(LIST.to_owned(), list)]).collect();
+    let list = write_list(&format_paths(&found.paths), &untaken, &fixed) + &write_role_table(&roles, &drafts);
+    let texts = [common].into_iter().chain(written.files).chain([(LIST.to_owned(), list)]);
+    let mut files: Vec<_> = texts.map(|(path, text)| (path, text.into_bytes())).collect();
+    for draft in &mut drafts {
+        files.extend(
+            std::mem::take(&mut draft.files)
+                .into_iter()
+                .map(|(path, bytes)| (format!("modules/{}/{path}", draft.name), bytes)),
+        );
+    }
     let (node_count, role_count) = (layers.count_nodes(), layers.count_roles());
     Ok(ImportedWorkspace {
         files,
@@ -109,16 +158,30 @@ pub fn import_inventory(
         untaken,
         fixed,
         roles,
+        drafts,
         has_recipients: !recipients.is_empty(),
     })
 }
 
-fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<WorkspaceLayers, Problems> {
+fn read_layers(
+    reader: &mut InventoryReader,
+    found: &FoundInventory,
+    plays: &[AnsiblePlay],
+) -> Result<WorkspaceLayers, Problems> {
     for path in &found.paths {
         reader.read(path)?;
     }
     found.others.iter().for_each(|path| reader.report_other_inventory(path));
-    if reader.inventory.hosts.is_empty() {
+    // The groups of a cloud are only known by their use.
+    for name in plays.iter().filter(|_| reader.is_dynamic).flat_map(AnsiblePlay::list_patterns) {
+        if name != "localhost"
+            && !reader.inventory.hosts.contains_key(&name)
+            && name.chars().all(|c| c.is_alphanumeric() || "_-".contains(c))
+        {
+            reader.inventory.group(&name);
+        }
+    }
+    if reader.inventory.hosts.is_empty() && !reader.is_dynamic {
         return Err(Problem::new(format!("`{}` has no hosts", format_paths(&found.paths)))
             .help("name the file with the hosts: `suil init --from-ansible FILE NEW-FOLDER`")
             .into());
@@ -138,10 +201,7 @@ fn read_layers(mut reader: InventoryReader, found: &FoundInventory) -> Result<Wo
         None => {}
     }
     copied_variables::remove_copies(&mut reader.inventory, &files);
-    match reader.vault_problems.is_empty() {
-        true => Ok(WorkspaceLayers::new(reader.inventory, files)),
-        false => Err(reader.vault_problems),
-    }
+    Ok(WorkspaceLayers::new(std::mem::take(&mut reader.inventory), files))
 }
 
 fn format_paths(paths: &[PathBuf]) -> String {
@@ -153,8 +213,7 @@ fn folder_of(path: &Path) -> PathBuf {
 }
 
 /// The list as a page, for a checklist.
-fn write_list(source: &str, untaken: &[UntakenItem], fixed: &[UntakenItem], roles: &[PlaybookRole]) -> String {
-    let cell = |text: &str| text.replace('|', "\\|").replace('\n', " ");
+fn write_list(source: &str, untaken: &[UntakenItem], fixed: &[UntakenItem]) -> String {
     let mut text =
         format!("# From Ansible\n\nThis workspace was made from `{source}`. Remove this file when you are done.\n");
     let (secrets, others): (Vec<_>, Vec<_>) = untaken.iter().partition(|item| item.is_secret);
@@ -168,6 +227,28 @@ fn write_list(source: &str, untaken: &[UntakenItem], fixed: &[UntakenItem], role
         for item in items {
             text.push_str(&format!("| {} | `{}` | {} |\n", cell(&item.place()), cell(&item.name), cell(&item.why)));
         }
+    }
+    text
+}
+
+fn cell(text: &str) -> String {
+    text.replace('|', "\\|").replace('\n', " ")
+}
+
+/// The drafts, or else the roles of the plays with the stock modules that do their work.
+fn write_role_table(roles: &[PlaybookRole], drafts: &[DraftModule]) -> String {
+    let mut text = String::new();
+    if !drafts.is_empty() {
+        text.push_str("\n## Draft modules\n\n`suil validate` lists the todos. A draft hides the stock module of the same name.\n\n");
+        text.push_str("| module | role | converted tasks | todos | stock module for this work |\n| --- | --- | --- | --- | --- |\n");
+        for DraftModule { name, source, task_count, converted_count, todo_count, .. } in drafts {
+            let stock = playbook_roles::find_module(name).map(|module| format!("`{module}`")).unwrap_or_default();
+            text.push_str(&format!(
+                "| `{name}` | {} | {converted_count} of {task_count} | {todo_count} | {stock} |\n",
+                cell(source)
+            ));
+        }
+        return text;
     }
     if !roles.is_empty() {
         text.push_str("\n## Roles of the playbooks\n\n| hosts | Ansible role | stock module | place |\n| --- | --- | --- | --- |\n");

@@ -5,8 +5,9 @@ use super::ansible_value::AnsibleValue;
 use super::ansible_yaml::parse_yaml;
 use super::expression::is_template;
 use super::inventory_reader::list_folder;
+use super::roles::{list_parameters, read_imported_playbook};
 use crate::untaken::UntakenItems;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use suil_base::core::{PlainValue, file};
 use suil_hosts::library;
 
@@ -82,11 +83,30 @@ pub struct AnsiblePlay {
     pub value: AnsibleValue,
 }
 
-/// The plays of a file. Other files are no playbooks, so their mistakes do not matter here.
+impl AnsiblePlay {
+    pub fn find_folder(&self, root: &Path) -> PathBuf {
+        root.join(&self.file).parent().unwrap_or(root).to_owned()
+    }
+
+    /// The parts of its `hosts`: `web:!db` has `web` and `!db`.
+    pub fn list_patterns(&self) -> Vec<String> {
+        let written =
+            self.value.get("hosts").map_or(&[][..], AnsibleValue::as_items).iter().filter_map(AnsibleValue::to_text);
+        let joined = written.collect::<Vec<_>>().join(",");
+        joined.split([',', ':']).map(str::trim).filter(|part| !part.is_empty()).map(str::to_owned).collect()
+    }
+}
+
+/// The plays and imported playbooks of a file. Other files are no playbooks, so their mistakes do not matter here.
 pub fn read_plays(path: &Path) -> Vec<AnsibleValue> {
     let is_yaml = path.extension().is_some_and(|end| end == "yml" || end == "yaml") && path.is_file();
     let root = is_yaml.then(|| parse_yaml(&file::read_text(path).ok()?).ok()?).flatten();
-    root.iter().filter_map(AnsibleValue::list).flatten().filter(|play| play.get("hosts").is_some()).cloned().collect()
+    root.iter()
+        .filter_map(AnsibleValue::list)
+        .flatten()
+        .filter(|play| play.get("hosts").is_some() || read_imported_playbook(play).is_some())
+        .cloned()
+        .collect()
 }
 
 /// Reads the playbooks in a folder, and in and below its folder `playbooks`.
@@ -96,7 +116,12 @@ pub fn find_plays(root: &Path) -> Vec<AnsiblePlay> {
         let paths: Vec<_> = level.iter().flat_map(|folder| list_folder(folder).unwrap_or_default()).collect();
         for path in &paths {
             let file = path.strip_prefix(root).unwrap_or(path).display().to_string();
-            plays.extend(read_plays(path).into_iter().map(|value| AnsiblePlay { file: file.clone(), value }));
+            plays.extend(
+                read_plays(path)
+                    .into_iter()
+                    .filter(|entry| entry.get("hosts").is_some())
+                    .map(|value| AnsiblePlay { file: file.clone(), value }),
+            );
         }
         let has_plays = |path: &Path| path.starts_with(root.join("playbooks")) && !path.ends_with("roles");
         level = paths.into_iter().filter(|path| path.is_dir() && has_plays(path)).collect();
@@ -128,7 +153,26 @@ pub fn find_login_user(
     None
 }
 
-/// The roles of the plays. The variables of plays are not taken over.
+/// Lists the variables of the plays and the parameters of their roles, which only the drafts of roles take over.
+pub fn report_play_variables(plays: &[AnsiblePlay], untaken: &mut UntakenItems) {
+    for AnsiblePlay { file, value: play } in plays {
+        for (key, value) in ["vars", "vars_files"].into_iter().filter_map(|key| Some((key, play.get(key)?))) {
+            untaken.add(file, value.line, key, "variables of a play: they override those of the inventory");
+        }
+        for (name, value) in
+            play.get("roles").and_then(AnsibleValue::list).unwrap_or_default().iter().flat_map(list_parameters)
+        {
+            untaken.add(
+                file,
+                value.line,
+                name,
+                "a parameter of a role, which overrides the inventory: `--roles` takes it over",
+            );
+        }
+    }
+}
+
+/// The roles of the plays.
 pub fn find_playbook_roles(plays: &[AnsiblePlay], untaken: &mut UntakenItems) -> Vec<PlaybookRole> {
     let mut found = Vec::new();
     plays.iter().for_each(|play| read_play(&play.value, &play.file, &mut found, untaken));
@@ -136,11 +180,6 @@ pub fn find_playbook_roles(plays: &[AnsiblePlay], untaken: &mut UntakenItems) ->
 }
 
 fn read_play(play: &AnsibleValue, file: &str, found: &mut Vec<PlaybookRole>, untaken: &mut UntakenItems) {
-    for key in ["vars", "vars_files"] {
-        if let Some(value) = play.get(key) {
-            untaken.add(file, value.line, key, "variables of a play: they override those of the inventory");
-        }
-    }
     if let Some(port) = play.get("port") {
         untaken.add(file, port.line, "port", "the port of a play: set `ssh_port` under `deployment`");
     }
@@ -161,7 +200,7 @@ fn read_play(play: &AnsibleValue, file: &str, found: &mut Vec<PlaybookRole>, unt
     }
 }
 
-fn find_module(role: &str) -> Option<&'static str> {
+pub fn find_module(role: &str) -> Option<&'static str> {
     let name = role.to_lowercase().replace('-', "_");
     let (_, module) = MODULES.iter().find(|(word, _)| name.contains(word))?;
     library::stock_modules().any(|stock| stock.name == *module).then_some(module)

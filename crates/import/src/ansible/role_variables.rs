@@ -4,11 +4,10 @@ use super::ansible_inventory::{AnsibleVariable, AnsibleVariables};
 use super::ansible_value::{AnsibleValue, AnsibleValueKind};
 use super::expression::{is_template, list_names};
 use super::playbook_roles::AnsiblePlay;
-use super::used_roles::{UsedRoles, read_yaml_files};
+use super::used_roles::{RoleFinder, UsedRoles, read_yaml_files};
 use super::workspace_layers::is_data;
 use crate::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
 use suil_base::core::PlainValue;
 
 /// The folders beside the playbooks whose files may set variables.
@@ -34,9 +33,9 @@ pub struct RoleVariables {
 }
 
 impl RoleVariables {
-    /// `configured` has the folders of `roles_path`. Without plays, each role counts as used.
-    pub fn read(root: &Path, configured: &[PathBuf], plays: &[AnsiblePlay]) -> RoleVariables {
-        let used = UsedRoles::find(root, configured, plays);
+    /// Without plays, each role counts as used.
+    pub fn read(finder: &RoleFinder, plays: &[AnsiblePlay]) -> RoleVariables {
+        let (RoleFinder { root, configured }, used) = (finder, UsedRoles::find(finder, plays));
         let mut found = RoleVariables { lacks_role: !used.is_complete, ..RoleVariables::default() };
         plays.iter().for_each(|play| found.add_keys(&play.value));
         let all = FOLDERS.iter().map(|name| root.join(name)).chain(configured.iter().cloned());

@@ -1,9 +1,12 @@
 //! The roles that the plays use: directly, through tasks, or as dependencies of other roles.
 
 use super::ansible_value::AnsibleValue;
+use super::ansible_vault::VAULT_HEADER;
 use super::ansible_yaml::parse_yaml;
 use super::inventory_reader::list_folder;
 use super::playbook_roles::AnsiblePlay;
+use super::roles::list_files;
+use crate::untaken::UntakenItems;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use suil_base::core::file;
@@ -19,13 +22,35 @@ pub struct UsedRoles {
     pub is_complete: bool,
 }
 
+/// The folders in which Ansible searches for roles.
+#[derive(Clone)]
+pub struct RoleFinder {
+    /// The folder of the playbooks.
+    pub root: PathBuf,
+    /// The folders of `roles_path`.
+    pub configured: Vec<PathBuf>,
+}
+
+impl RoleFinder {
+    pub fn list_folders(&self) -> Vec<PathBuf> {
+        [self.configured.clone(), vec![self.root.join("roles"), self.root.join("playbooks/roles")]].concat()
+    }
+
+    /// The folder of a role that a file in the folder `beside` names.
+    pub fn find(&self, name: &str, beside: &Path) -> Option<PathBuf> {
+        let last = [beside.to_owned(), self.root.join("roles"), self.root.join("playbooks/roles")];
+        let searched = [beside.join("roles")].into_iter().chain(self.configured.iter().cloned()).chain(last);
+        searched.map(|folder| folder.join(name)).find(|path| !name.is_empty() && path.is_dir())
+    }
+}
+
 impl UsedRoles {
-    /// `configured` has the folders of `roles_path`.
-    pub fn find(root: &Path, configured: &[PathBuf], plays: &[AnsiblePlay]) -> UsedRoles {
+    pub fn find(finder: &RoleFinder, plays: &[AnsiblePlay]) -> UsedRoles {
+        let root = finder.root.as_path();
         // Each name, with the folder beside which Ansible searches first.
         let mut open: Vec<(String, PathBuf)> = Vec::new();
         for play in plays {
-            let folder = root.join(&play.file).parent().unwrap_or(root).to_owned();
+            let folder = play.find_folder(root);
             let names = list_role_names(&play.value, "roles");
             open.extend(names.into_iter().map(|name| (name, folder.clone())));
         }
@@ -34,10 +59,7 @@ impl UsedRoles {
         }
         let (mut used, mut seen) = (UsedRoles { folders: Vec::new(), is_complete: true }, BTreeSet::new());
         while let Some((name, beside)) = open.pop() {
-            let last = [beside.clone(), root.join("roles"), root.join("playbooks/roles")];
-            let searched = [beside.join("roles")].into_iter().chain(configured.iter().cloned()).chain(last);
-            let Some(folder) = searched.map(|folder| folder.join(&name)).find(|path| !name.is_empty() && path.is_dir())
-            else {
+            let Some(folder) = finder.find(&name, &beside) else {
                 used.is_complete = false;
                 continue;
             };
@@ -57,7 +79,7 @@ impl UsedRoles {
 }
 
 /// The roles in the list `key` of `value`, and those that its tasks include. A name that is not known is empty.
-fn list_role_names(value: &AnsibleValue, key: &str) -> Vec<String> {
+pub fn list_role_names(value: &AnsibleValue, key: &str) -> Vec<String> {
     let mut roles: Vec<&AnsibleValue> = value.get(key).and_then(AnsibleValue::list).into_iter().flatten().collect();
     let mut open = vec![value];
     while let Some(value) = open.pop() {
@@ -91,4 +113,26 @@ pub fn read_yaml_files(folder: &Path) -> Vec<(PathBuf, AnsibleValue)> {
         level = folders.into_iter().filter(|path| !SKIPPED.iter().any(|name| path.ends_with(name))).collect();
     }
     files
+}
+
+/// Lists the files with secrets in the roles that the plays use.
+pub fn report_role_vaults(finder: &RoleFinder, plays: &[AnsiblePlay], untaken: &mut UntakenItems) {
+    for folder in UsedRoles::find(finder, plays).folders {
+        for path in ["defaults", "files", "vars"]
+            .into_iter()
+            .flat_map(|part| list_files(&folder, part))
+            .map(|path| folder.join(path))
+        {
+            let is_small = path.metadata().is_ok_and(|found| found.len() < 1 << 24);
+            if is_small && file::read_text(&path).is_ok_and(|text| text.contains(&format!("{VAULT_HEADER};"))) {
+                let (shown, name) =
+                    (path.strip_prefix(&finder.root).unwrap_or(&path), path.file_name().unwrap_or_default());
+                untaken.add_secret(
+                    &shown.to_string_lossy(),
+                    &name.to_string_lossy(),
+                    "a vault of a role: `--roles` takes it over",
+                );
+            }
+        }
+    }
 }

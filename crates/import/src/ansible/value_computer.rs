@@ -5,6 +5,7 @@ use super::ansible_value::{AnsibleValue, AnsibleValueKind};
 use super::connection_variables::{PREFIX, find_setting};
 use super::expression::is_template;
 use super::value_converter::{ExpressionScope, MAX_CHAIN};
+use super::workspace_layers::is_data;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use suil_base::core::PlainValue;
@@ -70,7 +71,7 @@ impl<'a> ValueComputer<'a> {
             return known.clone();
         }
         // Facts override variables of the same name.
-        let is_fact = name.starts_with(PREFIX) && find_setting(name).is_none();
+        let is_fact = name.starts_with(PREFIX) && !is_data(name) && find_setting(name).is_none();
         let variables = self.variables;
         let Some(variable) = variables.get(name).filter(|_| !is_fact) else {
             return Err(match name {

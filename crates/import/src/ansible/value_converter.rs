@@ -7,6 +7,7 @@ use super::connection_variables::{PREFIX, find_setting, is_shadowed};
 use super::expression::{Expression, PathStep, TemplatePiece, is_template, parse_template};
 use super::looked_up_file::read_looked_up_file;
 use super::role_variables::RoleVariables;
+use super::secret_lookups::{SecretLookup, StoreCommands};
 use super::value_computer::ValueComputer;
 use super::value_shape::{ValueShape, format_steps};
 use super::workspace_layers::{MODULE, is_data};
@@ -78,6 +79,13 @@ pub struct ConvertedVariable {
     pub notes: ConversionNotes,
 }
 
+impl ConvertedVariable {
+    /// True if the value or a part of it is missing from the data.
+    pub fn is_lost(&self) -> bool {
+        !self.shape.is_complete() || matches!(self.value, LayerValue::Missing(_))
+    }
+}
+
 #[derive(Default)]
 pub struct ConversionNotes {
     pub untaken: Vec<UntakenItem>,
@@ -85,6 +93,7 @@ pub struct ConversionNotes {
     pub fixed: Vec<UntakenItem>,
     /// The files that `!FILE` reads: the path in the workspace, and the text.
     pub files: Vec<(String, String)>,
+    pub stores: StoreCommands,
 }
 
 /// Why an expression is not taken over.
@@ -110,6 +119,8 @@ pub struct ValueConverter<'a> {
     trail: Vec<String>,
     notes: ConversionNotes,
     computer: ValueComputer<'a>,
+    /// The variables of a play. The module `vars` does not have their values.
+    of_play: Option<&'a AnsibleVariables>,
 }
 
 impl<'a> ValueConverter<'a> {
@@ -122,7 +133,13 @@ impl<'a> ValueConverter<'a> {
             trail,
             notes,
             computer: ValueComputer::new(scope, host, variables),
+            of_play: None,
         }
+    }
+
+    #[must_use]
+    pub fn with_play(self, variables: &'a AnsibleVariables) -> Self {
+        ValueConverter { of_play: Some(variables), ..self }
     }
 
     /// True if the host gets exactly this value.
@@ -230,12 +247,20 @@ impl<'a> ValueConverter<'a> {
     }
 
     fn convert_template(&mut self, text: &str, is_item: bool) -> Conversion {
+        if let Some(lookup) = SecretLookup::from_text(text) {
+            return self.convert_secret_lookup(&lookup, None);
+        }
         let pieces = parse_template(text).ok_or_else(Refusal::default)?;
         match pieces.as_slice() {
             [TemplatePiece::Expression(one)] if is_item => self.convert_item(one),
             [TemplatePiece::Expression(one)] => self.convert_expression(one),
             pieces => self.convert_text(pieces),
         }
+    }
+
+    fn convert_secret_lookup(&mut self, lookup: &SecretLookup, entry: Option<&str>) -> Conversion {
+        let tag = lookup.to_tag(entry, &mut self.notes.stores).map_err(|why| Refusal { why, is_secret: true })?;
+        Ok((LayerValue::Tagged(tag), ValueShape::Secret))
     }
 
     fn convert_item(&mut self, expression: &Expression) -> Conversion {
@@ -256,6 +281,19 @@ impl<'a> ValueConverter<'a> {
             }
             Expression::Sum(terms) => return self.convert_sum(terms),
             Expression::Path(name, steps) => {
+                let variable = self.variables.get(name);
+                if let (Some(lookup), [PathStep::Key(entry)]) =
+                    (variable.and_then(|one| SecretLookup::from_text(one.value.text()?)), steps.as_slice())
+                {
+                    return self.convert_secret_lookup(&lookup, Some(entry));
+                }
+                if let Some(variable) = self
+                    .of_play
+                    .and_then(|all| all.get(name))
+                    .filter(|one| steps.is_empty() && matches!(one.value.kind, AnsibleValueKind::Secret { .. }))
+                {
+                    return Ok(self.convert_value(&variable.value, &variable.file, name));
+                }
                 let (path, shape) = self.find_path(name, steps)?;
                 (format!("!VALUE {}", quote(&path)), shape)
             }
@@ -329,6 +367,9 @@ impl<'a> ValueConverter<'a> {
         }
         if path == "inventory_hostname" {
             return Ok(("suil.node".to_owned(), ValueShape::Text));
+        }
+        if self.of_play.is_some_and(|all| all.get(name).is_some()) {
+            return Err(Refusal::default());
         }
         let variables = self.variables;
         let Some(variable) = variables.get(name) else {

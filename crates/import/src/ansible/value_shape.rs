@@ -24,7 +24,7 @@ pub enum ValueShape {
     },
 }
 
-const ANY_WITH_SECRETS: &str = "t.any(secrets = True)";
+pub const ANY_WITH_SECRETS: &str = "t.any(secrets = True)";
 
 impl ValueShape {
     pub fn of_scalar(value: &PlainValue) -> ValueShape {
@@ -34,6 +34,18 @@ impl ValueShape {
             PlainValue::Float(number) => ValueShape::Float((0.001..1e15).contains(&number.abs())),
             PlainValue::Bool(_) => ValueShape::Bool,
             _ => ValueShape::Optional,
+        }
+    }
+
+    pub fn of_plain(value: &PlainValue) -> ValueShape {
+        match value {
+            // An empty default says nothing about the items that users will add.
+            PlainValue::List(items) if items.is_empty() => ValueShape::of_list(vec![ValueShape::Optional]),
+            PlainValue::List(items) => ValueShape::of_list(items.iter().map(ValueShape::of_plain).collect()),
+            PlainValue::Map(map) => {
+                ValueShape::of_map(map.iter().map(|(key, entry)| (key.clone(), ValueShape::of_plain(entry))).collect())
+            }
+            scalar => ValueShape::of_scalar(scalar),
         }
     }
 
@@ -109,6 +121,7 @@ impl ValueShape {
 pub fn join_schema_types(types: &BTreeSet<&'static str>) -> &'static str {
     match types.first() {
         Some(one) if types.len() == 1 => one,
+        Some(_) if types.iter().all(|kind| kind.starts_with("t.list")) => "t.list(t.any())",
         Some(_) if !types.iter().any(|kind| kind.contains("secret")) => "t.any()",
         _ => ANY_WITH_SECRETS,
     }

@@ -24,6 +24,14 @@ pub struct VariableField {
     pub files: BTreeSet<Rc<str>>,
     /// The number of layers that set it.
     pub layers: usize,
+    /// The places of its values that were not taken over completely.
+    pub lost: BTreeSet<String>,
+}
+
+pub fn is_identifier(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_')
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+        && !RESERVED.contains(&name)
 }
 
 /// The schema of the module: one field for each variable.
@@ -39,10 +47,7 @@ pub fn write_schema(fields: &BTreeMap<String, VariableField>) -> String {
         let open = kind.strip_suffix(')').unwrap_or(kind);
         let comma = if open.ends_with('(') { "" } else { ", " };
         let call = format!("{open}{comma}optional = True, doc = {doc})");
-        let is_name = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
-            && !name.starts_with(|c: char| c.is_ascii_digit())
-            && !RESERVED.contains(&name.as_str());
-        match is_name {
+        match is_identifier(name) {
             true => text.push_str(&format!("    {name} = {call},\n")),
             false => words.push_str(&format!("        {}: {call},\n", PlainValue::from(name).to_json_line())),
         }

@@ -13,7 +13,7 @@ pub const ROLE_PATTERN: &str = "roles/{role}.yaml";
 
 /// True if a variable goes to the module. `suil` cannot be a field of a schema.
 pub fn is_data(name: &str) -> bool {
-    !name.starts_with(PREFIX) && name != "suil"
+    name == "ansible_managed" || !name.starts_with(PREFIX) && name != "suil"
 }
 
 /// The variables of groups, in Ansible's order of precedence. The group `all` has those of all hosts.
@@ -82,12 +82,17 @@ impl WorkspaceLayers {
         if defaults.is_empty() {
             return;
         }
-        if self.plans.first().is_none_or(|plan| plan.pattern == ROLE_PATTERN) {
-            self.plans.insert(0, LayerPlan::new("inventory.yaml", BTreeMap::new()));
-        }
+        self.ensure_lowest_layer();
         if let Some(lowest) = self.plans.first_mut().map(|plan| plan.groups.entry(ALL.to_owned()).or_default()) {
             defaults.extend(lowest);
             *lowest = defaults;
+        }
+    }
+
+    /// Makes the first plan a layer for all hosts.
+    pub fn ensure_lowest_layer(&mut self) {
+        if self.plans.first().is_none_or(|plan| plan.pattern == ROLE_PATTERN) {
+            self.plans.insert(0, LayerPlan::new("inventory.yaml", BTreeMap::new()));
         }
     }
 

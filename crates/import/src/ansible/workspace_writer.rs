@@ -3,9 +3,11 @@
 //! A layer gets the best conversion that one of its hosts has. A host on which that would be wrong, for example because
 //! it lacks a variable, gets its own value in its node file.
 
-use super::ansible_inventory::{AnsibleVariable, AnsibleVariables};
+use super::ansible_inventory::{ALL, AnsibleVariable, AnsibleVariables};
 use super::connection_variables::{ConnectionSettings, OPTION_VARIABLES, find_setting, is_shadowed};
 use super::role_variables::RoleVariables;
+use super::roles::{LayerModules, ModuleLayers, RoleUses};
+use super::secret_lookups::StoreCommands;
 use super::value_converter::{ConvertedVariable, ExpressionScope, ValueConverter};
 use super::variable_module::{MAIN, VariableField, write_schema};
 use super::workspace_layers::{LayerPlan, MODULE, ROLE_PATTERN, WorkspaceLayers, is_data};
@@ -18,21 +20,25 @@ use suil_base::core::PlainValue;
 /// The converted variables of a layer, by name.
 type LayerValues = BTreeMap<String, LayerValue>;
 
-pub struct ImportedWorkspace {
-    /// Paths and texts.
+pub struct WrittenLayers {
+    /// Paths and texts, without `data/common.yaml`.
     pub files: Vec<(String, String)>,
     /// The expressions that have become their results.
     pub fixed: UntakenItems,
+    pub fields: BTreeMap<String, VariableField>,
+    pub stores: StoreCommands,
+    /// `None` unless the roles become drafts.
+    pub modules: Option<ModuleLayers>,
 }
 
 /// Converts the layers to files, and adds everything that it cannot take over to `untaken`.
-pub fn write_workspace(
+pub fn write_layers(
     layers: &WorkspaceLayers,
     playbooks: &Path,
     roles: &RoleVariables,
-    recipients: &[String],
+    uses: Option<RoleUses>,
     untaken: &mut UntakenItems,
-) -> ImportedWorkspace {
+) -> WrittenLayers {
     let hosts = layers.merge_host_variables();
     let scope = ExpressionScope::new(&layers.inventory, &hosts, playbooks, roles);
     let mut fields: BTreeMap<String, VariableField> = BTreeMap::new();
@@ -46,8 +52,11 @@ pub fn write_workspace(
             untaken.add(&variable.file, variable.value.line, "suil", "suil uses this name itself: rename the variable");
         }
     }
-    let (fixed, written, copies) = Default::default();
-    let mut writer = WorkspaceWriter { layers, fields, untaken, fixed, written, copies };
+    let modules = uses.map(|uses| ModuleLayers::new(uses, &scope, !fields.is_empty(), untaken));
+    let (fixed, written, copies, stores) = Default::default();
+    let mut writer =
+        WorkspaceWriter { layers, modules: modules.as_ref(), fields, untaken, fixed, written, copies, stores };
+    modules.iter().flat_map(|modules| &modules.converted).for_each(|converted| writer.keep_notes(converted));
     let mut hosts: Vec<ImportedHost> = hosts
         .iter()
         .map(|(name, variables)| ImportedHost {
@@ -56,10 +65,11 @@ pub fn write_workspace(
             converter: ValueConverter::new(&scope, Some(name), variables),
         })
         .collect();
-    let mut files = vec![("data/common.yaml".to_owned(), write_common(&layers.plans, recipients))];
+    let (mut files, all) = (Vec::new(), ALL.to_owned());
     for plan in &layers.plans {
         let names: Vec<&String> = match plan.pattern.as_str() {
             ROLE_PATTERN => layers.roles.iter().collect(),
+            _ if writer.find_group_modules(plan, ALL).is_some() => vec![&all],
             _ => plan.groups.iter().filter(|(_, variables)| !variables.is_empty()).map(|(name, _)| name).collect(),
         };
         for name in names {
@@ -72,8 +82,9 @@ pub fn write_workspace(
         files.push((format!("modules/{MODULE}/code/config.star"), write_schema(&writer.fields)));
         files.push((format!("modules/{MODULE}/code/main.star"), MAIN.to_owned()));
     }
-    files.extend(writer.copies);
-    ImportedWorkspace { files, fixed: writer.fixed }
+    let WorkspaceWriter { copies, fixed, fields, stores, .. } = writer;
+    files.extend(copies);
+    WrittenLayers { files, fixed, fields, stores, modules }
 }
 
 struct ImportedHost<'a> {
@@ -84,6 +95,7 @@ struct ImportedHost<'a> {
 
 struct WorkspaceWriter<'a> {
     layers: &'a WorkspaceLayers,
+    modules: Option<&'a ModuleLayers>,
     fields: BTreeMap<String, VariableField>,
     untaken: &'a mut UntakenItems,
     fixed: UntakenItems,
@@ -91,9 +103,16 @@ struct WorkspaceWriter<'a> {
     written: BTreeMap<(String, String), LayerValues>,
     /// The files that `!FILE` reads.
     copies: BTreeMap<String, String>,
+    stores: StoreCommands,
 }
 
-impl WorkspaceWriter<'_> {
+impl<'a> WorkspaceWriter<'a> {
+    /// The modules of `all` are in the lowest layer, and those of other groups in their roles.
+    fn find_group_modules(&self, plan: &LayerPlan, group: &str) -> Option<&'a LayerModules> {
+        let is_lowest = self.layers.plans.first().is_some_and(|first| first.pattern == plan.pattern);
+        self.modules?.groups.get(group).filter(|_| if group == ALL { is_lowest } else { plan.pattern == ROLE_PATTERN })
+    }
+
     fn write_group(
         &mut self,
         plan: &LayerPlan,
@@ -114,7 +133,10 @@ impl WorkspaceWriter<'_> {
             values.insert(variable.name.clone(), self.record(variable, &best));
         }
         let mut text = if plan.pattern == ROLE_PATTERN { self.write_modules() } else { String::new() };
+        let modules = self.find_group_modules(plan, group);
+        text.extend(modules.map(LayerModules::write_list));
         text.push_str(&self.write_variables(&variables, &values, false));
+        text.extend(modules.map(LayerModules::write_data));
         self.written.insert((plan.pattern.clone(), group.to_owned()), values);
         text.trim_start().to_owned()
     }
@@ -128,6 +150,8 @@ impl WorkspaceWriter<'_> {
             [role] => format!("role: {role}\n"),
             roles => format!("roles: [{}]\n", roles.join(", ")),
         };
+        let modules = self.modules.and_then(|modules| modules.hosts.get(host.name));
+        let text = text + &modules.map(LayerModules::write_list).unwrap_or_default();
         let own = layers.hosts.get(host.name).cloned().unwrap_or_default();
         let mut below = Vec::new();
         for plan in &layers.plans {
@@ -174,21 +198,32 @@ impl WorkspaceWriter<'_> {
                 .for_each(|variable| variables.set(variable.clone()));
         }
         let has_stale_options = highest.is_some() && options.is_none();
-        text + &self.write_variables(&variables, &values, has_stale_options)
+        let text = text + &self.write_variables(&variables, &values, has_stale_options);
+        let text = text + &modules.map(LayerModules::write_data).unwrap_or_default();
+        if text.is_empty() { "{}\n".to_owned() } else { text.trim_start().to_owned() }
     }
 
     /// Keeps what the list, the schema and the copies need of a value that is written.
     fn record(&mut self, variable: &AnsibleVariable, converted: &ConvertedVariable) -> LayerValue {
-        converted.notes.untaken.iter().for_each(|item| self.untaken.push(item.clone()));
-        converted.notes.fixed.iter().for_each(|item| self.fixed.push(item.clone()));
-        self.copies.extend(converted.notes.files.iter().cloned());
+        self.keep_notes(converted);
         if let Some(field) = self.fields.get_mut(&variable.name) {
             field.types.extend(converted.shape.to_schema_type());
+            field.lost.extend(converted.is_lost().then(|| format!("{}:{}", variable.file, variable.value.line)));
         }
         converted.value.clone()
     }
 
+    fn keep_notes(&mut self, converted: &ConvertedVariable) {
+        converted.notes.untaken.iter().for_each(|item| self.untaken.push(item.clone()));
+        converted.notes.fixed.iter().for_each(|item| self.fixed.push(item.clone()));
+        self.copies.extend(converted.notes.files.iter().cloned());
+        self.stores.extend(converted.notes.stores.clone());
+    }
+
     fn write_modules(&self) -> String {
+        if self.modules.is_some() {
+            return String::new();
+        }
         format!("modules: [{}]\n", if self.fields.is_empty() { "" } else { MODULE })
     }
 
@@ -232,7 +267,7 @@ fn list_converted(variables: &AnsibleVariables) -> impl Iterator<Item = &Ansible
 }
 
 /// Adds `!replace` where Ansible replaces and suil would join.
-fn mark_replaced(value: &LayerValue, merges: bool) -> LayerValue {
+pub fn mark_replaced(value: &LayerValue, merges: bool) -> LayerValue {
     match value {
         LayerValue::Map(entries) if merges => {
             LayerValue::Map(entries.iter().map(|(key, value)| (key.clone(), mark_replaced(value, true))).collect())
@@ -254,7 +289,7 @@ fn merge_values(lower: Option<LayerValue>, upper: &LayerValue) -> LayerValue {
     LayerValue::Map(entries)
 }
 
-fn write_common(plans: &[LayerPlan], recipients: &[String]) -> String {
+pub fn write_common(plans: &[LayerPlan], recipients: &[String], stores: &StoreCommands) -> String {
     let mut text = String::from(
         "edition: 2\n\n# The layers of a node's data, lowest first. A role that a node names later overrides an earlier one.\n\
          hierarchy:\n",
@@ -264,6 +299,10 @@ fn write_common(plans: &[LayerPlan], recipients: &[String]) -> String {
     if !recipients.is_empty() {
         text.push_str("\n# The public keys that can open the secrets.\nrecipients:\n");
         text.extend(recipients.iter().map(|key| format!("  - {key}\n")));
+    }
+    if !stores.is_empty() {
+        text.push_str("\n# The commands that print the secrets of `!SECRET_FROM`.\nsecret_stores:\n");
+        text.extend(stores.iter().map(|(name, command)| format!("  {}: {command}\n", quote(name))));
     }
     text
 }

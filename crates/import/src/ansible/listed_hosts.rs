@@ -1,0 +1,161 @@
+//! Turns the JSON of `ansible-inventory --list` into the entries of `data/synced-nodes.yaml`.
+
+use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, UNGROUPED};
+use super::ansible_value::AnsibleValue;
+use crate::layer_text::{quote, write_flow};
+use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::{PlainValue, Problem};
+use suil_hosts::catalogue::synced_nodes::SyncTarget;
+
+const HEADER: &str =
+    "# `suil nodes sync` writes this file. To change a node, give it a file of its own, which overrides its entry.\n";
+
+const FORM: &str =
+    r#"expected groups with their hosts, such as `{"web": ["web-01"]}`, as `ansible-inventory --list` prints them"#;
+
+pub struct ListedHosts {
+    /// The entry of each node, by its name.
+    pub entries: BTreeMap<String, PlainValue>,
+    /// The groups with hosts that are neither a role nor a group of the hierarchy.
+    pub ignored_groups: BTreeSet<String>,
+}
+
+impl ListedHosts {
+    /// Messages quote only names, because other variables may be secrets.
+    ///
+    /// # Errors
+    /// The text is no such JSON, has no host, or has a name or an address that a node cannot have.
+    pub fn parse(text: &str, target: &SyncTarget) -> Result<ListedHosts, Problem> {
+        let root =
+            PlainValue::from_json(text).map_err(|_| Problem::new("the list of nodes is not valid JSON").note(FORM))?;
+        let inventory = read_groups(&root)?;
+        if inventory.hosts.is_empty() {
+            return Err(Problem::new("the list of nodes has no host").note(FORM));
+        }
+        let mut listed = ListedHosts { entries: BTreeMap::new(), ignored_groups: BTreeSet::new() };
+        for host in inventory.hosts.keys() {
+            if !is_plain_name(host) {
+                return Err(Problem::new(format!("`{}` cannot be the name of a node", host.escape_debug()))
+                    .note("expected letters, digits, `.`, `-`, `_` and `:`"));
+            }
+            let entry = listed.build_entry(
+                host,
+                &inventory.groups_of(host),
+                root.get_path(&["_meta", "hostvars", host]),
+                target,
+            )?;
+            listed.entries.insert(host.clone(), entry);
+        }
+        Ok(listed)
+    }
+
+    fn build_entry(
+        &mut self,
+        host: &str,
+        groups: &[&str],
+        variables: Option<&PlainValue>,
+        target: &SyncTarget,
+    ) -> Result<PlainValue, Problem> {
+        let mut entry = PlainValue::from_iter([(
+            "roles",
+            groups
+                .iter()
+                .filter(|name| target.roles.contains(**name))
+                .map(|name| PlainValue::from(*name))
+                .collect::<PlainValue>(),
+        )]);
+        let mut ignored: BTreeSet<&str> =
+            groups.iter().copied().filter(|name| !target.roles.contains(*name) && *name != UNGROUPED).collect();
+        let read = |names: &[&str]| -> Result<Option<String>, Problem> {
+            let Some((name, value)) =
+                names.iter().find_map(|name| Some((name, variables?.get(name).filter(|value| !value.is_null())?)))
+            else {
+                return Ok(None);
+            };
+            let text =
+                read_text(value).or_else(|| Some(value.as_int()?.to_string())).filter(|text| is_plain_name(text));
+            text.map(Some)
+                .ok_or_else(|| Problem::new(format!("`{name}` of the host `{host}` is not a plain name or address")))
+        };
+        for key in &target.group_keys {
+            let members: Vec<(&str, &str)> =
+                groups.iter().filter_map(|name| Some((*name, name.strip_prefix(&**key)?.strip_prefix('_')?))).collect();
+            ignored.retain(|name| members.iter().all(|(member, _)| member != name));
+            match (read(&[key])?, members.as_slice()) {
+                (Some(name), _) => entry.set(&**key, name),
+                (None, []) => {}
+                (None, [(_, name)]) if is_plain_name(name) => entry.set(&**key, *name),
+                (None, _) => {
+                    return Err(Problem::new(format!(
+                        "the groups `{key}_…` of the host `{host}` do not give it one valid `{key}`"
+                    )));
+                }
+            }
+        }
+        let mut deployment = PlainValue::map();
+        read(&["ansible_ssh_host", "ansible_host"])?
+            .into_iter()
+            .for_each(|address| deployment.set("ssh_host", address));
+        if let Some(port) = read(&["ansible_ssh_port", "ansible_port"])? {
+            let port = port.parse::<u16>().ok().filter(|port| *port > 0);
+            deployment.set(
+                "ssh_port",
+                i64::from(
+                    port.ok_or_else(|| Problem::new(format!("`ansible_port` of the host `{host}` is not a port")))?,
+                ),
+            );
+        }
+        if deployment != PlainValue::map() {
+            entry.set("deployment", deployment);
+        }
+        self.ignored_groups.extend(ignored.into_iter().map(str::to_owned));
+        Ok(entry)
+    }
+
+    /// The text of the file, with one line for each node.
+    pub fn to_yaml(&self) -> String {
+        self.entries
+            .iter()
+            .fold(HEADER.to_owned(), |text, (name, entry)| text + &format!("{}: {}\n", quote(name), write_flow(entry)))
+    }
+}
+
+fn read_groups(root: &PlainValue) -> Result<AnsibleInventory, Problem> {
+    let mut inventory = AnsibleInventory::default();
+    let groups =
+        root.as_map().ok_or_else(|| Problem::new(format!("the list of nodes is {}", root.type_name())).note(FORM))?;
+    for (name, group) in groups.iter().filter(|(name, _)| *name != "_meta") {
+        let wrong = || {
+            Problem::new(format!("the group `{}` in the list of nodes is not valid", name.escape_debug())).note(FORM)
+        };
+        let read_names = |list: Option<&PlainValue>| {
+            list.map_or(Some(Vec::new()), |list| list.as_list()?.iter().map(read_text).collect()).ok_or_else(wrong)
+        };
+        if group
+            .as_map()
+            .is_some_and(|parts| parts.keys().any(|key| !["hosts", "children", "vars"].contains(&key.as_str())))
+        {
+            return Err(wrong());
+        }
+        for host in read_names(if group.as_map().is_some() { group.get("hosts") } else { Some(group) })? {
+            inventory.add_host(name, &host);
+        }
+        inventory.group(name).children = read_names(group.get("children"))?;
+        if let Some(priority) = group.get_path(&["vars", "ansible_group_priority"]).filter(|_| name != ALL) {
+            let value = AnsibleValue::from_result(priority.clone(), 0);
+            inventory.group(name).variables.set(AnsibleVariable::new("ansible_group_priority", value, &"".into()));
+        }
+    }
+    Ok(inventory)
+}
+
+/// Ansible marks the texts that come from a cloud.
+fn read_text(value: &PlainValue) -> Option<String> {
+    value.get("__ansible_unsafe").unwrap_or(value).as_str().map(str::to_owned)
+}
+
+fn is_plain_name(name: &str) -> bool {
+    name.starts_with(|c: char| c.is_ascii_alphanumeric() || "_:".contains(c))
+        && name.len() < 250
+        && name.chars().all(|c| c.is_ascii_alphanumeric() || ".-_:".contains(c))
+}

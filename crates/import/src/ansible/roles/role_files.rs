@@ -1,0 +1,177 @@
+//! The templates and files of a draft, and the variables that its templates read.
+
+use super::Converted;
+use super::ansible_role::{AnsibleRole, list_files};
+use crate::ansible::ansible_vault::VAULT_HEADER;
+use crate::untaken::UntakenItems;
+use regex::Regex;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, LazyLock};
+use suil_base::core::{Problem, file};
+use suil_base::template::{ModuleFiles, ModuleTemplates, OnlyTemplate, is_ansible_fact, is_ansible_filter};
+
+const LARGEST_FILE: u64 = 256 << 20;
+
+/// The folder of templates that do not compile. In `templates/`, they would make the module invalid.
+const UNCONVERTED: &str = "unconverted";
+
+/// A tag of Jinja; a filter, a lookup or a fact in a tag without its strings; an included template.
+static PATTERNS: LazyLock<Option<[Regex; 6]>> = LazyLock::new(|| {
+    let patterns = [
+        r"(?s)\{#.*?#\}|\{%-?\s*raw\s*-?%\}.*?endraw|(\{\{.*?\}\}|\{%.*?%\})",
+        r#"'[^']*'|"[^"]*"|\|\s*([\w.]+)"#,
+        r#"\b(?:lookup|query|q)\(\s*['"](?:ansible\.builtin\.)?([\w.]+)"#,
+        r#"\bansible_facts(?:\.|\[['"])(\w+)"#,
+        r#"default_ipv[46](?:['"]\])?(?:\.|\[['"])(\w+)"#,
+        r#"^\{%[-+]?\s*(?:include|import|extends|from)\s+(?:['"]([^'"]+)['"]\s*(?:[-+]?%\}|[a-z]))?"#,
+    ];
+    patterns.iter().map(|pattern| Regex::new(pattern).ok()).collect::<Option<Vec<_>>>()?.try_into().ok()
+});
+
+/// The result of a search for the `src` of a task.
+pub enum FoundSource {
+    /// Its name in `files/` or `templates/` of the module.
+    File(String),
+    Folder(String),
+    /// The text of a file that ansible-vault has encrypted.
+    Vault(String),
+}
+
+pub struct RoleFiles<'a> {
+    /// The role in which sources are searched.
+    pub role: &'a AnsibleRole,
+    /// The folder of the playbooks.
+    root: PathBuf,
+    /// By their paths in the module.
+    pub copies: BTreeMap<String, Vec<u8>>,
+}
+
+impl<'a> RoleFiles<'a> {
+    /// Copies `templates/` and `files/` of a role, and lists those that it leaves out.
+    pub fn copy(role: &'a AnsibleRole, root: &Path, untaken: &mut UntakenItems) -> RoleFiles<'a> {
+        let mut files = RoleFiles { role, root: root.canonicalize().unwrap_or_default(), copies: BTreeMap::new() };
+        for path in ["files", "templates"].into_iter().flat_map(|part| list_files(&role.folder, part)) {
+            let (shown, name) = (format!("{}/{path}", role.shown), path.rsplit('/').next().unwrap_or_default());
+            match files.read(&role.folder.join(&path)) {
+                Ok(bytes) if is_vault(&bytes) => untaken.add_secret(
+                    &shown,
+                    name,
+                    "encrypted: it becomes a secret only if a converted `copy` names it",
+                ),
+                Ok(bytes) => files.add(&path, bytes),
+                Err(why) => untaken.add(&shown, 0, name, &why),
+            }
+        }
+        files
+    }
+
+    fn read(&self, path: &Path) -> Converted<Vec<u8>> {
+        let real = path.canonicalize().map_err(|error| error.to_string())?;
+        if !real.starts_with(&self.root) && !real.starts_with(&self.role.folder) {
+            return Err("the file is outside the folder of the playbooks".to_owned());
+        }
+        match real.metadata().is_ok_and(|found| found.len() > LARGEST_FILE) {
+            true => Err("the file is larger than 256 MiB".to_owned()),
+            false => file::read(&real).map_err(|error| error.to_string()),
+        }
+    }
+
+    fn add(&mut self, path: &str, bytes: Vec<u8>) {
+        let is_broken = path.starts_with("templates/") && list_variables(&bytes).is_err();
+        self.copies.insert(if is_broken { format!("{UNCONVERTED}/{path}") } else { path.to_owned() }, bytes);
+    }
+
+    /// Adds a file to `folder` under this name, or a similar one if another file has it. Returns the name.
+    pub fn add_as(&mut self, folder: &str, name: &str, bytes: Vec<u8>) -> String {
+        let mut name = name.to_owned();
+        while self.copies.get(&format!("{folder}/{name}")).is_some_and(|known| *known != bytes) {
+            name.insert_str(0, "other-");
+        }
+        self.add(&format!("{folder}/{name}"), bytes);
+        name
+    }
+
+    /// Searches as Ansible does, and copies the result to `folder` of the module.
+    pub fn find_source(&mut self, folder: &str, source: &str) -> Converted<FoundSource> {
+        let (role, root) = (&self.role.folder, &self.root);
+        let searched = [
+            role.join(folder),
+            role.clone(),
+            role.join("tasks"),
+            root.join(folder),
+            root.clone(),
+            root.join("playbooks").join(folder),
+        ];
+        let found = searched.iter().map(|start| start.join(source)).find(|path| path.exists());
+        let found = found.ok_or_else(|| format!("the repository has no `{source}`"))?;
+        let parts = source.split('/').filter(|part| !["", ".", ".."].contains(part)).skip_while(|part| *part == folder);
+        let name = parts.collect::<Vec<_>>().join("/");
+        if found.is_dir() {
+            for path in list_files(&found, ".") {
+                let bytes = self.read(&found.join(&path))?;
+                if is_vault(&bytes) || name.is_empty() {
+                    return Err("its folder has an encrypted file, or is all of `files/`".to_owned());
+                }
+                self.add(&format!("{folder}/{name}{}", path.trim_start_matches('.').replace("/./", "/")), bytes);
+            }
+            return Ok(FoundSource::Folder(name));
+        }
+        Ok(match self.read(&found)? {
+            bytes if is_vault(&bytes) => FoundSource::Vault(String::from_utf8_lossy(&bytes).into_owned()),
+            bytes => FoundSource::File(self.add_as(folder, &name, bytes)),
+        })
+    }
+
+    /// The names of the files in and below a folder of the module.
+    pub fn list_names(&self, folder: &str) -> Vec<String> {
+        let paths = self.copies.keys().map(|path| path.strip_prefix(&format!("{UNCONVERTED}/")).unwrap_or(path));
+        paths.filter_map(|path| path.strip_prefix(folder)?.strip_prefix('/')).map(str::to_owned).collect()
+    }
+
+    /// The variables that these templates read, also through the templates that they include.
+    ///
+    /// # Errors
+    /// One of them needs something that suil does not have.
+    pub fn list_template_variables(&self, mut open: Vec<String>) -> Converted<BTreeSet<String>> {
+        let [tags, filters, lookups, facts, route_keys, includes] = PATTERNS.as_ref().ok_or("invalid patterns")?;
+        let (mut variables, mut seen) = (BTreeSet::new(), BTreeSet::new());
+        while let Some(name) = open.pop() {
+            if !seen.insert(name.clone()) {
+                continue;
+            }
+            let find = |start: &str| self.copies.get(&format!("{start}templates/{name}"));
+            let bytes = find("").or_else(|| find(&format!("{UNCONVERTED}/")));
+            let bytes = bytes.ok_or_else(|| format!("the role has no template `{name}`"))?;
+            variables.extend(list_variables(bytes).map_err(|_| format!("suil cannot compile the template `{name}`"))?);
+            for tag in list_captures(tags, &String::from_utf8_lossy(bytes)) {
+                let unknown = (list_captures(filters, tag).find(|filter| !is_ansible_filter(filter)))
+                    .or_else(|| list_captures(lookups, tag).find(|plugin| !["file", "vars"].contains(plugin)))
+                    .or_else(|| list_captures(facts, tag).find(|fact| !is_ansible_fact(fact)))
+                    .or_else(|| list_captures(route_keys, tag).find(|key| *key != "address"));
+                if let Some(unknown) = unknown {
+                    return Err(format!("the template `{name}` needs `{unknown}`, which suil does not have"));
+                }
+                match includes.captures(tag).map(|found| found.get(1)) {
+                    Some(Some(other)) => open.push(other.as_str().to_owned()),
+                    Some(None) => open.extend(self.list_names("templates")),
+                    None => {}
+                }
+            }
+        }
+        Ok(variables)
+    }
+}
+
+fn list_captures<'t>(pattern: &'t Regex, text: &'t str) -> impl Iterator<Item = &'t str> {
+    pattern.captures_iter(text).filter_map(|found| Some(found.get(1)?.as_str()))
+}
+
+fn is_vault(bytes: &[u8]) -> bool {
+    bytes.starts_with(VAULT_HEADER.as_bytes())
+}
+
+fn list_variables(template: &[u8]) -> Result<BTreeSet<String>, Problem> {
+    let files: Arc<dyn ModuleFiles> = Arc::new(OnlyTemplate(template.into()));
+    ModuleTemplates::new("", files).list_variables(OnlyTemplate::NAME)
+}

@@ -1,0 +1,278 @@
+//! Finds the hosts that the plays give each role, and the parameters that it has there.
+
+use super::ansible_role::{AnsibleRole, AnsibleRoles, read_role_name};
+use super::ansible_task::is_keyword;
+use crate::ansible::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, AnsibleVariables, UNGROUPED};
+use crate::ansible::ansible_value::AnsibleValue;
+use crate::ansible::expression::is_template;
+use crate::ansible::inventory_reader::InventoryReader;
+use crate::ansible::playbook_roles::{AnsiblePlay, read_plays};
+use crate::ansible::workspace_layers::is_data;
+use std::collections::BTreeSet;
+use std::path::Path;
+use suil_hosts::catalogue::NameGlob;
+
+/// Keywords of a play, or of one of its roles, that change what the tasks do.
+const UNCONVERTED: [&str; 9] = [
+    "become_user",
+    "delegate_to",
+    "environment",
+    "ignore_errors",
+    "module_defaults",
+    "port",
+    "run_once",
+    "vars_prompt",
+    "connection",
+];
+
+/// One entry in `roles` of a play.
+pub struct RoleUse {
+    pub module: String,
+    pub file: String,
+    pub line: usize,
+    /// The groups whose layers get the module. Other hosts get it in their own files.
+    pub groups: Vec<String>,
+    pub hosts: BTreeSet<String>,
+    /// The `when` of the entry, as an expression.
+    pub condition: Option<String>,
+    /// The variables of the play that the role reads, and its own parameters.
+    pub parameters: AnsibleVariables,
+    /// All variables of the play, and the parameters.
+    pub context: AnsibleVariables,
+}
+
+/// Something that a module must not be applied without.
+pub struct ModuleTodo {
+    pub module: String,
+    pub place: String,
+    pub why: String,
+}
+
+#[derive(Default)]
+pub struct RoleUses {
+    pub all: Vec<RoleUse>,
+    pub todos: Vec<ModuleTodo>,
+}
+
+impl RoleUses {
+    pub fn find(
+        roles: &AnsibleRoles,
+        plays: &[AnsiblePlay],
+        inventory: &AnsibleInventory,
+        reader: &mut InventoryReader,
+    ) -> RoleUses {
+        let (mut uses, main) = (RoleUses::default(), list_main_plays(&roles.finder.root, plays));
+        for play in plays
+            .iter()
+            .filter(|play| play.value.get("roles").is_some() && !main.iter().any(|own| std::ptr::eq(*own, *play)))
+        {
+            let why =
+                "no node gets its roles, because it is not part of `site.yml` or is in a subfolder of the playbooks";
+            reader.untaken.add(&play.file, play.value.line, "play", why);
+        }
+        for play in main {
+            for (key, tasks) in
+                ["pre_tasks", "tasks", "post_tasks"].iter().filter_map(|key| Some((key, play.value.get(key)?)))
+            {
+                reader.untaken.add(
+                    &play.file,
+                    tasks.line,
+                    key,
+                    "only the tasks of roles are converted: move them to a role",
+                );
+            }
+            uses.add_play(roles, play, inventory, reader);
+        }
+        uses
+    }
+
+    fn add_play(
+        &mut self,
+        roles: &AnsibleRoles,
+        play: &AnsiblePlay,
+        inventory: &AnsibleInventory,
+        reader: &mut InventoryReader,
+    ) {
+        let entries = play.value.get("roles").and_then(AnsibleValue::list).unwrap_or_default();
+        let selected = select_hosts(&play.list_patterns(), inventory);
+        let Some((groups, hosts)) = selected.filter(|(groups, hosts)| !groups.is_empty() || !hosts.is_empty()) else {
+            let why =
+                "no node gets its roles, because its `hosts` is an expression or matches nothing in the inventory";
+            return entries
+                .first()
+                .into_iter()
+                .for_each(|_| reader.untaken.add(&play.file, play.value.line, "play", why));
+        };
+        let (of_play, unread) = read_play_variables(play, &play.find_folder(&roles.finder.root), reader);
+        for entry in entries {
+            let name = read_role_name(entry).unwrap_or_default();
+            let Some(role) =
+                roles.find(name, &play.find_folder(&roles.finder.root)).and_then(|index| roles.all.get(index))
+            else {
+                reader.untaken.add(
+                    &play.file,
+                    entry.line,
+                    name,
+                    "the role is not installed: install it, and import again",
+                );
+                continue;
+            };
+            if [entry, &play.value]
+                .iter()
+                .filter_map(|one| one.get("tags"))
+                .any(|tags| tags.list_texts().contains(&"never"))
+            {
+                reader.untaken.add(
+                    &play.file,
+                    entry.line,
+                    name,
+                    "no node gets the role, because it has the tag `never`",
+                );
+                continue;
+            }
+            let keywords = [&play.value, entry].into_iter().flat_map(|one| one.map().unwrap_or_default());
+            let keywords = keywords.filter(|(key, value)| {
+                UNCONVERTED.contains(&key.as_str())
+                    && !["root", "ssh", "local", "false", "22"].contains(&value.to_text().unwrap_or_default().as_str())
+            });
+            for (line, why) in keywords
+                .map(|(key, value)| (value.line, format!("`{key}` of its play has no counterpart")))
+                .chain(unread.clone())
+            {
+                self.todos.push(ModuleTodo {
+                    module: role.module.clone(),
+                    place: format!("{}:{line}", play.file),
+                    why,
+                });
+            }
+            let mut own = read_parameters(entry, &play.file, reader);
+            let (mut context, mut parameters) = (of_play.clone(), of_play.clone());
+            parameters.retain(|variable| reads_play_variable(roles, role, &variable.name));
+            own.retain(|variable| is_data(&variable.name));
+            context.extend(&own);
+            parameters.extend(&own);
+            let conditions = entry
+                .get("when")
+                .map(|when| when.as_items().iter().filter_map(AnsibleValue::to_text).collect::<Vec<_>>());
+            let condition = conditions.map(|all| format!("{{{{ true if ({}) else false }}}}", all.join(") and (")));
+            let groups = if condition.is_some() { Vec::new() } else { groups.clone() };
+            let (module, file, hosts) = (role.module.clone(), play.file.clone(), hosts.clone());
+            self.all.push(RoleUse { module, file, line: entry.line, groups, hosts, condition, parameters, context });
+        }
+    }
+}
+
+/// A variable of a play overrides the defaults of a role, but not its `vars/`.
+fn reads_play_variable(roles: &AnsibleRoles, role: &AnsibleRole, name: &str) -> bool {
+    let is_in_default = |other: &AnsibleRole| {
+        let mut read = other.list_variables("defaults").filter(|variable| role.words.contains(&variable.name));
+        read.any(|variable| variable.value.list_texts().iter().any(|text| is_template(text) && text.contains(name)))
+    };
+    is_data(name)
+        && role.find_variable("vars", name).is_none()
+        && (role.words.contains(name) || roles.list_companions(role).any(is_in_default))
+}
+
+/// The parameters and the `vars` in an entry of `roles` or `dependencies`.
+pub fn list_parameters(entry: &AnsibleValue) -> impl Iterator<Item = &(String, AnsibleValue)> {
+    let inline = entry.map().unwrap_or_default().iter().filter(|(key, _)| key != "role" && !is_keyword(key));
+    entry.get("vars").and_then(AnsibleValue::map).unwrap_or_default().iter().chain(inline)
+}
+
+fn read_parameters(entry: &AnsibleValue, file: &str, reader: &mut InventoryReader) -> AnsibleVariables {
+    to_variables(list_parameters(entry), file, reader)
+}
+
+fn to_variables<'v>(
+    entries: impl Iterator<Item = &'v (String, AnsibleValue)>,
+    file: &str,
+    reader: &mut InventoryReader,
+) -> AnsibleVariables {
+    let mut variables = AnsibleVariables::default();
+    for (name, value) in entries {
+        let mut value = value.clone();
+        reader.convert_vaults(&mut value, file);
+        if !is_data(name) && name != "ansible_python_interpreter" {
+            reader.untaken.add(file, value.line, name, "a setting of Ansible for one play");
+        }
+        variables.set(AnsibleVariable::new(name, value, &file.into()));
+    }
+    variables
+}
+
+/// Also returns the line and the reason for each of its `vars_files` that was not read.
+fn read_play_variables(
+    play: &AnsiblePlay,
+    folder: &Path,
+    reader: &mut InventoryReader,
+) -> (AnsibleVariables, Vec<(usize, String)>) {
+    let written = play
+        .value
+        .get("vars")
+        .map_or(&[][..], AnsibleValue::as_items)
+        .iter()
+        .flat_map(|one| one.map().unwrap_or_default());
+    let (mut variables, mut unread) = (to_variables(written, &play.file, reader), Vec::new());
+    for entry in play.value.get("vars_files").map_or(&[][..], AnsibleValue::as_items) {
+        let name = entry.text().unwrap_or_default();
+        let path = [folder.join(name), folder.join("vars").join(name)].into_iter().find(|path| path.is_file());
+        if !path.is_some_and(|path| reader.read_variables(&path, &mut variables)) {
+            unread.push((entry.line, format!("its play has variables in `{name}`, which was not imported")));
+        }
+    }
+    (variables, unread)
+}
+
+/// The plays that describe the hosts, in their order. Other playbooks are often for one job, such as a restore or an upgrade.
+fn list_main_plays<'p>(root: &Path, plays: &'p [AnsiblePlay]) -> Vec<&'p AnsiblePlay> {
+    let sites = ["site.yml", "site.yaml", "playbooks/site.yml", "playbooks/site.yaml"];
+    let Some(site) = sites.into_iter().map(|name| root.join(name)).find(|path| path.is_file()) else {
+        return plays.iter().filter(|play| !play.file.trim_start_matches("playbooks/").contains('/')).collect();
+    };
+    let (mut main, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut open = vec![(site, None)];
+    while let Some((path, line)) = open.pop() {
+        let is_here = |play: &&AnsiblePlay| {
+            Some(play.value.line) == line && root.join(&play.file).canonicalize().ok() == path.canonicalize().ok()
+        };
+        main.extend(plays.iter().find(is_here));
+        if line.is_none() && seen.insert(path.canonicalize().ok()) {
+            open.extend(read_plays(&path).iter().rev().map(|entry| match read_imported_playbook(entry) {
+                Some(name) => (path.with_file_name(name), None),
+                None => (path.clone(), Some(entry.line)),
+            }));
+        }
+    }
+    main
+}
+
+pub fn read_imported_playbook(entry: &AnsibleValue) -> Option<&str> {
+    entry.get("import_playbook").or_else(|| entry.get("ansible.builtin.import_playbook"))?.text()
+}
+
+/// The hosts of a pattern, and its groups if it is only a list of names. `None` if it is not understood.
+fn select_hosts(patterns: &[String], inventory: &AnsibleInventory) -> Option<(Vec<String>, BTreeSet<String>)> {
+    let find = |name: &str| -> BTreeSet<String> {
+        let glob = NameGlob::new(if name == ALL { "*" } else { name });
+        let groups =
+            inventory.groups.keys().filter(|group| glob.matches(group)).flat_map(|group| inventory.list_hosts(group));
+        let is_meant =
+            |host: &&str| glob.matches(host) || name == UNGROUPED && inventory.groups_of(host) == [UNGROUPED];
+        inventory.hosts.keys().map(String::as_str).filter(is_meant).chain(groups).map(str::to_owned).collect()
+    };
+    if patterns.iter().any(|pattern| pattern.contains(['{', '[', '~'])) {
+        return None;
+    }
+    let (limits, names): (Vec<&String>, Vec<&String>) =
+        patterns.iter().partition(|pattern| pattern.starts_with(['!', '&']));
+    let mut hosts = if names.is_empty() { find(ALL) } else { names.iter().flat_map(|name| find(name)).collect() };
+    for (operator, others) in
+        limits.iter().map(|limit| limit.split_at(1)).map(|(operator, name)| (operator, find(name)))
+    {
+        hosts.retain(|host| others.contains(host) == (operator == "&"));
+    }
+    let groups = names
+        .into_iter()
+        .filter(|name| limits.is_empty() && *name != UNGROUPED && inventory.groups.contains_key(*name));
+    Some((groups.cloned().collect(), hosts))
+}

@@ -1,0 +1,72 @@
+//! Services and cron jobs.
+
+use super::super::starlark_code::{CodeType, StarlarkCode};
+use super::{Calls, ResourceCall, TaskArguments};
+
+const SCHEDULE_FIELDS: [&str; 5] = ["minute", "hour", "day dom", "month", "weekday dow"];
+
+pub fn convert_service(task: &mut TaskArguments) -> Calls {
+    let reloads_units = task.take_switch("daemon_reload daemon-reload", false)?;
+    task.ignore_if("scope", "system");
+    task.ignore("no_block sleep use");
+    let name = task.take("name service unit")?;
+    let (state, enabled, masked) = (task.take("state")?, task.take_flag("enabled")?, task.take_flag("masked")?);
+    // suil makes systemd read changed units before it starts a service, so only a task without a service needs this command.
+    let Some(name) = name.filter(|_| state.is_some() || enabled.is_some() || masked.is_some()) else {
+        let changes = task.guards.changes.take().or(task.list_earlier()).filter(|_| reloads_units);
+        let call =
+            ResourceCall::new("command", task.name_command()).with("run", Some("systemctl daemon-reload".into()));
+        return changes
+            .map(|changes| vec![call.with("triggered_by", changes)])
+            .ok_or_else(|| "it changes no service".to_owned());
+    };
+    let call = ResourceCall::new("service", name).with("enabled", enabled).with("masked", masked);
+    let Some(state) = state else { return Ok(vec![call]) };
+    Ok(vec![match state.as_str() {
+        Some(word @ ("started" | "stopped")) => call.with("running", Some((word == "started").into())),
+        Some(word @ ("restarted" | "reloaded")) => {
+            let changes = task
+                .guards
+                .changes
+                .take()
+                .ok_or("it restarts the service in every run: name the reasons in `restart_on`")?;
+            call.with(if word == "restarted" { "restart_on" } else { "reload_on" }, changes)
+        }
+        Some(other) => return Err(format!("the state `{other}` has no counterpart")),
+        None => {
+            let arguments: Vec<_> = [state].into_iter().chain(task.guards.changes.take()).collect();
+            call.with("", StarlarkCode::call("service_state", &arguments, CodeType::Map))
+        }
+    }])
+}
+
+/// The job gets a file of its own. On a node where Ansible has written it, the kind `cron` finds it by its name.
+pub fn convert_cron(task: &mut TaskArguments) -> Calls {
+    let name = task.require("name")?;
+    let name = match name.as_str() {
+        Some(text) => suil_hosts::resource::simplify_job_name(text).as_str().into(),
+        None => StarlarkCode::call("job_name", &[name], CodeType::Text),
+    };
+    task.ignore("cron_file backup");
+    task.ignore_if("disabled env", "false");
+    let user = task.take("user")?.or(task.user.take()).filter(|user| user.as_str() != Some("root"));
+    let mut fields = Vec::new();
+    for names in SCHEDULE_FIELDS {
+        fields.extend([task.take(names)?.map_or("*".into(), with_star_for_omit), " ".into()]);
+    }
+    fields.pop();
+    let schedule = StarlarkCode::concat(task.take("special_time")?.map_or(fields, |word| vec!["@".into(), word]));
+    let (command, ensure) = (task.take("job value")?, task.take_ensure()?);
+    if command.as_ref().is_some_and(|command| command.to_outline().replace("\\%", "").contains('%')) {
+        return Err("cron ends its command at the `%`, and suil would escape it".to_owned());
+    }
+    let call = ResourceCall::new("cron", name).with("schedule", command.as_ref().map(|_| schedule));
+    Ok(vec![call.with("command", command).with("user", user).with("ensure", ensure)])
+}
+
+fn with_star_for_omit(field: StarlarkCode) -> StarlarkCode {
+    match field.constant.is_none() && ["get(", "config.get(", "None"].iter().any(|sign| field.text.contains(sign)) {
+        true => StarlarkCode::call("cron_field", &[field], CodeType::Text),
+        false => field,
+    }
+}

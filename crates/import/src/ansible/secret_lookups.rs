@@ -1,0 +1,129 @@
+//! Converts the lookups of secret stores to `!SECRET_FROM`, and collects the commands of those stores.
+
+use crate::layer_text::quote;
+use minijinja::machinery::ast::{Call, CallArg, Expr};
+use minijinja::machinery::parse_expr;
+use std::collections::BTreeMap;
+
+/// The value of each store in `secret_stores`, by its name.
+pub type StoreCommands = BTreeMap<String, String>;
+
+/// A lookup whose arguments are all literals.
+pub struct SecretLookup {
+    plugin: &'static str,
+    term: String,
+    options: BTreeMap<String, String>,
+}
+
+/// The last part of the names of lookup plugins, and the store of each.
+const PLUGINS: [(&str, &str); 8] = [
+    ("aws_secret", "aws"),
+    ("aws_ssm", "ssm"),
+    ("hashi_vault", "vault"),
+    ("onepassword", "onepassword"),
+    ("passwordstore", "pass"),
+    ("secretsmanager_secret", "aws"),
+    ("sops", "sops"),
+    ("ssm_parameter", "ssm"),
+];
+
+impl SecretLookup {
+    /// Reads a text that is only `{{ lookup(…) }}`.
+    pub fn from_text(text: &str) -> Option<SecretLookup> {
+        let inside = text.trim().strip_prefix("{{")?.strip_suffix("}}").filter(|inside| !inside.contains('\\'))?;
+        match parse_expr(inside).ok()? {
+            Expr::Call(call) if matches!(&call.expr, Expr::Var(name) if name.id == "lookup") => {
+                SecretLookup::from_call(&call)
+            }
+            _ => None,
+        }
+    }
+
+    pub fn from_call(call: &Call) -> Option<SecretLookup> {
+        let (mut terms, mut options) = (Vec::new(), BTreeMap::new());
+        for argument in &call.args {
+            match argument {
+                CallArg::Pos(value) => terms.push(value.as_const()?.to_string()),
+                CallArg::Kwarg(name, value) => drop(options.insert((*name).to_owned(), value.as_const()?.to_string())),
+                _ => return None,
+            }
+        }
+        let [name, term] = terms.as_slice() else { return None };
+        let (_, plugin) = PLUGINS.into_iter().find(|(known, _)| name.rsplit('.').next() == Some(known))?;
+        let mut term = term.clone();
+        // These two also take their options in the term.
+        if matches!(plugin, "vault" | "pass") {
+            let (named, plain): (Vec<&str>, Vec<&str>) = term.split_whitespace().partition(|word| word.contains('='));
+            options.extend(
+                named
+                    .iter()
+                    .filter_map(|word| word.split_once('='))
+                    .map(|(name, value)| (name.to_owned(), value.to_owned())),
+            );
+            term = options.remove("secret").unwrap_or(plain.join(" "));
+        }
+        Some(SecretLookup { plugin, term, options })
+    }
+
+    /// The tag for this lookup, or for one `entry` of a lookup that returns several secrets. Adds its store to `stores`.
+    ///
+    /// # Errors
+    /// The lookup has an option that the command of the store would ignore.
+    pub fn to_tag(&self, entry: Option<&str>, stores: &mut StoreCommands) -> Result<String, String> {
+        let mut options = self.options.clone();
+        let mut take_flag = |name: &str| options.remove(name).is_some_and(|value| value.eq_ignore_ascii_case("true"));
+        let (mut key, mut field, mut has_entries) = (self.term.clone(), None, false);
+        let (command, passed): (&str, &[(&str, &str)]) = match self.plugin {
+            "ssm" => {
+                has_entries = take_flag("bypath") && take_flag("shortnames");
+                options.retain(|name, _| name != "recursive" && (has_entries || name != "shortnames"));
+                key = entry.map_or(key.clone(), |entry| format!("{}/{entry}", key.trim_end_matches('/')));
+                (
+                    "aws ssm get-parameter --with-decryption --query Parameter.Value --output text --name {key}",
+                    &[("region", "--region"), ("profile", "--profile")],
+                )
+            }
+            "aws" => (
+                "aws secretsmanager get-secret-value --query SecretString --output text --secret-id {key}",
+                &[("region", "--region"), ("profile", "--profile")],
+            ),
+            "vault" => {
+                let (path, name) =
+                    self.term.rsplit_once(':').map_or((&*self.term, None), |(path, name)| (path, Some(name)));
+                (key, field, has_entries) =
+                    (path.replacen("/data/", "/", 1), name.or(entry).map(str::to_owned), name.is_none());
+                ("vault kv get -field={field} {key}", &[("url", "-address"), ("namespace", "-namespace")])
+            }
+            "onepassword" => {
+                field = Some(options.remove("field").unwrap_or("password".to_owned()));
+                ("op item get --reveal --fields label={field} {key}", &[("vault", "--vault")])
+            }
+            "pass" => ("pass show {key}", &[]),
+            _ => ("sops --decrypt {key}", &[]),
+        };
+        let is_all_entries = self.options.contains_key("bypath") && !has_entries;
+        if has_entries != entry.is_some() || is_all_entries || key.is_empty() || key.starts_with('-') {
+            return Err("it reads several secrets at once; each one needs a `!SECRET_FROM` of its own".to_owned());
+        }
+        let (mut name, mut words) = (self.plugin.to_owned(), command.split(' ').map(str::to_owned).collect::<Vec<_>>());
+        let at = words.iter().position(|word| word.starts_with('-')).unwrap_or(words.len());
+        for (option, value) in &options {
+            let (_, flag) = passed
+                .iter()
+                .find(|(known, _)| known == option)
+                .ok_or(format!("its option `{option}` has no counterpart"))?;
+            words.insert(at, format!("{flag}={value}"));
+            name = format!(
+                "{name}-{}",
+                value.rsplit("://").next().unwrap_or(value).replace(|c: char| !c.is_ascii_alphanumeric(), "-")
+            );
+        }
+        let list = format!("[{}]", words.iter().map(|word| quote(word)).collect::<Vec<_>>().join(", "));
+        stores.insert(
+            name.clone(),
+            if self.plugin == "pass" { format!("{{command: {list}, first_line: yes}}") } else { list },
+        );
+        let field = field.map(|field| format!(", field: {}", quote(&field))).unwrap_or_default();
+        Ok(format!("!SECRET_FROM {{store: {}, key: {}{field}}}", quote(&name), quote(&key)))
+    }
+}

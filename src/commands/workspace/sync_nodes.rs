@@ -1,0 +1,121 @@
+//! `suil nodes sync`: writes the nodes of a cloud or of a script to the workspace.
+
+use crate::commands::CliResult;
+use crate::project::CliContext;
+use crate::ui::{self, ExitKind, node_names::fold_names, terminal_text::format_count};
+use std::io::Read;
+use std::path::Path;
+use suil_base::core::source_text::{decode_source_text, normalize_source_text};
+use suil_base::core::{PlainValue, Problem, file, problem::ProblemKind};
+use suil_hosts::catalogue::synced_nodes::{SYNCED_NODES_FILE, SyncTarget};
+use suil_import::ansible::ListedHosts;
+use suil_import::layer_text::write_flow;
+use zeroize::Zeroizing;
+
+const LARGEST_INPUT: u64 = 256 << 20;
+
+/// The number of ignored groups that are named.
+const NAMED_GROUPS: usize = 8;
+
+pub struct SyncOptions<'a> {
+    /// `-` is stdin.
+    pub source: &'a Path,
+    pub confirm: bool,
+    pub dry_run: bool,
+}
+
+/// The names of the nodes that differ from the last sync.
+struct SyncDifference<'a> {
+    added: Vec<&'a String>,
+    changed: Vec<&'a String>,
+    removed: Vec<&'a String>,
+}
+
+pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
+    let root = context.find_workspace_root()?;
+    let (target, bytes) = (SyncTarget::read(&root)?, read_input(options.source)?);
+    // The text may contain secrets, so no message quotes it.
+    let text = decode_source_text(options.source, &bytes).map_err(|problem| Problem { place: None, ..problem })?;
+    let listed = ListedHosts::parse(&normalize_source_text(text), &target)
+        .map_err(|problem| problem.note("nothing was changed"))?;
+    let (old, new, shown) = (&target.synced, &listed.entries, format!("data/{SYNCED_NODES_FILE}"));
+    let difference = SyncDifference {
+        added: new.keys().filter(|name| !old.contains_key(*name)).collect(),
+        changed: new.keys().filter(|name| old.get(*name).is_some_and(|entry| Some(entry) != new.get(*name))).collect(),
+        removed: old.keys().filter(|name| !new.contains_key(*name)).collect(),
+    };
+    let is_refused = difference.removed.len() * 10 > old.len() && !options.confirm && !options.dry_run;
+    let is_written = old != new && !is_refused && !options.dry_run;
+    if is_written {
+        file::write(&root.join(&shown), listed.to_yaml().as_bytes(), 0o644)?;
+    }
+    let text = || {
+        let summary = match (old == new, is_written) {
+            (true, _) => "is up to date",
+            (false, true) => "was written: commit it",
+            (false, false) => "was not changed",
+        };
+        format!("{}{}, {shown} {summary}\n", difference.render(&target, &listed), format_count(new.len(), "node"))
+    };
+    let list = |names: &[&String]| names.iter().map(|name| PlainValue::from(*name)).collect::<PlainValue>();
+    let value = || {
+        PlainValue::from_iter([
+            ("file", PlainValue::from(&shown)),
+            ("written", PlainValue::from(is_written)),
+            ("added", list(&difference.added)),
+            ("changed", list(&difference.changed)),
+            ("removed", list(&difference.removed)),
+            ("ignored_groups", listed.ignored_groups.iter().map(PlainValue::from).collect()),
+        ])
+    };
+    ui::print_result(context.output, text, value)?;
+    if is_refused {
+        let what =
+            format!("the list would remove {} of {}", difference.removed.len(), format_count(old.len(), "synced node"));
+        let problem = Problem::new(what)
+            .kind(ProblemKind::Refused)
+            .note("a cloud may answer with a part of its hosts if a region or a login fails");
+        return Err(problem.help("if these nodes are really gone, add `--confirm`").into());
+    }
+    Ok(ExitKind::Done)
+}
+
+impl SyncDifference<'_> {
+    fn render(&self, target: &SyncTarget, listed: &ListedHosts) -> String {
+        let mut text = String::new();
+        for (sign, names) in [('+', &self.added), ('~', &self.changed), ('-', &self.removed)] {
+            for name in names {
+                let entries = [target.synced.get(*name), listed.entries.get(*name)].map(|entry| entry.map(write_flow));
+                let remark = if sign == '-' && target.own_nodes.contains(*name) {
+                    "; it stays a node, because it has a file of its own"
+                } else {
+                    ""
+                };
+                text.push_str(&format!(
+                    "{sign} {name}  {}{remark}\n",
+                    entries.into_iter().flatten().collect::<Vec<_>>().join(" -> ")
+                ));
+            }
+        }
+        let mut groups = fold_names(listed.ignored_groups.iter().map(String::as_str));
+        if groups.len() > NAMED_GROUPS {
+            groups.splice(NAMED_GROUPS.., ["…".to_owned()]);
+        }
+        if !groups.is_empty() {
+            text.push_str(&format!("groups without a role file are left out: {}\n", groups.join(", ")));
+        }
+        text
+    }
+}
+
+fn read_input(source: &Path) -> Result<Zeroizing<Vec<u8>>, Problem> {
+    let (mut bytes, failed) = (Zeroizing::new(Vec::new()), |error| Problem::io("read", source, &error));
+    let input: Box<dyn Read> = match source == Path::new("-") {
+        true => Box::new(std::io::stdin().lock()),
+        false => Box::new(std::fs::File::open(source).map_err(failed)?),
+    };
+    match input.take(LARGEST_INPUT + 1).read_to_end(&mut bytes).map_err(failed)? as u64 > LARGEST_INPUT {
+        true => Err(Problem::new("the list of nodes is larger than 256 MiB")),
+        false => Ok(bytes),
+    }
+}

@@ -1,0 +1,2 @@
+- name: restart cron
+  service: {name: cron, state: restarted}

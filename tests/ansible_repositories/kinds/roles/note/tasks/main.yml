@@ -1,0 +1,1 @@
+- template: {src: note.j2, dest: "{{ note_folder }}/{{ note_name }}.note"}

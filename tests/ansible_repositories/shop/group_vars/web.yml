@@ -1,0 +1,1 @@
+shop_domain: shop.example.com

@@ -1,0 +1,2 @@
+shop_port: 80
+shop_root: /srv/shop

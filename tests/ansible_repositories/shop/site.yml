@@ -1,0 +1,4 @@
+- hosts: web
+  become: true
+  roles:
+    - {role: shop, shop_port: 8080}

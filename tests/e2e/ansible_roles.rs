@@ -1,0 +1,96 @@
+//! The drafts of roles, compared with the real Ansible.
+
+use crate::common::fleet::{FleetWorkspace, fleet_dir, install_package, node_address, run_on_node};
+use crate::common::{processes::CommandOutput, sandbox::Sandbox};
+use std::process::{Command, Stdio};
+
+/// A repository of `tests/ansible_repositories/` whose only host is a node of the fleet, and its workspace.
+struct MovedRepository {
+    ansible: Sandbox,
+    suil: FleetWorkspace,
+    host: &'static str,
+}
+
+impl MovedRepository {
+    fn import(name: &str, host: &'static str, node: &str) -> MovedRepository {
+        install_package(node, "python3-apt");
+        let (ansible, suil) = (Sandbox::copy(&format!("tests/ansible_repositories/{name}")), FleetWorkspace::new(&[]));
+        let (address, fleet) = (node_address(node), fleet_dir().display().to_string());
+        let login = format!(
+            "ansible_host: {address}\nansible_user: deploy\nansible_private_key_file: {fleet}/key\n\
+             ansible_ssh_common_args: -o UserKnownHostsFile={fleet}/known_hosts\n"
+        );
+        ansible.write(&format!("host_vars/{host}.yml"), &login);
+        std::fs::remove_dir_all(suil.path().join("data")).expect("the usual data is removed");
+        suil.suil(&["init", "--from-ansible", &ansible.path().display().to_string(), "--roles", "."]).expect(0);
+        MovedRepository { ansible, suil, host }
+    }
+
+    fn run_ansible(&self, options: &[&str]) -> CommandOutput {
+        let mut command = Command::new(std::env::var("ANSIBLE_PLAYBOOK").expect("`.ci/long ansible` sets it"));
+        command.arg("site.yml").args(options).current_dir(self.ansible.path()).stdin(Stdio::null());
+        command.envs([("ANSIBLE_PIPELINING", "1"), ("LC_ALL", "C.UTF-8")]);
+        CommandOutput::from(command.output().expect("Ansible starts")).expect(0)
+    }
+
+    fn replace(&self, path: &str, old: &str, new: &str) {
+        let text = self.suil.read(path);
+        assert!(text.contains(old), "{text}");
+        self.suil.write(path, &text.replace(old, new));
+    }
+
+    #[track_caller]
+    fn expect_empty_plan(&self) {
+        self.suil.suil(&["plan", "--node", self.host, "--detailed-exitcode"]).expect(0);
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet and Ansible"]
+fn the_example_of_the_manual_has_an_empty_plan_once_its_todo_is_done() {
+    let moved = MovedRepository::import("shop", "web-01", "debian1");
+    moved.run_ansible(&[]);
+    moved.suil.apply("web-01", 3);
+    let page = include_str!("../../docs/migrate/ansible.md");
+    let done = page
+        .split("```python\n")
+        .find_map(|block| block.split_once("```").filter(|_| block.starts_with("    key = ")))
+        .expect("the step")
+        .0;
+    let draft = moved.suil.read("modules/shop/code/main.star");
+    let todo = &draft[draft.find("    todo(").expect("a todo")..draft.find("    # - name").expect("its task")];
+    moved.replace("modules/shop/code/main.star", todo, done);
+    moved.expect_empty_plan();
+    moved.suil.apply("web-01", 0);
+}
+
+#[test]
+#[ignore = "needs the fleet and Ansible"]
+fn the_plan_is_empty_after_ansible_and_a_changed_job_moves_out_of_its_crontab() {
+    let moved = MovedRepository::import("kinds", "app-01", "debian1");
+    moved.run_ansible(&[]);
+    moved.expect_empty_plan();
+    run_on_node("debian1", "(crontab -l -u ben; echo '@daily /bin/own') | crontab -u ben -");
+    let before = run_on_node("debian1", "crontab -l -u ben");
+    moved.replace("modules/app/code/main.star", "5 */2", "6 */2");
+    moved.suil.apply("app-01", 0);
+    assert_eq!(
+        run_on_node("debian1", "crontab -l -u ben; stat -c '%U %a' /var/spool/cron/crontabs/ben"),
+        "@daily /bin/own\nben 600\n"
+    );
+    assert!(run_on_node("debian1", "cat /etc/cron.d/clean-the-cache").starts_with("6 */2 * * * ben rm"));
+    moved.expect_empty_plan();
+    moved.suil.suil(&["undo", "--node", "app-01", "--confirm"]).expect(0);
+    assert_eq!(run_on_node("debian1", "test ! -e /etc/cron.d/clean-the-cache && crontab -l -u ben"), before);
+}
+
+#[test]
+#[ignore = "needs the fleet and Ansible"]
+fn ansible_changes_nothing_after_the_drafts_have_configured_a_new_node() {
+    let moved = MovedRepository::import("kinds", "app-01", "debian1");
+    moved.suil.apply("app-01", 0);
+    assert_eq!(run_on_node("debian1", "cat /srv/app/changes"), "changed\n");
+    // Ansible does not know that suil's jobs are in /etc/cron.d.
+    let ran = moved.run_ansible(&["--skip-tags", "cron", "--diff"]);
+    assert!(ran.stdout.contains("changed=0 "), "{}", ran.stdout);
+}

@@ -1,0 +1,125 @@
+//! `suil nodes sync`, and `modules` in a layer for all nodes.
+
+use crate::common::{processes::CommandOutput, sandbox::Sandbox};
+use serde_json::{Value, json};
+
+const COMMON: &str = "hierarchy: [all.yaml, 'roles/{role}.yaml', 'sites/{site}.yaml', 'nodes/{node}.yaml']\n";
+
+fn create_workspace() -> Sandbox {
+    Sandbox::with(&[
+        ("data/common.yaml", COMMON),
+        ("data/all.yaml", "modules: [first]\n"),
+        ("data/roles/web.yaml", "modules: [second]\n"),
+        ("data/roles/zone.yaml", "{}\n"),
+        ("data/sites/berlin.yaml", "first: {city: Berlin}\n"),
+        ("modules/first/requires.yaml", "requires: []\n"),
+        ("modules/second/requires.yaml", "requires: []\n"),
+    ])
+}
+
+fn sync(sandbox: &Sandbox, text: &str, options: &[&str]) -> CommandOutput {
+    sandbox.write("list.json", text);
+    sandbox.run(&[&["nodes", "sync", "list.json"], options].concat())
+}
+
+fn read_synced(sandbox: &Sandbox) -> String {
+    std::fs::read_to_string(sandbox.path().join("data/synced-nodes.yaml")).expect("the file")
+}
+
+fn read_node(sandbox: &Sandbox, node: &str) -> Value {
+    let printed = sandbox.run(&["config", "--merged", "--node", node, "--output", "json"]).expect(0);
+    serde_json::from_str::<Value>(&printed.stdout).expect("JSON")["nodes"][0].clone()
+}
+
+fn list_hosts(count: usize) -> String {
+    json!({"web": (0..count).map(|number| format!("w{number}")).collect::<Vec<_>>(), "site_berlin": ["w0"]}).to_string()
+}
+
+#[test]
+fn the_file_has_only_names_roles_groups_and_addresses_and_node_files_override_it() {
+    let variables =
+        json!({"ansible_host": {"__ansible_unsafe": "192.0.2.1"}, "ansible_port": 2222, "db_password": "CANARY"});
+    let list = json!({
+        "_meta": {"hostvars": {"w1": variables, "no": {"site": "paris"}}},
+        "all": {"children": ["zone", "tag_x"], "vars": {"token": "CANARY"}},
+        "zone": {"children": ["web"]}, "web": {"hosts": ["w1", "no"]}, "site_berlin": {"hosts": ["w1"]}, "tag_x": {"hosts": ["w1"]},
+    });
+    let sandbox = create_workspace().input(&format!("\u{feff}{list:#}").replace('\n', "\r\n"));
+    let printed = sandbox.run(&["nodes", "sync", "-", "-vv"]).expect(0);
+    assert!(
+        printed.stdout.contains("+ w1  ")
+            && printed.stdout.contains("left out: tag_x\n")
+            && !format!("{printed:?}").contains("CANARY"),
+        "{printed:?}"
+    );
+    let entries = "\"no\": {roles: [zone, web], site: paris}\n\
+                   w1: {roles: [zone, web], site: berlin, deployment: {ssh_host: \"192.0.2.1\", ssh_port: 2222}}\n";
+    assert_eq!(
+        read_synced(&sandbox).split_once('\n').expect("a header").1.replace("host: 192.0.2.1", "host: \"192.0.2.1\""),
+        entries
+    );
+    assert_eq!(sandbox.run(&["validate"]).expect(0).stderr, "");
+    assert!(sandbox.run(&["nodes", "sync", "-"]).expect(0).stdout.contains("is up to date"));
+    let node = read_node(&sandbox, "w1");
+    assert_eq!((&node["modules"], &node["data"]["first"]["city"]), (&json!(["first", "second"]), &json!("Berlin")));
+    sandbox.write("data/nodes/w1.yaml", "role: zone\ndeployment: {ssh_port: 22}\n");
+    let node = read_node(&sandbox, "w1");
+    assert_eq!(
+        (&node["modules"], &node["deployment"]),
+        (&json!(["first"]), &json!({"ssh_host": "192.0.2.1", "ssh_port": 22}))
+    );
+    assert!(
+        sandbox.run(&["explain", "w1", "deployment.ssh_host"]).expect(0).stdout.contains("data/synced-nodes.yaml:3:")
+    );
+}
+
+#[test]
+fn removing_more_than_a_tenth_needs_confirmation() {
+    let sandbox = create_workspace();
+    sync(&sandbox, &list_hosts(20), &[]).expect(0);
+    assert!(sync(&sandbox, &list_hosts(18), &[]).expect(0).stdout.contains("- w19  "));
+    let before = read_synced(&sandbox);
+    assert!(sync(&sandbox, &list_hosts(16), &[]).expect(3).stderr.contains("would remove 2 of 18"));
+    sync(&sandbox, &list_hosts(16), &["--dry-run", "--confirm"]).expect(0);
+    assert_eq!(read_synced(&sandbox), before);
+    sync(&sandbox, &list_hosts(16), &["--confirm"]).expect(0);
+    assert_eq!(read_synced(&sandbox).lines().count(), 17);
+}
+
+#[test]
+fn empty_or_broken_input_changes_nothing() {
+    let sandbox = create_workspace();
+    sync(&sandbox, &list_hosts(2), &[]).expect(0);
+    let before = read_synced(&sandbox);
+    for text in [
+        "",
+        "{}",
+        "[]",
+        r#"{"_meta": {"hostvars": {}}, "all": {"children": ["ungrouped"]}}"#,
+        r#"{"web": ["w0", "w1"], "password": "CANARY"#,
+        r#"{"error": "CANARY"}"#,
+        r#"{"web": {"host": ["w0"]}, "zone": ["w1"]}"#,
+        r#"{"web": ["w0", "../w1"]}"#,
+        r#"{"web": ["w0"], "site_a": ["w0"], "site_b": ["w0"]}"#,
+        r#"{"web": ["w0"], "_meta": {"hostvars": {"w0": {"ansible_host": "-oProxyCommand=CANARY"}}}}"#,
+    ] {
+        let failed = sync(&sandbox, text, &["--confirm"]).expect(1);
+        assert!(
+            failed.stderr.contains("nothing was changed") && !failed.stderr.contains("CANARY"),
+            "{text}\n{failed:?}"
+        );
+        assert_eq!(read_synced(&sandbox), before, "{text}");
+    }
+}
+
+#[test]
+fn a_node_can_remove_a_module_of_the_layer_for_all_nodes() {
+    let sandbox = create_workspace();
+    sandbox.write("data/nodes/plain.yaml", "site: berlin\n");
+    sandbox.write("data/nodes/own.yaml", "role: web\nmodules: !delete [first]\n");
+    assert_eq!(
+        ["plain", "own"].map(|node| read_node(&sandbox, node)["modules"].clone()),
+        [json!(["first"]), json!(["second"])]
+    );
+    assert_eq!(sandbox.run(&["validate"]).expect(0).stderr, "");
+}
