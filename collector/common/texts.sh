@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # Functions that change texts on a node: lines and blocks of files, and the list of pending triggers. Needs common/base.sh.
 
-# with_line PATH LINE MATCH AFTER start|end: prints the file with the line added, for files that did not exist when the
-# plan was made. MATCH and AFTER are extended regular expressions, or empty.
+# with_line PATH LINE MATCH AFTER start|end [last]: prints the file with the line added, for files that did not exist when
+# the plan was made. MATCH and AFTER are extended regular expressions, or empty.
 with_line() {
     # The line may contain a secret, and all users can read the arguments of processes.
     with_at=$(printf '%s\n' "$2" | grep -nxF -f - -- "$1" | head -n 1) || :
@@ -12,6 +12,12 @@ with_line() {
         [ -z "$with_at" ] || with_comment='^[0-9]*:[[:space:]]*[#;]'
         with_match=$(grep -nE -e "$3" -- "$1" | grep -v -e "$with_comment" | head -n 1) || :
         if [ -z "$with_at" ] || [ "${with_match%%:*}" -lt "${with_at%%:*}" ] 2>/dev/null; then with_at=$with_match; fi
+    fi
+    if [ "${6:-}" = last ]; then
+        with_at=$({
+            printf '%s\n' "$2" | grep -nxF -f - -- "$1" || :
+            [ -z "$3" ] || grep -nE -e "$3" -- "$1"
+        } | awk -F: '$1 + 0 > last { last = $1 + 0 } END { if (last) print last }')
     fi
     with_at=${with_at%%:*}
     if [ -n "$with_at" ]; then

@@ -42,12 +42,12 @@ fn an_edit_on_the_node_is_the_edit_of_the_plan() {
             "# BEGIN m\nx\n# END m\nrest\n",
             "it's $x \\n\n",
         ] {
-            for (matching, after, at) in
-                [("", "", "end"), ("", "", "start"), ("^#?a ", "", "end"), ("", "^b", "end"), ("^z", "^z", "start")]
-            {
+            let rules =
+                [("", "", "end"), ("", "", "start"), ("^#?a ", "", "end"), ("", "^b", "end"), ("^z", "^z", "start")];
+            for ((matching, after, at), last) in rules.into_iter().flat_map(|rule| [(rule, ""), (rule, "last")]) {
                 std::fs::write(&file, before).expect("written");
-                let call = format!("with_line {path} 'a 1' '{matching}' '{after}' {at}");
-                let mut yaml = format!("{{line: a 1, at: {at}");
+                let call = format!("with_line {path} 'a 1' '{matching}' '{after}' {at} {last}");
+                let mut yaml = format!("{{line: a 1, at: {at}, last: {}", !last.is_empty());
                 for (key, value) in [("match", matching), ("after", after)] {
                     if !value.is_empty() {
                         yaml.push_str(&format!(", {key}: '{value}'"));

@@ -66,22 +66,24 @@ fn the_example_of_the_manual_has_an_empty_plan_once_its_todo_is_done() {
 
 #[test]
 #[ignore = "needs the fleet and Ansible"]
-fn the_plan_is_empty_after_ansible_and_a_changed_job_moves_out_of_its_crontab() {
+fn the_plan_is_empty_after_ansible_and_its_jobs_change_in_their_crontab() {
     let moved = MovedRepository::import("kinds", "app-01", "debian1");
     moved.run_ansible(&[]);
     moved.expect_empty_plan();
-    run_on_node("debian1", "(crontab -l -u ben; echo '@daily /bin/own') | crontab -u ben -");
-    let before = run_on_node("debian1", "crontab -l -u ben");
-    moved.replace("modules/app/code/main.star", "5 */2", "6 */2");
+    run_on_node("debian1", "(echo MAILTO=ops; crontab -l -u ben; echo '@daily /bin/own') | crontab -u ben -");
+    let of_root = "#Ansible: Clean the cache\n@daily /bin/true\n";
+    run_on_node("debian1", &format!("printf '{of_root}' | crontab -"));
+    let read = || run_on_node("debian1", "test ! -e /etc/cron.d/clean-the-cache && crontab -l -u ben");
+    let (before, code) = (read(), "modules/app/code/main.star");
+    moved.replace(code, "5 */2", "6 */2");
     moved.suil.apply("app-01", 0);
-    assert_eq!(
-        run_on_node("debian1", "crontab -l -u ben; stat -c '%U %a' /var/spool/cron/crontabs/ben"),
-        "@daily /bin/own\nben 600\n"
-    );
-    assert!(run_on_node("debian1", "cat /etc/cron.d/clean-the-cache").starts_with("6 */2 * * * ben rm"));
-    moved.expect_empty_plan();
+    assert_eq!(read(), before.replace("5 */2", "6 */2"));
+    assert_eq!(run_on_node("debian1", "stat -c '%U %a' /var/spool/cron/crontabs/ben"), "ben 600\n");
     moved.suil.suil(&["undo", "--node", "app-01", "--confirm"]).expect(0);
-    assert_eq!(run_on_node("debian1", "test ! -e /etc/cron.d/clean-the-cache && crontab -l -u ben"), before);
+    assert_eq!(read(), before);
+    moved.replace(code, "\"clean-the-cache\",", "\"clean-the-cache\", ensure = \"absent\",");
+    moved.suil.apply("app-01", 0);
+    assert_eq!([read(), run_on_node("debian1", "crontab -l")], ["MAILTO=ops\n@daily /bin/own\n", of_root]);
 }
 
 #[test]
@@ -90,6 +92,8 @@ fn ansible_changes_nothing_after_the_drafts_have_configured_a_new_node() {
     let moved = MovedRepository::import("kinds", "app-01", "debian1");
     moved.suil.apply("app-01", 0);
     assert_eq!(run_on_node("debian1", "cat /srv/app/changes"), "changed\n");
+    let made = run_on_node("debian1", "stat -c '%U %a' /srv /srv/deep /srv/deep/er; cat /etc/twice.conf");
+    assert_eq!(made, "root 755\nben 750\nben 750\nListen 80\nListen 8080\n");
     // Ansible does not know that suil's jobs are in /etc/cron.d.
     let ran = moved.run_ansible(&["--skip-tags", "cron", "--diff"]);
     assert!(ran.stdout.contains("changed=0 "), "{}", ran.stdout);

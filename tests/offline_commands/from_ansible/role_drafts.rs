@@ -3,6 +3,7 @@
 use super::{config, convert, file, list_section};
 use crate::common::{processes::CommandOutput, sandbox::Sandbox};
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 
 const HOSTS: &str = "[web]\nw1 ansible_connection=local ansible_become=no\n";
 
@@ -61,7 +62,7 @@ fn the_example_of_the_manual_is_what_suil_writes_and_prints() {
 fn each_task_of_the_repository_of_kinds_is_converted() {
     let sandbox = Sandbox::copy("tests/ansible_repositories/kinds");
     let printed = sandbox.run(&["init", "--from-ansible", ".", "--roles", "new"]).expect(0).stdout;
-    assert!(printed.contains("3 draft modules: 40 of 40 tasks converted, 0 todos left"), "{printed}");
+    assert!(printed.contains("3 draft modules: 43 of 43 tasks converted, 0 todos left"), "{printed}");
     assert_eq!(list_modules(&sandbox, "app-01"), "vars,common,app");
     sandbox.run(&["validate", "--workspace", "new"]).expect(0);
 }
@@ -275,4 +276,18 @@ fn lookups_of_secret_stores_become_tags() {
         assert!(written.contains(line), "{line}\n{written}");
     }
     assert_eq!(list_section(&sandbox, "Secrets"), ["all", "five"]);
+}
+
+#[test]
+fn new_parent_folders_and_several_matching_lines_end_as_with_ansible() {
+    let tasks = "- command: mkdir -m 711 OUT/made creates=OUT/made\n\
+                 - file: path=OUT/made/a/b state=directory mode=0750\n\
+                 - lineinfile: {path: OUT/conf, regexp: '^#?\\s*Port', line: Port 2}\n";
+    let (sandbox, _) = import_roles(&[("roles/app/tasks/main.yml", tasks)], &[]);
+    sandbox.write("out/conf", "# Port is the port\nPort 1\n");
+    apply(&sandbox).expect(0);
+    let read_mode = |path| fs::metadata(sandbox.path().join(path)).expect(path).mode() & 0o777;
+    assert_eq!(["out/made", "out/made/a", "out/made/a/b"].map(read_mode), [0o711, 0o750, 0o750]);
+    assert_eq!(read_result(&sandbox, "conf"), "# Port is the port\nPort 2\n");
+    assert!(sandbox.run_in("new", &[], &["plan", "--node", "w1"]).expect(0).stdout.contains("nothing to do"));
 }

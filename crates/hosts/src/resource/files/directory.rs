@@ -11,7 +11,7 @@ use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "directory",
-    attributes: &["owner", "group", "initial_group", "mode", "recursive", "only", "ensure", "purge"],
+    attributes: &["owner", "group", "initial_group", "mode", "parents", "recursive", "only", "ensure", "purge"],
     build,
     join: None,
     facts: &[("access_below", &["missing", "count list"]), ("strays", &["count list"])],
@@ -31,6 +31,8 @@ struct DirectoryResource {
     access: DesiredAccess,
     /// The access of a folder that does not exist yet.
     initial_access: DesiredAccess,
+    /// True if missing parent folders get that access too.
+    shares_access: bool,
     present: bool,
     /// True if `absent` removes the folder with its content, and not only an empty folder.
     purge: bool,
@@ -75,6 +77,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
             ..access.clone()
         },
         access,
+        shares_access: present && from.boolean("parents")?.unwrap_or(false),
         present,
         purge,
         common: from.common(path)?,
@@ -89,7 +92,8 @@ impl Resource for DirectoryResource {
         let only = self.only.iter().flat_map(|only| [only.request(), mounts_below::request_inner_mounts(self.name())]);
         let mounts = (!self.present).then(|| mounts_below::request_mounts(self.name()));
         let entries = self.purge.then(|| self.request_entries());
-        std::iter::once(self.request()).chain(below).chain(only).chain(mounts).chain(entries).collect()
+        let parents = self.request_parents().into_iter().map(|(_, request)| request);
+        std::iter::once(self.request()).chain(below).chain(only).chain(mounts).chain(entries).chain(parents).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -161,8 +165,8 @@ impl Resource for DirectoryResource {
         change.brings = vec![Effect::Path(self.name().to_owned())];
         change.guards_access = found.is_access_path(self.name());
         change.undo = Undo::saves([NodeState::Access(self.name().to_owned())]);
-        changes.insert(0, change);
-        Ok(changes)
+        let parents = if change.verb == OperationVerb::Create { self.make_parents(facts, effects) } else { Vec::new() };
+        Ok(parents.into_iter().chain([change]).chain(changes).collect())
     }
 
     fn tools(&self) -> Vec<&'static str> {
@@ -218,6 +222,31 @@ impl Resource for DirectoryResource {
 impl DirectoryResource {
     fn request(&self) -> FactRequest {
         path::request_path(&self.common.name, ContentDetail::Nothing)
+    }
+
+    /// The parent folders that would get the access of this one, from the top down.
+    fn request_parents(&self) -> Vec<(&str, FactRequest)> {
+        let folders = self.parent_folders().into_iter().rev().filter(|_| self.shares_access);
+        folders.map(|folder| (folder, path::request_path(folder, ContentDetail::Nothing))).collect()
+    }
+
+    fn make_parents(&self, facts: &Facts, effects: &PlannedEffects) -> Vec<ResourceChange> {
+        let make = |(folder, request): (&str, FactRequest)| {
+            let (found, effect) = (PathState::read(facts, &request).ok()?, Effect::Path(folder.to_owned()));
+            let access = self.initial_access.script_arguments(&found, None);
+            (found.kind == PathType::Missing && !effects.has(&effect)).then(|| ResourceChange {
+                verb: OperationVerb::Create,
+                title: format!("make directory {folder}"),
+                diff: ResourceDiff { attributes: self.initial_access.new_attributes(&found), text: None },
+                action: OperationAction::script(format!("make_directory {} {access}\n", shell::quote(folder))),
+                // A package or a new account may bring the folder first.
+                guard: Some(CommandGuard::only_if(&format!("[ ! -e {} ]", shell::quote(folder)), "the folder exists")),
+                brings: vec![effect],
+                undo: Undo::saves([NodeState::Access(folder.to_owned())]),
+                ..ResourceChange::default()
+            })
+        };
+        self.request_parents().into_iter().filter_map(make).collect()
     }
 
     fn request_entries(&self) -> FactRequest {

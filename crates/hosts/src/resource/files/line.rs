@@ -8,7 +8,7 @@ use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "line",
-    attributes: &["line", "match", "after", "at", "ensure", "validate", "create"],
+    attributes: &["line", "match", "last", "after", "at", "ensure", "validate", "create"],
     build,
     join: None,
     facts: &[],
@@ -30,6 +30,8 @@ struct LineResource {
     edit: FileEdit,
     line: String,
     pattern: Option<Regex>,
+    /// True if it replaces the last such line instead, and leaves all others.
+    last: bool,
     after: Option<Regex>,
     start: bool,
     present: bool,
@@ -48,6 +50,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     let key = pattern.as_ref().map_or(line.as_str(), Regex::as_str);
     Ok(Arc::new(LineResource {
         common: from.common(format!("{}: {key}", edit.path))?,
+        last: from.boolean("last")?.unwrap_or(false),
         after: read_regex(from, "after")?,
         start: from.choice("at", &["end", "start"])? == "start",
         edit,
@@ -81,6 +84,9 @@ impl Resource for LineResource {
         wanted.set("line", &self.line);
         if let Some(pattern) = &self.pattern {
             wanted.set("match", pattern.as_str());
+        }
+        if self.last {
+            wanted.set("last", true);
         }
         wanted
     }
@@ -117,7 +123,10 @@ impl ContentRewrite for LineResource {
         let is_same = |line: &[u8]| line == self.line.as_bytes();
         let is_there = self.present && lines.iter().any(|line| is_same(trim_line_end(line)));
         let is_place = |line: &[u8]| self.is_ours(line) && (!is_there || is_same(line) || !is_comment(line));
-        let ours = lines.iter().position(|line| is_place(trim_line_end(line)));
+        let ours = match self.last {
+            true => lines.iter().rposition(|line| self.is_ours(trim_line_end(line))),
+            false => lines.iter().position(|line| is_place(trim_line_end(line))),
+        };
         let wanted = build_line(self.line.as_bytes(), end);
         match ours {
             None if !self.present => return Ok(before.to_vec()),
@@ -175,6 +184,6 @@ impl ContentRewrite for LineResource {
         }
         let at = if self.start { "start" } else { "end" };
         let words = [self.line.as_str(), &pattern(&self.pattern), &pattern(&self.after), at];
-        format!("with_line {{path}} {}", shell::join(words))
+        format!("with_line {{path}} {}{}", shell::join(words), if self.last { " last" } else { "" })
     }
 }

@@ -35,7 +35,6 @@ struct AnsibleJob<'a> {
     record: &'a str,
     file: &'a str,
     name: &'a str,
-    text: &'a str,
     line: CronLine<'a>,
 }
 
@@ -44,19 +43,31 @@ impl<'a> AnsibleJob<'a> {
         let (file, rest) = record.split_once('\t')?;
         let (name, text) = rest.split_once('\t')?;
         let owner = file.rsplit('/').next().filter(|_| !file.starts_with("/etc/"));
-        Some(AnsibleJob { record, file, name, text, line: CronLine::parse(text, owner)? })
+        Some(AnsibleJob { record, file, name, line: CronLine::parse(text, owner)? })
     }
 
-    fn build_removal(&self) -> ResourceChange {
-        ResourceChange {
-            verb: OperationVerb::Remove,
-            title: format!("remove Ansible's job {} from {}", self.name, self.file),
-            // The script saves the file.
-            undo: Undo::needless(),
-            diff: ResourceDiff::default().attribute("job", Some(self.text.to_owned()), None),
-            action: OperationAction::script(format!("ansible_job_remove {}\n", shell::join([self.file, self.name]))),
-            ..ResourceChange::default()
+    /// Replaces the job in its file, or removes it. The old command is not shown, because a crontab is private.
+    fn build_change(&self, wanted: Option<&CronLine>) -> ResourceChange {
+        let schedule = |line: &CronLine| line.schedule.join(" ");
+        let mut diff = ResourceDiff::default();
+        if wanted.is_none_or(|line| line.schedule != self.line.schedule) {
+            diff = diff.attribute("schedule", Some(schedule(&self.line)), wanted.map(schedule));
         }
+        if let Some(line) = wanted.filter(|line| line.command != self.line.command) {
+            diff = diff.attribute("command", Some("another one".to_owned()), Some(line.command.to_owned()));
+        }
+        let text = wanted.map_or(String::new(), |line| match self.file.starts_with("/etc/") {
+            true => format!("{} {} {}", schedule(line), line.user, line.command),
+            false => format!("{} {}", schedule(line), line.command),
+        });
+        let (verb, title) = match wanted {
+            Some(_) => (OperationVerb::Change, format!("change Ansible's job {} in {}", self.name, self.file)),
+            None => (OperationVerb::Remove, format!("remove Ansible's job {} from {}", self.name, self.file)),
+        };
+        let script = format!("ansible_job_set {}\n", shell::join([self.file, self.name, &text]));
+        // The script saves the file.
+        let undo = Undo::needless();
+        ResourceChange { verb, title, undo, diff, action: OperationAction::script(script), ..ResourceChange::default() }
     }
 }
 
@@ -65,6 +76,8 @@ pub(super) struct WantedJobs<'a> {
     pub name: &'a str,
     /// The content of its file in `/etc/cron.d`; empty if the job should be absent.
     pub content: &'a str,
+    /// The user of a job that should be absent.
+    pub absent_user: Option<&'a str>,
 }
 
 pub(super) fn request_ansible_jobs() -> FactRequest {
@@ -72,19 +85,19 @@ pub(super) fn request_ansible_jobs() -> FactRequest {
 }
 
 impl WantedJobs<'_> {
-    /// Completes the `changes` of the resource's own file. A job that Ansible has written exactly as it is wanted stays where
-    /// it is. Otherwise the own file replaces Ansible's jobs.
+    /// Completes the `changes` of the resource's own file. A single job stays where Ansible has written it, because it may
+    /// need the variables of that file. Otherwise the own file replaces Ansible's jobs.
     pub fn replace_twins(&self, facts: &Facts, mut changes: Vec<ResourceChange>) -> Vec<ResourceChange> {
         let records = read_records(facts);
         let twins = self.find_twins(&records);
         let is_own_file = |job: &AnsibleJob| job.file.strip_prefix("/etc/cron.d/") == Some(self.name);
         if let ([twin], [only]) = (twins.as_slice(), self.content.lines().collect::<Vec<_>>().as_slice())
-            && CronLine::parse(only, None).as_ref() == Some(&twin.line)
+            && let Some(wanted) = CronLine::parse(only, None)
             && (is_own_file(twin) || changes.iter().any(|change| change.verb == OperationVerb::Create))
         {
-            return Vec::new();
+            return (wanted != twin.line).then(|| twin.build_change(Some(&wanted))).into_iter().collect();
         }
-        changes.extend(twins.iter().filter(|job| !is_own_file(job)).map(AnsibleJob::build_removal));
+        changes.extend(twins.iter().filter(|job| !is_own_file(job)).map(|job| job.build_change(None)));
         changes
     }
 
@@ -101,7 +114,8 @@ impl WantedJobs<'_> {
             self.content.lines().filter(|line| line.starts_with(|c: char| c.is_ascii_digit() || "*@".contains(c)));
         let wanted: Vec<CronLine> = lines.filter_map(|line| CronLine::parse(line, None)).collect();
         let is_twin = |job: &AnsibleJob| {
-            let has_user = self.content.is_empty() || wanted.iter().any(|line| line.user == job.line.user);
+            let has_user =
+                self.absent_user == Some(job.line.user) || wanted.iter().any(|line| line.user == job.line.user);
             wanted.contains(&job.line) || has_user && simplify_job_name(job.name) == simplify_job_name(self.name)
         };
         records.lines().filter_map(AnsibleJob::parse).filter(is_twin).collect()

@@ -37,6 +37,8 @@ struct CronResource {
     file: FileResource,
     /// The users of the jobs, except root.
     users: Vec<String>,
+    /// The user whose job should be absent.
+    absent_user: Option<String>,
     /// The same job for the cron of BusyBox, or why that cannot run it. `None` if it should be absent.
     crontab_job: Option<Result<CrontabJob, String>>,
 }
@@ -77,7 +79,8 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         // cron ignores files that others can write.
         ..FileResource::new("cron", from.common(from.name)?, path, DesiredAccess::root(0o644))
     };
-    Ok(Arc::new(CronResource { file, users, crontab_job }))
+    let absent_user = if present { None } else { Some(from.account("user")?.unwrap_or("root".to_owned())) };
+    Ok(Arc::new(CronResource { file, users, absent_user, crontab_job }))
 }
 
 impl Resource for CronResource {
@@ -156,7 +159,7 @@ impl CronResource {
             Some(_) => "?",
             None => "",
         };
-        WantedJobs { name: self.name(), content }
+        WantedJobs { name: self.name(), content, absent_user: self.absent_user.as_deref() }
     }
 
     fn build_busybox_problem(&self, why: &str) -> Problem {

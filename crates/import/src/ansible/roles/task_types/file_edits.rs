@@ -19,9 +19,10 @@ pub fn convert_line(task: &mut TaskArguments) -> Calls {
     if line.as_ref().is_some_and(|line| line.to_outline().trim_end().contains('\n')) {
         return Err("its `line` has several lines: declare a `block`".to_owned());
     }
+    let last = (pattern.is_some() && !is_removal).then(|| true.into());
     task.ignore_if("backrefs firstmatch", "false");
     task.ignore_if("insertafter", "EOF");
-    let call = call.with("line", line).with("match", pattern).with("at", task.take_start());
+    let call = call.with("line", line).with("match", pattern).with("last", last).with("at", task.take_start());
     let call = call.with("after", task.take_pattern("insertafter")?).with("ensure", ensure);
     task.finish_edit(call, false)
 }

@@ -26,12 +26,15 @@ pub fn convert_file(task: &mut TaskArguments) -> Calls {
         "link" => {
             task.ignore("force follow");
             task.ignore_if("owner group", "root");
+            if task.task.argument(&["mode"]).is_some() {
+                return Err("its `mode` changes the target of the link: declare a `link` and that `file`".to_owned());
+            }
             return Ok(vec![ResourceCall::new("link", path).with("target", task.require("src")?)]);
         }
         "directory" if is_recursive && task.task.argument(&["mode"]).is_some() => {
             return Err("with `recursive`, suil would give plain files the mode without its execute bits".to_owned());
         }
-        "directory" => ResourceCall::new("directory", path).with("recursive", is_recursive.then(|| true.into())),
+        "directory" => return task.make_folder(path, is_recursive),
         "file" => ResourceCall::new("file", path),
         "touch" => {
             task.ignore("access_time modification_time");
@@ -95,6 +98,20 @@ impl TaskArguments<'_, '_> {
         is_declared
             || path.as_str().is_some_and(|path| KNOWN_FOLDERS.contains(&path))
             || path.to_outline().ends_with(".d")
+    }
+
+    /// Ansible gives the parent folders that it creates the same owner and mode.
+    fn make_folder(&mut self, path: StarlarkCode, is_recursive: bool) -> Calls {
+        let parent = path.text.rsplit_once('/').map(|(start, _)| start).filter(|_| path.constant.is_some());
+        let is_there = |parent: &str| {
+            let is_declared = |(_, call): &(_, ResourceCall)| call.name.text.strip_suffix('"') == Some(parent);
+            parent.matches('/').count() < 2 || self.writer.declared.iter().any(is_declared)
+        };
+        let has_parent = parent.is_some_and(is_there);
+        let call = self.add_access(ResourceCall::new("directory", path))?;
+        let is_usual = call.attributes.iter().all(|(_, value)| matches!(value.as_str(), Some("root" | "0755")));
+        let call = call.with("parents", (!has_parent && !is_usual).then(|| true.into()));
+        Ok(vec![call.with("recursive", is_recursive.then(|| true.into()))])
     }
 
     /// Adds `owner`, `group` and `mode`. With an owner and a group, it does not matter which user Ansible has become.

@@ -40,7 +40,7 @@ pub fn convert_service(task: &mut TaskArguments) -> Calls {
     }])
 }
 
-/// The job gets a file of its own. On a node where Ansible has written it, the kind `cron` finds it by its name.
+/// A new job gets a file of its own. On a node where Ansible has written it, the kind `cron` finds it by its name.
 pub fn convert_cron(task: &mut TaskArguments) -> Calls {
     let name = task.require("name")?;
     let name = match name.as_str() {

@@ -91,7 +91,10 @@ pub fn convert_download(task: &mut TaskArguments) -> Calls {
             )
         }
         Some(_) => return Err("its `checksum` is not a sha256".to_owned()),
-        None => call.with("trusted", Some(true.into())),
+        None => match task.take("sha256sum")? {
+            Some(sum) => call.with("sha256", sum),
+            None => call.with("trusted", Some(true.into())),
+        },
     };
     task.ignore_if("force", "false");
     let call = task.pass(call, "headers")?;

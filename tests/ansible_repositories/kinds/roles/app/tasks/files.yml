@@ -10,7 +10,10 @@
 - file: src={{ app_config }} dest=/etc/app.conf state=link
 - file: path={{ app_root }}/log/app.log state=touch owner=ben modification_time=preserve access_time=preserve
 - file: path=/etc/motd state=absent
+- file: {path: /srv/deep/er/folder, state: directory, owner: ben, group: app, mode: "0750"}
+- copy: {dest: /etc/twice.conf, content: "Listen 80\nListen 81\n", force: false}
 - block:
+    - lineinfile: {path: /etc/twice.conf, regexp: '^Listen ', line: Listen 8080}
     - lineinfile: {path: /etc/login.defs, regexp: '^UMASK\s', line: UMASK 027}
     - lineinfile: {path: /etc/app.env, line: "PORT={{ app_port }}", create: true, mode: "0600"}
     - blockinfile:
