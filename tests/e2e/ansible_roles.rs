@@ -71,7 +71,7 @@ fn the_plan_is_empty_after_ansible_and_its_jobs_change_in_their_crontab() {
     moved.run_ansible(&[]);
     moved.expect_empty_plan();
     run_on_node("debian1", "(echo MAILTO=ops; crontab -l -u ben; echo '@daily /bin/own') | crontab -u ben -");
-    let of_root = "#Ansible: Clean the cache\n@daily /bin/true\n";
+    let of_root = "#Ansible: Clean the cache\n@daily /bin/other\n";
     run_on_node("debian1", &format!("printf '{of_root}' | crontab -"));
     let read = || run_on_node("debian1", "test ! -e /etc/cron.d/clean-the-cache && crontab -l -u ben");
     let (before, code) = (read(), "modules/app/code/main.star");
@@ -94,7 +94,7 @@ fn ansible_changes_nothing_after_the_drafts_have_configured_a_new_node() {
     assert_eq!(run_on_node("debian1", "cat /srv/app/changes"), "changed\n");
     let made = run_on_node("debian1", "stat -c '%U %a' /srv /srv/deep /srv/deep/er; cat /etc/twice.conf");
     assert_eq!(made, "root 755\nben 750\nben 750\nListen 80\nListen 8080\n");
-    // Ansible does not know that suil's jobs are in /etc/cron.d.
-    let ran = moved.run_ansible(&["--skip-tags", "cron", "--diff"]);
+    // Ansible does not look for jobs in suil's files, and reports each refresh of the package lists as a change.
+    let ran = moved.run_ansible(&["--skip-tags", "cron,lists", "--diff"]);
     assert!(ran.stdout.contains("changed=0 "), "{}", ran.stdout);
 }
