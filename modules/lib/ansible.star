@@ -45,8 +45,9 @@ def service_state(state, changes = None):
         fail("the state `%s` of a service has no counterpart here" % state)
     return {}
 
-# The name of a file in /etc/cron.d for the name of Ansible's job.
-def job_name(text):
+# The name of a `cron` for Ansible's job. `place` is its `cron_file`, or else its user.
+def job_name(place, name):
+    text = "%s %s" % ((place or "root").split("/")[-1], name)
     return "-".join("".join([c if c.isalnum() else " " for c in text.lower().elems()]).split())
 
 # The first of `names` that is one of the role's `files`, or None.

@@ -73,7 +73,7 @@ fn the_plan_is_empty_after_ansible_and_its_jobs_change_in_their_crontab() {
     run_on_node("debian1", "(echo MAILTO=ops; crontab -l -u ben; echo '@daily /bin/own') | crontab -u ben -");
     let of_root = "#Ansible: Clean the cache\n@daily /bin/other\n";
     run_on_node("debian1", &format!("printf '{of_root}' | crontab -"));
-    let read = || run_on_node("debian1", "test ! -e /etc/cron.d/clean-the-cache && crontab -l -u ben");
+    let read = || run_on_node("debian1", "test ! -e /etc/cron.d/ben-clean-the-cache && crontab -l -u ben");
     let (before, code) = (read(), "modules/app/code/main.star");
     moved.replace(code, "5 */2", "6 */2");
     moved.suil.apply("app-01", 0);
@@ -81,7 +81,7 @@ fn the_plan_is_empty_after_ansible_and_its_jobs_change_in_their_crontab() {
     assert_eq!(run_on_node("debian1", "stat -c '%U %a' /var/spool/cron/crontabs/ben"), "ben 600\n");
     moved.suil.suil(&["undo", "--node", "app-01", "--confirm"]).expect(0);
     assert_eq!(read(), before);
-    moved.replace(code, "\"clean-the-cache\",", "\"clean-the-cache\", ensure = \"absent\",");
+    moved.replace(code, "\"ben-clean-the-cache\",", "\"ben-clean-the-cache\", ensure = \"absent\",");
     moved.suil.apply("app-01", 0);
     assert_eq!([read(), run_on_node("debian1", "crontab -l")], ["MAILTO=ops\n@daily /bin/own\n", of_root]);
 }
@@ -90,8 +90,9 @@ fn the_plan_is_empty_after_ansible_and_its_jobs_change_in_their_crontab() {
 #[ignore = "needs the fleet and Ansible"]
 fn ansible_changes_nothing_after_the_drafts_have_configured_a_new_node() {
     let moved = MovedRepository::import("kinds", "app-01", "debian1");
+    run_on_node("debian1", "mkdir -p /etc/cron.d && echo '@daily root /bin/own' >/etc/cron.d/report");
     moved.suil.apply("app-01", 0);
-    assert_eq!(run_on_node("debian1", "cat /srv/app/changes"), "changed\n");
+    assert_eq!(run_on_node("debian1", "cat /srv/app/changes /etc/cron.d/report"), "changed\n@daily root /bin/own\n");
     let made = run_on_node("debian1", "stat -c '%U %a' /srv /srv/deep /srv/deep/er; cat /etc/twice.conf");
     assert_eq!(made, "root 755\nben 750\nben 750\nListen 80\nListen 8080\n");
     // Ansible does not look for jobs in suil's files, and reports each refresh of the package lists as a change.

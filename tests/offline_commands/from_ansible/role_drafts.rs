@@ -291,3 +291,27 @@ fn new_parent_folders_and_several_matching_lines_end_as_with_ansible() {
     assert_eq!(read_result(&sandbox, "conf"), "# Port is the port\nPort 2\n");
     assert!(sandbox.run_in("new", &[], &["plan", "--node", "w1"]).expect(0).stdout.contains("nothing to do"));
 }
+
+#[test]
+fn drafts_have_the_defaults_and_the_names_that_ansible_means() {
+    let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGcoo9W7NPcrYY861kwnO1tYxdMS9CW7aLsSPmHlDgpR";
+    let tasks = format!(
+        "- authorized_key: {{user: '{{{{ item.name }}}}', key: {key}, key_options: '{{{{ item.options | default(omit) }}}}'}}\n  \
+           loop: [{{name: anna}}, {{name: ben, options: restrict}}]\n\
+         - user: name=svc system=yes\n- file: path=/var/log/a state=touch mode=0600\n\
+         - cron: name=Backup job=a\n- cron: name=Backup job=b user=anna\n\
+         - cron: name=Backup job=c user=root cron_file=/etc/cron.d/{{{{ 'db' | default(x) }}}}\n"
+    );
+    let (sandbox, _) = import_roles(&[("roles/app/tasks/main.yml", &tasks)], &[]);
+    let code = file(&sandbox, "modules/app/code/main.star");
+    for call in ["user(\"svc\", system = True, create_home = True)", "file(\"/var/log/a\", mode = \"0600\")"] {
+        assert!(code.contains(call), "{code}");
+    }
+    let printing = code.replace("return wanted", "fail([str(one) for one in wanted])");
+    sandbox.write("new/modules/app/code/main.star", &printing);
+    let names = sandbox.run(&["validate", "--workspace", "new"]).expect(1).stderr;
+    assert!(["root-backup", "anna-backup", "db-backup"].iter().all(|name| names.contains(name)), "{names}");
+    sandbox.write("new/modules/app/code/main.star", &code.replace("wanted.append(authorized_key(", "print(dict(u = "));
+    let keys = sandbox.run(&["validate", "--workspace", "new"]).stderr;
+    assert!(keys.contains(&format!("\"{key}\"")) && keys.contains(&format!("\"restrict {key}\"")), "{keys}");
+}

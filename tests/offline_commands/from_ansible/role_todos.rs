@@ -28,6 +28,8 @@ fn a_task_without_an_exact_counterpart_is_a_todo_with_its_place_and_reason() {
         ("copy: src=/etc/passwd dest=/x", "outside the folder of the playbooks"),
         ("lineinfile: {path: /x, regexp: '^(?!a)', line: b}", "only Python has"),
         ("cron: name=a job='date +%F'", "cron ends its command at the `%`"),
+        ("sysctl: {name: a.b, value: '{{ x | default(omit) }}'}", "its `value` may be `omit`"),
+        ("copy: {dest: /x, content: x, force: '{{ x | default(omit) }}'}", "its `force` may be `omit`"),
         ("service: name=a state=restarted", "in every run"),
         ("apt: upgrade=dist", "`upgrade` of `apt`"),
         ("my.collection.file: path=/x", "`my.collection.file` has no exact counterpart"),

@@ -198,7 +198,6 @@ mod tests {
             ("directory", "/d", "owner: www", "mode: '0700'", r#""mode":"0700""#),
             ("file", "/f", "{content: x, mode: '644'}", "mode: '0644'", r#""mode":"0644""#),
             ("user", "a", "shell: /bin/sh", "comment: A", "/bin/sh"),
-            ("user", "a", "groups: [adm]", "groups: [adm, www]", r#"["adm","www"]"#),
         ] {
             let inputs = resolve(&[&[(kind, name, first)], &[(kind, name, second)]]).expect(second);
             let (module, wanted) = owner(&inputs, &format!("{kind} {name}"));
@@ -247,7 +246,6 @@ mod tests {
                 "mode: '0700'",
                 "`mode` is `\"0755\"` in the first and `\"0700\"` in the second",
             ),
-            ("user", "a", "{groups: [adm], only_groups: true}", "groups: [www]", "in the second"),
             ("command", "c", "{run: a, creates: /a}", "{run: b, creates: /a}", "in the second"),
         ] {
             let problems = resolve(&[&[(kind, name, first)], &[(kind, name, second)]]).expect_err(second);

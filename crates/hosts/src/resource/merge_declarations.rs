@@ -38,15 +38,6 @@ fn merge_attributes(first: &dyn Resource, second: &dyn Resource) -> Result<Resou
             // `latest` includes `present`.
             (Some(a), Some(b)) if is_present(&a) && latest(&b) => attributes.set(key, b),
             (Some(a), Some(b)) if is_present(&b) && latest(&a) => attributes.set(key, a),
-            // Each of them only adds the user to groups.
-            (Some(PlainValue::List(a)), Some(PlainValue::List(b)))
-                if key == "groups" && !has_only_groups(one) && !has_only_groups(other) =>
-            {
-                attributes.set(
-                    key,
-                    a.iter().chain(b.iter().filter(|group| !a.contains(group))).cloned().collect::<PlainValue>(),
-                );
-            }
             (Some(_), Some(_)) => conflicts.push(key),
             // One of them wants exactly this package.
             (Some(_), None) | (None, Some(_)) if key == "instead" => {}
@@ -72,10 +63,6 @@ fn merge_attributes(first: &dyn Resource, second: &dyn Resource) -> Result<Resou
 fn get_attribute(declaration: &ResourceDeclaration, key: &str) -> Option<PlainValue> {
     let default = || (key == "ensure").then(|| PlainValue::from("present"));
     declaration.attributes.get(key).cloned().or_else(default)
-}
-
-fn has_only_groups(declaration: &ResourceDeclaration) -> bool {
-    declaration.attributes.get("only_groups") == Some(&PlainValue::Bool(true))
 }
 
 fn is_present(ensure: &PlainValue) -> bool {

@@ -71,7 +71,7 @@ pub use packages::package_tool::PackageTool;
 pub use private_lines::list_wanted_lines;
 pub use resource_id::ResourceId;
 pub use saved_layer_plan::SavedLayerPlan;
-pub use services::ansible_jobs::simplify_job_name;
+pub use services::ansible_jobs::name_ansible_job;
 pub use services::service::is_access_unit;
 pub use services::service_guard::ServiceGuard;
 pub use services::service_readiness::ServiceReadiness;

@@ -116,7 +116,8 @@ impl WantedJobs<'_> {
         let is_twin = |job: &AnsibleJob| {
             let has_user =
                 self.absent_user == Some(job.line.user) || wanted.iter().any(|line| line.user == job.line.user);
-            wanted.contains(&job.line) || has_user && simplify_job_name(job.name) == simplify_job_name(self.name)
+            let names = [simplify_job_name(job.name), name_ansible_job(job.file, job.name)];
+            wanted.contains(&job.line) || has_user && names.contains(&simplify_job_name(self.name))
         };
         records.lines().filter_map(AnsibleJob::parse).filter(is_twin).collect()
     }
@@ -126,8 +127,13 @@ fn read_records(facts: &Facts) -> String {
     facts.known_fields(&request_ansible_jobs()).ok().and_then(|fields| fields.text("jobs")).unwrap_or_default()
 }
 
+/// The name that means exactly one job of Ansible: `anna-backup` for "Backup" in the crontab or the file `anna`.
+pub fn name_ansible_job(file: &str, name: &str) -> String {
+    simplify_job_name(&format!("{} {name}", file.rsplit('/').next().unwrap_or_default()))
+}
+
 /// "Backup the DB" is the job `backup-the-db`.
-pub fn simplify_job_name(name: &str) -> String {
+fn simplify_job_name(name: &str) -> String {
     let words = name.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| !word.is_empty());
     words.collect::<Vec<_>>().join("-").to_ascii_lowercase()
 }

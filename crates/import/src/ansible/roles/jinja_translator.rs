@@ -347,14 +347,12 @@ impl RoleScope<'_> {
 
 /// Ansible removes such an item or key, and Starlark would keep a `None`.
 fn refuse_omit(value: &AnsibleValue) -> Converted<()> {
-    let has_omit = |text: &&str| {
-        is_template(text) && text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == "omit")
-    };
-    if value.list_texts().iter().any(has_omit) {
-        Err("it has `omit` inside a list or a mapping".to_owned())
-    } else {
-        Ok(())
-    }
+    if has_omit(value) { Err("it has `omit` inside a list or a mapping".to_owned()) } else { Ok(()) }
+}
+
+pub fn has_omit(value: &AnsibleValue) -> bool {
+    let is_word_in = |text: &str| text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == "omit");
+    value.list_texts().into_iter().any(|text| is_template(text) && is_word_in(text))
 }
 
 fn select_key(base: &StarlarkCode, key: &StarlarkCode) -> Converted<StarlarkCode> {

@@ -38,7 +38,7 @@ pub fn convert_file(task: &mut TaskArguments) -> Calls {
         "file" => ResourceCall::new("file", path),
         "touch" => {
             task.ignore("access_time modification_time");
-            ResourceCall::new("file", path).with("content", Some("".into())).with("keep", Some(true.into()))
+            ResourceCall::new("file", path)
         }
         other => return Err(format!("the state `{other}` has no counterpart")),
     };

@@ -13,6 +13,7 @@ pub use commands::read_probe_command;
 
 use super::Converted;
 use super::ansible_task::{AnsibleTask, FREE_FORM};
+use super::jinja_translator::has_omit;
 use super::starlark_code::{CodeType, StarlarkCode};
 use super::task_conditions::TaskGuards;
 use super::task_writer::TaskWriter;
@@ -96,6 +97,16 @@ impl ResourceCall {
         self.attributes.iter().find(|(name, _)| *name == attribute).map(|(_, value)| value.text.as_str())
     }
 
+    /// True if `code` is a whole attribute, so that its `None` means "not given".
+    fn passes_on(&self, code: &str) -> bool {
+        let is_whole = |text: &str| {
+            let wrapped = ["to_bool", "to_int", "to_list", "to_mode"].map(|helper| format!("{helper}({code})"));
+            let handled = [format!("cron_field({code})"), format!("service_state({code}"), format!("{code} or None")];
+            text == code || wrapped.iter().any(|own| own == text) || handled.iter().any(|own| text.contains(own))
+        };
+        self.attributes.iter().any(|(_, value)| is_whole(&value.text))
+    }
+
     /// True if it reacts to any earlier change of the module.
     pub fn needs_changes(&self) -> bool {
         self.get("triggered_by") == Some("wanted")
@@ -108,10 +119,7 @@ impl ResourceCall {
         let has_content = |call: &ResourceCall| {
             ["content", "source", "template", "url", "target"].iter().any(|key| call.get(key).is_some())
         };
-        let is_own = |name: &str| {
-            ["", "needs", "reload_on", "restart_on"].contains(&name)
-                || name == "groups" && self.get("only_groups").or(other.get("only_groups")).is_none()
-        };
+        let is_own = |name: &str| ["", "needs", "reload_on", "restart_on"].contains(&name);
         let differs = |(name, value): &(&str, StarlarkCode)| {
             !is_own(name) && other.get(name).is_some_and(|own| own != value.text)
         };
@@ -147,6 +155,8 @@ struct TaskArguments<'w, 'a> {
     /// The user of `become_user`, unless that is root.
     user: Option<StarlarkCode>,
     environment: Option<&'w AnsibleValue>,
+    /// The taken arguments that may be `omit`: the name and the code of each.
+    omittable: Vec<(String, String)>,
 }
 
 pub fn convert_task(writer: &mut TaskWriter, task: &AnsibleTask, guards: TaskGuards) -> Calls {
@@ -164,7 +174,10 @@ pub fn convert_task(writer: &mut TaskWriter, task: &AnsibleTask, guards: TaskGua
             return Err(format!("`{key}` has no counterpart: a failed operation stops the node"));
         }
     }
-    arguments.finish().map(|()| calls)
+    match arguments.omittable.iter().find(|(_, code)| !calls.iter().any(|call| call.passes_on(code))) {
+        Some((name, _)) => Err(format!("its `{name}` may be `omit`, and is not an attribute of its own in suil")),
+        None => arguments.finish().map(|()| calls),
+    }
 }
 
 fn is_check_mode(value: &AnsibleValue) -> bool {
@@ -179,7 +192,7 @@ impl<'w, 'a> TaskArguments<'w, 'a> {
         };
         let rest = task.arguments.iter().filter(|(_, value)| !value.is_null()).cloned().collect();
         let (user, environment) = (user.filter(|user| user.as_str() != Some("root")), task.keyword("environment"));
-        Ok(TaskArguments { writer, task, rest, guards, user, environment })
+        Ok(TaskArguments { writer, task, rest, guards, user, environment, omittable: Vec::new() })
     }
 
     fn finish(self) -> Converted<()> {
@@ -214,7 +227,17 @@ impl<'w, 'a> TaskArguments<'w, 'a> {
     }
 
     fn take(&mut self, names: &str) -> Converted<Option<StarlarkCode>> {
-        self.take_raw(names).map(|value| self.writer.scope.translate_value(&value)).transpose()
+        let Some(value) = self.take_raw(names) else { return Ok(None) };
+        let code = self.writer.scope.translate_value(&value)?;
+        if has_omit(&value) && code.constant.is_none() {
+            self.omittable.push((names.split(' ').next().unwrap_or_default().to_owned(), code.text.clone()));
+        }
+        Ok(Some(code).filter(|code| code.text != "None"))
+    }
+
+    /// Declares that the converter handles the `None` of this argument itself.
+    fn accept_omit(&mut self, name: &str) {
+        self.omittable.retain(|(own, _)| own != name);
     }
 
     fn require(&mut self, names: &str) -> Converted<StarlarkCode> {

@@ -40,16 +40,18 @@ pub fn convert_service(task: &mut TaskArguments) -> Calls {
     }])
 }
 
-/// A new job gets a file of its own. On a node where Ansible has written it, the kind `cron` finds it by its name.
+/// A new job gets a file of its own. Ansible's names are unique only in one crontab or `cron_file`, so the name of the resource
+/// begins with that. By this name, the kind `cron` also finds a job that Ansible has written.
 pub fn convert_cron(task: &mut TaskArguments) -> Calls {
-    let name = task.require("name")?;
-    let name = match name.as_str() {
-        Some(text) => suil_hosts::resource::simplify_job_name(text).as_str().into(),
-        None => StarlarkCode::call("job_name", &[name], CodeType::Text),
-    };
-    task.ignore("cron_file backup");
+    let (name, file) = (task.require("name")?, task.take("cron_file")?);
+    task.ignore("backup");
     task.ignore_if("disabled env", "false");
     let user = task.take("user")?.or(task.user.take()).filter(|user| user.as_str() != Some("root"));
+    let place = file.or(user.clone()).unwrap_or("root".into());
+    let name = match place.as_str().zip(name.as_str()) {
+        Some((place, name)) => suil_hosts::resource::name_ansible_job(place, name).as_str().into(),
+        None => StarlarkCode::call("job_name", &[place, name], CodeType::Text),
+    };
     let mut fields = Vec::new();
     for names in SCHEDULE_FIELDS {
         fields.extend([task.take(names)?.map_or("*".into(), with_star_for_omit), " ".into()]);

@@ -90,7 +90,9 @@ pub fn convert_download(task: &mut TaskArguments) -> Calls {
                 sum.map_literals(|at, text| if at == 0 { text.trim_start_matches("sha256:") } else { text }.to_owned()),
             )
         }
-        Some(_) => return Err("its `checksum` is not a sha256".to_owned()),
+        Some(_) => {
+            return Err("its `checksum` is an address or no sha256: `download` needs the sha256 itself".to_owned());
+        }
         None => match task.take("sha256sum")? {
             Some(sum) => call.with("sha256", sum),
             None => call.with("trusted", Some(true.into())),
