@@ -10,6 +10,11 @@ changes:
   only: {to: [], shown: /srv/c/d/x, holds: is '' ls /srv/c/d}
   ensure: {to: absent, with: {only: null, recursive: null}, holds: "[ ! -e /srv/c/d ]"}
   purge: {to: true, before: mkdir -p /srv/c/d/y, shown: /srv/c/d/y, holds: "[ ! -e /srv/c/d ]"}
+  parents:
+    to: true
+    with: {name: /srv/c/d/a/b, ensure: null, purge: null}
+    shown: /srv/c/d/a
+    holds: is 'anna 711' stat -c '%U %a' /srv/c/d
 texts:
   name: {to: "/srv/c/{text}", holds: is 750 stat -c %a "/srv/c/$TEXT"}
   initial_group:

@@ -9,6 +9,12 @@ changes:
   at: {to: start, with: {line: four, after: null}, shown: +four, holds: is four head -n 1 /srv/c/f}
   validate: {to: "grep -q five %s", with: {line: five}, holds: is five head -n 1 /srv/c/f}
   create: {to: true, before: rm /srv/c/f, shown: +five, holds: is five cat /srv/c/f}
+  last:
+    to: true
+    with: {match: ^one}
+    before: printf 'one 1\none 2\n' >/srv/c/f
+    shown: -one 2
+    holds: is 'one 1 five' xargs -a /srv/c/f
   ensure: {to: absent, with: {validate: null}, shown: -five, holds: is '' cat /srv/c/f}
 texts:
   name: {to: "/srv/c/{text}", before: touch "/srv/c/$TEXT", holds: is one cat "/srv/c/$TEXT"}
