@@ -131,7 +131,7 @@ fn unsaid(request: &FactRequest) -> Option<FactAnswer> {
         ("mounts_below" | "leaving_home", _) => FactFields::default(),
         ("archive_additions" | "folder_entries", _) => FactFields::from_pairs([("count", "0")]),
         ("machine", _) => FactFields::from_pairs([("machine", "m")]),
-        ("account" | "cron_daemon" | "crontab_job" | "sudoers_after", _) => FactFields::default(),
+        ("account" | "ansible_jobs" | "cron_daemon" | "crontab_job" | "sudoers_after", _) => FactFields::default(),
         _ => return None,
     };
     Some(FactAnswer::Known(fields))
