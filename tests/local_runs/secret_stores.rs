@@ -2,7 +2,6 @@
 
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use crate::common::{files::write_program, processes::CommandOutput};
-use std::process::Command;
 
 /// Notes each call, and prints the file of the key.
 const STORE: &str =
@@ -115,15 +114,15 @@ fn a_saved_plan_notices_a_changed_value() {
 #[test]
 #[ignore = "needs pass and GnuPG"]
 fn pass_is_a_store() {
-    struct Agent(tempfile::TempDir);
-    impl Drop for Agent {
+    struct Agent<'a>(&'a NodeSandbox);
+    impl Drop for Agent<'_> {
         fn drop(&mut self) {
-            let _ = Command::new("gpgconf").args(["--kill", "all"]).env("GNUPGHOME", self.0.path()).status();
+            let _ = self.0.command_of("gpgconf", &["--kill", "all"]).status();
         }
     }
-    let agent = Agent(tempfile::tempdir().expect("a folder"));
-    let mut sandbox = create_workspace("{command: [pass, show, '{key}'], first_line: yes}", "shop/db");
-    sandbox.set("GNUPGHOME", &agent.0.path().display().to_string());
+    // The keys and the store are in the home of the sandbox.
+    let sandbox = create_workspace("{command: [pass, show, '{key}'], first_line: yes}", "shop/db");
+    let _agent = Agent(&sandbox);
     run_shell(
         &sandbox,
         "gpg -q --batch --passphrase '' --quick-generate-key ops@example.com future-default default
