@@ -100,7 +100,7 @@ impl ModuleTemplates {
         names.iter().filter_map(|name| self.folder.read(name).ok()?).any(|one| one.file.text().contains(word))
     }
 
-    /// The variables that a template reads in Ansible's dialect, without those of the templates that it includes.
+    /// The variables that a template reads in Ansible's dialect. Included templates are not searched.
     ///
     /// # Errors
     /// It does not compile.

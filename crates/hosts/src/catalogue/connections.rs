@@ -53,7 +53,7 @@ impl Catalogue {
 }
 
 impl NodeEntry {
-    /// As [`Catalogue::open_secrets`], for this node. Stores are asked only for those of its modules that `is_used` accepts.
+    /// As [`Catalogue::open_secrets`], for this node. It asks the stores only for the modules that `is_used` accepts.
     pub fn open_secrets(&self, vault: &Vault, is_used: impl Fn(&str) -> bool) {
         let data = self.has_secrets().then(|| self.merged()).flatten();
         for (key, slot) in data.as_ref().and_then(YamlValue::map).into_iter().flatten() {

@@ -213,7 +213,7 @@ impl NodeFile {
     /// The modules that the layers for all nodes, the roles and the node list, each once.
     pub(super) fn list_modules(&self, workspace: &Workspace) -> Result<Arc<[String]>> {
         let (mut problems, mut layers, hierarchy) = (Problems::new(), Vec::new(), workspace.hierarchy());
-        // The node's own list always comes after those of its roles.
+        // The node's own list always comes after the lists of its roles.
         let own_number = hierarchy.role_number().max(hierarchy.node_number());
         for (number, pattern) in hierarchy.patterns.iter().enumerate() {
             if pattern.is_for_all_nodes() {

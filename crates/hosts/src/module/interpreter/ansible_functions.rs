@@ -82,7 +82,7 @@ fn read_fact<'v>(mut args: StarlarkArguments<'v>, call: StarlarkCallContext<'v, 
     Ok(to_starlark(&fact.ok_or_else(unknown)?, call.heap))
 }
 
-/// `mapping(*mappings, **keys)`: like `dict`, but the keys can also be read as attributes, as those of the config.
+/// `mapping(*mappings, **keys)`: like `dict`, but the keys can also be read as attributes, like `config.port`.
 fn build_mapping<'v>(args: StarlarkArguments<'v>, call: StarlarkCallContext<'v, '_>) -> Result<Value<'v>, Problems> {
     let mut entries = Vec::new();
     for value in &args.positional {

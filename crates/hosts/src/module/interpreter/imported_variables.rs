@@ -1,4 +1,4 @@
-//! Gives templates in Ansible's dialect the variables that Ansible would give them: those of the inventory, which the import
+//! Gives templates in Ansible's dialect the variables that Ansible would give them: the inventory's variables, which the import
 //! puts into the module `vars`, and `role_name`.
 
 use super::call::ModuleContext;
@@ -35,7 +35,7 @@ impl ModuleContext {
         self.expand_header(template, vars)
     }
 
-    /// True if `value` is that of the field, and comes from the schema or is written in the module's own data.
+    /// True if the field has this `value`, and got it from the schema or from the module's own data.
     fn is_default(&self, name: &str, value: &PlainValue) -> bool {
         let config = self.config();
         let given = config.data.as_ref().and_then(|data| data.get(name));

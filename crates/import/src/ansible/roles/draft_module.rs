@@ -175,7 +175,7 @@ fn write_functions(scope: &RoleScope) -> String {
     (write_load(&text, "@stock//lib/ansible.star", &HELPERS) + &text).trim_start().to_owned()
 }
 
-/// The `load` for those of the functions that `code` calls.
+/// The `load` statement for the `functions` that `code` calls.
 fn write_load(code: &str, file: &str, functions: &[&str]) -> String {
     let lines = || code.lines().filter(|line| !line.trim_start().starts_with('#'));
     let is_start = |before: &str| !before.ends_with(|c: char| c.is_alphanumeric() || "_.".contains(c));

@@ -58,7 +58,7 @@ pub struct RoleScope<'a> {
     /// The names after `register` so far.
     pub registered: BTreeSet<String>,
     pub fields: BTreeMap<String, DraftField>,
-    /// By the name of the variable or the file that each stands for.
+    /// The key is the name of the variable or the file that the function computes.
     pub functions: BTreeMap<String, DraftFunction>,
     pub stores: StoreCommands,
     /// The variables that are being translated.
@@ -88,7 +88,7 @@ impl<'a> RoleScope<'a> {
         self.role.module != self.owner.module
     }
 
-    /// Declares a function for a filter of the repository's own plugins, so that one `todo` stands for all of its uses.
+    /// Declares a function for a filter of the repository's own plugins, so that one `todo` covers all of its uses.
     pub fn declare_filter(&mut self, name: &str) -> Option<String> {
         let (place, key) = (self.roles().find_filter_plugin(name)?, format!("| {name}"));
         let body =

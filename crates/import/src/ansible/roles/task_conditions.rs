@@ -32,7 +32,7 @@ pub struct TaskGuards {
     has_certain_changes: bool,
     /// `creates`, `unless` and `only_if` of a command.
     pub attributes: Vec<(&'static str, StarlarkCode)>,
-    /// The names of the results that the guards stand for.
+    /// The names of the results that the guards replace.
     pub results: Vec<String>,
 }
 

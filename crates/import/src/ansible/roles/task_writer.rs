@@ -295,7 +295,7 @@ impl<'a> TaskWriter<'a> {
         }
     }
 
-    /// The lists that the resources of a task belong to: those of its handlers, and that of its `register`.
+    /// The lists that the resources of a task belong to: one for each of its handlers, and one for its `register`.
     fn list_receivers(&mut self, task: &AnsibleTask, is_certain: bool) -> Converted<Vec<String>> {
         let names = task.list_keyword("notify");
         let handlers = names.iter().map(|name| self.find_handlers(&name.to_text().unwrap_or_default()));

@@ -75,7 +75,7 @@ const ADVICE: [(&str, &str); 9] = [
 pub struct ResourceCall {
     kind: &'static str,
     name: StarlarkCode,
-    /// An empty name stands for `**`.
+    /// An attribute with an empty name is written as `**value`.
     attributes: Vec<(&'static str, StarlarkCode)>,
     /// True if the call returns a list of resources.
     pub is_list: bool,
