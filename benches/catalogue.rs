@@ -15,6 +15,9 @@ use suil_base::core::{Mask, digest};
 use suil_base::data::secret::Vault;
 use suil_hosts::catalogue::{Catalogue, NodeSelection, Workspace};
 
+// It has the stock modules.
+use suil as _;
+
 const SIZES: [u32; 2] = [1_000, 10_000];
 const ROUNDS: usize = 5;
 

@@ -11,6 +11,9 @@ use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 use suil_hosts::catalogue::{Catalogue, NodeSelection, Workspace};
 
+// It has the stock modules.
+use suil as _;
+
 const NODES: u32 = 1_000;
 const ROUNDS: usize = 9;
 

@@ -24,19 +24,24 @@ const NODE_WORK: &[&str] = &[
 
 /// The source folder of each crate with its top-level modules. A module comes after those that it imports.
 const CRATES: &[(&str, &[Room])] = &[
-    ("crates/base/src", &[("core", &[]), ("git", &["core"]), ("data", &["core"]), ("template", &["core"])]),
+    (
+        "crates/base/src",
+        &[("core", &[]), ("git", &["core"]), ("http", &["core"]), ("data", &["core"]), ("template", &["core"])],
+    ),
     (
         "crates/hosts/src",
         &[
             ("edition", &[]),
-            ("library", &[]),
+            ("built_in_files", &[]),
+            ("library", &["built_in_files"]),
             ("catalogue", &["edition", "library"]),
+            ("install", &["library", "catalogue"]),
             ("resource", &["edition"]),
             ("module", &["edition", "resource"]),
-            ("node", &["resource"]),
+            ("node", &["built_in_files", "resource"]),
             ("plan", &["edition", "library", "catalogue", "resource", "module"]),
             ("module_test", &["edition", "catalogue", "resource", "module", "plan"]),
-            ("run", &["catalogue", "node", "plan"]),
+            ("run", &["built_in_files", "catalogue", "node", "plan"]),
         ],
     ),
     (
@@ -84,10 +89,10 @@ const CRATES: &[(&str, &[Room])] = &[
             ("ui", &[]),
             ("project", &["ui"]),
             ("commands", &["project", "ui"]),
-            ("http", &["ui"]),
-            ("github", &["commands", "project", "http", "ui"]),
-            ("serve", &["commands", "project", "github", "http", "ui"]),
-            ("cli", &["commands", "project", "github", "serve", "ui"]),
+            ("job", &["commands", "project", "ui"]),
+            ("serve", &["commands", "project", "ui"]),
+            ("cli", &["commands", "project", "job", "serve", "ui"]),
+            ("embedded_folders", &[]),
         ],
     ),
     (
@@ -95,28 +100,28 @@ const CRATES: &[(&str, &[Room])] = &[
         &[
             ("confirm_apply", &[]),
             ("editor", &[]),
-            ("http_agent", &[]),
             ("pager", &[]),
             ("private_folder", &[]),
             ("read_stdin", &[]),
             ("secret_update", &[]),
             ("hosts", &["confirm_apply", "pager"]),
             ("infra", &["confirm_apply", "editor", "pager", "private_folder", "read_stdin", "secret_update"]),
-            ("modules", &["http_agent"]),
+            ("modules", &[]),
             ("secrets", &["editor", "private_folder", "read_stdin", "secret_update"]),
             ("workspace", &[]),
         ],
     ),
     (
-        "src/github",
+        "crates/github/src",
         &[
+            ("http", &[]),
             ("api", &[]),
             ("job", &[]),
             ("store", &["api", "job"]),
             ("pull", &["api", "store"]),
             ("work", &["api", "job", "store", "pull"]),
             ("actions", &["api", "job", "store", "pull", "work"]),
-            ("server", &["api", "job", "store", "pull", "work"]),
+            ("server", &["http", "api", "job", "store", "pull", "work"]),
         ],
     ),
 ];
@@ -222,8 +227,8 @@ fn a_planted_fault_is_seen() {
 
 #[test]
 fn only_the_store_of_github_names_its_tables() {
-    let outside =
-        files(&root().join("src")).into_iter().filter(|file| !file.starts_with(root().join("src/github/store")));
+    let sources = ["src", "crates/github/src"].into_iter().flat_map(|folder| files(&root().join(folder)));
+    let outside = sources.filter(|file| !file.starts_with(root().join("crates/github/src/store")));
     let found: Vec<PathBuf> =
         outside.filter(|file| fs::read_to_string(file).expect("a file").contains("suil.server_")).collect();
     assert_eq!(found, Vec::<PathBuf>::new());

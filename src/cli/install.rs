@@ -1,8 +1,9 @@
 //! `suil install`.
 
 use crate::commands::CliResult;
-use crate::commands::modules::install_modules::{self, LockPolicy};
+use crate::commands::modules::install_modules;
 use crate::project::CliContext;
+use suil_hosts::install::LockPolicy;
 
 /// Install modules from other repositories
 ///

@@ -1,9 +1,9 @@
 //! `suil serve`.
 
 use crate::commands::CliResult;
-use crate::github::server::manage_keys;
 use crate::project::CliContext;
 use crate::project::stacks::stack_tree::StackTreeArgs;
+use crate::serve::manage_keys;
 use crate::serve::{self, ServeOptions};
 use std::net::SocketAddr;
 use std::path::PathBuf;

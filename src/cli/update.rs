@@ -1,8 +1,9 @@
 //! `suil update`.
 
 use crate::commands::CliResult;
-use crate::commands::modules::install_modules::{self, LockPolicy};
+use crate::commands::modules::install_modules;
 use crate::project::CliContext;
+use suil_hosts::install::LockPolicy;
 
 /// Update modules to the latest commit of their branch or tag
 ///

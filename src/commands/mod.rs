@@ -3,7 +3,6 @@
 mod confirm_apply;
 pub mod editor;
 pub mod hosts;
-pub mod http_agent;
 pub mod infra;
 pub mod modules;
 mod pager;

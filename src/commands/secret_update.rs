@@ -1,7 +1,8 @@
 //! The start of every command that writes files with secrets.
 
-use crate::ui::{self, terminal_text::format_count};
+use crate::ui::{self};
 use std::path::Path;
+use suil_base::core::plural::format_count;
 use suil_base::core::{
     Mask, Problem,
     atomic_update::{AtomicUpdate, RecoveryResult},

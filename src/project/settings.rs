@@ -3,9 +3,10 @@
 use crate::ui::ColourChoice;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use suil_base::core::source_text::strip_byte_order_mark;
 use suil_base::core::{FileId, Place, Problem, Problems, nearest::find_nearest, own_variables::SETTINGS};
 use suil_base::git::GitEnvironment;
-use suil_terraform::store::{self, StoreServer};
+use suil_terraform::store::StoreServer;
 use zeroize::Zeroizing;
 
 /// The settings in the environment and in `.env`. An empty value counts as not set, but one in the environment still
@@ -62,7 +63,7 @@ impl Settings {
             key_passphrase: get("SUIL_KEY_PASSPHRASE"),
             sudo_password: get("SUIL_SUDO_PASSWORD"),
             store: get("SUIL_STORE").map(|url| {
-                let server = read_store_server(url);
+                let server = StoreServer::with_environment(&url, read_secret_variable);
                 if read_secret_variable("SUIL_STORE").is_some() { server } else { server.from_tree() }
             }),
             token: get("SUIL_TOKEN"),
@@ -90,14 +91,6 @@ fn choose_colour(suil: Option<&str>, no_color: bool) -> ColourChoice {
 #[allow(clippy::disallowed_methods)]
 fn read_secret_variable(name: &str) -> Option<Zeroizing<String>> {
     std::env::var_os(name).map(|value| Zeroizing::new(value.to_string_lossy().into_owned()))
-}
-
-/// The server of the store, with the settings in libpq's environment variables.
-pub fn read_store_server(url: Zeroizing<String>) -> StoreServer {
-    let variables =
-        store::store_server::VARIABLES.into_iter().filter_map(|name| Some((name, read_secret_variable(name)?)));
-    let passwords = read_secret_variable("HOME").map(|_| expand_home("~/.pgpass"));
-    StoreServer { variables: variables.collect(), passwords, ..StoreServer::new(&url) }
 }
 
 /// A variable that suil only passes on, such as the socket of the ssh agent.
@@ -129,11 +122,6 @@ pub fn expand_home(path: &str) -> PathBuf {
         (Some(rest), Some(home)) => Path::new(home.as_str()).join(rest),
         _ => PathBuf::from(path),
     }
-}
-
-/// Returns `text` without the byte-order mark that Notepad and PowerShell write at the start of a file.
-pub fn strip_byte_order_mark(text: &str) -> &str {
-    text.strip_prefix('\u{feff}').unwrap_or(text)
 }
 
 /// The assignments of `.env`. Names that are not suil's are ignored.

@@ -1,11 +1,6 @@
 //! Caches the graph of the tree for a few seconds, and those of some revisions.
 
 use super::ttl_cache::TtlCache;
-use crate::github::api::repository::Repository;
-use crate::github::server::authentication::VisibleRepos;
-use crate::github::server::served_graphs;
-use crate::github::store::github_server::GithubServer;
-use crate::http::api_response::ApiError;
 use crate::project::CliContext;
 use crate::project::stacks::host_workspace::HostWorkspace;
 use crate::project::stacks::{layer_options, stack_tree};
@@ -18,6 +13,11 @@ use std::time::Duration;
 use suil_base::core::{Problem, Problems, file_tree::note_revision};
 use suil_base::data;
 use suil_base::git::GitRepository;
+use suil_github::api::repository::Repository;
+use suil_github::http::api_response::ApiError;
+use suil_github::server::authentication::VisibleRepos;
+use suil_github::server::served_graphs;
+use suil_github::store::github_server::GithubServer;
 use suil_terraform::graph::{self, Edge, Graph, Stack, StackOrder, Vertex, VertexKind};
 
 /// How long a graph of the tree is used.

@@ -1,9 +1,6 @@
 //! Metrics for Prometheus, and the health check.
 
 use super::server_state::ServerState;
-use crate::github::server::authentication::VisibleRepos;
-use crate::github::store::github_server::GithubServer;
-use crate::http::api_response::ApiError;
 use axum::extract::State;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
@@ -11,6 +8,9 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use suil_base::core::clock;
+use suil_github::http::api_response::ApiError;
+use suil_github::server::authentication::VisibleRepos;
+use suil_github::store::github_server::GithubServer;
 use suil_terraform::store::{DriftState, ProcessLiveness, StackRunFilter, StackRunState};
 
 /// The largest number of runs that are counted for a state.

@@ -7,26 +7,23 @@ mod access_token;
 mod graph_cache;
 mod host_cache;
 mod limited_listener;
+pub mod manage_keys;
 mod metrics;
 mod module_routes;
 mod module_versions;
 mod node_routes;
 mod overview;
+mod page_response;
 mod repo_scope;
 pub mod router;
 mod run_routes;
 mod server_state;
+mod setup;
 mod stack_routes;
 mod ttl_cache;
 
 use crate::commands::CliResult;
-use crate::github::api::server_settings::{self, ServerSettings};
-use crate::github::server::dispatch_backend::DispatchBackend;
-use crate::github::server::server_threads::ServerThreads;
-use crate::github::server::setup;
-use crate::github::store::github_server::GithubServer;
 use crate::project::CliContext;
-use crate::project::settings::strip_byte_order_mark;
 use crate::project::stacks::stack_tree::StackTreeArgs;
 use crate::project::stacks::{envelope_keys, tree_root};
 use crate::ui::{self, ExitKind};
@@ -37,7 +34,13 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
+use suil_base::core::hidden_characters;
+use suil_base::core::source_text::strip_byte_order_mark;
 use suil_base::core::{Cancellation, Problem, Problems, file, place};
+use suil_github::api::server_settings::{self, ServerSettings};
+use suil_github::server::dispatch_backend::DispatchBackend;
+use suil_github::server::server_threads::ServerThreads;
+use suil_github::store::github_server::GithubServer;
 use zeroize::Zeroizing;
 
 /// The settings of the server.
@@ -119,8 +122,8 @@ fn serve_github(args: ServeOptions, environment: &server_settings::Environment, 
         webhook_secrets: app.webhook_secrets.clone(),
     };
     place::reuse_equal_files();
-    let github =
-        Arc::new(GithubServer::open(settings, &app, cancellation.clone(), Arc::new(DispatchBackend::default()))?);
+    let backend = Arc::new(DispatchBackend::default());
+    let github = Arc::new(GithubServer::open(settings, &app, cancellation.clone(), backend, ui::print_stderr)?);
     github.check_app()?;
     let threads = ServerThreads::start(&github)?;
     // The server only connects to GitHub, so it never looks for versions of modules.
@@ -234,8 +237,8 @@ fn print_address(bound: SocketAddr, server: &ServerState, context: &CliContext) 
             };
             format!("suil serves {} at {url}, Ctrl-C stops it\n{readers}", server.name())
         }
-        ui::OutputFormat::Json => ui::hidden_characters::write_json_line(&value) + "\n",
-        ui::OutputFormat::Yaml => ui::hidden_characters::write_yaml(&value),
+        ui::OutputFormat::Json => hidden_characters::write_json_line(&value) + "\n",
+        ui::OutputFormat::Yaml => hidden_characters::write_yaml(&value),
     };
     ui::print_stdout(&text)
 }

@@ -3,13 +3,13 @@
 use super::graph_cache::IndexedGraph;
 use super::module_versions::ModuleVersions;
 use super::server_state::ServerState;
-use crate::github::server::authentication::VisibleRepos;
-use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
-use crate::http::pagination::{PageRequest, PathParams, QueryParams};
 use axum::extract::State;
 use std::collections::HashMap;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, clock};
+use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
+use suil_github::http::pagination::{PageRequest, PathParams, QueryParams};
+use suil_github::server::authentication::VisibleRepos;
 use suil_terraform::graph::{TerraformModule, VertexKind};
 
 /// The number of stacks and modules that use each module directly.

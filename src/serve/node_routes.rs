@@ -3,11 +3,11 @@
 use super::host_cache::{CachedHostRun, HostCache, HostSnapshot, NodeOverview};
 use super::server_state::ServerState;
 use crate::commands::workspace::list_nodes::node_row_to_plain_value;
-use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
-use crate::http::pagination::{PageRequest, PathParams, QueryParams, ResultPage};
 use axum::extract::State;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, clock};
+use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
+use suil_github::http::pagination::{PageRequest, PathParams, QueryParams, ResultPage};
 use suil_terraform::graph::VertexKind;
 
 fn find_hosts(server: &ServerState) -> Result<&HostCache, ApiError> {

@@ -3,11 +3,11 @@
 use super::node_routes::{host_run_to_plain_value, node_to_plain_value};
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
-use crate::github::server::authentication::VisibleRepos;
-use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
 use axum::extract::State;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, Problems};
+use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
+use suil_github::server::authentication::VisibleRepos;
 use suil_terraform::store::{
     DriftRow, DriftState, ProcessLiveness, StackPhase, StackRunFilter, StackRunMode, StackRunState, Store,
 };

@@ -1,13 +1,13 @@
 //! The parameter `repo`, which limits any request to a GitHub server to one repository.
 
 use super::server_state::ServerState;
-use crate::github::server::authentication::VisibleRepos;
-use crate::github::server::served_graphs;
-use crate::http::api_response::ApiError;
 use axum::extract::{Request, State};
 use axum::middleware::Next;
 use axum::response::Response;
 use std::sync::Arc;
+use suil_github::http::api_response::ApiError;
+use suil_github::server::authentication::VisibleRepos;
+use suil_github::server::served_graphs;
 
 /// Hides all other repositories from the route, and takes the parameter out of its query.
 ///

@@ -1,12 +1,8 @@
 //! The routes of the server, authentication, and the headers of all responses.
 
+use super::page_response::respond_with_page;
 use super::server_state::ServerState;
 use super::{metrics, module_routes, node_routes, overview, repo_scope, run_routes, stack_routes};
-use crate::github::server::authentication;
-use crate::github::server::authentication::{ApiCaller, VisibleRepos};
-use crate::github::server::{github_routes, served_graphs};
-use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
-use crate::http::headers::{find_cookie, respond_with_page, set_headers};
 use crate::ui::page;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Request, State};
@@ -19,6 +15,11 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 use suil_base::core::PlainValue;
+use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
+use suil_github::http::headers::{find_cookie, set_headers};
+use suil_github::server::authentication;
+use suil_github::server::authentication::{ApiCaller, VisibleRepos};
+use suil_github::server::{github_routes, served_graphs};
 
 const COOKIE: &str = "suil";
 /// The longest form that is accepted, in bytes.

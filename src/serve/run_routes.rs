@@ -2,16 +2,16 @@
 
 use super::server_state::ServerState;
 use super::stack_routes;
-use crate::github::pull::pull_view::LoadedRun;
-use crate::github::server::authentication::VisibleRepos;
-use crate::github::server::runner_api::{self, RunnerCall};
-use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
-use crate::http::pagination::{PageRequest, PathParams, QueryParams, ResultPage, check_fields};
 use axum::Extension;
 use axum::extract::State;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::PlainValue;
+use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
+use suil_github::http::pagination::{PageRequest, PathParams, QueryParams, ResultPage, check_fields};
+use suil_github::pull::pull_view::LoadedRun;
+use suil_github::server::authentication::VisibleRepos;
+use suil_github::server::runner_api::{self, RunnerCall};
 use suil_terraform::store::{
     AuditEntry, StackCheck, StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow, StackRunState, Store,
 };

@@ -4,17 +4,17 @@ use super::access_token::AccessToken;
 use super::graph_cache::{GraphSource, IndexedGraph};
 use super::host_cache::HostCache;
 use super::module_versions::{ModuleVersionCheck, ModuleVersions};
-use crate::github::server::authentication::VisibleRepos;
-use crate::github::server::github_api::GithubApi;
-use crate::github::server::served_graphs;
-use crate::github::store::github_server::GithubServer;
-use crate::github::work::module_tags::StoredTags;
-use crate::http::api_response::ApiError;
-use crate::http::blocking_pool::BlockingPool;
 use axum::http::StatusCode;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::Problem;
+use suil_github::http::api_response::ApiError;
+use suil_github::http::blocking_pool::BlockingPool;
+use suil_github::server::authentication::VisibleRepos;
+use suil_github::server::github_api::GithubApi;
+use suil_github::server::served_graphs;
+use suil_github::store::github_server::GithubServer;
+use suil_github::work::module_tags::StoredTags;
 use suil_terraform::store::{self, DriftRow, Store, StoreLock, StoreServer};
 
 pub struct ServerState {

@@ -3,16 +3,16 @@
 use super::graph_cache::IndexedGraph;
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
-use crate::github::server::authentication::VisibleRepos;
-use crate::github::server::served_graphs;
-use crate::http::api_response::{ApiError, ApiResponse, ApiResult, SerializedResponse};
-use crate::http::pagination::{PageRequest, PathParams, QueryParams, check_fields};
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use suil_base::core::PlainValue;
+use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult, SerializedResponse};
+use suil_github::http::pagination::{PageRequest, PathParams, QueryParams, check_fields};
+use suil_github::server::authentication::VisibleRepos;
+use suil_github::server::served_graphs;
 use suil_terraform::graph::{Edge, Graph, Stack, VertexKind};
 use suil_terraform::store::{DriftRow, KnownStack, StackOutcome, StackPhase, StackRunFilter, StoreLock};
 

@@ -1,7 +1,8 @@
 //! Formats the output of a command on many nodes. Equal outputs are shown once, with the names of their nodes.
 
-use super::terminal_text::{self, format_count};
+use super::terminal_text::{self};
 use super::{Paint, node_names};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue};
 use suil_hosts::run::CommandReply;
 

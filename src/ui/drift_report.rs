@@ -1,9 +1,10 @@
 //! Formats the results of a drift check.
 
 use super::stack_run_view::{StackProgressView, colour_line};
-use super::terminal_text::{self, format_count};
+use super::terminal_text::{self};
 use super::{Paint, ProgressOutcome, TextTable, output};
 use chrono::{DateTime, SecondsFormat, Utc};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue};
 use suil_terraform::stacks::drift::{DriftChange, DriftCheck, DriftObserver};
 use suil_terraform::store::DriftState;

@@ -1,8 +1,9 @@
 //! Formats the impact of a change: the differences of each node. Nodes with equal differences are grouped.
 
 use super::plan::{PlanLayout, unified_diff, wrap_node_names};
-use super::terminal_text::{self, format_count};
+use super::terminal_text::{self};
 use super::{Paint, terminal_width};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Place, PlainValue};
 use suil_base::data::{Vault, YamlValue};
 use suil_hosts::catalogue::entry_impact::{DifferenceKind, ValueDifference};

@@ -1,9 +1,10 @@
 //! Formats the differences between the output folders of layers.
 
 use super::plan::unified_diff;
-use super::terminal_text::{self, format_count};
+use super::terminal_text::{self};
 use super::{Paint, terminal_width};
 use std::path::Path;
+use suil_base::core::plural::format_count;
 use suil_terraform::layer::compare::{LayerDiff, LayerFileChange, MaskedFile};
 
 /// Renders the unified diffs of the changed layers, and a summary line. `failed` is the number of layers that could not

@@ -2,7 +2,8 @@
 //! below.
 
 use super::Paint;
-use super::terminal_text::{self, format_count};
+use super::terminal_text::{self};
+use suil_base::core::plural::format_count;
 use suil_base::core::{JsonValue, Mask};
 use suil_terraform::layer::lint::LintFinding;
 

@@ -7,7 +7,6 @@ mod answer_echo;
 pub mod command_replies;
 pub mod drift_report;
 pub mod graph;
-pub mod hidden_characters;
 pub mod host_progress;
 pub mod host_runs;
 pub mod impact_view;

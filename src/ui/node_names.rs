@@ -1,6 +1,7 @@
 //! Formats lists of nodes: consecutive numbers are combined, and long lists are broken at commas.
 
-use super::terminal_text::{self, format_count};
+use super::terminal_text::{self};
+use suil_base::core::plural::format_count;
 use suil_hosts::catalogue::number_ranges;
 
 /// Sorts names, numbers in them by value. Names that differ in one number become `web-[01-12,20].example.com`, if there

@@ -1,10 +1,8 @@
 //! The last lines of a run: how it ended, by node. Nodes with the same end are grouped.
 
 use super::node_names::wrap_nodes;
-use super::{
-    Paint,
-    terminal_text::{format_count, measure_width},
-};
+use super::{Paint, terminal_text::measure_width};
+use suil_base::core::plural::format_count;
 use suil_base::core::problem::ProblemKind;
 use suil_hosts::run::NodeOutcome;
 

@@ -1,6 +1,7 @@
 //! Formats the explanation of a resource.
 
 use super::{Paint, terminal_text};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Place, PlainValue};
 use suil_hosts::module::{ContentSource, LineInfluence};
 use suil_hosts::plan::resource_explanation::{ConfigValueSource, InfluencingValue, ResourceExplanation};
@@ -24,10 +25,7 @@ pub fn render(story: &ResourceExplanation, only: Option<usize>, columns: Option<
         out.push_str(&format!("  not determined: the effect of {key}, because the module accepts no other value\n"));
     }
     if let Some(more @ 1..) = story.unknown.len().checked_sub(UNKNOWN) {
-        out.push_str(&format!(
-            "  not determined: the effect of {}\n",
-            terminal_text::format_count(more, "other value")
-        ));
+        out.push_str(&format!("  not determined: the effect of {}\n", format_count(more, "other value")));
     }
     if story.provisional {
         out.push_str("  provisional: the node was never probed, so no OS layer is read\n");

@@ -3,15 +3,13 @@
 //! JSON and YAML are always one document. It is printed when the command has ended, with `version` first and all
 //! problems and warnings last. `docs/reference/output.md` describes the formats.
 
-use super::hidden_characters::{write_json, write_quoted_char, write_yaml};
 use super::problem_view::merge_repeated;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use suil_base::core::OUTPUT_VERSION;
+use suil_base::core::hidden_characters::{write_json, write_quoted_char, write_yaml};
 use suil_base::core::{Mask, Place, PlainValue, Problem, output_mask::mask_output_value, problem::ProblemKind};
 use zeroize::Zeroizing;
-
-/// The version of all formats. It changes only if readers must change.
-pub const VERSION: i64 = 1;
 
 /// The format of a result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, clap::ValueEnum)]
@@ -97,10 +95,11 @@ fn format_plaintext(form: OutputFormat, plaintext: &[u8]) -> Zeroizing<Vec<u8>> 
         }
     };
     let (head, tail) = match form {
-        OutputFormat::Json => {
-            (format!("{{\n  \"version\": {VERSION},\n  \"value\": \""), format!("\",\n  \"encoding\": \"{encoding}\""))
-        }
-        _ => (format!("version: {VERSION}\nvalue: \""), format!("\"\nencoding: {encoding}\n")),
+        OutputFormat::Json => (
+            format!("{{\n  \"version\": {OUTPUT_VERSION},\n  \"value\": \""),
+            format!("\",\n  \"encoding\": \"{encoding}\""),
+        ),
+        _ => (format!("version: {OUTPUT_VERSION}\nvalue: \""), format!("\"\nencoding: {encoding}\n")),
     };
     // Enough space for every byte as `\u0000`: a growing vector would leave copies in memory.
     let mut out = Zeroizing::new(Vec::with_capacity(text.len() * 6 + head.len() + tail.len()));
@@ -140,7 +139,7 @@ pub fn print_pending_output() -> Result<(), Problem> {
 
 /// `version` first, `problems` last.
 fn build_document(result: PlainValue, problems: PlainValue) -> PlainValue {
-    let mut out = PlainValue::from_iter([("version", PlainValue::Int(VERSION))]);
+    let mut out = PlainValue::from_iter([("version", PlainValue::Int(OUTPUT_VERSION))]);
     match result {
         PlainValue::Map(map) => map.into_iter().for_each(|(key, value)| out.set(key, value)),
         other => out.set("result", other),
@@ -260,8 +259,8 @@ impl ListWriter {
         let key = self.key;
         match self.output {
             OutputFormat::Text => format!("{key}:\n"),
-            OutputFormat::Yaml => format!("version: {VERSION}\n{key}:\n"),
-            OutputFormat::Json => format!("{{\n  \"version\": {VERSION},\n  \"{key}\": [\n"),
+            OutputFormat::Yaml => format!("version: {OUTPUT_VERSION}\n{key}:\n"),
+            OutputFormat::Json => format!("{{\n  \"version\": {OUTPUT_VERSION},\n  \"{key}\": [\n"),
         }
     }
 

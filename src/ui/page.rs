@@ -3,10 +3,10 @@
 //! A page loads nothing: its content security policy contains the digests of its own script and style, and forbids
 //! everything else. Data is included as JSON that cannot end its `<script>` element.
 
-use super::hidden_characters::is_hidden;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
+use suil_base::core::hidden_characters::is_hidden;
 use suil_base::core::{clock, mask::mask_url_passwords};
 use suil_terraform::graph::{AffectedSet, Graph};
 

@@ -1,7 +1,7 @@
 //! Formats problems: the message, the source line with a caret, notes, help.
 
-use super::terminal_text::format_count;
 use super::{Paint, terminal_text};
+use suil_base::core::plural::format_count;
 use suil_base::core::{
     Mask, Place, Problem, Problems,
     problem::{self, ProblemKind},

@@ -2,12 +2,13 @@
 //! node with the slowest step. Without a terminal, long work prints a line now and then.
 
 use super::quiet_terminal::QuietTerminal;
-use super::terminal_text::{self, format_count};
+use super::terminal_text::{self};
 use super::verbose_log::{self, LogDelay};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Cancellation, clock};
 
 /// Ten updates per second are enough, and the connection to the terminal may be slow.

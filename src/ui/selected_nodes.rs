@@ -1,9 +1,10 @@
 //! Lists the nodes of a run with their modules, before suil connects.
 
 use super::node_names::fold_names;
-use super::terminal_text::{format_age, format_count, measure_width};
+use super::terminal_text::{format_age, measure_width};
 use super::{Paint, TextTable, terminal_width};
 use std::collections::BTreeSet;
+use suil_base::core::plural::format_count;
 use suil_hosts::catalogue::Catalogue;
 
 /// The largest width of the names of a group.

@@ -1,6 +1,6 @@
 //! Formats text for a terminal: widths, tabs, and control characters.
 
-use super::hidden_characters::is_hidden;
+use suil_base::core::hidden_characters::is_hidden;
 
 /// The replacement for a tab. Diffs and source lines are only read, so a short one is better.
 const TAB: &str = "    ";
@@ -88,16 +88,6 @@ pub fn cut_line(line: &str, columns: usize) -> String {
     }
     out.push('…');
     out
-}
-
-/// `1 node`, `2 nodes`.
-pub fn format_count(n: usize, one: &str) -> String {
-    let stem = one.strip_suffix('y').filter(|stem| !stem.ends_with(['a', 'e', 'o', 'u']));
-    match (n, stem) {
-        (1, _) => format!("1 {one}"),
-        (n, Some(stem)) => format!("{n} {stem}ies"),
-        (n, None) => format!("{n} {one}s"),
-    }
 }
 
 /// An age in one suitable unit: `now`, `5 min`, `3 h`, `12 days`. Times in the future, from another clock, are `now`.

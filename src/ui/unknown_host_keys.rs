@@ -1,7 +1,8 @@
 //! Lists unknown host keys.
 
 use super::Paint;
-use super::terminal_text::{clean_lines, format_count};
+use super::terminal_text::clean_lines;
+use suil_base::core::plural::format_count;
 use suil_hosts::node::transport::host_key::HostKey;
 
 /// Two lines for each host: the node and its address, then the key's kind and fingerprint as ssh prints them. Nothing is

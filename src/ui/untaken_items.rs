@@ -1,6 +1,7 @@
 //! The items that an import has left out.
 
-use super::terminal_text::{break_line, format_count};
+use super::terminal_text::break_line;
+use suil_base::core::plural::format_count;
 use suil_import::untaken::UntakenItem;
 
 /// The items with their places, and at most `limit` of them. The others are `elsewhere`.

@@ -1,8 +1,8 @@
 //! Formats the versions of modules, compared with the newest ones.
 
-use super::terminal_text::format_count;
 use super::{Paint, TextTable};
 use suil_base::core::PlainValue;
+use suil_base::core::plural::format_count;
 use suil_terraform::graph::TerraformModuleOrigin;
 use suil_terraform::versions::{PinKind, TerraformModuleVersion, VersionStatus};
 

@@ -2,6 +2,7 @@
 //!
 //! - [`core`]: problems with their places, values, files, digests, paths, patterns;
 //! - [`git`]: what git says about a folder and its revisions;
+//! - [`http`]: clients for HTTP requests;
 //! - [`data`]: YAML layers become one tree, every value remembering its place; secrets;
 //! - [`template`]: Jinja, in the dialect of modules and in that of Terraform layers.
 //!
@@ -13,6 +14,7 @@
 pub mod core;
 pub mod data;
 pub mod git;
+pub mod http;
 pub mod template;
 
 #[cfg(test)]

@@ -12,14 +12,17 @@
 //! - [`run`]: applies a plan, checks the result and records it.
 //!
 //! [`edition`] has the differences between the editions of a workspace, and [`module_test`] runs the tests of a module.
+//! [`install`] downloads the modules of other repositories, and [`built_in_files`] has the stock modules and the shell code.
 //!
 //! Begin reading at [`catalogue::Catalogue::build`], then [`run`].
 
 #![deny(unsafe_code)]
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the folders of tests need not be private"))]
 
+pub mod built_in_files;
 pub mod catalogue;
 pub mod edition;
+pub mod install;
 pub mod library;
 pub mod module;
 pub mod module_test;

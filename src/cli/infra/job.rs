@@ -1,10 +1,11 @@
 //! `suil infra job`.
 
 use crate::commands::CliResult;
-use crate::github::actions::{actions_job::run_actions_job, job_backend::JobPart};
-use crate::github::job::run_job::{self, JobMode, JobOptions};
+use crate::job::actions_job::run_actions_job;
+use crate::job::run_job::{self, JobMode, JobOptions};
 use crate::project::CliContext;
 use suil_base::core::Problem;
+use suil_github::actions::job_backend::JobPart;
 
 /// Plan, apply or check stacks in a job of GitHub Actions
 ///

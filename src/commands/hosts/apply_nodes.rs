@@ -9,6 +9,7 @@ use crate::commands::CliResult;
 use crate::project::{CliContext, workspace::open_workspace::note_stacks};
 use crate::ui::{self, OutputFormat};
 use std::path::PathBuf;
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, Problem, Problems, problem::ProblemKind};
 use suil_hosts::catalogue::NodeSelection;
 use suil_hosts::run::driver::{ApplyRequest, ExpectedPlan, HostDriver, Shard, apply_in_rounds};
@@ -154,7 +155,7 @@ fn narrow_to_shard(
     }
     request.selection = NodeSelection::names(part.nodes.iter().map(String::as_str));
     if context.output == OutputFormat::Text {
-        let nodes = format!("{} of {}", part.nodes.len(), ui::terminal_text::format_count(part.total, "node"));
+        let nodes = format!("{} of {}", part.nodes.len(), format_count(part.total, "node"));
         ui::print_stdout(&format!("{name}: {nodes}; batches and limits apply to this shard alone\n\n"))?;
     }
     Ok(())

@@ -1,6 +1,7 @@
 //! Prints the facts of nodes.
 
 use super::host_terminal::{build_run_options, drive_run};
+use suil_base::core::hidden_characters::write_yaml;
 use suil_hosts::catalogue::NodeSelection;
 use suil_hosts::run::RunMode;
 use suil_hosts::run::driver::HostDriver;
@@ -9,9 +10,7 @@ use suil_hosts::run::{HostRunOptions, driver::RoundPlanner};
 use super::{read_args::ReadArgs, rollout_args::UnreachableArgs};
 use crate::commands::CliResult;
 use crate::project::{CliContext, SelectionArgs};
-use crate::ui::{
-    self, ExitKind, hidden_characters::write_yaml, node_problems::combine_problems, own_names::NodeAddresses,
-};
+use crate::ui::{self, ExitKind, node_problems::combine_problems, own_names::NodeAddresses};
 use suil_base::core::{PlainValue, Problems};
 
 /// Prints the facts of the selected nodes as `NODE: {suil: {…}, MODULE: {…}}`. Exits 1 if a node was not reached.

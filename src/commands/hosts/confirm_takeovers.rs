@@ -1,9 +1,10 @@
 //! Asks for consent to the takeovers of a plan, once for each service.
 
 use crate::commands::confirm_apply::confirm_apply;
-use crate::ui::terminal_text::{clean_line, format_count};
+use crate::ui::terminal_text::clean_line;
 use std::collections::BTreeMap;
 use suil_base::core::Problems;
+use suil_base::core::plural::format_count;
 use suil_hosts::plan::{Plan, Takeover};
 use suil_hosts::run::driver::HostDriver;
 

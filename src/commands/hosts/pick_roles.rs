@@ -7,9 +7,9 @@ use crate::project::{CliContext, SelectionArgs};
 use crate::ui::{
     self, ExitKind,
     multi_select::{SelectItem, select_items},
-    terminal_text::format_count,
 };
 use suil_base::core::Problem;
+use suil_base::core::plural::format_count;
 use suil_hosts::catalogue::RoleRow;
 
 const INSTEAD: &str = "name them: `suil apply --role ROLE`";

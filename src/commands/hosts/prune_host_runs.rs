@@ -2,7 +2,8 @@
 
 use crate::commands::CliResult;
 use crate::project::CliContext;
-use crate::ui::{self, ExitKind, terminal_text::format_count};
+use crate::ui::{self, ExitKind};
+use suil_base::core::plural::format_count;
 use suil_base::core::{PlainValue, clock};
 use suil_hosts::catalogue::RunRetention;
 use suil_hosts::run::record::prune_records::prune_records;

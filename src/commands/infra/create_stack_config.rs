@@ -4,9 +4,10 @@ use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::project::stacks::stack_discovery::{print_notes, refuse_terragrunt_tree};
 use crate::project::stacks::stack_tree::{self, StackTree, StackTreeArgs};
-use crate::ui::{self, ExitKind, terminal_text::format_count};
+use crate::ui::{self, ExitKind};
 use std::collections::BTreeSet;
 use std::path::Path;
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problem, file, problem::ProblemKind};
 use suil_terraform::graph::{self, StackPatterns, WarningCode};
 

@@ -4,13 +4,12 @@ use super::apply_stacks::ConfirmationPrompt;
 use super::stack_run_output::{StackCommand, StackRunResult, print_no_stacks};
 use crate::commands::CliResult;
 use crate::project::CliContext;
-use crate::project::stacks::stack_context::{
-    ConcurrencyArgs, StackContext, StackSelection, record_stacks, request_stack,
-};
+use crate::project::stacks::stack_context::{ConcurrencyArgs, StackContext, StackSelection, request_stack};
 use crate::project::stacks::stack_discovery::require_named_stacks;
 use crate::ui::{self, stack_run_view};
 use std::collections::BTreeMap;
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
+use suil_terraform::graph::record_stacks;
 use suil_terraform::stacks::{PlanHistory, StackStatus};
 use suil_terraform::store::{KnownStack, StackRunMode};
 

@@ -6,6 +6,7 @@ use crate::project::stacks::host_workspace::{self, HostWorkspace};
 use crate::project::stacks::stack_discovery::{print_notes, require_stacks};
 use crate::project::stacks::stack_tree::{self, ChangedPaths, ChangedPathsArgs, StackTree, StackTreeArgs};
 use crate::ui::{self, ExitKind, OutputFormat, Paint};
+use suil_base::core::hidden_characters;
 use suil_base::core::{Mask, PlainValue, Problem};
 use suil_terraform::graph::{self, AffectedQuery, AffectedSet, OtherChanges, WarningCode};
 
@@ -54,7 +55,7 @@ pub fn list_affected_stacks(
     let against = changes.base.as_ref().map(|base| format!(", compared with {base}")).unwrap_or_default();
     let all = tree.graph.stacks.iter().filter(|stack| !stack.external).count();
     if matrix {
-        let matrix = ui::hidden_characters::write_json_line(&PlainValue::from_serialize(&affected.matrix));
+        let matrix = hidden_characters::write_json_line(&PlainValue::from_serialize(&affected.matrix));
         ui::print_stdout(&format!("matrix={matrix}\n"))?;
     } else {
         let text = || {

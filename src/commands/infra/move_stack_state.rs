@@ -5,8 +5,9 @@ use crate::project::CliContext;
 use crate::project::stacks::stack_context::{StackContext, to_graph_key};
 use crate::project::stacks::stack_lock::StackLock;
 use crate::project::stacks::stack_tree::StackTreeArgs;
-use crate::ui::{self, ExitKind, terminal_text::format_count};
+use crate::ui::{self, ExitKind};
 use suil_base::core::PlainValue;
+use suil_base::core::plural::format_count;
 use suil_terraform::stacks::MovedState;
 
 /// Copies the state of the stack `word` to the place that its code names. `from` is its former key, if it was renamed.

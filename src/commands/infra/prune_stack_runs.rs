@@ -4,7 +4,8 @@ use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::project::stacks::stack_tree::StackTreeArgs;
 use crate::project::stacks::tree_root;
-use crate::ui::{self, ExitKind, terminal_text::format_count};
+use crate::ui::{self, ExitKind};
+use suil_base::core::plural::format_count;
 use suil_base::core::{PlainValue, clock};
 use suil_terraform::store::PrunedCounts;
 

@@ -5,9 +5,10 @@ use crate::commands::secret_update::begin_secret_update;
 use crate::project::CliContext;
 use crate::project::settings::read_variable;
 use crate::project::stacks::envelope_keys;
-use crate::ui::{self, ExitKind, terminal_text::format_count};
+use crate::ui::{self, ExitKind};
 use std::fs;
 use std::path::{Path, PathBuf};
+use suil_base::core::plural::format_count;
 use suil_base::core::{
     PlainValue, Problem, Problems,
     atomic_update::FileUpdate,

@@ -7,10 +7,10 @@ use crate::project::stacks::{layer_options, layer_run};
 use crate::ui::{
     self, ExitKind, OutputFormat,
     progress::{ProgressOutcome, ProgressView},
-    terminal_text::format_count,
 };
 use std::process::ExitStatus;
 use std::sync::Arc;
+use suil_base::core::plural::format_count;
 use suil_base::core::{Cancellation, Mask, PlainValue, Problem, Problems, problem::ProblemKind};
 use suil_terraform::driver::{self, TerraformTool, WorkingFolder, WorkspaceChoice};
 use suil_terraform::layer::{self, LayerSettingsReader, RenderStage, RenderedLayer, StackLayer};

@@ -4,7 +4,8 @@ use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::project::stacks::stack_discovery::{print_guess_note, print_notes, refuse_terragrunt_tree};
 use crate::project::stacks::stack_tree::{self, StackTreeArgs};
-use crate::ui::{self, ExitKind, OutputFormat, terminal_text::format_count};
+use crate::ui::{self, ExitKind, OutputFormat};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problem, problem::ProblemKind};
 use suil_terraform::graph;
 

@@ -3,8 +3,9 @@
 use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::project::workspace::loaded_workspace::unknown_module_problem;
-use crate::ui::{self, ExitKind, Paint, TextTable, terminal_text::format_count};
+use crate::ui::{self, ExitKind, Paint, TextTable};
 use std::path::Path;
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problem, Problems, problem};
 use suil_hosts::library::{ModuleDir, ModuleOrigin};
 use suil_hosts::module::Module;

@@ -5,10 +5,11 @@ use crate::commands::editor::Editor;
 use crate::commands::private_folder::{PrivateFolder, find_memory_folders};
 use crate::commands::secret_update::begin_secret_update;
 use crate::project::CliContext;
-use crate::ui::{self, ExitKind, terminal_text::format_count};
+use crate::ui::{self, ExitKind};
 use std::io::ErrorKind::NotFound;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
+use suil_base::core::plural::format_count;
 use suil_base::core::{
     Mask, PlainValue, Problem, Problems,
     atomic_update::{AtomicUpdate, FileUpdate},

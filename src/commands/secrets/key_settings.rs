@@ -1,8 +1,8 @@
 //! Reads keys and recipients from the settings.
 
 use crate::project::Settings;
-use crate::project::settings::strip_byte_order_mark;
 use std::path::Path;
+use suil_base::core::source_text::strip_byte_order_mark;
 use suil_base::core::{FileId, Mask, Place, Problem, Problems};
 use suil_base::data::{
     YamlValue,

@@ -3,9 +3,10 @@
 use crate::commands::CliResult;
 use crate::project::workspace::loaded_workspace::LoadedWorkspace;
 use crate::project::{CliContext, SelectionArgs};
-use crate::ui::{self, ExitKind, Paint, TextTable, terminal_text::format_count};
+use crate::ui::{self, ExitKind, Paint, TextTable};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use suil_base::core::plural::format_count;
 use suil_base::core::{PlainValue, Problem, Problems, problem};
 use suil_base::data::{
     secret::{self, Recipients, SecretKeys},

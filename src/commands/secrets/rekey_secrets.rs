@@ -4,9 +4,10 @@ use crate::commands::CliResult;
 use crate::commands::secret_update::begin_secret_update;
 use crate::project::workspace::digest_key;
 use crate::project::{CliContext, Settings};
-use crate::ui::{self, ExitKind, terminal_text::format_count};
+use crate::ui::{self, ExitKind};
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
+use suil_base::core::plural::format_count;
 use suil_base::core::{
     Mask, PlainValue, Problem, Problems,
     atomic_update::FileUpdate,

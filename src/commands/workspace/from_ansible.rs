@@ -3,8 +3,9 @@
 use super::create_workspace::{CreatedFile, create_files};
 use crate::commands::CliResult;
 use crate::project::{CliContext, Settings, settings::find_default_key_file};
-use crate::ui::{self, ExitKind, terminal_text::format_count, untaken_items::render_untaken_items};
+use crate::ui::{self, ExitKind, untaken_items::render_untaken_items};
 use std::path::Path;
+use suil_base::core::plural::format_count;
 use suil_base::core::{PlainValue, Problem, shell};
 use suil_base::data::secret::Recipients;
 use suil_import::ansible::{DraftModule, ImportOptions, ImportedWorkspace, LIST, PlaybookRole, import_inventory};

@@ -2,7 +2,8 @@
 
 use crate::commands::CliResult;
 use crate::project::CliContext;
-use crate::ui::{self, ExitKind, Paint, TextTable, terminal_text::format_count};
+use crate::ui::{self, ExitKind, Paint, TextTable};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problems};
 
 /// Prints the roles with their nodes and modules.

@@ -2,9 +2,10 @@
 
 use crate::commands::CliResult;
 use crate::project::CliContext;
-use crate::ui::{self, ExitKind, node_names::fold_names, terminal_text::format_count};
+use crate::ui::{self, ExitKind, node_names::fold_names};
 use std::io::Read;
 use std::path::Path;
+use suil_base::core::plural::format_count;
 use suil_base::core::source_text::{decode_source_text, normalize_source_text};
 use suil_base::core::{PlainValue, Problem, file, problem::ProblemKind};
 use suil_hosts::catalogue::synced_nodes::{SYNCED_NODES_FILE, SyncTarget};

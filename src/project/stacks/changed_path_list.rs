@@ -14,7 +14,7 @@ pub fn read_changed_paths(file: &Path) -> Result<Vec<GitChange>, Problems> {
     };
     read.map_err(|e| Problem::io("read", if stdin { Path::new("stdin") } else { file }, &e))?;
     let text = String::from_utf8_lossy(&bytes);
-    Ok(parse_changed_paths(crate::project::settings::strip_byte_order_mark(&text)))
+    Ok(parse_changed_paths(suil_base::core::source_text::strip_byte_order_mark(&text)))
 }
 
 fn parse_changed_paths(text: &str) -> Vec<GitChange> {

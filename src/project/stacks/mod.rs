@@ -7,7 +7,6 @@ pub mod layer_options;
 pub mod layer_run;
 pub mod orphaned_output;
 pub mod outside_changes;
-pub mod reconfigured_stacks;
 pub mod stack_context;
 pub mod stack_discovery;
 pub mod stack_lock;

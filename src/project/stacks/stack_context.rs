@@ -10,7 +10,7 @@ use crate::project::settings::read_variable;
 use crate::project::stop_signals::listen_for_stop_signals;
 use crate::ui;
 use std::sync::Arc;
-use suil_base::core::{Cancellation, Mask, Problem, Problems, clock, problem::ProblemKind};
+use suil_base::core::{Cancellation, Mask, Problem, Problems, problem::ProblemKind};
 use suil_terraform::graph::{self, AffectedQuery, AffectedReason, AffectedSet, Graph, OtherChanges};
 use suil_terraform::stacks::{
     self, JobFacts, OrderedStacks, RestoredStacks, RunInfo, RunInputs, RunObserver, SelectedStack, StackEnvironment,
@@ -133,7 +133,7 @@ impl StackContext {
         let root = root.canonicalize().map_err(|e| Problem::io("find", &root, &e))?;
         let store = super::tree_root::open_store(&root, context)?;
         let environment = read_stack_environment(&root, &graph, &mask, cancellation, context)?;
-        record_stacks(&*store, &graph)?;
+        graph::record_stacks(&*store, &graph)?;
         super::stack_lock::release_abandoned_locks(&*store)?;
         Ok(StackContext { environment, graph, store, mask, affected: None })
     }
@@ -356,23 +356,6 @@ pub fn request_stack(key: &str) -> SelectedStack {
 pub fn to_graph_key(key: &str) -> String {
     let (path, instance) = graph::stack_key::split_key(key.trim());
     graph::stack_key::format_key(&graph::stack_key::normalize_path(path).unwrap_or_else(|| path.to_owned()), instance)
-}
-
-/// Records the stacks of the tree, so that one that is removed later can still be destroyed.
-pub fn record_stacks(store: &dyn Store, graph: &Graph) -> Result<(), Problem> {
-    let now = clock::now();
-    let seen = graph.stacks.iter().filter(|stack| !stack.external).map(|stack| KnownStack {
-        id: String::new(),
-        repo: graph.repo.clone(),
-        key: stack.key.clone(),
-        backend: stack.backend.as_ref().map(|backend| backend.kind.clone()),
-        state: stack.state.clone(),
-        commit: graph.sha.clone(),
-        first: now,
-        last: now,
-        removed: None,
-    });
-    store.put_known_stacks(&graph.repo, &seen.collect::<Vec<KnownStack>>(), true)
 }
 
 /// The problem of an interrupted command.

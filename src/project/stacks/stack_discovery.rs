@@ -1,7 +1,8 @@
 //! Messages about how the stacks of a tree were found, and which folders were left out.
 
 use super::stack_context::StackSelection;
-use crate::ui::{self, terminal_text::format_count};
+use crate::ui::{self};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Problem, problem::ProblemKind};
 use suil_terraform::graph::{Graph, TERRAGRUNT, WarningCode};
 

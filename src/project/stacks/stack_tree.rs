@@ -1,7 +1,6 @@
 //! Finds a tree of stacks, the name of its repository, and the changes in it.
 
 use super::outside_changes::OutsidePaths;
-use super::reconfigured_stacks::watch_root_config;
 use super::tree_scan::{TreeScan, TreeState, join_thread};
 use super::{layer_options, orphaned_output};
 use crate::project::{CliContext, settings};
@@ -11,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use suil_base::core::{Mask, Problem, Problems, ScanTime, problem::ProblemKind};
 use suil_base::git::{GitChange, GitRefs, GitRepository};
+use suil_terraform::graph::watch_root_config;
 use suil_terraform::graph::{self, Graph, TreeListing};
 use suil_terraform::layer::TreeOptions;
 

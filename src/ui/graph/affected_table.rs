@@ -1,6 +1,7 @@
 //! Formats the affected stacks as a table.
 
-use crate::ui::{Paint, TextTable, terminal_text::format_count};
+use crate::ui::{Paint, TextTable};
+use suil_base::core::plural::format_count;
 use suil_terraform::graph::{AffectedReason, AffectedSet, RemovedStack};
 
 /// Renders the affected stacks. `all` is the number of stacks, `against` the base of the comparison.

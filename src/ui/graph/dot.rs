@@ -1,8 +1,8 @@
 //! Formats a graph in DOT, the language of Graphviz.
 
-use crate::ui::hidden_characters::is_hidden;
 use std::collections::{BTreeSet, HashMap};
 use std::fmt::Write;
+use suil_base::core::hidden_characters::is_hidden;
 use suil_terraform::graph::{AffectedSet, Edge, EdgeKind, Graph, TerraformModuleOrigin, Vertex, VertexKind};
 
 /// The colours of waves, beginning with wave 0. After the last one, they are used again.

@@ -2,9 +2,10 @@
 
 use crate::ui::{
     Paint,
-    terminal_text::{clean_line, cut_line, format_count},
+    terminal_text::{clean_line, cut_line},
 };
 use std::collections::HashMap;
+use suil_base::core::plural::format_count;
 use suil_terraform::graph::{Edge, Graph, Stack, TerraformModuleOrigin, Vertex, VertexKind};
 
 /// Renders the graph; `columns` is the width of the terminal.

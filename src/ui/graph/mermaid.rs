@@ -1,8 +1,8 @@
 //! Formats a graph for Mermaid, which many forges and wikis can draw.
 
-use crate::ui::hidden_characters::is_hidden;
 use std::collections::HashMap;
 use std::fmt::Write;
+use suil_base::core::hidden_characters::is_hidden;
 use suil_terraform::graph::{AffectedSet, EdgeKind, Graph, Vertex, VertexKind};
 
 /// The graph as a flowchart, with affected stacks marked with their wave.

@@ -14,6 +14,7 @@ pub use mermaid::render_mermaid;
 
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
+use suil_base::core::plural::format_count;
 use suil_base::core::{FileId, Place, PlainValue, Problem, Problems};
 use suil_terraform::graph::{GraphWarning, TreePlace, WarningCode};
 
@@ -50,7 +51,7 @@ pub fn to_problems(warnings: &[GraphWarning], root: &Path) -> Problems {
         .collect();
     rest.sort();
     problems.extend(rest.into_iter().map(|(code, count)| {
-        let what = format!("{} more of `{code}`", super::terminal_text::format_count(count, "warning"));
+        let what = format!("{} more of `{code}`", format_count(count, "warning"));
         Problem::warning(what.replace("warnings more", "more warnings").replace("warning more", "more warning"))
             .help("`--output json` lists all")
     }));

@@ -4,10 +4,11 @@ use super::{format_outcome, format_purpose};
 use crate::ui::{
     Paint,
     plan::{self, OperationDetails},
-    terminal_text::{clean_line, format_age, format_count, format_duration},
+    terminal_text::{clean_line, format_age, format_duration},
 };
 use chrono::TimeDelta;
 use suil_base::core::PlainValue;
+use suil_base::core::plural::format_count;
 use suil_hosts::run::record::run_history::run_report::{NodeReport, OperationReport, OperationStatus, RunReport};
 
 /// The number of lines at the end of a failed operation's output that are shown.

@@ -3,9 +3,10 @@
 use super::format_purpose;
 use crate::ui::{
     Paint, plan,
-    terminal_text::{clean_line, format_count, measure_width},
+    terminal_text::{clean_line, measure_width},
 };
 use suil_base::core::PlainValue;
+use suil_base::core::plural::format_count;
 use suil_hosts::run::record::run_history::RunSummary;
 use suil_hosts::run::record::run_history::run_difference::{
     NodeDifference, OperationChange, RunDifference, RunValueChange,

@@ -3,9 +3,10 @@
 use super::wrap_node_names;
 use crate::ui::{
     Paint,
-    terminal_text::{self, format_count},
+    terminal_text::{self},
 };
 use std::collections::BTreeSet;
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, shell};
 use suil_hosts::catalogue::BatchHook;
 use suil_hosts::plan::{Batch, Plan};

@@ -2,8 +2,8 @@
 //! already says, and the scripts of stock modules.
 
 use super::list_notes;
-use crate::ui::terminal_text::format_count;
 use suil_base::core::Mask;
+use suil_base::core::plural::format_count;
 use suil_hosts::plan::Operation;
 use suil_hosts::resource::{AttributeDiff, ChangeNote};
 

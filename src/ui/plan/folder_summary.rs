@@ -1,7 +1,7 @@
 //! Replaces the many operations of a large `tree` by one summary, for the short form of a plan.
 
-use crate::ui::terminal_text::format_count;
 use std::borrow::Cow;
+use suil_base::core::plural::format_count;
 use suil_hosts::plan::{Operation, OperationVerb, ResourceChange, ResourceDiff};
 use suil_hosts::resource::files::path::{is_below, parent_folder};
 

@@ -18,9 +18,10 @@ pub(super) use plan_layout::PlanLayout;
 use super::Paint;
 use super::node_names::{fold_names, wrap_names};
 use super::own_names::NodeAddresses;
-use super::terminal_text::{self, format_count};
+use super::terminal_text::{self};
 use std::collections::HashMap;
 use suil_base::core::Mask;
+use suil_base::core::plural::format_count;
 use suil_hosts::plan::{NodePlan, Operation, Plan};
 use suil_hosts::resource::OperationVerb;
 

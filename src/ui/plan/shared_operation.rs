@@ -9,9 +9,10 @@ use super::{PlanLayout, brief_details, unified_diff};
 use crate::ui::{
     Paint,
     own_names::{OwnNames, SharedText, describe_own_names},
-    terminal_text::{self, format_count},
+    terminal_text::{self},
 };
 use suil_base::core::Mask;
+use suil_base::core::plural::format_count;
 use suil_hosts::plan::Operation;
 use suil_hosts::resource::AttributeDiff;
 

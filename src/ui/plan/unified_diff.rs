@@ -3,11 +3,12 @@
 use super::PlanLayout;
 use crate::ui::{
     Paint,
-    terminal_text::{self, format_count},
+    terminal_text::{self},
 };
 use similar::ChangeTag;
 use suil_base::core::Mask;
 use suil_base::core::differences;
+use suil_base::core::plural::format_count;
 use suil_hosts::resource::TextDiff;
 
 /// The largest number of lines of one diff on a terminal.

@@ -2,8 +2,9 @@
 //! for each operation and one for the check.
 
 use super::ReportSubject;
-use crate::ui::{Paint, hidden_characters::is_hidden, problem_view::render_all};
+use crate::ui::{Paint, problem_view::render_all};
 use std::fmt::Write;
+use suil_base::core::hidden_characters::is_hidden;
 use suil_hosts::run::record::run_history::run_report::{NodeReport, OperationReport, OperationStatus, RunReport};
 
 /// The result of a case.

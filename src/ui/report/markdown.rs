@@ -3,13 +3,11 @@
 
 use super::ReportSubject;
 use crate::ui::{
-    Paint,
-    hidden_characters::is_hidden,
-    host_runs::run_details::group_nodes,
-    plan::OperationDetails,
-    problem_view::render_all,
-    terminal_text::{format_count, format_duration},
+    Paint, host_runs::run_details::group_nodes, plan::OperationDetails, problem_view::render_all,
+    terminal_text::format_duration,
 };
+use suil_base::core::hidden_characters::is_hidden;
+use suil_base::core::plural::format_count;
 use suil_hosts::run::node_outcome::OUTCOME_NAMES;
 use suil_hosts::run::record::run_history::recorded_outcome::count_outcomes;
 use suil_hosts::run::record::run_history::run_report::{NodeReport, RunReport};

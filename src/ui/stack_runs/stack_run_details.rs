@@ -2,11 +2,12 @@
 
 use crate::ui::{
     Paint, TextTable,
-    terminal_text::{clean_line, clean_lines, cut_line, format_age, format_count, format_duration},
+    terminal_text::{clean_line, clean_lines, cut_line, format_age, format_duration},
     terminal_width,
 };
 use chrono::{DateTime, Utc};
 use std::collections::BTreeMap;
+use suil_base::core::plural::format_count;
 use suil_terraform::store::{
     ChangeCounts, StackCheck, StackCheckState, StackOutcome, StackPhase, StackRunRow, StackStatusRow,
 };

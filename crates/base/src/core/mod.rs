@@ -17,6 +17,7 @@ pub mod file_tree;
 pub mod folder_lock;
 mod full_file_system;
 pub mod glob_matcher;
+pub mod hidden_characters;
 pub mod json_reader;
 pub mod json_value;
 pub mod log_mask;
@@ -28,6 +29,7 @@ pub mod own_variables;
 pub mod parallel_map;
 pub mod place;
 pub mod plain_value;
+pub mod plural;
 pub mod problem;
 pub mod python_json;
 pub mod python_number;
@@ -50,3 +52,6 @@ pub use place::{FileId, Place, TextSpan};
 pub use plain_value::PlainValue;
 pub use problem::{Problem, ProblemNote, Problems, Result};
 pub use substring_set::SubstringSet;
+
+/// The version of all results in JSON and YAML. It changes only if readers must change.
+pub const OUTPUT_VERSION: i64 = 1;

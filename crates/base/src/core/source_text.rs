@@ -25,6 +25,11 @@ pub fn decode_source_text<'a>(path: &Path, bytes: &'a [u8]) -> Result<&'a str, P
     }
 }
 
+/// Returns `text` without the byte-order mark that Notepad and PowerShell write at the start of a file.
+pub fn strip_byte_order_mark(text: &str) -> &str {
+    text.strip_prefix('\u{feff}').unwrap_or(text)
+}
+
 /// Removes the line end of a text that has only one line, such as a public key.
 pub fn trim_single_line(text: &str) -> &str {
     text.strip_suffix('\n').filter(|line| !line.contains('\n')).map_or(text, |line| line.trim_end_matches('\r'))

@@ -1,20 +1,8 @@
 //! The modules that are built into the binary, from the repository's `modules/`.
 
-use rust_embed::Embed;
-use std::borrow::Cow;
+use crate::built_in_files::MODULE_FILES;
 use std::collections::BTreeSet;
-use std::sync::{Arc, LazyLock};
-
-#[derive(Embed)]
-#[folder = "modules/"]
-struct EmbeddedModules;
-
-/// The paths of all files, sorted, so that those of one folder are found without reading the others.
-static PATHS: LazyLock<Vec<Cow<'static, str>>> = LazyLock::new(|| {
-    let mut paths: Vec<_> = EmbeddedModules::iter().collect();
-    paths.sort();
-    paths
-});
+use std::sync::Arc;
 
 /// The folder with the code that modules share. It is no module.
 pub const SHARED_CODE: &str = "lib";
@@ -32,7 +20,7 @@ const MOVED_FILES: [(&str, &str); 7] = [
 
 /// The names of all stock modules, which are folders.
 pub fn list_modules() -> BTreeSet<String> {
-    let folders = PATHS.iter().filter_map(|path| Some(path.split_once('/')?.0));
+    let folders = MODULE_FILES.keys().filter_map(|path| Some(path.split_once('/')?.0));
     folders.filter(|folder| *folder != SHARED_CODE).map(str::to_owned).collect()
 }
 
@@ -40,11 +28,11 @@ pub fn list_modules() -> BTreeSet<String> {
 pub fn read_file(module: &str, rel: &str) -> Option<Arc<[u8]>> {
     let path = format!("{module}/{rel}");
     let moved = MOVED_FILES.iter().find(|(old, _)| *old == path).map(|(_, new)| *new);
-    EmbeddedModules::get(moved.unwrap_or(&path)).map(|file| Arc::from(&*file.data))
+    MODULE_FILES.get(moved.unwrap_or(&path)).map(|content| Arc::from(*content))
 }
 
 pub fn has_file(module: &str, rel: &str) -> bool {
-    EmbeddedModules::get(&format!("{module}/{rel}")).is_some()
+    MODULE_FILES.contains_key(format!("{module}/{rel}").as_str())
 }
 
 /// The names of the files or of the folders directly in `dir` of a stock module, sorted.
@@ -53,10 +41,9 @@ pub fn list_children(module: &str, dir: &str, folders: bool) -> Vec<String> {
         "" => format!("{module}/"),
         dir => format!("{module}/{dir}/"),
     };
-    let names: BTreeSet<String> = PATHS
-        .iter()
-        .skip(PATHS.partition_point(|path| **path < *prefix))
-        .map_while(|path| path.strip_prefix(&prefix))
+    let names: BTreeSet<String> = MODULE_FILES
+        .range(prefix.as_str()..)
+        .map_while(|(path, _)| path.strip_prefix(&prefix))
         .filter_map(|below| match (below.split_once('/'), folders) {
             (None, false) => Some(below.to_owned()),
             (Some((folder, _)), true) => Some(folder.to_owned()),

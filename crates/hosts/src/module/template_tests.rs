@@ -4,7 +4,7 @@ use suil_base::core::PlainValue;
 use suil_base::template::{ModuleTemplates, TemplateWhitespace};
 
 fn case(name: &str, file: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/cases/open").join(name).join(file);
+    let path = Path::new("../../tests/cases/open").join(name).join(file);
     std::fs::read_to_string(&path).unwrap_or_else(|e| panic!("{}: {e}", path.display()))
 }
 
@@ -167,7 +167,7 @@ fn an_error_never_shows_the_values_that_the_template_was_given() {
 /// `tests/templates/jinja2.json` contains the results of Jinja2 itself.
 #[test]
 fn templates_come_out_as_jinja2_renders_them() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/templates/jinja2.json");
+    let path = Path::new("../../tests/templates/jinja2.json");
     let corpus = PlainValue::from_json(&std::fs::read_to_string(path).expect("corpus")).expect("json");
     let variables = corpus.get("variables").expect("variables");
     let cases = corpus.get("cases").and_then(PlainValue::as_list).expect("cases");

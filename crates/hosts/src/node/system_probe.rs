@@ -241,9 +241,7 @@ mod tests {
     }
 
     fn probe(file: &str) -> Result<SystemProbe, Problem> {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("../../tests/cases/open/O01-os-release/input/os-release")
-            .join(file);
+        let path = Path::new("../../tests/cases/open/O01-os-release/input/os-release").join(file);
         let content = std::fs::read(path).expect("the case");
         let greeting =
             SessionGreeting { release: Some(("/etc/os-release".into(), content)), ..SessionGreeting::default() };

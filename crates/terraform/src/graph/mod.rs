@@ -27,6 +27,8 @@ pub mod orphaned_output;
 mod path_glob;
 mod read_cycles;
 mod read_layer_settings;
+mod reconfigured_stacks;
+mod record_stacks;
 mod removed_stacks;
 mod repository_paths;
 mod scan_cache;
@@ -71,6 +73,8 @@ pub use model::{
 };
 pub use path_glob::PathGlob;
 pub use read_layer_settings::{read_layer_settings, read_layer_stack};
+pub use reconfigured_stacks::{watch_changed_settings, watch_root_config};
+pub use record_stacks::record_stacks;
 pub use removed_stacks::{find_removed_stacks, list_removed_state_readers, may_remove_stacks, record_state_users};
 pub use repository_paths::{RepositoryPaths, is_outside_tree};
 pub use stack_explanation::{ChangePathStep, StackExplanation, explain_stack, find_stack};

@@ -47,6 +47,13 @@ impl StoreServer {
         }
     }
 
+    /// A server whose missing settings come from libpq's environment variables and from the password file.
+    pub fn with_environment(url: &str, read_variable: impl Fn(&str) -> Option<Zeroizing<String>>) -> StoreServer {
+        let variables = VARIABLES.into_iter().filter_map(|name| Some((name, read_variable(name)?)));
+        let passwords = read_variable("HOME").map(|home| PathBuf::from(home.as_str()).join(".pgpass"));
+        StoreServer { variables: variables.collect(), passwords, ..StoreServer::new(url) }
+    }
+
     /// The same server with an address from a file of the tree, such as `.env`. If the address has no host, the missing
     /// settings come from the user's environment. Otherwise, only the path of the password file does.
     #[must_use]

@@ -1,13 +1,12 @@
 //! HTTPS requests to module registries: a `GET` with JSON in the response. Nothing is sent through a proxy, and no
 //! connection is reused.
 
-use rustls::crypto::aws_lc_rs;
 use std::io::ErrorKind;
-use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::Problem;
+use suil_base::http::{log_request, trust_system_certificates};
 use ureq::http::{Response, header};
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::tls::TlsConfig;
 use ureq::{Agent, Body, Error};
 
 /// How long a server may take to accept a connection, including TLS.
@@ -114,26 +113,10 @@ impl HttpsClient {
     }
 }
 
-/// The settings of TLS for servers whose certificates the system trusts.
-///
-/// # Errors
-/// The system has no root certificates.
-pub fn trust_system_certificates() -> Result<TlsConfig, Problem> {
-    let found = rustls_native_certs::load_native_certs().certs;
-    if found.is_empty() {
-        return Err(Problem::new("this system has no root certificates").help("install the package ca-certificates"));
-    }
-    let roots: Vec<Certificate> = found.iter().map(|found| Certificate::from_der(found).to_owned()).collect();
-    let tls = TlsConfig::builder()
-        .root_certs(RootCerts::new_with_certs(&roots))
-        .unversioned_rustls_crypto_provider(Arc::new(aws_lc_rs::default_provider()));
-    Ok(tls.build())
-}
-
 fn build_agent(tls: TlsConfig) -> Agent {
     let config = Agent::config_builder()
         .tls_config(tls)
-        .middleware(super::log_request)
+        .middleware(log_request)
         .proxy(None)
         .http_status_as_error(false)
         // `get` follows redirects, because it decides who gets the token.

@@ -4,11 +4,8 @@
 //! the number of versions in between. Requested versions are never changed.
 
 mod https_client;
-mod logged_request;
 mod registry_client;
 
-pub use https_client::trust_system_certificates;
-pub use logged_request::log_request;
 pub use registry_client::RegistryClient;
 
 use crate::graph::{EdgeKind, Graph, TerraformModule, TerraformModuleOrigin, VertexKind};

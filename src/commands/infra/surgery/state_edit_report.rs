@@ -1,7 +1,8 @@
 //! The result that all surgery commands print.
 
 use crate::project::CliContext;
-use crate::ui::{self, terminal_text::format_count};
+use crate::ui::{self};
+use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problem};
 
 use suil_terraform::surgery::{SpeculativePlan, StateClient, TerraformAddress};

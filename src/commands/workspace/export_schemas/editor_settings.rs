@@ -2,8 +2,8 @@
 
 use super::FOLDER;
 use super::file_schemas::WorkspaceFileKind;
-use crate::ui::hidden_characters::write_json;
 use suil_base::core::PlainValue;
+use suil_base::core::hidden_characters::write_json;
 use suil_base::data::editor_schema::list_custom_tags;
 use suil_hosts::catalogue::Workspace;
 

@@ -27,7 +27,7 @@ impl ModuleFiles for FilesInMemory {
 }
 
 fn read_cases() -> PlainValue {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/templates/ansible.json");
+    let path = Path::new("../../tests/templates/ansible.json");
     PlainValue::from_json(&std::fs::read_to_string(path).expect("cases")).expect("JSON")
 }
 

@@ -76,7 +76,7 @@ fn the_functions_answer() {
 /// set if suil differs on purpose: its text, or null if it refuses.
 #[test]
 fn templates_come_out_as_jinja2_renders_them() {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/templates/layers.json");
+    let path = std::path::Path::new("../../tests/templates/layers.json");
     let corpus = json_functions::decode_json(&std::fs::read_to_string(path).expect("corpus")).expect("json");
     let variables = corpus.get("variables").expect("variables").to_json_line();
     let Some(JsonValue::List(cases)) = corpus.get("cases") else { panic!("no cases") };

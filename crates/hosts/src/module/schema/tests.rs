@@ -207,7 +207,7 @@ fn a_module_without_a_schema_takes_its_data_as_it_is() {
 
 #[test]
 fn a_mode_means_octal_however_it_is_written() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/cases/open/D03-file-modes");
+    let folder = Path::new("../../tests/cases/open/D03-file-modes");
     let read = |path: &str| std::fs::read(folder.join(path)).unwrap_or_else(|e| panic!("{path}: {e}"));
     let expect = PlainValue::from_json(&String::from_utf8_lossy(&read("expect.json"))).expect("json");
     let file = "input/data/nodes/n1.example.net.yaml";

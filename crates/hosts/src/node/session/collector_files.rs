@@ -1,12 +1,7 @@
 //! The shell functions of `collector/`. The folder of a file decides when it is sent, so a new file needs no entry.
 
-use rust_embed::Embed;
-use std::borrow::Cow;
+use crate::built_in_files::{COLLECTOR_FILES, read_collector_file};
 use std::sync::LazyLock;
-
-#[derive(Embed)]
-#[folder = "collector"]
-struct CollectorFiles;
 
 /// The functions for reading a node: `common/` first, then the folder `facts/` of each subject.
 pub static LIBRARY: LazyLock<Vec<&str>> = LazyLock::new(|| [select(is_common), select(is_facts)].concat());
@@ -25,15 +20,6 @@ fn is_facts(path: &str) -> bool {
 /// The texts of some files, in the order of their paths.
 fn select(keep: fn(&str) -> bool) -> Vec<&'static str> {
     let is_function_file = |path: &str| path.contains('/') && path.ends_with(".sh") && path != "guards/boot.sh";
-    let mut paths: Vec<_> = CollectorFiles::iter().filter(|path| is_function_file(path) && keep(path)).collect();
-    paths.sort();
-    paths.iter().map(|path| read_collector_file(path)).collect()
-}
-
-/// The text of a file, which is a part of the binary.
-pub fn read_collector_file(path: &str) -> &'static str {
-    match CollectorFiles::get(path).map(|file| file.data) {
-        Some(Cow::Borrowed(bytes)) => std::str::from_utf8(bytes).unwrap_or_default(),
-        _ => "",
-    }
+    let paths = COLLECTOR_FILES.keys().filter(|path| is_function_file(path) && keep(path));
+    paths.map(|path| read_collector_file(path)).collect()
 }

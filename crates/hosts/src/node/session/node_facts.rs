@@ -5,6 +5,7 @@ use super::response_parser::StepLimit;
 use super::session_program;
 use super::session_response::{self, SessionResponse};
 use super::text_limit::{self, ResponseMemoryShare};
+use crate::built_in_files::read_collector_file;
 use crate::node::{NodeFailure, NodeTarget, SessionContext};
 use crate::resource::files::path::BundledRequests;
 use crate::resource::{FactRequest, Facts, fact};
@@ -30,8 +31,6 @@ pub struct NodeFacts {
     /// By module: the output of its collector, or why it failed.
     pub collected: BTreeMap<String, Result<PlainValue, String>>,
 }
-
-const FACTER: &str = include_str!("../../../collector/facter.py");
 
 impl NodeSession {
     /// Connects and reads facts at once: if nothing differs, a whole run is one connection and one round trip. No facts
@@ -145,7 +144,8 @@ fn build_facts_script(token: &str, requests: &[FactRequest], collectors: &[Colle
     let mut out = "[ ! -d \"$suil_folder\" ] || : >|\"$suil_folder/read\"\n".to_owned();
     out.push_str(&build_request_step(token, requests));
     if collectors.iter().any(is_facter) {
-        out.push_str(&format!("suil_keep facter.py {}\n", session_program::quote_word(FACTER)));
+        let facter = read_collector_file("facter.py");
+        out.push_str(&format!("suil_keep facter.py {}\n", session_program::quote_word(facter)));
     }
     for (i, collector) in collectors.iter().enumerate() {
         let file =
@@ -207,8 +207,7 @@ mod tests {
 
     /// Reads a case of O05 in the same way as an answer of a session.
     fn case(name: &str) -> Result<PlainValue, String> {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("../../tests/cases/open/O05-noise-around-an-answer/input/stdout");
+        let folder = Path::new("../../tests/cases/open/O05-noise-around-an-answer/input/stdout");
         let mut scanner = MarkerScanner::new("7f3a", "no prompt");
         scanner.push(&std::fs::read(folder.join(name)).expect("the case"));
         let (mut raw, mut open, mut noise) = (SessionResponse::default(), false, Vec::new());

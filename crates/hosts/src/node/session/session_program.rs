@@ -1,14 +1,15 @@
 //! The shell code that runs on a node.
 
-use super::collector_files::{CHANGE_LIBRARY, LIBRARY, read_collector_file};
+use super::collector_files::{CHANGE_LIBRARY, LIBRARY};
 use super::shell_library::{AddedCode, LibraryHalf, LibrarySelection, ShellLibrary};
+use crate::built_in_files::read_collector_file;
 use crate::node::PrivilegeEscalation;
 use std::io::Read;
 use std::sync::LazyLock;
 use suil_base::core::{digest, shell};
 
-const LOGIN: &str = include_str!("../../../collector/login.sh");
-const SESSION: &str = include_str!("../../../collector/session.sh");
+static LOGIN: LazyLock<&str> = LazyLock::new(|| read_collector_file("login.sh"));
+static SESSION: LazyLock<&str> = LazyLock::new(|| read_collector_file("session.sh"));
 /// Reads a line with a size and exactly that number of bytes, and runs them. `sh -s` cannot do this: dash reads its
 /// program in blocks, and so takes some of the following bytes. The first dd refuses an unknown flag before it reads
 /// anything.
@@ -71,13 +72,13 @@ pub(crate) fn build_login_program(
         EscalationMode::Ask => "ask",
     };
     let (nonce, prompt) = (&nonces.answer, &nonces.prompt);
-    prefix_with_size(&format!("suil_nonce={nonce} suil_prompt={prompt} suil_raise={mode} suil_sudo={tool}\n{LOGIN}"))
+    prefix_with_size(&format!("suil_nonce={nonce} suil_prompt={prompt} suil_raise={mode} suil_sudo={tool}\n{}", *LOGIN))
 }
 
 static PROGRAM: LazyLock<ShellLibrary> = LazyLock::new(|| {
     let reading = LIBRARY.iter().map(|text| (LibraryHalf::Reading, *text));
     let changing = CHANGE_LIBRARY.iter().map(|text| (LibraryHalf::Changing, *text));
-    ShellLibrary::new(reading.chain(changing).chain([(LibraryHalf::Reading, SESSION)]))
+    ShellLibrary::new(reading.chain(changing).chain([(LibraryHalf::Reading, *SESSION)]))
 });
 
 /// The session program, and which functions it has. `early` is the code of a first job, which saves a round trip.
@@ -187,7 +188,7 @@ mod tests {
     fn the_session_program_names_only_functions_for_changes_that_are_sent_in_time() {
         let names: BTreeSet<&str> =
             CHANGE_LIBRARY.iter().flat_map(|part| part.lines()).filter_map(read_function_name).collect();
-        let text = strip_comments(SESSION);
+        let text = strip_comments(&SESSION);
         let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
         let named = Vec::from_iter(words.filter(|word| names.contains(word)).collect::<BTreeSet<&str>>()).join(" ");
         assert_eq!(
@@ -199,7 +200,7 @@ mod tests {
     /// A function that is taken for a part of the one before it would be missing on a node.
     #[test]
     fn each_function_can_be_sent_by_itself() {
-        let lines = LIBRARY.iter().chain(&*CHANGE_LIBRARY).chain([&SESSION]).flat_map(|part| part.lines());
+        let lines = LIBRARY.iter().chain(&*CHANGE_LIBRARY).chain([&*SESSION]).flat_map(|part| part.lines());
         let names: Vec<&str> = lines
             .filter_map(|line| line.split_once("()").map(|(name, _)| name))
             .filter(|name| !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_'))

@@ -2,6 +2,7 @@
 
 use super::node_session::{NodeSession, ScriptOutput};
 use super::session_program;
+use crate::built_in_files::read_collector_file;
 use crate::node::NodeFailure;
 use std::time::Duration;
 use suil_base::core::shell;
@@ -49,7 +50,7 @@ impl UserScript {
 
     /// The script that reads what people have set up on a node.
     pub fn read_own_setup() -> UserScript {
-        let text = session_program::strip_comments(include_str!("../../../../../collector/adopt.sh"));
+        let text = session_program::strip_comments(read_collector_file("adopt.sh"));
         UserScript { text: text + "adopt_everything\n", interpreter: Vec::new(), is_own: true }
     }
 

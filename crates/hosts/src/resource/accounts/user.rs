@@ -666,7 +666,7 @@ mod tests {
 
     #[test]
     fn names_of_a_directory_are_read_whole() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/cases/open/O04-busybox-stat-and-id");
+        let folder = "../../tests/cases/open/O04-busybox-stat-and-id";
         let text = std::fs::read_to_string(format!("{folder}/input/directory-users.txt")).expect("the case");
         let expect = std::fs::read_to_string(format!("{folder}/expect.json")).expect("the case");
         let expect = PlainValue::from_json(&expect).expect("json");

@@ -96,7 +96,7 @@ mod tests {
     use suil_base::core::PlainValue;
 
     fn case(name: &str) -> String {
-        let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/cases/open/O02-package-queries");
+        let folder = PathBuf::from("../../tests/cases/open/O02-package-queries");
         std::fs::read_to_string(folder.join(name)).expect("the case is there")
     }
 

@@ -55,7 +55,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         _ if !present => None,
         // cron ignores a file without a line end after the last line.
         Some(FileContent::Bytes(bytes)) if !bytes.ends_with(b"\n") => {
-            Some(FileContent::Bytes([bytes.as_ref(), b"\n"].concat().into()))
+            Some(FileContent::Bytes([&bytes[..], b"\n"].concat().into()))
         }
         Some(content) => Some(content.clone()),
         None => Some(FileContent::Bytes(build_crontab(from)?.into_bytes().into())),

@@ -1,13 +1,13 @@
 //! Judges the access from the files of a node, without a login. Some changes act only at the next boot, so that no test
 //! login shows them.
 
+use crate::built_in_files::read_collector_file;
 use crate::node::{NodeFailure, NodeFailureReason};
 use crate::plan::{ActionCode, NodePlan, Operation, ServiceStep};
 use crate::run::read::plan_nodes::PlannedNode;
 use std::time::Duration;
 use suil_base::core::{Problem, Problems, shell};
 
-const PROGRAM: &str = include_str!("../../../collector/guards/boot.sh");
 const LIMIT: Duration = Duration::from_secs(30);
 
 const FIREWALLS: &[&str] =
@@ -64,7 +64,8 @@ async fn call_function(planned_node: &mut PlannedNode, function: &str) -> Result
         return Ok(String::new());
     }
     let user = shell::quote(session.usual_user().unwrap_or(session.user()));
-    let script = format!("{PROGRAM}{function} {user} 2>/dev/null\n");
+    let program = read_collector_file("guards/boot.sh");
+    let script = format!("{program}{function} {user} 2>/dev/null\n");
     match session.run("checking the next start of sshd", &script, LIMIT).await {
         Ok(output) => Ok(output.stdout),
         Err(failure) if failure.reason == NodeFailureReason::Lost => Err(failure),

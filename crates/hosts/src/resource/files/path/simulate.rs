@@ -73,7 +73,7 @@ pub fn simulate_content(fields: &mut FactFields, prefix: &str, content: &FileCon
     fields.set("sha256", content.sha256());
     fields.0.remove("other_links");
     match content {
-        FileContent::Bytes(bytes) => fields.set("content", bytes.as_ref()),
+        FileContent::Bytes(bytes) => fields.set("content", &bytes[..]),
         FileContent::File { .. } | FileContent::Download(_) => {
             fields.0.remove("content");
         }

@@ -1,0 +1,130 @@
+//! The backend without a server: the job that handles an event runs the stacks itself, and keeps locks in git refs.
+
+use super::{lock_refs, unsaved_refs};
+use crate::api::api_client::GithubError;
+use crate::api::repository::Repository;
+use crate::api::work_error::WorkError;
+use crate::job::unsaved_record::UnsavedState;
+use crate::store::dispatches::{self, Dispatch, DispatchState};
+use crate::store::github_server::GithubServer;
+use crate::store::run_backend::{BackendAbilities, RunBackend};
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::{Mutex, OnceLock, PoisonError};
+use suil_terraform::store::{StackRunRow, StoreLockAttempt};
+
+/// The part of the work that a job does. Each has other credentials.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum JobPart {
+    /// All that its event asks for.
+    Whole,
+    /// The answer to a command. It runs no stacks, and names the job that must follow.
+    Command,
+    /// An apply that the job of the command has accepted.
+    AcceptedApply,
+}
+
+pub struct JobBackend {
+    pub part: JobPart,
+    /// True if its event asks for plans.
+    plans: bool,
+    /// The commit whose apply is left to the next job.
+    pub accepted: OnceLock<String>,
+    /// GitHub's id of the workflow run.
+    pub workflow_run: i64,
+    /// The dispatches that the job has not run yet.
+    dispatches: Mutex<VecDeque<Dispatch>>,
+    /// Runs on which another job is working.
+    elsewhere: Mutex<BTreeSet<String>>,
+    /// The answer to the first check that GitHub has refused. It fails the job at its end.
+    pub refusal: OnceLock<GithubError>,
+}
+
+impl JobBackend {
+    pub fn new(workflow_run: i64, part: JobPart, plans: bool) -> JobBackend {
+        JobBackend {
+            part,
+            plans,
+            accepted: OnceLock::new(),
+            workflow_run,
+            dispatches: Mutex::default(),
+            elsewhere: Mutex::default(),
+            refusal: OnceLock::new(),
+        }
+    }
+
+    pub fn next_dispatch(&self) -> Option<Dispatch> {
+        self.dispatches.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
+    }
+
+    pub fn note_elsewhere(&self, run: &str) {
+        self.elsewhere.lock().unwrap_or_else(PoisonError::into_inner).insert(run.to_owned());
+    }
+}
+
+impl RunBackend for JobBackend {
+    /// The token of a job has only its own repository, and the job of a merge has no approvals.
+    fn abilities(&self) -> BackendAbilities {
+        BackendAbilities {
+            has_job_for_each_stack: false,
+            applies_merges: false,
+            sees_teams: false,
+            sees_other_repositories: false,
+            has_buttons: false,
+            // As in the workflow of the manual.
+            apply_environment: Some("apply"),
+        }
+    }
+
+    fn starts_plans(&self) -> bool {
+        self.plans
+    }
+
+    fn hand_over_apply(&self, commit: &str) -> bool {
+        if self.part == JobPart::Command {
+            self.accepted.get_or_init(|| commit.to_owned());
+        }
+        self.part == JobPart::Command
+    }
+
+    fn start_stacks(&self, server: &GithubServer, _: &Repository, dispatch: &mut Dispatch) -> Result<(), WorkError> {
+        dispatch.state = DispatchState::Sent;
+        dispatches::update_dispatch(&server.database, dispatch)?;
+        self.dispatches.lock().unwrap_or_else(PoisonError::into_inner).push_back(dispatch.clone());
+        Ok(())
+    }
+
+    fn take_locks(
+        &self,
+        server: &GithubServer,
+        repo: &Repository,
+        run: &StackRunRow,
+        stacks: &[String],
+    ) -> Result<StoreLockAttempt, WorkError> {
+        match server.store.take_locks(run, stacks, &run.reason)? {
+            StoreLockAttempt::Taken { new } if new > 0 => lock_refs::take_locks(server, repo, run, stacks),
+            attempt => Ok(attempt),
+        }
+    }
+
+    fn release_locks(&self, server: &GithubServer, repo: &Repository, stacks: &[String]) -> Result<(), WorkError> {
+        lock_refs::release_locks(server, repo, stacks)
+    }
+
+    fn keep_unsaved(
+        &self,
+        server: &GithubServer,
+        repo: &Repository,
+        stack: &str,
+        record: Option<&UnsavedState>,
+    ) -> Result<(), WorkError> {
+        unsaved_refs::put_unsaved(server, repo, stack, record)
+    }
+
+    fn is_running_elsewhere(&self, run: &str) -> bool {
+        self.elsewhere.lock().unwrap_or_else(PoisonError::into_inner).contains(run)
+    }
+
+    fn note_refused_check(&self, error: GithubError) {
+        self.refusal.get_or_init(|| error);
+    }
+}

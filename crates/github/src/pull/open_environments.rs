@@ -1,0 +1,38 @@
+//! Environments in which one person alone can apply: no rule needs a second person, and GitHub asks no reviewers.
+
+use super::markdown::code_span;
+use crate::api::repository::Repository;
+use crate::api::work_error::WorkError;
+use crate::store::github_server::GithubServer;
+use crate::store::resolved_change::ResolvedChange;
+use std::collections::BTreeSet;
+use suil_terraform::graph::StackRunPolicy;
+
+/// A note for the comment if there are such environments.
+///
+/// # Errors
+/// GitHub failed.
+pub fn describe_open_environments(
+    server: &GithubServer,
+    repo: &Repository,
+    policy: &StackRunPolicy,
+    change: &ResolvedChange,
+) -> Result<Option<String>, WorkError> {
+    if policy.require_approvals > 0 || policy.require_codeowner_review || policy.four_eyes {
+        return Ok(None);
+    }
+    let names: BTreeSet<&str> = match server.backend.abilities().apply_environment {
+        None => change.stacks.iter().map(|stack| stack.environment.as_str()).collect(),
+        Some(name) => [name].into(),
+    };
+    let mut open = Vec::new();
+    for name in names.into_iter().filter(|name| !name.is_empty()) {
+        if !server.api(repo).has_reviewers(name)? {
+            open.push(code_span(name));
+        }
+    }
+    Ok((!open.is_empty()).then(|| {
+        let (names, have) = (open.join(", "), if open.len() == 1 { "the environment has" } else { "they have" });
+        format!("one person alone can apply to {names}: {have} no reviewers, and `apply.require_approvals` is 0")
+    }))
+}

@@ -1,0 +1,17 @@
+//! The server: webhooks, routes, sign-in, workers, and the workflow runs that it starts.
+
+mod access_routes;
+pub mod authentication;
+pub mod dispatch_backend;
+mod drift_schedule;
+pub mod github_api;
+pub mod github_routes;
+mod manual_runs;
+mod reconcile;
+pub mod runner_api;
+mod runner_token;
+pub mod served_graphs;
+pub mod server_threads;
+mod sign_in;
+mod webhooks;
+mod workers;
