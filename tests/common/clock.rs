@@ -1,4 +1,4 @@
-//! How tests wait, pause and measure time. `tests/sleeping_tests.rs` forbids other ways outside the shared helpers.
+//! How tests wait, pause and measure time. `tests/repository/sleeping_tests.rs` forbids other ways outside the shared helpers.
 //!
 //! The unit tests of the crates include this file as `crate::test_clock`, so it uses nothing else of `common`.
 

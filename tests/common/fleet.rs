@@ -22,7 +22,7 @@ pub fn run_on_node(node: &str, command: &str) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// The tests log in thousands of times. `ssh_logins/` and `fleet_sessions.rs` use the default key exchange.
+/// The tests log in thousands of times. `ssh_logins` and `fleet_sessions` use the default key exchange.
 pub const QUICK_EXCHANGE: &str = "KexAlgorithms=curve25519-sha256";
 
 fn ssh(node: &str, command: &str) -> Output {

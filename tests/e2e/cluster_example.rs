@@ -1,7 +1,7 @@
 //! Runs the example of `docs/hosts/cluster-example.md`, and facts that a run changes.
 
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
-use crate::readme_commands::fences;
+use crate::manual::readme_commands::fences;
 
 const FRONT: &str = "debian1";
 

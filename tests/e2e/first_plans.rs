@@ -3,7 +3,7 @@
 use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
 use crate::common::terminal::TerminalSession;
-use crate::readme_commands::matches;
+use crate::manual::readme_commands::matches;
 use std::process::Command;
 
 const NODE: &str = "debian1";

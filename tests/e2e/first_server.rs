@@ -1,12 +1,12 @@
 //! Follows "Your first server" and the example of the README on a new node, at a terminal of 80 columns.
 //!
-//! The fences are those of `readme_commands.rs`. The test answers each question that the page shows.
+//! The fences are those of `manual/readme_commands.rs`. The test answers each question that the page shows.
 
 use crate::common::files::write_program;
 use crate::common::fleet::{QUICK_EXCHANGE, fleet_dir, node_address, run_on_node};
 use crate::common::terminal::TerminalSession;
 use crate::manual::read_page;
-use crate::readme_commands::{commands, fences, matches};
+use crate::manual::readme_commands::{commands, fences, matches};
 use std::fs;
 use std::path::PathBuf;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! The parts of pages between `<!-- generated: NAME -->` and `<!-- end -->`. `BLESS=1 cargo test manual::` writes them.
+//! The parts of pages between `<!-- generated: NAME -->` and `<!-- end -->`. `BLESS=1 cargo test generated_parts::` writes them.
 
 use super::{ROOT, list_kinds, list_pages, read_page, read_prose, split_sections, to_anchor};
 use crate::common::sandbox::Sandbox;

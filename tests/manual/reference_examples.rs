@@ -2,7 +2,7 @@
 
 use super::{list_kinds, list_pages, read_page, split_sections};
 use crate::common::sandbox::Sandbox;
-use crate::readme_commands::fences;
+use crate::manual::readme_commands::fences;
 use regex::Regex;
 use std::collections::BTreeMap;
 use std::path::Path;

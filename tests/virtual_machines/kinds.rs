@@ -3,7 +3,7 @@
 use super::Machine;
 use crate::common::fleet::FleetWorkspace;
 use crate::common::processes::CommandOutput;
-use crate::kind_contract::{ROWS, Row, TrialNode, find_faults, list_examples};
+use crate::resources::kind_contract::{ROWS, Row, TrialNode, find_faults, list_examples};
 
 impl TrialNode for Machine {
     fn workspace(&self) -> &FleetWorkspace {

@@ -1,7 +1,7 @@
 //! Tests the kinds for SELinux and the stock modules on a machine that enforces Debian's policy.
 
 use super::Machine;
-use crate::kind_contract::{ROWS, Row, find_faults, list_examples};
+use crate::resources::kind_contract::{ROWS, Row, find_faults, list_examples};
 
 const STORE: &str = "/var/lib/selinux/default/active";
 

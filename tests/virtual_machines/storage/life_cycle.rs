@@ -1,6 +1,6 @@
 //! The life cycle of the modules that keep data on disks. The cases are the YAML files beside this one.
 //!
-//! A case has the keys of `tests/module_life_cycle/README.md`, but names each restart itself. A step has two more keys:
+//! A case has the keys of `tests/modules/module_life_cycle/README.md`, but names each restart itself. A step has two more keys:
 //! `boot` restarts the machine first, with these spare disks; `outside` is a reader that runs in the machine's network.
 //! A step without `data` only plans, and the plan must be empty unless the step has `says`.
 
@@ -10,7 +10,7 @@ use super::Machine;
 use crate::virtual_machines::ALL_DISKS;
 use suil_base::core::PlainValue;
 
-const FUNCTIONS: &str = include_str!("../../kind_contract/functions.sh");
+const FUNCTIONS: &str = include_str!("../../resources/kind_contract/functions.sh");
 
 #[test]
 #[ignore = "needs a virtual machine"]

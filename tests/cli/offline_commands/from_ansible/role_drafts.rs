@@ -1,0 +1,317 @@
+//! `--roles`: the drafts, applied to a folder of this machine, and the layers that give them to the nodes.
+
+use super::{config, convert, file, list_section};
+use crate::common::{processes::CommandOutput, sandbox::Sandbox};
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+
+const HOSTS: &str = "[web]\nw1 ansible_connection=local ansible_become=no\n";
+
+/// Imports the files below `a/`. `OUT` in them is a folder of the sandbox.
+#[track_caller]
+pub fn import_roles(files: &[(&str, &str)], options: &[&str]) -> (Sandbox, CommandOutput) {
+    let sandbox = Sandbox::with(&[
+        ("a/hosts", HOSTS),
+        ("a/site.yml", "- hosts: web\n  roles: [app]\n"),
+        ("out/.keep", ""),
+        ("password", "first password"),
+    ]);
+    for (path, text) in files {
+        sandbox.write(&format!("a/{path}"), &text.replace("OUT", &sandbox.path().join("out").display().to_string()));
+    }
+    if !options.is_empty() {
+        sandbox.run(&["keygen"]).expect(0);
+    }
+    let imported = sandbox.run(&[&["init", "--from-ansible", "a", "new", "--roles"], options].concat()).expect(0);
+    (sandbox, imported)
+}
+
+pub fn apply(sandbox: &Sandbox) -> CommandOutput {
+    sandbox.run(&["apply", "--workspace", "new", "--node", "*", "--confirm"])
+}
+
+#[track_caller]
+fn read_result(sandbox: &Sandbox, name: &str) -> String {
+    fs::read_to_string(sandbox.path().join("out").join(name)).expect(name)
+}
+
+fn list_modules(sandbox: &Sandbox, node: &str) -> String {
+    let data = config(sandbox, node);
+    data.split_once("\"modules\":[").and_then(|(_, rest)| rest.split_once(']')).expect("modules").0.replace('"', "")
+}
+
+#[test]
+fn the_example_of_the_manual_is_what_suil_writes_and_prints() {
+    let sandbox = Sandbox::copy("tests/ansible_repositories/shop");
+    let printed = sandbox.run(&["init", "--from-ansible", ".", "--roles", "new"]).expect(0).stdout;
+    let todos = sandbox.run(&["validate", "--workspace", "new"]).expect(0).stderr;
+    let page = include_str!("../../../../docs/migrate/ansible.md");
+    let tasks = fs::read_to_string(sandbox.path().join("roles/shop/tasks/main.yml")).expect("the tasks");
+    for text in [
+        printed,
+        todos,
+        tasks,
+        file(&sandbox, "modules/shop/code/main.star"),
+        file(&sandbox, "modules/shop/code/config.star"),
+    ] {
+        assert!(page.contains(&text), "the page lacks:\n{text}");
+    }
+}
+
+#[test]
+fn each_task_of_the_repository_of_kinds_is_converted() {
+    let sandbox = Sandbox::copy("tests/ansible_repositories/kinds");
+    let printed = sandbox.run(&["init", "--from-ansible", ".", "--roles", "new"]).expect(0).stdout;
+    assert!(printed.contains("3 draft modules: 43 of 43 tasks converted, 0 todos left"), "{printed}");
+    assert_eq!(list_modules(&sandbox, "app-01"), "vars,common,app");
+    sandbox.run(&["validate", "--workspace", "new"]).expect(0);
+}
+
+#[test]
+fn variables_keep_the_precedence_of_ansible() {
+    let names = ["default", "inventory", "play", "role", "parameter", "fact"];
+    let define =
+        |from: usize, value: &str| names[from..].iter().map(|name| format!("by_{name}: {value}")).collect::<Vec<_>>();
+    let site = format!(
+        "- hosts: web\n  vars: {{{}}}\n  roles: [{{role: app, {}}}]\n",
+        define(2, "play").join(", "),
+        define(4, "parameter").join(", ")
+    );
+    let text = names.map(|name| format!("{{{{ by_{name} }}}}")).join(" ") + " {{ computed }} {{ items | join('+') }}";
+    let tasks = format!(
+        "- set_fact: by_fact=fact\n- template: src=all.j2 dest=OUT/template\n- copy: {{dest: OUT/task, content: \"{text}\"}}\n"
+    );
+    let (sandbox, _) = import_roles(
+        &[
+            (
+                "roles/app/defaults/main.yml",
+                &(define(0, "default").join("\n") + "\ncomputed: '{{ by_inventory }}/{{ by_fact }}'\nitems: [a]\n"),
+            ),
+            ("group_vars/web.yml", &(define(1, "inventory").join("\n") + "\nitems: [b, c]\n")),
+            ("roles/app/vars/main.yml", &define(3, "role").join("\n")),
+            ("roles/app/templates/all.j2", &text),
+            ("roles/app/tasks/main.yml", &tasks),
+            ("site.yml", &site),
+        ],
+        &[],
+    );
+    apply(&sandbox).expect(0);
+    for name in ["template", "task"] {
+        assert_eq!(read_result(&sandbox, name), names.join(" ") + " inventory/fact b+c", "{name}");
+    }
+}
+
+#[test]
+fn expressions_give_the_values_of_jinja() {
+    let cases = [
+        ("missing | default('x')", "x"),
+        ("missing.deep | default(other) | default(word)", "Word"),
+        ("empty | default('x', true)", "x"),
+        ("word.name | default(word) | lower", "word"),
+        ("site.ports[1] + 1", "444"),
+        ("site['keys'] is defined and site.none is not defined", "True"),
+        ("not (site.ports | length > 1 or missing)", "False"),
+        ("('no' | bool) | ternary('a', 'b') ~ '%s' ~ 2 * (3 - 1)", "b%s4"),
+        ("site.ports | map('string') | join(',')", "80,443"),
+        (r"'a.b' | regex_replace('(\w)\.', '\1-')", "a-b"),
+        ("'1.10' is version('1.9', '>') and 'web' in group_names", "True"),
+        ("'x' if 80 not in site.ports", ""),
+        ("(site | dict2items | first).key | replace('p', 'P')", "Ports"),
+    ];
+    let task = |(number, (expression, _)): (usize, &(&str, &str))| {
+        format!("- copy:\n    dest: OUT/{number}\n    content: |-\n      <{{{{ {expression} }}}}>\n")
+    };
+    let tasks: String = cases.iter().enumerate().map(task).collect();
+    let defaults = "word: Word\nempty: ''\nsite: {ports: [80, 443], keys: 1}\n";
+    let (sandbox, _) =
+        import_roles(&[("roles/app/tasks/main.yml", &tasks), ("roles/app/defaults/main.yml", defaults)], &[]);
+    apply(&sandbox).expect(0);
+    for (number, (expression, value)) in cases.iter().enumerate() {
+        assert_eq!(read_result(&sandbox, &number.to_string()), format!("<{value}>"), "{expression}");
+    }
+}
+
+#[test]
+fn an_undefined_variable_stops_the_node() {
+    for task in ["- copy: {dest: 'OUT/{{ missing }}', content: x}", "- template: {dest: OUT/x, src: x.j2}"] {
+        let (sandbox, _) =
+            import_roles(&[("roles/app/tasks/main.yml", task), ("roles/app/templates/x.j2", "{{ missing }}")], &[]);
+        let failed = apply(&sandbox).expect(1);
+        assert!(failed.stderr.contains("the data has no value for `app.missing`"), "{failed:?}");
+    }
+}
+
+#[test]
+fn handlers_and_guards_run_commands_once_and_values_stay_text() {
+    let tasks = "- copy: {dest: 'OUT/{{ item }}', content: x}\n  loop: [a, b]\n  notify: note\n  register: copied\n\
+                 - shell: echo changed >>OUT/log\n  when: copied is changed\n\
+                 - command: touch 'OUT/{{ odd }}' creates='OUT/{{ odd }}'\n";
+    let handlers = "- name: note\n  shell: echo handler >>OUT/log\n- name: unused\n  command: /bin/false\n";
+    let files = [
+        ("roles/app/tasks/main.yml", tasks),
+        ("roles/app/handlers/main.yml", handlers),
+        ("group_vars/all.yml", "odd: a $b; c"),
+    ];
+    let (sandbox, _) = import_roles(&files, &[]);
+    apply(&sandbox).expect(0);
+    apply(&sandbox).expect(0);
+    assert_eq!([read_result(&sandbox, "log"), read_result(&sandbox, "a $b; c")], ["changed\nhandler\n", ""]);
+}
+
+#[test]
+fn each_node_gets_the_modules_of_its_plays_in_their_order() {
+    let site = "- {hosts: all, roles: [base]}\n- {hosts: web, roles: [{role: app, app_port: 81}]}\n- import_playbook: more.yml\n";
+    let more =
+        "- {hosts: 'all:!web', roles: [solo]}\n- {hosts: db, roles: [db, {role: solo, when: big}, absent.role]}\n";
+    let mut files =
+        vec![("hosts", "[web]\nw1\nboth big=True\n[db]\nboth\nd1 big=False\n"), ("site.yml", site), ("more.yml", more)];
+    files.extend(
+        [
+            "roles/base/tasks/main.yml",
+            "roles/app/tasks/main.yml",
+            "roles/solo/tasks/main.yml",
+            "roles/db/tasks/main.yml",
+        ]
+        .map(|path| (path, "")),
+    );
+    files.extend([("wipe.yml", "- {hosts: all, roles: [wipe]}\n"), ("roles/wipe/tasks/main.yml", "")]);
+    let (sandbox, _) = import_roles(&files, &[]);
+    let modules = ["w1", "both", "d1"].map(|node| list_modules(&sandbox, node));
+    assert_eq!(modules, ["vars,base,app", "vars,base,app,db,solo", "vars,base,solo,db"]);
+    assert_eq!(file(&sandbox, "data/all.yaml"), "modules: [vars, base]\n");
+    assert_eq!(file(&sandbox, "data/roles/web.yaml"), "modules: [app]\n\napp:\n  app_port: 81\n");
+    assert_eq!(list_section(&sandbox, "Not taken over"), ["absent.role", "play"]);
+}
+
+#[test]
+fn the_groups_of_a_cloud_become_roles_without_nodes() {
+    let files = [("hosts", "#!/bin/sh\n"), ("group_vars/db.yml", "size: 2\n"), ("roles/app/tasks/main.yml", "")];
+    let (sandbox, imported) = import_roles(&files, &[]);
+    assert!(
+        imported.stdout.contains("0 nodes and 2 roles") && imported.stdout.contains("| suil nodes sync -"),
+        "{imported:?}"
+    );
+    sandbox.write("list.json", r#"{"web": ["i-1"], "db": ["i-1"]}"#);
+    sandbox.run(&["nodes", "sync", "list.json", "--workspace", "new"]).expect(0);
+    assert_eq!(list_modules(&sandbox, "i-1"), "vars,app");
+    assert!(config(&sandbox, "i-1").contains("\"size\":2"));
+}
+
+#[test]
+fn vaults_of_roles_become_secrets_or_are_listed() {
+    let vault = include_str!("vaults/file-1.1.vault");
+    let tasks = "- copy: {dest: OUT/value, content: 'pw={{ vault_db }}'}\n- copy: src=whole dest=OUT/whole\n";
+    let files =
+        [("roles/app/vars/main.yml", vault), ("roles/app/files/whole", vault), ("roles/app/tasks/main.yml", tasks)];
+    let (sandbox, _) = import_roles(&files, &["--vault-password-file", "password"]);
+    sandbox.run_in("new", &[], &["keygen"]).expect(0);
+    let applied = apply(&sandbox).expect(0);
+    assert!(read_result(&sandbox, "value").contains("CANARY") && read_result(&sandbox, "whole").contains("vault_db"));
+    let written = ["code/main.star", "code/config.star", "data/variables.yaml"]
+        .map(|path| file(&sandbox, &format!("modules/app/{path}")));
+    assert!(!format!("{applied:?} {written:?}").contains("CANARY"));
+    let (closed, _) = import_roles(&files, &[]);
+    assert_eq!(list_section(&closed, "Secrets"), ["whole", "main.yml"]);
+    apply(&closed).expect(3);
+}
+
+#[test]
+fn without_drafts_the_parameters_and_vaults_of_roles_are_listed() {
+    let sandbox = Sandbox::with(&[
+        ("a/hosts", HOSTS),
+        ("a/site.yml", "- hosts: web\n  roles:\n    - {role: app, app_port: 81, tags: x, vars: {size: 1}}\n"),
+        ("a/roles/app/vars/main.yml", include_str!("vaults/file-1.1.vault")),
+    ]);
+    convert(&sandbox, "a");
+    assert_eq!(list_section(&sandbox, "Not taken over"), ["app_port", "size"]);
+    assert_eq!(list_section(&sandbox, "Secrets"), ["main.yml"]);
+}
+
+#[test]
+fn a_template_of_a_handwritten_module_gets_the_imported_variables_and_the_header() {
+    let header = "[defaults]\nansible_managed = Role {{{{ role_name }}}}, {file}\n";
+    let sandbox = Sandbox::with(&[
+        ("a/hosts", HOSTS),
+        ("a/ansible.cfg", header),
+        ("a/group_vars/all.yml", "workers: 16\n"),
+        ("out/.keep", ""),
+    ]);
+    convert(&sandbox, "a");
+    let code = format!(
+        "template_dialect = 'ansible'\ndef resources(config):\n    return file('{}/out/x', template = 'x.j2')\n",
+        sandbox.path().display()
+    );
+    sandbox.write("new/modules/own/code/main.star", &code);
+    sandbox.write("new/modules/own/templates/x.j2", "{{ ansible_managed }}: {{ workers | default(2) }}");
+    sandbox.write("new/data/roles/web.yaml", "modules: [vars, own]\n");
+    apply(&sandbox).expect(0);
+    assert_eq!(read_result(&sandbox, "x"), "Role own, x.j2: 16");
+    sandbox.write("new/modules/own/code/config.star", "Config = schema(workers = t.int(default = 2))\n");
+    let refused = apply(&sandbox).expect(1);
+    assert!(refused.stderr.contains("`own: {workers: !VALUE vars.workers}`"), "{refused:?}");
+    sandbox.write("new/data/common.yaml", &file(&sandbox, "data/common.yaml").replace("edition: 2", ""));
+    assert!(apply(&sandbox).expect(0).stderr.contains("but the node has `vars.workers`"));
+    sandbox.write("new/data/roles/web.yaml", "modules: [vars, own]\nown: {workers: 2}\n");
+    assert!(!apply(&sandbox).expect(0).stderr.contains("vars.workers"));
+}
+
+#[test]
+fn lookups_of_secret_stores_become_tags() {
+    let variables = "one: \"{{ lookup('amazon.aws.aws_ssm', '/app/key', region='eu-west-1') }}\"\n\
+        all: \"{{ lookup('aws_ssm', '/app/', bypath=true, shortnames=true) }}\"\ntwo: \"{{ all['token'] }}\"\n\
+        three: \"{{ lookup('hashi_vault', 'secret=secret/data/app:password') }}\"\n\
+        four: \"{{ lookup('community.general.passwordstore', 'app/db') }}\"\nurl: 'db://{{ four }}'\n\
+        five: \"{{ lookup('passwordstore', 'app/new create=true') }}\"\n";
+    let sandbox = Sandbox::with(&[("a/hosts", HOSTS), ("a/group_vars/all.yml", variables)]);
+    convert(&sandbox, "a");
+    let written = file(&sandbox, "data/all.yaml") + &file(&sandbox, "data/common.yaml");
+    for line in [
+        "one: !SECRET_FROM {store: ssm-eu-west-1, key: /app/key}",
+        "two: !SECRET_FROM {store: ssm, key: /app/token}",
+        "three: !SECRET_FROM {store: vault, key: secret/app, field: password}",
+        "url: !TEXT \"db://{vars.four}\"",
+        "pass: {command: [pass, show, \"{key}\"], first_line: yes}",
+        "get-parameter, \"--region=eu-west-1\"",
+    ] {
+        assert!(written.contains(line), "{line}\n{written}");
+    }
+    assert_eq!(list_section(&sandbox, "Secrets"), ["all", "five"]);
+}
+
+#[test]
+fn new_parent_folders_and_several_matching_lines_end_as_with_ansible() {
+    let tasks = "- command: mkdir -m 711 OUT/made creates=OUT/made\n\
+                 - file: path=OUT/made/a/b state=directory mode=0750\n\
+                 - lineinfile: {path: OUT/conf, regexp: '^#?\\s*Port', line: Port 2}\n";
+    let (sandbox, _) = import_roles(&[("roles/app/tasks/main.yml", tasks)], &[]);
+    sandbox.write("out/conf", "# Port is the port\nPort 1\n");
+    apply(&sandbox).expect(0);
+    let read_mode = |path| fs::metadata(sandbox.path().join(path)).expect(path).mode() & 0o777;
+    assert_eq!(["out/made", "out/made/a", "out/made/a/b"].map(read_mode), [0o711, 0o750, 0o750]);
+    assert_eq!(read_result(&sandbox, "conf"), "# Port is the port\nPort 2\n");
+    assert!(sandbox.run_in("new", &[], &["plan", "--node", "w1"]).expect(0).stdout.contains("nothing to do"));
+}
+
+#[test]
+fn drafts_have_the_defaults_and_the_names_that_ansible_means() {
+    let key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGcoo9W7NPcrYY861kwnO1tYxdMS9CW7aLsSPmHlDgpR";
+    let tasks = format!(
+        "- authorized_key: {{user: '{{{{ item.name }}}}', key: {key}, key_options: '{{{{ item.options | default(omit) }}}}'}}\n  \
+           loop: [{{name: anna}}, {{name: ben, options: restrict}}]\n\
+         - user: name=svc system=yes\n- file: path=/var/log/a state=touch mode=0600\n\
+         - cron: name=Backup job=a\n- cron: name=Backup job=b user=anna\n\
+         - cron: name=Backup job=c user=root cron_file=/etc/cron.d/{{{{ 'db' | default(x) }}}}\n"
+    );
+    let (sandbox, _) = import_roles(&[("roles/app/tasks/main.yml", &tasks)], &[]);
+    let code = file(&sandbox, "modules/app/code/main.star");
+    for call in ["user(\"svc\", system = True, create_home = True)", "file(\"/var/log/a\", mode = \"0600\")"] {
+        assert!(code.contains(call), "{code}");
+    }
+    let printing = code.replace("return wanted", "fail([str(one) for one in wanted])");
+    sandbox.write("new/modules/app/code/main.star", &printing);
+    let names = sandbox.run(&["validate", "--workspace", "new"]).expect(1).stderr;
+    assert!(["root-backup", "anna-backup", "db-backup"].iter().all(|name| names.contains(name)), "{names}");
+    sandbox.write("new/modules/app/code/main.star", &code.replace("wanted.append(authorized_key(", "print(dict(u = "));
+    let keys = sandbox.run(&["validate", "--workspace", "new"]).stderr;
+    assert!(keys.contains(&format!("\"{key}\"")) && keys.contains(&format!("\"restrict {key}\"")), "{keys}");
+}

@@ -1,0 +1,10 @@
+//! Tests of the data of nodes: loading, merging, lookups, and what a change affects.
+
+mod affected_nodes; // `suil diff` and `--affected`
+mod catalogue; // lookups, order, selection and explanations
+mod data_corpus; // loading, merging and decrypting the shared corpora
+mod editor_schemas; // the JSON Schemas that editors use
+mod final_values; // `fields`, `same`, `!TEXT` and `!FILE`
+mod merge_laws; // merging against a small model, with random layers
+pub mod user_cases; // tests/cases: what users will try
+mod workspace_corpus; // tests/conformance/suil: the catalogue of each workspace

@@ -1,0 +1,195 @@
+//! The life cycle of the stock modules on servers that are in use. `module_life_cycle/README.md` describes the cases.
+
+mod quoted_values;
+
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_sshd};
+use crate::common::processes::CommandOutput;
+use suil_base::core::PlainValue;
+
+const DEBIAN_12: &str = "debian1";
+const DEBIAN_13: &str = "trixie1";
+/// The names in the cases that differ on Debian 13.
+const ON_TRIXIE: [(&str, &str); 6] = [
+    ("php8.2", "php8.4"),
+    ("php/8.2", "php/8.4"),
+    ("postgresql/15", "postgresql/17"),
+    ("@15", "@17"),
+    (" 15 ", " 17 "),
+    ("redis", "valkey"),
+];
+const FUNCTIONS: &str = include_str!("../resources/kind_contract/functions.sh");
+const INSTALL: &str = r#"install_packages() { DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends "$@" >/dev/null; }"#;
+/// Files, accounts, units and ports. New packages stay, with their accounts and their entries in the lists of other packages.
+const LIST_OLD_SERVER: &str = r#"own() { find /etc /var/spool/cron -xdev ! -name '*-' ! -name ld.so.cache ! -path '/etc/alternatives/*' ! -path /etc/ssl/private "$@" 2>/dev/null; }
+own -printf '%y %m %u %g %l %p\n'
+own -type f ! -regex '/etc/\(passwd\|g?shadow\|group\|sub.id\|mailcap\|shells\)' -exec md5sum '{}' +
+cat /etc/passwd /etc/shadow; cut -d : -f 1-3 /etc/group
+systemctl list-units --plain --no-legend --state running,waiting,listening --type service,timer,socket | cut -d ' ' -f 1 | grep -v '^user@\|^systemd-.*d.service'
+ss -Hltn | awk '{ sub(/.*:/, "port ", $4); print $4 }'"#;
+const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
+
+macro_rules! life_cycles_on {
+    ($node:ident: $($case:ident)*) => {$(
+        #[test]
+        #[ignore = "needs the fleet"]
+        fn $case() {
+            live_through($node, stringify!($case));
+        }
+    )*};
+}
+
+/// Makes two tests of each case: `NAME` on Debian 12, and `debian_13::NAME`.
+macro_rules! life_cycles {
+    ($($case:ident)*) => {
+        life_cycles_on!(DEBIAN_12: $($case)*);
+
+        mod debian_13 {
+            use super::{DEBIAN_13, live_through, quoted_values};
+
+            life_cycles_on!(DEBIAN_13: $($case)*);
+
+            #[test]
+            #[ignore = "needs the fleet"]
+            fn each_program_reads_exactly_the_text_that_was_quoted() {
+                quoted_values::check_quoted_values(DEBIAN_13);
+            }
+        }
+    };
+}
+
+life_cycles!(
+    accounts apps base certificates cron fail2ban files firewall firewall_others hardening late_address mariadb metrics network
+    network_networkd network_takeover nginx nginx_main_file packages php postgresql postgresql_upgrade services ssh time
+    updates valkey web_takeover
+);
+
+/// Servers that were set up as popular roles and guides do it, in edition 2.
+mod servers {
+    use super::{DEBIAN_12, live_through};
+
+    life_cycles_on!(
+        DEBIAN_12: server_apache server_database server_gunicorn server_hardened server_lemp server_mail server_new server_redis
+        server_shop
+    );
+}
+
+fn live_through(node: &str, name: &str) {
+    let path = format!("{}/tests/modules/module_life_cycle/cases/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
+    let case = std::fs::read_to_string(path).expect("the file of the case");
+    let renamed = ON_TRIXIE.iter().filter(|_| node == DEBIAN_13);
+    let case = renamed.fold(case, |case, (old, new)| case.replace(old, new));
+    let case = PlainValue::from_yaml(&case.replace("OWN_ADDRESS", &node_address(node))).expect("a case");
+    let workspace = FleetWorkspace::new(&[node]);
+    let edition = case.get("edition").and_then(PlainValue::as_int).unwrap_or(1);
+    let common = format!("edition: {edition}\n{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml"));
+    workspace.write("data/common.yaml", &common);
+    run_script(node, "before", &case, "before");
+    let steps = case.get("steps").and_then(PlainValue::as_list).expect("steps");
+    let first_undone = case.get("undone_step").and_then(PlainValue::as_int).unwrap_or(1);
+    let mut is_taken_over = false;
+    for (index, step) in steps.iter().enumerate() {
+        let name = format!("step {}", index + 1);
+        run_script(node, &name, step, "run");
+        if let Some(data) = step.get("data").and_then(PlainValue::as_str) {
+            workspace.role(&encrypt_secrets(&workspace, data));
+        }
+        if !is_taken_over && index as i64 + 1 >= first_undone && undo_takeover(node, &workspace, step) {
+            is_taken_over = true;
+            run_script(node, "after the undo", &case, "whole");
+        }
+        take_step(node, &workspace, &name, step);
+        run_script(node, &name, &case, "whole");
+    }
+    assert!(is_taken_over, "no step was undone");
+    restart_node(node);
+    run_script(node, "after the restart", steps.last().expect("a step"), "holds");
+    run_script(node, "after the restart", &case, "whole");
+    expect_empty_plan(node, &workspace, "after the restart");
+    workspace.role("modules: []\n");
+    run_suil(&workspace, &["apply", "--node", node, "--confirm", "--prune"]).expect(0);
+    run_script(node, "after the removal", &case, "whole");
+}
+
+/// Applies the data and undoes that. Everything that the node had must be as before, unless the undo has named it.
+/// False if the apply has changed nothing.
+fn undo_takeover(node: &str, workspace: &FleetWorkspace, step: &PlainValue) -> bool {
+    let before = run_on_node(node, LIST_OLD_SERVER);
+    let applied = run_suil(workspace, &list_arguments(node, step)).stdout;
+    if run_suil(workspace, &["undo", "--list"]).expect(0).stdout == "no run can be undone\n" {
+        return false;
+    }
+    let undone = run_suil(workspace, &["undo", "--node", node, "--confirm"]).expect(0).stdout;
+    let named = undone.split_once("\nstays on ").unwrap_or_default().1;
+    let after = run_on_node(node, LIST_OLD_SERVER);
+    let is_lost = |line: &&str| {
+        !after.lines().any(|now| now == *line)
+            && !line.split(' ').next_back().is_some_and(|thing| named.contains(thing))
+    };
+    let lost: Vec<&str> = before.lines().filter(is_lost).collect();
+    assert!(lost.is_empty(), "the undo has not restored {lost:#?}\n{applied}{undone}");
+    true
+}
+
+fn list_arguments<'a>(node: &'a str, step: &'a PlainValue) -> Vec<&'a str> {
+    let flags = step.get("flags").and_then(PlainValue::as_str).unwrap_or_default().split_whitespace();
+    ["apply", "--node", node, "--confirm"].into_iter().chain(flags).collect()
+}
+
+fn take_step(node: &str, workspace: &FleetWorkspace, name: &str, step: &PlainValue) {
+    let mut args = list_arguments(node, step);
+    args.extend(step.get("prune").map(|_| "--prune"));
+    let ran = run_suil(workspace, &args);
+    let output = format!("{}{}", ran.stderr, ran.stdout);
+    assert_eq!(ran.status != 0, step.get("fails").is_some(), "{name}:\n{output}");
+    for text in ["fails", "says"].into_iter().filter_map(|key| step.get(key)?.as_list()).flatten() {
+        assert!(output.contains(text.as_str().expect("a text")), "{name}: no {text:?} in\n{output}");
+    }
+    // Otherwise the step would need `--accept` in edition 2.
+    let is_meant = step.get("fails").is_some() || step.get("breaks").is_some();
+    assert!(is_meant || !output.contains("such a run is undone"), "{name}: a false alarm:\n{output}");
+    if step.get("restart").is_some() {
+        restart_node(node);
+    }
+    run_script(node, name, step, "holds");
+    if ran.status == 0 {
+        expect_empty_plan(node, workspace, name);
+    }
+}
+
+fn expect_empty_plan(node: &str, workspace: &FleetWorkspace, name: &str) {
+    let plan = run_suil(workspace, &["plan", "--node", node]);
+    assert!(plan.status == 0 && plan.stdout.contains("plan: nothing to do"), "{name}:\n{}{}", plan.stderr, plan.stdout);
+}
+
+fn run_suil(workspace: &FleetWorkspace, args: &[&str]) -> CommandOutput {
+    let key = concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt");
+    CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", key).output().expect("suil runs"))
+}
+
+fn encrypt_secrets(workspace: &FleetWorkspace, data: &str) -> String {
+    let Some((before, rest)) = data.split_once("SECRET(") else { return data.to_owned() };
+    let (secret, after) = rest.split_once(')').expect("the end of a secret");
+    let encrypted = run_suil(workspace, &["encrypt", secret]).expect(0).stdout;
+    format!("{before}{}{}", encrypted.trim(), encrypt_secrets(workspace, after))
+}
+
+/// Runs the script under `key`, if there is one. A case may keep helpers in `/root/functions`.
+fn run_script(node: &str, name: &str, fields: &PlainValue, key: &str) {
+    let Some(script) = fields.get(key).and_then(PlainValue::as_str) else { return };
+    let own = "[ ! -f /root/functions ] || . /root/functions";
+    let output = run_on_node(
+        node,
+        &format!("{FUNCTIONS}\n{INSTALL}\n{own}\n(set -ex\n{script}\n:) 2>&1 </dev/null; printf '\\n%s' $?"),
+    );
+    assert!(output.ends_with("\n0"), "{name}: `{key}` failed:\n{output}");
+}
+
+fn restart_node(node: &str) {
+    let read_boot = || run_on_node(node, "cat /proc/sys/kernel/random/boot_id");
+    let before = read_boot();
+    // sshd stops first, so the next answer comes from the new boot.
+    run_on_console(node, "systemctl stop ssh && systemctl --no-block reboot");
+    wait_for_sshd(node);
+    assert_ne!(read_boot(), before);
+    run_on_node(node, "systemctl is-system-running --wait || true");
+}

@@ -1,0 +1,7 @@
+//! Tests of the rules that this repository sets for its own code.
+
+mod import_rules; // which module of suil may import which
+mod outside_references; // documents that pages and comments name are in the repository
+mod sleeping_tests; // no test sleeps or reads the clock
+mod test_files; // every file below tests/ belongs to this program
+mod test_parts; // every ignored test belongs to the core or to a part of `.ci/long`

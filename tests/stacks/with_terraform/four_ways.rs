@@ -1,0 +1,26 @@
+//! Runs each case of `tests/server/github_cases/four_ways_cases.py` by the command line, by a role, by a server and by Actions alone.
+
+use crate::common::s3_server::S3Bucket;
+use crate::server::github_cases::run_script;
+
+macro_rules! four_ways {
+    ($($case:ident)*) => {$(
+        mod $case {
+            four_ways!(@ $case: command_line role server actions);
+        }
+    )*};
+    (@ $case:ident: $($way:ident)*) => {$(
+        #[test]
+        #[ignore = "needs Terraform, python3, moto and providers"]
+        fn $way() {
+            super::run_case(stringify!($case), stringify!($way));
+        }
+    )*};
+}
+
+four_ways!(shared_state failing_hook forgotten_resource changed_output failed_dependency archive_file new_reader);
+four_ways!(moved_state new_state other_workspace terragrunt_unit state_in_checkout two_names partial_plan unsaved_state);
+
+fn run_case(case: &str, way: &str) {
+    run_script("four_ways.py", &[case, way, &S3Bucket::new().settings("@KEY")]);
+}
