@@ -2,10 +2,11 @@
 
 use crate::common::{
     files::write_program,
+    git::git,
     node_sandbox::{NODE, NodeSandbox},
     processes::CommandOutput,
+    test_key::KEY_FILE,
 };
-use std::process::Command;
 use suil_base::core::own_variables::{Inheritance, SETTINGS, private_variables};
 
 /// Creates a program that writes its environment into the file `$HOME/NAME` and then runs `rest`.
@@ -16,7 +17,7 @@ fn observer(sandbox: &NodeSandbox, name: &str, rest: &str) {
 
 /// Creates a workspace with a local node and a node reached over ssh, hooks, a stack and a layer, in a git repository.
 /// Every private setting has a value.
-fn sandbox() -> NodeSandbox {
+fn create_observed_workspace() -> NodeSandbox {
     let mut sandbox = NodeSandbox::new(&["demo"]);
     let bin = sandbox.path().join("bin").display().to_string();
     let real = "PATH=/usr/local/bin:/usr/bin:/bin exec git \"$@\"";
@@ -41,12 +42,9 @@ fn sandbox() -> NodeSandbox {
     sandbox.write("layers/stacks/kiln/base/main.tf", "");
     sandbox.write("layers/stacks/kiln/layers/harbor/x.tfvars", "");
     for words in [&["init", "--quiet"][..], &["add", "."], &["commit", "--quiet", "--message=one"]] {
-        let mut git = Command::new("git");
-        git.args(["-c", "user.name=t", "-c", "user.email=t@example.com", "-C"]).arg(sandbox.path()).args(words);
-        assert!(git.status().expect("git").success(), "{words:?}");
+        git(&sandbox.path(), words);
     }
-    let key = concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt");
-    let key = std::fs::read_to_string(key).expect("the demo key");
+    let key = std::fs::read_to_string(KEY_FILE).expect("the demo key");
     sandbox.write("key", &key);
     for name in private_variables() {
         let value = match name {
@@ -75,7 +73,7 @@ fn environment_of(sandbox: &NodeSandbox, name: &str) -> String {
 
 #[test]
 fn no_child_process_has_a_private_setting() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_observed_workspace();
     sandbox.apply(&["--confirm"]).expect(0);
     environment_of(&sandbox, "operation");
     let hook = environment_of(&sandbox, "batch-hook");
@@ -120,7 +118,7 @@ fn settings_that_children_inherit_are_no_secrets() {
 /// says so, on its own connection that ends with the session.
 #[test]
 fn the_ssh_agent_is_forwarded_for_the_person_alone() {
-    let sandbox = sandbox();
+    let sandbox = create_observed_workspace();
     sandbox.write("data/nodes/far.example.com.yaml", "role: far\ndeployment: {transport: openssh, ssh_persist: 60s}\n");
     observer(
         &sandbox,

@@ -1,6 +1,8 @@
 //! Tests links in a workspace or tree that lead to files outside it.
 
-use crate::common::{layer_sandbox::LayerSandbox, node_sandbox::NodeSandbox, processes::CommandOutput};
+use crate::common::{
+    layer_sandbox::LayerSandbox, node_sandbox::NodeSandbox, processes::CommandOutput, test_key::KEY_FILE,
+};
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -8,7 +10,7 @@ use std::path::Path;
 const NODE: &str = crate::common::node_sandbox::NODE;
 
 /// Creates a workspace with a module that copies `files/x` to the node, and a file beside the workspace.
-fn sandbox() -> NodeSandbox {
+fn create_copying_workspace() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["app"]);
     sandbox.module("app", "", "def resources(config):\n    return [file(\"@/x\", source = \"x\", mode = \"0644\")]\n");
     sandbox.write("modules/app/files/x", "");
@@ -35,7 +37,7 @@ fn refused(ran: &CommandOutput, link: &str) {
 
 #[test]
 fn a_link_of_a_module_reads_nothing_outside() {
-    let sandbox = sandbox();
+    let sandbox = create_copying_workspace();
     link(&sandbox, sandbox.path().join("../private/id"), "modules/app/files/x");
     let ran = sandbox.suil(&["plan", "--role", "demo"]);
     refused(&ran, "modules/app/files/x");
@@ -54,7 +56,7 @@ fn a_link_of_a_module_reads_nothing_outside() {
 /// suil does not hold files of more than 16 MiB in memory, so other code reads them.
 #[test]
 fn a_large_file_outside_is_not_read_either() {
-    let sandbox = sandbox();
+    let sandbox = create_copying_workspace();
     fs::File::create(sandbox.path().join("../private/large")).and_then(|file| file.set_len(40 << 20)).expect("a file");
     link(&sandbox, sandbox.path().join("../private/large"), "modules/app/files/x");
     refused(&sandbox.suil(&["plan", "--role", "demo"]), "modules/app/files/x");
@@ -62,9 +64,8 @@ fn a_large_file_outside_is_not_read_either() {
 
 #[test]
 fn a_template_does_not_show_the_environment_of_suil() {
-    let mut sandbox = sandbox();
-    let key = concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt");
-    sandbox.set("SUIL_AGE_KEY", &fs::read_to_string(key).expect("the demo key"));
+    let mut sandbox = create_copying_workspace();
+    sandbox.set("SUIL_AGE_KEY", &fs::read_to_string(KEY_FILE).expect("the demo key"));
     sandbox.module(
         "app",
         "",
@@ -84,9 +85,8 @@ fn a_template_does_not_show_the_environment_of_suil() {
 /// A copy of the key in the workspace is masked like every known secret.
 #[test]
 fn the_identities_are_masked() {
-    let mut sandbox = sandbox();
-    let key = concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt");
-    let key = fs::read_to_string(key).expect("the demo key");
+    let mut sandbox = create_copying_workspace();
+    let key = fs::read_to_string(KEY_FILE).expect("the demo key");
     sandbox.set("SUIL_AGE_KEY", &key);
     sandbox.write("modules/app/files/x", &key);
     let ran = sandbox.suil(&["plan", "--role", "demo"]).expect(0);
@@ -95,7 +95,7 @@ fn the_identities_are_masked() {
 
 #[test]
 fn links_of_data_and_facts_read_nothing_outside_and_those_inside_are_followed() {
-    let sandbox = sandbox();
+    let sandbox = create_copying_workspace();
     link(&sandbox, "../../shared.yaml", "data/nodes/second.yaml");
     sandbox.write("shared.yaml", "role: demo\n");
     sandbox.suil(&["validate"]).expect(0);

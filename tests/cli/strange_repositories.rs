@@ -1,10 +1,9 @@
 //! Repositories of other people may name programs for git to start. suil must not let git start them, but those of the
 //! user's own configuration must keep working.
 
-use crate::common::{files::write_program, git_sandbox::GitSandbox};
+use crate::common::{files::write_program, git::git, git_sandbox::GitSandbox};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 /// A program that creates a file when it runs, and copies its input to its output.
 struct Program(tempfile::TempDir);
@@ -39,14 +38,9 @@ fn a_folder_that_looks_like_a_repository_is_none() {
     let (sandbox, program) = (GitSandbox::below("work"), Program::new());
     sandbox.write(".gitattributes", "*.star filter=x\n");
     let work = sandbox.path();
-    let git = |words: &[&str]| {
-        let mut git = Command::new("git");
-        git.current_dir(&work).args(["-c", "user.name=t", "-c", "user.email=t@example.com"]).args(words);
-        assert!(git.output().expect("git").status.success(), "{words:?}");
-    };
-    git(&["init", "--quiet"]);
-    git(&["add", "--all", "--force"]);
-    git(&["commit", "--quiet", "--message=one"]);
+    git(&work, &["init", "--quiet"]);
+    git(&work, &["add", "--all", "--force"]);
+    git(&work, &["commit", "--quiet", "--message=one"]);
     for name in ["HEAD", "objects", "refs", "index"] {
         fs::rename(work.join(".git").join(name), work.join(name)).expect("moved");
     }

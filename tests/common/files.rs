@@ -5,6 +5,12 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+/// Reads a file of this repository. Unlike with `include_str!`, an edit of the file does not recompile the tests.
+pub fn read_repository_file(path: impl AsRef<Path>) -> String {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(path);
+    fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
 /// Writes a file below `root`, and creates its folders.
 pub fn write_file(root: &Path, path: &str, text: &str) {
     let path = root.join(path);

@@ -1,6 +1,7 @@
 //! The nodes of the fleet (`tests/fleet`), and a workspace for them.
 
 pub use crate::common::borrowed_nodes::{fleet_dir, node_address, run_on_console};
+use crate::common::files::write_file;
 use crate::common::processes::CommandOutput;
 use std::fs;
 use std::path::Path;
@@ -118,9 +119,7 @@ impl FleetWorkspace {
     }
 
     pub fn write(&self, path: &str, text: &str) {
-        let path = self.path().join(path);
-        fs::create_dir_all(path.parent().expect("a parent")).expect("a folder");
-        fs::write(path, text).expect("a file");
+        write_file(self.path(), path, text);
     }
 
     pub fn path(&self) -> &Path {

@@ -1,6 +1,8 @@
 //! A workspace in a git repository. suil runs in it without environment variables, without git configuration except the
 //! repository's own, and without a terminal.
 
+use crate::common::files::write_file;
+use crate::common::git::build_git_command;
 use crate::common::processes::CommandOutput;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -70,9 +72,7 @@ impl GitSandbox {
     }
 
     pub fn write(&self, path: &str, text: &str) {
-        let path = self.path().join(path);
-        fs::create_dir_all(path.parent().expect("a parent")).expect("folders");
-        fs::write(path, text).expect("a file");
+        write_file(&self.path(), path, text);
     }
 
     pub fn remove(&self, path: &str) {
@@ -85,11 +85,10 @@ impl GitSandbox {
     }
 
     pub fn git(&self, args: &[&str]) -> String {
-        let mut command = self.sealed("git", &self.repository());
-        command.args(["-c", "user.name=t", "-c", "user.email=t@example.com"]).args(args);
-        let ran = run(command);
-        assert_eq!(ran.status, 0, "git {args:?}: {}", ran.stderr);
-        ran.stdout
+        let mut command = build_git_command(&self.repository(), args);
+        // The same git that suil finds in this sandbox.
+        command.env("PATH", "/usr/bin:/bin").env("GIT_CEILING_DIRECTORIES", self.folder.path());
+        run(command).expect(0).stdout
     }
 
     pub fn suil(&self, args: &[&str]) -> CommandOutput {
@@ -97,7 +96,7 @@ impl GitSandbox {
     }
 
     pub fn suil_in(&self, folder: &Path, args: &[&str]) -> CommandOutput {
-        let mut command = self.sealed(env!("CARGO_BIN_EXE_suil"), folder);
+        let mut command = self.sealed(folder);
         command.args(args).envs(self.variables.iter().cloned());
         run(command)
     }
@@ -108,8 +107,8 @@ impl GitSandbox {
         self.suil(&[&["diff", "--output", "json"], args].concat()).expect(0)
     }
 
-    fn sealed(&self, program: &str, folder: &Path) -> Command {
-        let mut command = Command::new(program);
+    fn sealed(&self, folder: &Path) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_suil"));
         command
             .current_dir(folder)
             .env_clear()

@@ -1,7 +1,7 @@
 //! A tree of Terraform layers in its own folder.
 
 use crate::common::{
-    files::write_program,
+    files::{write_file, write_program},
     processes::{CommandOutput, QUICK_TERRAFORM},
 };
 use std::fs;
@@ -33,9 +33,7 @@ impl LayerSandbox {
     }
 
     pub fn write(&self, path: &str, text: &str) {
-        let path = self.path(path);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
-        fs::write(path, text).expect("a file");
+        write_file(self.folder.path(), path, text);
     }
 
     pub fn read(&self, path: &str) -> String {

@@ -2,7 +2,7 @@
 //! and without root, even if root runs the tests.
 
 use crate::common::{
-    files::copy_program,
+    files::{copy_program, write_file},
     processes::{CommandOutput, QUICK_TERRAFORM},
 };
 use serde_json::Value;
@@ -56,9 +56,7 @@ impl NodeSandbox {
     }
 
     pub fn write(&self, path: &str, text: &str) {
-        let path = self.path().join(path);
-        fs::create_dir_all(path.parent().expect("a parent")).expect("folders");
-        fs::write(path, text).expect("a file");
+        write_file(&self.path(), path, text);
     }
 
     pub fn path(&self) -> PathBuf {

@@ -1,7 +1,7 @@
 //! A folder to run suil in, without the settings of this machine.
 
 use crate::common::{
-    files::copy_from_repository,
+    files::{copy_from_repository, write_file},
     processes::{CommandOutput, QUICK_TERRAFORM},
 };
 use std::fs;
@@ -47,9 +47,7 @@ impl Sandbox {
     }
 
     pub fn write(&self, path: &str, text: &str) {
-        let path = self.path().join(path);
-        fs::create_dir_all(path.parent().expect("a parent")).expect("folders");
-        fs::write(path, text).expect("a file");
+        write_file(&self.path(), path, text);
     }
 
     pub fn set(mut self, name: &str, value: &str) -> Sandbox {

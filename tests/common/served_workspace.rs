@@ -1,6 +1,7 @@
 //! A workspace with everything that the server shows: nodes, stacks, runs, locks, drift.
 
 use crate::common::files::{copy_from_repository, write_file};
+use crate::common::git::git;
 use chrono::{DateTime, TimeDelta, Utc};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -151,19 +152,12 @@ fn stacks(stage: &ServedWorkspace) {
 
 /// Creates a repository with one commit and these tags.
 fn tagged(folder: &Path, tags: &[&str]) {
-    let git = |args: &[&str]| {
-        let mut command = std::process::Command::new("git");
-        command.args(["-c", "user.name=a", "-c", "user.email=a@b"]).args(args).env("GIT_CONFIG_GLOBAL", "/dev/null");
-        let output = command.output().expect("git");
-        assert!(output.status.success(), "{args:?}: {output:?}");
-        String::from_utf8_lossy(&output.stdout).trim().to_owned()
-    };
-    let path = folder.to_string_lossy().into_owned();
-    git(&["init", "--quiet", "--bare", &path]);
-    let tree = git(&["-C", &path, "hash-object", "-t", "tree", "-w", "--stdin"]);
-    let commit = git(&["-C", &path, "commit-tree", "-m", "first", &tree]);
+    std::fs::create_dir_all(folder).expect("a folder");
+    git(folder, &["init", "--quiet", "--bare"]);
+    let tree = git(folder, &["hash-object", "-t", "tree", "-w", "--stdin"]);
+    let commit = git(folder, &["commit-tree", "-m", "first", tree.trim()]);
     for tag in tags {
-        git(&["-C", &path, "tag", tag, &commit]);
+        git(folder, &["tag", tag, commit.trim()]);
     }
 }
 

@@ -1,6 +1,8 @@
 //! Tests of the catalogue that the conformance corpus does not cover: lookups and order, selection, explanations,
 //! rebuilding, lists. Each test makes its own workspace.
 
+use super::user_cases::expected_answer::create_case_workspace;
+use crate::common::sandbox::Sandbox;
 use std::fs;
 use std::path::Path;
 use suil_base::core::{Mask, PlainValue, Problem, Problems};
@@ -15,11 +17,11 @@ hierarchy:
   - nodes/{node}.yaml
 ";
 
-struct Sandbox(tempfile::TempDir);
+struct TestWorkspace(Sandbox);
 
-impl Sandbox {
-    fn new(files: &[(&str, &str)]) -> Sandbox {
-        let sandbox = Sandbox(tempfile::tempdir().expect("folder"));
+impl TestWorkspace {
+    fn new(files: &[(&str, &str)]) -> TestWorkspace {
+        let sandbox = TestWorkspace(Sandbox::new());
         if !files.iter().any(|(path, _)| *path == "data/common.yaml") {
             sandbox.write("data/common.yaml", COMMON);
         }
@@ -28,34 +30,16 @@ impl Sandbox {
     }
 
     /// Creates the input of a case, with a folder for every module that it names.
-    fn case(name: &str, modules: &[&str]) -> Sandbox {
-        let input = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/cases/open").join(name).join("input");
-        let sandbox = Sandbox(tempfile::tempdir().expect("folder"));
-        let mut open = vec![input.clone()];
-        while let Some(folder) = open.pop() {
-            for entry in fs::read_dir(folder).expect("folder") {
-                let path = entry.expect("entry").path();
-                match path.is_dir() {
-                    true => open.push(path),
-                    false => {
-                        let rel = path.strip_prefix(&input).expect("below").to_string_lossy().into_owned();
-                        sandbox.write(&rel, &fs::read_to_string(&path).expect("text"));
-                    }
-                }
-            }
-        }
-        modules.iter().for_each(|module| sandbox.write(&format!("modules/{module}/requires.yaml"), ""));
-        sandbox
+    fn case(name: &str, modules: &[&str]) -> TestWorkspace {
+        TestWorkspace(create_case_workspace(name, modules))
     }
 
     fn write(&self, path: &str, text: &str) {
-        let path = self.0.path().join(path);
-        fs::create_dir_all(path.parent().expect("folder")).expect("folder");
-        fs::write(path, text).expect("file");
+        self.0.write(path, text);
     }
 
     fn open(&self) -> Result<Workspace, Problems> {
-        Workspace::open(self.0.path())
+        Workspace::open(&self.0.path())
     }
 
     fn build(&self, selection: &NodeSelection) -> Result<Catalogue, Problems> {
@@ -108,7 +92,7 @@ fn wanted(case: &str) -> PlainValue {
 
 #[test]
 fn case_l01_lookups_are_sorted_spliced_and_filtered() {
-    let sandbox = Sandbox::case("L01-lookup-order-family-self", &["net", "lb", "nginx"]);
+    let sandbox = TestWorkspace::case("L01-lookup-order-family-self", &["net", "lb", "nginx"]);
     let catalogue = sandbox.good(&all());
     for (key, want) in
         wanted("L01-lookup-order-family-self").get("values").and_then(PlainValue::as_map).expect("values")
@@ -120,7 +104,7 @@ fn case_l01_lookups_are_sorted_spliced_and_filtered() {
 
 #[test]
 fn case_l02_a_lookup_sees_every_node_whatever_is_selected() {
-    let sandbox = Sandbox::case("L02-lookup-with-limited-targets", &["net", "lb", "nginx"]);
+    let sandbox = TestWorkspace::case("L02-lookup-with-limited-targets", &["net", "lb", "nginx"]);
     for selection in [NodeSelection::node("lb-1.example.net"), NodeSelection::role("lb"), all()] {
         let catalogue = sandbox.good(&selection);
         for (path, want) in
@@ -139,7 +123,7 @@ fn case_l02_a_lookup_sees_every_node_whatever_is_selected() {
 
 #[test]
 fn case_l04_typing_mistakes_are_listed_in_one_go() {
-    let sandbox = Sandbox::case("L04-typos", &[]);
+    let sandbox = TestWorkspace::case("L04-typos", &[]);
     for number in 1..=8 {
         let text = fs::read_to_string(sandbox.0.path().join(format!("bad/{number}.yaml"))).expect("input");
         sandbox.write(&format!("data/nodes/n{number}.example.net.yaml"), &text);
@@ -162,7 +146,7 @@ fn case_l04_typing_mistakes_are_listed_in_one_go() {
 
 #[test]
 fn case_l04_a_selection_that_matches_nothing_is_an_error() {
-    let sandbox = Sandbox::case("L04-typos", &[]);
+    let sandbox = TestWorkspace::case("L04-typos", &[]);
     sandbox.write("data/nodes/web-1.example.net.yaml", "role: web\n");
     assert!(sandbox.bad(&NodeSelection::node("wbe-1.example.net")).contains("did you mean `web-1.example.net`?"));
     assert!(sandbox.bad(&NodeSelection::role("wbe")).contains("did you mean `web`?"));
@@ -174,8 +158,8 @@ fn case_l04_a_selection_that_matches_nothing_is_an_error() {
 }
 
 /// Creates the table of case L05 as a workspace.
-fn l05(requires: &str, role: &str, node: &str, probed: bool) -> Sandbox {
-    let sandbox = Sandbox::new(&[
+fn l05(requires: &str, role: &str, node: &str, probed: bool) -> TestWorkspace {
+    let sandbox = TestWorkspace::new(&[
         ("data/roles/r.yaml", &format!("modules: [{role}]\n")),
         ("data/nodes/n.yaml", &format!("role: r\nmodules: [{node}]\n")),
     ]);
@@ -219,7 +203,7 @@ fn case_l05_modules_are_ordered_and_a_cycle_is_spelled_out() {
 /// The correct value of the conformance case 219, with its keys declared as modules.
 #[test]
 fn a_tag_means_the_same_at_every_depth() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         (
             "modules/sand/data/main.yaml",
             "surf: {list: [sand], map: {a: sand}}\nshared: [sand]\nother: [sand]\nthird: {l: [sand]}\n",
@@ -241,7 +225,7 @@ fn a_tag_means_the_same_at_every_depth() {
 
 #[test]
 fn a_fresh_probe_rebuilds_one_node_with_its_os_layers() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/a/requires.yaml", "requires: [b]\n"),
         ("modules/b/data/os/debian/12.yaml", "b: {pkg: libb}\n"),
         ("data/os/debian/12.yaml", "a: {os: [debian]}\n"),
@@ -266,7 +250,7 @@ fn a_fresh_probe_rebuilds_one_node_with_its_os_layers() {
 
 #[test]
 fn a_lookup_is_the_same_whoever_was_probed() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/a/requires.yaml", "requires: [b]\n"),
         ("modules/b/data/main.yaml", "b: {port: 1}\n"),
         ("data/roles/r.yaml", "modules: [a]\na: {ports: !LOOKUP {field: b.port, format: '{node} {value}'}}\n"),
@@ -281,7 +265,7 @@ fn a_lookup_is_the_same_whoever_was_probed() {
 
 #[test]
 fn a_lookup_of_a_lookup_names_both_places() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/a/requires.yaml", ""),
         ("data/roles/r.yaml", "modules: [a]\na:\n  first: !LOOKUP {field: role}\n  second: !LOOKUP {field: a.first}\n"),
         ("data/nodes/n.yaml", "role: r\n"),
@@ -293,7 +277,7 @@ fn a_lookup_of_a_lookup_names_both_places() {
 
 #[test]
 fn a_lookup_that_may_find_nothing_gives_an_empty_list() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/a/requires.yaml", ""),
         (
             "data/roles/r.yaml",
@@ -306,7 +290,7 @@ fn a_lookup_that_may_find_nothing_gives_an_empty_list() {
 
 #[test]
 fn a_lookup_alone_on_its_node_finds_no_other() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/a/requires.yaml", ""),
         ("data/roles/r.yaml", "modules: [a]\na: {ip: 1, peers: !LOOKUP {field: a.ip, self: exclude}}\n"),
         ("data/nodes/n.yaml", "role: r\n"),
@@ -317,7 +301,7 @@ fn a_lookup_alone_on_its_node_finds_no_other() {
 
 #[test]
 fn facts_can_be_looked_up() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/a/requires.yaml", ""),
         ("data/roles/r.yaml", "modules: [a]\na: {ips: !LOOKUP {field: net.eth0.ips, from: facts, ip: v4}}\n"),
         ("data/nodes/n1.yaml", "role: r\n"),
@@ -329,7 +313,7 @@ fn facts_can_be_looked_up() {
 
 #[test]
 fn an_explanation_names_every_layer_that_touched_the_key() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/a/data/main.yaml", "a: {port: 80, list: [x]}\n"),
         ("data/roles/r.yaml", "modules: [a]\na:\n  port: 81\n  list: !append [y]\n"),
         ("data/nodes/n.yaml", "role: r\na:\n  list: !replace [z, !LOOKUP {field: a.port}]\n"),
@@ -372,7 +356,7 @@ fn an_explanation_names_every_layer_that_touched_the_key() {
 
 #[test]
 fn deployment_keys_are_checked_with_their_places() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("data/common.yaml", &format!("deployment: {{ssh_prot: 22}}\n{COMMON}")),
         ("data/roles/r.yaml", "deployment: {ssh_port: 70000, transport: ssh, connect_timeout: 10s, sudo: doas}\n"),
         ("data/nodes/n1.yaml", "role: r\n"),
@@ -399,7 +383,7 @@ fn settings_reveal_the_secrets_of_the_connection() {
         Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/conformance/suil/cases/513-secret-in-deployment/workspace");
     let identity = root.join("../../../keys/TEST-ONLY-identity.txt");
     let text = fs::read_to_string(root.join("data/common.yaml")).expect("common").replace("ssh_password", "ssh_user2");
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("data/common.yaml", &text.replace("  ssh_user: diver\n", "").replace("ssh_user2", "ssh_user")),
         ("data/roles/r.yaml", ""),
         ("data/nodes/n.yaml", "role: r\n"),
@@ -417,7 +401,7 @@ fn settings_reveal_the_secrets_of_the_connection() {
 
 #[test]
 fn lists_show_roles_nodes_and_modules() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         (
             "modules.yaml",
             "repos: [{repo: local, modules: [a, b]}, {repo: 'https://modules.invalid/x', modules: {far: '1.0'}}]\n",
@@ -458,14 +442,14 @@ fn lists_show_roles_nodes_and_modules() {
 
 #[test]
 fn a_role_that_does_not_exist_is_named_where_a_node_names_it() {
-    let sandbox = Sandbox::new(&[("data/roles/web.yaml", ""), ("data/nodes/n.yaml", "# x\nrole: wbe\n")]);
+    let sandbox = TestWorkspace::new(&[("data/roles/web.yaml", ""), ("data/nodes/n.yaml", "# x\nrole: wbe\n")]);
     let found = sandbox.bad(&all());
     assert!(found.contains("data/nodes/n.yaml:2:7") && found.contains("did you mean `web`?"), "{found}");
 }
 
 #[test]
 fn a_node_without_a_role_is_left_out_of_a_role_run() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("data/roles/web.yaml", ""),
         ("data/nodes/n1.yaml", "role: web\n"),
         ("data/nodes/n2.yaml", "deployment: {ssh_host: x}\n"),
@@ -479,7 +463,7 @@ fn a_node_without_a_role_is_left_out_of_a_role_run() {
 
 #[test]
 fn a_workspace_is_validated_whole() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/nginx/requires.yaml", ""),
         ("modules/nginx/data/os/suse/15.yaml", "nignx: {a: 1}\n"),
         ("data/modules/nignx.yaml", "nginx: {a: 1}\n"),
@@ -506,7 +490,7 @@ fn a_workspace_is_validated_whole() {
 
 #[test]
 fn a_sound_workspace_has_no_problems() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/nginx/data/main.yaml", "nginx: {a: 1}\n"),
         ("data/modules/nginx.yaml", "nginx: {b: 1}\n"),
         ("data/os/debian/12.yaml", "nginx: {c: 1}\n"),
@@ -521,7 +505,7 @@ fn a_sound_workspace_has_no_problems() {
 /// A program wrote the facts, so only `true` and `false` are booleans there, and a key `n` stays a string.
 #[test]
 fn a_lookup_reads_facts_as_they_were_written() {
-    let sandbox = Sandbox::new(&[
+    let sandbox = TestWorkspace::new(&[
         ("modules/a/requires.yaml", ""),
         ("modules/b/requires.yaml", ""),
         ("data/roles/r.yaml", "modules: [a, b]\n"),
@@ -539,8 +523,8 @@ fn a_lookup_reads_facts_as_they_were_written() {
 
 /// The facts of the module `infra`: the outputs of each layer, whose names may contain dots, and which outputs are
 /// sensitive.
-fn layers(field: &str) -> Sandbox {
-    Sandbox::new(&[
+fn layers(field: &str) -> TestWorkspace {
+    TestWorkspace::new(&[
         ("modules/a/requires.yaml", ""),
         ("modules/infra/requires.yaml", ""),
         ("data/roles/r.yaml", &format!("modules: [a]\na: {{x: !LOOKUP {{field: infra.{field}, from: facts}}}}\n")),
@@ -586,7 +570,7 @@ fn a_layer_or_an_output_that_is_misspelt_is_guessed() {
 }
 
 /// Returns which nodes wait for which, as `reader < provider field`.
-fn waits(sandbox: &Sandbox) -> (Vec<String>, Option<String>) {
+fn waits(sandbox: &TestWorkspace) -> (Vec<String>, Option<String>) {
     use suil_hosts::catalogue::fact_dependency;
     let workspace = sandbox.open().expect("workspace");
     let needs =

@@ -1,6 +1,10 @@
 //! Tests the tags that read final values: lookups with `fields` and `same`, `!TEXT` and `!FILE`.
 
-use crate::common::{git_sandbox::GitSandbox, sandbox::Sandbox};
+use crate::common::{
+    git_sandbox::GitSandbox,
+    sandbox::Sandbox,
+    test_key::{IDENTITY, RECIPIENT},
+};
 use serde_json::{Value, json};
 
 const PROBE: &str = "facts:
@@ -150,10 +154,7 @@ fn explain_names_the_source_of_each_item() {
 
 #[test]
 fn a_text_with_a_secret_is_a_secret() {
-    let identities = include_str!("../cases/keys/test-identities.txt");
-    let word = |start| identities.split_whitespace().find(|word| word.starts_with(start)).expect("a key");
-    let sandbox =
-        create_sandbox("").set("SUIL_AGE_KEY", word("AGE-SECRET-KEY-1")).set("SUIL_AGE_RECIPIENT", word("age1"));
+    let sandbox = create_sandbox("").set("SUIL_AGE_KEY", IDENTITY).set("SUIL_AGE_RECIPIENT", RECIPIENT);
     let [part, whole] = ["canary", "db://canary@r"].map(|text| sandbox.run(&["encrypt", text]).expect(0).stdout);
     let data = format!(
         "site: fra\nmodules: [reader]\nreader:\n  part: {part}  whole: {whole}  it: !TEXT 'db://{{reader.part}}@{{suil.node}}'\n"

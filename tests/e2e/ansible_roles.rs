@@ -1,7 +1,7 @@
 //! The drafts of roles, compared with the real Ansible.
 
 use crate::common::fleet::{FleetWorkspace, fleet_dir, install_package, node_address, run_on_node};
-use crate::common::{processes::CommandOutput, sandbox::Sandbox};
+use crate::common::{files::read_repository_file, processes::CommandOutput, sandbox::Sandbox};
 use std::process::{Command, Stdio};
 
 /// A repository of `tests/ansible_repositories/` whose only host is a node of the fleet, and its workspace.
@@ -51,7 +51,7 @@ fn the_example_of_the_manual_has_an_empty_plan_once_its_todo_is_done() {
     let moved = MovedRepository::import("shop", "web-01", "debian1");
     moved.run_ansible(&[]);
     moved.suil.apply("web-01", 3);
-    let page = include_str!("../../docs/migrate/ansible.md");
+    let page = read_repository_file("docs/migrate/ansible.md");
     let done = page
         .split("```python\n")
         .find_map(|block| block.split_once("```").filter(|_| block.starts_with("    key = ")))

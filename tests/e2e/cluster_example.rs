@@ -1,5 +1,6 @@
 //! Runs the example of `docs/hosts/cluster-example.md`, and facts that a run changes.
 
+use crate::common::files::read_repository_file;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 use crate::manual::readme_commands::fences;
 
@@ -8,7 +9,7 @@ const FRONT: &str = "debian1";
 /// A fresh clone with the files of the page.
 fn clone_example(backends: &[&str]) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[]);
-    for fence in fences(include_str!("../../docs/hosts/cluster-example.md")) {
+    for fence in fences(&read_repository_file("docs/hosts/cluster-example.md")) {
         let (_, path) = fence.info.split_once(' ').expect("a path");
         workspace.write(path, &(fence.body.join("\n") + "\n"));
     }

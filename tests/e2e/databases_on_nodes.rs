@@ -2,6 +2,7 @@
 
 use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
+use crate::common::test_key::{KEY_FILE, RECIPIENT};
 
 const NODES: [&str; 2] = ["debian7", "debian8"];
 
@@ -15,8 +16,7 @@ fn encrypt(workspace: &FleetWorkspace, text: &str) -> String {
 }
 
 fn suil(workspace: &FleetWorkspace, args: &[&str]) -> CommandOutput {
-    let key = concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt");
-    CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", key).output().expect("suil runs"))
+    CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", KEY_FILE).output().expect("suil runs"))
 }
 
 #[test]
@@ -24,8 +24,7 @@ fn suil(workspace: &FleetWorkspace, args: &[&str]) -> CommandOutput {
 fn database_servers_serve_their_users_and_a_second_run_finds_nothing_to_do() {
     let workspace = FleetWorkspace::new(&NODES);
     let common = workspace.read("data/common.yaml");
-    let recipient = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
-    workspace.write("data/common.yaml", &format!("{common}recipients: [{recipient}]\n"));
+    workspace.write("data/common.yaml", &format!("{common}recipients: [{RECIPIENT}]\n"));
     let password = encrypt(&workspace, "a 'secret' one");
     workspace.role(&format!(
         "modules: []\n\

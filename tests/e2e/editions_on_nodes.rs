@@ -2,9 +2,9 @@
 
 use crate::common::fleet::{FleetWorkspace, install_package, node_address, run_on_node};
 use crate::common::processes::CommandOutput;
+use crate::common::test_key::{KEY_FILE, RECIPIENT};
 
 const NODE: &str = "debian1";
-const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 
 fn create_workspace() -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
@@ -62,8 +62,7 @@ fn a_file_keeps_its_owner_also_if_a_package_brings_it_but_not_with_a_secret() {
     let workspace = create_workspace();
     choose_edition_2(&workspace);
     let run_with_key = |args: &[&str]| {
-        let key = concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt");
-        CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", key).output().expect("suil runs"))
+        CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", KEY_FILE).output().expect("suil runs"))
             .expect(0)
     };
     let token = run_with_key(&["encrypt", "a-long-token"]).stdout;

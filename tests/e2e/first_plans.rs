@@ -3,17 +3,17 @@
 use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
 use crate::common::terminal::TerminalSession;
+use crate::common::test_key::{KEY_FILE, RECIPIENT};
 use crate::manual::readme_commands::matches;
 use std::process::Command;
 
 const NODE: &str = "debian1";
-const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 /// It begins like the name of a package, which must stay readable.
 const PASSWORD: &str = "redis-pw-1";
 
 fn build_command(workspace: &FleetWorkspace, args: &[&str]) -> Command {
     let mut command = workspace.command(args);
-    command.env("SUIL_AGE_KEY_FILE", concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt"));
+    command.env("SUIL_AGE_KEY_FILE", KEY_FILE);
     command.envs([("SUIL_AGE_RECIPIENT", RECIPIENT), ("PAGER", ""), ("NO_COLOR", "1")]).env("HOME", workspace.path());
     command
 }

@@ -2,10 +2,9 @@
 //!
 //! The fences are those of `manual/readme_commands.rs`. The test answers each question that the page shows.
 
-use crate::common::files::write_program;
+use crate::common::files::{read_repository_file, write_program};
 use crate::common::fleet::{QUICK_EXCHANGE, fleet_dir, node_address, run_on_node};
 use crate::common::terminal::TerminalSession;
-use crate::manual::read_page;
 use crate::manual::readme_commands::{commands, fences, matches};
 use std::fs;
 use std::path::PathBuf;
@@ -30,7 +29,7 @@ fn the_first_server_works_as_its_page_shows() {
 #[ignore = "needs the fleet"]
 fn the_example_of_the_readme_gives_the_plan_that_it_shows() {
     let init = format!("suil init servers --host root@{ADDRESS}");
-    assert!(read_page("README.md").contains(&init));
+    assert!(read_repository_file("README.md").contains(&init));
     let mut user = NewUser::new();
     user.type_command(&format!("ssh -o StrictHostKeyChecking=accept-new root@{ADDRESS} true && {init}"), &[]);
     user.folder.push("servers");
@@ -62,7 +61,7 @@ impl NewUser {
     /// Writes the files of a page, and types the commands of its fences of this `kind`.
     fn follow_page(&mut self, page: &str, kind: &str) {
         let key = fs::read_to_string(fleet_dir().join("key.pub")).expect("a key");
-        let fences = fences(&read_page(page));
+        let fences = fences(&read_repository_file(page));
         assert!(fences.iter().any(|fence| fence.info == kind), "{page} has no commands");
         let mut wrong = String::new();
         for fence in fences {

@@ -5,6 +5,7 @@
 use crate::common::{
     files::write_program,
     node_sandbox::{give_to_nobody, suil_binary},
+    test_key::{IDENTITY, RECIPIENT},
 };
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -16,8 +17,6 @@ use std::process::{Command, Stdio};
 use tempfile::TempDir;
 
 const NOBODY: u32 = 65534;
-const IDENTITY: &str = "AGE-SECRET-KEY-12GYFDP8EJUL8X9LYVLFEDFMTRPFRA8EF9U5LW70KL0UJL3R60FPSCTX67M";
-const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 const SECRET: &str = "canary-of-ci";
 
 /// A developer's clone, a forge, runners and nodes.

@@ -1,6 +1,7 @@
 //! The parts of pages between `<!-- generated: NAME -->` and `<!-- end -->`. `BLESS=1 cargo test generated_parts::` writes them.
 
-use super::{ROOT, list_kinds, list_pages, read_page, read_prose, split_sections, to_anchor};
+use super::{ROOT, list_kinds, list_pages, read_prose, split_sections, to_anchor};
+use crate::common::files::read_repository_file;
 use crate::common::sandbox::Sandbox;
 use regex::{Captures, Regex};
 use serde_json::Value;
@@ -19,7 +20,7 @@ fn the_generated_parts_are_up_to_date() {
     let part = Regex::new(r"(?s)<!-- generated: (\w+) -->.*?<!-- end -->").expect("a pattern");
     let mut stale = Vec::new();
     for page in list_pages(Path::new("docs")) {
-        let text = read_page(&page);
+        let text = read_repository_file(&page);
         let wanted = part.replace_all(&text, |found: &Captures| {
             let content = match &found[1] {
                 "contents" => format_contents(&page),

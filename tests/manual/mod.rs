@@ -8,14 +8,10 @@ mod page_structure; // links, tables and the index
 pub mod readme_commands; // the commands that README.md shows
 mod reference_examples; // the example of each kind and of each stock module
 
+use crate::common::files::read_repository_file;
 use std::path::{Path, PathBuf};
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
-
-pub fn read_page(path: impl AsRef<Path>) -> String {
-    let path = Path::new(ROOT).join(path);
-    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
-}
 
 /// The kinds of resources, and `tree`, which module code turns into files and directories.
 fn list_kinds() -> impl Iterator<Item = &'static str> {
@@ -47,7 +43,7 @@ pub fn list_all_pages() -> Vec<PathBuf> {
 
 /// The text of a page with empty lines in place of its code blocks.
 fn read_prose(path: &Path) -> String {
-    let text = read_page(path);
+    let text = read_repository_file(path);
     let mut in_code = false;
     let lines = text.lines().map(|line| {
         let fence = line.trim_start().starts_with("```");

@@ -1,6 +1,7 @@
 //! Keeps the manual short, and the guides rich in examples. `--nocapture` prints the figures.
 
-use super::{list_pages, read_page};
+use super::list_pages;
+use crate::common::files::read_repository_file;
 use regex::Regex;
 use std::path::Path;
 
@@ -14,7 +15,7 @@ fn the_manual_is_short_and_its_guides_have_examples() {
     let example = Regex::new(r"(?ms)^ *```.*?^ *```").expect("a pattern");
     let (mut words, mut guide_words, mut guide_examples) = (0, 0, 0);
     for page in list_pages(Path::new("docs")) {
-        let text = unseen.replace_all(&read_page(&page), "").into_owned();
+        let text = unseen.replace_all(&read_repository_file(&page), "").into_owned();
         let prose = example.replace_all(&text, "");
         let count = prose.split_whitespace().filter(|word| word.contains(char::is_alphanumeric)).count();
         words += count;

@@ -10,8 +10,9 @@
 
 mod example_servers; // the nodes for `<!-- examples: server -->`
 
-use crate::common::files::{copy_from_repository, write_program};
-use crate::manual::{list_all_pages, read_page};
+use crate::common::files::{copy_from_repository, read_repository_file, write_program};
+use crate::common::git::git;
+use crate::manual::list_all_pages;
 use example_servers::ExampleServers;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -34,7 +35,7 @@ pub struct Fence {
 #[test]
 fn every_page_with_commands_says_where_they_run() {
     for page in list_all_pages() {
-        let text = read_page(&page);
+        let text = read_repository_file(&page);
         if fences(&text).iter().any(|fence| fence.info == "console") {
             assert!(
                 find_place(&text).is_some_and(|place| PLACES.contains(&place)),
@@ -69,7 +70,7 @@ fn check_pages(is_wanted: impl Fn(&Path) -> bool, places: &[&str]) {
         |page: &str| selection.as_ref().is_none_or(|words| words.split(',').any(|word| page.contains(word)));
     let (mut checked, mut wrong) = (0, Vec::new());
     for page in list_all_pages().iter().filter(|page| is_wanted(page)) {
-        let (text, page) = (read_page(page), page.display().to_string());
+        let (text, page) = (read_repository_file(page), page.display().to_string());
         let Some(place) = find_place(&text).filter(|place| places.contains(place) && is_selected(&page)) else {
             continue;
         };
@@ -172,10 +173,9 @@ fn copy_examples(stage: &Path, demo: &str) -> (PathBuf, PathBuf) {
     fs::write(&role, text).expect("the role");
 
     // A clone is a git repository.
-    for args in ["init -q", "add .", "-c user.name=a -c user.email=a@example.com commit -qm begin"] {
-        let git = Command::new("git").args(args.split(' ')).current_dir(&sandbox).status().expect("git");
-        assert!(git.success(), "git {args}");
-    }
+    git(&sandbox, &["init", "-q"]);
+    git(&sandbox, &["add", "."]);
+    git(&sandbox, &["commit", "-qm", "begin"]);
     (sandbox, tools)
 }
 

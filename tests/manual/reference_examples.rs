@@ -1,6 +1,7 @@
 //! Evaluates the examples of kinds and stock modules for a Debian node, without a connection.
 
-use super::{list_kinds, list_pages, read_page, split_sections};
+use super::{list_kinds, list_pages, split_sections};
+use crate::common::files::read_repository_file;
 use crate::common::sandbox::Sandbox;
 use crate::manual::readme_commands::fences;
 use regex::Regex;
@@ -13,7 +14,8 @@ const SSH_KEY: &str = "AAAAC3NzaC1lZDI1NTE5AAAAIDhcmFrO0b3xHRZpcP2CYzpUZlF1c0V5h
 
 #[test]
 fn each_kind_has_a_heading_with_a_valid_example_and_all_its_attributes() {
-    let pages: Vec<String> = list_pages(Path::new("docs/reference/resources")).iter().map(read_page).collect();
+    let pages: Vec<String> =
+        list_pages(Path::new("docs/reference/resources")).iter().map(read_repository_file).collect();
     let sections: BTreeMap<&str, &str> = pages.iter().flat_map(|page| split_sections(page)).collect();
     let sandbox = Sandbox::copy("data-example");
     let call = Regex::new(r"(?s)^(?:(\w+) = )?(.*)").expect("a pattern");
@@ -48,7 +50,7 @@ fn each_stock_module_has_a_page_with_a_valid_example_and_its_fields() {
     let sandbox = sandbox.input("");
     let top_key = Regex::new(r"(?m)^(\w+):").expect("a pattern");
     for name in stock_modules().map(|folder| folder.name) {
-        let page = read_page(format!("docs/reference/modules/{name}.md"));
+        let page = read_repository_file(format!("docs/reference/modules/{name}.md"));
         assert!(page.contains("<!-- generated: fields -->"), "the page of `{name}` has no fields");
         let mut data = first_example(&page, "yaml").replace("!ENC[…]", secret.trim()).replace("AAAA…", SSH_KEY);
         assert!(data.contains(&name), "`{name}` has no example");

@@ -1,11 +1,12 @@
 //! Modules of other repositories: `suil install` and `suil update`, and how other commands treat installed modules.
 
+use crate::common::git::git;
 use crate::common::processes::CommandOutput;
 use crate::common::sandbox::Sandbox;
 use std::fs;
 use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 use suil_base::core::digest;
 
@@ -83,14 +84,6 @@ impl Installation {
         let folders = fs::read_dir(self.sandbox.path().join(".suil/modules/hello")).expect("installed").flatten();
         folders.map(|entry| entry.path()).find(|path| path.is_dir()).expect("a version")
     }
-}
-
-fn git(folder: &Path, args: &[&str]) -> String {
-    let who = ["-c", "user.name=t", "-c", "user.email=t@example.com", "-c", "protocol.file.allow=always"];
-    let mut command = Command::new("git");
-    command.args(who).args(args).current_dir(folder).env("GIT_CONFIG_GLOBAL", "/dev/null");
-    let done = CommandOutput::from(command.output().expect("git")).expect(0);
-    done.stdout
 }
 
 #[test]

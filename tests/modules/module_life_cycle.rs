@@ -4,6 +4,7 @@ mod quoted_values;
 
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_sshd};
 use crate::common::processes::CommandOutput;
+use crate::common::test_key::{KEY_FILE, RECIPIENT};
 use suil_base::core::PlainValue;
 
 const DEBIAN_12: &str = "debian1";
@@ -26,7 +27,6 @@ own -type f ! -regex '/etc/\(passwd\|g?shadow\|group\|sub.id\|mailcap\|shells\)'
 cat /etc/passwd /etc/shadow; cut -d : -f 1-3 /etc/group
 systemctl list-units --plain --no-legend --state running,waiting,listening --type service,timer,socket | cut -d ' ' -f 1 | grep -v '^user@\|^systemd-.*d.service'
 ss -Hltn | awk '{ sub(/.*:/, "port ", $4); print $4 }'"#;
-const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 
 macro_rules! life_cycles_on {
     ($node:ident: $($case:ident)*) => {$(
@@ -162,8 +162,7 @@ fn expect_empty_plan(node: &str, workspace: &FleetWorkspace, name: &str) {
 }
 
 fn run_suil(workspace: &FleetWorkspace, args: &[&str]) -> CommandOutput {
-    let key = concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt");
-    CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", key).output().expect("suil runs"))
+    CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", KEY_FILE).output().expect("suil runs"))
 }
 
 fn encrypt_secrets(workspace: &FleetWorkspace, data: &str) -> String {

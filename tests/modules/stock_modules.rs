@@ -1,5 +1,6 @@
 //! Checks the stock modules and the example workspace as far as possible without a node.
 
+use crate::common::files::read_repository_file;
 use std::path::Path;
 use std::sync::Arc;
 use suil_base::core::PlainValue;
@@ -154,7 +155,8 @@ fn modules_refuse_exactly_the_systems_that_the_manual_names() {
     };
     write("data/common.yaml", "hierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n");
     crate::common::files::copy_from_repository("modules", &room.path().join("modules"));
-    let table = include_str!("../../docs/reference/systems.md").lines().filter(|line| line.contains(" | run | "));
+    let page = read_repository_file("docs/reference/systems.md");
+    let table = page.lines().filter(|line| line.contains(" | run | "));
     let mut count = 0;
     for cells in table.map(|line| line.split(" | ").collect::<Vec<_>>()) {
         for module in cells[0].split('`').skip(1).step_by(2) {

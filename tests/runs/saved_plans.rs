@@ -1,8 +1,10 @@
 //! Tests saved plans on a node that is this machine: suil applies exactly the plan, or nothing.
 
 use crate::common::{
+    git::git,
     node_sandbox::{NODE, NodeSandbox},
     processes::{CommandOutput, wait_until},
+    test_key::{IDENTITY, RECIPIENT},
 };
 use serde_json::{Value, json};
 use std::fs;
@@ -575,9 +577,7 @@ fn a_plan_of_what_a_change_affects() {
     let sandbox = three();
     sandbox.write("shut", "exec /bin/sh \"$@\"\n");
     for args in [&["init", "-q"][..], &["add", "data", "modules"], &["commit", "-qm", "first"]] {
-        let mut git = std::process::Command::new("git");
-        git.args(["-c", "user.name=anna", "-c", "user.email=anna@example.com", "-c", "safe.directory=*"]);
-        assert!(git.args(args).current_dir(sandbox.path()).status().expect("git runs").success());
+        git(&sandbox.path(), args);
     }
     let plan = |sandbox: &NodeSandbox, status| {
         sandbox.suil(&["plan", "--affected", "HEAD", "--out", "plan.json"]).expect(status)
@@ -741,8 +741,8 @@ fn results_for_programs_name_the_plan() {
 #[test]
 fn a_secret_counts_by_its_plaintext() {
     let mut sandbox = NodeSandbox::new(&["app"]);
-    sandbox.set("SUIL_AGE_KEY", "AGE-SECRET-KEY-12GYFDP8EJUL8X9LYVLFEDFMTRPFRA8EF9U5LW70KL0UJL3R60FPSCTX67M");
-    sandbox.set("SUIL_AGE_RECIPIENT", "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2");
+    sandbox.set("SUIL_AGE_KEY", IDENTITY);
+    sandbox.set("SUIL_AGE_RECIPIENT", RECIPIENT);
     sandbox.module("app", "key = t.secret()", "def resources(config):\n    return [command(\"use\", run = \"echo %s >@/key\" % config.key, unless = \"grep -qsF %s @/key\" % config.key)]\n");
     let encrypt = |text: &str| {
         let marker = sandbox.suil(&["encrypt", text]).expect(0).stdout;

@@ -13,6 +13,7 @@ use crate::common::{
     files::write_program,
     node_sandbox::{NODE, NodeSandbox},
     processes::{CommandOutput, wait_until},
+    test_key::{IDENTITY, RECIPIENT},
 };
 use regex::Regex;
 use std::fs;
@@ -20,9 +21,6 @@ use std::io::Write;
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::LazyLock;
-
-const IDENTITY: &str = "AGE-SECRET-KEY-12GYFDP8EJUL8X9LYVLFEDFMTRPFRA8EF9U5LW70KL0UJL3R60FPSCTX67M";
-const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 
 const QUOTED: &str = r#"canary's "q$uoted" \back & <p>"#;
 const SHORT: &str = "zQ9#";

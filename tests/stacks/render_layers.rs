@@ -1,6 +1,10 @@
 //! Tests the files that `suil infra render` writes, also when it fails.
 
-use crate::common::{clock::let_time_pass, files::write_program, processes::CommandOutput};
+use crate::common::{
+    clock::let_time_pass,
+    files::{write_file, write_program},
+    processes::CommandOutput,
+};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
@@ -43,9 +47,7 @@ impl Tree {
     }
 
     fn write(&self, path: &str, text: &str) {
-        let path = self.path(path);
-        fs::create_dir_all(path.parent().expect("a folder")).expect("a folder");
-        fs::write(path, text).expect("a file");
+        write_file(self.root(), path, text);
     }
 
     fn read(&self, path: &str) -> String {

@@ -4,6 +4,7 @@ mod unrecorded_ends;
 
 use crate::common::{
     files::write_program,
+    git::git,
     processes::{CommandOutput, wait_until},
     sandbox::Sandbox,
     signals::{deliver_signal, send_signal},
@@ -653,14 +654,9 @@ fn one_init_at_a_time_fills_the_cache_of_plugins() {
 #[test]
 fn a_plan_file_that_is_gone_is_made_anew_and_must_touch_the_same() {
     let sandbox = tree(&[("a", &[]), ("b", &[])]);
-    let git = |arguments: &[&str]| {
-        let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-        let done = Command::new("git").args(who).args(arguments).current_dir(sandbox.path()).output().expect("git");
-        assert!(done.status.success(), "{done:?}");
-    };
-    git(&["init", "-q"]);
-    git(&["add", "stacks", "stackorder.yaml"]);
-    git(&["commit", "-q", "-m", "all"]);
+    git(&sandbox.path(), &["init", "-q"]);
+    git(&sandbox.path(), &["add", "stacks", "stackorder.yaml"]);
+    git(&sandbox.path(), &["commit", "-q", "-m", "all"]);
     well(&sandbox.run(&["infra", "plan", "--all"]));
     fs::remove_dir_all(sandbox.path().join(".suil/plans")).expect("gone");
     let more = "{\"format_version\": \"1.2\", \"terraform_version\": \"1.9.0\"}";
@@ -704,10 +700,8 @@ fn layers(asks: bool) -> Sandbox {
         );
         sandbox.write(&format!("stacks/{name}/layers/prod/layer.tfvars"), "");
     }
-    let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
     for words in [&["init", "-q"][..], &["add", "-A"], &["commit", "-q", "-m", "all"]] {
-        let done = Command::new("git").args(who).args(words).current_dir(sandbox.path()).output().expect("git");
-        assert!(done.status.success(), "{done:?}");
+        git(&sandbox.path(), words);
     }
     sandbox
 }

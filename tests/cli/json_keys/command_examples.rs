@@ -1,6 +1,6 @@
 //! Runs every command in JSON and in YAML, and reads the files that a run leaves.
 
-use crate::common::{files::write_program, sandbox::Sandbox};
+use crate::common::{files::write_program, git::git, sandbox::Sandbox};
 use std::fs;
 use suil_base::core::PlainValue;
 
@@ -332,15 +332,9 @@ impl ExampleRecorder {
             ("stacks/dev/vpc/main.tf", &state("dev")),
             ("modules/m/main.tf", ""),
         ]);
-        let git = |args: &[&str]| {
-            let mut git = std::process::Command::new("git");
-            let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-            let done = git.args(who).args(args).current_dir(sandbox.path()).output().expect("git");
-            assert!(done.status.success(), "{done:?}");
-        };
-        git(&["init", "-q"]);
-        git(&["add", "."]);
-        git(&["commit", "-q", "-m", "before"]);
+        git(&sandbox.path(), &["init", "-q"]);
+        git(&sandbox.path(), &["add", "."]);
+        git(&sandbox.path(), &["commit", "-q", "-m", "before"]);
         std::fs::remove_dir_all(sandbox.path().join("stacks/gone")).expect("gone");
         sandbox.write("stacks/a/new.tf", "");
         sandbox.write("stacks/dev/vpc/new.tf", "");
@@ -384,15 +378,9 @@ impl ExampleRecorder {
     /// Commands that compare revisions of git.
     fn differences(&mut self) {
         let sandbox = Sandbox::copy("data-example");
-        let git = |args: &[&str]| {
-            let mut git = std::process::Command::new("git");
-            let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-            let done = git.args(who).args(args).current_dir(sandbox.path()).output().expect("git");
-            assert!(done.status.success(), "{done:?}");
-        };
-        git(&["init", "-q"]);
-        git(&["add", "."]);
-        git(&["commit", "-q", "-m", "before"]);
+        git(&sandbox.path(), &["init", "-q"]);
+        git(&sandbox.path(), &["add", "."]);
+        git(&sandbox.path(), &["commit", "-q", "-m", "before"]);
         sandbox.write(
             "data/nodes/web-01.example.com.yaml",
             "role: web\nmodules: !delete [nginx]\nssh: {allow_users: [bob]}\n",
@@ -405,7 +393,7 @@ impl ExampleRecorder {
         );
         sandbox.write("modules/hosts/code/config.star", "Config = schema(\n");
         self.same(&sandbox, "`suil diff`", &["diff", "HEAD"], &[0, 1]);
-        git(&["checkout", "-q", "."]);
+        git(&sandbox.path(), &["checkout", "-q", "."]);
         sandbox
             .write("data/roles/demo.yaml", "modules: [status]\nstatus: {folder: /srv, title: x, token: !ENC[YWdl]}\n");
         sandbox.write(
@@ -612,14 +600,6 @@ pub fn commit(sandbox: &Sandbox) {
     git(&sandbox.path(), &["init", "--quiet"]);
     git(&sandbox.path(), &["add", "--all"]);
     git(&sandbox.path(), &["commit", "--quiet", "--message", "one"]);
-}
-
-/// Runs git in a folder.
-pub fn git(folder: &std::path::Path, args: &[&str]) {
-    let who = ["-c", "user.name=t", "-c", "user.email=t@example.com"];
-    let mut command = std::process::Command::new("git");
-    let ended = command.current_dir(folder).args(who).args(args).env("GIT_CONFIG_GLOBAL", "/dev/null").status();
-    assert!(ended.expect("git").success(), "git {args:?}");
 }
 
 /// `@` stands for the folder that is the node's disk.

@@ -1,7 +1,7 @@
 //! Runs the commands that compare trees of layers.
 
-use super::command_examples::{ExampleRecorder, ILL, WELL, commit, git};
-use crate::common::{files::write_program, sandbox::Sandbox};
+use super::command_examples::{ExampleRecorder, ILL, WELL, commit};
+use crate::common::{files::write_program, git::git, sandbox::Sandbox};
 use std::fs;
 
 impl ExampleRecorder {

@@ -1,19 +1,13 @@
 //! `suil encrypt` and `suil decrypt`.
 
-use crate::common::{expected_digests::add_key, sandbox::Sandbox};
+use crate::common::{
+    expected_digests::add_key,
+    sandbox::Sandbox,
+    test_key::{CASE_RECIPIENT, IDENTITY, RECIPIENT},
+};
 
-const KEYS: &str = include_str!("../../cases/keys/test-identities.txt");
-
-/// Returns the first identity and its recipient.
-fn key() -> (&'static str, String) {
-    let identity = KEYS.lines().find(|line| line.starts_with("AGE-SECRET-KEY-1")).expect("an identity");
-    let public = KEYS.lines().find_map(|line| line.split_once("age1")).map(|(_, rest)| format!("age1{rest}"));
-    (identity, public.expect("a recipient").split_whitespace().next().expect("a word").to_owned())
-}
-
-fn sandbox() -> Sandbox {
-    let (identity, recipient) = key();
-    Sandbox::new().set("SUIL_AGE_KEY", identity).set("SUIL_AGE_RECIPIENT", &recipient)
+fn create_keyed_sandbox() -> Sandbox {
+    Sandbox::new().set("SUIL_AGE_KEY", IDENTITY).set("SUIL_AGE_RECIPIENT", RECIPIENT)
 }
 
 #[test]
@@ -21,17 +15,17 @@ fn what_goes_in_comes_out_byte_for_byte() {
     for text in
         ["a", "line\n", "crlf\r\n", " both ends ", "%s '\"$`\\", "ключ", "-----BEGIN X-----\nab\n-----END X-----\n"]
     {
-        let sealed = sandbox().input(text).run(&["encrypt", "--from-stdin"]);
+        let sealed = create_keyed_sandbox().input(text).run(&["encrypt", "--from-stdin"]);
         assert!(sealed.stdout.starts_with("!ENC[") && sealed.stdout.ends_with("]\n"), "{sealed:?}");
-        sandbox().run(&["decrypt", sealed.stdout.trim()]).is(0, text, "");
-        sandbox().input(&sealed.stdout).run(&["decrypt", "--from-stdin"]).is(0, text, "");
+        create_keyed_sandbox().run(&["decrypt", sealed.stdout.trim()]).is(0, text, "");
+        create_keyed_sandbox().input(&sealed.stdout).run(&["decrypt", "--from-stdin"]).is(0, text, "");
     }
 }
 
 #[test]
 fn an_empty_secret_is_refused() {
     let want = "suil: nothing to encrypt: the secret is empty\n";
-    sandbox().input("").run(&["encrypt", "--from-stdin"]).is(1, "", want);
+    create_keyed_sandbox().input("").run(&["encrypt", "--from-stdin"]).is(1, "", want);
 }
 
 #[test]
@@ -40,7 +34,7 @@ fn without_a_terminal_the_hidden_prompt_says_what_to_do() {
 suil: cannot ask \"Value\" without a terminal
 help: pipe the value in with `--from-stdin`
 ";
-    sandbox().run(&["encrypt"]).is(64, "", want);
+    create_keyed_sandbox().run(&["encrypt"]).is(64, "", want);
 }
 
 #[test]
@@ -50,7 +44,7 @@ suil: no recipient is set to encrypt for
 help: `suil keygen` makes a key and lists it in data/common.yaml; or set SUIL_AGE_RECIPIENT
 ";
     Sandbox::new().run(&["encrypt", "x"]).is(1, "", want);
-    let sealed = sandbox().run(&["encrypt", "x"]).stdout;
+    let sealed = create_keyed_sandbox().run(&["encrypt", "x"]).stdout;
     let want = "suil: cannot decrypt the value: no key is set\n\
                 help: set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE; `suil keygen` sets your default key\n";
     Sandbox::new().run(&["decrypt", sealed.trim()]).is(1, "", want);
@@ -58,7 +52,7 @@ help: `suil keygen` makes a key and lists it in data/common.yaml; or set SUIL_AG
 
 #[test]
 fn config_needs_no_key_and_shows_the_digest_with_one() {
-    let sealed = sandbox().run(&["encrypt", "hunter22"]).stdout;
+    let sealed = create_keyed_sandbox().run(&["encrypt", "hunter22"]).stdout;
     let files = |sandbox: Sandbox| {
         sandbox.write("data/common.yaml", "hierarchy:\n  - roles/{role}.yaml\n  - nodes/{node}.yaml\n");
         sandbox.write("data/roles/reef.yaml", &format!("modules: [surf]\nsurf:\n  pin: {sealed}"));
@@ -68,36 +62,33 @@ fn config_needs_no_key_and_shows_the_digest_with_one() {
     };
     let closed = files(Sandbox::new()).run(&["config"]);
     assert!(closed.stdout.contains("pin: secret (no key)\n"), "{closed:?}");
-    let open = files(sandbox()).run(&["config"]);
-    let digest = add_key("sha256:20d2fe5e369db54ec7090639a9dc30ec4d608604936239d39e2de07fda09eb0b", key().0);
+    let open = files(create_keyed_sandbox()).run(&["config"]);
+    let digest = add_key("sha256:20d2fe5e369db54ec7090639a9dc30ec4d608604936239d39e2de07fda09eb0b", IDENTITY);
     assert!(open.stdout.contains(&format!("pin: {digest}\n")), "{open:?}");
     assert_eq!(files(Sandbox::new()).run(&["validate"]).status, 0);
     let dotenv = files(Sandbox::new());
-    dotenv.write(".env", &format!("SUIL_AGE_KEY={}\n", key().0));
+    dotenv.write(".env", &format!("SUIL_AGE_KEY={IDENTITY}\n"));
     assert_eq!(dotenv.run(&["config"]), open);
 }
 
 #[test]
 fn recipients_of_the_workspace_go_before_those_of_the_environment() {
-    let (identity, recipient) = key();
-    let other = KEYS.lines().filter_map(|line| line.split_once("age1")).nth(1).expect("a second recipient").1;
     let common = |recipients: &str| {
         format!("recipients: {recipients}\nhierarchy: [\"roles/{{role}}.yaml\", \"nodes/{{node}}.yaml\"]\n")
     };
     let made = |recipients: &str| {
-        let sandbox =
-            Sandbox::new().set("SUIL_AGE_RECIPIENT", &format!("age1{}", other.split_whitespace().next().unwrap_or("")));
+        let sandbox = Sandbox::new().set("SUIL_AGE_RECIPIENT", CASE_RECIPIENT);
         sandbox.write("data/common.yaml", &common(recipients));
         sandbox
     };
-    for list in [recipient.clone(), format!("[{recipient}]"), format!("[{recipient}, {recipient}]")] {
+    for list in [RECIPIENT.to_owned(), format!("[{RECIPIENT}]"), format!("[{RECIPIENT}, {RECIPIENT}]")] {
         let sealed = made(&list).run(&["encrypt", "x"]);
         assert_eq!((sealed.status, sealed.stderr.as_str()), (0, ""));
-        Sandbox::new().set("SUIL_AGE_KEY", identity).run(&["decrypt", sealed.stdout.trim()]).is(0, "x", "");
+        Sandbox::new().set("SUIL_AGE_KEY", IDENTITY).run(&["decrypt", sealed.stdout.trim()]).is(0, "x", "");
     }
-    let left = made(&format!("[{recipient}, 1]")).run(&["encrypt", "x"]);
+    let left = made(&format!("[{RECIPIENT}, 1]")).run(&["encrypt", "x"]);
     assert_eq!((left.status, left.stdout.as_str()), (1, ""));
-    let place = format!(" --> data/common.yaml:1:{}\n", "recipients: [, ".len() + recipient.len() + 1);
+    let place = format!(" --> data/common.yaml:1:{}\n", "recipients: [, ".len() + RECIPIENT.len() + 1);
     assert!(left.stderr.starts_with(&format!("suil: a recipient is a whole number\n{place}")), "{}", left.stderr);
     for wrong in ["[]", "\"\"", "age1nothing", "{a: b}", "!ENC[AAAA]", "[[a]]"] {
         let left = made(wrong).run(&["encrypt", "x"]);
@@ -127,11 +118,10 @@ fn a_key_that_is_none_is_named_and_not_repeated() {
 /// Notepad and PowerShell write a byte-order mark at the start of each file.
 #[test]
 fn a_byte_order_mark_hides_neither_a_setting_nor_a_key() {
-    let (identity, recipient) = key();
     let sandbox = Sandbox::with(&[
         ("data/common.yaml", "hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']\n"),
-        (".env", &format!("\u{feff}SUIL_AGE_RECIPIENT={recipient}\r\nSUIL_AGE_KEY_FILE=key.txt\r\n")),
-        ("key.txt", &format!("\u{feff}{identity}\r\n")),
+        (".env", &format!("\u{feff}SUIL_AGE_RECIPIENT={RECIPIENT}\r\nSUIL_AGE_KEY_FILE=key.txt\r\n")),
+        ("key.txt", &format!("\u{feff}{IDENTITY}\r\n")),
     ]);
     let sealed = sandbox.run(&["encrypt", "x"]);
     assert_eq!(sealed.status, 0, "{}", sealed.stderr);

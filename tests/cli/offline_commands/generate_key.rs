@@ -1,11 +1,11 @@
 //! `suil keygen`.
 
 use crate::common::sandbox::Sandbox;
+use crate::common::test_key::RECIPIENT;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 const KEY_FILE: &str = "../home/.config/suil/age.key";
-const OTHER: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 const HIERARCHY: &str = "hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']";
 
 fn read(sandbox: &Sandbox, path: &str) -> String {
@@ -55,21 +55,21 @@ fn every_form_of_the_list_keeps_its_comments() {
         "---\nH\n«\n# The public keys for which secrets are encrypted.\nrecipients:\n  - N\n»...\n",
     ];
     for form in forms {
-        let form = form.replace('O', OTHER).replace('H', HIERARCHY);
+        let form = form.replace('O', RECIPIENT).replace('H', HIERARCHY);
         let before: String = form.split(['«', '»']).step_by(2).collect();
         let sandbox = Sandbox::with(&[("data/common.yaml", &before)]);
         let made = sandbox.run(&["keygen"]);
         let want = form.replace(['«', '»'], "").replace('N', &read_public_key(&sandbox));
         assert_eq!(read(&sandbox, "data/common.yaml"), want, "{made:?}");
-        assert_eq!(made.expect(0).stdout.contains("suil rekey"), form.contains(OTHER));
+        assert_eq!(made.expect(0).stdout.contains("suil rekey"), form.contains(RECIPIENT));
     }
 }
 
 #[test]
 fn the_recipients_of_the_environment_stay_recipients() {
-    let sandbox = Sandbox::with(&[("data/common.yaml", HIERARCHY)]).set("SUIL_AGE_RECIPIENT", OTHER);
+    let sandbox = Sandbox::with(&[("data/common.yaml", HIERARCHY)]).set("SUIL_AGE_RECIPIENT", RECIPIENT);
     sandbox.run(&["keygen", "--name", "Anna, ops"]).expect(0);
-    let want = format!("  - {OTHER}\n  - {{name: \"Anna, ops\", key: {}}}\n", read_public_key(&sandbox));
+    let want = format!("  - {RECIPIENT}\n  - {{name: \"Anna, ops\", key: {}}}\n", read_public_key(&sandbox));
     assert!(read(&sandbox, "data/common.yaml").ends_with(&want));
 }
 

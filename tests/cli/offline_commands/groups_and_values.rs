@@ -27,7 +27,7 @@ const FILES: &[(&str, &str)] = &[
     ("data/nodes/n3.yaml", "modules: [door]\n"),
 ];
 
-fn sandbox(more: &[(&str, &str)]) -> Sandbox {
+fn create_grouped_workspace(more: &[(&str, &str)]) -> Sandbox {
     let sandbox = Sandbox::with(FILES);
     more.iter().for_each(|(path, text)| sandbox.write(path, text));
     sandbox
@@ -41,7 +41,7 @@ fn compact(sandbox: &Sandbox, args: &[&str]) -> String {
 
 #[test]
 fn each_role_and_each_group_is_a_layer() {
-    let sandbox = sandbox(&[]);
+    let sandbox = create_grouped_workspace(&[]);
     let nodes = compact(&sandbox, &["config", "--node", "*", "--output", "json"]);
     for want in [
         r#""role":"log","roles":["log","web"]"#,
@@ -65,7 +65,7 @@ fn each_role_and_each_group_is_a_layer() {
 
 #[test]
 fn explain_names_the_reference_and_the_value() {
-    let sandbox = sandbox(&[]);
+    let sandbox = create_grouped_workspace(&[]);
     let told = sandbox.run(&["explain", "n1", "wall.first"]).stdout;
     assert!(told.contains("data/roles/log.yaml:5:3  ") && told.contains("!VALUE wall.open.1"), "{told}");
     let told = sandbox.run(&["explain", "n2", "wall.open"]).stdout;
@@ -143,7 +143,8 @@ fn mistakes_are_named_with_their_places() {
         ("data/nodes/n3.yaml", "deployment: {ssh_host: x}\n", &["node `n3` has no role and no modules"]),
     ] {
         let left =
-            sandbox(&[(path, text), ("data/nodes/n4.yaml", "modules: [door]\ndoor: {port: 5}\n")]).run(&["validate"]);
+            create_grouped_workspace(&[(path, text), ("data/nodes/n4.yaml", "modules: [door]\ndoor: {port: 5}\n")])
+                .run(&["validate"]);
         for want in wants {
             assert!(left.stderr.contains(want), "{text}\nwant {want}\n{}", left.stderr);
         }
@@ -153,7 +154,10 @@ fn mistakes_are_named_with_their_places() {
 #[test]
 fn a_lookup_may_give_one_value() {
     let one = "role: web\ndoor:\n  port: !LOOKUP {field: door.port, one: yes, nodes: n1}\n  name: !LOOKUP {field: door.nothing, one: yes, required: no}\n";
-    let told = compact(&sandbox(&[("data/nodes/n2.yaml", one)]), &["config", "--node", "n2", "--output", "json"]);
+    let told = compact(
+        &create_grouped_workspace(&[("data/nodes/n2.yaml", one)]),
+        &["config", "--node", "n2", "--output", "json"],
+    );
     assert!(told.contains(r#""door":{"port":24,"hosts":["web"],"name":null}"#), "{told}");
 }
 
@@ -163,6 +167,6 @@ fn connection_settings_may_read_a_module() {
         "data/nodes/n3.yaml",
         "modules: [door]\ndoor: {port: 2222}\ndeployment: {ssh_host: '192.0.2.9', ssh_port: !VALUE door.port}\n",
     );
-    let left = sandbox(&[node]).run(&["ssh", "n3", "--print"]);
+    let left = create_grouped_workspace(&[node]).run(&["ssh", "n3", "--print"]);
     assert!(left.stdout.contains("2222"), "{left:?}");
 }

@@ -1,6 +1,7 @@
 //! `suil validate`.
 
 use super::workspace_lists::reef;
+use crate::common::files::read_repository_file;
 use crate::common::sandbox::Sandbox;
 
 #[test]
@@ -264,6 +265,6 @@ fn stock_modules_warn_at_the_value() {
 fn the_encrypted_password_of_a_user_is_valid_without_a_key() {
     let sandbox = Sandbox::copy("data-example");
     std::fs::remove_file(sandbox.path().join(".env")).expect("the file that names the key");
-    assert!(include_str!("../../../data-example/data/modules/accounts.yaml").contains("password: !ENC["));
+    assert!(read_repository_file("data-example/data/modules/accounts.yaml").contains("password: !ENC["));
     sandbox.run(&["validate"]).expect(0);
 }

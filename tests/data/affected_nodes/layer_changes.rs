@@ -9,7 +9,7 @@ const READS: &str =
 
 /// Creates a workspace in which `cloud` holds two layers of one stack. `web-1` and `web-2` read an output of the first.
 /// The template of the second reads the data of `db-1` and `db-2`.
-fn sandbox() -> GitSandbox {
+fn create_layered_workspace() -> GitSandbox {
     let sandbox = GitSandbox::new();
     sandbox.write("data/nodes/cloud.yaml", "role: cloud\n");
     sandbox.write("data/roles/cloud.yaml", "modules: [infra]\ninfra: {layers: [net/prod, hosts/prod]}\n");
@@ -37,7 +37,7 @@ fn sandbox() -> GitSandbox {
 
 #[test]
 fn a_change_of_a_layer_is_one_of_its_node_and_of_those_that_read_it() {
-    let sandbox = sandbox();
+    let sandbox = create_layered_workspace();
     assert_eq!(sandbox.suil(&["diff", "HEAD", "--output", "json"]).expect(0).nodes(), Vec::<String>::new());
     sandbox.write("infra/environments/prod/env.tfvars", "town = \"island\"\n");
     let ran = sandbox.suil(&["diff", "HEAD"]).expect(0);
@@ -65,7 +65,7 @@ impact: 3 nodes changed, 2 as before
 
 #[test]
 fn a_change_of_host_data_is_one_of_the_layer_whose_template_reads_it() {
-    let sandbox = sandbox();
+    let sandbox = create_layered_workspace();
     sandbox.write("data/nodes/db-1.yaml", "role: db\npage: {title: Other}\n");
     let ran = sandbox.suil(&["diff", "HEAD", "--node", "cloud"]).expect(0);
     assert_eq!(ran.stdout, "cloud\n  ~ layer hosts/prod: base_main.tf\n\nimpact: 1 node changed\n");
@@ -77,7 +77,7 @@ fn a_change_of_host_data_is_one_of_the_layer_whose_template_reads_it() {
 
 #[test]
 fn a_layer_that_comes_or_goes_or_cannot_be_rendered_differs() {
-    let sandbox = sandbox();
+    let sandbox = create_layered_workspace();
     sandbox.write("infra/stacks/net/base/main.tf", "{{ var.nothing }}\n");
     sandbox.write("data/roles/cloud.yaml", "modules: [infra]\ninfra: {layers: [net/prod, new/prod]}\n");
     sandbox.write("infra/stacks/new/base/main.tf", "");
@@ -101,7 +101,7 @@ fn affected(sandbox: &GitSandbox) -> (Vec<String>, Vec<String>) {
 
 #[test]
 fn affected_stacks_name_the_nodes_that_hold_and_read_them() {
-    let sandbox = sandbox();
+    let sandbox = create_layered_workspace();
     assert_eq!(affected(&sandbox), (Vec::new(), Vec::new()));
     sandbox.write("infra/stacks/net/layers/prod/layer.tfvars", "door = 1\n");
     let read = r#"[{"node":"cloud","field":"infra.net/prod.address"}]"#;
@@ -113,7 +113,7 @@ fn affected_stacks_name_the_nodes_that_hold_and_read_them() {
 
 #[test]
 fn a_stack_is_affected_by_the_host_data_that_its_templates_read_and_by_no_other() {
-    let sandbox = sandbox();
+    let sandbox = create_layered_workspace();
     sandbox.write("data/nodes/db-1.yaml", "role: db\npage: {lines: [x]}\n");
     assert_eq!(affected(&sandbox), (Vec::new(), Vec::new()));
     sandbox.write("data/nodes/db-1.yaml", "role: db\npage: {title: Other}\n");
@@ -124,7 +124,7 @@ fn a_stack_is_affected_by_the_host_data_that_its_templates_read_and_by_no_other(
 /// Tests how `suil infra graph --nodes` shows the nodes, in each output format.
 #[test]
 fn nodes_are_drawn_between_the_stacks_that_they_read_and_those_that_read_them() {
-    let sandbox = sandbox();
+    let sandbox = create_layered_workspace();
     let drawn = |more: &[&str]| {
         let words = [&["infra", "graph", "--nodes"], more].concat();
         sandbox.suil_in(&sandbox.path().join("infra"), &words).expect(0).stdout
@@ -178,7 +178,7 @@ web-2  (node, web)
 
 #[test]
 fn a_tree_without_a_workspace_has_no_nodes_to_draw() {
-    let sandbox = sandbox();
+    let sandbox = create_layered_workspace();
     std::fs::remove_dir_all(sandbox.path().join("data")).expect("removed");
     let ran = sandbox.suil_in(&sandbox.path().join("infra"), &["infra", "graph", "--nodes"]).expect(1);
     assert!(ran.stderr.starts_with("suil: no workspace with nodes contains this tree\n"), "{}", ran.stderr);

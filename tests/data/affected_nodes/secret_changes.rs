@@ -1,16 +1,15 @@
 //! Changes of secrets show no plaintext, with a key or without one.
 
 use crate::common::git_sandbox::GitSandbox;
+use crate::common::test_key::{CASE_IDENTITIES, KEY_FILE_TEXT, RECIPIENT};
 use serde_json::json;
 
-const KEY: &str = include_str!("../../../data-example/demo-key.txt");
 /// Identities that cannot open any of the secrets.
-const STRANGER: &str = include_str!("../../cases/keys/test-identities.txt");
-const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
+const STRANGER: &str = CASE_IDENTITIES;
 
 /// Creates a workspace whose role `web` has a secret, and three ciphertexts for it: `open-sesame` twice, and
 /// `simsalabim`.
-fn sandbox() -> (GitSandbox, impl Fn(&str) -> String) {
+fn create_secret_role() -> (GitSandbox, impl Fn(&str) -> String) {
     let mut sandbox = GitSandbox::new();
     sandbox.variables.push(("SUIL_AGE_RECIPIENT".to_owned(), RECIPIENT.to_owned()));
     let role = |sandbox: &GitSandbox, plaintext: &str| {
@@ -25,7 +24,7 @@ fn sandbox() -> (GitSandbox, impl Fn(&str) -> String) {
 }
 
 fn with_key(sandbox: &mut GitSandbox) {
-    sandbox.variables.push(("SUIL_AGE_KEY".to_owned(), KEY.to_owned()));
+    sandbox.variables.push(("SUIL_AGE_KEY".to_owned(), KEY_FILE_TEXT.to_owned()));
 }
 
 #[track_caller]
@@ -43,7 +42,7 @@ fn closed(sandbox: &GitSandbox, args: &[&str]) -> String {
 
 #[test]
 fn without_a_key_a_secret_may_have_changed_and_its_resources_are_not_known() {
-    let (sandbox, role) = sandbox();
+    let (sandbox, role) = create_secret_role();
     for which in ["again", "other"] {
         sandbox.write("data/roles/web.yaml", &role(which));
         let told = closed(&sandbox, &[]);
@@ -58,7 +57,7 @@ fn without_a_key_a_secret_may_have_changed_and_its_resources_are_not_known() {
 
 #[test]
 fn with_a_key_only_another_plaintext_is_a_change() {
-    let (mut sandbox, role) = sandbox();
+    let (mut sandbox, role) = create_secret_role();
     with_key(&mut sandbox);
     sandbox.write("data/roles/web.yaml", &role("again"));
     assert_eq!(sandbox.diff(&["HEAD"]).json()["nodes"], json!([]));
@@ -72,7 +71,7 @@ fn with_a_key_only_another_plaintext_is_a_change() {
 
 #[test]
 fn a_key_that_opens_neither_is_as_good_as_none() {
-    let (mut sandbox, role) = sandbox();
+    let (mut sandbox, role) = create_secret_role();
     sandbox.variables.push(("SUIL_AGE_KEY".to_owned(), STRANGER.to_owned()));
     sandbox.write("data/roles/web.yaml", &role("other"));
     let told = closed(&sandbox, &[]);

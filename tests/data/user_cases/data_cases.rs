@@ -1,6 +1,6 @@
 //! Tests the cases about data files.
 
-use super::expected_answer::{at, fits, map, merged, refused, sandbox, text, untouched, wanted, words};
+use super::expected_answer::{at, create_case_workspace, fits, map, merged, refused, text, untouched, wanted, words};
 use crate::common::node_sandbox::NodeSandbox;
 use std::os::unix::fs::PermissionsExt;
 use suil_base::core::PlainValue;
@@ -10,7 +10,7 @@ const NODE: &str = "n1.example.net";
 #[test]
 fn d01_both_files_are_named_and_nothing_is_written() {
     let case = "D01-duplicate-keys";
-    let sandbox = sandbox(case, &["nginx"]);
+    let sandbox = create_case_workspace(case, &["nginx"]);
     let want = wanted(case);
     for command in [
         &["config", "--merged", "--output", "json"][..],
@@ -68,11 +68,11 @@ fn d03_a_mode_is_octal_on_disk_and_a_second_run_does_nothing() {
 fn d04_anchors_and_merge_keys_are_resolved_in_their_file() {
     let case = "D04-anchors-and-merge-keys";
     let want = wanted(case);
-    let sound = sandbox(case, &["nginx"]);
+    let sound = create_case_workspace(case, &["nginx"]);
     let found = merged(&sound, &[]);
     assert!(fits(want.get("value").expect("a value"), at(&found, NODE, "nginx")), "{}", found.to_json());
     for (file, expect) in map(&want, "bad") {
-        let bad = sandbox(case, &["nginx"]);
+        let bad = create_case_workspace(case, &["nginx"]);
         // Anchors work only inside one file, so they do not work in the files beside it.
         bad.write(&format!("data/modules/{file}"), "");
         bad.write("data/os/debian/12.yaml", "");
@@ -84,7 +84,7 @@ fn d04_anchors_and_merge_keys_are_resolved_in_their_file() {
 #[test]
 fn d05_lists_over_three_layers() {
     let case = "D05-list-rules-and-leftover-tags";
-    let found = merged(&sandbox(case, &[]), &["--node", NODE]);
+    let found = merged(&create_case_workspace(case, &[]), &["--node", NODE]);
     let want = wanted(case);
     assert!(fits(want.get("value").expect("a value"), at(&found, NODE, "pk")), "{}", found.to_json());
 }

@@ -18,7 +18,7 @@ pub fn wanted(case: &str) -> PlainValue {
 }
 
 /// Creates a sandbox whose work folder is the input of a case, with a folder for every module that it names.
-pub fn sandbox(case: &str, modules: &[&str]) -> Sandbox {
+pub fn create_case_workspace(case: &str, modules: &[&str]) -> Sandbox {
     let sandbox = Sandbox::copy(&format!("tests/cases/open/{case}/input"));
     modules.iter().for_each(|module| sandbox.write(&format!("modules/{module}/requires.yaml"), ""));
     sandbox

@@ -1,7 +1,7 @@
 //! Tests the cases about lookups, selection and the order of modules.
 
 use super::expected_answer::{
-    at, folder, map, merged, names_mistakes, refused, sandbox, text, untouched, wanted, words,
+    at, create_case_workspace, folder, map, merged, names_mistakes, refused, text, untouched, wanted, words,
 };
 use crate::common::sandbox::Sandbox;
 use suil_base::core::PlainValue;
@@ -12,7 +12,7 @@ const BALANCER: &str = "lb-1.example.net";
 #[test]
 fn l01_the_order_is_that_of_the_names_in_every_locale_and_every_run() {
     let case = "L01-lookup-order-family-self";
-    let sound = sandbox(case, &NETWORK);
+    let sound = create_case_workspace(case, &NETWORK);
     let found = merged(&sound, &[]);
     let want = wanted(case);
     for (key, want) in map(&want, "values") {
@@ -20,7 +20,7 @@ fn l01_the_order_is_that_of_the_names_in_every_locale_and_every_run() {
         assert_eq!(at(&found, node, path), Some(want), "{key}");
     }
     // The output must be the same if the files are created in reverse order, with another locale and another selection.
-    let other = sandbox(case, &NETWORK).set("LC_ALL", "cs_CZ.UTF-8").set("LANG", "cs_CZ.UTF-8");
+    let other = create_case_workspace(case, &NETWORK).set("LC_ALL", "cs_CZ.UTF-8").set("LANG", "cs_CZ.UTF-8");
     let nodes = other.path().join("data/nodes");
     let mut files: Vec<_> = std::fs::read_dir(&nodes).expect("nodes").map(|f| f.expect("a file").path()).collect();
     files.sort();
@@ -41,7 +41,7 @@ fn l01_the_order_is_that_of_the_names_in_every_locale_and_every_run() {
 #[test]
 fn l02_every_selection_gives_the_same_pool() {
     let case = "L02-lookup-with-limited-targets";
-    let sandbox = sandbox(case, &NETWORK);
+    let sandbox = create_case_workspace(case, &NETWORK);
     let commands = text(case, "input/commands.txt");
     assert_eq!(commands.lines().count(), 3);
     for command in commands.lines() {
@@ -62,7 +62,7 @@ fn l02_every_selection_gives_the_same_pool() {
 #[test]
 fn l02_a_broken_stranger_is_named() {
     let case = "L02-lookup-with-limited-targets";
-    let sandbox = sandbox(case, &NETWORK);
+    let sandbox = create_case_workspace(case, &NETWORK);
     sandbox.write("data/nodes/other.example.net.yaml", "role: [web\n");
     for command in text(case, "input/commands.txt").lines() {
         let words: Vec<&str> = command.split_whitespace().skip(1).collect();
@@ -75,7 +75,7 @@ fn l02_a_broken_stranger_is_named() {
 
 /// Creates a workspace with the one mistake of `bad/<n>.yaml`.
 fn mistaken(n: u8) -> Sandbox {
-    let sandbox = sandbox("L04-typos", &[]);
+    let sandbox = create_case_workspace("L04-typos", &[]);
     sandbox.write("data/nodes/web-1.example.net.yaml", &text("L04-typos", &format!("input/bad/{n}.yaml")));
     sandbox.write("modules/nginx/code/config.star", "Config = schema(workers = t.int(default = 2))\n");
     sandbox
@@ -97,7 +97,7 @@ fn l04_each_mistake_is_named_in_every_command() {
 
 #[test]
 fn l04_a_selection_of_nothing_fails() {
-    let sandbox = sandbox("L04-typos", &[]);
+    let sandbox = create_case_workspace("L04-typos", &[]);
     sandbox.write("data/nodes/web-1.example.net.yaml", "role: web\n");
     let commands = text("L04-typos", "input/commands.txt");
     for command in commands.lines() {

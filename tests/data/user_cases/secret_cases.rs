@@ -1,39 +1,36 @@
 //! Tests the cases about secrets.
 
-use super::expected_answer::{at, fits, folder, map, merged, names_mistakes, refused, sandbox, text, wanted, words};
-use crate::common::{expected_digests::add_keys, node_sandbox::NodeSandbox, sandbox::Sandbox};
+use super::expected_answer::{
+    at, create_case_workspace, fits, folder, map, merged, names_mistakes, refused, text, wanted, words,
+};
+use crate::common::{
+    expected_digests::add_keys,
+    node_sandbox::NodeSandbox,
+    sandbox::Sandbox,
+    test_key::{CASE_IDENTITIES, CASE_IDENTITY, CASE_RECIPIENT},
+};
 use std::os::unix::fs::PermissionsExt;
 use std::process::{Command, Stdio};
 use suil_base::core::PlainValue;
 
 const SPELLINGS: &str = "S01-secret-spellings";
 const BYTES: &str = "S03-secret-bytes";
-const IDENTITIES: &str = include_str!("../../cases/keys/test-identities.txt");
-
-/// Returns the first identity of the corpus, and its recipient.
-fn key() -> (String, String) {
-    let word = |start: &str| {
-        let at = IDENTITIES.find(start).unwrap_or_else(|| panic!("no {start}"));
-        IDENTITIES[at..].split_whitespace().next().expect("a word").to_owned()
-    };
-    (word("AGE-SECRET-KEY-1"), word("age1"))
-}
 
 fn spelt() -> Sandbox {
-    sandbox(SPELLINGS, &["app"])
+    create_case_workspace(SPELLINGS, &["app"])
 }
 
 #[test]
 fn s01_every_spelling_is_the_same_secret() {
-    let want = add_keys(&wanted(SPELLINGS), &key().0);
-    let found = merged(&spelt().set("SUIL_AGE_KEY", &key().0), &[]);
+    let want = add_keys(&wanted(SPELLINGS), CASE_IDENTITY);
+    let found = merged(&spelt().set("SUIL_AGE_KEY", CASE_IDENTITY), &[]);
     for node in ["n1.example.net", "n2-crlf.example.net"] {
         for (path, want) in map(&want, "values").chain(map(&want, "plain")) {
             assert_eq!(at(&found, node, path), Some(want), "{node}: {path}");
         }
     }
     for (file, any) in map(&want, "any") {
-        let sandbox = spelt().set("SUIL_AGE_KEY", &key().0);
+        let sandbox = spelt().set("SUIL_AGE_KEY", CASE_IDENTITY);
         sandbox.write("data/nodes/n1.example.net.yaml", &text(SPELLINGS, &format!("input/{file}")));
         let found = merged(&sandbox, &["--node", "n1.example.net"]);
         let app = at(&found, "n1.example.net", "app").and_then(PlainValue::as_map).expect("app");
@@ -49,7 +46,7 @@ fn s01_every_spelling_is_the_same_secret() {
 fn s01_a_cut_one_is_damaged() {
     let want = wanted(SPELLINGS);
     for (file, expect) in map(&want, "errors") {
-        let sandbox = spelt().set("SUIL_AGE_KEY", &key().0);
+        let sandbox = spelt().set("SUIL_AGE_KEY", CASE_IDENTITY);
         let name = file.trim_start_matches("bad/").replace(".yaml", "");
         sandbox.write(&format!("data/nodes/{name}.yaml"), &text(SPELLINGS, &format!("input/{file}")));
         let expect = PlainValue::from_iter([("words", expect.clone())]);
@@ -73,21 +70,21 @@ fn s01_nothing_needs_a_key() {
         assert_eq!(left.stdout.matches("secret (no key)").count(), 12, "{}", left.stdout);
     }
     // A key that opens none of the secrets is not a missing key, so each of them gets its own message.
-    let other = IDENTITIES.lines().filter(|line| line.starts_with("AGE-SECRET-KEY-1")).nth(1).expect("a second key");
+    let other =
+        CASE_IDENTITIES.lines().filter(|line| line.starts_with("AGE-SECRET-KEY-1")).nth(1).expect("a second key");
     let left = spelt().set("SUIL_AGE_KEY", other).run(&["config", "--merged"]);
     refused(&left, ["another key", "app.inline", "app.seq.0", "n1.example.net.yaml:4:", "n2-crlf.example.net.yaml:4:"]);
 }
 
 /// Runs suil with bytes on stdin, and returns the bytes of stdout.
 fn piped(args: &[&str], input: &[u8]) -> (i32, Vec<u8>, String) {
-    let (identity, recipient) = key();
     let home = tempfile::tempdir().expect("a folder");
     let mut child = Command::new(env!("CARGO_BIN_EXE_suil"))
         .args(args)
         .current_dir(home.path())
         .env_clear()
-        .env("SUIL_AGE_KEY", identity)
-        .env("SUIL_AGE_RECIPIENT", recipient)
+        .env("SUIL_AGE_KEY", CASE_IDENTITY)
+        .env("SUIL_AGE_RECIPIENT", CASE_RECIPIENT)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
@@ -112,7 +109,7 @@ fn block(marker: &str) -> String {
 
 #[test]
 fn s03_what_goes_in_comes_out_byte_for_byte() {
-    let want = add_keys(&wanted(BYTES), &key().0);
+    let want = add_keys(&wanted(BYTES), CASE_IDENTITY);
     assert_eq!(map(&want, "digests").count(), 9);
     for (name, digest) in map(&want, "digests") {
         let bytes = std::fs::read(folder(BYTES).join(format!("input/plain/{name}.bin"))).expect("bytes");
@@ -132,7 +129,7 @@ fn s03_what_goes_in_comes_out_byte_for_byte() {
             ("modules/app/requires.yaml", ""),
             ("data/nodes/n.yaml", &format!("role: r\napp:\n  inline: {}\n  block: {}", markers[0], block(&markers[1]))),
         ]);
-        let found = merged(&sandbox.set("SUIL_AGE_KEY", &key().0), &[]);
+        let found = merged(&sandbox.set("SUIL_AGE_KEY", CASE_IDENTITY), &[]);
         for key in ["app.inline", "app.block"] {
             assert_eq!(at(&found, "n", key), Some(digest), "{name}: {key}");
         }
@@ -151,7 +148,7 @@ fn s03_what_goes_in_comes_out_byte_for_byte() {
 #[test]
 fn s03_a_file_of_it_has_these_bytes_and_is_written_once() {
     let mut sandbox = NodeSandbox::new(&["keep"]);
-    sandbox.set("SUIL_AGE_KEY", &key().0);
+    sandbox.set("SUIL_AGE_KEY", CASE_IDENTITY);
     sandbox.module(
         "keep",
         "secrets = t.map(t.secret())",

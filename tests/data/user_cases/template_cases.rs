@@ -1,6 +1,6 @@
 //! Tests the cases about templates.
 
-use super::expected_answer::{refused, sandbox, text, untouched, wanted, words};
+use super::expected_answer::{create_case_workspace, refused, text, untouched, wanted, words};
 use crate::common::{
     node_sandbox::{self, NodeSandbox},
     sandbox::Sandbox,
@@ -16,7 +16,7 @@ fn template() -> String {
 
 /// Creates a workspace from the input, with a module that renders its template.
 fn workspace() -> Sandbox {
-    let sandbox = sandbox(CASE, &[]);
+    let sandbox = create_case_workspace(CASE, &[]);
     sandbox.write("modules/app/templates/etc/app.conf.j2", &template());
     sandbox.write("modules/app/code/main.star", &MAIN.replace('@', "/nonexistent"));
     sandbox.write("modules/app/code/config.star", &format!("Config = schema({SCHEMA})\n"));

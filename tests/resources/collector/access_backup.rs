@@ -1,6 +1,7 @@
 //! Tests the backup that protects access to a node under every shell: what it saves and restores.
 
 use super::posix_shells::{Shell, shells};
+use crate::common::files::read_repository_file;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
@@ -10,11 +11,8 @@ const OPEN: &str = "journal_open web-1; journal_step=0; suil_arm ''";
 
 /// Runs `text` with the functions of the guard; `$R` is the folder of the test.
 fn guarded(shell: &Shell, root: &Path, text: &str) -> String {
-    let program = concat!(
-        include_str!("../../../collector/guards/access.sh"),
-        include_str!("../../../collector/guards/network.sh"),
-        include_str!("../../../collector/guards/watch.sh")
-    );
+    let program =
+        ["access", "network", "watch"].map(|name| read_repository_file(format!("collector/guards/{name}.sh"))).concat();
     let folder = root.join("private");
     fs::create_dir_all(&folder).expect("a folder");
     let head =

@@ -1,7 +1,7 @@
 //! Tests `adopt.sh`, which reads what people have set up on a node, over a small root folder.
 
 use super::posix_shells::shells;
-use crate::common::files::write_program;
+use crate::common::files::{read_repository_file, write_program};
 use std::fs;
 
 const FILES: &[(&str, &str)] = &[
@@ -70,7 +70,7 @@ fn every_shell_reads_what_people_chose_and_no_password() {
     }
     let tools = tempfile::tempdir().expect("a folder");
     TOOLS.iter().for_each(|(name, text)| write_program(&tools.path().join(name), &format!("#!/bin/sh\n{text}\n")));
-    let collector = include_str!("../../../collector/adopt.sh");
+    let collector = read_repository_file("collector/adopt.sh");
     for shell in shells() {
         let start = format!(
             "facts_package_tool() {{ echo apt; }}\nPATH={}:$PATH\nadopt_root={}\n",

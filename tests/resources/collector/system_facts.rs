@@ -2,7 +2,7 @@
 //! recorded output replace the tools of other distributions.
 
 use super::posix_shells::shells;
-use crate::common::files::write_program;
+use crate::common::files::{read_repository_file, write_program};
 use suil_hosts::resource::{FactRequest, Facts, fact};
 
 fn asked(kind: &'static str, names: &[&str]) -> Vec<FactRequest> {
@@ -349,7 +349,7 @@ fn a_shell_knows_who_it_acts_as_with_proc_and_without() {
 /// The digests in the collector's code must be correct.
 #[test]
 fn a_locked_account_has_the_digest_of_its_mark() {
-    let code = include_str!("../../../collector/accounts/facts/account.sh");
+    let code = read_repository_file("collector/accounts/facts/account.sh");
     for mark in ["!", "*"] {
         let digest = suil_base::core::digest::sha256(mark.as_bytes());
         assert!(code.contains(&format!("'{mark}') facts_password={digest} ;;")), "{mark}: {digest}");

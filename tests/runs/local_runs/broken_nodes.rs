@@ -1,5 +1,6 @@
 //! If suil cannot work on one node, it finishes the others, names the broken one, and the exit code shows it.
 
+use crate::common::git::git;
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -7,7 +8,7 @@ use std::os::unix::fs::PermissionsExt;
 const MAIN: &str = "def resources(config): return file(\"@/\" + config.name, content = \"1\")";
 const OTHER: &str = "other.example.com";
 
-fn sandbox(broken: &str) -> NodeSandbox {
+fn create_broken_neighbour(broken: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "name = t.string(default = \"one\")", MAIN);
     sandbox.write(&format!("data/nodes/{OTHER}.yaml"), broken);
@@ -23,7 +24,7 @@ fn a_node_with_an_error_in_its_file_does_not_stop_the_others() {
         ("role: demo\ndemo: {name: [a]}\n", "`name` is a list"),
         ("role: demo\ndemo: {nme: a}\n", "unknown key `nme`"),
     ] {
-        let sandbox = sandbox(broken);
+        let sandbox = create_broken_neighbour(broken);
         let planned = sandbox.suil(&["plan", "--node", "*"]).expect(1);
         assert!(planned.stdout.contains("write ") && planned.stderr.contains(words), "{broken}\n{planned:?}");
         assert_eq!(sandbox.read_node_file("one"), "none");
@@ -34,9 +35,9 @@ fn a_node_with_an_error_in_its_file_does_not_stop_the_others() {
         assert!(configs.stdout.contains(NODE) && configs.stderr.contains(words), "{broken}\n{configs:?}");
         let listed = sandbox.suil(&["nodes"]);
         assert!(listed.stdout.contains(NODE), "{broken}\n{listed:?}");
-        super::older_commits::git(&sandbox, &["init", "--quiet"]);
-        super::older_commits::git(&sandbox, &["add", "data", "modules"]);
-        super::older_commits::git(&sandbox, &["commit", "--quiet", "--message", "before"]);
+        git(&sandbox.path(), &["init", "--quiet"]);
+        git(&sandbox.path(), &["add", "data", "modules"]);
+        git(&sandbox.path(), &["commit", "--quiet", "--message", "before"]);
         sandbox.data("demo: {name: two}\n");
         let compared = sandbox.suil(&["diff", "HEAD"]);
         assert!(compared.stdout.contains(NODE), "{broken}\n{compared:?}");
@@ -48,7 +49,7 @@ fn a_node_with_an_error_in_its_file_does_not_stop_the_others() {
 
 #[test]
 fn a_node_with_invalid_settings_of_its_connection_does_not_stop_the_others() {
-    let sandbox = sandbox("role: demo\ndeployment: {ssh_prot: 2}\n");
+    let sandbox = create_broken_neighbour("role: demo\ndeployment: {ssh_prot: 2}\n");
     let planned = sandbox.suil(&["plan", "--node", "*"]).expect(1);
     assert!(planned.stdout.contains("write ") && planned.stderr.contains("unknown key `ssh_prot`"), "{planned:?}");
     let applied = sandbox.suil(&["apply", "--node", "*", "--confirm"]).expect(1);
@@ -64,7 +65,7 @@ fn a_node_with_invalid_settings_of_its_connection_does_not_stop_the_others() {
 /// A list of all nodes that lacks one could close a firewall for that node.
 #[test]
 fn a_node_whose_lookup_reads_a_broken_node_is_left_alone() {
-    let sandbox = sandbox("role: [\n");
+    let sandbox = create_broken_neighbour("role: [\n");
     sandbox.data("demo: {name: two}\nothers: !LOOKUP {field: demo.name}\n");
     let applied = sandbox.suil(&["apply", "--node", "*", "--confirm"]).expect(1);
     assert!(applied.stderr.contains("a list is not closed"), "{applied:?}");
@@ -73,7 +74,7 @@ fn a_node_whose_lookup_reads_a_broken_node_is_left_alone() {
 
 #[test]
 fn an_error_about_a_type_names_the_layer_whose_value_was_replaced() {
-    let sandbox = sandbox("role: demo\ndemo: {name: [a]}\n");
+    let sandbox = create_broken_neighbour("role: demo\ndemo: {name: [a]}\n");
     sandbox.write("data/roles/demo.yaml", "modules: [demo]\ndemo:\n  name: two\n");
     for command in [&["validate"][..], &["plan", "--node", "*"], &["config", "--node", "*"]] {
         let said = sandbox.suil(command).expect(1).stderr;

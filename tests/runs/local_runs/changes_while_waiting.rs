@@ -16,7 +16,7 @@ def resources(config):
     ]
 "#;
 
-fn sandbox() -> NodeSandbox {
+fn create_port_workspace() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "port = t.string(default = \"2\")", MAIN);
     sandbox.write_node_file("port", "1");
@@ -49,7 +49,7 @@ fn readings(sandbox: &NodeSandbox) -> usize {
 
 #[test]
 fn what_changes_during_the_question_is_not_overwritten() {
-    let sandbox = sandbox();
+    let sandbox = create_port_workspace();
     let ran = apply_on_terminal(&sandbox, || sandbox.write_node_file("port", "3")).expect(3);
     assert_eq!(sandbox.read_node_file("port"), "3");
     // A terminal gets broken lines.
@@ -64,7 +64,7 @@ fn what_changes_during_the_question_is_not_overwritten() {
 /// The diff of a binary file shows no content.
 #[test]
 fn a_binary_file_that_changes_during_the_question_is_not_overwritten() {
-    let sandbox = sandbox();
+    let sandbox = create_port_workspace();
     fs::write(sandbox.node().join("port"), b"\0\x01").expect("a file");
     apply_on_terminal(&sandbox, || fs::write(sandbox.node().join("port"), b"\0\x02").expect("a file")).expect(3);
     assert_eq!(sandbox.read_node_file("port"), "\0\x02");
@@ -72,7 +72,7 @@ fn a_binary_file_that_changes_during_the_question_is_not_overwritten() {
 
 #[test]
 fn what_another_run_changed_while_this_one_waited_for_the_lock_is_not_overwritten() {
-    let sandbox = sandbox();
+    let sandbox = create_port_workspace();
     sandbox.write_node_file("hold", "");
     sandbox.data("demo: {port: '3'}\n");
     let theirs = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
@@ -93,7 +93,7 @@ fn what_another_run_changed_while_this_one_waited_for_the_lock_is_not_overwritte
 
 #[test]
 fn a_run_that_waited_for_nothing_reads_its_node_once() {
-    let sandbox = sandbox();
+    let sandbox = create_port_workspace();
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!((sandbox.read_node_file("port").as_str(), readings(&sandbox)), ("2", 1));
 }

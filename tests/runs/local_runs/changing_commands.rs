@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use std::fs;
 
 /// Creates a sandbox with three nodes that are this machine. They share a lock, so only one of them can run at a time.
-fn sandbox() -> NodeSandbox {
+fn create_nodes_with_hooks() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["no-such-module"]);
     for node in ["web-01", "web-02", "web-03"] {
         sandbox.write(&format!("data/nodes/{node}.yaml"), "role: demo\n");
@@ -29,7 +29,7 @@ fn run(sandbox: &NodeSandbox, options: &[&str], script: &str) -> CommandOutput {
 
 #[test]
 fn a_command_in_batches_runs_the_hooks_and_is_recorded_with_its_output() {
-    let sandbox = sandbox();
+    let sandbox = create_nodes_with_hooks();
     let options = ["--batch", "1", "--hooks", "--reason", "patch day"];
     let ran = run(&sandbox, &options, "echo new; echo odd >&2").expect(0);
     assert_eq!(ran.stdout, "web-[01-03] (3 nodes)\nnew\nstderr:\nodd\n\n3 nodes: 3 done\n");
@@ -47,7 +47,7 @@ fn a_command_in_batches_runs_the_hooks_and_is_recorded_with_its_output() {
 
 #[test]
 fn a_plain_command_runs_no_hook_and_leaves_no_record() {
-    let sandbox = sandbox();
+    let sandbox = create_nodes_with_hooks();
     run(&sandbox, &[], "true").expect(0);
     assert!(!sandbox.path().join(".runs").exists() && !sandbox.path().join("hooks").exists());
     run(&sandbox, &["--batch", "1"], "true").expect(0);
@@ -56,7 +56,7 @@ fn a_plain_command_runs_no_hook_and_leaves_no_record() {
 
 #[test]
 fn the_first_failure_stops_further_batches_and_is_no_apply() {
-    let sandbox = sandbox();
+    let sandbox = create_nodes_with_hooks();
     let script = "mkdir @/first && echo well || { echo ill; exit 7; }";
     let ran = run(&sandbox, &["--batch", "1"], script).expect(1);
     assert!(ran.stdout.contains("web-02  exit 7\nill\n"), "{}", ran.stdout);
@@ -78,7 +78,7 @@ fn the_first_failure_stops_further_batches_and_is_no_apply() {
 /// A change is never cut off by the first Ctrl-C.
 #[test]
 fn an_interrupt_finishes_the_command_and_starts_no_further_batch() {
-    let sandbox = sandbox();
+    let sandbox = create_nodes_with_hooks();
     let node = sandbox.node().display().to_string();
     let script = "touch @/begun; while [ ! -e @/go ]; do sleep 0.1; done; touch @/ended".replace('@', &node);
     let child = sandbox.start(&["run", "--node", "web-*", "--batch", "1", "--hooks", "--", &script]);

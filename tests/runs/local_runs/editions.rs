@@ -1,5 +1,6 @@
 //! Tests `edition` in `data/common.yaml`, and the access of existing files in both editions.
 
+use crate::common::files::read_repository_file;
 use crate::common::node_sandbox::NodeSandbox;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -67,7 +68,7 @@ fn a_saved_plan_is_stale_if_another_edition_changes_it() {
 
 #[test]
 fn the_manual_has_every_difference() {
-    let page = include_str!("../../../docs/hosts/editions.md");
+    let page = read_repository_file("docs/hosts/editions.md");
     let rows = EditionRule::ALL.map(|rule| format!("| {} | {} |", rule.subject, rule.effects.join(" | ")));
     assert_eq!(page.lines().filter(|line| line.starts_with('|')).skip(2).collect::<Vec<_>>(), rows);
 }

@@ -10,7 +10,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 
 /// Creates a workspace whose only module has this code.
-fn sandbox(main: &str) -> NodeSandbox {
+fn create_module_workspace(main: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "", main);
     sandbox
@@ -59,7 +59,7 @@ def resources(config):
 
 #[test]
 fn what_check_finds_fails_the_run() {
-    let sandbox = sandbox(
+    let sandbox = create_module_workspace(
         r#"
 def resources(config):
     return [file("@/f", content = "f")]
@@ -79,7 +79,7 @@ def check(config, facts):
 
 #[test]
 fn drift_after_an_apply_fails_the_run() {
-    let sandbox = sandbox(
+    let sandbox = create_module_workspace(
         r#"
 def resources(config):
     conf = file("@/f", content = "f\n")
@@ -96,7 +96,7 @@ def resources(config):
 
 #[test]
 fn a_file_that_disappears_during_the_run_is_reported_as_missing() {
-    let sandbox = sandbox(
+    let sandbox = create_module_workspace(
         r#"
 def resources(config):
     conf = file("@/new", content = "f\n")
@@ -128,7 +128,7 @@ fn two_modules_that_claim_one_path_differently_fail_with_both_places() {
 
 #[test]
 fn without_a_terminal_nothing_is_asked_and_nothing_is_changed() {
-    let sandbox = sandbox("def resources(config):\n    return [file(\"@/f\", content = \"f\")]\n");
+    let sandbox = create_module_workspace("def resources(config):\n    return [file(\"@/f\", content = \"f\")]\n");
     let refused = sandbox.apply(&[]);
     assert_ne!(refused.status, 0, "{refused:?}");
     assert!(refused.stderr.contains("--confirm") && refused.stderr.contains("--dry-run"), "{}", refused.stderr);
@@ -141,7 +141,7 @@ fn without_a_terminal_nothing_is_asked_and_nothing_is_changed() {
 
 #[test]
 fn a_selection_of_nothing_is_refused() {
-    let sandbox = sandbox("def resources(config):\n    return []\n");
+    let sandbox = create_module_workspace("def resources(config):\n    return []\n");
     sandbox.suil(&["apply", "--confirm"]).expect(64);
     let unknown = sandbox.suil(&["apply", "--confirm", "--role", "dmeo"]).expect(1);
     assert!(unknown.stderr.contains("did you mean `demo`"), "{}", unknown.stderr);
@@ -149,7 +149,8 @@ fn a_selection_of_nothing_is_refused() {
 
 #[test]
 fn a_file_that_cannot_be_written_is_said_in_the_nodes_words() {
-    let sandbox = sandbox("def resources(config):\n    return [file(\"/proc/version\", content = \"f\")]\n");
+    let sandbox =
+        create_module_workspace("def resources(config):\n    return [file(\"/proc/version\", content = \"f\")]\n");
     let failed = sandbox.apply(&["--confirm"]).expect(1);
     assert!(failed.stderr.contains("/proc/version"), "{}", failed.stderr);
     assert!(!failed.stderr.contains("os error"), "{}", failed.stderr);
@@ -201,7 +202,8 @@ def resources(config):
 /// suil reached the node, so the message must not blame its address.
 #[test]
 fn an_upload_that_cannot_be_stored_points_at_the_resource() {
-    let sandbox = sandbox("def resources(config):\n    return [file(\"@/closed/x\", content = \"x\")]\n");
+    let sandbox =
+        create_module_workspace("def resources(config):\n    return [file(\"@/closed/x\", content = \"x\")]\n");
     let closed = sandbox.node().join("closed");
     fs::create_dir(&closed).expect("a folder");
     fs::set_permissions(&closed, fs::Permissions::from_mode(0o555)).expect("its mode");

@@ -8,7 +8,7 @@ use crate::common::{
 use rustix::process::Signal;
 
 /// Creates a sandbox whose slow operation ends when the test removes `hold`.
-fn sandbox() -> NodeSandbox {
+fn create_slow_workspace() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.write_node_file("hold", "");
     sandbox.module(
@@ -28,7 +28,7 @@ def resources(config):
 
 #[test]
 fn the_first_one_finishes_the_operation_in_flight_and_exits_130() {
-    let sandbox = sandbox();
+    let sandbox = create_slow_workspace();
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
     deliver_signal(&child, Signal::INT);
@@ -46,7 +46,7 @@ fn the_first_one_finishes_the_operation_in_flight_and_exits_130() {
 
 #[test]
 fn the_second_one_stops_at_once() {
-    let sandbox = sandbox();
+    let sandbox = create_slow_workspace();
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
     deliver_signal(&child, Signal::INT);
@@ -65,7 +65,7 @@ fn the_second_one_stops_at_once() {
 /// A service manager or a cancelled CI job sends SIGTERM.
 #[test]
 fn a_sigterm_finishes_the_operation_in_flight_too() {
-    let sandbox = sandbox();
+    let sandbox = create_slow_workspace();
     let child = sandbox.start(&["apply", "--role", "demo", "--confirm"]);
     wait_until("the slow operation begins", || sandbox.node().join("begun").exists());
     deliver_signal(&child, Signal::TERM);
@@ -98,7 +98,7 @@ def resources(config):
 #[test]
 fn a_closed_terminal_stops_a_run_unless_it_was_started_by_nohup() {
     for (starter, status, after) in [("--", 130, "none"), ("nohup", 0, "after")] {
-        let sandbox = sandbox();
+        let sandbox = create_slow_workspace();
         let words = ["--default-signal=HUP", starter, &sandbox.suil_path(), "apply", "--role", "demo", "--confirm"];
         let child = sandbox.command_of("env", &words).spawn().expect("suil starts");
         wait_until("the slow operation begins", || sandbox.node().join("begun").exists());

@@ -7,7 +7,7 @@ def resources(config):
     return [file("@/" + name, content = "x") for name in config.files]
 "#;
 
-fn sandbox(files: &str) -> NodeSandbox {
+fn create_two_modules(files: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo", "other"]);
     sandbox.module("demo", "files = t.list(t.string(), default = [])", MAIN);
     sandbox.module("other", "files = t.list(t.string(), default = [])", MAIN);
@@ -17,7 +17,7 @@ fn sandbox(files: &str) -> NodeSandbox {
 
 #[test]
 fn prune_removes_what_suil_made_and_leaves_what_it_found() {
-    let sandbox = sandbox("demo: {files: [made, changed, stays]}\n");
+    let sandbox = create_two_modules("demo: {files: [made, changed, stays]}\n");
     sandbox.write_node_file("changed", "by hand");
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!(
@@ -47,7 +47,7 @@ fn prune_removes_what_suil_made_and_leaves_what_it_found() {
 
 #[test]
 fn a_run_of_some_modules_does_not_take_the_others_for_gone() {
-    let sandbox = sandbox("demo: {files: [one]}\nother: {files: [two]}\n");
+    let sandbox = create_two_modules("demo: {files: [one]}\nother: {files: [two]}\n");
     sandbox.apply(&["--confirm"]).expect(0);
     let plan = sandbox.apply(&["--module", "demo", "--dry-run"]).expect(0);
     assert!(!plan.stdout.contains("not in the data"), "{}", plan.stdout);
@@ -61,7 +61,7 @@ fn a_run_of_some_modules_does_not_take_the_others_for_gone() {
 
 #[test]
 fn a_node_that_an_older_suil_changed_has_only_things_that_were_found() {
-    let sandbox = sandbox("demo: {files: [old, new]}\n");
+    let sandbox = create_two_modules("demo: {files: [old, new]}\n");
     sandbox.apply(&["--confirm"]).expect(0);
     std::fs::remove_file(sandbox.managed_list_path()).expect("a list");
     sandbox.apply(&["--confirm"]).expect(0);
@@ -74,7 +74,7 @@ fn a_node_that_an_older_suil_changed_has_only_things_that_were_found() {
 
 #[test]
 fn a_saved_plan_removes_what_it_showed() {
-    let sandbox = sandbox("demo: {files: [one, two]}\n");
+    let sandbox = create_two_modules("demo: {files: [one, two]}\n");
     sandbox.apply(&["--confirm"]).expect(0);
     sandbox.data("demo: {files: [two]}\n");
     sandbox.apply(&["--prune", "--dry-run", "--out", "plan.json"]).expect(0);

@@ -1,12 +1,12 @@
 //! Tests that no output and no record contains secrets that a node prints.
 
 use crate::common::node_sandbox::NodeSandbox;
+use crate::common::test_key::{IDENTITY, RECIPIENT};
 use std::fs;
 use std::path::Path;
 
 /// No part of it is hexadecimal, or it would occur in a digest by chance.
 const CANARY: &str = "canary \"7k3z\" 'bird'";
-const IDENTITIES: &str = include_str!("../../cases/keys/test-identities.txt");
 
 const MAIN: &str = r##"
 def resources(config):
@@ -21,11 +21,6 @@ def resources(config):
 def check(config, facts):
     return ["it is %s" % config.key]
 "##;
-
-fn word(start: &str) -> &'static str {
-    let at = IDENTITIES.find(start).expect(start);
-    IDENTITIES[at..].split_whitespace().next().expect("a word")
-}
 
 fn texts_below(folder: &Path, found: &mut Vec<(String, String)>) {
     for entry in fs::read_dir(folder).expect("a folder") {
@@ -42,8 +37,8 @@ fn texts_below(folder: &Path, found: &mut Vec<(String, String)>) {
 #[test]
 fn what_a_node_says_of_a_secret_is_covered_in_every_form() {
     let mut sandbox = NodeSandbox::new(&["demo"]);
-    sandbox.set("SUIL_AGE_KEY", word("AGE-SECRET-KEY-1"));
-    sandbox.set("SUIL_AGE_RECIPIENT", word("age1"));
+    sandbox.set("SUIL_AGE_KEY", IDENTITY);
+    sandbox.set("SUIL_AGE_RECIPIENT", RECIPIENT);
     let sealed = sandbox.suil(&["encrypt", CANARY]).expect(0).stdout;
     sandbox.data(&format!("demo: {{key: {}}}\n", sealed.trim()));
     sandbox.module("demo", "key = t.secret()", MAIN);
@@ -88,8 +83,8 @@ fn what_a_node_says_of_a_secret_is_covered_in_every_form() {
 #[test]
 fn the_title_of_a_skipped_command_is_masked() {
     let mut sandbox = NodeSandbox::new(&["demo"]);
-    sandbox.set("SUIL_AGE_KEY", word("AGE-SECRET-KEY-1"));
-    sandbox.set("SUIL_AGE_RECIPIENT", word("age1"));
+    sandbox.set("SUIL_AGE_KEY", IDENTITY);
+    sandbox.set("SUIL_AGE_RECIPIENT", RECIPIENT);
     let sealed = sandbox.suil(&["encrypt", "canary-7k3z"]).expect(0).stdout;
     sandbox.data(&format!("demo: {{key: {}}}\n", sealed.trim()));
     let commands =

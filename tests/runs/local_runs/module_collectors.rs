@@ -39,7 +39,7 @@ class Surf(Facter):
         return {"height": height, "seen": self.config.height}
 "#;
 
-fn sandbox(file: &str, text: &str) -> NodeSandbox {
+fn create_collector_workspace(file: &str, text: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "height = t.int(default = 3)", MAIN);
     sandbox.write(&format!("modules/demo/facts/{file}"), &text.replace('@', &sandbox.node().display().to_string()));
@@ -47,7 +47,7 @@ fn sandbox(file: &str, text: &str) -> NodeSandbox {
 }
 
 fn collects(file: &str, text: &str) {
-    let sandbox = sandbox(file, text);
+    let sandbox = create_collector_workspace(file, text);
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!(sandbox.performed(), ["raise to 3"]);
     let facts = sandbox.yaml(&format!("facts/{NODE}/demo.yaml"))["facts"].clone();
@@ -72,7 +72,7 @@ fn a_collector_of_the_python_suil_is_run_through_facter() {
 
 #[test]
 fn a_changed_module_tells_deploy_once() {
-    let sandbox = sandbox("collector.sh", SHELL);
+    let sandbox = create_collector_workspace("collector.sh", SHELL);
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!(sandbox.read_node_file("forced"), "none", "a module that was never applied has not changed");
     let signature = |sandbox: &NodeSandbox| sandbox.yaml(&format!("facts/{NODE}/demo.yaml"))["signature"].clone();
@@ -91,7 +91,7 @@ fn a_changed_module_tells_deploy_once() {
 
 #[test]
 fn a_fact_that_is_not_as_expected_after_the_run_fails_it() {
-    let sandbox = sandbox("collector.sh", SHELL);
+    let sandbox = create_collector_workspace("collector.sh", SHELL);
     sandbox.module(
         "demo",
         "height = t.int(default = 3)",
@@ -104,7 +104,8 @@ fn a_fact_that_is_not_as_expected_after_the_run_fails_it() {
 
 #[test]
 fn a_collector_that_fails_is_reported_and_nothing_is_decided_on_it() {
-    let sandbox = sandbox("collector.sh", "#!/bin/sh\necho '{\"height\": 1}'\necho cannot look >&2\nexit 4\n");
+    let sandbox =
+        create_collector_workspace("collector.sh", "#!/bin/sh\necho '{\"height\": 1}'\necho cannot look >&2\nexit 4\n");
     let failed = sandbox.apply(&["--confirm"]).expect(1);
     assert!(failed.stderr.contains("cannot look"), "{}", failed.stderr);
     assert_eq!(sandbox.performed(), Vec::<String>::new());
@@ -113,7 +114,7 @@ fn a_collector_that_fails_is_reported_and_nothing_is_decided_on_it() {
 
 #[test]
 fn a_plan_with_unknown_facts_does_not_report_that_nothing_differs() {
-    let sandbox = sandbox("collector.sh", "#!/bin/sh\nexit 4\n");
+    let sandbox = create_collector_workspace("collector.sh", "#!/bin/sh\nexit 4\n");
     let plan = ["plan", "--node", NODE, "--detailed-exitcode"];
     sandbox.suil(&plan[..3]).expect(0);
     let failed = sandbox.suil(&plan).expect(1);

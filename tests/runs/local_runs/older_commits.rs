@@ -1,13 +1,7 @@
 //! Tests an apply from an older commit than that of the last apply.
 
+use crate::common::git::git;
 use crate::common::node_sandbox::{NODE, NodeSandbox};
-use std::process::Command;
-
-pub fn git(sandbox: &NodeSandbox, args: &[&str]) {
-    let mut command = Command::new("git");
-    command.args(["-c", "safe.directory=*", "-c", "user.name=t", "-c", "user.email=t@example.com"]).args(args);
-    assert!(command.current_dir(sandbox.path()).output().expect("git starts").status.success(), "git {args:?}");
-}
 
 #[test]
 fn an_older_commit_that_would_undo_a_newer_apply_is_named() {
@@ -18,15 +12,15 @@ fn an_older_commit_that_would_undo_a_newer_apply_is_named() {
         "def resources(config):\n    return [file(\"@/one\", content = config.text)]\n",
     );
     sandbox.write(".gitignore", ".runs/\nfacts/\n");
-    git(&sandbox, &["init", "--quiet"]);
+    git(&sandbox.path(), &["init", "--quiet"]);
     for text in ["old", "new"] {
         sandbox.data(&format!("demo: {{text: {text}}}\n"));
-        git(&sandbox, &["add", "--all"]);
-        git(&sandbox, &["commit", "--quiet", "--message", text]);
+        git(&sandbox.path(), &["add", "--all"]);
+        git(&sandbox.path(), &["commit", "--quiet", "--message", text]);
         let ran = sandbox.apply(&["--confirm"]).expect(0);
         assert!(!ran.stderr.contains("newer commit"), "{}", ran.stderr);
     }
-    git(&sandbox, &["checkout", "--quiet", "HEAD~1"]);
+    git(&sandbox.path(), &["checkout", "--quiet", "HEAD~1"]);
     let dry = sandbox.apply(&["--dry-run"]).expect(0);
     assert!(dry.stderr.contains(&format!("the last apply of `{NODE}` was from a newer commit")), "{}", dry.stderr);
     sandbox.apply(&["--confirm"]).expect(0);

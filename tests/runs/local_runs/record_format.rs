@@ -25,7 +25,7 @@ fn keys(value: &Value) -> Vec<String> {
 }
 
 /// Creates the nodes and modules of the sample on this machine, with the same data and the same results.
-fn sandbox() -> NodeSandbox {
+fn create_sample_workspace() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["surf", "bundle"]);
     sandbox.module(
         "surf",
@@ -77,7 +77,7 @@ fn stamped(value: &Value) {
 
 #[test]
 fn facts_and_records_have_the_fields_of_the_python_suil() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_sample_workspace();
     sandbox.set("SUIL_AGE_KEY", &key());
     sandbox.apply(&["--confirm"]).expect(0);
     let old = sample().join("facts/kelp-01.reef.test");

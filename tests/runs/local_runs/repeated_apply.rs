@@ -1,6 +1,7 @@
 //! Tests a dry run, the apply, and a second apply that changes nothing.
 
 use crate::common::node_sandbox::{NODE, NodeSandbox};
+use crate::common::test_key::KEY_FILE;
 use serde_json::Value;
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -19,7 +20,7 @@ def resources(config):
     ]
 "#;
 
-fn sandbox() -> NodeSandbox {
+fn create_demo_workspace() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "size = t.int(default = 64)", MAIN);
     sandbox
@@ -39,7 +40,7 @@ fn mode(sandbox: &NodeSandbox, path: &str) -> u32 {
 
 #[test]
 fn what_a_dry_run_prints_is_what_an_apply_does_and_a_second_apply_does_nothing() {
-    let sandbox = sandbox();
+    let sandbox = create_demo_workspace();
     let dry = sandbox.apply(&["--dry-run", "--output", "json"]).expect(0);
     assert!(!sandbox.node().join("app").exists(), "a dry run changes nothing");
     assert_eq!(sandbox.outcome(), "planned");
@@ -79,7 +80,7 @@ fn what_a_dry_run_prints_is_what_an_apply_does_and_a_second_apply_does_nothing()
 
 #[test]
 fn a_spoiled_file_is_shown_with_its_diff_and_repaired() {
-    let sandbox = sandbox();
+    let sandbox = create_demo_workspace();
     sandbox.apply(&["--confirm"]).expect(0);
     sandbox.write_node_file("app/conf", "spoiled\n");
     fs::set_permissions(sandbox.node().join("app/conf"), fs::Permissions::from_mode(0o666)).expect("a mode");
@@ -97,7 +98,7 @@ fn a_spoiled_file_is_shown_with_its_diff_and_repaired() {
 
 #[test]
 fn force_asserts_every_resource_even_where_nothing_differs() {
-    let sandbox = sandbox();
+    let sandbox = create_demo_workspace();
     sandbox.apply(&["--confirm"]).expect(0);
     let forced = sandbox.apply(&["--confirm", "--force"]).expect(0);
     let performed = sandbox.performed();
@@ -142,8 +143,7 @@ fn an_absent_file_is_removed_and_a_folder_in_its_way_is_not() {
 #[test]
 fn the_keys_of_the_environment_do_not_reach_what_suil_starts() {
     let mut sandbox = NodeSandbox::new(&["demo"]);
-    let demo = concat!(env!("CARGO_MANIFEST_DIR"), "/data-example/demo-key.txt");
-    sandbox.set("SUIL_AGE_KEY", &fs::read_to_string(demo).expect("the demo key"));
+    sandbox.set("SUIL_AGE_KEY", &fs::read_to_string(KEY_FILE).expect("the demo key"));
     sandbox.set("SUIL_SUDO_PASSWORD", "canary-word");
     let main = r#"
 def resources(config):

@@ -30,7 +30,7 @@ def check(config, facts):
 "#;
 
 /// Creates a workspace with these nodes and their roles.
-fn sandbox(nodes: &[(&str, &str)]) -> NodeSandbox {
+fn create_nodes_with_roles(nodes: &[(&str, &str)]) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&[]);
     fs::remove_dir_all(sandbox.path().join("data/nodes")).expect("no nodes");
     sandbox.module("demo", "text = t.string(default = \"1\"), sick = t.string(default = \"\")", MAIN);
@@ -51,7 +51,7 @@ fn node_file(sandbox: &NodeSandbox, node: &str, role: &str, more: &str) {
 }
 
 fn web(names: &[&'static str]) -> NodeSandbox {
-    sandbox(&names.iter().map(|name| (*name, "web")).collect::<Vec<_>>())
+    create_nodes_with_roles(&names.iter().map(|name| (*name, "web")).collect::<Vec<_>>())
 }
 
 fn all(sandbox: &NodeSandbox, more: &[&str]) -> CommandOutput {
@@ -182,7 +182,7 @@ fn nodes_with_nothing_to_do_are_no_part_of_what_is_left() {
 fn roles_come_in_their_order_and_a_failed_one_keeps_those_after_it() {
     let nodes = [("a", "app"), ("d", "db"), ("l", "log"), ("w", "web")];
     let names = ["a", "d", "l", "w"];
-    let sandbox = sandbox(&nodes);
+    let sandbox = create_nodes_with_roles(&nodes);
     sandbox.write("data/roles/app.yaml", "modules: [demo]\nafter: [db]\n");
     sandbox.write("data/roles/web.yaml", "modules: [demo]\nafter: [app]\n");
     all(&sandbox, &[]).expect(0);
@@ -205,7 +205,7 @@ fn roles_come_in_their_order_and_a_failed_one_keeps_those_after_it() {
 
 #[test]
 fn roles_in_a_circle_are_refused_before_anything_connects() {
-    let sandbox = sandbox(&[("a", "app"), ("d", "db")]);
+    let sandbox = create_nodes_with_roles(&[("a", "app"), ("d", "db")]);
     sandbox.write("data/roles/app.yaml", "modules: [demo]\nafter: [db]\n");
     sandbox.write("data/roles/db.yaml", "modules: [demo]\nafter: [app]\n");
     for args in [&["apply", "--node", "*", "--dry-run"][..], &["validate"]] {
@@ -269,7 +269,7 @@ fn hooks_are_told_exactly_the_nodes_that_change() {
 
 #[test]
 fn without_batches_hooks_are_run_once_for_each_height_of_roles() {
-    let sandbox = sandbox(&[("a", "app"), ("d", "db"), ("l", "log")]);
+    let sandbox = create_nodes_with_roles(&[("a", "app"), ("d", "db"), ("l", "log")]);
     hooked(&sandbox, "");
     sandbox.write("data/roles/app.yaml", "modules: [demo]\nafter: [db]\nafter_batch: false\n");
     all(&sandbox, &[]).expect(0);

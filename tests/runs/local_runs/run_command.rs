@@ -9,7 +9,7 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 
 /// Creates a sandbox with three nodes that are this machine. Their modules are broken, which must not matter.
-fn sandbox() -> NodeSandbox {
+fn create_three_nodes() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["no-such-module"]);
     for node in ["web-01", "web-02", "web-03"] {
         sandbox.write(&format!("data/nodes/{node}.yaml"), "role: demo\n");
@@ -23,7 +23,7 @@ fn run(sandbox: &NodeSandbox, command: &[&str]) -> CommandOutput {
 
 #[test]
 fn equal_answers_are_shown_once_under_folded_names() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     let ran = run(&sandbox, &["echo", "a  b", "$HOME"]).expect(0);
     assert_eq!(ran.stdout, "web-[01-03] (3 nodes)\na  b $HOME\n\n3 nodes: 3 done\n");
     assert_eq!(ran.stderr, "");
@@ -34,14 +34,14 @@ fn equal_answers_are_shown_once_under_folded_names() {
 
 #[test]
 fn one_word_is_a_line_for_sh_and_stderr_stands_apart() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     let ran = run(&sandbox, &["echo out | tr o O; echo err >&2; exit 3"]).expect(1);
     assert_eq!(ran.stdout, "web-[01-03] (3 nodes)  exit 3\nOut\nstderr:\nerr\n\n3 nodes: 3 failed\n");
 }
 
 #[test]
 fn programs_get_no_character_that_steers_a_terminal() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     for form in ["json", "yaml"] {
         let script = r"printf 'a\302\233b\342\200\256c\177'";
         let ran = sandbox.suil(&["run", "--node", "web-01", "--output", form, "--", script]).expect(0);
@@ -51,7 +51,7 @@ fn programs_get_no_character_that_steers_a_terminal() {
 
 #[test]
 fn the_larger_group_comes_first() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     let script =
         "mkdir @/first 2>/dev/null && echo alone || echo others".replace('@', &sandbox.node().display().to_string());
     let ran = run(&sandbox, &[&script]).expect(0);
@@ -62,7 +62,7 @@ fn the_larger_group_comes_first() {
 
 #[test]
 fn a_script_has_dev_null_as_stdin_and_none_of_suils_functions() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     let script = sandbox.path().join("script");
     std::fs::write(&script, "#!/bin/sh\ncat; need sh || echo none; echo \"$#\"\n").expect("a file");
     let ran = sandbox.suil(&["run", "--node", NODE, "--script", "script"]).expect(0);
@@ -74,7 +74,7 @@ fn a_script_has_dev_null_as_stdin_and_none_of_suils_functions() {
 
 #[test]
 fn a_program_reads_every_node_with_its_status() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     sandbox.write("data/nodes/web-02.yaml", "role: demo\ndeployment: {transport: exec, exec: [/bin/false]}\n");
     let ran = sandbox.suil(&["run", "--node", "web-*", "--output", "json", "--", "echo x; exit 2"]).expect(1);
     let value: Value = serde_json::from_str(&ran.stdout).expect("JSON");
@@ -94,7 +94,7 @@ fn a_program_reads_every_node_with_its_status() {
 
 #[test]
 fn a_node_with_invalid_settings_does_not_stop_the_others() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     for (broken, words) in [
         ("role: demo\ndeployment: {ssh_prot: 2}\n", "--> data/nodes/web-02.yaml:2:14"),
         ("role: [\n", "a list is not closed"),
@@ -117,14 +117,14 @@ fn a_node_with_invalid_settings_does_not_stop_the_others() {
 
 #[test]
 fn a_command_that_takes_too_long_is_ended() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     let ran = sandbox.suil(&["run", "--node", NODE, "--timeout", "1s", "--", "sleep", "3600"]).expect(1);
     assert!(ran.stderr.contains("took longer than 1 s"), "{}", ran.stderr);
 }
 
 #[test]
 fn an_interrupt_ends_what_runs_on_the_node() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     let script = "trap 'touch @/told' TERM; touch @/begun; while :; do sleep 0.1; done"
         .replace('@', &sandbox.node().display().to_string());
     let child = sandbox.start(&["run", "--node", NODE, "--", &script]);
@@ -137,7 +137,7 @@ fn an_interrupt_ends_what_runs_on_the_node() {
 
 #[test]
 fn a_selection_of_nothing_and_a_command_of_nothing_are_refused() {
-    let sandbox = sandbox();
+    let sandbox = create_three_nodes();
     assert!(sandbox.suil(&["run", "--", "true"]).expect(64).stderr.contains("no node is selected"));
     assert!(sandbox.suil(&["run", "--node", NODE]).expect(64).stderr.contains("is missing"));
     assert!(sandbox.suil(&["run", "--node", NODE, "--", " "]).expect(64).stderr.contains("the command is empty"));
@@ -146,7 +146,7 @@ fn a_selection_of_nothing_and_a_command_of_nothing_are_refused() {
 /// A command is not an apply, so it ignores another user's lock, unless `--lock` is given.
 #[test]
 fn the_lock_is_taken_only_where_it_is_asked_for() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_three_nodes();
     sandbox.set("USER", "anna");
     sandbox.write_node_file("hold", "");
     let script =
@@ -164,7 +164,7 @@ fn the_lock_is_taken_only_where_it_is_asked_for() {
 
 #[test]
 fn ssh_becomes_the_shell_of_a_local_node_and_hands_its_status_on() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_three_nodes();
     sandbox.set("SHELL", "/bin/sh");
     let ran = sandbox.suil(&["ssh", "web-01", "--", "echo $0; exit 7"]).expect(7);
     assert_eq!(ran.stdout, "/bin/sh\n");
@@ -179,7 +179,7 @@ fn ssh_becomes_the_shell_of_a_local_node_and_hands_its_status_on() {
 fn secrets_of_the_workspace_are_masked_in_what_a_command_prints() {
     use age::secrecy::ExposeSecret;
     let identity = suil_base::data::generate_identity();
-    let mut sandbox = sandbox();
+    let mut sandbox = create_three_nodes();
     sandbox.set("SUIL_AGE_KEY", identity.to_string().expose_secret());
     sandbox.set("SUIL_AGE_RECIPIENT", &identity.to_public().to_string());
     let marker = sandbox.suil(&["encrypt", "s3cret-word"]).expect(0).stdout;

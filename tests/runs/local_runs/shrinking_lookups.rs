@@ -1,7 +1,7 @@
 //! Tests lookups that find fewer nodes than in the last run.
 use crate::common::node_sandbox::NodeSandbox;
 
-fn sandbox() -> NodeSandbox {
+fn create_pool_workspace() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["pool"]);
     let main = "def resources(config):\n    return [file(\"@/pool\", content = \"\\n\".join(config.of) + \"\\n\")]\n";
     sandbox.module("pool", "of = t.list(t.string(), default = [])", main);
@@ -26,7 +26,7 @@ note: it no longer finds anything on `web-2.example.com`
 
 #[test]
 fn a_pool_that_shrinks_is_warned_of_until_it_is_applied() {
-    let sandbox = sandbox();
+    let sandbox = create_pool_workspace();
     let quiet = |ran: crate::common::processes::CommandOutput| {
         assert!(!ran.stderr.contains("in the last run"), "{}", ran.stderr)
     };
@@ -48,7 +48,7 @@ fn a_pool_that_shrinks_is_warned_of_until_it_is_applied() {
 /// A broken record does not count, and runs of other nodes in between make no difference.
 #[test]
 fn the_last_run_that_had_the_lookup_counts() {
-    let sandbox = sandbox();
+    let sandbox = create_pool_workspace();
     sandbox.apply(&["--confirm"]).expect(0);
     for name in ["2999-01-01T00-00-00Z", "2999-01-02T00-00-00Z"] {
         sandbox.write(&format!(".runs/{name}/lookups.yaml"), "net.ip role=db: [a, b, c, d]\n");
@@ -63,7 +63,7 @@ fn the_last_run_that_had_the_lookup_counts() {
 /// old records.
 #[test]
 fn what_a_lookup_found_outlives_other_runs_and_a_prune() {
-    let sandbox = sandbox();
+    let sandbox = create_pool_workspace();
     sandbox.write("data/roles/plain.yaml", "modules: []\n");
     sandbox.write("data/nodes/other.example.com.yaml", "role: plain\n");
     sandbox.apply(&["--confirm"]).expect(0);

@@ -27,7 +27,7 @@ def resources(config):
     ]
 "#;
 
-fn sandbox() -> NodeSandbox {
+fn create_trigger_workspace() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "text = t.string(default = \"a\")", MAIN);
     sandbox
@@ -35,7 +35,7 @@ fn sandbox() -> NodeSandbox {
 
 #[test]
 fn a_trigger_fires_once_after_the_last_change_that_asks_for_it() {
-    let sandbox = sandbox();
+    let sandbox = create_trigger_workspace();
     sandbox.write_node_file("open", "");
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!(sandbox.read_node_file("log"), "aa\nlast\n");
@@ -49,7 +49,7 @@ fn a_trigger_fires_once_after_the_last_change_that_asks_for_it() {
 
 #[test]
 fn what_a_failed_run_still_owes_is_done_by_the_next_one() {
-    let sandbox = sandbox();
+    let sandbox = create_trigger_workspace();
     let failed = sandbox.apply(&["--confirm"]).expect(1);
     assert!(failed.stderr.contains("`run hurdle`, failed"), "{}", failed.stderr);
     assert_eq!(sandbox.read_node_file("log"), "aa\n");
@@ -143,7 +143,7 @@ fn elsewhere(sandbox: &NodeSandbox) {
 
 #[test]
 fn another_control_machine_finds_what_a_failed_run_still_owes() {
-    let sandbox = sandbox();
+    let sandbox = create_trigger_workspace();
     sandbox.apply(&["--confirm"]).expect(1);
     elsewhere(&sandbox);
     let dry = sandbox.apply(&["--dry-run"]).expect(0);
@@ -176,7 +176,7 @@ fn another_control_machine_finds_what_a_killed_run_still_owes() {
 /// The `facts/` of the first machine are out of date by then.
 #[test]
 fn what_another_machine_has_paid_is_owed_no_more() {
-    let sandbox = sandbox();
+    let sandbox = create_trigger_workspace();
     sandbox.apply(&["--confirm"]).expect(1);
     let kept = sandbox.path().join("kept");
     std::fs::rename(sandbox.path().join("facts"), &kept).expect("a name");
@@ -214,7 +214,7 @@ def resources(config):
 /// The module no longer has the resource that requested the trigger.
 #[test]
 fn a_debt_of_what_is_gone_is_forgotten() {
-    let sandbox = sandbox();
+    let sandbox = create_trigger_workspace();
     sandbox.apply(&["--confirm"]).expect(1);
     assert!(sandbox.pending_triggers().contains("demo\tcommand last\t"), "{}", sandbox.pending_triggers());
     sandbox.module("demo", "text = t.string(default = \"a\")", "def resources(config):\n    return []\n");

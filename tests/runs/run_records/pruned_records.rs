@@ -4,7 +4,7 @@ use crate::common::node_sandbox::NodeSandbox;
 use serde_json::Value;
 use std::fs;
 
-fn sandbox(days: &[u32]) -> NodeSandbox {
+fn create_old_records(days: &[u32]) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "", "def resources(config):\n    return [file(\"@/a\", content = \"a\\n\")]\n");
     for day in days {
@@ -31,7 +31,7 @@ fn common(sandbox: &NodeSandbox, runs: &str) {
 
 #[test]
 fn every_apply_takes_old_records_away_as_the_workspace_says() {
-    let sandbox = sandbox(&[1, 2, 3, 4]);
+    let sandbox = create_old_records(&[1, 2, 3, 4]);
     common(&sandbox, "{keep: 3}");
     sandbox.write(".runs/notes/mine.txt", "mine");
     sandbox.apply(&["--dry-run"]).expect(0);
@@ -46,14 +46,14 @@ fn every_apply_takes_old_records_away_as_the_workspace_says() {
 
 #[test]
 fn without_a_word_the_last_two_hundred_stay_however_old_they_are() {
-    let sandbox = sandbox(&[1, 2, 3, 4]);
+    let sandbox = create_old_records(&[1, 2, 3, 4]);
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!(ids(&sandbox).len(), 5);
 }
 
 #[test]
 fn a_prune_by_hand_can_be_looked_at_before() {
-    let sandbox = sandbox(&[1, 2, 3, 4]);
+    let sandbox = create_old_records(&[1, 2, 3, 4]);
     let want = "would remove 2 runs from `2010-01-01T08-00-00Z` to `2010-01-02T08-00-00Z`; 2 kept\n";
     assert_eq!(sandbox.suil(&["runs", "prune", "--keep", "2", "--dry-run"]).expect(0).stdout, want);
     assert_eq!(ids(&sandbox).len(), 4);
@@ -71,7 +71,7 @@ fn a_prune_by_hand_can_be_looked_at_before() {
 
 #[test]
 fn what_the_workspace_says_of_its_runs_is_checked() {
-    let sandbox = sandbox(&[]);
+    let sandbox = create_old_records(&[]);
     common(&sandbox, "{kep: 3, days: soon}");
     let want = "\
 suil: `runs` has no key `kep`

@@ -12,7 +12,7 @@ use std::process::Command;
 /// Output of a node that tries to break the format of a report.
 const NASTY: &str = r#"printf '\001\033[2J]]>&<b a=\"x\">|`\n```\n</details>\n\100everyone ￾\n'"#;
 
-fn sandbox(more: &str) -> NodeSandbox {
+fn create_markup_workspace(more: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     let main = format!(
         "def resources(config):\n    return [\n        file(\"@/a\", content = \"1|2 `x`\\n```\\n</details>\\n\"),\n        {more}\n    ]\n"
@@ -49,7 +49,7 @@ const BOTH: [&str; 2] = ["--report=junit=report.xml", "--report=markdown=report.
 #[test]
 fn a_new_report_is_for_its_owner_and_an_old_one_keeps_its_mode() {
     use std::os::unix::fs::PermissionsExt;
-    let sandbox = sandbox("");
+    let sandbox = create_markup_workspace("");
     sandbox.write("report.md", "old");
     let path = |name: &str| sandbox.path().join(name);
     std::fs::set_permissions(path("report.md"), PermissionsExt::from_mode(0o664)).expect("a mode");
@@ -62,7 +62,7 @@ fn a_new_report_is_for_its_owner_and_an_old_one_keeps_its_mode() {
 #[test]
 #[ignore = "needs python3"]
 fn a_dry_run_is_reported_as_a_plan() {
-    let sandbox = sandbox("");
+    let sandbox = create_markup_workspace("");
     sandbox.apply(&[&BOTH[..], &["--dry-run"]].concat()).expect(0);
     let suite = &junit(&sandbox)[0];
     assert_eq!((&suite["tests"], &suite["skipped"], &suite["failures"]), (&"2".into(), &"2".into(), &"0".into()));
@@ -80,7 +80,7 @@ fn a_dry_run_is_reported_as_a_plan() {
 #[test]
 #[ignore = "needs python3"]
 fn a_failed_run_is_reported_with_what_the_node_said() {
-    let sandbox = sandbox(&format!(
+    let sandbox = create_markup_workspace(&format!(
         "command(\"nasty\", run = \"\"\"{NASTY}; exit 1\"\"\", unless = \"false\"), command(\"later\", run = \"true\", creates = \"@/later\")"
     ));
     sandbox.apply(&[&BOTH[..], &["--confirm"]].concat()).expect(1);
@@ -106,7 +106,7 @@ fn a_failed_run_is_reported_with_what_the_node_said() {
 #[test]
 #[ignore = "needs python3"]
 fn a_run_that_is_stopped_and_one_that_never_began_are_reported() {
-    let sandbox = sandbox(
+    let sandbox = create_markup_workspace(
         "command(\"slow\", run = \"touch @/begun; while [ -e @/hold ]; do sleep 0.1; done\", creates = \"@/done\"), command(\"later\", run = \"true\", creates = \"@/later\")",
     );
     sandbox.write_node_file("hold", "");
@@ -129,7 +129,7 @@ fn a_run_that_is_stopped_and_one_that_never_began_are_reported() {
 #[test]
 #[ignore = "needs python3"]
 fn a_hook_that_fails_is_reported_though_it_is_on_no_node() {
-    let sandbox = sandbox("");
+    let sandbox = create_markup_workspace("");
     let common = sandbox.read("data/common.yaml");
     sandbox.write("data/common.yaml", &format!("{common}before_batch: \"exit 7\"\n"));
     sandbox.apply(&[&BOTH[..], &["--confirm"]].concat()).expect(1);
@@ -159,7 +159,7 @@ fn a_report_fits_into_a_comment_and_says_what_was_cut() {
 
 #[test]
 fn a_report_that_could_not_be_written_is_refused_before_anything_runs() {
-    let sandbox = sandbox("");
+    let sandbox = create_markup_workspace("");
     let ran = sandbox.apply(&["--confirm", "--report", "junit=none/report.xml"]).expect(64);
     assert!(
         ran.stderr.starts_with("suil: cannot write the report: the folder `")

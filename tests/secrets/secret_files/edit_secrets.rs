@@ -24,7 +24,7 @@ fn text(anna: &Key) -> String {
 }
 
 /// Creates a workspace with this file, and a folder for views that the test can read.
-fn sandbox(anna: &Key, text: &str) -> Sandbox {
+fn create_editable_workspace(anna: &Key, text: &str) -> Sandbox {
     let files = [
         ("data/common.yaml", COMMON.to_owned()),
         ("data/roles/r.yaml", "modules: [app]\n".to_owned()),
@@ -79,7 +79,8 @@ fn marker<'a>(text: &'a str, start: &str) -> &'a str {
 fn only_the_ciphertext_of_what_changed_is_another_one() {
     let anna = Key::new();
     let old = text(&anna);
-    let (sandbox, left) = edit(sandbox(&anna, &old), "sed -i 's/oyster one/pearl 1/; s/oyster three/pearl 3/' \"$1\"");
+    let (sandbox, left) =
+        edit(create_editable_workspace(&anna, &old), "sed -i 's/oyster one/pearl 1/; s/oyster three/pearl 3/' \"$1\"");
     left.is(0, &format!("2 secrets changed in {FILE}\n"), "");
     let new = read(&sandbox, FILE);
     assert_eq!(blank(&new), blank(&old));
@@ -102,7 +103,7 @@ fn a_secret_is_added_and_removed_as_it_is_typed_and_other_bytes_are_as_saved() {
     let anna = Key::new();
     let old = text(&anna);
     let script = "sed -i '/two:/d; s/# first/# changed comment/; s/,x/,!SECRET \"pearl new\"/' \"$1\"";
-    let editor_room = sandbox(&anna, &old);
+    let editor_room = create_editable_workspace(&anna, &old);
     let editor = editor(&editor_room, script);
     let left = editor_room.set("VISUAL", &editor).set("EDITOR", "false");
     let said = left.run(&["edit", FILE, "--output", "json"]);
@@ -123,7 +124,7 @@ fn a_secret_is_added_and_removed_as_it_is_typed_and_other_bytes_are_as_saved() {
 #[test]
 fn what_is_not_changed_is_not_written() {
     let anna = Key::new();
-    let sandbox = sandbox(&anna, &text(&anna));
+    let sandbox = create_editable_workspace(&anna, &text(&anna));
     let before = snapshot(&sandbox);
     let (sandbox, left) = edit(sandbox, "touch \"$1\"");
     left.is(0, &format!("nothing changed in {FILE}\n"), "");
@@ -133,7 +134,7 @@ fn what_is_not_changed_is_not_written() {
 #[test]
 fn the_view_is_private_and_the_editor_is_not_handed_the_key() {
     let anna = Key::new();
-    let sandbox = sandbox(&anna, &text(&anna));
+    let sandbox = create_editable_workspace(&anna, &text(&anna));
     let report = sandbox.path().join("../report").display().to_string();
     let script = format!(
         "stat -c '%a %n' \"$1\" \"$(dirname \"$1\")\" > {report}; env >> {report}; cp \"$1\" \"$1~\"; tr '\\0' ' ' < /proc/$PPID/cmdline >> {report}"
@@ -151,7 +152,7 @@ fn the_view_is_private_and_the_editor_is_not_handed_the_key() {
 #[test]
 fn without_a_private_place_in_memory_the_workspace_has_one() {
     let anna = Key::new();
-    let sandbox = sandbox(&anna, &text(&anna)).set("XDG_RUNTIME_DIR", "/nonexistent");
+    let sandbox = create_editable_workspace(&anna, &text(&anna)).set("XDG_RUNTIME_DIR", "/nonexistent");
     let report = sandbox.path().join("../report").display().to_string();
     let (_room, left) = edit(sandbox, &format!("dirname \"$1\" > {report}"));
     assert_eq!(left.status, 0, "{left:?}");
@@ -168,7 +169,7 @@ fn an_editor_that_fails_changes_nothing() {
         ("sed -i s/oyster/pearl/ \"$1\"; kill -9 $$", "failed (signal: 9 (SIGKILL))"),
         ("rm \"$1\"", "cannot read the file that the editor"),
     ] {
-        let sandbox = sandbox(&anna, &text(&anna));
+        let sandbox = create_editable_workspace(&anna, &text(&anna));
         let before = snapshot(&sandbox);
         let (sandbox, left) = edit(sandbox, script);
         assert_eq!((left.status, left.stdout.as_str()), (1, ""));
@@ -191,7 +192,7 @@ fn a_view_that_is_broken_is_refused_with_its_line_and_without_a_word_of_it() {
         ("sed -i 's/one:/# one:/' \"$1\"", "`!SECRET` is not before a value\n --> data/nodes/n.yaml:4:15\n"),
         ("printf '\\377' >> \"$1\"", "is not UTF-8"),
     ] {
-        let sandbox = sandbox(&anna, &text(&anna));
+        let sandbox = create_editable_workspace(&anna, &text(&anna));
         let before = snapshot(&sandbox);
         let (sandbox, left) = edit(sandbox, script);
         assert_eq!((left.status, left.stdout.as_str()), (1, ""), "{script}");
@@ -206,7 +207,7 @@ fn a_view_that_is_broken_is_refused_with_its_line_and_without_a_word_of_it() {
 fn what_somebody_else_saved_meanwhile_is_kept_and_so_is_what_was_typed() {
     let anna = Key::new();
     let old = text(&anna);
-    let sandbox = sandbox(&anna, &old);
+    let sandbox = create_editable_workspace(&anna, &old);
     let file = sandbox.path().join(FILE).display().to_string();
     let (sandbox, left) = edit(sandbox, &format!("sed -i 's/oyster one/pearl/' \"$1\"; echo '# theirs' >> {file}"));
     assert_eq!((left.status, left.stdout.as_str()), (3, ""));
@@ -228,7 +229,7 @@ fn what_somebody_else_saved_meanwhile_is_kept_and_so_is_what_was_typed() {
 #[test]
 fn a_new_file_and_a_file_without_secrets_can_get_their_first_one() {
     let anna = Key::new();
-    let sandbox = sandbox(&anna, "role: r\n").set("SUIL_AGE_KEY", "");
+    let sandbox = create_editable_workspace(&anna, "role: r\n").set("SUIL_AGE_KEY", "");
     let (sandbox, left) =
         edit(sandbox, "printf 'app:\\n  k: !SECRET |\\n    oyster\\n    pearl\\n  z: 1\\n' >> \"$1\"");
     left.is(0, &format!("1 secret added in {FILE}\n"), "");
@@ -257,14 +258,14 @@ fn what_cannot_be_edited_is_told_before_the_editor_opens() {
         ("a: !ENC[YWJ]\n", "the secret `a` cannot be read\n --> data/nodes/n.yaml:1:4\n"),
         ("a: \"!SECRET x\"\n", "cannot show the secrets of `data/nodes/n.yaml` in plain text"),
     ] {
-        let sandbox = sandbox(&anna, text);
+        let sandbox = create_editable_workspace(&anna, text);
         let opened = sandbox.path().join("../opened");
         let (_, left) = edit(sandbox, &format!("touch {}", opened.display()));
         assert_eq!(left.status, 1, "{text}");
         assert!(left.stderr.contains(want), "{}", left.stderr);
         assert!(!opened.exists());
     }
-    let sandbox = sandbox(&anna, "role: r\n");
+    let sandbox = create_editable_workspace(&anna, "role: r\n");
     let said = sandbox.run(&["edit", "data"]);
     assert!(said.stderr.starts_with("suil: `data` is a folder\n"), "{said:?}");
     fs::set_permissions(sandbox.path().join(FILE), fs::Permissions::from_mode(0o444)).expect("mode");
@@ -280,7 +281,7 @@ fn what_cannot_be_edited_is_told_before_the_editor_opens() {
 #[test]
 fn new_secrets_without_recipients_are_refused_and_other_changes_are_not() {
     let anna = Key::new();
-    let sandbox = sandbox(&anna, &text(&anna));
+    let sandbox = create_editable_workspace(&anna, &text(&anna));
     sandbox.write("data/common.yaml", COMMON);
     let before = snapshot(&sandbox);
     let (sandbox, left) = edit(sandbox, "sed -i 's/oyster one/pearl/' \"$1\"");
@@ -293,7 +294,7 @@ fn new_secrets_without_recipients_are_refused_and_other_changes_are_not() {
 #[test]
 fn a_plaintext_that_is_left_in_the_file_is_warned_of() {
     let anna = Key::new();
-    let sandbox = sandbox(&anna, &text(&anna));
+    let sandbox = create_editable_workspace(&anna, &text(&anna));
     let editor = editor(&sandbox, "sed -i 's/!SECRET \"oyster one\"/\"oyster one\"/' \"$1\"");
     let left = sandbox.set("EDITOR", &editor).run(&["edit", FILE]);
     assert_eq!((left.status, left.stdout.as_str()), (0, "1 secret removed in data/nodes/n.yaml\n"));
@@ -324,7 +325,7 @@ fn start(sandbox: &Sandbox, script: &str, anna: &Key) -> Child {
 fn a_signal_ends_the_edit_and_the_view_is_gone() {
     let anna = Key::new();
     for signal in [Signal::TERM, Signal::HUP, Signal::QUIT] {
-        let sandbox = sandbox(&anna, &text(&anna));
+        let sandbox = create_editable_workspace(&anna, &text(&anna));
         let before = snapshot(&sandbox);
         let began = sandbox.path().join("../began");
         let child = start(&sandbox, &format!("touch {}; exec sleep 60", began.display()), &anna);
@@ -341,7 +342,7 @@ fn a_signal_ends_the_edit_and_the_view_is_gone() {
 #[test]
 fn ctrl_c_is_for_the_editor() {
     let anna = Key::new();
-    let sandbox = sandbox(&anna, &text(&anna));
+    let sandbox = create_editable_workspace(&anna, &text(&anna));
     let began = sandbox.path().join("../began");
     let go = sandbox.path().join("../go");
     let script = format!(
@@ -361,7 +362,7 @@ fn ctrl_c_is_for_the_editor() {
 #[test]
 fn the_view_of_a_killed_edit_is_removed_by_the_next_one() {
     let anna = Key::new();
-    let sandbox = sandbox(&anna, &text(&anna));
+    let sandbox = create_editable_workspace(&anna, &text(&anna));
     let began = sandbox.path().join("../began");
     let mut child =
         start(&sandbox, &format!("touch {0}; while [ -e {0} ]; do sleep 0.05; done", began.display()), &anna);

@@ -26,7 +26,7 @@ fn workspace(anna: &Key, ben: &Key) -> [(&'static str, String); 5] {
     ]
 }
 
-fn sandbox(anna: &Key, ben: &Key) -> Sandbox {
+fn create_shared_secrets(anna: &Key, ben: &Key) -> Sandbox {
     let sandbox = nest(&workspace(anna, ben), anna);
     sandbox.write("modules/web/requires.yaml", "");
     sandbox
@@ -35,7 +35,7 @@ fn sandbox(anna: &Key, ben: &Key) -> Sandbox {
 #[test]
 fn the_list_says_where_for_how_many_and_which_key_of_yours_opens_it() {
     let (anna, ben) = (Key::new(), Key::new());
-    let sandbox = sandbox(&anna, &ben);
+    let sandbox = create_shared_secrets(&anna, &ben);
     let want = "SECRET     WHERE                    FOR  OPENED BY
 app.pin    data/nodes/n1.yaml:3:8   1 *  anna
 app.pin.0  data/nodes/n2.yaml:4:5   1 *  none of your keys
@@ -64,7 +64,7 @@ web.k    data/roles/r.yaml:2:10  2    anna       n1
 #[test]
 fn without_a_key_the_list_works_and_says_so() {
     let (anna, ben) = (Key::new(), Key::new());
-    let sandbox = sandbox(&anna, &ben).set("SUIL_AGE_KEY", "");
+    let sandbox = create_shared_secrets(&anna, &ben).set("SUIL_AGE_KEY", "");
     let said = sandbox.run(&["secrets", "list"]);
     assert!(said.status == 0 && said.stdout.contains("1 *  no key is set\n"), "{said:?}");
     let said = sandbox.run(&["secrets", "--output", "json"]);
@@ -78,7 +78,7 @@ fn without_a_key_the_list_works_and_says_so() {
 #[test]
 fn the_json_of_the_list_has_this_shape() {
     let (anna, ben) = (Key::new(), Key::new());
-    let sandbox = sandbox(&anna, &ben);
+    let sandbox = create_shared_secrets(&anna, &ben);
     let said = sandbox.run(&["secrets", "list", "--node", "n1", "--nodes", "--output", "json"]);
     assert!(!said.stdout.contains("hidden") && !said.stdout.contains("sha256"), "{}", said.stdout);
     let value: serde_json::Value = serde_json::from_str(&said.stdout).expect("JSON");

@@ -1,11 +1,17 @@
 //! Tests the same for layers: a secret in an envelope, one in an age marker, and every command that reads them.
 
-use super::{ALL, IDENTITY, PEM, QUOTED, RECIPIENT, SHORT, files, forms, sealed};
-use crate::common::{files::write_program, node_sandbox::NodeSandbox, processes::CommandOutput};
+use super::{ALL, PEM, QUOTED, SHORT, files, forms, sealed};
+use crate::common::{
+    files::write_program,
+    git::git,
+    node_sandbox::NodeSandbox,
+    processes::CommandOutput,
+    test_key::{IDENTITY, RECIPIENT},
+};
 use std::fs;
 use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 const LAYER: &str = "stacks/kiln/layers/harbor";
 
@@ -42,20 +48,6 @@ fn run(sandbox: &NodeSandbox, args: &[&str]) -> CommandOutput {
     look(sandbox, args, sandbox.suil(&[&["-vv"], args].concat()))
 }
 
-fn git(sandbox: &NodeSandbox, args: &[&str]) {
-    let mut command = Command::new("git");
-    command.current_dir(sandbox.path()).args([
-        "-c",
-        "safe.directory=*",
-        "-c",
-        "user.name=t",
-        "-c",
-        "user.email=t@example.com",
-    ]);
-    let ended = command.args(args).env("GIT_CONFIG_GLOBAL", "/dev/null").status();
-    assert!(ended.expect("git").success(), "git {args:?}");
-}
-
 /// Creates a tree with the canaries. Its one commit has other envelopes than the working tree.
 fn tree() -> NodeSandbox {
     let mut sandbox = NodeSandbox::new(&[]);
@@ -85,9 +77,9 @@ fn tree() -> NodeSandbox {
     sandbox.write("stacks/kiln/base/show.tf", "# {{ var.rsa }} {{ var.deep }} {{ var.deep | tojson }}\n");
     sandbox
         .write("stacks/kiln/t.tfvars.jinja", "from = {{ jsonencode(var.deep) }}\nage2 = {{ jsonencode(var.age) }}\n");
-    git(&sandbox, &["init", "--quiet"]);
-    git(&sandbox, &["add", "environments", "stacks"]);
-    git(&sandbox, &["commit", "--quiet", "--message", "one"]);
+    git(&sandbox.path(), &["init", "--quiet"]);
+    git(&sandbox.path(), &["add", "environments", "stacks"]);
+    git(&sandbox.path(), &["commit", "--quiet", "--message", "one"]);
     sandbox.write(&format!("{LAYER}/s.tfvars"), &secrets("new"));
     sandbox
 }

@@ -1,10 +1,11 @@
 //! Tests secrets that are on the node but unknown to the run: those of earlier data, and those that a person wrote
 //! there.
 
-use super::{IDENTITY, RECIPIENT, REPORTS, beside_others, files};
+use super::{REPORTS, beside_others, files};
 use crate::common::{
     node_sandbox::{NODE, NodeSandbox},
     processes::CommandOutput,
+    test_key::{IDENTITY, RECIPIENT},
 };
 use std::fs;
 use std::io::Write;

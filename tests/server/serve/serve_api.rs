@@ -1,7 +1,8 @@
 //! Compares answers of the API with docs/reference/api.md.
 
 use crate::common::{
-    files::write_file,
+    files::{read_repository_file, write_file},
+    git::git,
     key_tables::{KeyPath, KeyTables, key_paths},
     processes::{wait_for, wait_until},
     served_workspace::{self, CANARY, ServedWorkspace},
@@ -11,8 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::PlainValue;
 
 fn manual() -> KeyTables {
-    let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/api.md");
-    KeyTables::parse(&std::fs::read_to_string(path).expect("docs/reference/api.md"))
+    KeyTables::parse(&read_repository_file("docs/reference/api.md"))
 }
 
 /// Returns every call of the API, by its section of the manual.
@@ -102,7 +102,7 @@ fn the_api_tells_what_its_manual_says_and_no_plaintext() {
     }
     let metrics = server.get("/metrics").body;
     assert!(!metrics.contains(CANARY) && metrics.contains("\nsuil_stacks 12\n"), "{metrics}");
-    let page = include_str!("../../../docs/automation/serve.md");
+    let page = read_repository_file("docs/automation/serve.md");
     for name in metrics.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split(' ').next()) {
         assert!(page.contains(&format!("`{name}`")), "docs/automation/serve.md does not name {name}");
     }
@@ -294,15 +294,6 @@ fn nodes_and_stacks_that_read_of_each_other_are_one_graph() {
     assert_eq!((list(&graph, "stacks").len(), graph.get("nodes")), (2, None));
 }
 
-/// Runs git in the workspace, and returns its output.
-fn git(folder: &std::path::Path, args: &[&str]) -> String {
-    let mut command = std::process::Command::new("git");
-    command.args(["-c", "user.name=a", "-c", "user.email=a@b", "-c", "init.defaultBranch=main"]);
-    let output = command.args(args).current_dir(folder).env("GIT_CONFIG_GLOBAL", "/dev/null").output().expect("git");
-    assert!(output.status.success(), "{args:?}: {output:?}");
-    String::from_utf8_lossy(&output.stdout).trim().to_owned()
-}
-
 #[test]
 fn the_graph_of_every_commit_branch_and_tag_is_there_and_no_other_name_is_one() {
     let workspace = served_workspace::linked_nodes_and_stacks();
@@ -310,7 +301,7 @@ fn the_graph_of_every_commit_branch_and_tag_is_there_and_no_other_name_is_one() 
     let commit = |words: &str| {
         git(&root, &["add", "-A"]);
         git(&root, &["commit", "-qm", words]);
-        git(&root, &["rev-parse", "HEAD"])
+        git(&root, &["rev-parse", "HEAD"]).trim().to_owned()
     };
     git(&root, &["init", "-q"]);
     let first = commit("first");

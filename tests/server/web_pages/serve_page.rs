@@ -1,7 +1,7 @@
 //! Tests the page of `suil serve`.
 
 use super::web_driver::{Browser, Look};
-use crate::common::{served_workspace, web_server::WebServer};
+use crate::common::{git::git, served_workspace, web_server::WebServer};
 use serde_json::json;
 
 /// Checks that the page wrote nothing to the console, and sent requests only to the server.
@@ -212,15 +212,9 @@ fn a_page_says_when_its_server_is_gone() {
 #[ignore = "needs Chromium"]
 fn nodes_lead_to_stacks_and_back_and_a_commit_is_shown_as_it_was() {
     let workspace = served_workspace::linked_nodes_and_stacks();
-    let git = |args: &[&str]| {
-        let mut command = std::process::Command::new("git");
-        command.args(["-c", "user.name=a", "-c", "user.email=a@b", "-c", "init.defaultBranch=main"]);
-        let output = command.args(args).current_dir(workspace.path()).env("GIT_CONFIG_GLOBAL", "/dev/null").output();
-        assert!(output.as_ref().expect("git").status.success(), "{args:?}: {output:?}");
-    };
-    git(&["init", "-q"]);
-    git(&["add", "-A"]);
-    git(&["commit", "-qm", "first"]);
+    git(&workspace.path(), &["init", "-q"]);
+    git(&workspace.path(), &["add", "-A"]);
+    git(&workspace.path(), &["commit", "-qm", "first"]);
     std::fs::create_dir_all(workspace.path().join("stacks/net/layers/prod_blue")).expect("a folder");
     std::fs::write(workspace.path().join("stacks/net/layers/prod_blue/layer.tfvars"), "").expect("a file");
     let server = WebServer::start(&workspace.path(), &[]);

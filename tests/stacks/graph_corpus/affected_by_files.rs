@@ -1,7 +1,8 @@
 //! Tests that a change of a file outside a stack's folder affects the stack if its code reads the file.
 
 use super::affected_by_modules::{ask_about, committed, reasons};
-use super::changed_files::{ask, commit, git, state, words};
+use super::changed_files::{ask, commit, state, words};
+use crate::common::git::git;
 use suil_base::core::PlainValue;
 
 const GATE: &str = "stacks/gate: watch_path";
@@ -146,12 +147,10 @@ fn both_ends_of_a_move_are_read_from_what_git_lists() {
         ("stacks/hive/bees.tf", "resource \"terraform_data\" \"bees\" {}\n"),
         ("stacks/meadow/main.tf", &state("meadow")),
     ]);
-    git(&sandbox, &["mv", "stacks/hive/bees.tf", "stacks/meadow/bees.tf"]);
+    git(&sandbox.path(), &["mv", "stacks/hive/bees.tf", "stacks/meadow/bees.tf"]);
     commit(&sandbox);
     for words in [&["--no-renames", "--name-only"][..], &["-M", "--name-status"], &["-M", "--name-status", "-z"]] {
-        let mut git = std::process::Command::new("git");
-        let listed = git.arg("diff").args(words).arg("HEAD~1").current_dir(sandbox.path()).output().expect("git");
-        let listed = String::from_utf8_lossy(&listed.stdout).into_owned();
+        let listed = git(&sandbox.path(), &[&["diff"], words, &["HEAD~1"]].concat());
         assert_eq!(ask_about(&sandbox, &listed), "stacks/hive: changed; stacks/meadow: changed", "{words:?}");
     }
 }

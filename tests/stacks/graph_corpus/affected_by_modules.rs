@@ -1,7 +1,8 @@
 //! Tests that a change of a local module affects its users, also if the module was removed or renamed, is a link, is
 //! outside the tree, or has a computed path.
 
-use super::changed_files::{ask, commit, git, state, words};
+use super::changed_files::{ask, commit, state, words};
+use crate::common::git::git;
 use crate::common::sandbox::Sandbox;
 use std::os::unix::fs::symlink;
 use suil_base::core::PlainValue;
@@ -14,7 +15,7 @@ fn module(source: &str) -> String {
 pub(super) fn committed(files: &[(&str, &str)]) -> Sandbox {
     let sandbox = Sandbox::with(files);
     sandbox.write(".gitignore", ".suil/\n");
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     commit(&sandbox);
     sandbox
 }
@@ -52,7 +53,7 @@ const BOTH: &str = "stacks/attic: module; stacks/cellar: module";
 #[test]
 fn a_module_that_goes_touches_its_users() {
     let sandbox = users();
-    git(&sandbox, &["rm", "-qr", "modules/racks"]);
+    git(&sandbox.path(), &["rm", "-qr", "modules/racks"]);
     let (_, answer) = ask(&sandbox, "", &[]);
     assert_eq!(reasons(&answer), BOTH);
     assert!(!sandbox.run(&["infra", "affected"]).stderr.contains("is not part of a stack"));
@@ -68,7 +69,7 @@ fn a_module_that_goes_touches_its_users() {
 #[test]
 fn a_module_that_is_renamed_or_becomes_a_link_touches_its_users() {
     let sandbox = users();
-    git(&sandbox, &["mv", "modules/racks", "modules/shelves"]);
+    git(&sandbox.path(), &["mv", "modules/racks", "modules/shelves"]);
     assert_eq!(reasons(&ask(&sandbox, "", &[]).1), BOTH);
     commit(&sandbox);
     symlink("shelves", sandbox.path().join("modules/racks")).expect("a link");
@@ -90,7 +91,7 @@ fn code_behind_a_link_touches_the_stack_when_it_goes() {
     sandbox.write("common/tags.tf", "");
     symlink("../../common/tags.tf", sandbox.path().join("stacks/yard/tags.tf")).expect("a link");
     commit(&sandbox);
-    git(&sandbox, &["rm", "-q", "common/tags.tf"]);
+    git(&sandbox.path(), &["rm", "-q", "common/tags.tf"]);
     assert_eq!(reasons(&ask(&sandbox, "", &[]).1), "stacks/yard: changed");
 }
 
@@ -157,7 +158,7 @@ fn what_is_beside_the_tree_in_its_repository_touches_its_users() {
         }
         commit(&sandbox);
     }
-    git(&sandbox, &["mv", "shared/wheel", "shared/rim"]);
+    git(&sandbox.path(), &["mv", "shared/wheel", "shared/rim"]);
     assert_eq!(reasons(&ask(&sandbox, "", &[]).1), wheel, "a module beside the tree is gone");
     let left = sandbox.run(&["infra", "graph"]);
     assert!(!left.stderr.contains("outside the tree"), "{left:?}");
@@ -184,6 +185,6 @@ fn a_source_with_a_variable_is_the_one_folder_that_files_of_variables_name() {
     assert_eq!(ask_about(&sandbox, "presses/pear/main.tf"), "stacks/press:b: module");
     assert_eq!(ask_about(&sandbox, "lib/screw/main.tf"), "stacks/press:b: module");
     assert_eq!(ask_about(&sandbox, "presses/plum/main.tf"), "");
-    git(&sandbox, &["rm", "-qr", "presses/pear"]);
+    git(&sandbox.path(), &["rm", "-qr", "presses/pear"]);
     assert_eq!(reasons(&ask(&sandbox, "", &[]).1), "stacks/press:b: module", "the folder is gone");
 }

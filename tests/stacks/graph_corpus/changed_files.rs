@@ -1,6 +1,6 @@
 //! Tests which stacks the changed files that git reports affect.
 
-use crate::common::{clock::let_time_pass, sandbox::Sandbox};
+use crate::common::{clock::let_time_pass, git::git, sandbox::Sandbox};
 use std::fs;
 use suil_base::core::PlainValue;
 
@@ -16,21 +16,14 @@ fn tree(below: &str) -> Sandbox {
         sandbox.write(&format!("{below}stacks/{stack}/.stackorder.yaml"), &format!("depends_on: {needs}\n"));
     }
     sandbox.write(".gitignore", "*.log\n.suil/\n");
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     commit(&sandbox);
     sandbox
 }
 
-pub(super) fn git(sandbox: &Sandbox, args: &[&str]) {
-    let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-    let mut git = std::process::Command::new("git");
-    let done = git.args(who).args(args).current_dir(sandbox.path()).output().expect("git");
-    assert!(done.status.success(), "{done:?}");
-}
-
 pub(super) fn commit(sandbox: &Sandbox) {
-    git(sandbox, &["add", "--all"]);
-    git(sandbox, &["commit", "-q", "-m", "x"]);
+    git(&sandbox.path(), &["add", "--all"]);
+    git(&sandbox.path(), &["commit", "-q", "-m", "x"]);
 }
 
 /// Returns the affected keys, and the rest of the answer.
@@ -56,10 +49,10 @@ fn staged_changed_new_and_renamed_files_count_and_ignored_ones_do_not() {
     sandbox.write("stacks/a/x.log", "");
     let (keys, answer) = ask(&sandbox, "stacks/a", &[]);
     assert_eq!((keys.as_str(), words(&answer, "changed").as_str()), ("stacks/c", "stacks/c/new.txt"));
-    git(&sandbox, &["add", "stacks/c/new.txt"]);
+    git(&sandbox.path(), &["add", "stacks/c/new.txt"]);
     assert_eq!(ask(&sandbox, "", &[]).0, "stacks/c");
     commit(&sandbox);
-    git(&sandbox, &["mv", "stacks/c/new.txt", "stacks/b/new.txt"]);
+    git(&sandbox.path(), &["mv", "stacks/c/new.txt", "stacks/b/new.txt"]);
     let (keys, answer) = ask(&sandbox, "", &[]);
     assert_eq!(keys, "stacks/b stacks/c");
     assert_eq!(words(&answer, "changed"), "stacks/b/new.txt stacks/c/new.txt");
@@ -68,13 +61,13 @@ fn staged_changed_new_and_renamed_files_count_and_ignored_ones_do_not() {
 #[test]
 fn a_branch_is_compared_with_where_it_left_main_and_a_base_can_be_named() {
     let sandbox = tree("");
-    git(&sandbox, &["checkout", "-q", "-b", "work"]);
+    git(&sandbox.path(), &["checkout", "-q", "-b", "work"]);
     sandbox.write("stacks/c/x.tf", "");
     commit(&sandbox);
-    git(&sandbox, &["checkout", "-q", "main"]);
+    git(&sandbox.path(), &["checkout", "-q", "main"]);
     sandbox.write("stacks/a/x.tf", "");
     commit(&sandbox);
-    git(&sandbox, &["checkout", "-q", "work"]);
+    git(&sandbox.path(), &["checkout", "-q", "work"]);
     let (keys, answer) = ask(&sandbox, "", &[]);
     assert_eq!((keys.as_str(), answer.get("base").and_then(PlainValue::as_str)), ("stacks/c", Some("main")));
     assert_eq!(ask(&sandbox, "", &["--base", "HEAD"]).0, "");
@@ -95,7 +88,7 @@ fn a_stack_is_named_as_its_folder_is_seen_from_here_and_a_worktree_is_no_change(
     {
         assert_eq!(ask(&sandbox, folder, &["--stacks", word]).0, "stacks/c", "{word} in {folder}");
     }
-    git(&sandbox, &["worktree", "add", "-q", "-b", "work", "there"]);
+    git(&sandbox.path(), &["worktree", "add", "-q", "-b", "work", "there"]);
     let (keys, answer) = ask(&sandbox, "there", &["--repo-root", "."]);
     assert_eq!((keys.as_str(), words(&answer, "changed").as_str()), ("", ""));
 }
@@ -156,12 +149,12 @@ fn a_layer_of_which_git_left_an_output_folder_is_gone_and_a_new_empty_one_is_not
     ] {
         sandbox.write(path, text);
     }
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     commit(&sandbox);
     for layer in ["kiln/layers/harbor", "kiln/layers/harbor_new", "ferry/layers/harbor"] {
         sandbox.write(&format!("stacks/{layer}/stacks.out/main.tf"), "");
     }
-    git(&sandbox, &["rm", "-q", "-r", "stacks/kiln/layers/harbor"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/kiln/layers/harbor"]);
     // The answer is the same before and after the commit.
     for _ in 0..2 {
         let graph = sandbox.run(&["infra", "graph", "--output", "json"]).stdout;
@@ -180,7 +173,7 @@ fn a_layer_of_which_git_left_an_output_folder_is_gone_and_a_new_empty_one_is_not
             let file = at.get("file").and_then(PlainValue::as_str).unwrap_or_default();
             assert!(file.ends_with(":stacks/backend.tf"), "{at:?}");
             assert_eq!(sandbox.run(&["infra", "affected", "--base", "HEAD"]).stderr, "");
-            git(&sandbox, &["commit", "-q", "-m", "x"]);
+            git(&sandbox.path(), &["commit", "-q", "-m", "x"]);
         } else {
             assert_eq!(removed.len(), 0, "compared with HEAD nothing is gone any more");
         }
@@ -200,7 +193,7 @@ fn without_a_commit_everything_is_new_and_without_git_the_paths_must_be_named() 
     fs::remove_dir(sandbox.path().join(".git")).expect("removed");
     let sandbox = sandbox.input("stacks/b/x\r\n\nstacks/b/y\n");
     assert_eq!(ask(&sandbox, "", &["--changed-from", "-"]).0, "stacks/b stacks/c");
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     assert_eq!(ask(&sandbox, "", &[]).0, "stacks/a stacks/b stacks/c");
 }
 
@@ -262,7 +255,7 @@ fn what_links_lead_to_and_what_submodules_hold_touches_who_reads_it() {
     link("../../lib/net", "stacks/a/net");
     link("../common", "common/again");
     let from = other.path().display().to_string();
-    git(&sandbox, &["-c", "protocol.file.allow=always", "submodule", "--quiet", "add", &from, "stacks/sub"]);
+    git(&sandbox.path(), &["-c", "protocol.file.allow=always", "submodule", "--quiet", "add", &from, "stacks/sub"]);
     commit(&sandbox);
     for _ in ["a new scan", "the cache"] {
         for (path, want) in [
@@ -288,9 +281,9 @@ fn what_links_lead_to_and_what_submodules_hold_touches_who_reads_it() {
 #[test]
 fn where_the_main_branch_was_not_fetched_somebody_must_name_a_base() {
     let sandbox = tree("");
-    git(&sandbox, &["branch", "-m", "work"]);
+    git(&sandbox.path(), &["branch", "-m", "work"]);
     assert_eq!(ask(&sandbox, "", &[]).0, "", "a repository of one's own has nothing else to compare with");
-    git(&sandbox, &["remote", "add", "origin", "https://example.com/o/r.git"]);
+    git(&sandbox.path(), &["remote", "add", "origin", "https://example.com/o/r.git"]);
     let left = sandbox.run(&["infra", "affected"]);
     assert!(left.status == 1 && left.stderr.contains("--base origin/BRANCH"), "{left:?}");
     assert_eq!(ask(&sandbox, "", &["--base", "HEAD"]).0, "");
@@ -308,9 +301,9 @@ fn files_that_terraform_writes_count_only_if_git_tracks_them() {
         let_time_pass(std::time::Duration::from_millis(70));
         assert_eq!(ask(&sandbox, "", &[]).0, "", "{file}");
     }
-    git(&sandbox, &["add", lock]);
+    git(&sandbox.path(), &["add", lock]);
     assert_eq!(ask(&sandbox, "", &[]).0, "stacks/b stacks/c");
-    git(&sandbox, &["commit", "-q", "-m", "x"]);
+    git(&sandbox.path(), &["commit", "-q", "-m", "x"]);
     assert_eq!(ask(&sandbox, "", &["--base", "HEAD~1"]).0, "stacks/b stacks/c");
     assert_eq!(ask(&sandbox, "", &[]).0, "");
     sandbox.write(lock, "22\n");

@@ -1,11 +1,11 @@
 //! Tests the cache of git's answers: suil must never use it if git would now answer differently.
 
-use crate::common::{clock::let_time_pass, sandbox::Sandbox};
+use crate::common::{clock::let_time_pass, git::build_git_command, sandbox::Sandbox};
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
-use std::process::{Command, Output};
+use std::process::Output;
 use std::time::Duration;
 use suil_base::core::PlainValue;
 
@@ -13,10 +13,9 @@ use suil_base::core::PlainValue;
 const SKIPPED: [&str; 3] = [".terraform", "node_modules", ".suil"];
 
 fn command(sandbox: &Sandbox, folder: &str, args: &[&str]) -> Output {
-    let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-    let mut git = Command::new("git");
-    git.args(who).args(["-c", "protocol.file.allow=always"]).args(args).current_dir(sandbox.path().join(folder));
-    git.env("HOME", sandbox.path().parent().expect("a sandbox").join("home")).env_remove("XDG_CONFIG_HOME");
+    let mut git = build_git_command(&sandbox.path().join(folder), args);
+    // The answers are compared with suil's, so git must read the same settings.
+    git.env("HOME", sandbox.path().parent().expect("a sandbox").join("home")).env_remove("GIT_CONFIG_NOSYSTEM");
     git.output().expect("git")
 }
 
@@ -24,10 +23,6 @@ fn git_in(sandbox: &Sandbox, folder: &str, args: &[&str]) -> String {
     let done = command(sandbox, folder, args);
     assert!(done.status.success(), "{args:?}: {done:?}");
     String::from_utf8(done.stdout).expect("UTF-8")
-}
-
-fn git(sandbox: &Sandbox, args: &[&str]) -> String {
-    git_in(sandbox, "", args)
 }
 
 /// Returns git's own answer, for `folder`.
@@ -62,10 +57,10 @@ fn tree() -> Sandbox {
         );
         sandbox.write(&format!("stacks/{stack}/deep/er/notes.txt"), "1\n");
     }
-    git(&sandbox, &["init", "-q"]);
-    git(&sandbox, &["add", "--all"]);
-    git(&sandbox, &["commit", "-q", "-m", "x"]);
-    git(&sandbox, &["checkout", "-q", "-b", "work"]);
+    git_in(&sandbox, "", &["init", "-q"]);
+    git_in(&sandbox, "", &["add", "--all"]);
+    git_in(&sandbox, "", &["commit", "-q", "-m", "x"]);
+    git_in(&sandbox, "", &["checkout", "-q", "-b", "work"]);
     sandbox
 }
 
@@ -154,25 +149,25 @@ fn disturb(sandbox: &Sandbox, chance: &mut Chance, step: usize) -> String {
             fs::create_dir(&full).expect("a folder");
             fs::write(full.join("inner.txt"), "x").expect("written");
         }
-        8 => drop(git(sandbox, &["add", "--all"])),
+        8 => drop(git_in(sandbox, "", &["add", "--all"])),
         9 => {
-            git(sandbox, &["add", "--all"]);
-            git(sandbox, &["commit", "-q", "--allow-empty", "-m", "more"]);
+            git_in(sandbox, "", &["add", "--all"]);
+            git_in(sandbox, "", &["commit", "-q", "--allow-empty", "-m", "more"]);
         }
         // git refuses paths beyond a link that replaced a folder.
         10 => drop(command(sandbox, "", &["stash", "-q", "--include-untracked"])),
         11 => {
-            git(sandbox, &["checkout", "-q", "-f", "main"]);
-            git(sandbox, &["commit", "-q", "--allow-empty", "-m", &format!("on main {step}")]);
-            git(sandbox, &["checkout", "-q", "-f", "work"]);
+            git_in(sandbox, "", &["checkout", "-q", "-f", "main"]);
+            git_in(sandbox, "", &["commit", "-q", "--allow-empty", "-m", &format!("on main {step}")]);
+            git_in(sandbox, "", &["checkout", "-q", "-f", "work"]);
         }
         12 => sandbox.write(".gitignore", chance.of(&["*.log\n.suil/\n", "*.txt\n.suil/\n", ".suil/\n/other/\n"])),
         13 => {
             // Remove the file from the index and leave it on the disk.
-            if let Some(path) = git(sandbox, &["ls-files", "-z"]).split('\0').nth(chance.below(4) as usize)
+            if let Some(path) = git_in(sandbox, "", &["ls-files", "-z"]).split('\0').nth(chance.below(4) as usize)
                 && !path.is_empty()
             {
-                git(sandbox, &["rm", "-q", "--cached", "--", path]);
+                git_in(sandbox, "", &["rm", "-q", "--cached", "--", path]);
             }
         }
         14 => {
@@ -220,8 +215,8 @@ fn whatever_happens_to_a_tree_the_answer_is_the_one_that_git_gives() {
 fn another_base_another_branch_and_other_settings_of_git_are_asked_anew() {
     let sandbox = tree();
     sandbox.write("stacks/a/x.tf", "");
-    git(&sandbox, &["add", "--all"]);
-    git(&sandbox, &["commit", "-q", "-m", "x"]);
+    git_in(&sandbox, "", &["add", "--all"]);
+    git_in(&sandbox, "", &["commit", "-q", "-m", "x"]);
     sandbox.write("stacks/b/y.tf", "");
     sandbox.write("stacks/c/z.txt", "");
     settle();
@@ -229,7 +224,7 @@ fn another_base_another_branch_and_other_settings_of_git_are_asked_anew() {
         assert_eq!(told(&sandbox, "", &["--base", base]), truth(&sandbox, "", base), "{base}");
     }
     assert_eq!(told(&sandbox, "", &[]), truth(&sandbox, "", "main"));
-    git(&sandbox, &["branch", "-q", "-f", "main", "HEAD"]);
+    git_in(&sandbox, "", &["branch", "-q", "-f", "main", "HEAD"]);
     assert_eq!(told(&sandbox, "", &[]), truth(&sandbox, "", "HEAD"));
     settle();
     told(&sandbox, "", &[]);
@@ -272,9 +267,9 @@ fn a_tree_below_the_top_goes_by_what_is_above_it() {
 fn what_no_listing_shows_is_never_kept() {
     let other = tree();
     let sandbox = tree();
-    git(&sandbox, &["submodule", "--quiet", "add", &other.path().display().to_string(), "sub"]);
-    git(&sandbox, &["commit", "-q", "-m", "sub"]);
-    git(&sandbox, &["branch", "-q", "-f", "main", "HEAD"]);
+    git_in(&sandbox, "", &["submodule", "--quiet", "add", &other.path().display().to_string(), "sub"]);
+    git_in(&sandbox, "", &["commit", "-q", "-m", "sub"]);
+    git_in(&sandbox, "", &["branch", "-q", "-f", "main", "HEAD"]);
     settle();
     assert_eq!(told(&sandbox, "", &[]), BTreeSet::new());
     assert!(kept(&sandbox).is_none());
@@ -283,9 +278,9 @@ fn what_no_listing_shows_is_never_kept() {
 
     let sandbox = tree();
     sandbox.write("stacks/a/.terraform/lock", "1\n");
-    git(&sandbox, &["add", "--all", "--force"]);
-    git(&sandbox, &["commit", "-q", "-m", "x"]);
-    git(&sandbox, &["branch", "-q", "-f", "main", "HEAD"]);
+    git_in(&sandbox, "", &["add", "--all", "--force"]);
+    git_in(&sandbox, "", &["commit", "-q", "-m", "x"]);
+    git_in(&sandbox, "", &["branch", "-q", "-f", "main", "HEAD"]);
     settle();
     assert_eq!(told(&sandbox, "", &[]), BTreeSet::new());
     sandbox.write("stacks/a/.terraform/lock", "2\n");
@@ -295,7 +290,7 @@ fn what_no_listing_shows_is_never_kept() {
 #[test]
 fn a_working_tree_of_its_own_and_a_repository_without_commits_are_told_rightly() {
     let sandbox = tree();
-    git(&sandbox, &["worktree", "add", "-q", "-b", "third", "third"]);
+    git_in(&sandbox, "", &["worktree", "add", "-q", "-b", "third", "third"]);
     settle();
     assert_eq!(told(&sandbox, "third", &[]), BTreeSet::new());
     sandbox.write("third/stacks/a/x.tf", "");
@@ -304,18 +299,18 @@ fn a_working_tree_of_its_own_and_a_repository_without_commits_are_told_rightly()
     settle();
     told(&sandbox, "third", &[]);
     git_in(&sandbox, "third", &["commit", "-q", "-m", "x"]);
-    git(&sandbox, &["branch", "-q", "-f", "main", "third"]);
+    git_in(&sandbox, "", &["branch", "-q", "-f", "main", "third"]);
     assert_eq!(told(&sandbox, "third", &[]), BTreeSet::new());
 
     let sandbox = Sandbox::new();
-    git(&sandbox, &["init", "-q"]);
+    git_in(&sandbox, "", &["init", "-q"]);
     sandbox.write("stacks/a/main.tf", "terraform {\n  backend \"gcs\" {\n    bucket = \"b\"\n  }\n}\n");
     sandbox.write(".gitignore", ".suil/\n");
     settle();
     let all = BTreeSet::from([".gitignore".to_owned(), "stacks/a/main.tf".to_owned()]);
     assert_eq!(told(&sandbox, "", &[]), all);
     assert_eq!(told(&sandbox, "", &[]), all);
-    git(&sandbox, &["add", "--all"]);
+    git_in(&sandbox, "", &["add", "--all"]);
     assert_eq!(told(&sandbox, "", &[]), all);
     settle();
     told(&sandbox, "", &[]);
@@ -326,7 +321,7 @@ fn a_working_tree_of_its_own_and_a_repository_without_commits_are_told_rightly()
 #[test]
 fn nothing_that_the_environment_tells_git_is_written_down() {
     let sandbox = tree();
-    git(&sandbox, &["remote", "add", "origin", "https://me:s3cr3t-canary@example.com/o/r.git"]);
+    git_in(&sandbox, "", &["remote", "add", "origin", "https://me:s3cr3t-canary@example.com/o/r.git"]);
     settle();
     let header = [
         ("GIT_CONFIG_COUNT", "1"),

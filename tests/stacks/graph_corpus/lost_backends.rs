@@ -1,7 +1,8 @@
 //! Tests stacks whose folder still exists, but whose code no longer has a backend that suil can read.
 
 use super::affected_by_modules::committed;
-use super::changed_files::{ask, git, state, words};
+use super::changed_files::{ask, state, words};
+use crate::common::git::git;
 
 #[test]
 fn a_stack_whose_code_cannot_be_read_any_more_is_not_unaffected() {
@@ -36,7 +37,7 @@ fn a_stack_that_loses_its_backend_is_named() {
 #[test]
 fn on_the_main_branch_itself_a_note_says_how_to_compare_with_the_last_commit() {
     let sandbox = committed(&[("envs/a/main.tf", &state("a"))]);
-    git(&sandbox, &["branch", "-M", "main"]);
+    git(&sandbox.path(), &["branch", "-M", "main"]);
     let told = sandbox.run(&["infra", "affected"]);
     assert!(told.stderr.contains("`--base HEAD~1` compares with the commit before the last one\n"), "{told:?}");
 }

@@ -6,7 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use suil_base::core::PlainValue;
 
 /// Creates a sandbox with the keys of the corpus.
-fn sandbox() -> Sandbox {
+fn create_key_folder() -> Sandbox {
     let sandbox = Sandbox::new();
     for name in ["corpus.pem", "corpus.pub", "wrong.pem", "corpus.passphrase.pem"] {
         std::fs::copy(corpus().join("keys").join(name), sandbox.path().join(name)).expect("a key");
@@ -22,7 +22,7 @@ fn sealed(sandbox: &Sandbox, text: &str) -> String {
 
 #[test]
 fn what_was_encrypted_is_decrypted_byte_for_byte() {
-    let sandbox = sandbox();
+    let sandbox = create_key_folder();
     for text in ["", "x", "two\nlines\n", "größe 🏺"] {
         let left =
             sandbox.run(&["infra", "decrypt", "--private-key-path", "wrong.pem,corpus.pem", &sealed(&sandbox, text)]);
@@ -32,7 +32,8 @@ fn what_was_encrypted_is_decrypted_byte_for_byte() {
 
 #[test]
 fn stdin_counts_to_the_last_byte_and_an_empty_one_is_refused() {
-    let sandbox = sandbox().set("STACKS_PUBLIC_KEY_PATH", "corpus.pub").set("STACKS_PRIVATE_KEY_PATH", "corpus.pem");
+    let sandbox =
+        create_key_folder().set("STACKS_PUBLIC_KEY_PATH", "corpus.pub").set("STACKS_PRIVATE_KEY_PATH", "corpus.pem");
     let sandbox = sandbox.input("a secret\r\n");
     let envelope = sandbox.run(&["infra", "encrypt"]).stdout;
     assert!(envelope.starts_with("ENC[") && !envelope.contains("secret"), "{envelope}");
@@ -45,7 +46,7 @@ fn stdin_counts_to_the_last_byte_and_an_empty_one_is_refused() {
 
 #[test]
 fn what_is_no_envelope_passes_and_needs_no_key() {
-    let sandbox = sandbox();
+    let sandbox = create_key_folder();
     for text in ["plain", "", "x ENC[a;b;c;d]", " two\n"] {
         sandbox.run(&["infra", "decrypt", "--private-key-path", "absent.pem", text]).is(0, text, "");
     }
@@ -53,7 +54,7 @@ fn what_is_no_envelope_passes_and_needs_no_key() {
 
 #[test]
 fn a_refusal_names_the_keys_and_nothing_of_the_secret() {
-    let sandbox = sandbox();
+    let sandbox = create_key_folder();
     let envelope = sealed(&sandbox, "oyster-4711");
     sandbox.run(&["infra", "decrypt", "--private-key-path", "wrong.pem", &envelope]).is(
         1,
@@ -86,7 +87,7 @@ fn mode(sandbox: &Sandbox, name: &str) -> u32 {
 
 #[test]
 fn a_pair_is_made_private_and_no_file_is_overwritten() {
-    let sandbox = sandbox();
+    let sandbox = create_key_folder();
     let made = sandbox.run(&["infra", "genkey", "--bits", "2048", "--output", "json"]);
     let value = PlainValue::from_json(&made.stdout).expect("JSON");
     assert_eq!((mode(&sandbox, "private.pem"), mode(&sandbox, "public.pem")), (0o600, 0o644));

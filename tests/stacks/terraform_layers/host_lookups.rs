@@ -1,11 +1,11 @@
 //! Tests `lookup()` in templates of layers, which reads the data of hosts.
+use crate::common::files::read_repository_file;
 use crate::common::layer_sandbox::LayerSandbox;
+use crate::common::test_key::{IDENTITY, RECIPIENT};
 
 const LAYER: &str = "stacks/kiln/layers/harbor";
-const IDENTITY: &str = "AGE-SECRET-KEY-12GYFDP8EJUL8X9LYVLFEDFMTRPFRA8EF9U5LW70KL0UJL3R60FPSCTX67M";
-const RECIPIENT: &str = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2";
 
-fn sandbox(code: &str) -> LayerSandbox {
+fn create_layer_with_hosts(code: &str) -> LayerSandbox {
     LayerSandbox::new(&[
         ("data/common.yaml", "hierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n"),
         ("data/roles/web.yaml", "modules: [front]\n"),
@@ -24,13 +24,13 @@ fn sandbox(code: &str) -> LayerSandbox {
 }
 
 fn rendered(code: &str) -> String {
-    let sandbox = sandbox(code);
+    let sandbox = create_layer_with_hosts(code);
     sandbox.suil(LAYER, &["render", "--init=never"]).expect(0);
     sandbox.read(&format!("{LAYER}/stacks.out/base_main.tf"))
 }
 
 fn refused(code: &str) -> String {
-    sandbox(code).suil(LAYER, &["render", "--init=never"]).expect(1).stderr
+    create_layer_with_hosts(code).suil(LAYER, &["render", "--init=never"]).expect(1).stderr
 }
 
 #[test]
@@ -46,7 +46,7 @@ fn a_template_looks_up_what_hosts_are_told() {
 #[test]
 fn a_render_says_that_facts_are_stored_and_fails_without_those_of_a_node() {
     let code = "{{ lookup('front.disk.serial', role='db', from='facts') }}";
-    let told = sandbox(code).suil(LAYER, &["render", "--init=never"]).expect(0).stderr;
+    let told = create_layer_with_hosts(code).suil(LAYER, &["render", "--init=never"]).expect(0).stderr;
     let warning =
         "the lookup of `front.disk.serial` in a layer uses stored facts of node `db-01.example.com`; they were read";
     assert!(told.contains(warning) && told.contains("days ago"), "{told}");
@@ -55,7 +55,7 @@ fn a_render_says_that_facts_are_stored_and_fails_without_those_of_a_node() {
         let code = code.replace("role='db'", more);
         let told = refused(&code);
         assert!(told.contains(&format!("is not known for {nodes}")) && told.contains("main.tf:1:"), "{told}");
-        let told = sandbox(&code).suil(LAYER, &["lint"]).expect(0).stderr;
+        let told = create_layer_with_hosts(&code).suil(LAYER, &["lint"]).expect(0).stderr;
         assert!(told.contains(&format!("of {nodes} was never read")), "{told}");
     }
 }
@@ -63,8 +63,7 @@ fn a_render_says_that_facts_are_stored_and_fails_without_those_of_a_node() {
 /// Uses the example of the manual without changes.
 #[test]
 fn the_lookups_of_the_manual_give_lists_and_the_one_value_of_a_list() {
-    let manual = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/stacks/layer-functions.md"))
-        .expect("the manual");
+    let manual = read_repository_file("docs/stacks/layer-functions.md");
     let mut blocks = manual.split("```jinja\n").skip(1).filter_map(|block| block.split("```").next());
     let example = blocks.find(|block| block.contains("lookup(")).expect("an example");
     let sandbox = LayerSandbox::new(&[
@@ -94,7 +93,7 @@ subnet    = \"10.0.0.0/24\"";
 
 #[test]
 fn a_workspace_above_the_tree_answers_too() {
-    let outer = sandbox("");
+    let outer = create_layer_with_hosts("");
     for (path, text) in [
         ("infra/environments/harbor/env.tfvars", ""),
         ("infra/stacks/kiln/base/main.tf", "{{ lookup(\"front.port\", role=\"db\")[0] }}"),
@@ -127,7 +126,7 @@ fn what_cannot_be_looked_up_is_told_at_the_line_of_the_template() {
 
 #[test]
 fn a_secret_of_the_host_data_is_masked_and_its_file_private() {
-    let mut sandbox = sandbox("# {{ lookup(\"front.key\", role=\"web\")[0] }}\n");
+    let mut sandbox = create_layer_with_hosts("# {{ lookup(\"front.key\", role=\"web\")[0] }}\n");
     sandbox.set("SUIL_AGE_KEY", IDENTITY);
     let mut encrypt = std::process::Command::new(env!("CARGO_BIN_EXE_suil"));
     encrypt.args(["encrypt", "canary-of-the-hosts"]).env("SUIL_AGE_RECIPIENT", RECIPIENT).current_dir(sandbox.path(""));

@@ -10,13 +10,13 @@ use std::os::unix::process::ExitStatusExt;
 
 const LAYER: &str = "stacks/kiln/layers/harbor";
 
-fn sandbox() -> LayerSandbox {
+fn create_kiln_stack() -> LayerSandbox {
     LayerSandbox::new(&[("stacks/kiln/base/main.tf", "# {{ var.town }}\n")])
 }
 
 #[test]
 fn arguments_streams_and_the_exit_code_are_those_of_the_program() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.set("SUIL_AGE_KEY", "AGE-SECRET-KEY-X");
     sandbox.set("TF_VAR_x", "kept");
     sandbox.stand_in(
@@ -33,7 +33,7 @@ fn arguments_streams_and_the_exit_code_are_those_of_the_program() {
 
 #[test]
 fn init_runs_before_where_it_is_due_and_says_nothing_on_stdout() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.stand_in(
         "bin/stand-in",
         r#"shift; echo "ran $*"; if [ "$1" = init ]; then d="$(dirname "$0")/../stacks/kiln/layers/harbor/stacks.out/.terraform"; mkdir -p "$d"; : > "$d/terraform.tfstate"; fi"#,
@@ -51,7 +51,7 @@ fn init_runs_before_where_it_is_due_and_says_nothing_on_stdout() {
 
 #[test]
 fn an_init_that_fails_hands_on_its_exit_code_and_ends_it() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.stand_in("bin/stand-in", r#"shift; echo "ran $*"; [ "$1" != init ] || exit 9"#);
     let ran = sandbox.suil(LAYER, &["terraform", "plan"]);
     assert_eq!((ran.status, ran.stdout.as_str()), (9, ""));
@@ -60,7 +60,7 @@ fn an_init_that_fails_hands_on_its_exit_code_and_ends_it() {
 
 #[test]
 fn a_layer_that_does_not_render_runs_nothing() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.write("stacks/kiln/base/main.tf", "{{ var.gone }}\n");
     sandbox.stand_in("bin/stand-in", "echo ran");
     let ran = sandbox.suil(LAYER, &["terraform", "plan"]);
@@ -70,7 +70,7 @@ fn a_layer_that_does_not_render_runs_nothing() {
 
 #[test]
 fn preinit_renders_and_says_nothing() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.stand_in("bin/stand-in", "echo ran");
     let ran = sandbox.suil(LAYER, &["preinit"]).expect(0);
     assert_eq!((ran.stdout.as_str(), ran.stderr.as_str()), ("", ""));
@@ -79,7 +79,7 @@ fn preinit_renders_and_says_nothing() {
 
 #[test]
 fn a_program_that_is_not_there_is_named_with_what_helps() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.set("STACKS_TERRAFORM_PATH", "terrafrom");
     let told = sandbox.suil(LAYER, &["terraform", "version"]).expect(1).stderr;
     assert!(told.starts_with("suil: the program `terrafrom` is not installed\nhelp: "), "{told}");
@@ -104,7 +104,7 @@ fn the_data_of_a_node_asks_for_terraform_or_opentofu_alone() {
 
 #[test]
 fn a_tree_may_ask_for_opentofu() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.program("bin/tofu", r#"shift; echo "tofu $*""#);
     let path = format!("{}:{}", sandbox.path("bin").display(), std::env::var("PATH").expect("PATH"));
     sandbox.set("PATH", &path);
@@ -120,7 +120,7 @@ fn a_tree_may_ask_for_opentofu() {
 #[test]
 fn signals_reach_the_program_and_its_end_is_suils() {
     for (sent, code) in [(Signal::TERM, 42), (Signal::INT, 43)] {
-        let mut sandbox = sandbox();
+        let mut sandbox = create_kiln_stack();
         sandbox.stand_in(
             "bin/stand-in",
             "trap 'echo term; exit 42' TERM; trap 'echo int; exit 43' INT; echo ready; while :; do sleep 0.05; done",
@@ -130,7 +130,7 @@ fn signals_reach_the_program_and_its_end_is_suils() {
         send_signal(&child, sent);
         assert_eq!(child.wait().expect("an end").code(), Some(code));
     }
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.stand_in("bin/stand-in", "echo ready; exec sleep 60");
     let mut child = sandbox.start(LAYER, &["terraform", "--init=never", "apply"]);
     wait_until("the program is ready", || file_has_line(&sandbox.path("stdout"), "ready"));
@@ -141,7 +141,7 @@ fn signals_reach_the_program_and_its_end_is_suils() {
 /// After an interrupt, suil waits for Terraform to end, and reports it once.
 #[test]
 fn an_init_that_is_interrupted_is_waited_for_and_ends_the_run() {
-    let mut sandbox = sandbox();
+    let mut sandbox = create_kiln_stack();
     sandbox.stand_in(
         "bin/stand-in",
         // On purpose: the program ends slowly, so that a suil that does not wait would end first.
@@ -164,7 +164,7 @@ mod with_terraform {
     #[test]
     #[ignore = "needs Terraform"]
     fn terraform_itself_ends_in_order_after_ctrl_c() {
-        let sandbox = sandbox();
+        let sandbox = create_kiln_stack();
         sandbox.write(
             "stacks/kiln/base/main.tf",
             r#"

@@ -1,8 +1,7 @@
 //! A tree of layers in a git repository.
 
-use crate::common::{files::write_program, sandbox::Sandbox};
+use crate::common::{files::write_program, git::git, sandbox::Sandbox};
 use std::path::Path;
-use std::process::Command;
 
 pub const LAYER: &str = "stacks/kiln/layers/harbor";
 
@@ -23,16 +22,6 @@ pub fn tree() -> Sandbox {
 pub fn commit(sandbox: &Sandbox) {
     git(&sandbox.path(), &["add", "--all"]);
     git(&sandbox.path(), &["commit", "--quiet", "--allow-empty", "--message", "one"]);
-}
-
-/// Returns the output of git.
-pub fn git(folder: &Path, args: &[&str]) -> String {
-    let mut command = Command::new("git");
-    command.current_dir(folder).args(["-c", "user.name=t", "-c", "user.email=t@example.com"]).args(args);
-    command.env("GIT_CONFIG_GLOBAL", "/dev/null").env("GIT_CONFIG_SYSTEM", "/dev/null");
-    let output = command.output().expect("git");
-    assert!(output.status.success(), "git {args:?}: {}", String::from_utf8_lossy(&output.stderr));
-    String::from_utf8(output.stdout).expect("UTF-8")
 }
 
 pub fn key(name: &str) -> String {

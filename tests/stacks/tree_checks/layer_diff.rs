@@ -1,6 +1,7 @@
 //! Tests `suil infra diff`: its output, its exit codes, and that it changes nothing.
 
-use super::git_layers::{LAYER, commit, git, key, stand_in, tree};
+use super::git_layers::{LAYER, commit, key, stand_in, tree};
+use crate::common::git::git;
 use crate::common::sandbox::Sandbox;
 use serde_json::Value;
 use std::collections::BTreeMap;

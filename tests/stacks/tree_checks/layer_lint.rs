@@ -1,6 +1,7 @@
 //! Tests the findings and exit codes of `suil infra lint`.
 
 use super::git_layers::{LAYER, key, stand_in, tree};
+use crate::common::files::read_repository_file;
 use crate::common::sandbox::Sandbox;
 use serde_json::Value;
 use std::fs;
@@ -113,7 +114,7 @@ fn every_rule_finds_what_it_is_for() {
     for rule in LintRule::ALL {
         assert!(found.iter().any(|found| found.starts_with(rule.name())), "{}", rule.name());
     }
-    let manual = include_str!("../../../docs/migrate/cisco-stacks.md");
+    let manual = read_repository_file("docs/migrate/cisco-stacks.md");
     for rule in LintRule::ALL {
         assert!(
             manual.contains(&format!("| `{}` |", rule.name())),

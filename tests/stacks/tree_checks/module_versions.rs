@@ -1,6 +1,6 @@
 //! Tests `suil infra versions` with repositories on this machine.
 
-use super::git_layers::git;
+use crate::common::git::git;
 use crate::common::sandbox::Sandbox;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};

@@ -1,7 +1,6 @@
 //! Tests `suil infra drift`, with Terraform itself and with a script in its place.
 
-use super::git_layers::git;
-use crate::common::{files::write_program, sandbox::Sandbox};
+use crate::common::{files::write_program, git::git, sandbox::Sandbox};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};

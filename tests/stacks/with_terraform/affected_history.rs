@@ -1,7 +1,7 @@
 //! Compares the affected stacks of each commit in a history with Terraform's own plans. Before each commit all stacks
 //! are applied, so after it only the affected ones have changes to apply.
 
-use crate::common::{processes::QUICK_TERRAFORM, sandbox::Sandbox};
+use crate::common::{git::git, processes::QUICK_TERRAFORM, sandbox::Sandbox};
 use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
@@ -69,12 +69,6 @@ fn tree() -> Sandbox {
     sandbox
 }
 
-fn git(sandbox: &Sandbox, args: &[&str]) {
-    let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-    let done = Command::new("git").args(who).args(args).current_dir(sandbox.path()).output().expect("git");
-    assert!(done.status.success(), "{done:?}");
-}
-
 /// Runs Terraform in the folder of a stack; returns its exit code and its output.
 fn terraform(sandbox: &Sandbox, stack: &str, args: &[&str]) -> (i32, String) {
     let folder = sandbox.path().join(stack);
@@ -127,10 +121,18 @@ type Step = (&'static str, fn(&Sandbox), &'static [&'static str]);
 const STEPS: [Step; 17] = [
     ("change a file that is read", |s| s.write("lists/guests.yaml", "[ada, bob]\n"), &["gate"]),
     ("add a file to a set", |s| s.write("lists/badges/bob.json", "2"), &["badges"]),
-    ("rename one of a set", |s| git(s, &["mv", "lists/badges/ada.json", "lists/badges/eve.json"]), &["badges"]),
+    (
+        "rename one of a set",
+        |s| _ = git(&s.path(), &["mv", "lists/badges/ada.json", "lists/badges/eve.json"]),
+        &["badges"],
+    ),
     ("change a template", |s| s.write("forms/door.tftpl", "good morning ${name}"), &["door"]),
     ("change a nested module", |s| s.write("modules/shelf/main.tf", &resource("\"b\"")), &["attic", "cellar"]),
-    ("rename a module and not its use", |s| git(s, &["mv", "modules/racks", "modules/crates"]), &["cellar"]),
+    (
+        "rename a module and not its use",
+        |s| _ = git(&s.path(), &["mv", "modules/racks", "modules/crates"]),
+        &["cellar"],
+    ),
     (
         "use it by its new name",
         |s| s.write("stacks/cellar/main.tf", &(backend("cellar") + &module("../../modules/crates"))),
@@ -139,7 +141,7 @@ const STEPS: [Step; 17] = [
     (
         "put a link in the place of a module",
         |s| {
-            git(s, &["mv", "modules/crates", "modules/boxes"]);
+            git(&s.path(), &["mv", "modules/crates", "modules/boxes"]);
             s.write("modules/boxes/main.tf", &(resource("\"c\"") + &module("../shelf")));
             std::os::unix::fs::symlink("boxes", s.path().join("modules/crates")).expect("a link");
         },
@@ -153,24 +155,28 @@ const STEPS: [Step; 17] = [
         },
         &["net", "dns"],
     ),
-    ("move a resource", |s| git(s, &["mv", "stacks/attic/extra.tf", "stacks/mill/extra.tf"]), &["attic", "mill"]),
+    (
+        "move a resource",
+        |s| _ = git(&s.path(), &["mv", "stacks/attic/extra.tf", "stacks/mill/extra.tf"]),
+        &["attic", "mill"],
+    ),
     ("change a file of variables", |s| s.write("env/common.tfvars", "size = 2\n"), &["shed"]),
     ("change code behind a link", |s| s.write("common/common.tf", &resource("\"b\"")), &["pond"]),
     ("change a file that a module reads", |s| s.write("lists/loft.txt", "2"), &["loft"]),
     ("change a file that code in JSON reads", |s| s.write("lists/yard.txt", "2"), &["yard"]),
     ("change what no stack reads", |s| s.write("app/main.go", "package main\n"), &[]),
-    ("remove one of a set", |s| git(s, &["rm", "-q", "lists/badges/bob.json"]), &["badges"]),
-    ("remove a file that is read", |s| git(s, &["rm", "-q", "lists/guests.yaml"]), &["gate"]),
+    ("remove one of a set", |s| _ = git(&s.path(), &["rm", "-q", "lists/badges/bob.json"]), &["badges"]),
+    ("remove a file that is read", |s| _ = git(&s.path(), &["rm", "-q", "lists/guests.yaml"]), &["gate"]),
 ];
 
 #[test]
 #[ignore = "needs Terraform"]
 fn every_stack_that_a_commit_changes_for_terraform_is_affected() {
     let sandbox = tree();
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     let commit = |message: &str| {
-        git(&sandbox, &["add", "--all"]);
-        git(&sandbox, &["commit", "-q", "-m", message]);
+        git(&sandbox.path(), &["add", "--all"]);
+        git(&sandbox.path(), &["commit", "-q", "-m", message]);
     };
     commit("begin");
     let apply = |stack: &String| terraform(&sandbox, stack, &["apply", "-auto-approve"]);

@@ -37,7 +37,7 @@ output "key" {
 }
 "#;
 
-fn sandbox(ferry: &str) -> LayerSandbox {
+fn create_linked_layers(ferry: &str) -> LayerSandbox {
     LayerSandbox::new(&[
         ("stacks/backend.tf", BACKEND),
         ("stacks/kiln/base/main.tf", POT),
@@ -50,7 +50,7 @@ fn sandbox(ferry: &str) -> LayerSandbox {
 #[test]
 #[ignore = "needs Terraform"]
 fn a_layer_is_planned_applied_read_and_found_drifted() {
-    let sandbox = sandbox("");
+    let sandbox = create_linked_layers("");
     let plan = ["terraform", "plan", "-detailed-exitcode", "-no-color"];
     let ran = sandbox.suil(KILN, &plan);
     assert_eq!(ran.status, 2, "{}{}", ran.stdout, ran.stderr);
@@ -69,7 +69,7 @@ fn a_layer_is_planned_applied_read_and_found_drifted() {
 #[test]
 #[ignore = "needs Terraform"]
 fn outputs_and_resources_of_another_layer_are_values() {
-    let sandbox = sandbox(
+    let sandbox = create_linked_layers(
         r#"
 # {{ output("word", stack="kiln") }} {{ output("size", stack="kiln") + 1 }}
 # {{ resource("terraform_data.pot", stack="kiln").input | tojson }}
@@ -92,7 +92,7 @@ fn outputs_and_resources_of_another_layer_are_values() {
 #[test]
 #[ignore = "needs Terraform"]
 fn what_terraform_calls_sensitive_is_for_the_owners_eyes() {
-    let sandbox = sandbox("# {{ output(\"key\", stack=\"kiln\").pem }}\n");
+    let sandbox = create_linked_layers("# {{ output(\"key\", stack=\"kiln\").pem }}\n");
     sandbox.write(
         "stacks/ferry/v.tfvars.jinja",
         "kept = \"{{ resource('terraform_data.vault[1]', stack='kiln').input }}\"\n",
@@ -122,14 +122,14 @@ fn local_paths_start_at_the_output_folder_of_the_layer_that_is_read() {
         ("terraform {\n  backend \"local\" {}\n}\n", "stacks.out/terraform.tfstate"),
         ("terraform {\n  backend \"local\" {\n    path = \"../own.tfstate\"\n  }\n}\n", "own.tfstate"),
     ] {
-        let sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") }}\n");
+        let sandbox = create_linked_layers("# {{ output(\"word\", stack=\"kiln\") }}\n");
         sandbox.write("stacks/backend.tf", backend);
         sandbox.suil(KILN, &["terraform", "apply", "-auto-approve"]).expect(0);
         assert!(sandbox.path(KILN).join(state).is_file(), "{state}");
         sandbox.suil(FERRY, &["render", "--init=never"]).expect(0);
         assert_eq!(sandbox.read(&format!("{FERRY}/stacks.out/base_main.tf")), "# clay");
     }
-    let sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") }}\n");
+    let sandbox = create_linked_layers("# {{ output(\"word\", stack=\"kiln\") }}\n");
     sandbox.write("stacks/backend.tf", "");
     sandbox.write(
         "stacks/kiln/base/backend.tf.json",
@@ -146,7 +146,7 @@ const LOGGED: &str = r#"echo "$2" >> "$0.log"; exec terraform "$@""#;
 #[test]
 #[ignore = "needs Terraform"]
 fn many_layers_that_read_one_initialise_it_once() {
-    let mut sandbox = sandbox(
+    let mut sandbox = create_linked_layers(
         "# {{ output(\"word\", stack=\"kiln\") }} {{ resource(\"terraform_data.pot\", stack=\"kiln\").id | length }}\n",
     );
     sandbox.suil(KILN, &["terraform", "apply", "-auto-approve"]).expect(0);
@@ -187,7 +187,7 @@ fn layers_that_read_each_other_are_named_in_a_chain_and_none_waits_for_ever() {
 #[test]
 #[ignore = "needs Terraform"]
 fn an_error_says_which_layer_which_line_and_what_terraform_said() {
-    let mut sandbox = sandbox("\n# {{ output(\"word\", stack=\"kiln\") }}\n");
+    let mut sandbox = create_linked_layers("\n# {{ output(\"word\", stack=\"kiln\") }}\n");
     sandbox.write("stacks/kiln/base/odd.tf", "terraform {\n  backend \"odd\" {}\n}\n");
     let told = sandbox.suil(FERRY, &["render", "--init=never"]).expect(1).stderr;
     assert!(told.contains("layer `stacks/kiln/layers/harbor` has 2 backends"), "{told}");
@@ -213,7 +213,7 @@ fn an_error_says_which_layer_which_line_and_what_terraform_said() {
 #[test]
 #[ignore = "needs Terraform"]
 fn a_layer_that_was_never_applied_has_no_outputs() {
-    let sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") | default(\"later\") }}\n");
+    let sandbox = create_linked_layers("# {{ output(\"word\", stack=\"kiln\") | default(\"later\") }}\n");
     sandbox.suil(FERRY, &["render", "--init=never"]).expect(0);
     assert_eq!(sandbox.read(&format!("{FERRY}/stacks.out/base_main.tf")), "# later");
     sandbox.write("stacks/ferry/base/main.tf", "# {{ output(\"word\", stack=\"kiln\") }}\n");
@@ -230,7 +230,7 @@ const FOREIGN: &str = r#"{"version": 4, "terraform_version": "1.5.0", "serial": 
 #[test]
 #[ignore = "needs Terraform"]
 fn outputs_are_read_without_the_providers_that_made_the_state() {
-    let sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") }}\n");
+    let sandbox = create_linked_layers("# {{ output(\"word\", stack=\"kiln\") }}\n");
     sandbox.write("state/kiln-harbor.tfstate", FOREIGN);
     sandbox.suil(FERRY, &["render", "--init=never"]).expect(0);
     assert_eq!(sandbox.read(&format!("{FERRY}/stacks.out/base_main.tf")), "# clay");
@@ -247,7 +247,7 @@ fn outputs_are_read_without_the_providers_that_made_the_state() {
 #[ignore = "needs Terraform"]
 fn what_a_killed_run_left_is_removed_by_the_next() {
     use rustix::fs::{FlockOperation, flock};
-    let sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") | default(\"\") }}\n");
+    let sandbox = create_linked_layers("# {{ output(\"word\", stack=\"kiln\") | default(\"\") }}\n");
     sandbox.write(".suil/states/dead/main.tf", "x");
     sandbox.write(".suil/states/alive/main.tf", "x");
     let alive = std::fs::File::open(sandbox.path(".suil/states/alive")).expect("a folder");
@@ -261,7 +261,7 @@ fn what_a_killed_run_left_is_removed_by_the_next() {
 #[test]
 #[ignore = "needs Terraform"]
 fn the_data_folder_of_the_caller_is_left_alone() {
-    let mut sandbox = sandbox("# {{ output(\"word\", stack=\"kiln\") }}\n");
+    let mut sandbox = create_linked_layers("# {{ output(\"word\", stack=\"kiln\") }}\n");
     sandbox.suil(KILN, &["terraform", "apply", "-auto-approve"]).expect(0);
     let data = sandbox.path("data-of-the-caller").display().to_string();
     sandbox.set("TF_DATA_DIR", &data);

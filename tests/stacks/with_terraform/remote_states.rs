@@ -10,7 +10,7 @@ use std::fs;
 
 const POT: &str = "resource \"terraform_data\" \"pot\" {}\n";
 
-fn sandbox(modules: &[&str]) -> NodeSandbox {
+fn create_terraform_node(modules: &[&str]) -> NodeSandbox {
     let mut sandbox = NodeSandbox::new(modules);
     sandbox.set("PATH", &format!("{}:/usr/local/bin:/usr/bin:/bin", find_suil_folder()));
     sandbox.set("CHECKPOINT_DISABLE", "1");
@@ -52,7 +52,7 @@ fn find_push_command(ran: &CommandOutput) -> &str {
 fn a_stack_is_not_applied_again_before_its_state_is_saved() {
     let instance = "instances: {dev: {workspace: dev}}\n";
     for (settings, variables) in [("", ""), (instance, "TF_WORKSPACE=dev TF_DATA_DIR=.terraform/suil/dev")] {
-        let (sandbox, bucket) = (sandbox(&[]), S3Bucket::new());
+        let (sandbox, bucket) = (create_terraform_node(&[]), S3Bucket::new());
         sandbox.write("stackorder.yaml", "version: 1\n");
         sandbox.write("stacks/a/.stackorder.yaml", settings);
         sandbox.write("stacks/a/main.tf", &(bucket.backend("a") + &counted_resource(&sandbox)));
@@ -78,7 +78,7 @@ fn a_stack_is_not_applied_again_before_its_state_is_saved() {
 #[test]
 #[ignore = "needs Terraform and moto"]
 fn a_layer_of_a_role_is_not_applied_again_before_its_state_is_saved() {
-    let (sandbox, bucket) = (sandbox(&["infra"]), S3Bucket::new());
+    let (sandbox, bucket) = (create_terraform_node(&["infra"]), S3Bucket::new());
     sandbox.data("infra: {layers: [kiln/harbor]}\n");
     sandbox.write("infra/environments/harbor/env.tfvars", "");
     sandbox.write("infra/stacks/kiln/layers/harbor/layer.tfvars", "");
@@ -96,7 +96,7 @@ fn a_layer_of_a_role_is_not_applied_again_before_its_state_is_saved() {
 #[test]
 #[ignore = "needs Terraform and moto"]
 fn a_state_that_is_gone_is_not_taken_for_an_empty_one() {
-    let (sandbox, bucket) = (sandbox(&[]), S3Bucket::new());
+    let (sandbox, bucket) = (create_terraform_node(&[]), S3Bucket::new());
     sandbox.write("stackorder.yaml", "version: 1\n");
     sandbox.write(".gitignore", ".suil/\n.terraform/\n");
     sandbox.write("stacks/a/main.tf", &(bucket.backend("a") + POT));
@@ -124,7 +124,7 @@ fn a_state_that_is_gone_is_not_taken_for_an_empty_one() {
 #[test]
 #[ignore = "needs Terraform and moto"]
 fn a_resource_moves_to_a_layer_that_was_never_applied() {
-    let (sandbox, bucket) = (sandbox(&[]), S3Bucket::new());
+    let (sandbox, bucket) = (create_terraform_node(&[]), S3Bucket::new());
     let [old, new] = ["stacks/kiln/layers/harbor", "stacks/kiln/layers/harbor_blue"];
     let give_pot_to = |owner: &str| {
         for layer in [old, new] {

@@ -1,23 +1,16 @@
 //! Tests `suil infra destroy --removed` if the tree still has something of a removed stack: its code, its state, or
 //! readers of that state.
 
-use crate::common::{processes::CommandOutput, sandbox::Sandbox};
+use crate::common::{git::git, processes::CommandOutput, sandbox::Sandbox};
 use std::fs;
-use std::process::Command;
 use suil_base::core::PlainValue;
 
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/bin:/bin";
 const IGNORED: &str = "*.tfstate*\n.terraform*\n.suil/\nstacks.out/\n";
 
-pub fn git(sandbox: &Sandbox, arguments: &[&str]) {
-    let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-    let done = Command::new("git").args(who).args(arguments).current_dir(sandbox.path()).output().expect("git");
-    assert!(done.status.success(), "{arguments:?}: {done:?}");
-}
-
 pub fn commit(sandbox: &Sandbox) {
-    git(sandbox, &["add", "-A"]);
-    git(sandbox, &["commit", "-q", "--allow-empty", "-m", "next"]);
+    git(&sandbox.path(), &["add", "-A"]);
+    git(&sandbox.path(), &["commit", "-q", "--allow-empty", "-m", "next"]);
 }
 
 /// Returns code with one resource, whose state is `states/<name>.tfstate`, and `more`.
@@ -41,7 +34,7 @@ pub fn read_of(name: &str) -> String {
 pub fn applied(files: &[(&str, &str)]) -> Sandbox {
     let sandbox = Sandbox::with(files).set("PATH", PATH);
     sandbox.write(".gitignore", IGNORED);
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     commit(&sandbox);
     apply(&sandbox);
     sandbox
@@ -93,7 +86,7 @@ fn a_removed_stack_may_have_its_module_and_its_state_beside_the_tree() {
 #[ignore = "needs Terraform"]
 fn the_state_of_a_renamed_stack_is_not_destroyed() {
     let sandbox = applied(&[("stacks/barn/main.tf", &code("barn", ""))]);
-    git(&sandbox, &["mv", "stacks/barn", "stacks/granary"]);
+    git(&sandbox.path(), &["mv", "stacks/barn", "stacks/granary"]);
     commit(&sandbox);
     let left = sandbox.run(&["infra", "affected", "--base", "HEAD~1"]);
     let now = "`stacks/barn` is now `stacks/granary`; its state is still in local://states/barn.tfstate\n";
@@ -107,7 +100,7 @@ fn the_state_of_a_renamed_stack_is_not_destroyed() {
     commit(&sandbox);
     assert_kept(&sandbox, "barn", &destroy(&sandbox, &[]), 0, &told);
     fs::create_dir_all(sandbox.path().join("elsewhere")).expect("a folder");
-    git(&sandbox, &["mv", "stacks/granary", "elsewhere/granary"]);
+    git(&sandbox.path(), &["mv", "stacks/granary", "elsewhere/granary"]);
     commit(&sandbox);
     assert_kept(&sandbox, "barn", &destroy(&sandbox, &[]), 0, &["`elsewhere/granary`"]);
 }
@@ -118,7 +111,7 @@ fn a_state_that_a_second_stack_has_is_not_destroyed() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("both", ""))]);
     sandbox.write("stacks/b/main.tf", &code("both", ""));
     commit(&sandbox);
-    git(&sandbox, &["rm", "-q", "-r", "stacks/a"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/a"]);
     commit(&sandbox);
     assert_kept(&sandbox, "both", &destroy(&sandbox, &[]), 0, &["its state is now that of `stacks/b`"]);
 }
@@ -151,7 +144,7 @@ fn a_state_that_a_stack_of_the_tree_reads_is_not_destroyed() {
         ("stacks/spring/main.tf", &code("spring", "")),
         ("stacks/mill/main.tf", &code("mill", &read_of("spring"))),
     ]);
-    git(&sandbox, &["rm", "-q", "-r", "stacks/spring"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/spring"]);
     commit(&sandbox);
     let left = sandbox.run(&["infra", "affected", "--base", "HEAD~1", "--output", "json"]);
     let answer = PlainValue::from_json(&left.stdout).expect("JSON");
@@ -175,18 +168,18 @@ fn a_state_that_a_stack_of_the_tree_reads_is_not_destroyed() {
 #[ignore = "needs Terraform"]
 fn a_commit_that_is_older_than_the_last_apply_destroys_nothing() {
     let sandbox = applied(&[("stacks/loft/main.tf", &code("loft", "")), ("stacks/yard/main.tf", &code("yard", ""))]);
-    git(&sandbox, &["rm", "-q", "-r", "stacks/loft"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/loft"]);
     commit(&sandbox);
-    git(&sandbox, &["revert", "--no-edit", "HEAD"]);
+    git(&sandbox.path(), &["revert", "--no-edit", "HEAD"]);
     // A newer branch has the stack, although it was not applied there.
-    git(&sandbox, &["checkout", "-q", "HEAD~1"]);
+    git(&sandbox.path(), &["checkout", "-q", "HEAD~1"]);
     let newer = ["stack `stacks/loft` is not removed in `main`, which is newer than HEAD"];
     assert_kept(&sandbox, "loft", &destroy(&sandbox, &[]), 3, &newer);
     // No branch contains the commit of the last apply any more.
-    git(&sandbox, &["checkout", "-q", "main"]);
+    git(&sandbox.path(), &["checkout", "-q", "main"]);
     apply(&sandbox);
-    git(&sandbox, &["checkout", "-q", "HEAD~1"]);
-    git(&sandbox, &["branch", "-f", "main", "HEAD"]);
+    git(&sandbox.path(), &["checkout", "-q", "HEAD~1"]);
+    git(&sandbox.path(), &["branch", "-f", "main", "HEAD"]);
     let unknown = ["stack `stacks/loft` was applied by commit ", "which HEAD does not contain"];
     assert_kept(&sandbox, "loft", &destroy(&sandbox, &["--stacks", "stacks/loft"]), 3, &unknown);
     assert_kept(&sandbox, "yard", &destroy(&sandbox, &[]), 3, &unknown);
@@ -196,10 +189,10 @@ fn a_commit_that_is_older_than_the_last_apply_destroys_nothing() {
 #[ignore = "needs Terraform"]
 fn a_stack_that_is_not_checked_out_is_not_removed() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", "")), ("stacks/b/main.tf", &code("b", ""))]);
-    git(&sandbox, &["sparse-checkout", "set", "--no-cone", "/*", "!/stacks/b"]);
+    git(&sandbox.path(), &["sparse-checkout", "set", "--no-cone", "/*", "!/stacks/b"]);
     assert!(!sandbox.path().join("stacks/b/main.tf").exists());
     assert_kept(&sandbox, "b", &destroy(&sandbox, &[]), 0, &["HEAD has it, but it is not checked out here"]);
-    git(&sandbox, &["sparse-checkout", "disable"]);
+    git(&sandbox.path(), &["sparse-checkout", "disable"]);
     // A removal does not count before it is committed.
     fs::remove_dir_all(sandbox.path().join("stacks/b")).expect("removed");
     assert_kept(&sandbox, "b", &destroy(&sandbox, &[]), 0, &["if it was removed, commit the removal first"]);
@@ -209,14 +202,14 @@ fn a_stack_that_is_not_checked_out_is_not_removed() {
 #[ignore = "needs Terraform"]
 fn a_stack_is_destroyed_if_its_code_came_and_went_on_a_merged_branch() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", ""))]);
-    git(&sandbox, &["checkout", "-q", "-b", "trial"]);
+    git(&sandbox.path(), &["checkout", "-q", "-b", "trial"]);
     sandbox.write("stacks/b/main.tf", &code("b", ""));
     commit(&sandbox);
     apply(&sandbox);
-    git(&sandbox, &["rm", "-q", "-r", "stacks/b"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/b"]);
     commit(&sandbox);
-    git(&sandbox, &["checkout", "-q", "main"]);
-    git(&sandbox, &["merge", "-q", "--no-ff", "--no-edit", "trial"]);
+    git(&sandbox.path(), &["checkout", "-q", "main"]);
+    git(&sandbox.path(), &["merge", "-q", "--no-ff", "--no-edit", "trial"]);
     let left = destroy(&sandbox, &[]);
     assert_eq!((left.status, resources(&sandbox, "b"), resources(&sandbox, "a")), (0, 0, 1), "{left:?}");
 }
@@ -231,7 +224,7 @@ fn nothing_is_destroyed_while_the_place_of_a_state_is_not_known() {
         "stacks/b/main.tf",
         &open("b").replace("backend \"local\" {\n", "backend \"local\" {\n    path = var.x\n"),
     );
-    git(&sandbox, &["rm", "-q", "-r", "stacks/a"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/a"]);
     commit(&sandbox);
     let told = ["suil cannot find out where stack `stacks/b` has its state", "removed stack `stacks/a`"];
     assert_kept(&sandbox, "a", &destroy(&sandbox, &[]), 3, &told);
@@ -242,14 +235,14 @@ fn nothing_is_destroyed_while_the_place_of_a_state_is_not_known() {
 fn settings_of_backends_from_the_environment_are_part_of_the_place() {
     let open = "terraform {\n  backend \"local\" {}\n}\nresource \"terraform_data\" \"it\" {}\n";
     let sandbox = Sandbox::with(&[("stacks/a/main.tf", open), (".gitignore", IGNORED)]).set("PATH", PATH);
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     commit(&sandbox);
     let state = sandbox.path().join("states/a.tfstate").display().to_string();
     let variables = [("SUIL_BACKEND_CONFIG", format!("path={state}"))];
     let variables = variables.each_ref().map(|(name, value)| (*name, value.as_str()));
     let run = |args: &[&str]| sandbox.run_in("", &variables, args);
     assert_eq!(run(&["infra", "apply", "--all", "--fresh", "--confirm"]).status, 0);
-    git(&sandbox, &["mv", "stacks/a", "stacks/b"]);
+    git(&sandbox.path(), &["mv", "stacks/a", "stacks/b"]);
     commit(&sandbox);
     // According to the code alone, both stacks would keep their states in their own folders.
     let left = run(&["infra", "destroy", "--removed", "--confirm"]);
@@ -269,12 +262,12 @@ fn a_state_that_moved_to_another_tree_of_the_repository_is_not_destroyed() {
     ] {
         sandbox.write(path, text);
     }
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     commit(&sandbox);
     let run = |args: &[&str]| sandbox.run_in("one", &[], args);
     assert_eq!(run(&["infra", "apply", "--all", "--fresh", "--confirm"]).status, 0);
     fs::create_dir_all(sandbox.path().join("two/stacks")).expect("a folder");
-    git(&sandbox, &["mv", "one/stacks/x", "two/stacks/y"]);
+    git(&sandbox.path(), &["mv", "one/stacks/x", "two/stacks/y"]);
     commit(&sandbox);
     let left = run(&["infra", "destroy", "--removed", "--confirm"]);
     assert_kept(&sandbox, "x", &left, 0, &["its state is now that of `stacks/y` in the tree `two`"]);
@@ -305,14 +298,14 @@ fn an_instance_that_is_no_longer_listed_is_removed_and_the_others_stay() {
 fn a_run_that_destroys_a_removed_stack_is_not_resumed_once_the_stack_is_back() {
     let fails = "resource \"terraform_data\" \"more\" {\n  provisioner \"local-exec\" {\n    when    = destroy\n    command = \"false\"\n  }\n}\n";
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", fails)), ("stacks/b/main.tf", &code("b", ""))]);
-    git(&sandbox, &["rm", "-q", "-r", "stacks/a"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/a"]);
     commit(&sandbox);
     assert_eq!(destroy(&sandbox, &[]).status, 1);
-    git(&sandbox, &["revert", "--no-edit", "HEAD"]);
+    git(&sandbox.path(), &["revert", "--no-edit", "HEAD"]);
     let left = sandbox.run(&["infra", "resume"]);
     assert!(left.status == 3 && left.stderr.contains("is in the tree again"), "{left:?}");
     // The stack was renamed, so its state now belongs to another stack.
-    git(&sandbox, &["reset", "-q", "--hard", "HEAD~1"]);
+    git(&sandbox.path(), &["reset", "-q", "--hard", "HEAD~1"]);
     sandbox.write("stacks/c/main.tf", &code("a", fails));
     commit(&sandbox);
     let left = sandbox.run(&["infra", "resume"]);
@@ -325,10 +318,10 @@ fn a_run_that_destroys_a_removed_stack_is_not_resumed_once_the_stack_is_back() {
 #[ignore = "needs Terraform"]
 fn a_stack_that_was_renamed_and_then_removed_is_destroyed_once() {
     let sandbox = applied(&[("stacks/a/main.tf", &code("a", ""))]);
-    git(&sandbox, &["mv", "stacks/a", "stacks/b"]);
+    git(&sandbox.path(), &["mv", "stacks/a", "stacks/b"]);
     commit(&sandbox);
     apply(&sandbox);
-    git(&sandbox, &["rm", "-q", "-r", "stacks/b"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/b"]);
     commit(&sandbox);
     let left = destroy(&sandbox, &[]);
     assert!(left.stderr.contains("stack `stacks/a` is not destroyed: `stacks/b` used its state later"), "{left:?}");

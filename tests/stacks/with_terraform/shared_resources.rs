@@ -1,12 +1,13 @@
 //! Tests resources that are in two states, and states that belong to two stacks: suil must not destroy them for one and
 //! break the other.
 
-use super::removed_states::{applied, apply, code, commit, destroy, git, read_of, resources};
+use super::removed_states::{applied, apply, code, commit, destroy, read_of, resources};
+use crate::common::git::git;
 use crate::common::sandbox::Sandbox;
 use std::fs;
 
 fn remove(sandbox: &Sandbox, stack: &str) {
-    git(sandbox, &["rm", "-q", "-r", stack]);
+    git(&sandbox.path(), &["rm", "-q", "-r", stack]);
     commit(sandbox);
 }
 
@@ -21,7 +22,7 @@ fn first_id(sandbox: &Sandbox, name: &str) -> String {
 #[ignore = "needs Terraform"]
 fn what_a_stack_manages_is_not_destroyed_by_the_old_copy_of_its_state() {
     let sandbox = applied(&[("stacks/old/main.tf", &code("old", "")), ("stacks/gone/main.tf", &code("gone", ""))]);
-    git(&sandbox, &["mv", "stacks/old", "stacks/new"]);
+    git(&sandbox.path(), &["mv", "stacks/old", "stacks/new"]);
     sandbox.write("stacks/new/main.tf", &code("new", "").replace("input = \"new\"", "input = \"old\""));
     // `terraform init -migrate-state` does the same, and also leaves the old state in its place.
     fs::copy(sandbox.path().join("states/old.tfstate"), sandbox.path().join("states/new.tfstate")).expect("a copy");
@@ -129,7 +130,7 @@ fn an_included_folder_without_code_is_a_removed_stack() {
     let include = "version: 1\nstacks: {backends: all, include: ['.', stacks/a]}\n";
     let sandbox = applied(&[("stackorder.yaml", include), ("main.tf", &root), ("stacks/a/main.tf", &code("a", ""))]);
     // Terraform's data stays in the folders.
-    git(&sandbox, &["rm", "-q", "main.tf", "stacks/a/main.tf"]);
+    git(&sandbox.path(), &["rm", "-q", "main.tf", "stacks/a/main.tf"]);
     commit(&sandbox);
     let left = destroy(&sandbox, &[]);
     assert_eq!((left.status, resources(&sandbox, "root"), resources(&sandbox, "a")), (0, 0, 0), "{left:?}");
@@ -143,7 +144,7 @@ fn a_state_beside_the_tree_is_the_same_one_from_every_depth() {
     let files = [("infra/stackorder.yaml", root), ("infra/stacks/x/main.tf", &beside("../../.."))];
     let sandbox = Sandbox::with(&files).set("PATH", "/usr/local/sbin:/usr/local/bin:/usr/bin:/bin");
     sandbox.write(".gitignore", "*.tfstate*\n.terraform*\n.suil/\n");
-    git(&sandbox, &["init", "-q"]);
+    git(&sandbox.path(), &["init", "-q"]);
     commit(&sandbox);
     let run = |words: &[&str]| sandbox.run(&[&["infra"], words, &["--repo-root", "infra"]].concat());
     let left = run(&["apply", "--all", "--fresh", "--confirm"]);

@@ -1,7 +1,6 @@
 //! Tests two trees of one repository that share a store on PostgreSQL.
 
-use crate::common::{postgres_server, processes::CommandOutput, sandbox::Sandbox};
-use std::process::Command;
+use crate::common::{git::git, postgres_server, processes::CommandOutput, sandbox::Sandbox};
 use suil_base::core::PlainValue;
 
 const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/bin:/bin";
@@ -31,15 +30,10 @@ fn two_trees_of_a_repository_keep_their_runs_locks_and_drift_apart() {
         ("dairy/stacks/oven/main.tf", &code("dairy", "")),
     ]);
     let sandbox = sandbox.set("PATH", PATH).set("SUIL_STORE", &server.url(&server.database()));
-    let git = |arguments: &[&str]| {
-        let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-        let done = Command::new("git").args(who).args(arguments).current_dir(sandbox.path()).output().expect("git");
-        assert!(done.status.success(), "{done:?}");
-    };
-    git(&["init", "-q"]);
-    git(&["remote", "add", "origin", "https://git.example.com/acme/food.git"]);
-    git(&["add", "."]);
-    git(&["commit", "-q", "-m", "two trees"]);
+    git(&sandbox.path(), &["init", "-q"]);
+    git(&sandbox.path(), &["remote", "add", "origin", "https://git.example.com/acme/food.git"]);
+    git(&sandbox.path(), &["add", "."]);
+    git(&sandbox.path(), &["commit", "-q", "-m", "two trees"]);
     let run = |folder: &str, args: &[&str]| sandbox.run_in(folder, &[], args);
     let apply = ["infra", "apply", "--all", "--fresh", "--confirm"];
     for folder in ["bakery", "dairy"] {

@@ -4,6 +4,7 @@ mod removed_stacks;
 
 use crate::common::{
     clock::let_time_pass,
+    git::git,
     processes::{QUICK_TERRAFORM, try_wait_for},
     sandbox::Sandbox,
 };
@@ -185,16 +186,16 @@ fn stacks_whose_folders_are_gone_are_destroyed_with_the_code_of_the_last_commit_
     sandbox.write("stacks/kept/main.tf", &code("kept", &[], "true"));
     sandbox.write("stacks/base/main.tf", &(code("base", &[], "true") + used));
     sandbox.write("stacks/top/main.tf", &code("top", &["base"], "true"));
-    git(&sandbox, &["init", "-q"]);
-    git(&sandbox, &["add", "."]);
-    git(&sandbox, &["commit", "-q", "-m", "all"]);
+    git(&sandbox.path(), &["init", "-q"]);
+    git(&sandbox.path(), &["add", "."]);
+    git(&sandbox.path(), &["commit", "-q", "-m", "all"]);
     let left = sandbox.run(&["infra", "apply", "--all", "--fresh", "--confirm"]);
     assert_eq!(left.status, 0, "{}{}", left.stdout, left.stderr);
-    git(&sandbox, &["rm", "-q", "-r", "stacks/base", "stacks/top", "modules"]);
-    git(&sandbox, &["commit", "-q", "-m", "fewer"]);
+    git(&sandbox.path(), &["rm", "-q", "-r", "stacks/base", "stacks/top", "modules"]);
+    git(&sandbox.path(), &["commit", "-q", "-m", "fewer"]);
     sandbox.write("stacks/kept/more.tf", "# more\n");
-    git(&sandbox, &["add", "."]);
-    git(&sandbox, &["commit", "-q", "-m", "later"]);
+    git(&sandbox.path(), &["add", "."]);
+    git(&sandbox.path(), &["commit", "-q", "-m", "later"]);
     let left = sandbox.run(&["infra", "destroy", "--removed", "--confirm", "--output", "json"]);
     assert_eq!(left.status, 0, "{}{}", left.stdout, left.stderr);
     let found = states(&left.stdout);
@@ -295,12 +296,6 @@ known only after other stacks are applied:
     assert!(state.contains("\"clay\""), "{state}");
     let left = sandbox.run(&["infra", "plan", "--all", "--detailed-exitcode"]);
     assert_eq!((left.status, left.stdout.matches("no changes").count()), (0, 2), "{}{}", left.stdout, left.stderr);
-}
-
-fn git(sandbox: &Sandbox, arguments: &[&str]) {
-    let who = ["-c", "user.name=a", "-c", "user.email=a@example.com", "-c", "init.defaultBranch=main"];
-    let done = Command::new("git").args(who).args(arguments).current_dir(sandbox.path()).output().expect("git");
-    assert!(done.status.success(), "{done:?}");
 }
 
 /// The tree of the manual: layers whose code reads the state of another layer.

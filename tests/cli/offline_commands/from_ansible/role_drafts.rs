@@ -1,7 +1,7 @@
 //! `--roles`: the drafts, applied to a folder of this machine, and the layers that give them to the nodes.
 
 use super::{config, convert, file, list_section};
-use crate::common::{processes::CommandOutput, sandbox::Sandbox};
+use crate::common::{files::read_repository_file, processes::CommandOutput, sandbox::Sandbox};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
 
@@ -45,7 +45,7 @@ fn the_example_of_the_manual_is_what_suil_writes_and_prints() {
     let sandbox = Sandbox::copy("tests/ansible_repositories/shop");
     let printed = sandbox.run(&["init", "--from-ansible", ".", "--roles", "new"]).expect(0).stdout;
     let todos = sandbox.run(&["validate", "--workspace", "new"]).expect(0).stderr;
-    let page = include_str!("../../../../docs/migrate/ansible.md");
+    let page = read_repository_file("docs/migrate/ansible.md");
     let tasks = fs::read_to_string(sandbox.path().join("roles/shop/tasks/main.yml")).expect("the tasks");
     for text in [
         printed,

@@ -1,7 +1,7 @@
 //! Tests stacks and layers that were removed from the tree.
 
-use super::{PATH, code, count, git, states};
-use crate::common::{files::write_program, processes::wait_until, sandbox::Sandbox};
+use super::{PATH, code, count, states};
+use crate::common::{files::write_program, git::git, processes::wait_until, sandbox::Sandbox};
 use std::fs;
 use std::process::{Command, Stdio};
 use suil_base::core::PlainValue;
@@ -71,9 +71,9 @@ fn mixed() -> Sandbox {
 
 /// Changes the tree with git, and commits.
 fn committed(sandbox: &Sandbox, arguments: &[&str]) {
-    git(sandbox, arguments);
-    git(sandbox, &["add", "."]);
-    git(sandbox, &["commit", "-q", "-m", "next"]);
+    git(&sandbox.path(), arguments);
+    git(&sandbox.path(), &["add", "."]);
+    git(&sandbox.path(), &["commit", "-q", "-m", "next"]);
 }
 
 fn log(sandbox: &Sandbox) -> String {
