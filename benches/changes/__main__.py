@@ -6,7 +6,6 @@
     python3 benches/changes readings     stock modules with nothing to do: beside the same without `in_force`
     python3 benches/changes tree         a folder of 10,000 files: beside tar and rsync
     python3 benches/changes work         no times: the processes that runs start on the node, and the bytes sent
-    python3 benches/changes interrupt    no measurement: kills suil or cuts the link, and checks the node
 
 Needs root on Debian, and Python 3.11 or later. Each part borrows new nodes from `tests/fleet/fleet`. suil and the other
 programs use the system's ssh with its default key exchange; pyinfra has a client of its own.
@@ -14,10 +13,13 @@ programs use the system's ssh with its default key exchange; pyinfra has a clien
 
 import argparse
 import os
+import sys
 import tempfile
 from pathlib import Path
 
-import interruptions
+# The code that borrows a node and runs commands is shared with the tests.
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tests/runs"))
+
 import large_tree
 import node_work
 import services
@@ -30,7 +32,6 @@ PARTS = {
     "readings": stock_modules.measure_readings,
     "tree": large_tree.measure,
     "work": node_work.measure,
-    "interrupt": interruptions.check,
 }
 
 
@@ -39,8 +40,7 @@ def main() -> None:
     parser.add_argument("part", choices=PARTS)
     target = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
     parser.add_argument("--suil", type=lambda text: Path(text).absolute(), default=target / "release/suil")
-    parser.add_argument("--rounds", type=int, default=5, help="for `interrupt`: the number of moments")
-    parser.add_argument("--seed", type=int, default=1, help="for `interrupt`: the seed of the first moment")
+    parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--tools", type=lambda text: Path(text).absolute(), help="for `services`: "
                         "a folder for pyinfra, BundleWrap and Ansible, which are then installed there and measured")
     parser.add_argument("--against", type=lambda text: Path(text).absolute(), help="for `services`, `tree`: another suil")

@@ -4,13 +4,9 @@ import json
 from dataclasses import dataclass
 from pathlib import Path
 
-from fleet_node import KEY, FleetNode, write_file
+from fleet_node import APPS, EACH, KEY, FleetNode, write_file
 
-APPS = [f"speed{number}" for number in range(5)]
 UNIT = "[Service]\nUser=%s\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n"
-EACH = f"for a in {' '.join(APPS)}; do"
-RESET = f"""{EACH} systemctl disable --now $a; userdel $a; rm -rf /etc/$a /srv/$a /etc/systemd/system/$a.service; done
-rm -rf /var/lib/suil /var/lib/bundlewrap; systemctl daemon-reload; sync"""
 PACKAGES = ["pyinfra==3.10.0", "bundlewrap==5.2.0", "ansible-core==2.19.15"]
 
 

@@ -7,8 +7,9 @@ import statistics
 import subprocess
 from pathlib import Path
 
+from checked_commands import expect, time_command
 from fleet_node import borrow_node, write_file
-from timing import Results, expect, time_command
+from timing import Results
 
 RESET = "rm -rf /srv/site /var/lib/suil; sync"
 DIGEST = "find . -type f | sort | xargs sha256sum | sha256sum"

@@ -4,8 +4,8 @@ import argparse
 from pathlib import Path
 
 import five_services as five
-from fleet_node import KEY, FleetNode, Link, borrow_node
-from timing import expect, time_command
+from checked_commands import expect, time_command
+from fleet_node import KEY, RESET, FleetNode, Link, borrow_node
 
 MODULES = ["accounts", "cron", "files", "firewall", "fail2ban", "metrics", "motd", "nginx", "packages", "ssh", "sysctl",
            "updates"]
@@ -45,7 +45,7 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
         case = five.ServiceCase("the same with `ready`", "three", "")
         count(case.name, five.prepare_ready_suil(args.suil, own, link.node, case), own, link)
         count("suil run -- uname", [str(args.suil), "run", "--node", "n", "--", "uname"], own, link)
-        near.run(five.RESET)
+        near.run(RESET)
         link.node.write_workspace(folder, build_role("one"))
         time_command(apply, folder)
         idle = count(f"{len(MODULES)} stock modules, nothing to do", apply, folder, link)

@@ -6,11 +6,12 @@ from collections.abc import Callable
 from pathlib import Path
 
 import five_services as five
-from fleet_node import FleetNode, Link, borrow_node
-from timing import Results, expect, time_command
+from checked_commands import expect, time_command
+from fleet_node import APPS, EACH, RESET, FleetNode, Link, borrow_node
+from timing import Results
 
-STATE = f"{five.EACH} systemctl is-active $a; systemctl is-enabled $a; cat /srv/$a/etc/0; done"
-STARTS = f"systemctl show --value -p InvocationID {' '.join(five.APPS)}"
+STATE = f"{EACH} systemctl is-active $a; systemctl is-enabled $a; cat /srv/$a/etc/0; done"
+STARTS = f"systemctl show --value -p InvocationID {' '.join(APPS)}"
 # BundleWrap asks the program `file` whether it may show a difference.
 PREPARE = "apt-get -q update && apt-get -q install -y --no-install-recommends file"
 
@@ -40,7 +41,7 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
                 for name, (prepare, program) in programs.items():
                     own = folder / name.replace(", ", "-")
                     own.mkdir(exist_ok=True)
-                    near.run(five.RESET)
+                    near.run(RESET)
                     for case in (five.FIRST, five.RESTARTS):
                         earlier = near.run(f"sleep 1; {STARTS}").split()
                         run = time_command(prepare(program, own, node, case), own)

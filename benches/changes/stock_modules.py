@@ -5,8 +5,9 @@ import json
 import shutil
 from pathlib import Path
 
+from checked_commands import expect, time_command
 from fleet_node import ROOT, borrow_node
-from timing import Results, expect, time_command
+from timing import Results
 
 DATA: dict[str, object] = {
     "modules": ["base", "firewall", "nginx", "php", "postgresql"],

@@ -1,4 +1,6 @@
 //! Tests of the data of nodes: loading, merging, lookups, and what a change affects.
+//!
+//! `ansible_import/` and `ansible_templates/` are Python programs that compare suil with Ansible itself.
 
 mod affected_nodes; // `suil diff` and `--affected`
 mod catalogue; // lookups, order, selection and explanations

@@ -1,4 +1,4 @@
-//! Compares the dialect with the results of Ansible itself, which `benches/ansible_templates record` writes.
+//! Compares the dialect with the results of Ansible itself, which `tests/data/ansible_templates record` writes.
 
 use crate::core::{PlainValue, Problem};
 use crate::template::{ModuleFiles, ModuleTemplates, RenderRequest, RenderedText, TemplateDialect};

@@ -1,6 +1,6 @@
 """Compares `suil init --from-ansible` with Ansible itself. It measures no time, and connects to no host.
 
-    python3 benches/ansible_import SUIL PLAYBOOKS:INVENTORY…    the inventory is relative to the folder of the playbooks
+    python3 tests/data/ansible_import SUIL PLAYBOOKS:INVENTORY…    the inventory is relative to the folder of the playbooks
 
 Needs Python 3.11 or later with ansible-core 2.19. No playbook, plugin, program or ansible.cfg of the folders is used,
 and vaults stay closed. Exits with 1 if a value differs, or is missing without being listed.

@@ -7,7 +7,7 @@ from typing import Any
 import ansible_renderer
 from ansible import release  # type: ignore[import-untyped]
 
-CASES = Path(__file__).resolve().parents[2] / "tests/templates/ansible.json"
+CASES = Path(__file__).resolve().parents[3] / "tests/templates/ansible.json"
 
 
 def remove_unset(value: Any) -> Any:

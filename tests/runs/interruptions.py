@@ -2,6 +2,8 @@
 
 Each service copies its configuration to /run when it starts, and so does a triggered command. No file may be half
 written. After the next run, each copy must be that of the new file, and a third run must have nothing to do.
+
+Needs root on Debian, and Python 3.11 or later. It borrows a new node from `tests/fleet/fleet`.
 """
 
 import argparse
@@ -10,13 +12,13 @@ import os
 import random
 import signal
 import subprocess
+import tempfile
 import time
 from collections import Counter
 from pathlib import Path
 
-from five_services import APPS, EACH, RESET
-from fleet_node import FleetNode, Link, borrow_node, write_file
-from timing import expect, time_command
+from checked_commands import expect, time_command
+from fleet_node import APPS, EACH, RESET, ROOT, FleetNode, Link, borrow_node, write_file
 
 LINES = 2000
 MODULE = r"""
@@ -38,6 +40,7 @@ def resources(config):
 FILES = 'for f in /etc/speed?/?; do [ ! -e "$f" ] || echo "$f" $(uniq -c <"$f"); done'
 COPIES = f"{EACH} systemctl is-active $a; systemctl is-enabled $a; uniq /run/$a.read; done; uniq /run/note.read"
 REMAINS = "find /etc /run -name '*suil-*' -o -name suil.lock; cat /var/lib/suil/owed"
+# On purpose: this loop polls, but gives up so that a lock that stays is reported.
 SESSION_ENDS = "for n in $(seq 100); do [ -e /run/suil.lock ] || break; sleep 0.1; done"
 
 
@@ -75,7 +78,7 @@ def start_run(command: list[str], folder: Path) -> subprocess.Popen[bytes]:
     run = subprocess.Popen(command, cwd=folder, stdin=quiet, stdout=quiet, stderr=quiet)
     while not (events.exists() and '"applying"' in events.read_text()):
         expect("the exit code before the first operation", run.poll(), None)
-        time.sleep(0.01)
+        time.sleep(0.01)  # On purpose: this loop polls.
     return run
 
 
@@ -100,7 +103,7 @@ def check(args: argparse.Namespace, folder: Path) -> None:
             node.run(f"{RESET}; rm -f /run/*.read" if is_first else "true")
             text = write_version(folder, seed)
             with start_run(apply, folder) as run:
-                time.sleep(moment)
+                time.sleep(moment)  # On purpose: the seed chooses the moment.
                 if how == "cut":
                     link.cut()
                 elif run.poll() is None:
@@ -115,3 +118,18 @@ def check(args: argparse.Namespace, folder: Path) -> None:
             expect("remains of suil", node.run(REMAINS), "")
     counts = ", ".join(f"{count} {name}" for name, count in sorted(outcomes.items()))
     print(f"interrupt: {args.rounds} moments passed: {counts}")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    target = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
+    parser.add_argument("--suil", type=lambda text: Path(text).absolute(), default=target / "debug/suil")
+    parser.add_argument("--rounds", type=int, default=5, help="the number of moments")
+    parser.add_argument("--seed", type=int, default=1, help="the seed of the first moment")
+    args = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="interruptions-") as folder:
+        check(args, Path(folder))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,7 +1,7 @@
 """Compares suil's dialect `ansible` with Ansible itself. It measures no time, and connects to no host.
 
-    python3 benches/ansible_templates compare SUIL FOLDER…   the templates of the roles in these folders
-    python3 benches/ansible_templates record                 writes Ansible's results to tests/templates/ansible.json
+    python3 tests/data/ansible_templates compare SUIL FOLDER…   the templates of the roles in these folders
+    python3 tests/data/ansible_templates record                 writes Ansible's results to tests/templates/ansible.json
 
 Needs Python 3.11 or later with ansible-core 2.19. `record` also needs passlib, jmespath and the collection
 community.general. Only templates are rendered: no playbook, plugin or ansible.cfg of the folders is used.

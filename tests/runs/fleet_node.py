@@ -14,6 +14,12 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 KEY = Path(os.environ.get("FLEET_DIR", "/var/tmp/fleet")) / "key"
 
+# The five services that `interruptions.py` and `benches/changes` set up, and the script that removes them.
+APPS = [f"speed{number}" for number in range(5)]
+EACH = f"for a in {' '.join(APPS)}; do"
+RESET = f"""{EACH} systemctl disable --now $a; userdel $a; rm -rf /etc/$a /srv/$a /etc/systemd/system/$a.service; done
+rm -rf /var/lib/suil /var/lib/bundlewrap; systemctl daemon-reload; sync"""
+
 
 @dataclass(frozen=True)
 class FleetNode:
