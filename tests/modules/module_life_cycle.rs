@@ -6,7 +6,9 @@ use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
 use suil_base::core::PlainValue;
+use suil_hosts::edition::Edition;
 
+const NEWEST_EDITION: Edition = Edition::ALL[Edition::ALL.len() - 1];
 const DEBIAN_12: &str = "debian1";
 const DEBIAN_13: &str = "trixie1";
 /// The names in the cases that differ on Debian 13.
@@ -29,11 +31,11 @@ systemctl list-units --plain --no-legend --state running,waiting,listening --typ
 ss -Hltn | awk '{ sub(/.*:/, "port ", $4); print $4 }'"#;
 
 macro_rules! life_cycles_on {
-    ($node:ident: $($case:ident)*) => {$(
+    ($node:ident, $edition:path: $($case:ident)*) => {$(
         #[test]
         #[ignore = "needs the fleet"]
         fn $case() {
-            live_through($node, stringify!($case));
+            live_through($node, $edition, stringify!($case));
         }
     )*};
 }
@@ -41,12 +43,12 @@ macro_rules! life_cycles_on {
 /// Makes two tests of each case: `NAME` on Debian 12, and `debian_13::NAME`.
 macro_rules! life_cycles {
     ($($case:ident)*) => {
-        life_cycles_on!(DEBIAN_12: $($case)*);
+        life_cycles_on!(DEBIAN_12, NEWEST_EDITION: $($case)*);
 
         mod debian_13 {
-            use super::{DEBIAN_13, live_through, quoted_values};
+            use super::{DEBIAN_13, NEWEST_EDITION, live_through, quoted_values};
 
-            life_cycles_on!(DEBIAN_13: $($case)*);
+            life_cycles_on!(DEBIAN_13, NEWEST_EDITION: $($case)*);
 
             #[test]
             #[ignore = "needs the fleet"]
@@ -63,25 +65,32 @@ life_cycles!(
     updates valkey web_takeover
 );
 
-/// Servers that were set up as popular roles and guides do it, in edition 2.
+/// Servers that were set up as popular roles and guides do it.
 mod servers {
-    use super::{DEBIAN_12, live_through};
+    use super::{DEBIAN_12, NEWEST_EDITION, live_through};
 
     life_cycles_on!(
-        DEBIAN_12: server_apache server_database server_gunicorn server_hardened server_lemp server_mail server_new server_redis
+        DEBIAN_12, NEWEST_EDITION: server_apache server_database server_gunicorn server_hardened server_lemp server_mail server_new server_redis
         server_shop
     );
 }
 
-fn live_through(node: &str, name: &str) {
+/// Workspaces without `edition` take over the same servers, and need no consent.
+mod edition_1 {
+    use super::{DEBIAN_12, Edition, live_through};
+
+    life_cycles_on!(DEBIAN_12, Edition::First: nginx postgresql ssh);
+}
+
+fn live_through(node: &str, edition: Edition, name: &str) {
     let path = format!("{}/tests/modules/module_life_cycle/cases/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
     let case = std::fs::read_to_string(path).expect("the file of the case");
     let renamed = ON_TRIXIE.iter().filter(|_| node == DEBIAN_13);
     let case = renamed.fold(case, |case, (old, new)| case.replace(old, new));
     let case = PlainValue::from_yaml(&case.replace("OWN_ADDRESS", &node_address(node))).expect("a case");
     let workspace = FleetWorkspace::new(&[node]);
-    let edition = case.get("edition").and_then(PlainValue::as_int).unwrap_or(1);
-    let common = format!("edition: {edition}\n{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml"));
+    let common =
+        format!("edition: {}\n{}recipients: [{RECIPIENT}]\n", edition.number(), workspace.read("data/common.yaml"));
     workspace.write("data/common.yaml", &common);
     run_script(node, "before", &case, "before");
     let steps = case.get("steps").and_then(PlainValue::as_list).expect("steps");
@@ -93,11 +102,12 @@ fn live_through(node: &str, name: &str) {
         if let Some(data) = step.get("data").and_then(PlainValue::as_str) {
             workspace.role(&encrypt_secrets(&workspace, data));
         }
-        if !is_taken_over && index as i64 + 1 >= first_undone && undo_takeover(node, &workspace, step) {
+        let args = list_arguments(node, edition, step);
+        if !is_taken_over && index as i64 + 1 >= first_undone && undo_takeover(node, &workspace, &args) {
             is_taken_over = true;
             run_script(node, "after the undo", &case, "whole");
         }
-        take_step(node, &workspace, &name, step);
+        take_step(node, &workspace, &name, step, args);
         run_script(node, &name, &case, "whole");
     }
     assert!(is_taken_over, "no step was undone");
@@ -112,9 +122,9 @@ fn live_through(node: &str, name: &str) {
 
 /// Applies the data and undoes that. Everything that the node had must be as before, unless the undo has named it.
 /// False if the apply has changed nothing.
-fn undo_takeover(node: &str, workspace: &FleetWorkspace, step: &PlainValue) -> bool {
+fn undo_takeover(node: &str, workspace: &FleetWorkspace, args: &[&str]) -> bool {
     let before = run_on_node(node, LIST_OLD_SERVER);
-    let applied = run_suil(workspace, &list_arguments(node, step)).stdout;
+    let applied = run_suil(workspace, args).stdout;
     if run_suil(workspace, &["undo", "--list"]).expect(0).stdout == "no run can be undone\n" {
         return false;
     }
@@ -130,13 +140,19 @@ fn undo_takeover(node: &str, workspace: &FleetWorkspace, step: &PlainValue) -> b
     true
 }
 
-fn list_arguments<'a>(node: &'a str, step: &'a PlainValue) -> Vec<&'a str> {
+fn list_arguments<'a>(node: &'a str, edition: Edition, step: &'a PlainValue) -> Vec<&'a str> {
     let flags = step.get("flags").and_then(PlainValue::as_str).unwrap_or_default().split_whitespace();
-    ["apply", "--node", node, "--confirm"].into_iter().chain(flags).collect()
+    let mut args = vec!["apply", "--node", node, "--confirm"];
+    args.extend(flags);
+    if edition > Edition::First
+        && let Some(service) = step.get("take_over").and_then(PlainValue::as_str)
+    {
+        args.extend(["--take-over", service]);
+    }
+    args
 }
 
-fn take_step(node: &str, workspace: &FleetWorkspace, name: &str, step: &PlainValue) {
-    let mut args = list_arguments(node, step);
+fn take_step(node: &str, workspace: &FleetWorkspace, name: &str, step: &PlainValue, mut args: Vec<&str>) {
     args.extend(step.get("prune").map(|_| "--prune"));
     let ran = run_suil(workspace, &args);
     let output = format!("{}{}", ran.stderr, ran.stdout);
@@ -144,8 +160,8 @@ fn take_step(node: &str, workspace: &FleetWorkspace, name: &str, step: &PlainVal
     for text in ["fails", "says"].into_iter().filter_map(|key| step.get(key)?.as_list()).flatten() {
         assert!(output.contains(text.as_str().expect("a text")), "{name}: no {text:?} in\n{output}");
     }
-    // Otherwise the step would need `--accept` in edition 2.
-    let is_meant = step.get("fails").is_some() || step.get("breaks").is_some();
+    // Edition 1 only warns where later editions undo the run.
+    let is_meant = step.get("fails").is_some();
     assert!(is_meant || !output.contains("such a run is undone"), "{name}: a false alarm:\n{output}");
     if step.get("restart").is_some() {
         restart_node(node);

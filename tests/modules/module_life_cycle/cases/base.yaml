@@ -15,6 +15,7 @@ steps:
       accounts: {users: [{name: anna, groups: [mail], admin: yes}, {name: ci}]}
       sysctl: {parameters: {net.core.somaxconn: 777}}
       motd: {text: first}
+    take_over: ssh
     holds: has 'passwordauthentication no' sshd -T; has mail id -Gn anna; is 777 cat /proc/sys/net/core/somaxconn; has ii dpkg -l fleet-tool; has NOPASSWD sudo -l -U anna
   - run: |
       echo anna:a-secret | chpasswd; printf '#!/bin/sh\necho a-secret\n' >/root/ask; chmod +x /root/ask
@@ -32,6 +33,7 @@ steps:
   # Without drop-ins, the lines of the distribution come after suil's `Match all`.
   - run: cd /etc/ssh; rm sshd_config.d/*.conf; sed -i '1i PasswordAuthentication yes' sshd_config
     data: "{modules: [base], ssh: {drop_in: no, match: {User other: {X11Forwarding: 'no'}}}}"
+    take_over: ssh
     holds: has 'passwordauthentication no' sshd -T -C user=anna; is closed log_in
   - run: sed -i '/^# BEGIN suil ssh/,/^# END suil ssh/d' /etc/ssh/sshd_config
     data: "{modules: [base]}"

@@ -39,7 +39,8 @@ steps:
     says: ["does not cover them\n --> data/roles/", "^\nnote: `c.example.com` of the site a.example.com\nhelp"]
     prune: yes
     holds: "soon has 'Algorithm: rsaEncryption' show a.example.com"
-    breaks: b.example.com becomes an alias of a site without a start page
+    # b.example.com becomes an alias of a site without a start page.
+    flags: --accept b.example.com
   - run: sed -i 's/^authenticator = .*/authenticator = standalone/' /etc/letsencrypt/renewal/a.example.com.conf
     holds: certbot renew -q --force-renewal --no-random-sleep-on-renew --cert-name a.example.com
   - run: sed -i 's#/var/lib/letsencrypt/webroot#/var/www/html#' /etc/letsencrypt/renewal/a.example.com.conf

@@ -35,4 +35,5 @@ steps:
   - run: rm /etc/fail2ban/jail.d/zz.local; sed -i 's/192.0.2.1/& 192.0.2.2/' /etc/fail2ban/jail.local
     data: "{modules: [ssh, fail2ban], ssh: {port: [22, 2222]}, fail2ban: {ignore: [192.0.2.1]}}"
     says: ["note: 192.0.2.2 in /etc/fail2ban/jail.local:2\nhelp"]
+    take_over: ssh
     holds: soon has 192.0.2.7 nft list ruleset; has '22, 2222' nft list ruleset; is 5 fail2ban-client get sshd maxretry

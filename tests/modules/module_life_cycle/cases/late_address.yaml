@@ -12,4 +12,5 @@ steps:
       valkey: {listen: [127.0.0.1, 192.168.7.1], password: SECRET(a-secret)}
       metrics: {listen: "192.168.7.1:9100"}
       ssh: {options: {ListenAddress: OWN_ADDRESS}}
+    take_over: ssh
     holds: for port in 5432 3306 6379 9100; do has "192.168.7.1:$port " ss -ltn; done; has network-online systemctl show -p After ssh

@@ -15,6 +15,7 @@ steps:
     fails: [": --log.level would be dropped", ": --web.config.file would be dropped\nnote: so suil does not change"]
   - run: echo '{}' >/etc/web.yml
     data: "{modules: [metrics], metrics: {listen: '127.0.0.1:9100', textfiles: /srv/metrics, arguments: [--log.level=warn, --web.config.file=/etc/web.yml]}}"
+    take_over: prometheus-node-exporter
     fails: ["because of /etc/systemd/system/prometheus-node-exporter.service.d/hand.conf:3"]
   - run: rm /etc/systemd/system/prometheus-node-exporter.service.d/hand.conf
     holds: has 'backup_age 7' get 9100; has 127.0.0.1:9100 ss -ltn; has /etc/web.yml ps -e -o args

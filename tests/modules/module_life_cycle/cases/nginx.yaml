@@ -18,6 +18,7 @@ steps:
         sites:
           - {name: wiki.example, root: /srv/new}
           - {name: a-name-that-is-longer-than-the-usual-bucket-of-nginx.example, root: "/srv/a;b c"}
+    take_over: nginx
     fails: ["`wiki.example` is `/etc/nginx/conf.d/00-wiki.conf`"]
     holds: is 'a;b c' get a-name-that-is-longer-than-the-usual-bucket-of-nginx.example
   - run: mv /etc/nginx/conf.d/00-wiki.conf /root

@@ -38,6 +38,7 @@ steps:
         settings: {server_tokens: ""}
         main_extra: load_module modules/ngx_stream_module.so; stream { server { listen 15432; proxy_pass 127.0.0.1:80; } }
         sites: [{name: inner.example, root: /srv/inner}]
+    take_over: nginx
     holds: |
       is old get old.example 15432; is inner get inner.example; has Active get any 8080; has 'gzip on' nginx -T; lacks 'size 1m' nginx -T
       has 403 curl -4s -H 'Host: inner.example' -H 'X-Client: 127.0.0.9' localhost

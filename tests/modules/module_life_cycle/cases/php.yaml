@@ -41,6 +41,7 @@ steps:
       php:
         settings: {memory_limit: 200M, post_max_size: 64M, session.cookie_samesite: None}
         pools: [{name: store, user: web, workers: dynamic, settings: {upload_max_filesize: 32M}}, {name: other}]
+    take_over: nginx
     holds: is '200M None' get shop /no/file.php/x; is /dav/a.php get shop /remote.php/dav/a.php; has nologin getent passwd other
   - run: |
       cd /etc/php/8.2/fpm; echo "memory_limit = '200m'" >conf.d/zz-local.ini; printf '[store]\nuser = www-data\n' >pool.d/zz.conf

@@ -33,6 +33,7 @@ steps:
   - run: sql -c 'GRANT CONNECT ON DATABASE shop TO readers' -c 'CREATE USER exporter IN ROLE pg_monitor'
     fails: ["`exporter` uses `shop`"]
   - run: sql -c 'DROP USER exporter'
+    take_over: postgresql@15-main
     fails:
       - "shuts out: legacy\n"
       - "`listen_addresses` is `*`, not `localhost`, because of /srv/moved/postgresql.auto.conf:3"

@@ -1,5 +1,4 @@
 # Apache runs PHP with mod_php, and a pool that was made by hand serves another site.
-edition: 2
 before: |
   install_packages apache2 libapache2-mod-php8.2 php8.2-fpm
   echo '<?php echo ini_get("memory_limit");' >/var/www/html/index.php; rm /var/www/html/index.html
@@ -10,11 +9,11 @@ steps:
   - data: "{modules: [php], php: {settings: {memory_limit: 512M}}}"
     fails: [Apache runs PHP with mod_php]
   - data: "{modules: [php], php: {pools: [{name: blog}]}}"
-    flags: --take-over php8.2-fpm
+    take_over: php8.2-fpm
     fails: ["the pool `blog` runs as www-data, and would run as blog"]
   - data: "{modules: [php], php: {pools: [{name: blog, user: www-data}]}}"
     fails: ["note: /etc/php/8.2/fpm/pool.d/blog.conf", --take-over php8.2-fpm]
-  - flags: --take-over php8.2-fpm
+  - take_over: php8.2-fpm
     data: |
       modules: [php, files]
       php: {pools: [{name: blog, user: www-data}]}

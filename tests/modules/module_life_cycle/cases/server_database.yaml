@@ -1,5 +1,4 @@
 # PostgreSQL for an application on the same server and one in the network, behind a firewall.
-edition: 2
 before: |
   echo 'log_in() { PGPASSWORD=x psql -XqAt -h "$1" -U app -d app -c "SELECT 1"; }' >/root/functions
   install_packages postgresql nftables

@@ -1,5 +1,4 @@
 # An application behind nginx that logs in to PostgreSQL over localhost. All was set up by hand.
-edition: 2
 before: |
   echo 'get() { curl -4sk --resolve "$1:443:127.0.0.1" -H "Host: $1" -w " %{http_code}" "${2:-http://localhost/}"; }' >/root/functions
   install_packages postgresql gunicorn
@@ -13,7 +12,7 @@ before: |
 whole: soon is '7 200' get app.example
 steps:
   - data: "{modules: [postgresql, nginx]}"
-    flags: --take-over nginx
+    take_over: nginx
   # The site is not in the data, and the rule for localhost is now the only one.
   - data: "{modules: [postgresql, nginx], postgresql: {access: [{database: other, user: other, from: 127.0.0.1/32}]}}"
     fails: ["http://app.example/ answered 200 before the run, and answers 500 now", the whole run was undone]

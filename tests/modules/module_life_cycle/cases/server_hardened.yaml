@@ -1,5 +1,4 @@
 # sshd and nginx with the settings of hardening roles.
-edition: 2
 before: |
   echo 'get() { curl -4sk --resolve "$1:443:127.0.0.1" -H "Host: $1" -w " %{http_code}" "${2:-http://localhost/}"; }' >/root/functions
   printf 'PermitRootLogin prohibit-password\nPasswordAuthentication no\nMaxAuthTries 2\nAllowTcpForwarding no\n' >/etc/ssh/sshd_config.d/01-hardening.conf
@@ -16,5 +15,5 @@ steps:
   - data: |
       modules: [ssh, nginx]
       nginx: {settings: {ssl_protocols: TLSv1.3}, extra: add_header X-Frame-Options DENY;}
-    flags: --take-over nginx
+    take_over: nginx
     says: ["worker_connections  768 → 1024  · a default"]

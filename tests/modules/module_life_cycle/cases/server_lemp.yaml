@@ -1,5 +1,4 @@
 # A site in sites-enabled that redirects to HTTPS, as guides for a LEMP server write it.
-edition: 2
 before: |
   echo 'get() { curl -4sk --resolve "$1:443:127.0.0.1" -H "Host: $1" -w " %{http_code}" "${2:-http://localhost/}"; }' >/root/functions
   mkdir /srv/shop; echo -n shop >/srv/shop/index.html; cd /etc/nginx
@@ -14,16 +13,16 @@ whole: soon has ' 301' get shop.example; soon is 'shop 200' get shop.example htt
 undone_step: 4
 steps:
   - data: "{modules: [nginx], nginx: {sites: [{name: shop.example, root: /srv/shop}]}}"
-    flags: --take-over nginx
+    take_over: nginx
     fails: [would answer in place of /etc/nginx/sites-enabled/shop.example]
   - data: "{modules: [nginx], nginx: {absent_sites: [shop.example], sites: [{name: shop.example, root: /srv/shop}]}}"
-    flags: --take-over nginx
+    take_over: nginx
     fails: ["http://shop.example/ answered 301 before the run, and answers 200 now", "no longer listens on 0.0.0.0:443", run was undone]
   - data: |
       modules: [nginx]
       nginx: {absent_sites: [shop.example], sites: [{name: shop.example, root: /srv/shop, certificate: acme, redirect_to_https: yes}]}
     fails: [--take-over nginx]
-  - flags: --take-over nginx
+  - take_over: nginx
     holds: "[ ! -e /etc/nginx/sites-enabled/shop.example ]"
   # A site that moves into the data later is a takeover, too.
   - run: |

@@ -1,5 +1,4 @@
 # Customers upload with a password over SFTP, and the server is in Chicago.
-edition: 2
 before: |
   install_packages fail2ban nftables python3-systemd sshpass
   ln -sf /usr/share/zoneinfo/America/Chicago /etc/localtime; echo America/Chicago >/etc/timezone

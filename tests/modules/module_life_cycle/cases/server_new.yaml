@@ -1,5 +1,4 @@
 # A new cloud server needs no flag, also for the second run, which changes each service.
-edition: 2
 before: |
   sed -i 's/^\([^:]*\):[^!*][^:]*/\1:*/' /etc/shadow
   install_packages netbase

@@ -1,5 +1,4 @@
 # Redis, a closed sshd and a time zone, as Ansible roles leave them.
-edition: 2
 before: |
   install_packages redis-server
   ln -sf /usr/share/zoneinfo/Europe/Berlin /etc/localtime; echo Europe/Berlin >/etc/timezone

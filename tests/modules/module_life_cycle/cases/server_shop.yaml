@@ -1,5 +1,4 @@
 # nginx, PHP and MariaDB as Ansible roles leave them: own main files, and a site that only www-data can read.
-edition: 2
 before: |
   echo 'get() { curl -4sk --resolve "$1:443:127.0.0.1" -H "Host: $1" -w " %{http_code}" "${2:-http://localhost/}"; }' >/root/functions
   install_packages nginx php8.2-fpm mariadb-server
@@ -39,5 +38,5 @@ steps:
         settings: {keepalive_timeout: 20, server_tokens: "on", ssl_protocols: TLSv1.3, ssl_prefer_server_ciphers: "on"}
         absent_sites: [shop.example]
         sites: [{name: shop.example, root: /srv/shop, php: shop, owner: www-data}]
-    flags: --take-over nginx
+    take_over: nginx
     holds: "[ ! -e /etc/nginx/sites-enabled/shop.example.conf ]"

@@ -11,6 +11,7 @@ before: |
 whole: soon has anna log_in anna; has 'clientaliveinterval 77' sshd -T; cd /etc/ssh; sha256sum -c /root/host-keys
 steps:
   - data: "{modules: [ssh], ssh: {options: {MaxAuthTries: '4'}}}"
+    take_over: ssh
     holds: soon has 'Permission denied (publickey)' refusal nobody; has 'maxauthtries 4' sshd -T; soon log_in bob 2200
   - data: "{modules: [ssh], ssh: {options: {MaxAuthTries: '4', Misspelt: 'yes'}}}"
     fails: ["Bad configuration option: Misspelt"]

@@ -17,6 +17,7 @@ steps:
   - data: "{modules: [time], time: {client: chrony, servers: [127.0.0.8]}}"
     fails: ["allow 192.0.2.0/24", "does not change `file /etc/chrony/chrony.conf`"]
   - run: sed -i '$d' /etc/chrony/chrony.conf; echo 'allow 192.0.2.0/24' >/etc/chrony/conf.d/lan.conf
+    take_over: chrony
     holds: has 127.0.0.8 chronyc -n sources; has allowed chronyc accheck 192.0.2.1
   - data: "{modules: [time], time: {client: chrony}}"
     holds: lacks 127.0.0.8 chronyc -n sources

@@ -13,11 +13,14 @@ steps:
     holds: is hand get hand /
   - run: cd /etc/nginx/conf.d; sed 's/_name hand/_name old/' hand.conf >old.conf; sed -i s/php8.2-fpm.sock/www.sock/ hand.conf
     data: "{modules: [php, nginx], php: {pools: [{name: www, user: www-data, children: 20}]}, nginx: {absent_sites: [old]}}"
+    take_over: nginx
     holds: soon is hand get hand /
   - data: |
       modules: [php, nginx]
       php: {pools: [{name: shop}]}
       nginx: {sites: [{name: shop, root: /srv/shop, php: shop}, {name: static, root: /srv/closed/site}]}
+    # The pool `www` leaves the data, and the site `hand` still uses it.
+    flags: --accept hand
     fails: ["^\nnote: the user www-data cannot use `/srv/closed/site`\nhelp", data/roles/]
     holds: is shop get shop /
   - run: chgrp deploy /srv/closed; chmod 750 /srv/closed; usermod -aG deploy www-data
