@@ -9,9 +9,13 @@ steps:
   # A file of another module does not make nginx a managed service.
   - data: "{modules: [files], files: {files: {/etc/nginx/conf.d/own.conf: {content: 'tcp_nodelay on;', reload: [nginx]}}}}"
   - data: "{modules: [files, nginx], files: {files: {/etc/nginx/conf.d/own.conf: {content: 'tcp_nodelay on;', reload: [nginx]}}}}"
-    fails: [--take-over nginx]
+    # suil must stop before the first operation. An undo afterwards would name the same settings, but rewrite the file.
+    run: stat -c '%i %z' /etc/nginx/nginx.conf >/root/untouched
+    fails: [--take-over nginx, needs your consent, taking over nginx would change settings]
+    holds: is "$(cat /root/untouched)" stat -c '%i %z' /etc/nginx/nginx.conf
   - data: "{modules: [ssh, nginx]}"
-    fails: ["ssl_protocols: TLSv1.3 → TLSv1.2 TLSv1.3", "add_header: X-Frame-Options DENY → nothing"]
+    fails: ["ssl_protocols: TLSv1.3 → TLSv1.2 TLSv1.3", "add_header: X-Frame-Options DENY → nothing", taking over nginx would change settings]
+    holds: is "$(cat /root/untouched)" stat -c '%i %z' /etc/nginx/nginx.conf
   - data: |
       modules: [ssh, nginx]
       nginx: {settings: {ssl_protocols: TLSv1.3}, extra: add_header X-Frame-Options DENY;}
