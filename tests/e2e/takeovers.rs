@@ -118,3 +118,28 @@ fn a_file_of_a_package_needs_no_consent() {
     run_on_node(NODE, "echo '# by hand' >>/etc/default/nginx");
     assert!(write("/etc/default/nginx"));
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn rpm_tells_a_file_of_a_package_from_a_file_made_by_hand() {
+    let node = "redhat1";
+    run_on_node(node, "! command -v dpkg-query && dnf -qy install fleet-svc && systemctl start fleet-svc");
+    let workspace = FleetWorkspace::new(&[node]);
+    workspace.write("data/common.yaml", &format!("edition: 2\n{}", workspace.read("data/common.yaml")));
+    workspace.role("modules: [web]\n");
+    let manage_file = |path: &str| {
+        let service = format!("service('fleet-svc', restart_on = ['file {path}'])");
+        write_module(&workspace, &format!("file('{path}', content = '# new\\n'), {service}"));
+    };
+
+    manage_file("/etc/fleet-svc.conf");
+    let plan = workspace.suil(&["plan", "--node", node]).expect(0).stdout;
+    assert!(plan.contains("restart fleet-svc") && !plan.contains("takeover on"), "{plan}");
+
+    for path in ["/etc/fleet-svc.conf", "/etc/in-no-package.conf"] {
+        run_on_node(node, &format!("echo '# by hand' >>{path}"));
+        manage_file(path);
+        assert_has(&workspace.apply(node, 3).stderr, &["replace files that were made by hand", path]);
+        assert_has(&run_on_node(node, &format!("cat {path}")), &["# by hand"]);
+    }
+}
