@@ -7,6 +7,14 @@
     python3 benches/changes tree         a folder of 10,000 files: beside tar and rsync
     python3 benches/changes work         no times: the processes that runs start on the node, and the bytes sent
 
+A part prints all its figures, and then exits with 1 if suil has missed a target:
+
+    services     3 times the script, plus the watch of 3 s
+    modules      1.5 times apt-get
+    readings     1.3 times the run without them
+    tree         2 times tar for the first apply, and 2 times rsync with nothing to do
+    work         50 processes with nothing to do, and 150 for five restarts
+
 Needs root on Debian, and Python 3.11 or later. Each part borrows new nodes from `tests/fleet/fleet`. suil and the other
 programs use the system's ssh with its default key exchange; pyinfra has a client of its own.
 """
@@ -47,7 +55,9 @@ def main() -> None:
     parser.add_argument("--without", nargs="+", default=[], help="for `services`: the tools to leave out")
     args = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="changes-") as folder:
-        PARTS[args.part](args, Path(folder))
+        missed = PARTS[args.part](args, Path(folder))
+    if missed:
+        sys.exit("\n".join(f"missed target: {target}" for target in missed))
 
 
 main()

@@ -16,7 +16,7 @@ DIGEST = "find . -type f | sort | xargs sha256sum | sha256sum"
 MODULE = 'def resources(config):\n    return tree("/srv/site", source = "site", only = True)\n'
 
 
-def measure(args: argparse.Namespace, folder: Path) -> None:
+def measure(args: argparse.Namespace, folder: Path) -> list[str]:
     source, words = folder / "modules/site/files/site", random.Random(1)
     for number in range(10_000):
         lines = (words.randbytes(31).hex() + "\n" for _ in range(16))
@@ -51,3 +51,4 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
     seconds = statistics.median(plan.processor_seconds for plan in plans)
     megabytes, lines_shown = max(plan.megabytes for plan in plans), plans[0].output.count("\n")
     print(f"plan of the first apply: {seconds:.2f} s of processor time, {megabytes:.0f} MB, {lines_shown} lines")
+    return results.check_ratio("tar", 2) + results.check_ratio("rsync", 2)

@@ -16,7 +16,7 @@ STARTS = f"systemctl show --value -p InvocationID {' '.join(APPS)}"
 PREPARE = "apt-get -q update && apt-get -q install -y --no-install-recommends file"
 
 
-def measure(args: argparse.Namespace, folder: Path) -> None:
+def measure(args: argparse.Namespace, folder: Path) -> list[str]:
     programs: dict[str, tuple[Callable[[Path, Path, FleetNode, five.ServiceCase], list[str]], Path]] = {
         "script": (five.prepare_script, Path()),
         "suil": (five.prepare_suil, args.suil),
@@ -50,3 +50,4 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
                         old = set(earlier) & set(near.run(STARTS).split())
                         expect(f"{name}, {case.name}: services that did not restart", old, set())
     results.print(watch=0 if args.against else 3)
+    return results.check_ratio("script", 3, watch=3)

@@ -21,7 +21,7 @@ INSTALLED = "dpkg-query -W -f '${db:Status-Status} ${Package}\\n' | sed -n 's/^i
 INSTALL = "apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get -q install -y"
 
 
-def measure(args: argparse.Namespace, folder: Path) -> None:
+def measure(args: argparse.Namespace, folder: Path) -> list[str]:
     """The first round does not count: it fills the package cache of the fleet."""
     results = Results()
     for number in range(args.rounds + 1):
@@ -44,9 +44,10 @@ def measure(args: argparse.Namespace, folder: Path) -> None:
     ended = sorted((event["seconds"], event["title"]) for event in events if event["event"] == "ended")
     for seconds, title in ended[:-13:-1]:
         print(f"  {seconds:6.2f} s  {title}")
+    return results.check_ratio("apt-get", 1.5)
 
 
-def measure_readings(args: argparse.Namespace, folder: Path) -> None:
+def measure_readings(args: argparse.Namespace, folder: Path) -> list[str]:
     """Both workspaces have a copy of the stock modules. In the second one, `in_force` declares nothing."""
     results, apply = Results(), [str(args.suil), "apply", "--node", "n", "--confirm"]
     workspaces = {"suil": folder / "with", "no readings": folder / "without"}
@@ -66,3 +67,4 @@ def measure_readings(args: argparse.Namespace, folder: Path) -> None:
                 expect(f"an empty plan, {name}", "nothing to do" in run.output, True)
                 results.add("nothing to do", name, run)
     results.print()
+    return results.check_ratio("no readings", 1.3)

@@ -1,9 +1,14 @@
-"""Prints medians of rounds."""
+"""Prints medians of rounds, and compares them with their targets."""
 
 import statistics
 from collections import defaultdict
 
 from checked_commands import TimedRun
+
+
+def check_target(what: str, value: float, limit: float) -> list[str]:
+    """Returns a message if the value is above its limit."""
+    return [f"{what}: {round(value, 3):g}, wanted at most {limit:g}"] if value > limit else []
 
 
 class Results:
@@ -14,6 +19,16 @@ class Results:
 
     def add(self, case: str, program: str, run: TimedRun) -> None:
         self.times[case][program].append(run.seconds)
+
+    def check_ratio(self, other: str, limit: float, watch: float = 0) -> list[str]:
+        """Returns the cases in which suil, without `watch` seconds, takes over `limit` times as long as `other`."""
+        missed = []
+        for case, programs in self.times.items():
+            if "suil" in programs and other in programs:
+                pairs = zip(programs["suil"], programs[other], strict=True)
+                ratio = statistics.median((own - watch) / seconds for own, seconds in pairs)
+                missed += check_target(f"{case}, suil against {other}", ratio, limit)
+        return missed
 
     def print(self, watch: float = 0) -> None:
         """Prints the time of suil in times of each other program, or the reverse for a slower one.

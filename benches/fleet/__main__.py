@@ -2,6 +2,8 @@
 
 `plan` finds nothing to do, and `apply` changes one line on every node. The role has three modules with about 110 resources,
 or with --replay 12 modules. It has a secret, and a file with the addresses of all nodes. The work of the nodes is not counted.
+
+Exits with 1 if SUIL misses its target for memory: 250 MiB for up to 1,000 nodes, and 1 GiB for up to 10,000.
 """
 
 import argparse
@@ -12,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Iterator
 from pathlib import Path
 
 from fleet_workspace import FleetWorkspace
@@ -19,10 +22,12 @@ from replayed_fleet import ReplayedFleet
 from simulated_fleet import SimulatedFleet
 
 PLAN = ["plan", "--role", "web", "--detailed-exitcode"]
+# The MiB that suil may use for up to this number of nodes.
+MEMORY_TARGETS = {1_000: 250, 10_000: 1024}
 
 
-def measure(fleet: FleetWorkspace, program: Path, open_files: int | None, *arguments: str) -> None:
-    """Prints the figures of one run, and exits if it fails."""
+def measure(fleet: FleetWorkspace, program: Path, open_files: int | None, *arguments: str) -> float:
+    """Prints the figures of one run, and returns its peak memory in MiB. Exits if the run fails."""
 
     def limit_files() -> None:
         if open_files:
@@ -46,25 +51,26 @@ def measure(fleet: FleetWorkspace, program: Path, open_files: int | None, *argum
     print(json.dumps({"program": program.name, "run": arguments[0], "nodes": len(fleet.names),
                       "cpu_seconds": ticks / os.sysconf("SC_CLK_TCK"), "peak_mib": round(peak / 1024),
                       "descriptors": descriptors, "record_kib": round(record / 1024)}), flush=True)
+    return peak / 1024
 
 
-def measure_shells(programs: list[tuple[Path, int | None]], folder: Path, size: int) -> None:
+def measure_shells(programs: list[tuple[Path, int | None]], folder: Path, size: int) -> Iterator[tuple[Path, float]]:
     fleet = SimulatedFleet(programs[0][0], folder, size)
     try:
         fleet.apply_first_node()
         fleet.start_shells()
         for program, open_files in programs:
-            measure(fleet.workspace, program, open_files, *PLAN)
+            yield program, measure(fleet.workspace, program, open_files, *PLAN)
         for number, (program, open_files) in enumerate(programs):
             fleet.workspace.set_level(f"level{number}")
-            measure(fleet.workspace, program, open_files, "apply", "--role", "web", "--confirm")
+            yield program, measure(fleet.workspace, program, open_files, "apply", "--role", "web", "--confirm")
             if fleet.count_nodes_with(f"level{number}") != size:
                 sys.exit(f"{program} has not changed every node")
     finally:
         fleet.stop()
 
 
-def measure_replays(programs: list[tuple[Path, int | None]], folder: Path, size: int) -> None:
+def measure_replays(programs: list[tuple[Path, int | None]], folder: Path, size: int) -> Iterator[tuple[Path, float]]:
     for number, (program, open_files) in enumerate(programs):
         # Stock modules differ between releases, so each program configures a node of its own.
         fleet = ReplayedFleet(program, folder / str(number), size)
@@ -73,7 +79,7 @@ def measure_replays(programs: list[tuple[Path, int | None]], folder: Path, size:
             fleet.start_replays()
         finally:
             fleet.stop()
-        measure(fleet.workspace, program, open_files, *PLAN)
+        yield program, measure(fleet.workspace, program, open_files, *PLAN)
 
 
 def main() -> None:
@@ -87,7 +93,12 @@ def main() -> None:
     programs = [(options.suil.resolve(), options.open_files)]
     programs += [(options.against.resolve(), None)] if options.against else []
     with tempfile.TemporaryDirectory() as folder:
-        (measure_replays if options.replay else measure_shells)(programs, Path(folder), options.nodes)
+        peaks = list((measure_replays if options.replay else measure_shells)(programs, Path(folder), options.nodes))
+
+    peak = max(peak for program, peak in peaks if program == programs[0][0])
+    target = next((mib for nodes, mib in MEMORY_TARGETS.items() if options.nodes <= nodes), None)
+    if target is not None and peak > target:
+        sys.exit(f"missed target: {peak:.0f} MiB for {options.nodes} nodes, wanted at most {target}")
 
 
 if __name__ == "__main__":
