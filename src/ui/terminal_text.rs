@@ -144,11 +144,4 @@ mod tests {
         let spans = [0.04, 9.94, 9.96, 59.4, 61.0, 3840.0].map(format_duration);
         assert_eq!(spans, ["0.0 s", "9.9 s", "10 s", "59 s", "1 min 1 s", "1 h 4 min"]);
     }
-
-    #[test]
-    fn counts_are_in_words() {
-        assert_eq!(format_count(1, "node"), "1 node");
-        assert_eq!(format_count(2, "entry"), "2 entries");
-        assert_eq!(format_count(0, "node"), "0 nodes");
-    }
 }

@@ -9,3 +9,15 @@ pub fn format_count(n: usize, one: &str) -> String {
         (n, None) => format!("{n} {one}s"),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn counts_are_in_words() {
+        assert_eq!(format_count(1, "node"), "1 node");
+        assert_eq!(format_count(2, "entry"), "2 entries");
+        assert_eq!(format_count(0, "node"), "0 nodes");
+    }
+}

@@ -9,13 +9,15 @@ use super::roles::{list_parameters, read_imported_playbook};
 use crate::untaken::UntakenItems;
 use std::path::{Path, PathBuf};
 use suil_base::core::{PlainValue, file};
-use suil_hosts::library;
+
+/// For work that no stock module does, so that a later word in the table does not match the role.
+const NO_MODULE: &str = "";
 
 /// Words in the names of Ansible roles, and the stock module that does their work. The first match counts.
 const MODULES: [(&str, &str); 40] = [
     ("nginx", "nginx"),
-    ("apache", "apache"),
-    ("httpd", "apache"),
+    ("apache", NO_MODULE),
+    ("httpd", NO_MODULE),
     ("docker", "docker"),
     ("podman", "containers"),
     ("container", "containers"),
@@ -203,7 +205,7 @@ fn read_play(play: &AnsibleValue, file: &str, found: &mut Vec<PlaybookRole>, unt
 pub fn find_module(role: &str) -> Option<&'static str> {
     let name = role.to_lowercase().replace('-', "_");
     let (_, module) = MODULES.iter().find(|(word, _)| name.contains(word))?;
-    library::stock_modules().any(|stock| stock.name == *module).then_some(module)
+    (*module != NO_MODULE).then_some(module)
 }
 
 #[cfg(test)]
@@ -215,5 +217,10 @@ mod tests {
         assert_eq!(find_module("geerlingguy.nginx"), Some("nginx"));
         assert_eq!(find_module("geerlingguy.ntp"), Some("time"));
         assert_eq!(find_module("our.own-thing"), None);
+        assert_eq!(find_module("geerlingguy.apache"), None);
+
+        for (_, module) in MODULES {
+            assert!(std::path::Path::new("../../modules").join(module).is_dir(), "{module}");
+        }
     }
 }
