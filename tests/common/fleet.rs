@@ -6,6 +6,7 @@ use crate::common::processes::CommandOutput;
 use std::fs;
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
+use suil_hosts::edition::Edition;
 
 /// Runs a command on a node as root, outside suil.
 pub fn run_on_node(node: &str, command: &str) -> String {
@@ -22,6 +23,9 @@ pub fn run_on_node(node: &str, command: &str) -> String {
     assert!(output.status.success(), "`{command}` on {node}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
+
+/// The edition of a new workspace.
+pub const NEWEST_EDITION: Edition = Edition::ALL[Edition::ALL.len() - 1];
 
 /// The tests log in thousands of times. `ssh_logins` and `fleet_sessions` use the default key exchange.
 pub const QUICK_EXCHANGE: &str = "KexAlgorithms=curve25519-sha256";
@@ -116,6 +120,10 @@ impl FleetWorkspace {
     pub fn module(&self, name: &str, config: &str, main: &str) {
         self.write(&format!("modules/{name}/code/config.star"), config);
         self.write(&format!("modules/{name}/code/main.star"), main);
+    }
+
+    pub fn set_edition(&self, edition: Edition) {
+        self.write("data/common.yaml", &format!("edition: {}\n{}", edition.number(), self.read("data/common.yaml")));
     }
 
     pub fn write(&self, path: &str, text: &str) {

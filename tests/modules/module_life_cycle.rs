@@ -2,13 +2,13 @@
 
 mod quoted_values;
 
+use crate::common::fleet::NEWEST_EDITION;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_sshd};
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
 use suil_base::core::PlainValue;
 use suil_hosts::edition::Edition;
 
-const NEWEST_EDITION: Edition = Edition::ALL[Edition::ALL.len() - 1];
 const DEBIAN_12: &str = "debian1";
 const DEBIAN_13: &str = "trixie1";
 /// The names in the cases that differ on Debian 13.
@@ -70,8 +70,8 @@ mod servers {
     use super::{DEBIAN_12, NEWEST_EDITION, live_through};
 
     life_cycles_on!(
-        DEBIAN_12, NEWEST_EDITION: server_apache server_database server_gunicorn server_hardened server_lemp server_mail server_new server_redis
-        server_shop
+        DEBIAN_12, NEWEST_EDITION: server_apache server_database server_gunicorn server_hardened server_lemp server_mail
+        server_new server_redis server_shop
     );
 }
 
@@ -89,9 +89,9 @@ fn live_through(node: &str, edition: Edition, name: &str) {
     let case = renamed.fold(case, |case, (old, new)| case.replace(old, new));
     let case = PlainValue::from_yaml(&case.replace("OWN_ADDRESS", &node_address(node))).expect("a case");
     let workspace = FleetWorkspace::new(&[node]);
-    let common =
-        format!("edition: {}\n{}recipients: [{RECIPIENT}]\n", edition.number(), workspace.read("data/common.yaml"));
+    let common = format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml"));
     workspace.write("data/common.yaml", &common);
+    workspace.set_edition(edition);
     run_script(node, "before", &case, "before");
     let steps = case.get("steps").and_then(PlainValue::as_list).expect("steps");
     let first_undone = case.get("undone_step").and_then(PlainValue::as_int).unwrap_or(1);
