@@ -2,6 +2,10 @@
 # Fails if a test is in no part, or if a line of the table takes no test.
 
 NR == FNR {
+    # The rules for paths come last.
+    if (/^\//) is_in_rules = 1
+    if (is_in_rules) next
+
     if (/^[a-z]/) part = $NF
     else if (/^ +[a-z]/) { prefixes[++count] = $1; parts[count] = part; lines[count] = FNR; table = FILENAME }
     next

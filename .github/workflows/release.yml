@@ -10,7 +10,18 @@ defaults:
     # This sets `pipefail`.
     shell: bash
 jobs:
+  long-tests:
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The age of a result is counted in commits.
+          fetch-depth: 0
+      - name: Check that no long test is overdue
+        run: .ci/long overdue
+
   linux:
+    needs: long-tests
     strategy:
       matrix:
         include:

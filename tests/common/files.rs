@@ -86,3 +86,10 @@ pub fn read_node_library() -> String {
     parts.sort_by_key(|path| (!is_in(path, "common"), !is_in(path, "facts")));
     parts.iter().map(|part| std::fs::read_to_string(part).expect("collector code")).collect()
 }
+
+/// Opens a file whose lock is shared by all tests on this machine, also by those that `.ci/long due` runs from a copy.
+pub fn open_machine_lock(name: &str) -> fs::File {
+    let path = std::env::temp_dir().join(format!("suil-tests-{name}.lock"));
+    // The file may belong to another user.
+    fs::File::open(&path).or_else(|_| fs::File::create(&path)).expect("a lock file")
+}

@@ -10,7 +10,7 @@
 
 mod example_servers; // the nodes for `<!-- examples: server -->`
 
-use crate::common::files::{copy_from_repository, read_repository_file, write_program};
+use crate::common::files::{copy_from_repository, open_machine_lock, read_repository_file, write_program};
 use crate::common::git::git;
 use crate::manual::list_all_pages;
 use example_servers::ExampleServers;
@@ -93,8 +93,8 @@ fn run_page(page: &str, text: &str, place: &str) -> Vec<String> {
     let (sandbox, tools) = copy_examples(stage.path(), &demo);
     // Each pair is a text of the page and the text that the commands get in its place.
     let mut replacements = vec![("/tmp/suil-demo".to_owned(), demo)];
-    // The pages change this machine, and a run locks it. A lock on a file also holds between the processes of nextest.
-    let lock = fs::File::open(Path::new(ROOT).join(file!())).expect("this file");
+    // The pages change this machine, and a run locks it.
+    let lock = open_machine_lock("pages");
     let mut here = match place.trim_end_matches(", Terraform") {
         "server" => {
             let servers = ExampleServers::start(text, &tools);

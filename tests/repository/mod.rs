@@ -1,5 +1,6 @@
 //! Tests of the rules that this repository sets for its own code.
 
+mod ci_scripts; // the selection of tests, the schedule and the lints of `.ci/`
 mod import_rules; // which module of suil may import which
 mod outside_references; // documents that pages and comments name are in the repository
 mod sleeping_tests; // no test sleeps or reads the clock

@@ -9,6 +9,7 @@ mod secret_parts;
 mod stored_secrets;
 mod temporary_folders;
 
+use crate::common::files::open_machine_lock;
 use crate::common::{
     files::write_program,
     node_sandbox::{NODE, NodeSandbox},
@@ -164,8 +165,7 @@ fn holds(folders: &[std::path::PathBuf]) -> bool {
 /// Some tests put canaries into the arguments of programs on purpose, and others search all processes for canaries. They
 /// take turns by locking this file, because each test may run in a process of its own.
 fn open_lock_file() -> fs::File {
-    let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("canaries.lock");
-    fs::File::open(&path).or_else(|_| fs::File::create(&path)).expect("a lock file")
+    open_machine_lock("canaries")
 }
 
 /// Lets a test search all processes.
