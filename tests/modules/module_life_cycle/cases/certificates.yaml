@@ -51,6 +51,8 @@ steps:
       nginx:
         sites: [{name: a.example.com, root: /srv, certificate: acme}, {name: z.example.com, root: /srv, certificate: acme, default_site: yes}]
       certificates: {server: "https://localhost:14001/dir", items: [{names: [a.example.com]}, {names: [z.example.com]}]}
+    # The run removes Debian's default site, so it is a takeover, and it also drops two aliases.
+    take_over: nginx
     says: [these names will no longer be covered by their certificate, "note: b.example.com, in the certificate `a.example.com`\nhelp"]
     prune: yes
     holds: |
