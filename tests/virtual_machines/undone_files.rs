@@ -1,6 +1,8 @@
 //! Tests that restored files have their earlier SELinux labels and extended attributes.
 
 use super::Machine;
+use crate::common::{files::read_node_library, processes::CommandOutput};
+use std::fs::File;
 
 #[test]
 #[ignore = "needs a virtual machine"]
@@ -37,6 +39,11 @@ fn attributes_survive_a_private_folder_that_cannot_store_them() {
     let steps = "suil_folder=/mnt suil_mine=0 journal_step=1
         mount -t ramfs none /mnt && journal_open vm && echo old >/srv/a && setcap cap_net_raw=ep /srv/a &&
         keep_for_undo /srv/a && rm /srv/a && journal_roll_back 1 && cat /srv/a && getcap /srv/a";
-    let script = crate::common::files::read_node_library() + steps;
-    assert_eq!(Machine::fresh().run(&script), "old\n/srv/a cap_net_raw=ep\n");
+
+    // The library is longer than one argument of a program may be.
+    let machine = Machine::fresh();
+    machine.workspace.write("script", &(read_node_library() + steps));
+    let script = File::open(machine.workspace.path().join("script")).expect("the script");
+    let output = machine.command("ssh", &["cat >script && . ./script"]).stdin(script).output().expect("vm runs");
+    assert_eq!(CommandOutput::from(output).expect(0).stdout, "old\n/srv/a cap_net_raw=ep\n");
 }
