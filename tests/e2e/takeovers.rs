@@ -1,5 +1,6 @@
 //! Tests the rule for takeovers with a service and a module of the user's own.
 
+use crate::common::fleet::NEWEST_EDITION;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 use crate::common::processes::CommandOutput;
 
@@ -125,7 +126,7 @@ fn rpm_tells_a_file_of_a_package_from_a_file_made_by_hand() {
     let node = "redhat1";
     run_on_node(node, "! command -v dpkg-query && dnf -qy install fleet-svc && systemctl start fleet-svc");
     let workspace = FleetWorkspace::new(&[node]);
-    workspace.write("data/common.yaml", &format!("edition: 2\n{}", workspace.read("data/common.yaml")));
+    workspace.set_edition(NEWEST_EDITION);
     workspace.role("modules: [web]\n");
     let manage_file = |path: &str| {
         let service = format!("service('fleet-svc', restart_on = ['file {path}'])");

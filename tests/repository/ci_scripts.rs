@@ -36,7 +36,7 @@ const LIBRARY: &str = concat!(
 
 fn create_repository() -> Sandbox {
     let sandbox = Sandbox::with(&[
-        ("Cargo.toml", "[package]\nname = 'small'\nedition = '2024'\n"),
+        ("Cargo.toml", "[package]\nname = 'suil-small'\nedition = '2024'\n"),
         ("src/lib.rs", LIBRARY),
         ("input", "good"),
         (".gitignore", "/target\n"),
@@ -135,6 +135,16 @@ fn the_part_that_has_waited_longest_runs_even_if_it_does_not_fit() {
 
     run_shell(&sandbox, ".ci/long due 1").expect(0);
     assert_eq!(read_results(&sandbox), format!("bare {newer} passed\nrules {head} passed\n"));
+}
+
+#[test]
+#[ignore = "needs Cargo"]
+fn the_build_of_another_clone_does_not_pass_for_this_one() {
+    let sandbox = create_repository();
+    sandbox.write("input", "broken");
+
+    run_shell(&sandbox, "git clone . ../other && ../other/.ci/long rules").expect(0);
+    assert!(run_shell(&sandbox, ".ci/long rules").expect(101).stdout.contains("1 failed"));
 }
 
 #[test]

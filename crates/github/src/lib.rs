@@ -2,7 +2,7 @@
 //!
 //! Webhooks and the calls of runners only write to the store and to the queue. Workers take items from the queue, ask
 //! GitHub for the current state, and do what is missing. So a repeated, late or lost event has no effect on the result.
-//! The server never starts Terraform. This crate knows nothing of hosts, and neither prints nor reads the environment.
+//! The server never starts Terraform. This crate neither prints nor reads the environment.
 //!
 //! Each folder imports only those before it: [`api`], [`store`], [`pull`], [`work`], and then either [`actions`] or
 //! [`server`]. These two implement [`store::run_backend::RunBackend`]. Begin reading at `work/event_work.rs`,
