@@ -70,6 +70,7 @@ suil_leave() {
 	managed_recover "$suil_folder" 2>/dev/null
 	if [ -n "${journal_own:-}" ]; then
 		[ -e "$journal_own/closed" ] || journal_close </dev/null >/dev/null
+		for suil_old in "/var/lib/suil-attributes-$$"-*; do [ ! -d "$suil_old" ] || rm -rf -- "$suil_old"; done
 		[ "$suil_folder" != "$suil_ended" ] || rm -rf -- "$journal_own"
 	fi
 	! suil_owns || rm -rf -- "$suil_locked"

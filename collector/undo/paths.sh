@@ -89,17 +89,35 @@ journal_copy() {
     journal_rule=$1
     shift
     if [ "$journal_rule" != private ] && journal_is_kept; then
-        journal_copy_to "$journal_kept" "$@" && return 0
+        journal_copy_to "$journal_kept" -a "$@" && return 0
         # A file that cannot be read is no reason to give up the others.
         journal_has_room "$journal_most_kib" || journal_give_up
     fi
-    journal_copy_to "$journal_own" "$@"
+
+    # Before Linux 6.6, a tmpfs takes only some extended attributes. `cp -a` alone would drop the others silently.
+    if [ -z "$journal_has_plain_cp" ]; then
+        journal_copy_to "$journal_own" --preserve=xattr "$@" && return 0
+        journal_copy_attributes "$@" 2>/dev/null || :
+    fi
+    journal_copy_to "$journal_own" -a "$@"
 }
 
+# journal_copy_attributes NAME…: saves the attributes in empty files on the disk, which must not get a private content.
+# If the session is killed, the next one finds their folder by its file `owner`.
+journal_copy_attributes() {
+    if [ ! -L "$journal_own/attributes" ]; then
+        # An automatic undo opens a second journal in the same session, so the name must be new.
+        journal_attributes=$(mktemp -d "/var/lib/suil-attributes-$$-XXXXXX") &&
+            echo "$$ $suil_mine" >"$journal_attributes/owner" && ln -s -- "$journal_attributes" "$journal_own/attributes" || return 1
+    fi
+    journal_copy_to "$journal_own/attributes" --attributes-only "$@"
+}
+
+# journal_copy_to FOLDER OPTION_OF_CP NAME…
 journal_copy_to() {
-    journal_file=$1/$journal_name
-    shift
-    { [ $# = 1 ] || mkdir -- "$journal_file"; } 2>/dev/null && cp -a -- "$@" "$journal_file" 2>/dev/null && return 0
+    journal_file=$1/$journal_name journal_cp_option=$2
+    shift 2
+    { [ $# = 1 ] || mkdir -- "$journal_file"; } 2>/dev/null && cp -a "$journal_cp_option" -- "$@" "$journal_file" 2>/dev/null && return 0
     rm -rf -- "$journal_file"
     return 1
 }
@@ -203,8 +221,10 @@ journal_put_back() {
     journal_staged=${PWD%/}/${entry#./}.suil-undo
     trap 'rm -f -- "$journal_staged"' EXIT
     cat -- "$1" >&9 || exit 1
+    journal_like=${journal_own:-/dev/null}/attributes/${1#"${journal_own:-}"/}
+    [ -f "$journal_like" ] || journal_like=$1
     # shellcheck disable=SC2086 # three words
-    put_file "$journal_staged" "$2" $journal_access "$1"
+    put_file "$journal_staged" "$2" $journal_access "$journal_like"
     # The time of the file shows whether a service has read it.
     go_beside "$2" && { touch -c -h -r "$1" -- "$entry" 2>/dev/null || :; }
     [ -z "${suil_armed:-}" ] || sync -- . 2>/dev/null || :

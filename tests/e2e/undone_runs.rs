@@ -186,3 +186,30 @@ fn a_pruned_package_is_on_the_list_again() {
     let plan = workspace.suil(&["plan", "--node", NODE, "--prune"]).expect(0).stdout;
     assert!(plan.contains("remove fleet-lib"), "{plan}");
 }
+
+/// A ramfs takes no extended attributes, and the tmpfs in `/run` takes only some before Linux 6.6.
+#[test]
+#[ignore = "needs the fleet"]
+fn a_rollback_without_a_journal_keeps_attributes_that_run_cannot_store() {
+    let workspace = create_workspace();
+    workspace.node(NODE, &node_address(NODE), "  undo: no\n");
+    run_on_node(
+        NODE,
+        "set -e; mount --make-rprivate /; mount -t ramfs -o mode=755 none /mnt
+        for name in dbus sshd systemd; do mount --mkdir --rbind /run/$name /mnt/$name; done; mount --rbind /mnt /run
+        cd /srv; mkdir tree; for file in a b tree/c; do echo old >$file; setfattr -n user.note -v $file $file; done",
+    );
+    let read_files = || run_on_node(NODE, "cd /srv && cat a b tree/c && getfattr -n user.note a b tree/c");
+    let before = read_files();
+
+    declare(
+        &workspace,
+        "[file('/srv/a', content = 'new'), file('/srv/b', content = 'new'), \
+         directory('/srv/tree', ensure = 'absent', purge = True), \
+         service('cron', restart_on = ['file /srv/a', 'file /srv/b', 'directory /srv/tree'], check = 'false')]",
+    );
+    let error = workspace.apply(NODE, 1).stderr;
+    assert!(error.contains("were undone"), "{error}");
+    assert_eq!(read_files(), before);
+    wait_for_success(NODE, "! ls -d /var/lib/suil-*");
+}
