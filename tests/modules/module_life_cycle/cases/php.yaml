@@ -56,8 +56,9 @@ steps:
       nginx: {sites: [{name: shop, root: /srv/shop, php: store}]}
       php: {pools: [{name: store}]}
     says: [/srv/shop/uploads belongs to other]
-  # Each request during a rename reaches PHP.
+  # Each request during a rename reaches PHP. Without this timeout, every reload of FPM aborts the requests that it is serving.
   - run: |
+      sed -i 's/^;process_control_timeout.*/process_control_timeout = 10/' /etc/php/8.2/fpm/php-fpm.conf; systemctl restart php8.2-fpm
       chown store /srv/shop/uploads
       systemd-run -q -u visitor sh -c 'while sleep 0.1; do curl -4so /dev/null -w "%{http_code}\n" -H "Host: shop" localhost; done >/root/answers'
     data: |
