@@ -1,3 +1,4 @@
+load("@stock//lib/fail2ban.star", "check_ufw_jails")
 load("@stock//lib/lists.star", "distinct")
 load("@stock//lib/systems.star", "is_release")
 load("checks.star", "check_data", "check_earlier_defaults", "check_jails")
@@ -17,6 +18,7 @@ def resources(config):
         service("fail2ban", enabled = True, running = True, restart_on = [conf], check = "fail2ban-client -t"),
         check_jails(config, conf),
         check_earlier_defaults(config, conf),
+        check_ufw_jails("actions of the jails of fail2ban", "! grep -qsiE '^ENABLED=.?yes' /etc/ufw/ufw.conf"),
     ]
 
 def format_jails(config):

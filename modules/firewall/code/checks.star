@@ -1,3 +1,4 @@
+load("@stock//lib/fail2ban.star", "check_ufw_jails")
 load("others.star", "UFW_STARTS_AT_BOOT")
 
 def check_data(config, families):
@@ -32,6 +33,7 @@ def check_other_rules(config, path, conf, stops):
                    "`forwarding` or `redirect`, or load them with a separate systemd unit. Then remove them from the " +
                    "old file",
         ),
+        check_ufw_jails("the jails of fail2ban that need ufw", UFW_STARTS_AT_BOOT, blocks = [conf] + stops),
         in_force(
             "the limits of the earlier firewall",
             read = library + "list_ending_limits",

@@ -1,0 +1,18 @@
+# ufw, and fail2ban with a jail that bans through it.
+before: |
+  install_packages ufw fail2ban python3-systemd nftables netbase
+  ufw allow 22/tcp; ufw --force enable
+  printf '[sshd]\nenabled = true\nbackend = systemd\nbanaction = ufw\n' >/etc/fail2ban/jail.local
+  systemctl enable fail2ban; systemctl restart fail2ban
+whole: |
+  soon fail2ban-client status sshd; fail2ban-client set sshd banip 198.51.100.7
+  soon has 198.51.100.7 nft list ruleset; fail2ban-client unban --all
+steps:
+  - data: "{modules: [firewall]}"
+    fails: ["the jail `sshd` bans through ufw, because of /etc/fail2ban/jail.local:4"]
+  - data: "{modules: [firewall, fail2ban]}"
+    fails: ["the jail `sshd` bans through ufw"]
+    holds: "has 'Status: active' ufw status"
+  - data: "{modules: [firewall, fail2ban], fail2ban: {jails: {sshd: {banaction: nftables-multiport}}}}"
+    holds: "has 'Status: inactive' ufw status"
+  - run: sed -i /ufw/d /etc/fail2ban/jail.local
