@@ -9,7 +9,7 @@ def service_account(name):
 def list_closed_paths(user, paths, message):
     text, account = "tests=\n", quote.shell(user)
     for flag, path in paths:
-        test = "[ %s %s ] || echo %s\n" % (flag, quote.shell(path), quote.shell(message % path))
+        test = "[ %s %s ] || printf '%%s\\n' %s\n" % (flag, quote.shell(path), quote.shell(message % path))
         text += "[ ! -e %s ] || tests=$tests%s\n" % (quote.shell(path), quote.shell(test))
     return text + '[ -z "$tests" ] || ! id %s >/dev/null 2>&1 || run_as %s "$tests"' % (account, account)
 
@@ -18,4 +18,4 @@ def list_unwritable_paths(user, paths):
     test = quote.shell('[ -w "$0" ] || { [ ! -e "$0" ] && [ -w "${0%/*}/" ]; }')
     message = lambda path: quote.shell("the user %s cannot write to `%s`" % (user, path.removesuffix("/.")))
     start = "runuser -u %s -- sh -c %s" % (quote.shell(user), test)
-    return "".join(["%s %s || echo %s\n" % (start, quote.shell(path), message(path)) for path in paths])
+    return "".join(["%s %s || printf '%%s\\n' %s\n" % (start, quote.shell(path), message(path)) for path in paths])

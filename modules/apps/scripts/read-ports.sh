@@ -9,5 +9,5 @@ for port in $ports; do
             other=$pid
         done 2>/dev/null <"/proc/$pid/cgroup"
     done
-    [ -z "$other" ] || echo "port \`$port\` is already used by $(cat "/proc/$other/comm") (pid $other)"
+    [ -z "$other" ] || printf '%s\n' "port \`$port\` is already used by $(cat "/proc/$other/comm") (pid $other)"
 done

@@ -6,7 +6,7 @@ printf '%s\n' "$wanted" | while read -r certificate names; do
     [ -f "$path" ] || continue
     for name in $(openssl x509 -in "$path" -noout -ext subjectAltName | tr ', ' '[\n*]' | sed -n 's/^DNS://p'); do
         case " $names " in *" $name "* | *" *.${name#*.} "*) ;;
-        *) echo "$name, in the certificate \`$certificate\`" ;;
+        *) printf '%s\n' "$name, in the certificate \`$certificate\`" ;;
         esac
     done
 done

@@ -16,4 +16,4 @@ for top in /etc/my.cnf /etc/mysql/my.cnf; do
     ! includes_own "$top" 0 || exit 0
     [ ! -f "$top" ] || main=$top
 done
-[ -z "$main" ] || echo "$main does not include $own"
+[ -z "$main" ] || printf '%s\n' "$main does not include $own"

@@ -5,6 +5,6 @@ for file in $files; do
     if [ ! -f "$file" ] || grep -q '^# Written by suil' "$file"; then continue; fi
     sed 's/^[[:blank:]]*[#;].*//' "$file" | grep -noE -- '--(no-)?(web|collector|path|log|runtime)\.[A-Za-z0-9._-]+' |
         while IFS=: read -r line name; do
-            case " $kept " in *" $name "*) ;; *) echo "$file:$line: $name would be dropped" ;; esac
+            case " $kept " in *" $name "*) ;; *) printf '%s\n' "$file:$line: $name would be dropped" ;; esac
         done
 done

@@ -5,7 +5,8 @@ read -r first 2>/dev/null <"$main" && [ "$first" != '# Written by suil.' ] || ex
 # Prints the servers and limits that would be dropped. `kept` has the words of the new file, and the names and ports of
 # the sites.
 list_dropped_servers() {
-    { list_directives $includes; echo .; list_directives "$main"; } | awk -F '\t' -v main="$main" -v kept=" $kept " '
+    { list_directives $includes; echo .; list_directives "$main"; } | KEPT=" $kept " awk -F '\t' -v main="$main" '
+        BEGIN { kept = ENVIRON["KEPT"] }
         function report(kind, word, port) {
             port = word
             sub(/.*:/, "", port)

@@ -13,6 +13,6 @@ for name in $names; do
         set -- "$folder/fpm/conf.d/"*"-$module.ini"
         if [ -e "$1" ] || [ ! -e "$folder/mods-available/$module.ini" ]; then continue; fi
         "$program" -m 2>/dev/null | grep -qiw -- "$module" ||
-            echo "FPM does not load \`$name\`: \`$module\` has no file in $folder/fpm/conf.d"
+            printf '%s\n' "FPM does not load \`$name\`: \`$module\` has no file in $folder/fpm/conf.d"
     done
 done

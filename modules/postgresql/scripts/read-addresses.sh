@@ -5,6 +5,6 @@ command -v ss >/dev/null && sockets=$(ss -Hltn "sport = :$(sed -n 4p postmaster.
 for address in $addresses; do
     case $sockets in
     *" $address:"* | *" 0.0.0.0:"[0-9]*) ;;
-    *) echo "the server does not listen on $address" ;;
+    *) printf '%s\n' "the server does not listen on $address" ;;
     esac
 done

@@ -3,6 +3,6 @@
 [ "$is_chosen" = no ] || [ ! -f "$folder/conf.d/suil-start.conf" ] || exit 0
 for other in /etc/postgresql/*/main; do
     if [ "$other" != "$folder" ] && postgresql_find_port "$other" && [ "$sql_port" = "$port" ]; then
-        echo "port $port is used by the cluster in $other, but suil would configure $folder"
+        printf '%s\n' "port $port is used by the cluster in $other, but suil would configure $folder"
     fi
 done

@@ -6,7 +6,7 @@ systemctl show -p Id -p TriggeredBy -p WantedBy -p RequiredBy -- $disabled | whi
     for other in $value; do
         case "$key: $named " in TriggeredBy:*" $other "*) continue ;; esac
         if systemctl is-active -q -- "$other" || [ "$(systemctl is-enabled -- "$other")" = enabled ]; then
-            echo "\`$other\` starts \`$unit\`"
+            printf '%s\n' "\`$other\` starts \`$unit\`"
         fi
     done
 done

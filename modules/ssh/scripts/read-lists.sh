@@ -23,8 +23,8 @@ check_list() {
     case $1 in
     Allow*) matches "$3" "$(printf '%s\n' "$own" | cut -d ' ' -f 3-)" || printf '%s\n' "$own" | head -n 1 ;;
     *) printf '%s\n' "$own" | sed 's/ [^ ]*@[^ ]*//g' |
-        while read -r option at patterns; do ! matches "$3" "$patterns" || echo "$option $at"; done ;;
-    esac | while read -r _ at _; do echo "\`$2\` cannot log in because of $1 in $at"; done
+        while read -r option at patterns; do ! matches "$3" "$patterns" || printf '%s\n' "$option $at"; done ;;
+    esac | while read -r _ at _; do printf '%s\n' "\`$2\` cannot log in because of $1 in $at"; done
 }
 
 members=$(for group in $groups; do getent group "$group" | cut -d : -f 4 | tr , ' '; done)

@@ -3,7 +3,7 @@
 # and client, the first one counts.
 [ -f "$own" ] || exit 0
 sed -n 's/^"\([^"]*\)".*/\1/p' "$own" | while IFS= read -r folder; do
-    [ -e "$folder" ] || echo "\`$folder\` does not exist"
+    [ -e "$folder" ] || printf '%s\n' "\`$folder\` does not exist"
 done
 set --
 for file in /etc/exports /etc/exports.d/*.exports; do

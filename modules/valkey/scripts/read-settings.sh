@@ -3,9 +3,9 @@
 # it has read the file of suil last.
 answers=$({
     printf '%s\n' PING "AUTH $password" 'ECHO .'
-    printf '%s\n' "$values" | while read -r name _; do [ "$name" = password ] || echo "CONFIG GET $name"; done
+    printf '%s\n' "$values" | while read -r name _; do [ "$name" = password ] || printf '%s\n' "CONFIG GET $name"; done
 } | "$client" -h "$host" -p "$port" 2>&1)
-case $answers in *'Could not connect'* | '') echo "$answers" >&2 && exit 1 ;; esac
+case $answers in *'Could not connect'* | '') printf '%s\n' "$answers" >&2 && exit 1 ;; esac
 place=$(grep -HnE '^(user default |aclfile )' "$main" | tail -n 1 | cut -d : -f 1,2)
 printf '%s\n' "$answers" .. "$values" | awk -F '\t' -v OFS='\t' -v place="CONFIG SET, ACL SETUSER${place:+ or $place}" '
     NR == 1 { is_open = $0 !~ /^NOAUTH/; next }
