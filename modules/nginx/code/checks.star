@@ -68,11 +68,17 @@ def describe_settings(config):
     gone += ["/etc/nginx/sites-enabled/default"] if [site for site in config.sites if site.default_site] else []
     moved = [name.lower() for site in config.sites for name in list_names(site) if name != "_"]
     return {
-        "settings": read("list-settings.sh", gone = gone, moved = moved),
+        "settings": read("list-settings.sh", gone = gone, moved = moved, successor = name_successor(config.sites)),
         "given_settings": given,
         "settings_help": "to keep a value, set it in `nginx.settings`, `nginx.connections`, " +
                          "or a site's `aliases` or `extra`",
     }
+
+# The name of the site that gets the requests of a removed site named `_`.
+def name_successor(sites):
+    names = [name for site in sites for name in list_names(site) if name == "_"]
+    names += [site.name.lower() for site in sites if site.default_site or len(sites) == 1]
+    return names[0] if names else ""
 
 # `text` is the content of nginx.conf. `needs` has the files and the service.
 def list_checks(config, text, sites, folders, needs):
@@ -244,7 +250,8 @@ def check_other_modules(config, needs):
     if list_certificates() == None:
         paths = ["%s/%s" % (ACME, site.name) for site in config.sites if site.certificate == "acme"]
         tests += [("-L", path, path + " has only a temporary certificate") for path in paths]
-    lines = ["[ %s %s ] || echo %s" % (flag, quote.shell(path), quote.shell(text)) for flag, path, text in tests]
+    test = "[ %s %s ] || printf '%%s\\n' %s"
+    lines = [test % (flag, quote.shell(path), quote.shell(text)) for flag, path, text in tests]
     return in_force(
         "pools and certificates of nginx",
         read = "\n".join(lines),
@@ -288,5 +295,5 @@ def check_locations(sites):
 
 # Unlike `warn`, it lists several lines below one warning.
 def warn_of(name, lines, warning, help):
-    read = "\n".join(["echo " + quote.shell(text) for text in lines])
+    read = "\n".join(["printf '%s\\n' " + quote.shell(text) for text in lines])
     return in_force(name, read = read, warning = warning, help = help) if lines else None

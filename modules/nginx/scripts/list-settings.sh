@@ -2,8 +2,21 @@
 # Prints the settings for a takeover. A setting of a site begins with its first name and its port. It leaves out the
 # values that are passed to an application, which may be secrets. It also leaves out the files in `gone`, unless one of
 # their names is in `moved`: then the file is not just removed, but replaced by sites of the data.
-{ list_sites; echo .; list_directives nginx.conf; } | awk -F '\t' -v OFS='\t' \
-    -v gone=" $gone " -v moved=" $moved " '
+# A site named `_` in such a file is compared with the site `successor`, unless it is the example of the package.
+is_example() {
+    case $1 in */default | */default.conf) ;; *) return 1 ;; esac
+    command -v dpkg-query >/dev/null || { ! grep -qE '^[^#]*(_pass|ssl_certificate|alias)' "$1"; return; }
+    sum=$(md5sum <"$1")
+    # shellcheck disable=SC2016 # dpkg-query replaces it
+    dpkg-query -W -f '${Conffiles}\n' 'nginx*' | grep -qF " ${sum%% *}"
+}
+
+succeeded=''
+for file in ${successor:+$gone}; do [ ! -f "$file" ] || is_example "$file" || succeeded="$succeeded $file"; done
+
+{ list_sites; echo .; list_directives nginx.conf; } | MOVED=" $moved " SUCCESSOR=$successor awk -F '\t' -v OFS='\t' \
+    -v gone=" $gone " -v succeeded="$succeeded " '
+    !is_read && $1 == "_" && index(succeeded, " " $5 " ") { $1 = ENVIRON["SUCCESSOR"]; is_moved[$5] = 1 }
     $0 == "." {
         for (at = 1; at < NR; at++) {
             split(rows[at], row, "\t")
@@ -14,7 +27,7 @@
         is_read = 1
         next
     }
-    !is_read { rows[NR] = $0; if (index(moved, " " $1 " ")) is_moved[$5] = 1 }
+    !is_read { rows[NR] = $0; if (index(ENVIRON["MOVED"], " " $1 " ")) is_moved[$5] = 1 }
     !is_read || $1 ~ /(_params|fastcgi\.conf)$/ || $4 ~ /types > / { next }
     $5 ~ /^(http|events|server|(include|pid|server_name|types_hash_max_size) .*)$/ || $3 && $5 ~ /^listen / { next }
     {
