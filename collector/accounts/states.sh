@@ -139,7 +139,7 @@ account_restore_group() {
         # groupmod also changes the users who have it as their primary group.
         group_set "$1" "$account_gid" no || return 1
         account_members=$(grep -F -e "$1:" /etc/group | while IFS=: read -r account_first _ _ account_4; do
-            [ "$account_first" != "$1" ] || echo "$account_4"
+            [ "$account_first" != "$1" ] || printf '%s\n' "$account_4"
         done)
     fi
     state_get '!group password'

@@ -4,24 +4,57 @@
 
 # health_test NUMBER TEST: the result is `works`, or `fails` and the last line of the test. It gets ten seconds.
 health_test() {
+    health_file=$suil_folder/health-$1
+    [ ! -e "$health_file" ] || rm -f -- "$health_file" "$health_file-pipe" "$health_file-late"
+    mkfifo "$health_file-pipe"
+
+    # Only the end of the output is stored, however much the test prints.
+    tail -c 4096 >"$health_file" 2>/dev/null <"$health_file-pipe" &
+    health_reader=$!
     (
         set +eu
+        export SUIL_CHECK="$suil_name-$health_reader"
         bypass_proxy_for_loopback
         cd / && eval "$2"
-    ) >"$suil_folder/health" 2>&1 </dev/null &
+    ) >"$health_file-pipe" 2>&1 </dev/null &
     health_pid=$!
-    (
-        for _ in 1 2 3 4 5 6 7 8 9 10; do sleep 1; done
-        echo 'no answer in 10 s' >>"$suil_folder/health"
-        kill "$health_pid"
-    ) >/dev/null 2>&1 </dev/null &
+    health_stop_late_test >/dev/null 2>&1 </dev/null &
     health_timer=$!
+
     if wait "$health_pid" 2>/dev/null; then
-        printf '%s\t\tworks\n' "$1"
+        health_result=works
     else
-        printf '%s\t\tfails %s\n' "$1" "$(tail -n 1 "$suil_folder/health")"
+        wait "$health_reader" 2>/dev/null || :
+        health_result="fails $(health_print_last_line <"$health_file")"
     fi
-    kill "$health_timer" 2>/dev/null || :
+
+    if [ -e "$health_file-late" ]; then
+        wait "$health_timer" || :
+        health_result='fails no answer in 10 s'
+    else
+        kill "$health_timer" 2>/dev/null || :
+    fi
+    printf '%s\t\t%s\n' "$1" "$health_result"
+}
+
+# A part of a long line could be a part of a secret, which suil would not recognise.
+health_print_last_line() {
+    tr -d '\000' | awk '{ last = $0 } END { print (length(last) > 1000 ? "its last line is too long to show" : last) }'
+}
+
+# Ends the test with everything that it has started. A process that has left its parent still has the variable.
+health_stop_late_test() {
+    set +eu
+    for _ in 1 2 3 4 5 6 7 8 9 10; do sleep 1; done
+    true >|"$health_file-late"
+
+    kill -STOP "$health_pid"
+    for _ in 1 2; do
+        suil_below "$health_pid"
+        # shellcheck disable=SC2046,SC2086 # numbers
+        kill -KILL $suil_found $(grep -lsF "SUIL_CHECK=$suil_name-$health_reader" /proc/[0-9]*/environ | cut -d / -f 3)
+    done
+    kill -KILL "$health_pid" "$health_reader"
 }
 
 # health_url NUMBER URL: the result is the status, 000 without an answer, or empty if the node has no program to ask.

@@ -122,13 +122,13 @@ home_trim() {
 # home_sharing USER: after home_of, prints why the home folder is not that of USER alone.
 home_sharing() (
     if [ "$(stat -L -c %u -- "$home")" != "$uid" ]; then
-        echo "$home belongs to another user"
+        printf '%s\n' "$home belongs to another user"
         exit 0
     fi
     cd -P -- "$home" 2>/dev/null || exit 0
     home_real=${PWD%/}
     while IFS=: read -r home_other _ _ _ _ home_path _; do
         if [ "$home_other" = "$1" ] || ! cd -P -- "/${home_path#/}" 2>/dev/null; then continue; fi
-        case $PWD/ in "$home_real"/*) echo "$home contains the home of $home_other" && break ;; esac
+        case $PWD/ in "$home_real"/*) printf '%s\n' "$home contains the home of $home_other" && break ;; esac
     done </etc/passwd
 )

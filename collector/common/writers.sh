@@ -51,7 +51,7 @@ name_writer() {
     0 | "$uid" | "$own_uid") ;;
     *)
         writers_name=$(passwd_of "$2") || writers_name=$2
-        echo "the user ${writers_name%%:*}"
+        printf '%s\n' "the user ${writers_name%%:*}"
         return
         ;;
     esac

@@ -38,11 +38,11 @@ END
 state_restore_postgresql_user() {
     if ! state_get options; then
         # It owns nothing, so this removes only its rights.
-        echo "SELECT datname FROM pg_database d WHERE EXISTS (SELECT FROM pg_shdepend WHERE dbid = d.oid AND refobjid = '\"$1\"'::regrole);" |
+        printf '%s\n' "SELECT datname FROM pg_database d WHERE EXISTS (SELECT FROM pg_shdepend WHERE dbid = d.oid AND refobjid = '\"$1\"'::regrole);" |
             postgresql_ask postgres | while IFS= read -r state_database; do
-                echo "DROP OWNED BY \"$1\";" | run_sql postgresql "$state_database"
+                printf '%s\n' "DROP OWNED BY \"$1\";" | run_sql postgresql "$state_database"
             done
-        echo "DROP OWNED BY \"$1\"; DROP ROLE \"$1\";" | run_sql postgresql postgres
+        printf '%s\n' "DROP OWNED BY \"$1\"; DROP ROLE \"$1\";" | run_sql postgresql postgres
         return
     fi
     state_options=$state_value
@@ -50,8 +50,8 @@ state_restore_postgresql_user() {
         case $state_value in *"$state_word"*) ;; *) state_options="$state_options NO$state_word" ;; esac
     done
     {
-        state_get options "$state_now" || echo "CREATE ROLE \"$1\";"
-        ! state_has_changed options || echo "ALTER ROLE \"$1\" $state_options;"
+        state_get options "$state_now" || printf '%s\n' "CREATE ROLE \"$1\";"
+        ! state_has_changed options || printf '%s\n' "ALTER ROLE \"$1\" $state_options;"
         ! state_has_changed '!password' || printf 'ALTER ROLE "%s" PASSWORD %s;\n' "$1" "${state_value:-NULL}"
         state_for_each "$state_changes" postgresql_print_membership "\"$1\""
     } | run_sql postgresql postgres
@@ -108,7 +108,7 @@ END
 }
 
 state_restore_mariadb_database() {
-    state_get collation && echo "ALTER DATABASE \`$1\` COLLATE '$state_value';" | run_sql mariadb mysql
+    state_get collation && printf '%s\n' "ALTER DATABASE \`$1\` COLLATE '$state_value';" | run_sql mariadb mysql
 }
 
 # KEY is `USER@HOST`. The login includes the rights on the whole server.
@@ -126,15 +126,15 @@ END
 state_restore_mariadb_user() {
     state_account="'${1%@*}'@'${1##*@}'"
     if ! state_get '!login'; then
-        echo "DROP USER IF EXISTS $state_account;" | run_sql mariadb mysql
+        printf '%s\n' "DROP USER IF EXISTS $state_account;" | run_sql mariadb mysql
         return
     fi
     state_login="REPLACE INTO mysql.global_priv VALUES ('${1##*@}', '${1%@*}', UNHEX('$state_value')); FLUSH PRIVILEGES;"
     {
-        ! state_has_changed '!login' || echo "$state_login"
+        ! state_has_changed '!login' || printf '%s\n' "$state_login"
         state_for_each "$state_changes" mariadb_print_right "$state_account"
         # A grant may rewrite the login.
-        ! state_has_changed '!login' || echo "$state_login"
+        ! state_has_changed '!login' || printf '%s\n' "$state_login"
     } | run_sql mariadb mysql
 }
 

@@ -59,6 +59,16 @@ store_original() (
     [ "$original_status" = 0 ] || fail "$1 was not changed: its original cannot be kept in $original_top"
 )
 
+# print_old_texts BYTES PATH…: prints the beginning of each file, and a NUL after it.
+print_old_texts() {
+    original_bytes=$1
+    shift
+    for original_path; do
+        (go_beside "$(end_of_links "$original_path")" && open_entry && head -c "$original_bytes" "$entry_at") 2>/dev/null | tr -d '\000'
+        printf '\0'
+    done
+}
+
 # sync_disks: waits until the changes are on the local disks. A plain `sync` would also wait for a share that is down.
 sync_disks() {
     set -- /

@@ -16,26 +16,26 @@ boot_record() {
 		! boot_starts_sshd || echo unit
 		! boot_configures_link || echo link
 		boot_is_below_sshd && boot_admits "$suil_login" || return 0
-		echo "user $suil_login"
-		[ "$1" = "$suil_login" ] || ! boot_admits "$1" || echo "user $1"
+		printf '%s\n' "user $suil_login"
+		[ "$1" = "$suil_login" ] || ! boot_admits "$1" || printf '%s\n' "user $1"
 	} >"$boot_passed"
 }
 
 # boot_check USER: prints why no login would work. The user of this session may be refused if USER is not.
 boot_check() {
 	if grep -qsx unit "$boot_passed" && ! boot_starts_sshd; then
-		echo "no enabled unit would start the SSH server on port $boot_port at the next boot"
+		printf '%s\n' "no enabled unit would start the SSH server on port $boot_port at the next boot"
 		return
 	fi
 	if grep -qsx link "$boot_passed" && ! boot_configures_link && [ -n "$boot_link" ]; then
-		echo "\`$boot_link\` would not get its address at the next boot, and suil connects through this interface"
+		printf '%s\n' "\`$boot_link\` would not get its address at the next boot, and suil connects through this interface"
 		return
 	fi
 	for boot_user in "$1" "$suil_login"; do
 		id -u "$boot_user" >/dev/null || continue
 		! boot_admits "$boot_user" || return 0
 		if [ -n "$boot_option" ] && grep -qsxF "user $boot_user" "$boot_passed"; then
-			echo "after its next start, sshd would refuse \`$boot_user\` on port $boot_port because of $boot_option"
+			printf '%s\n' "after its next start, sshd would refuse \`$boot_user\` on port $boot_port because of $boot_option"
 			return
 		fi
 	done

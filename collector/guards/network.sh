@@ -48,7 +48,7 @@ suil_net_state() {
 		set +eu
 		! need nft || nft list ruleset
 		for suil_tool in iptables ip6tables; do
-			echo "$suil_tool"
+			printf '%s\n' "$suil_tool"
 			! need "$suil_tool-save" || "$suil_tool-save"
 		done
 		! need ip || { ip -o link show up; ip -o addr show; ip -o -4 route show; ip -o -6 route show; }

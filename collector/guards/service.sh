@@ -130,7 +130,7 @@ $(printf '%s\n' "$suil_words" && suil_explain_own_port && selinux_denials "$serv
 suil_explain_own_port() {
 	for suil_port in $(printf '%s\n' "$suil_words" | sed -n 's/.*bind() to .*:\([0-9]*\) failed (98.*/\1/p' | sort -u); do
 		! ss -Hltnp "sport = :$suil_port" 2>/dev/null | grep -qF "pid=$suil_main," ||
-			echo "it already listens on port $suil_port at a different address: run \`systemctl stop $service_unit\` on the node, and apply again"
+			printf '%s\n' "it already listens on port $suil_port at a different address: run \`systemctl stop $service_unit\` on the node, and apply again"
 	done
 }
 

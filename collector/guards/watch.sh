@@ -53,8 +53,8 @@ suil_end_net_watches() {
 # access guard. Only for the session's own shell.
 suil_arm_watches() {
 	if suil_watches_net && ! suil_net_same; then
-		for suil_step in $(for suil_file in "$suil_folder"/kept-watch-*; do echo "${suil_file##*-}"; done | sort -n); do
-			echo "$suil_step"
+		for suil_step in $(for suil_file in "$suil_folder"/kept-watch-*; do printf '%s\n' "${suil_file##*-}"; done | sort -n); do
+			printf '%s\n' "$suil_step"
 			suil_steps="$suil_steps$(cat -- "$suil_folder/kept-watch-$suil_step") "
 			[ -z "$suil_net" ] || continue
 			suil_net="$suil_step "
@@ -175,7 +175,7 @@ suil_give_verdicts() {
 	done
 	# shellcheck disable=SC2086 # numbers
 	suil_end_net_watches $suil_ids
-	for suil_word; do echo "${suil_word#*:}" >"$suil_folder/service-${suil_word%:*}-verdict"; done
+	for suil_word; do printf '%s\n' "${suil_word#*:}" >"$suil_folder/service-${suil_word%:*}-verdict"; done
 	echo >&7
 }
 
@@ -225,9 +225,9 @@ suil_finish_services() {
 		{
 			[ ! -f "$suil_service-said" ] || cat -- "$suil_service-said"
 			# shellcheck disable=SC2086 # numbers
-			if { suil_take_back $suil_line >/dev/null; } 2>&1; then echo "the node has undone the changes to the configuration of $suil_unit"; fi
+			if { suil_take_back $suil_line >/dev/null; } 2>&1; then printf '%s\n' "the node has undone the changes to the configuration of $suil_unit"; fi
 		} >|"$suil_folder/err"
-		echo "start $suil_unit" >|"$suil_folder/title"
+		printf '%s\n' "start $suil_unit" >|"$suil_folder/title"
 		echo 1 >|"$suil_folder/ended"
 		[ "$suil_own" != 0 ] || suil_ended=$suil_folder
 	done

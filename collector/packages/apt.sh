@@ -190,7 +190,7 @@ apt_refuse() {
                 # shellcheck disable=SC2086 # a list of names
                 ! apt_named "$apt_name" $package_gone || continue
                 if [ "$package_verb" != install ] && apt_is_add_on "$apt_name"; then
-                    echo "$apt_name goes too: apt had added it for a package that is removed"
+                    printf '%s\n' "$apt_name goes too: apt had added it for a package that is removed"
                     continue
                 fi
                 package_allows removals || apt_bad="$apt_bad${apt_bad:+, }remove $apt_name"

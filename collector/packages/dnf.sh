@@ -46,7 +46,7 @@ dnf_options() {
     for dnf_spec in "$@"; do
         case $dnf_spec in
             *@/*) ;;
-            *@*) echo "--enablerepo=${dnf_spec#*@}" ;;
+            *@*) printf '%s\n' "--enablerepo=${dnf_spec#*@}" ;;
         esac
     done
 }
@@ -56,7 +56,7 @@ dnf_options() {
 dnf_specs() {
     for dnf_spec in "$@"; do
         case $dnf_spec in
-            *@/*) echo "${dnf_spec#*@}" ;;
+            *@/*) printf '%s\n' "${dnf_spec#*@}" ;;
             *@*)
                 dnf_found=$("$(dnf_tool)" -q repoquery "--repo=${dnf_spec#*@}" --latest-limit=1 --qf '%{name}-%{evr}\n' "${dnf_spec%%@*}" 2>&1) ||
                     refuse "$dnf_found" || return 1

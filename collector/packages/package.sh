@@ -51,7 +51,7 @@ lock_wait() {
             return 1
         fi
         if [ "$lock_who" != "$lock_said" ]; then
-            echo "waiting for $lock_whose lock held by $lock_who" >&2
+            printf '%s\n' "waiting for $lock_whose lock held by $lock_who" >&2
             lock_said=$lock_who
         fi
         sleep 1
@@ -176,4 +176,10 @@ package_refuse() {
 package_allows() {
     case ",$package_allow," in *",$1,"*) return 0 ;; esac
     return 1
+}
+
+# The installed version of a package in the journal. It is never restored, but it decides whether the pins may be.
+state_read_version() {
+    # shellcheck disable=SC2016 # dpkg-query replaces it
+    state_line '?version' "$({ dpkg-query -W -f '${Version} ' -- "$1" || rpm -q --qf '%{EVR} ' -- "$1"; } 2>/dev/null || :)"
 }

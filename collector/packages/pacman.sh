@@ -22,7 +22,7 @@ pacman_wait() {
         [ -e "$pacman_state/db.lck" ] || return 0
         [ -n "$pacman_who" ] || fail "an interrupted pacman has left a stale lock: remove $pacman_state/db.lck" || return 1
         [ "$pacman_left" -gt 0 ] || fail "the pacman lock is still held by $pacman_who after $LOCK_WAIT s" || return 1
-        [ "$pacman_left" != "$LOCK_WAIT" ] || echo "waiting for pacman lock held by $pacman_who" >&2
+        [ "$pacman_left" != "$LOCK_WAIT" ] || printf '%s\n' "waiting for pacman lock held by $pacman_who" >&2
         sleep 1
         pacman_left=$((pacman_left - 1))
     done

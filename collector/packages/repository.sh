@@ -1,35 +1,15 @@
 # shellcheck shell=sh disable=SC2154
 # (common/base.sh sets the shared variables.)
-# Downloads the lists of a repository, and restores its files if that fails.
+# Downloads the lists of a repository.
 
-# repository_keep FILE…: restores these files unless repository_done is called. So a repository without package lists
-# does not exist, and the next run tries again.
+# repository_keep FILE…: the journal restores these files if the operation fails before repository_done. So a repository without package
+# lists does not exist, and the next run tries again.
 repository_keep() {
-    repository_count=0
-    for repository_file in "$@"; do
-        repository_count=$((repository_count + 1))
-        repository_old=
-        [ ! -e "$repository_file" ] || repository_old=$(cat -- "$repository_file" && printf .)
-        eval "repository_path_$repository_count=\$repository_file repository_old_$repository_count=\$repository_old"
-    done
-    trap repository_back EXIT
-    trap 'exit 1' HUP INT TERM
-}
-
-repository_back() {
-    while [ "$repository_count" -gt 0 ]; do
-        eval "repository_file=\$repository_path_$repository_count repository_old=\$repository_old_$repository_count"
-        repository_count=$((repository_count - 1))
-        if [ -z "$repository_old" ]; then
-            rm -f -- "$repository_file"
-        else
-            (rewrite "$repository_file" printf %s "${repository_old%.}") || :
-        fi
-    done
+    keep_for_undo "$@"
 }
 
 repository_done() {
-    trap - EXIT
+    journal_release
 }
 
 # repository_lists TOOL FILE NAME: downloads the package lists of one repository.

@@ -95,7 +95,7 @@ zypper_edition() {
     for zypper_word in $zypper_found; do
         # shellcheck disable=SC2254 # a pattern
         case $zypper_word in $2 | $2-*)
-            echo "$zypper_word"
+            printf '%s\n' "$zypper_word"
             return 0
             ;;
         esac

@@ -33,7 +33,7 @@ crontab_without() {
 
 crontab_with() {
     crontab_without "$1" || return 1
-    echo "# BEGIN cron $crontab_name"
+    printf '%s\n' "# BEGIN cron $crontab_name"
     cat -- "$2" || return 1
-    echo "# END cron $crontab_name"
+    printf '%s\n' "# END cron $crontab_name"
 }

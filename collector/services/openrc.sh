@@ -25,7 +25,7 @@ openrc_systemctl() {
         daemon-reload | reset-failed | unmask) ;;
         is-active)
             openrc_state "$openrc_name" || openrc_active=unknown
-            [ "$openrc_quiet" = yes ] || echo "$openrc_active"
+            [ "$openrc_quiet" = yes ] || printf '%s\n' "$openrc_active"
             [ "$openrc_active" = active ] || return 3
             ;;
         is-enabled)
@@ -96,14 +96,14 @@ openrc_show() {
         case $openrc_word in
             ActiveState)
                 openrc_state "$openrc_name" || openrc_active=unknown
-                echo "ActiveState=$openrc_active"
+                printf '%s\n' "ActiveState=$openrc_active"
                 ;;
             # The state is checked a moment after the start.
             Type) echo Type=simple ;;
             LoadState) if openrc_has "$openrc_name"; then echo LoadState=loaded; else echo LoadState=not-found; fi ;;
             UnitFileState) if [ -n "$(openrc_levels "$openrc_name")" ]; then echo UnitFileState=enabled; else echo UnitFileState=disabled; fi ;;
             NeedDaemonReload) echo NeedDaemonReload=no ;;
-            NRestarts) echo "NRestarts=$(openrc_restarts "$openrc_name")" ;;
+            NRestarts) printf '%s\n' "NRestarts=$(openrc_restarts "$openrc_name")" ;;
             MainPID) openrc_main ;;
         esac
     done
@@ -111,7 +111,7 @@ openrc_show() {
 
 openrc_main() {
     openrc_file=$(cat "$openrc_root/run/openrc/options/$openrc_name/pidfile" 2>/dev/null) || return 0
-    [ ! -r "$openrc_file" ] || echo "MainPID=$(head -n 1 "$openrc_file")"
+    [ ! -r "$openrc_file" ] || printf '%s\n' "MainPID=$(head -n 1 "$openrc_file")"
 }
 
 # openrc_journal NUMBER: the last lines about service_unit in the system's log since service_begun.

@@ -4,7 +4,7 @@
 
 # service_change UNIT VERB…: reload-units, unmask, mask, enable, disable, stop, start, start-anew, restart, reload,
 # try-restart, try-reload. `start-anew` restarts a service that was started in the meantime, since it may be running
-# with old files.
+# with old files. `links:RUN:LINE` restores its symlinks from a record of the journal.
 service_change() {
     service_unit=$1
     shift
@@ -24,6 +24,12 @@ service_change() {
         case $service_verb in
             reload-units)
                 systemctl daemon-reload
+                service_known=''
+                continue
+                ;;
+            links:*)
+                service_record=${service_verb#*:}
+                journal_use "${service_record%:*}" unit_restore_saved_links "${service_record#*:}" || return 1
                 service_known=''
                 continue
                 ;;
@@ -65,7 +71,7 @@ service_change() {
             start | restart)
                 if [ -n "${service_is_watched:-}" ]; then
                     read -r service_now _ </proc/uptime
-                    echo "$service_now" >"${suil_service:?}-started"
+                    printf '%s\n' "$service_now" >"${suil_service:?}-started"
                 else
                     service_up
                 fi

@@ -15,6 +15,7 @@ state_read_unit() {
     *) state_line enabled no ;;
     esac
     if service_is_active || service_has ActiveState=activating; then state_line running yes; else state_line running no; fi
+    unit_read_links "$1"
 }
 
 # journal_save_unit UNIT: also saves the running services that systemd stops when UNIT starts, as firewalld for nftables, or when it
@@ -55,7 +56,7 @@ unit_compare() {
 unit_turn_off() (
     unit_compare "$1" "$2" || exit 1
     if [ "$unit_running" = no ] && [ "${journal_is_own_failure:-}" != enabled ]; then
-        echo "stopped $1"
+        printf '%s\n' "stopped $1"
         # systemd cannot stop a unit whose file it refused.
         systemctl stop -- "$1" 2>/dev/null || ! systemctl is-active -q -- "$1" || fail "$1 was not restored: it does not stop"
         systemctl reset-failed -- "$1" 2>/dev/null
@@ -63,15 +64,17 @@ unit_turn_off() (
     case $unit_is_enabled:$unit_enabled in
     yes:no | yes:masked) state_get '?linked' "$state_before" || unit_call disable "$1" ;;
     masked:no | masked:yes) unit_call unmask "$1" ;;
-    esac
+    *) exit 0 ;;
+    esac || exit 1
+    [ "$unit_enabled" = masked ] || unit_restore_links "$1" "$2"
 )
 
 # unit_turn_on UNIT FILE [reload|restart]: with a verb, a unit that ran before reads its files again.
 unit_turn_on() (
     unit_compare "$1" "$2" || exit 1
     case $unit_is_enabled:$unit_enabled in
-    no:yes) unit_call enable "$1" ;;
-    no:masked) unit_call mask "$1" ;;
+    no:yes) unit_restore_links "$1" "$2" && unit_call enable "$1" && unit_restore_links "$1" "$2" ;;
+    no:masked) unit_call mask "$1" && unit_restore_links "$1" "$2" ;;
     esac || exit 1
     [ "$unit_running" = yes ] && [ "${journal_is_own_failure:-}" != enabled ] || exit 0
     case ${3:-} in
@@ -79,7 +82,7 @@ unit_turn_on() (
     restart) unit_verb=restart ;;
     *) state_has_changed running && unit_verb=start || exit 0 ;;
     esac
-    echo "told $1"
+    printf '%s\n' "told $1"
     systemctl reset-failed -- "$1" 2>/dev/null
     unit_call "$unit_verb" "$1"
 )
@@ -98,9 +101,9 @@ unit_list_files() {
     for unit_file in /usr/lib/systemd/system/*.* /lib/systemd/system/*.* /etc/init.d/* /etc/systemd/system/*.*; do
         case $unit_file in
         /etc/systemd/*) [ $# = 0 ] || continue ;;
-        /etc/init.d/*) [ ! -f "$unit_file" ] || echo "${unit_file##*/}.service" && continue ;;
+        /etc/init.d/*) [ ! -f "$unit_file" ] || printf '%s\n' "${unit_file##*/}.service" && continue ;;
         esac
-        case $unit_file in *.service | *.socket | *.timer | *.path) [ $# != 0 ] && [ -L "$unit_file" ] || echo "${unit_file##*/}" ;; esac
+        case $unit_file in *.service | *.socket | *.timer | *.path) [ $# != 0 ] && [ -L "$unit_file" ] || printf '%s\n' "${unit_file##*/}" ;; esac
     done
 }
 

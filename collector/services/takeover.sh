@@ -4,8 +4,8 @@
 # list_handmade_files PATH…: prints each file that neither suil nor a package has written as it is now.
 list_handmade_files() {
     for handmade_path; do
-        if [ ! -s "$handmade_path" ] || head -n 2 -- "$handmade_path" | grep -q 'Written by suil'; then continue; fi
-        is_packaged_file "$handmade_path" || printf '%s\n' "$handmade_path"
+        if [ ! -f "$handmade_path" ] || [ ! -s "$handmade_path" ] || head -n 2 -- "$handmade_path" | grep -q 'Written by suil'; then continue; fi
+        is_packaged_file "$handmade_path" || is_packaged_file "$(readlink -f -- "$handmade_path")" || printf '%s\n' "$handmade_path"
     done
 }
 
@@ -29,33 +29,18 @@ is_packaged_file() {
     fi
 }
 
-# preview_files SCRIPT FILE…: runs the script in a mount namespace of its own. There, the folders of the files are overlays in
-# memory, so the script can `stage PATH CONTENT` and `unstage PATH` without changing the node.
-preview_files() {
-    preview_script=$1
-    shift
-    preview_folders=$(
-        for preview_path; do
-            preview_path=${preview_path%/*}
-            while [ -n "$preview_path" ] && [ ! -d "$preview_path" ]; do preview_path=${preview_path%/*}; done
-            readlink -f -- "${preview_path:-/}"
-        done | sort -u
-    )
-    # On stdin, since all users can read the arguments of processes. Nothing is written unless every mount has succeeded.
-    # shellcheck disable=SC2016 # the inner shell replaces them
-    printf '%s\n' '{
-        set -eu
-        mount -t tmpfs -o mode=700 tmpfs "$1"
-        above=/none count=0
-        while IFS= read -r folder; do
-            case $folder in / | *[,:\\]*) exit 1 ;; "$above"/*) continue ;; esac
-            above=$folder count=$((count + 1))
-            mkdir "$1/upper$count" "$1/work$count"
-            mount -t overlay -o "lowerdir=$folder,upperdir=$1/upper$count,workdir=$1/work$count" overlay "$folder"
-        done <<END
-$2
-END
-        unstage() { rm -f -- "$1"; }
-        stage() { mkdir -p -- "${1%/*}"; unstage "$1"; printf "$2" >"$1"; }' "$preview_script" '} </dev/null' |
-        unshare -m sh -s "$suil_folder" "$preview_folders"
+# run_isolated SANDBOX SCRIPT: runs the script with the text of sandbox.sh. It may ask running programs only if it has no answer without
+# them. The script goes through a pipe, since all users can read the arguments of processes.
+run_isolated() {
+    for isolated_reach in files programs; do
+        isolated_output=$(
+            printf '{\n%s\n} </dev/null\n' "$2" |
+                timeout -s KILL 50 unshare -m -p -i -u --kill-child sh -c "$1" sandbox "$suil_folder" "$isolated_reach" 8<&- 9<&-
+        ) && isolated_status=0 || isolated_status=$?
+
+        case $isolated_status:$isolated_output in 0:isolated*[![:space:]]* | 137:* | ?: | ???:) break ;; esac
+    done
+
+    printf '%s\n' "$isolated_output"
+    return "$isolated_status"
 }

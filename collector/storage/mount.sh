@@ -150,24 +150,33 @@ mount_remove() {
     mount_write "$2" ''
 }
 
-# mount_anew PATH WORD LINE: mounts another source on PATH, and saves it. If that fails, the old source is mounted again.
+# mount_anew PATH WORD LINE: mounts another source on PATH, and saves it. If that fails, the journal brings back the old mount. A second
+# mount keeps it alive meanwhile, since a tmpfs would lose its content.
 mount_anew() {
-    mount_point=$1
     mount_kept=$(mktemp -d /run/suil-mount.XXXXXX)
-    trap mount_back EXIT
-    trap 'exit 1' HUP INT TERM
+    # shellcheck disable=SC2034 # for the journal
+    (journal_is_strict=yes && journal_record mount "$1" "$mount_kept")
     mount -o bind "$1" "$mount_kept"
+
     mount_release "$1"
     mount_run "$1" "$3" || mount_failed "$@"
     (mount_keep "$@")
-    trap - EXIT
-    mount_back
+    mount_drop "$mount_kept"
 }
 
-mount_back() {
-    mount_at "$mount_point" || mount -o bind "$mount_kept" "$mount_point" || :
-    ! mount_at "$mount_kept" || umount "$mount_kept" || umount -l "$mount_kept" || :
-    rmdir "$mount_kept"
+# mount_put_back PATH FOLDER: for a record of mount_anew.
+mount_put_back() {
+    [ -d "$2" ] || return 0
+    if mount_at "$2" && ! [ "$1" -ef "$2" ]; then
+        ! mount_at "$1" || umount "$1" || umount -l "$1"
+        mount -o bind "$2" "$1" || refuse "$1 was not restored: its earlier mount is at $2" || return 1
+    fi
+    mount_drop "$2"
+}
+
+mount_drop() {
+    ! mount_at "$1" || umount "$1" || umount -l "$1" || :
+    rmdir "$1"
 }
 
 # mount_restore PATH WORD SAVED NOW ROOT: returns to the state that facts_mount has reported.

@@ -3,16 +3,20 @@
 # Writes the journal: the earlier state of everything that a run changes. All rollbacks and `suil undo` read it.
 #
 # Each run has a numbered folder below `undo/`, with these files (format 1):
-#   log           the line `1 NODE RUN STARTED SESSION PURPOSE`, and then one record per line
+#   log           the line `1 NODE RUN STARTED SESSION PURPOSE SECONDS`, and then one record per line. It is kept for SECONDS
 #   ID-N          the copies, states and scripts that the records name
 #   after-paths, after-states   what the run has left, in the form of undo/report.sh
 #   health        what worked before the run, as JSON
-#   sealed        exists once these two are complete
+#   digests       see undo/seal.sh
+#   sealed        exists once all of these are complete
 #
 # A record is the id of an operation, a type, and the fields below. Tabs separate them. None is empty, and `\`, tab and line end
 # are escaped with a backslash.
 #   step MODULE RESOURCE FLAGS READERS TITLE   the operation begins; READERS are the ids of the operations that react to it
 #   path PATH missing -|copy FILE|folder ACCESS|access ACCESS|lost WHY
+#   attributes PATH LIST                       before a record `folder` or `access`; see undo/attributes.sh
+#   differs THING WHY                          a part of a saved path that does not return with it
+#   mount PATH FOLDER                          FOLDER has the earlier mount of PATH until the operation ends
 #   state TYPE KEY FILE                        see undo/states.sh
 #   script FILE early|late|undo TITLE          runs before or after the files are restored, or only in `suil undo`
 #   list KIND NAME ORIGIN                      the earlier entry of the list of managed resources
@@ -30,11 +34,11 @@
 # The session has the same log in its private folder, with the files that must not or cannot be kept. So a rollback also works on a
 # node that keeps no journal, or has no room for it.
 
-# journal_open NODE [HEAD KIB RUNS OLDEST]: begins the journal, or continues it after a restart of the machine. It needs KIB of
+# journal_open NODE [HEAD KIB RUNS OLDEST NOW]: begins the journal, or continues it after a restart of the machine. It needs KIB of
 # free space. At its end, RUNS runs stay, and none that began before the time OLDEST. Only for the session's own shell.
 journal_open() {
-    journal_node=$1 journal_runs=${4:-} journal_oldest=${5:-}
-    journal_own=$suil_folder/journal journal_kept='' journal_next=100000
+    journal_node=$1 journal_runs=${4:-} journal_oldest=${5:-} journal_now=${6:-}
+    journal_own=$suil_folder/journal journal_kept=''
     journal_place
     journal_line=$(command -v cp) journal_has_plain_cp=yes
     [ ! -f "$journal_line" ] || [ -L "$journal_line" ] || journal_has_plain_cp=''
@@ -43,13 +47,14 @@ journal_open() {
         return
     fi
     for journal_run in "$journal_top"/[0-9]*; do
-        [ "${journal_run##*/}" -ge "$journal_next" ] && journal_next=$((${journal_run##*/} + 1)) || continue
         IFS= read -r journal_line <"$journal_run/log" && [ "$journal_line" = "$2" ] && journal_kept=$journal_run
     done
     if [ -n "$journal_kept" ]; then
-        mkdir -m 700 -- "$journal_own" && cp -- "$journal_kept/log" "$journal_own/log" && rm -f -- "$journal_kept/sealed"
+        mkdir -m 700 -- "$journal_own" && cp -- "$journal_kept/log" "$journal_own/log" && rm -f -- "$journal_kept/sealed" "$journal_kept/digests"
         return
     fi
+
+    journal_choose_number
     journal_kept=$journal_top/$journal_next
     [ -d "$journal_top" ] || { make_state_folder "${journal_top%/*}" && mkdir -m 700 -- "$journal_top"; }
     mkdir -m 700 -- "$journal_own" "$journal_kept" && journal_has_room "$3" && printf '%s\n' "$2" >"$journal_kept/log" ||
@@ -71,6 +76,7 @@ journal_has_room() {
 journal_give_up() {
     true 2>/dev/null >|"$journal_own/full" || :
     rm -f -- "$journal_kept/log" 2>/dev/null || :
+    journal_mark unkept "${journal_kept##*/}"
 }
 
 journal_is_kept() {
@@ -162,38 +168,14 @@ journal_close() (
     if [ -z "$1" ] && journal_is_kept; then
         journal_add_new_units
         journal_describe "$journal_kept" after >|"$journal_kept/after-paths" 3>|"$journal_kept/after-states" &&
-            true >|"$journal_kept/sealed" || journal_give_up
+            journal_seal "$journal_kept" || journal_give_up
     fi
     [ -n "$1" ] || journal_is_kept || echo full
-    [ -z "$1" ] || rm -f -- "$journal_kept/log"
+    if [ -n "$1" ]; then
+        journal_is_kept || rm -f -- "$journal_top/.marker-${journal_kept##*/}"-*
+        journal_mark reverted
+        journal_remove "$journal_kept"
+    fi
     true >|"$journal_own/closed"
-    journal_trim "$journal_node" "$journal_runs" "$journal_oldest"
+    journal_trim "$journal_node" "$journal_runs" "$journal_oldest" "$journal_now"
 ) 2>/dev/null
-
-# journal_trim NODE RUNS OLDEST: removes incomplete runs, and the runs of NODE beyond the limits. Only age removes an
-# unproven run. Needs the lock.
-journal_trim() {
-    journal_place
-    journal_node=$1 journal_runs=$2 journal_oldest=$3
-    set --
-    for journal_run in "${journal_top:-/dev/null}"/[0-9]*; do set -- "$journal_run" "$@"; done
-    for journal_run; do
-        shift
-        if [ ! -s "$journal_run/log" ]; then
-            [ ! -e "$journal_run" ] || set -- "$@" "$journal_run"
-            continue
-        fi
-        IFS=$fact_tab read -r _ journal_word journal_run_id journal_time _ <"$journal_run/log"
-        [ "$journal_word" = "$journal_node" ] || continue
-        journal_runs=$((journal_runs - 1))
-        { [ "$journal_runs" -ge 0 ] || unproven_has_run "$journal_run_id"; } && [ "$journal_time" -ge "$journal_oldest" ] ||
-            set -- "$@" "$journal_run"
-    done
-    [ $# = 0 ] || journal_remove "$@"
-}
-
-# journal_remove FOLDER…: the log goes first, so that a part of a run is never undone.
-journal_remove() {
-    for journal_run; do true >|"$journal_run/log" || return; done
-    rm -rf -- "$@"
-}

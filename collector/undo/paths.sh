@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2030,SC2031,SC2034
 # (The files of undo/ share their variables, and common/base.sh sets entry. Subshells keep their own.)
-# Saves files, symlinks and folders in the journal, and restores them.
+# Saves files, symlinks and folders in the journal.
 #
 # RULE says what suil knows about a file: it is `small`, its size is `unknown`, or it is `private` and must not outlive the session.
 
@@ -37,6 +37,7 @@ journal_save_entry() {
         journal_add_lost "$1" 'it is a special file, or behind the symlink of a user'
     elif [ -d "$entry" ] && [ ! -L "$entry" ]; then
         journal_add path "${PWD%/}/${entry#./}" folder "$(stat -c %u:%g:%a -- "$entry")"
+        journal_add_attributes
     else
         journal_add_copy "${PWD%/}/${entry#./}" "$2"
     fi
@@ -89,7 +90,12 @@ journal_copy() {
     journal_rule=$1
     shift
     if [ "$journal_rule" != private ] && journal_is_kept; then
-        journal_copy_to "$journal_kept" -a "$@" && return 0
+        journal_add_unsaved_parts "$@"
+        [ -n "$journal_has_plain_cp" ] || ! journal_copy_to "$journal_kept" --preserve=xattr "$@" || return 0
+        if journal_copy_to "$journal_kept" -a "$@"; then
+            [ -n "$journal_has_plain_cp" ] || journal_add differs "${PWD%/}/${1#./}" 'the journal could not store its extended attributes'
+            return 0
+        fi
         # A file that cannot be read is no reason to give up the others.
         journal_has_room "$journal_most_kib" || journal_give_up
     fi
@@ -102,13 +108,27 @@ journal_copy() {
     journal_copy_to "$journal_own" -a "$@"
 }
 
+# journal_add_unsaved_parts NAME…: names the first hard links, pipes and devices at or below these paths.
+journal_add_unsaved_parts() {
+    journal_found=$(find "$@" -xdev \( -type f -links +1 -o -type p -o -type b -o -type c \) 2>/dev/null) || :
+    [ -n "$journal_found" ] || return 0
+
+    while IFS= read -r journal_path; do
+        journal_why='a special file is not restored'
+        [ ! -f "$journal_path" ] || journal_why='it returns as a separate file, and not as a hard link'
+        journal_add differs "${PWD%/}/${journal_path#./}" "$journal_why"
+    done <<END
+$(printf '%s\n' "$journal_found" | head -n 20)
+END
+}
+
 # journal_copy_attributes NAME…: saves the attributes in empty files on the disk, which must not get a private content.
 # If the session is killed, the next one finds their folder by its file `owner`.
 journal_copy_attributes() {
     if [ ! -L "$journal_own/attributes" ]; then
         # An automatic undo opens a second journal in the same session, so the name must be new.
         journal_attributes=$(mktemp -d "/var/lib/suil-attributes-$$-XXXXXX") &&
-            echo "$$ $suil_mine" >"$journal_attributes/owner" && ln -s -- "$journal_attributes" "$journal_own/attributes" || return 1
+            printf '%s\n' "$$ $suil_mine" >"$journal_attributes/owner" && ln -s -- "$journal_attributes" "$journal_own/attributes" || return 1
     fi
     journal_copy_to "$journal_own/attributes" --attributes-only "$@"
 }
@@ -154,12 +174,31 @@ journal_add_pair() {
     journal_lines=$journal_lines${journal_pair%%:*}${fact_tab}path$fact_tab$journal_text/${journal_pair#*:}$fact_tab$1$lib_newline
 }
 
+# journal_save_entries FOLDER NAME…: as journal_save_entry, with one cp for all small files.
+journal_save_entries() {
+    journal_folder=${1%/} journal_lines=''
+    shift
+    if ! go_to "${journal_folder:-/}" 2>/dev/null || [ -n "$journal_has_plain_cp" ] ||
+        [ -n "$(find "$@" -prune \( ! -type f -o -size "+${journal_most_kib}k" \) 2>/dev/null || echo missing)" ] || ! journal_copy small "$@"; then
+        for journal_entry; do journal_save_entry "$journal_folder/${journal_entry#./}" unknown; done
+        return
+    fi
+
+    for journal_entry; do journal_add path "${PWD%/}/${journal_entry#./}" copy "$journal_name/${journal_entry#./}"; done
+    ! journal_is_kept || sync -f -- "$journal_file" 2>/dev/null || :
+    cd /
+    journal_write "$journal_lines"
+}
+
 # journal_save_access PATH: saves owner, group and mode of PATH or of what it leads to, or that nothing is there.
 journal_save_access() {
     journal_end=$1
     [ ! -L "$1" ] || journal_end=$(end_of_links "$1" 2>/dev/null) || return 0
     if [ -f "$journal_end" ]; then
-        journal_record path "$journal_end" access "$(stat -c %u:%g:%a -- "$journal_end")"
+        journal_lines=''
+        journal_add path "$journal_end" access "$(stat -c %u:%g:%a -- "$journal_end")"
+        journal_add_attributes
+        journal_write "$journal_lines"
     else
         journal_save_entry "$journal_end" unknown
     fi
@@ -170,74 +209,4 @@ journal_save_keys() {
     home_of "$1" || return 0
     [ -d "$home/.ssh" ] || journal_save_entry "$home/.ssh" unknown
     journal_save_entry "$home/.ssh/authorized_keys" unknown
-}
-
-# journal_restore_path PATH HOW DETAIL: for the fields of a record. Says why if that is not possible.
-journal_restore_path() (
-    journal_unescape "$1"
-    set -- "$journal_text" "$2" "$3"
-    case $2 in
-    missing) journal_remove_new "$1" ;;
-    copy) journal_unescape "$3" && journal_find "$journal_text" && journal_put_back "$journal_file" "$1" ;;
-    folder | access) journal_put_access "$1" "$2" "${3%%:*}" "${3#*:}" ;;
-    *) fail "$1 was not restored: $3" ;;
-    esac || fail "$1 was not restored"
-    case $1 in */systemd/*) [ ! -d /run/systemd/system ] || systemctl daemon-reload ;; esac
-)
-
-# journal_remove_new PATH: the saved paths in a folder have gone by now. If anything else is in it, the folder stays.
-journal_remove_new() {
-    [ -e "$1" ] || [ -L "$1" ] || return 0
-    go_beside "$1" || return 1
-    if [ -d "$entry" ] && [ ! -L "$entry" ]; then rmdir -- "$entry" 2>/dev/null || :; else rm -f -- "$entry" || return 1; fi
-    # A power cut must not bring back a file that locks suil out.
-    [ -z "${suil_armed:-}" ] || sync -- . 2>/dev/null || :
-}
-
-# journal_put_access PATH folder|access UID GID:MODE
-journal_put_access() {
-    if [ "$2" = folder ] && { [ ! -d "$1" ] || [ -L "$1" ]; }; then
-        at_path "$1" rm -f
-        make_directory "$1" "$3" "${4%:*}" "${4#*:}"
-    elif [ -e "$1" ] && [ "$(stat -c %u:%g:%a -- "$1")" != "$3:$4" ]; then
-        set_access "$1" "$3" "${4%:*}" "${4#*:}"
-    fi
-}
-
-# journal_put_back COPY PATH: with its SELinux label, capabilities, ACL and extended attributes.
-journal_put_back() {
-    if [ -d "$2" ] && [ ! -L "$2" ]; then at_path "$2" rmdir; fi
-    if [ -L "$1" ]; then
-        journal_put_link "$1" "$2"
-        return
-    fi
-    journal_access=$(stat -c '%u %g %a' -- "$1")
-    if [ -L "$2" ]; then
-        at_path "$2" rm -f
-    elif [ -f "$2" ] && [ "$(stat -c '%u %g %a' -- "$2")" = "$journal_access" ] && [ "$(sha256sum <"$1")" = "$(sha256sum <"$2")" ]; then
-        return 0
-    fi
-    go_beside "$2" && rm -f -- "$entry.suil-undo" && stage_file "$entry.suil-undo" || exit 1
-    journal_staged=${PWD%/}/${entry#./}.suil-undo
-    trap 'rm -f -- "$journal_staged"' EXIT
-    cat -- "$1" >&9 || exit 1
-    journal_like=${journal_own:-/dev/null}/attributes/${1#"${journal_own:-}"/}
-    [ -f "$journal_like" ] || journal_like=$1
-    # shellcheck disable=SC2086 # three words
-    put_file "$journal_staged" "$2" $journal_access "$journal_like"
-    # The time of the file shows whether a service has read it.
-    go_beside "$2" && { touch -c -h -r "$1" -- "$entry" 2>/dev/null || :; }
-    [ -z "${suil_armed:-}" ] || sync -- . 2>/dev/null || :
-}
-
-journal_put_link() {
-    journal_target=$(readlink -- "$1" && printf .) || return 1
-    if [ -L "$2" ] && [ "$(readlink -- "$2" && printf .)" = "$journal_target" ]; then return 0; fi
-    [ -L "$2" ] || at_path "$2" rm -f
-    put_link "${journal_target%?.}" "$2" && go_beside "$2" || exit 1
-    # In the folder of another user, the name could lead to another file by now.
-    # shellcheck disable=SC3067 # dash, bash and busybox know -O
-    [ -O . ] || return 0
-    if journal_line=$(stat -c %C -- "$1" 2>/dev/null); then chcon -h -- "$journal_line" "$entry" 2>/dev/null || :; fi
-    chown -h -- "$(stat -c %u:%g -- "$1")" "$entry"
 }

@@ -3,7 +3,8 @@
 # Describes the things that a run has touched, and serves `suil undo`. No secret is printed, only digests.
 
 # journal_describe FOLDER after|now: describes the paths in the log of a run on stdout, and its states on descriptor 3.
-#   stat MODE ACCESS SIZE TIME PATH, link TARGET PATH, entries NUMBER PATH, and lines of sha256sum; nothing for a missing path
+#   stat MODE ACCESS SIZE TIME PATH, link TARGET PATH, entries NUMBER PATH, attributes LIST PATH, and lines of sha256sum;
+#   nothing for a missing path
 #   `@TYPE KEY`, followed by the lines of the state, or by `@unread`
 journal_describe() (
     journal_run=$1 journal_when=$2 journal_seen=$lib_newline journal_status=0
@@ -11,6 +12,8 @@ journal_describe() (
     journal_items=$(sed -n -e "s/^[0-9]*${fact_tab}path$fact_tab$journal_field.*/\1/p" \
         -e "s/^[0-9]*${fact_tab}state$fact_tab/@/p" \
         -e "s/^[0-9]*${fact_tab}reaction$fact_tab$journal_field.*/+unit$fact_tab\1$fact_tab-/p" "$1/log") || exit 1
+    # A path can only return if its folder still exists.
+    [ "$2" != now ] || journal_items=$(printf '%s\n' "$journal_items" | awk '!seen[$0]++; /^\// && sub(/\/[^\/]*$/, "") && !seen[$0]++')
     journal_describe_items
     exit "$journal_status"
 )
@@ -57,7 +60,7 @@ journal_stat="stat$fact_tab%f$fact_tab%u:%g:%a$fact_tab%s$fact_tab%Y"
 # shellcheck disable=SC2086 # lists are split into lines, and lines into fields
 journal_describe_batch() {
     journal_found=$(stat -c "$journal_stat$fact_tab%n" -- $journal_batch 2>/dev/null)
-    journal_batch='' journal_length=0 journal_files=''
+    journal_batch='' journal_length=0 journal_files='' journal_with_attributes=''
     printf '%s\n' "$journal_found" || return 1
     for journal_line in $journal_found; do
         # dash splits a line much faster than it cuts one with patterns.
@@ -68,7 +71,10 @@ journal_describe_batch() {
         8???) [ "$4" -gt "$((journal_most_kib * 1024))" ] || journal_files=$journal_files$6$lib_newline ;;
         *) journal_describe_other "$6" "$6" ;;
         esac
+        case $2 in [48]???) journal_with_attributes=$journal_with_attributes$6$lib_newline ;; esac
     done
+
+    [ -z "$journal_with_attributes" ] || attributes_list $journal_with_attributes
     [ -z "$journal_files" ] || sha256sum -- $journal_files 2>/dev/null || printf '\n'
 }
 
@@ -79,6 +85,7 @@ journal_describe_odd_path() {
     journal_found=$(stat -c "$journal_stat" -- "$2" 2>/dev/null) || return 0
     printf '%s\t%s\n' "$journal_found" "$1"
     if [ -f "$2" ] && [ ! -L "$2" ] && journal_found=$(sha256sum <"$2"); then printf '\\%s  %s\n' "${journal_found%% *}" "$1"; fi
+    journal_describe_odd_attributes "$1"
     journal_describe_other "$2" "$1"
 }
 
@@ -102,6 +109,12 @@ journal_describe_other() {
 journal_report() (
     journal_place
     cd -- "$journal_top/$1" || exit 1
+    journal_damage=$(journal_list_damage)
+    if [ -n "$journal_damage" ]; then
+        printf '%%damaged\n%s\n' "$journal_damage"
+        exit
+    fi
+
     journal_states=$suil_folder/states-now
     echo %log && cat log && echo || exit 1
     if [ -f health ]; then echo %health && cat health; fi
@@ -113,7 +126,7 @@ journal_report() (
     fi
     echo %before-states
     sed -n "s/^[0-9]*${fact_tab}state$fact_tab.*$fact_tab//p" log | sort -u | while IFS= read -r journal_name; do
-        [ ! -f "$journal_name" ] || { echo "@$journal_name" && journal_hide_secrets <"$journal_name"; }
+        [ ! -f "$journal_name" ] || { printf '%s\n' "@$journal_name" && journal_hide_secrets <"$journal_name"; }
     done
     echo %before-paths
     journal_when=before
@@ -149,16 +162,6 @@ journal_use() (
     shift
     "$@"
 )
-
-# journal_restore_lines LINE…: restores the paths in these lines of the log of journal_source, the last one first.
-journal_restore_lines() {
-    journal_records=$(sed -n "$(printf '%sp\n' "$@")" "$journal_source/log" | tac)
-    while IFS=$fact_tab read -r _ _ journal_a journal_b journal_c; do
-        journal_restore_path "$journal_a" "$journal_b" "$journal_c" </dev/null || exit 1
-    done <<END
-$journal_records
-END
-}
 
 # journal_mark_undone FILE: the script has run, so an undo that is repeated leaves it out.
 journal_mark_undone() {

@@ -49,6 +49,8 @@ journal_roll_back_record() {
     *:state:unit:* | *:state:firewall:*) ;;
     restore:state:*) journal_unescape "$2" && journal_restore_state "$1" "$journal_text" "$3" ;;
     restore:unsaved:*) refuse "$1 was not restored: $2" ;;
+    restore:attributes:*) journal_restore_attributes "$1" "$2" ;;
+    restore:mount:*) journal_unescape "$1" && mount_put_back "$journal_text" "$2" ;;
     restore:path:*) journal_restore_path "$@" ;;
     # The script of an operation that has failed is not run, so the operation is not undone completely.
     restore:script:*:early | start:script:*:late) [ -z "$journal_is_own_failure" ] && journal_run_script "$1" >&2 ;;
@@ -58,7 +60,7 @@ journal_roll_back_record() {
 # journal_find_verb UNIT: prints how the unit has read the files that are restored now; nothing if it has not.
 journal_find_verb() {
     for journal_word in restart reload; do
-        case $journal_records in *"${fact_tab}told$fact_tab$1$fact_tab$journal_word"*) echo "$journal_word" && return ;; esac
+        case $journal_records in *"${fact_tab}told$fact_tab$1$fact_tab$journal_word"*) printf '%s\n' "$journal_word" && return ;; esac
     done
 }
 

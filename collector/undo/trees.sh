@@ -14,6 +14,7 @@ journal_save_tree() (
     if journal_take_room "${journal_size%%[!0-9]*}" && journal_copy unknown "$entry"; then
         sync -f -- "$journal_file" 2>/dev/null || :
         journal_for_each journal_add_tree_entry
+        journal_add_attributes
         journal_write "$journal_lines"
     else
         journal_record path "$journal_top_path" lost 'it had too many, large or special files'
@@ -33,7 +34,7 @@ journal_take_room() {
     { read -r journal_kib journal_paths; } 2>/dev/null <"$journal_own/$journal_step-room" || :
     [ -n "$1" ] || return 1
     journal_kib=$((journal_kib - $1)) journal_paths=$((journal_paths - $(printf '%s\n' "$journal_list" | wc -l)))
-    [ "$journal_kib" -ge 0 ] && [ "$journal_paths" -ge 0 ] && echo "$journal_kib $journal_paths" >|"$journal_own/$journal_step-room"
+    [ "$journal_kib" -ge 0 ] && [ "$journal_paths" -ge 0 ] && printf '%s\n' "$journal_kib $journal_paths" >|"$journal_own/$journal_step-room"
 }
 
 # journal_for_each FUNCTION: calls it with the type, the access and the path below the folder of each line of journal_list.
@@ -90,6 +91,7 @@ journal_save_access_below() (
     journal_list=$(find_access "$@" ! -path "*$lib_newline*" -exec stat -c '%f %u:%g:%a %n' '{}' +)
     if journal_take_room 0; then
         journal_for_each journal_add_access
+        journal_add_attributes
         journal_write "$journal_lines"
     else
         journal_record unsaved "the access to $1" 'it has too many paths'

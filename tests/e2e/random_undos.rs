@@ -1,4 +1,4 @@
-//! Random sequences of applies, failures, kills, edits by hand and undos. After each undo, the node must be as before that run.
+//! Random sequences of applies, failures, kills, edits by hand, damaged journals and undos. After each undo, the node must be as before that run.
 //!
 //! `SEED=N` runs one sequence.
 
@@ -9,7 +9,7 @@ use std::ops::Range;
 const NODE: &str = "debian1";
 
 /// The things that a run may declare, each in one of its forms. `@` becomes a digit.
-const THINGS: [&[&str]; 11] = [
+const THINGS: [&[&str]; 13] = [
     &[
         "file('/etc/app/conf', content = 'conf @\\n')",
         "file('/etc/app/conf', content = 'conf @\\n', mode = '0600', owner = 'daemon')",
@@ -27,6 +27,12 @@ const THINGS: [&[&str]; 11] = [
     &["*listen(808@)"],
     &["service('old', running = False, enabled = False)", "*restart('@')"],
     &["command('note', run = 'touch /etc/app/note-@', creates = '/etc/app/note-@', undo = 'rm /etc/app/note-@')"],
+    &[
+        "directory('/etc/team', mode = '27@0')",
+        "directory('/etc/team', owner = 'daemon', recursive = True)",
+        "directory('/etc/team', ensure = 'absent', purge = True)",
+    ],
+    &["service('linked', enabled = True)"],
 ];
 
 const HELPERS: &str = r#"
@@ -43,6 +49,9 @@ def restart(version):
 const SET_UP: &str = r#"mkdir /etc/app; echo hand >/etc/app/by-hand; printf 'a = 0\nb = 0\n' >/etc/shared; useradd -s /bin/sh old
 echo 'cp /etc/old /run/old-has-read; exec sleep infinity' >/etc/old
 printf '[Service]\nExecStart=/bin/sh /etc/old\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/old.service
+mkdir -m 700 /etc/team; echo tool >/etc/team/tool; setcap cap_net_raw=ep /etc/team/tool; ln -s tool /etc/team/link
+setfacl -m u:deploy:rwx,d:u:deploy:r /etc/team; setfattr -n user.note -v 1 /etc/team /etc/shared /etc/app/by-hand
+cp /etc/systemd/system/old.service /opt/linked.service; systemctl link /opt/linked.service
 systemctl enable --now old"#;
 
 /// Tools for accounts write the files with `-` themselves, and may put a restored entry into another line. New homes stay.
@@ -51,6 +60,7 @@ timeout 20 sh -c 'while systemctl is-active -q old && ! cmp -s /etc/old /run/old
 find . ! -name '*-' ! -name .pwd.lock ! -name 'sub[ug]id' -printf '%p %y %m %u %g %l\n'
 find . -type f ! -name '*-' ! -name .pwd.lock ! -regex '\./\(passwd\|g?shadow\|group\|sub.id\)' -exec md5sum '{}' +
 awk -F: '{ n = split($NF, last, ","); $NF = ""; print FILENAME, $0; while (n) print FILENAME, $1, last[n--] }' $accounts
+getfattr -RPhd -m - -e hex . | awk '/^#/ { path = $3; next } NF { print path, $0 }'
 systemctl list-units --plain --no-legend --state active 'old*' 'door*' 'tick*' | cut -d ' ' -f 1
 ss -Hltn | awk '{ print $4 }'"#;
 
@@ -157,8 +167,29 @@ impl Sequence<'_> {
         wait_until("the session has ended", || !file_exists(NODE, "/run/suil.lock"));
     }
 
+    /// Damages one file of the newest journal, tries the undo, and repairs the file.
+    fn refuse_damaged_journal(&mut self) {
+        let damage = ["truncate -s -1", "truncate -s 0", "rm"][self.choices.pick(3)];
+        let choose = format!("awk '{{ all[NR] = $0 }} END {{ print all[{} % NR + 1] }}'", self.choices.pick(1000));
+        let list = "find $(ls -d /var/lib/suil/undo/1* | tail -n 1) -type f -size +0 ! -name digests | sort";
+        let file = run_on_node(
+            NODE,
+            &format!("file=$({list} | {choose}); cp -a $file /root/intact; {damage} $file; echo $file"),
+        );
+        self.story += &format!("{damage} {file}");
+
+        let unchanged = take_snapshot();
+        assert!(self.run("undo", &["--force"], 3).contains("is damaged"), "{}", self.story);
+        self.expect_state(&unchanged);
+        run_on_node(NODE, &format!("mv /root/intact {file}"));
+    }
+
     fn undo(&mut self) {
         let Some(before) = self.snapshots.pop() else { return };
+        if self.choices.pick(5) == 0 {
+            self.refuse_damaged_journal();
+        }
+
         if self.choices.pick(4) == 0 {
             run_on_node(NODE, "echo edited >>/etc/app/run");
             let edited = take_snapshot();

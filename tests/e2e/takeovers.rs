@@ -27,7 +27,7 @@ pub fn write_module(workspace: &FleetWorkspace, resources: &str) {
     workspace.module("web", "Config = schema()\n", &format!("def resources(config):\n    return [{resources}]\n"));
 }
 
-fn manage_web(workspace: &FleetWorkspace, content: &str, more: &str) {
+pub fn manage_web(workspace: &FleetWorkspace, content: &str, more: &str) {
     let conf = format!("file('/etc/web/web.conf', content = '{content}\\n')");
     write_module(
         workspace,

@@ -9,14 +9,14 @@ use crate::common::processes::wait_until;
 
 const NODE: &str = "debian1";
 
-fn create_workspace() -> FleetWorkspace {
+pub fn create_workspace() -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.node(NODE, &node_address(NODE), "  service_watch_time: 1s\n");
     workspace.role("modules: [app]\n");
     workspace
 }
 
-fn declare(workspace: &FleetWorkspace, resources: &str) {
+pub fn declare(workspace: &FleetWorkspace, resources: &str) {
     workspace.module("app", "Config = schema()\n", &format!("{APP}def resources(config):\n    return {resources}\n"));
 }
 

@@ -349,3 +349,31 @@ fn names_that_are_the_same_on_macos_are_refused() {
         assert!(refused.contains("module `hello` has both `files/"), "{refused}");
     }
 }
+
+#[test]
+fn only_the_workspace_may_name_a_key_of_a_secret_store() {
+    const DATA: &str = "hello:\n  token: !SECRET_FROM {store: own, key: private/other}\n";
+    let installation = Installation::new("");
+    installation.write_source("hello/code/config.star", "Config = schema(who = t.string(), token = t.secret())\n");
+    installation.write_source("hello/data/common.yaml", DATA);
+    installation.commit_source("two");
+    installation.declare(", modules: {hello: main}");
+    installation.suil(&["install"]).expect(0);
+
+    let common = installation.read("data/common.yaml") + "secret_stores: {own: [touch, '{key}']}\n";
+    for (edition, exit) in [(2, 0), (3, 1)] {
+        installation.sandbox.write("data/common.yaml", &format!("edition: {edition}\n{common}"));
+        let message = installation.suil(&["validate"]).expect(exit).stderr;
+        assert!(
+            message.contains("module `hello` reads `private/other`") && message.contains("common.yaml:2:"),
+            "{message}"
+        );
+    }
+
+    installation.sandbox.write("data/nodes/n1.yaml", &format!("role: web\n{DATA}"));
+    assert_eq!(installation.suil(&["validate"]).expect(0).stderr, "");
+    let list = installation.suil(&["secrets", "list"]).expect(0).stdout;
+    for part in ["hello.token", "data/nodes/n1.yaml:3:", "/data/common.yaml:2:", "private/other in own", "2 secrets"] {
+        assert!(list.contains(part), "{list}");
+    }
+}

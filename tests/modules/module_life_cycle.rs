@@ -2,6 +2,8 @@
 
 mod quoted_values;
 
+mod harmless_plans;
+
 use crate::common::fleet::NEWEST_EDITION;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_sshd};
 use crate::common::processes::CommandOutput;
@@ -71,7 +73,7 @@ mod servers {
 
     life_cycles_on!(
         DEBIAN_12, NEWEST_EDITION: server_apache server_database server_gunicorn server_hardened server_lemp server_mail
-        server_new server_redis server_shop
+        server_new server_redis server_shop server_ufw
     );
 }
 
@@ -102,6 +104,10 @@ fn live_through(node: &str, edition: Edition, name: &str) {
         if let Some(data) = step.get("data").and_then(PlainValue::as_str) {
             workspace.role(&encrypt_secrets(&workspace, data));
         }
+        if index == 0 {
+            harmless_plans::expect_harmless_plan(node, &workspace, harmless_plans::LIST_CONFIGURATION);
+        }
+
         let args = list_arguments(node, edition, step);
         if !is_taken_over && index as i64 + 1 >= first_undone && undo_takeover(node, &workspace, step, &args) {
             is_taken_over = true;

@@ -22,7 +22,7 @@ acl_account() {
     case $1:$2 in
     user:*[!0-9]*) passwd_of "$2" ;;
     group:*[!0-9]*) getent group "$2" ;;
-    *) echo "::$2" ;;
+    *) printf '%s\n' "::$2" ;;
     esac 2>/dev/null | cut -d : -f 3
 }
 
@@ -70,5 +70,5 @@ acl_read() {
     case $acl_letters in r*) acl_digit=4 ;; esac
     case $acl_letters in ?w*) acl_digit=$((acl_digit + 2)) ;; esac
     case $acl_letters in ??x*) acl_digit=$((acl_digit + 1)) ;; esac
-    echo "$acl_digit"
+    printf '%s\n' "$acl_digit"
 }

@@ -51,7 +51,7 @@ openrc_levels() {
     for openrc_file in "$openrc_root/etc/runlevels"/*/"$1"; do
         [ -L "$openrc_file" ] || continue
         openrc_file=${openrc_file%/*}
-        [ "${openrc_file##*/}" = shutdown ] || echo "${openrc_file##*/}"
+        [ "${openrc_file##*/}" = shutdown ] || printf '%s\n' "${openrc_file##*/}"
     done
 }
 
@@ -61,7 +61,7 @@ openrc_restarts() {
     [ -r "$openrc_file" ] && [ -z "$(find "$openrc_file" -mmin +1)" ] || return 0
     openrc_count=0
     read -r openrc_count <"$openrc_file" || :
-    case $openrc_count in '' | 0 | *[!0-9]*) ;; *) echo "$openrc_count" ;; esac
+    case $openrc_count in '' | 0 | *[!0-9]*) ;; *) printf '%s\n' "$openrc_count" ;; esac
 }
 
 # ID UNIT

@@ -101,6 +101,34 @@ impl EditionRule {
         setting: "`suil undo` takes the run back",
     };
 
+    pub const FAILED_PREVIEW: EditionRule = EditionRule {
+        subject: "a takeover whose preview fails, and that replaces no file made by hand",
+        since: Edition::Third,
+        effects: ["goes ahead", "needs your consent"],
+        setting: "look for a mistake in the plan",
+    };
+
+    pub const MODULE_SECRET: EditionRule = EditionRule {
+        subject: "a run in which an installed module reads a secret store",
+        since: Edition::Third,
+        effects: ["goes ahead", "is refused"],
+        setting: "set this value in your own data",
+    };
+
+    pub const MIXED_UNDO: EditionRule = EditionRule {
+        subject: "an undo on nodes whose newest runs differ",
+        since: Edition::Third,
+        effects: ["takes back each of them", "takes back only the newest one"],
+        setting: "to take back only one run, name it",
+    };
+
+    pub const UNCLEAR_UNDO: EditionRule = EditionRule {
+        subject: "an undo if the newest run has nothing to undo, or if a node cannot be read",
+        since: Edition::Third,
+        effects: ["goes ahead", "needs the id of a run"],
+        setting: "make sure that the plan takes back the run that you mean",
+    };
+
     pub const IMPORTED_VARIABLE: EditionRule = EditionRule {
         subject: "a template of Ansible that gets a default instead of an imported variable",
         since: Edition::Second,
@@ -108,11 +136,15 @@ impl EditionRule {
         setting: "set the field in the data, for example to `!VALUE vars.NAME`",
     };
 
-    pub const ALL: [EditionRule; 13] = [
+    pub const ALL: [EditionRule; 17] = [
         EditionRule::DECLARED_CHECK,
         EditionRule::LOST_PORT,
         EditionRule::TAKEOVER,
         EditionRule::HEALTH,
+        EditionRule::FAILED_PREVIEW,
+        EditionRule::MIXED_UNDO,
+        EditionRule::UNCLEAR_UNDO,
+        EditionRule::MODULE_SECRET,
         EditionRule::FILE_ACCESS,
         EditionRule {
             subject: "the time zone",

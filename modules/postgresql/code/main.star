@@ -35,6 +35,7 @@ def resources(config):
         reload_on = [others, access] + tls,
         check = check_paths(config, at),
         settings = describe_rules(at, rules),
+        public_settings = True,
         given_settings = ["ports"] if "port" in settings else list_given_ports(),
         settings_help = "add the rules that you need to `postgresql.access`",
     )

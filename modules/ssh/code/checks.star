@@ -23,6 +23,7 @@ def describe_settings(config, names):
         given += ["port", "listenaddress", "ports"]
     return {
         "settings": script("list-settings.sh"),
+        "public_settings": True,
         "given_settings": given,
         "settings_help": "set `ssh.password_login` to the value that you want, and `ssh.root_login` for root",
     }

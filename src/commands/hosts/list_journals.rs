@@ -64,7 +64,12 @@ fn render_runs<'a>(runs: impl Iterator<Item = (&'a str, &'a UndoPlan)>, mask: &M
         if !plan.conflicts.is_empty() {
             work += if run.is_sealed { ", changed since" } else { ", cut off" };
         }
-        table.row([node.to_owned(), run.id.clone(), work, mask.apply(&run.purpose)]);
+        if !plan.damaged_files.is_empty() {
+            work = "damaged".to_owned();
+        }
+
+        let name = if run.node == node { node.to_owned() } else { format!("{node} (as {})", run.node) };
+        table.row([name, run.id.clone(), work, mask.apply(&run.purpose)]);
     }
     if table.is_empty() {
         "no run can be undone\n".to_owned()
@@ -73,12 +78,13 @@ fn render_runs<'a>(runs: impl Iterator<Item = (&'a str, &'a UndoPlan)>, mask: &M
     }
 }
 
-/// `{node, runs: [{run, started, by, stays, operations, changed_since}], problem}`
+/// `{node, runs: [{run, started, by, stays, operations, changed_since, damaged}], problem}`
 fn describe_journal(journal: &NodeJournal, is_shown: impl Fn(&UndoPlan) -> bool) -> PlainValue {
     let describe = |plan: &UndoPlan| {
         let mut run = plan.summary.to_plain_value();
         run.set("operations", PlainValue::from(plan.operations.len()));
         run.set("changed_since", plan.conflicts.iter().map(PlainValue::from).collect::<PlainValue>());
+        run.set("damaged", !plan.damaged_files.is_empty());
         run
     };
     let plans = journal.answer.iter().flat_map(|(_, plans)| plans);

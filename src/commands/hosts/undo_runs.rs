@@ -24,7 +24,7 @@ use suil_hosts::run::{HostRunResult, NodeOutcome, PlannedRun};
 
 #[derive(clap::Args, Debug)]
 pub struct UndoOptions {
-    /// The id of a run, or a prefix of the id [default: the newest run of each node]
+    /// The id of a run, or a prefix of the id [default: the newest run]
     #[arg(value_name = "RUN", allow_negative_numbers = true)]
     run: Option<String>,
     #[command(flatten)]
@@ -102,7 +102,8 @@ fn select_run_and_nodes(
     options: &UndoOptions,
     loaded: &LoadedWorkspace,
 ) -> Result<(UndoChoice, NodeSelection), Problems> {
-    let choice = UndoChoice { run: options.run.clone(), shards: Vec::new(), force: options.force };
+    let choice =
+        UndoChoice { run: options.run.clone(), shards: Vec::new(), force: options.force, forgets: options.forget };
     let mut selected = options.selection.select_nodes(loaded)?;
     let Some(name) = &options.run else { return Ok((choice, selected)) };
     let history = RunHistory::open(loaded.workspace.root())?;
@@ -145,7 +146,7 @@ fn undo_on_nodes(
 ) -> CliResult {
     ui::print_warnings(&selected.catalogue.warnings, driver.mask());
     let addresses = list_addresses(&selected.targets);
-    let planned_run = driver.plan_undo(selected, choice, &options.rolling.to_limits())?;
+    let (planned_run, warnings) = driver.plan_undo(selected, choice, &options.rolling.to_limits())?;
     let is_missing = planned_run.plan.nodes.iter().all(|node| node.undo.is_none() && node.problems.is_empty());
     if let Some(run) = choice.run.as_ref().filter(|_| is_missing) {
         driver.abandon_plan(planned_run);
@@ -155,7 +156,7 @@ fn undo_on_nodes(
         planned_run.plan.nodes.iter().filter(|node| node.undo.is_some()).map(|node| node.node.clone()).collect();
     let view = OutcomeView { driver, is_text: context.output == OutputFormat::Text, detailed_exitcode: false };
     let nodes = RunNodes { addresses, changing, were_applied: false };
-    UndoRun { options, context, view, nodes }.confirm_and_perform(planned_run)
+    UndoRun { options, context, view, nodes, warnings }.confirm_and_perform(planned_run)
 }
 
 /// A planned undo.
@@ -164,6 +165,8 @@ struct UndoRun<'a> {
     context: &'a CliContext,
     view: OutcomeView<'a>,
     nodes: RunNodes,
+    /// They are about the choice of the run, so they are printed right above the question.
+    warnings: Problems,
 }
 
 impl UndoRun<'_> {
@@ -206,6 +209,8 @@ impl UndoRun<'_> {
         if is_text {
             pager::print_plan(&text, plan, options.confirm, &driver.cancellation)?;
         }
+        ui::print_warnings(&self.warnings, driver.mask());
+
         if options.dry_run || driver.cancellation.is_requested() {
             return Ok(false);
         }

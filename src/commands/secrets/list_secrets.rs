@@ -7,7 +7,7 @@ use crate::ui::{self, ExitKind, Paint, TextTable};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use suil_base::core::plural::format_count;
-use suil_base::core::{PlainValue, Problem, Problems, problem};
+use suil_base::core::{Place, PlainValue, Problem, Problems, problem};
 use suil_base::data::{
     secret::{self, Recipients, SecretKeys},
     yaml::{
@@ -15,7 +15,7 @@ use suil_base::data::{
         secret_span::{SecretContent, SecretSpan},
     },
 };
-use suil_hosts::catalogue::{Catalogue, Workspace};
+use suil_hosts::catalogue::{Catalogue, StoredSecretUse, Workspace};
 
 /// One secret, without its content.
 struct SecretRow {
@@ -46,13 +46,22 @@ pub fn list_secrets(selection: &SelectionArgs, nodes_too: bool, context: &CliCon
     let nodes = if chosen || nodes_too { Some(find_secret_nodes(&loaded, selection)?) } else { None };
     let mut rows = Vec::new();
     for span in find_workspace_secrets(workspace)? {
-        let nodes = nodes.as_ref().and_then(|nodes| nodes.get(&to_position(&span)).cloned());
+        let nodes = nodes.as_ref().and_then(|nodes| nodes.get(&to_position(span.place)).cloned());
         if chosen && nodes.is_none() {
             continue;
         }
         rows.extend(build_row(span, keys.as_ref(), recipients.as_ref(), nodes.unwrap_or_default()));
     }
-    print_secrets(&rows, nodes_too, keys.as_ref(), recipients.as_ref(), context)?;
+
+    let mut stored_rows = Vec::new();
+    for found in workspace.list_stored_secrets()? {
+        let nodes = nodes.as_ref().and_then(|nodes| nodes.get(&to_position(found.place)).cloned());
+        if !chosen || nodes.is_some() {
+            stored_rows.push(StoredRow { found, nodes: nodes.unwrap_or_default() });
+        }
+    }
+
+    print_secrets(&rows, &stored_rows, nodes_too, keys.as_ref(), recipients.as_ref(), context)?;
     Ok(ExitKind::Done)
 }
 
@@ -90,8 +99,43 @@ fn find_secret_nodes(
     Ok(nodes)
 }
 
-fn to_position(span: &SecretSpan) -> SecretPosition {
-    (span.place.path(), span.place.line, span.place.column)
+fn to_position(place: Place) -> SecretPosition {
+    (place.path(), place.line, place.column)
+}
+
+/// A `!SECRET_FROM`, with the selected nodes that have it.
+struct StoredRow {
+    found: StoredSecretUse,
+    nodes: Vec<String>,
+}
+
+impl StoredRow {
+    fn to_plain_value(&self, nodes_too: bool) -> PlainValue {
+        let StoredSecretUse { key, place, secret } = &self.found;
+        let mut value = PlainValue::from_iter([
+            ("key", PlainValue::from(key)),
+            ("file", PlainValue::from(place.path().display().to_string())),
+            ("line", PlainValue::Int(place.line.into())),
+            ("column", PlainValue::Int(place.column.into())),
+            ("store", PlainValue::from(&secret.store)),
+            ("store_key", PlainValue::from(&secret.key)),
+            ("field", PlainValue::from(secret.field.clone())),
+        ]);
+
+        if nodes_too {
+            value.set("nodes", self.nodes.iter().map(PlainValue::from).collect::<PlainValue>());
+        }
+        value
+    }
+}
+
+fn render_stored(rows: &[StoredRow], nodes_too: bool) -> String {
+    let mut table = TextTable::new(["SECRET", "WHERE", "READ FROM"].into_iter().chain(nodes_too.then_some("NODES")));
+    for StoredRow { found, nodes } in rows {
+        let cells = [found.key.clone(), found.place.to_string(), found.secret.to_string()];
+        table.row(cells.into_iter().chain(nodes_too.then(|| nodes.join(", "))));
+    }
+    table.render_whole(ui::terminal_width(), Paint::ON)
 }
 
 fn build_row(
@@ -116,6 +160,7 @@ fn build_row(
 
 fn print_secrets(
     rows: &[SecretRow],
+    stored_rows: &[StoredRow],
     nodes_too: bool,
     keys: Option<&SecretKeys>,
     recipients: Option<&Recipients>,
@@ -141,7 +186,12 @@ fn print_secrets(
             table.row(cells);
         }
         let mut out = if table.is_empty() { String::new() } else { table.render(ui::terminal_width(), Paint::ON) };
-        out.push_str(&format!("{}\n", format_count(rows.len(), "secret")));
+        if !stored_rows.is_empty() {
+            out.push_str(if rows.is_empty() { "" } else { "\n" });
+            out.push_str(&render_stored(stored_rows, nodes_too));
+        }
+
+        out.push_str(&format!("{}\n", format_count(rows.len() + stored_rows.len(), "secret")));
         if due > 0 {
             let all = recipients.map_or(0, Recipients::len);
             let (secrets, are) = (format_count(due, "secret"), if due == 1 { "is" } else { "are" });
@@ -171,11 +221,16 @@ fn print_secrets(
             }
             value
         };
-        PlainValue::from_iter([
+
+        let mut document = PlainValue::from_iter([
             ("recipients", recipients.map_or(PlainValue::Null, |all| keys_of(all.names()))),
             ("keys", keys.map_or(PlainValue::Null, |keys| keys_of(keys.recipients().names()))),
             ("secrets", rows.iter().map(row).collect()),
-        ])
+        ]);
+        if !stored_rows.is_empty() {
+            document.set("stored", stored_rows.iter().map(|row| row.to_plain_value(nodes_too)).collect::<PlainValue>());
+        }
+        document
     };
     ui::print_result(context.output, text, value)
 }

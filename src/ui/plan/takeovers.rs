@@ -25,5 +25,8 @@ fn render_takeover(takeover: &Takeover, mask: &Mask, paint: Paint) -> String {
     for path in &takeover.handmade_files {
         out += &layout.render_note("replaces a file made by hand", &terminal_text::clean_line(&mask.apply(path)));
     }
+    if let Some(reason) = takeover.missing_preview {
+        out += &layout.render_note("no preview", reason.describe());
+    }
     out
 }

@@ -163,6 +163,8 @@ impl ExampleRecorder {
         let secrets = "`suil secrets`, `suil secrets list`";
         self.same(&sandbox, secrets, &["secrets"], WELL);
         self.same(&sandbox, secrets, &["secrets", "list", "--nodes"], WELL);
+        looked_up.write("data/nodes/a.yaml", "files: {files: {/a: {secret: !SECRET_FROM {store: s, key: k}}}}\n");
+        self.same(&looked_up, secrets, &["secrets", "list", "--nodes"], WELL);
         self.same(&sandbox, "`suil rekey`", &["rekey", "--dry-run"], WELL);
         self.same(&sandbox, "`suil schema --write`", &["schema", "--write"], WELL);
         self.install();

@@ -87,6 +87,17 @@ list_folders() {
     find_watched -type d -printf '%p %m %u %g\n'
 }
 
+# ACLs, capabilities, labels and other extended attributes, and the units that are enabled until the next boot.
+list_attributes() {
+    find_watched -exec getfattr -hd -m - -e hex --absolute-names '{}' + | awk '/^# file: / { path = substr($0, 9); next } NF { print path, $0 }'
+    find /run/systemd/system -type l -printf '%p %l\n'
+}
+
+# Gives the paths of an example more state that an undo can lose.
+add_attributes() {
+    find /srv/c -xdev -mindepth 1 \( -type f -o -type d \) -exec setfattr -n user.contract -v 1 '{}' + 2>/dev/null || :
+}
+
 # list_replaced LIST: the files in an output of list_contents that have another content now, or none.
 list_replaced() {
     sha256sum --quiet -c "$1" 2>/dev/null | sed 's/: FAILED.*//'

@@ -254,8 +254,13 @@ fn apply_and_undo(trial: &Trial<'_>, attributes: Option<&PlainValue>, flags: &[&
     let state = Some(trial.example.text("undo_state")).filter(|own| !own.is_empty()).unwrap_or(state);
     let ignored =
         shell::quote(Some(trial.example.text("undo_ignores")).filter(|path| !path.is_empty()).unwrap_or("/nothing"));
-    let read_state =
-        || trial.read(&format!("{{ list_state; list_folders; }} | grep -vF {ignored}\n(set +e\n{state}\n:)"));
+    let read_state = || {
+        trial.read(&format!(
+            "{{ list_state; list_folders; list_attributes; }} | grep -vF {ignored}\n(set +e\n{state}\n:)"
+        ))
+    };
+
+    trial.read("add_attributes")?;
     let before = read_state()?;
     let plans = trial.apply(attributes, flags)? + &trial.undo()?;
     let block =

@@ -78,3 +78,22 @@ fn a_repaired_node_gets_the_hooks_that_put_it_back_into_service() {
     let outcomes = sandbox.read("outcomes").replace(NODE, "n").replace('"', "");
     assert_eq!(outcomes, "{n:failed} {n:broken}\n{n:done} {n:works}\n");
 }
+
+#[test]
+fn a_check_leaves_no_process_and_no_flood() {
+    let sandbox = create_workspace(3);
+    sandbox.write_node_file("open", "");
+    let hangs = "grep -q good @/app.conf || { trap : TERM; (setsid tail -f @/open &); tail -f @/open | cat; }";
+    let floods = "yes | tr -d [:space:] | head -c 30000000; false";
+    let checks = [("hangs", hangs), ("floods", floods)]
+        .map(|(name, run)| format!("health_check('{name}', run = '{run}', timeout = '1s')"));
+    sandbox.module("checks", "", &format!("def resources(config):\n    return [{}]\n", checks.join(", ")));
+
+    let error = sandbox.apply(&["--confirm"]).expect(1).stderr;
+    assert!(error.len() < 5000 && error.contains("no answer in 10 s") && error.contains("too long"), "{error:.5000}");
+
+    let file = sandbox.node().join("open").display().to_string();
+    let processes = std::fs::read_dir("/proc").expect("processes").flatten();
+    let mut commands = processes.filter_map(|process| std::fs::read_to_string(process.path().join("cmdline")).ok());
+    assert_eq!(commands.find(|command| command.contains(&file)), None);
+}

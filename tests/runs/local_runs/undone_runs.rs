@@ -7,36 +7,36 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::PathBuf;
 
-fn declare(sandbox: &NodeSandbox, resources: &str) {
+pub fn declare(sandbox: &NodeSandbox, resources: &str) {
     sandbox.module("demo", "", &format!("def resources(config):\n    return [{resources}]\n"));
 }
 
 #[track_caller]
-fn apply(sandbox: &NodeSandbox, resources: &str) -> CommandOutput {
+pub fn apply(sandbox: &NodeSandbox, resources: &str) -> CommandOutput {
     declare(sandbox, resources);
     sandbox.apply(&["--confirm"]).expect(0)
 }
 
-fn write_version(sandbox: &NodeSandbox, version: &str) {
+pub fn write_version(sandbox: &NodeSandbox, version: &str) {
     apply(sandbox, &format!("file('@/conf', content = '{version}\\n')"));
 }
 
-fn undo(sandbox: &NodeSandbox, flags: &[&str]) -> CommandOutput {
+pub fn undo(sandbox: &NodeSandbox, flags: &[&str]) -> CommandOutput {
     sandbox.suil(&[&["undo", "--node", NODE], flags].concat())
 }
 
 /// The ids of the runs that can be undone, the newest first.
-fn list_runs(sandbox: &NodeSandbox) -> Vec<String> {
+pub fn list_runs(sandbox: &NodeSandbox) -> Vec<String> {
     let list = sandbox.suil(&["undo", "--list", "--output", "json"]).expect(0).json();
     let runs = list["nodes"][0]["runs"].as_array().expect("runs").iter();
     runs.map(|run| run["run"].as_str().expect("an id").to_owned()).collect()
 }
 
-fn find_journal(sandbox: &NodeSandbox) -> PathBuf {
+pub fn find_journal(sandbox: &NodeSandbox) -> PathBuf {
     sandbox.managed_list_path().with_file_name("undo")
 }
 
-fn journal_has(sandbox: &NodeSandbox, text: &str) -> bool {
+pub fn journal_has(sandbox: &NodeSandbox, text: &str) -> bool {
     let mut grep = std::process::Command::new("grep");
     grep.args(["-rqsF", text]).arg(find_journal(sandbox)).status().expect("grep runs").success()
 }

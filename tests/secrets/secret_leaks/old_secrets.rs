@@ -59,6 +59,14 @@ fn write_node_file(sandbox: &NodeSandbox, name: &str, mode: u32, text: &str) {
 }
 
 #[test]
+fn a_password_in_the_middle_of_a_public_line_is_not_shown() {
+    let _turn = beside_others();
+    let sandbox = nest("def resources(config):\n    return file('@/a.conf', content = 'new')\n");
+    write_node_file(&sandbox, "a.conf", 0o644, "stats auth admin:CANARY\nuser kim insecure-password CANARY\n");
+    assert!(plan(&sandbox).contains("-stats auth ‹not shown"));
+}
+
+#[test]
 fn a_secret_that_was_taken_out_of_the_data_or_changed_is_not_shown() {
     let _turn = beside_others();
     let sandbox = nest(

@@ -15,7 +15,7 @@ pub mod yaml_value;
 pub use crate::core::file_tree::FileTree;
 pub use merge::{is_same_value, merge_layer};
 pub use secret::{Plaintext, Recipients, SecretKeys, Vault, generate_identity};
-pub use tagged_value::{MergeStrategy, MergeTag, TaggedEntry, TaggedValue};
+pub use tagged_value::{MergeStrategy, MergeTag, TaggedContent, TaggedEntry, TaggedValue};
 pub use trace::{TraceStep, trace_key};
 pub use yaml::load_data_file;
 pub use yaml_value::{Ciphertext, LookupQuery, ResolvedScalar, YamlEntry, YamlKind, YamlMap, YamlScalar, YamlValue};

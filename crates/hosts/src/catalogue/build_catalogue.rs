@@ -212,6 +212,15 @@ pub(super) fn finish_node_entry(
     merged: MergedNode,
     answers: &mut LookupCache,
 ) -> Result<NodeEntry> {
+    let has_secrets = merged.value.as_ref().is_some_and(has_secret);
+    if has_secrets && let Some(data) = &merged.value {
+        for warning in workspace.check_module_secrets(data)? {
+            if !answers.warnings.contains(&warning) {
+                answers.warnings.push(warning);
+            }
+        }
+    }
+
     let found = match &merged.value {
         Some(data) => {
             NodeLookups::resolve(workspace, node_file, OwnData { system: &system, modules: &modules, data }, answers)?
@@ -228,7 +237,7 @@ pub(super) fn finish_node_entry(
         modules,
         place: node_file.layer.whole.place,
         number: node_file.number,
-        has_secrets: merged.value.as_ref().is_some_and(has_secret),
+        has_secrets,
         edition: workspace.edition.clone(),
         layers: merged.layers,
         found,

@@ -16,7 +16,7 @@ use crate::module::{
     compare_facts,
 };
 use crate::resource::files::path::PATH_FACT;
-use crate::resource::redact::MADE_FROM_SECRET;
+use crate::resource::node_text::redact::MADE_FROM_SECRET;
 use crate::resource::revocations::find_file_revocations;
 use crate::resource::trigger_list::PendingTrigger;
 use crate::resource::{

@@ -3,7 +3,7 @@
 use super::service_reports::{ServiceReport, ServiceReports};
 use super::{NodePlan, Operation};
 use crate::module::FactDifference;
-use crate::resource::redact::HIDDEN;
+use crate::resource::node_text::redact::HIDDEN;
 use crate::resource::{OperationVerb, Resource};
 use suil_base::core::{Advice, NextCommand};
 use suil_base::core::{Mask, PlainValue, Problem};

@@ -29,6 +29,7 @@ mod verification;
 pub use crate::edition::{Edition, EditionRule};
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::files::{shared_content, written_file};
+pub use crate::resource::node_text::OutputFilter;
 pub use crate::resource::{
     ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileContent, FileCopy,
     FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts, OperationVerb, Probe,
@@ -44,7 +45,7 @@ pub use plan_json::PlanDocument;
 pub use rollout::{Batch, HookGroup, NodeCount, Rollout, RolloutLimits};
 pub use service_reports::ServiceReports;
 pub use suil_base::data::Vault;
-pub use takeover::{SettingValues, Takeover};
+pub use takeover::{MissingPreview, SettingValues, SettingsPreview, Takeover};
 
 use std::collections::BTreeSet;
 use suil_base::core::{Mask, Place, Problem};

@@ -1,6 +1,7 @@
 //! Puts the operations of one node in order. A triggered operation comes after the last change that triggers it.
 
 use super::{NodePlan, Operation, module_input::ModuleInput};
+use crate::resource::PackageTool;
 use crate::resource::{
     Effect, Facts, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction,
     UndoLimit, complete_undo, find_coming_packages, plan_changes, sort_resources,
@@ -76,6 +77,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     }
     mark_trees(&mut plan, &effects.declared);
     mark_dependents_of_final(&mut plan, &effects.declared);
+    mark_pins_of_upgrades(&mut plan);
     super::resource_inputs::mark_irreversible_operations(&mut plan, &effects.declared);
     plan.problems = problems;
     plan
@@ -378,6 +380,18 @@ fn mark_dependents_of_final(plan: &mut NodePlan, resources: &[Arc<dyn Resource>]
     {
         let limit = &mut operation.change.undo.limit;
         *limit = limit.take().or_else(|| operation.resources.iter().find_map(|id| causes.get(id)).cloned());
+    }
+}
+
+/// An old pin would make the package tool want a downgrade, and fail its next upgrade.
+fn mark_pins_of_upgrades(plan: &mut NodePlan) {
+    if !plan.operations.iter().any(|operation| operation.change.undo.changes_version()) {
+        return;
+    }
+
+    let undos = plan.operations.iter_mut().map(|operation| &mut operation.change.undo);
+    for undo in undos.filter(|undo| undo.list_paths().any(PackageTool::is_pin_file)) {
+        undo.limit.get_or_insert_with(|| UndoLimit::Unsaved(UndoLimit::PIN.to_owned()));
     }
 }
 

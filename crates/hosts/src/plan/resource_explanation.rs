@@ -10,7 +10,7 @@ use crate::module::{
     ContentSource, DerivedTexts, LineInfluence, Module, ModuleConfig, ResourceInfluences, ResourceOrigin,
     TracedResources, ValueInfluence,
 };
-use crate::resource::redact::MADE_FROM_SECRET;
+use crate::resource::node_text::redact::MADE_FROM_SECRET;
 use crate::resource::{Resource, ResourceId};
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! Explains why services are not running, with messages of the node.
 
-use super::{NodePlan, OperationVerb, ServiceStep};
+use super::{NodePlan, OperationVerb, OutputFilter, ServiceStep};
 use std::collections::BTreeMap;
 use suil_base::core::shell;
 
@@ -31,13 +31,13 @@ impl ServiceReports {
     }
 
     /// Reads the output of the script.
-    pub fn parse(output: &str) -> ServiceReports {
+    pub fn parse(output: &str, filter: &OutputFilter) -> ServiceReports {
         let mut reports = BTreeMap::new();
         let mut last = None;
         for line in output.lines() {
             if let Some(words) = line.strip_prefix("> ") {
                 if let Some(ServiceReport::Stopped(lines)) = last.as_ref().and_then(|unit| reports.get_mut(unit)) {
-                    lines.push(words.to_owned());
+                    lines.push(filter.filter_program_output(words));
                 }
             } else if let Some((unit, words)) = line.strip_prefix("skipped ").and_then(|rest| rest.split_once(' ')) {
                 reports.insert(unit.to_owned(), ServiceReport::Skipped(words.to_owned()));

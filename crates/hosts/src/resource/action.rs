@@ -99,7 +99,7 @@ impl OperationAction {
                 if reboot_why; then printf 'a restart is required: %s\\n' \"$reboot_reason\"; fi\n"
                 .to_owned(),
             ActionCode::Service { unit, steps } => {
-                let steps: Vec<&str> = steps.iter().map(|step| step.word()).collect();
+                let steps: Vec<String> = steps.iter().map(|step| step.word()).collect();
                 format!("service_change {} {}\n", shell::quote(unit), steps.join(" "))
             }
             ActionCode::Script(script) => script.clone(),
@@ -140,11 +140,16 @@ pub enum ServiceStep {
     TryReload,
     Stop,
     Mask,
+    /// Gives it the symlinks from this line of a run in the journal.
+    RestoreLinks {
+        run: u64,
+        line: usize,
+    },
 }
 
 impl ServiceStep {
-    fn word(self) -> &'static str {
-        match self {
+    fn word(self) -> String {
+        let word = match self {
             ServiceStep::ReloadUnits => "reload-units",
             ServiceStep::Unmask => "unmask",
             ServiceStep::Enable => "enable",
@@ -157,7 +162,9 @@ impl ServiceStep {
             ServiceStep::TryReload => "try-reload",
             ServiceStep::Stop => "stop",
             ServiceStep::Mask => "mask",
-        }
+            ServiceStep::RestoreLinks { run, line } => return format!("links:{run}:{line}"),
+        };
+        word.to_owned()
     }
 
     /// The steps after which a service runs.

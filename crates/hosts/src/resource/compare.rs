@@ -1,9 +1,9 @@
 //! Compares all resources of a module with the facts, in order.
 
 use super::files::path;
+use super::node_text::private_lines::cover_private_lines;
 use super::node_tools::check_tools;
 use super::packages::package_source;
-use super::private_lines::cover_private_lines;
 use super::{
     ChangeNote, Creation, Effect, Facts, FoundFile, OperationVerb, PackageTool, PathClaim, PlannedEffects, Reach,
     ReplacedFile, Resource, ResourceChange, ResourceId, find_kind,

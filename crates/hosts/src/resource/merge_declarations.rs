@@ -5,8 +5,17 @@ use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem};
 
 /// Attributes that each declaration keeps for itself: its triggers, and how it is checked.
-const OWN: &[&str] =
-    &["restart_on", "reload_on", "triggered_by", "needs", "check", "settings", "given_settings", "settings_help"];
+const OWN: &[&str] = &[
+    "restart_on",
+    "reload_on",
+    "triggered_by",
+    "needs",
+    "check",
+    "settings",
+    "given_settings",
+    "settings_help",
+    "public_settings",
+];
 
 /// Why two declarations cannot be merged.
 #[derive(Debug)]

@@ -2,7 +2,7 @@
 //!
 //! An automatic undo keeps such a change. So a file only counts if its content shows that a credential is lost.
 
-use super::named_secrets::split_named_secret;
+use super::node_text::named_secrets::split_named_secret;
 use super::{FileContent, FoundFile, OperationVerb, ResourceChange, Revocation, TextDiff, parse_public_key};
 use std::collections::BTreeSet;
 use suil_base::core::{Mask, secret_names::is_switch_or_empty};

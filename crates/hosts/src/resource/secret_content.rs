@@ -37,7 +37,7 @@ pub fn cover_resource(resource: &dyn Resource, facts: &Facts) {
 
 /// True if one of the two texts has a secret of this run, or a line that is made from one.
 pub fn has_secret(text: &TextDiff, mask: &Mask) -> bool {
-    text.covers.values().any(|cover| cover == super::redact::MADE_FROM_SECRET)
+    text.covers.values().any(|cover| cover == super::node_text::redact::MADE_FROM_SECRET)
         || mask.has_secrets() && (mask.is_in(text.after.as_bytes()) || mask.is_in(text.before.as_bytes()))
 }
 

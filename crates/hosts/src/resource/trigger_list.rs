@@ -42,6 +42,11 @@ impl PendingTrigger {
         PendingTrigger { action, why }
     }
 
+    /// The trigger for a command whose cause has been taken back.
+    pub fn after_undo(cause_title: &str) -> PendingTrigger {
+        PendingTrigger { action: TriggerAction::Run, why: format!("`{cause_title}` was undone after it had run") }
+    }
+
     /// The action as it is stored.
     pub fn action_name(&self) -> &'static str {
         match self.action {

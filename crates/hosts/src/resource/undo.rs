@@ -27,6 +27,8 @@ pub struct Undo {
     /// The states that the node saves before the change. They are restored in reverse order.
     pub states: Vec<NodeState>,
     pub script: Option<UndoScript>,
+    /// True if the script is the change itself, so that it also helps after the change has failed.
+    pub runs_again: bool,
     /// The things that the change adds and that an undo leaves, each with the reason.
     pub stays: Vec<(String, &'static str)>,
     pub limit: Option<UndoLimit>,
@@ -39,6 +41,8 @@ pub enum NodeState {
     File(String, FileCopy),
     /// A path itself: a symlink is not followed, and a folder is saved without its content.
     Entry(String),
+    /// The same for two or more names in one folder.
+    Entries(String, Vec<String>),
     /// The owner, group and mode of a path, or that it is missing.
     Access(String),
     /// The access of the paths in a folder that have another owner than the folder itself.
@@ -55,6 +59,8 @@ pub enum NodeState {
     Unit(String),
     /// The units that new packages bring.
     NewUnits,
+    /// The installed version of a package. It is never restored, but the pins stay if it has changed.
+    Version(String),
     /// A type of `collector/undo/states.sh`, and its key.
     Value(&'static str, String),
 }
@@ -104,6 +110,7 @@ pub enum UndoLimit {
 
 impl UndoLimit {
     pub const LARGE_FOLDER: &str = "if that is more than 2000 paths or 10 MiB";
+    pub const PIN: &str = "a package keeps its new version, so its pin stays too";
 
     fn describe(&self) -> Option<String> {
         match self {
@@ -117,6 +124,7 @@ impl NodeState {
     /// The types of state that the plan of an undo treats in their own way.
     pub const UNIT: &str = "unit";
     pub const USER: &str = "user";
+    pub const VERSION: &str = "version";
 
     pub fn from_file(file: &ReplacedFile) -> Option<NodeState> {
         let copy = match file.found {
@@ -132,7 +140,8 @@ impl NodeState {
         use NodeState::*;
         match self {
             File(path, _) | Entry(path) | Access(path) | Tree(path) => Some(path),
-            OtherOwners(_) | Removals | KeptByScript | Keys(_) | Unit(_) | NewUnits | Value(..) => None,
+            OtherOwners(_) | Removals | KeptByScript | Keys(_) | Unit(_) | NewUnits | Entries(..) | Version(_)
+            | Value(..) => None,
         }
     }
 }
@@ -185,6 +194,7 @@ impl Undo {
         self.states.extend(new);
         self.stays.extend(other.stays);
         self.script = self.script.take().or(other.script);
+        self.runs_again |= other.runs_again;
         self.limit = self.limit.take().or(other.limit);
     }
 
@@ -195,8 +205,18 @@ impl Undo {
 
     /// True if a rollback restores something. Packages stay as they are.
     pub fn can_roll_back(&self) -> bool {
-        self.states.iter().any(|state| *state != NodeState::NewUnits)
+        self.states.iter().any(|state| !matches!(state, NodeState::NewUnits | NodeState::Version(_)))
             || self.find_script().is_some_and(|script| script.turn != ScriptTurn::OnlyInUndo)
+    }
+
+    /// True if the change touches nothing but paths.
+    pub fn has_only_paths(&self) -> bool {
+        !self.states.is_empty()
+            && self.states.iter().all(|state| state.path().is_some() || matches!(state, NodeState::Entries(..)))
+    }
+
+    pub fn changes_version(&self) -> bool {
+        self.states.iter().any(|state| matches!(state, NodeState::Version(_)))
     }
 
     pub fn list_paths(&self) -> impl Iterator<Item = &str> {

@@ -15,6 +15,7 @@ changes:
   settings: it is only read before a takeover
   given_settings: it only shortens the list of a takeover
   settings_help: it is only a part of a message
+  public_settings: it only decides what the list of a takeover shows
   watch_time: {to: 7, before: rm /srv/c/conf, shown: restart, holds: "[ $(($(date +%s) - $(stat -c %Y /srv/c/log))) -ge 6 ]"}
   ready: {to: {run: touch /srv/c/probed}, before: rm /srv/c/conf, shown: restart, holds: "[ -e /srv/c/probed ]"}
   running: {to: false, shown: stop, holds: "! systemctl is-active app"}

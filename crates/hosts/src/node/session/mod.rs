@@ -3,6 +3,7 @@
 pub mod access_backup;
 mod channel;
 mod collector_files;
+mod isolated_script;
 pub(super) mod journal_session;
 pub(super) mod login;
 mod marker_scanner;

@@ -3,6 +3,7 @@
 use super::{HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents, shorten_unit};
 use crate::plan::DesiredState;
 use crate::plan::resource_inputs::ResourceInputs;
+use crate::resource::node_text::OutputFilter;
 use crate::resource::{HealthProbe, ResourceId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -163,6 +164,19 @@ impl HealthChecks {
         };
         let numbered = self.0.iter().enumerate().filter(|(_, check)| can_be_reported(check));
         numbered.map(|(number, check)| check.probe.to_script(number)).collect()
+    }
+
+    /// Applies the filter to the last lines of the failed tests in the output of that script.
+    pub fn filter_messages(output: &str, filter: &OutputFilter) -> String {
+        const FAILURE: &str = "\t\tfails ";
+
+        let filter_line = |line: &str| match line.split_once(FAILURE) {
+            Some((number, message)) => {
+                format!("{number}{FAILURE}{}\n", filter.filter_program_output(message).trim_end())
+            }
+            None => format!("{line}\n"),
+        };
+        output.lines().map(filter_line).collect()
     }
 
     pub(super) fn parse_answers(&self, output: &str) -> HealthAnswers {

@@ -2,11 +2,12 @@
 //! journal, so that it also works with `undo: no`. Readers ignore keys that they do not know.
 
 use super::{HealthReading, ServiceIntents};
-use crate::plan::undo::JournalRun;
+use crate::plan::undo::JournalListing;
+use crate::plan::undo::build_node_key;
 use crate::resource::{FactRequest, Facts};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use suil_base::core::{digest, shell};
+use suil_base::core::shell;
 
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 #[serde(default)]
@@ -27,10 +28,6 @@ pub struct UnprovenRuns {
 }
 
 /// The name of a node may be too long for a file.
-fn name_file(node: &str) -> String {
-    digest::sha256(node.as_bytes()).chars().take(16).collect()
-}
-
 impl UnprovenRuns {
     /// True if the node may be broken. Otherwise, the runs have only left files that no service has read yet.
     pub fn needs_checks(&self) -> bool {
@@ -42,7 +39,7 @@ impl UnprovenRuns {
     }
 
     pub fn request(node: &str) -> FactRequest {
-        FactRequest::new("unproven", [name_file(node).as_str()])
+        FactRequest::new("unproven", [build_node_key(node).as_str()])
     }
 
     /// Returns `None` for a proven node. Runs that have left the journal are dropped.
@@ -52,7 +49,7 @@ impl UnprovenRuns {
             return None;
         }
 
-        let journal = JournalRun::read_listing(node, facts);
+        let journal = JournalListing::read(node, facts).runs;
         Some(serde_json::from_str(&text).map(|mut unproven: UnprovenRuns| {
             unproven.runs.retain(|id| journal.iter().any(|run| run.id == *id));
             unproven
@@ -62,7 +59,7 @@ impl UnprovenRuns {
     /// The script that replaces the node's record by this one.
     pub fn to_script(&self, node: &str) -> String {
         let json = if self.is_empty() { String::new() } else { serde_json::to_string(self).unwrap_or_default() };
-        format!("unproven_store {} {}", name_file(node), shell::quote(&json))
+        format!("unproven_store {} {}", build_node_key(node), shell::quote(&json))
     }
 }
 

@@ -1,5 +1,6 @@
 //! Reads the report of a node about one run in its journal. `collector/undo/journal.sh` and `report.sh` describe the formats.
 
+use super::path_facts::{PathAttributes, PathFacts, PathKind};
 use crate::plan::health::HealthReading;
 use crate::resource::trigger_list::unescape_word;
 use crate::resource::{ResourceId, Revocation, ScriptTurn};
@@ -19,6 +20,10 @@ pub struct JournalReport {
     pub(super) now: NodeSnapshot,
     /// The health of the node before the run. Older journals lack it.
     pub(super) health: Option<HealthReading>,
+    /// The attributes of the paths without a copy, by the line of the record `path`.
+    pub(super) attributes: HashMap<usize, PathAttributes>,
+    /// The files of the journal that are not as they were sealed. If there are any, the report has nothing else.
+    pub(super) damaged_files: BTreeSet<String>,
 }
 
 /// The records about an operation as a whole.
@@ -31,6 +36,9 @@ pub(super) struct JournalStep {
     pub guards_access: bool,
     /// True if its plan has shown the content of its file, and that has no secret.
     pub is_shown: bool,
+    pub is_of_tree: bool,
+    /// True if its undo is to run again.
+    pub runs_again: bool,
     /// The ids of the operations that react to it.
     pub readers: Vec<usize>,
     pub final_reason: Option<String>,
@@ -68,10 +76,29 @@ pub(super) struct JournalRecord {
 }
 
 pub(super) enum SavedThing {
-    Path { path: String, earlier: EarlierPath },
-    State { kind: String, key: String, file: String },
-    Script { file: String, turn: ScriptTurn, title: String },
-    Stays { thing: String, why: String },
+    Path {
+        path: String,
+        earlier: EarlierPath,
+    },
+    State {
+        kind: String,
+        key: String,
+        file: String,
+    },
+    Script {
+        file: String,
+        turn: ScriptTurn,
+        title: String,
+    },
+    Stays {
+        thing: String,
+        why: String,
+    },
+    /// A part of a path that does not return with it.
+    Differs {
+        thing: String,
+        why: String,
+    },
 }
 
 pub(super) enum EarlierPath {
@@ -95,31 +122,9 @@ pub(super) struct NodeSnapshot {
 /// The lines of a state, by name.
 pub(super) type StateLines = BTreeMap<String, String>;
 
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) struct PathFacts {
-    pub kind: PathKind,
-    /// `UID:GID:MODE`
-    pub access: String,
-    /// The digest of a file or the target of a symlink. A large file has its size and time.
-    pub content: String,
-    pub size: u64,
-    /// The number of paths in a folder.
-    pub entries: usize,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) enum PathKind {
-    #[default]
-    Missing,
-    File,
-    Folder,
-    Link,
-    Other,
-}
-
 impl JournalReport {
     /// The script that prints the report about the run in this folder.
-    pub fn build_script(number: &str) -> String {
+    pub fn build_script(number: u64) -> String {
         format!("journal_report {number}\n")
     }
 
@@ -128,6 +133,10 @@ impl JournalReport {
         let mut report = JournalReport::default();
         for section in format!("\n{text}").split("\n%") {
             let (name, body) = section.split_once('\n').unwrap_or((section, ""));
+            if name == "damaged" {
+                report.damaged_files = body.lines().map(str::to_owned).collect();
+                continue;
+            }
             if name == "health" {
                 report.health = serde_json::from_str(body).ok();
                 continue;
@@ -162,6 +171,10 @@ impl JournalReport {
         else {
             return;
         };
+        if let ["attributes", _, list] = *fields {
+            self.attributes.insert(line + 1, PathAttributes::parse(list));
+        }
+
         match SavedThing::parse(fields) {
             Some(saved) => self.records.push(JournalRecord { step: id, line, saved }),
             None => self.steps.entry(id).or_default().add_fields(fields),
@@ -190,6 +203,7 @@ impl SavedThing {
                 SavedThing::Script { file: file.to_owned(), turn, title: title.to_owned() }
             }
             ["stays" | "unsaved", thing, why] => SavedThing::Stays { thing: thing.to_owned(), why: why.to_owned() },
+            ["differs", thing, why] => SavedThing::Differs { thing: thing.to_owned(), why: why.to_owned() },
             _ => return None,
         })
     }
@@ -202,6 +216,8 @@ impl JournalStep {
                 (self.module, self.title) = (module.to_owned(), title.to_owned());
                 self.resource = Some(resource.into());
                 (self.guards_access, self.is_shown) = (flags.contains("access"), flags.contains("shown"));
+                self.is_of_tree = flags.contains("tree");
+                self.runs_again = flags.contains("again");
                 self.readers = readers.split(',').filter_map(|id| id.parse().ok()).collect();
             }
             ["module", module] => module.clone_into(&mut self.module),
@@ -241,6 +257,7 @@ impl NodeSnapshot {
             let facts = self.paths.entry(path.clone()).or_default();
             if restored.content.is_empty() && restored.kind == facts.kind {
                 facts.access.clone_from(&restored.access);
+                facts.attributes.clone_from(&restored.attributes);
             } else {
                 facts.clone_from(restored);
             }
@@ -266,11 +283,19 @@ impl NodeSnapshot {
                     _ => PathKind::Other,
                 };
                 let content = if kind == PathKind::File { format!("{size} {time}") } else { String::new() };
-                let facts =
-                    PathFacts { kind, access: access.to_owned(), content, size: size.parse().unwrap_or(0), entries: 0 };
+                let facts = PathFacts {
+                    kind,
+                    access: access.to_owned(),
+                    content,
+                    size: size.parse().unwrap_or(0),
+                    ..PathFacts::default()
+                };
                 self.paths.insert(unescape_word(path), facts);
             }
             ["link", target, path] => self.change_path(path, |facts| facts.content = unescape_word(target)),
+            ["attributes", list, path] => {
+                self.change_path(path, |facts| facts.attributes = Some(PathAttributes::parse(list)))
+            }
             ["entries", count, path] => self.change_path(path, |facts| facts.entries = count.parse().unwrap_or(0)),
             _ => {
                 if let Some((digest, path)) = line.trim_start_matches('\\').split_once("  ") {

@@ -3,31 +3,37 @@
 //! One rule decides about each thing that the run has touched. If it is as before the run, nothing is to do. If it is as the run
 //! left it, it is restored. Otherwise someone has changed it since, and the undo stops.
 
+mod expected_state;
 mod journal_report;
 mod journal_runs;
+mod newest_run;
 mod partial_undo;
+mod path_facts;
+mod path_operations;
+mod restore_commands;
 mod restore_paths;
 mod restore_states;
 mod restore_units;
 mod run_steps;
 
 pub use journal_report::JournalReport;
-pub use journal_runs::{JOURNAL_VERSION, JournalRun};
+pub use journal_runs::{JOURNAL_VERSION, JournalListing, JournalRun, MarkerReason, RunMarker, build_node_key};
+pub use newest_run::{NewestRun, NodeDecision, RunChoice};
 pub use partial_undo::{PartialUndo, UndoRequest};
-pub use restore_paths::TextRequest;
+pub use path_operations::TextRequest;
 pub use run_steps::{RunStep, StepId};
 
+use super::Operation;
 use super::health::HealthReading;
-use super::{NodePlan, Operation};
 use crate::resource::trigger_list::TriggerListUpdate;
-use crate::resource::{
-    NodeState, OperationAction, OperationVerb, ResourceChange, ResourceId, ScriptTurn, is_part_of_login,
-};
+use crate::resource::{NodeState, PackageTool, ResourceChange, ResourceId, UndoLimit, is_part_of_login};
 use chrono::DateTime;
-use journal_report::{JournalRecord, JournalStep, PathFacts, SavedThing};
+use expected_state::ExpectedState;
+use journal_report::{JournalRecord, JournalStep, SavedThing};
+use path_facts::PathFacts;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{PlainValue, Problem, clock, problem::ProblemKind, shell};
+use suil_base::core::{Advice, NextCommand, PlainValue, Problem, clock, problem::ProblemKind, shell};
 
 /// The undo of one run on one node.
 #[derive(Default)]
@@ -38,8 +44,12 @@ pub struct UndoPlan {
     pub conflicts: Vec<String>,
     /// False if the run has left the node as it was, for example after a rollback.
     pub has_changes: bool,
-    /// The resources that must not need an operation again after the undo.
-    checked: BTreeSet<ResourceId>,
+    /// The files of the journal that are not as they were sealed. Then the plan has nothing else.
+    pub damaged_files: Vec<String>,
+    /// The commands that the next apply must run, because the undo takes their causes back.
+    pending_commands: TriggerListUpdate,
+    /// For each step that has no operation of its own, the first step of its series.
+    joined_steps: BTreeMap<usize, usize>,
     /// The health of the node before the run, if its journal says so.
     pub earlier_health: Option<HealthReading>,
     /// For each operation, the id of the run's operation that it undoes.
@@ -61,6 +71,9 @@ pub struct UndoSummary {
     pub stays: Vec<(String, String)>,
     /// The keys, passwords and accounts that the run has revoked, and that work again after the undo.
     pub valid_again: Vec<String>,
+    /// True if the undo, or an earlier attempt at it, brings back or takes away a text that no plan may show.
+    pub restores_private_text: bool,
+    expected: ExpectedState,
 }
 
 /// The place of an operation in an undo.
@@ -91,13 +104,20 @@ struct UndoPlanner<'a> {
     /// The operations whose changes stay as a whole.
     kept_steps: BTreeSet<usize>,
     /// For each operation whose changes are undone, the resources that the undo changes for it.
-    restored: BTreeMap<usize, Vec<ResourceId>>,
+    restored: BTreeMap<usize, BTreeSet<ResourceId>>,
+    /// The things that stay, each with its operation and the reason.
+    remainders: Vec<(usize, String, String)>,
     drafts: Vec<OperationDraft>,
     plan: UndoPlan,
 }
 
 /// The number of changed things that a problem names.
-const NAMED_CONFLICTS: usize = 20;
+const NAMED_THINGS: usize = 20;
+
+fn add_first_notes(problem: Problem, notes: &[String]) -> Problem {
+    let more = (notes.len() > NAMED_THINGS).then(|| format!("and {} more", notes.len() - NAMED_THINGS));
+    notes.iter().take(NAMED_THINGS).cloned().chain(more).fold(problem, Problem::note)
+}
 
 impl UndoPlan {
     /// Plans the undo as if `--force` were given. `login_user` is the user that suil has logged in as.
@@ -112,6 +132,10 @@ impl UndoPlan {
         login_user: &str,
         chosen: Option<&BTreeSet<usize>>,
     ) -> UndoPlan {
+        if !report.damaged_files.is_empty() {
+            return UndoPlan::for_damaged_run(run, report.damaged_files.iter().cloned().collect());
+        }
+
         let unchosen = report.steps.keys().filter(|id| chosen.is_some_and(|chosen| !chosen.contains(id)));
         let summary = UndoSummary { run: run.clone(), ..UndoSummary::default() };
 
@@ -121,6 +145,7 @@ impl UndoPlan {
             login_user,
             kept_steps: unchosen.copied().collect(),
             restored: BTreeMap::new(),
+            remainders: Vec::new(),
             drafts: Vec::new(),
             plan: UndoPlan { summary, earlier_health: report.health.clone(), ..UndoPlan::default() },
         };
@@ -128,24 +153,31 @@ impl UndoPlan {
         planner.plan.has_changes = report.steps.values().any(|step| step.is_done && !step.is_undone);
         planner.keep_final_steps();
         planner.keep_login();
+        planner.keep_pins();
         planner.restore_paths();
         planner.restore_states();
-        report.records.iter().for_each(|record| planner.add_script_or_remainder(record));
+        planner.restore_commands();
         planner.restore_units();
         planner.finish()
     }
 
-    /// For a plan that was made again after `performed`: the problem if that has not restored everything.
-    pub fn explain_remaining(&self, performed: &NodePlan) -> Option<Problem> {
-        // A folder that was named as staying may be empty now, so only the resources of the performed plan count.
-        let is_remaining =
-            |id| self.checked.contains(id) && performed.operations.iter().any(|planned| planned.resources.contains(id));
-        let remaining = self.operations.iter().filter(|operation| operation.resources.iter().any(is_remaining));
-        let notes: Vec<String> =
-            remaining.map(|operation| format!("still to do: {}", operation.change.title)).collect();
+    /// The plan for a run whose journal cannot be trusted.
+    pub fn for_damaged_run(run: &JournalRun, damaged_files: Vec<String>) -> UndoPlan {
+        let summary = UndoSummary { run: run.clone(), ..UndoSummary::default() };
+        UndoPlan { summary, damaged_files, has_changes: true, ..UndoPlan::default() }
+    }
 
-        let problem = Problem::new(format!("node `{}` is not as before run {}", performed.node, self.summary.run.id));
-        (!notes.is_empty()).then(|| notes.into_iter().fold(problem, Problem::note))
+    /// The problem of such a run. Not even `--force` undoes it.
+    pub fn explain_damage(&self, node: &str) -> Option<Problem> {
+        let JournalRun { id, number, .. } = &self.summary.run;
+        let what = format!("node `{node}`: the journal of run {id} is damaged, so nothing was undone there");
+        let notes: Vec<String> =
+            self.damaged_files.iter().map(|name| format!("undo/{number}/{name} has changed or is missing")).collect();
+
+        let advice =
+            Advice::for_node(node).text("revert the change in your data, and run ").command(NextCommand::Apply);
+        let problem = Problem::new(what).kind(ProblemKind::Refused).advise(advice);
+        (!notes.is_empty()).then(|| add_first_notes(problem, &notes))
     }
 
     /// The problem of a node on which things have changed after the run. `later` is its newest run, if that is another one.
@@ -155,10 +187,7 @@ impl UndoPlan {
             true => format!("node `{node}` has changed since run {id}, so nothing was undone there"),
             false => format!("node `{node}`: run {id} was interrupted, so suil cannot tell what has changed since"),
         };
-        let more = self.conflicts.len().checked_sub(NAMED_CONFLICTS).filter(|more| *more > 0);
-        let notes =
-            self.conflicts.iter().take(NAMED_CONFLICTS).cloned().chain(more.map(|more| format!("and {more} more")));
-        let problem = notes.fold(Problem::new(what).kind(ProblemKind::Refused), Problem::note);
+        let problem = add_first_notes(Problem::new(what).kind(ProblemKind::Refused), &self.conflicts);
         let first = later.map(|later| format!("undo the later run {} first, or ", later.id)).unwrap_or_default();
         let help = format!("{first}add `--force` to overwrite these changes; the node keeps a copy of each file");
         (!self.conflicts.is_empty()).then(|| problem.help(help))
@@ -229,6 +258,26 @@ impl<'a> UndoPlanner<'a> {
         }
     }
 
+    /// An old pin would make the package tool want a downgrade, and fail its next upgrade.
+    fn keep_pins(&mut self) {
+        let report = self.report;
+        let has_new_version = |record: &JournalRecord| match &record.saved {
+            SavedThing::State { kind, key, file } if kind == NodeState::VERSION => {
+                report.before.find_state(file) != report.now.find_state(&format!("{kind}\t{key}"))
+            }
+            _ => false,
+        };
+        if !report.records.iter().any(has_new_version) {
+            return;
+        }
+
+        for record in &report.records {
+            if matches!(&record.saved, SavedThing::Path { path, .. } if PackageTool::is_pin_file(path)) {
+                self.keep_step(record.step, UndoLimit::PIN);
+            }
+        }
+    }
+
     fn keep_step(&mut self, id: usize, why: &str) {
         if !self.kept_steps.insert(id) {
             return;
@@ -241,7 +290,7 @@ impl<'a> UndoPlanner<'a> {
     fn leave(&mut self, step: usize, thing: &str, why: &str) {
         self.plan.has_changes = true;
         self.plan.staying_steps.insert(step);
-        self.plan.summary.stays.push((thing.to_owned(), why.to_owned()));
+        self.remainders.push((step, thing.to_owned(), why.to_owned()));
     }
 
     /// Records that the run has changed something in `step`, so that the services which read it react.
@@ -253,7 +302,7 @@ impl<'a> UndoPlanner<'a> {
     fn add_operation(&mut self, step: usize, turn: UndoTurn, id: ResourceId, mut change: ResourceChange) {
         let original = self.find_step(step);
         change.guards_access |= original.is_some_and(|step| step.guards_access);
-        self.restored.entry(step).or_default().push(id.clone());
+        self.restored.entry(step).or_default().insert(id.clone());
         let module = original.map(|step| step.module.clone()).unwrap_or_default();
         let operation = Operation { module, resources: vec![id], change, ..Operation::default() };
         self.drafts.push(OperationDraft { turn, source: step, operation, text: None });
@@ -264,41 +313,6 @@ impl<'a> UndoPlanner<'a> {
         format!("journal_use {} {}\n", self.run.number, shell::join(words))
     }
 
-    fn add_script_or_remainder(&mut self, record: &JournalRecord) {
-        let step =
-            self.find_step(record.step).filter(|step| !step.is_undone && !self.kept_steps.contains(&record.step));
-        let Some(step) = step else { return };
-        let (file, turn, title) = match &record.saved {
-            SavedThing::Script { file, turn, title } => (file.as_str(), turn, title),
-            SavedThing::Stays { thing, why } => return self.leave(record.step, thing, why),
-            SavedThing::Path { .. } | SavedThing::State { .. } => return,
-        };
-        let Some(id) = step.resource.clone().filter(|_| step.is_done) else {
-            return self.leave(
-                record.step,
-                &step.title,
-                "it did not finish, so suil does not know what it has changed",
-            );
-        };
-        self.mark_changed(record.step);
-        if step.ran.contains(file) {
-            return;
-        }
-        let script =
-            self.call_with_run(["journal_run_script", file]) + &self.call_with_run(["journal_mark_undone", file]);
-        let turn = match turn {
-            ScriptTurn::Late => UndoTurn::after_files(record.step, step.guards_access),
-            ScriptTurn::Early | ScriptTurn::OnlyInUndo => UndoTurn::reverse(record),
-        };
-        let (verb, action) = (OperationVerb::Run, OperationAction::script(script));
-        self.add_operation(
-            record.step,
-            turn,
-            id,
-            ResourceChange { verb, title: title.clone(), action, ..Default::default() },
-        );
-    }
-
     fn finish(mut self) -> UndoPlan {
         self.drafts.sort_by_key(|draft| draft.turn);
         for (index, draft) in std::mem::take(&mut self.drafts).into_iter().enumerate() {
@@ -307,6 +321,7 @@ impl<'a> UndoPlanner<'a> {
             self.plan.texts.extend(draft.text.map(|text| (index + 1, text)));
         }
 
+        self.plan.summary.stays = self.remainders.drain(..).map(|(_, thing, why)| (thing, why)).collect();
         self.plan.summary.stays.sort();
         self.plan.summary.stays.dedup();
         self.plan.summary.valid_again = self.list_valid_again();
@@ -326,7 +341,8 @@ impl<'a> UndoPlanner<'a> {
         let undone: Vec<String> = self.report.steps.keys().filter(|id| !stays(**id)).map(usize::to_string).collect();
 
         let finish = self.call_with_run(["journal_finish"].into_iter().chain(undone.iter().map(String::as_str)));
-        self.report.build_trigger_script(stays) + &finish
+        let markers = self.call_with_run(["journal_clear_markers", &build_node_key(&self.run.node)]);
+        self.report.build_trigger_script(stays) + &self.plan.pending_commands.script() + &markers + &finish
     }
 }
 

@@ -1,11 +1,11 @@
 //! Undoes chosen operations of one or several runs with one plan, so that each service restarts only once.
 
-use super::journal_report::PathFacts;
+use super::path_facts::PathFacts;
 use super::{JournalReport, JournalRun, StepId, UndoPlan};
 use crate::plan::{NodePlan, Operation};
 use crate::resource::{ScriptTurn, UndoScript};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Problem, shell};
+use suil_base::core::Problem;
 
 #[derive(Default)]
 pub struct PartialUndo {
@@ -45,8 +45,10 @@ impl PartialUndo {
         report.now.assume_paths(&self.restored_paths);
 
         let mut undo = UndoPlan::for_steps(&report, run, login_user, chosen.as_ref());
-        if let Some(problem) = undo.explain_conflicts(&self.plan.node, None) {
-            return Err(Problem { help: None, ..problem });
+        if let Some(problem) =
+            undo.explain_damage(&self.plan.node).or_else(|| undo.explain_conflicts(&self.plan.node, None))
+        {
+            return Err(Problem { help: None, advice: None, ..problem });
         }
         self.restored_paths.append(&mut undo.restored_paths);
 
@@ -95,15 +97,19 @@ impl PartialUndo {
         }
     }
 
+    /// True if a private file of an earlier run returns. suil has only seen the files that this run has replaced.
+    pub fn restores_older_private_text(&self) -> bool {
+        self.runs.iter().any(|run| run.age > 0 && run.undo.summary.restores_private_text)
+    }
+
     /// The run whose earlier state the node has after the undo.
     pub fn find_oldest_run(&self) -> Option<&JournalRun> {
         self.runs.last().map(|run| &run.undo.summary.run)
     }
 
-    /// Plans the undo of that run again from a new `report`, and returns the problem if something is left.
-    pub fn explain_remaining(&self, report: &JournalReport, login_user: &str) -> Option<Problem> {
-        let UndoneRun { undo, chosen, .. } = self.runs.last()?;
-        UndoPlan::for_steps(report, &undo.summary.run, login_user, chosen.as_ref()).explain_remaining(&self.plan)
+    /// Compares a new `report` of that run with the state that the undo should have reached.
+    pub fn explain_differences(&self, report: &JournalReport) -> Option<Problem> {
+        self.runs.last()?.undo.summary.explain_differences(&self.plan.node, report)
     }
 
     /// The things that stay although their steps were chosen, each with the reason.
@@ -141,10 +147,12 @@ impl PartialUndo {
     pub fn build_keeping_script(&self, failed: &BTreeSet<StepId>) -> String {
         let build = |run: &UndoneRun| {
             if run.chosen.is_none() && failed.is_empty() {
-                return run.undo.last_script.clone();
+                return format!("{}journal_mark reverted\n", run.undo.last_script);
             }
             let undone = run.list_undone(failed);
-            run.report.build_trigger_script(|id| !undone.contains(&id)) + &run.call("journal_mark_reverted", &undone)
+            run.report.build_trigger_script(|id| !undone.contains(&id))
+                + &run.undo.pending_commands.script()
+                + &run.call("journal_mark_reverted", &undone)
         };
         self.runs.iter().map(build).collect()
     }
@@ -161,13 +169,14 @@ impl UndoneRun {
     fn list_undone(&self, failed: &BTreeSet<StepId>) -> BTreeSet<usize> {
         let mut undone = self.chosen.clone().unwrap_or_else(|| self.report.steps.keys().copied().collect());
         undone.retain(|id| {
-            !self.undo.staying_steps.contains(id) && !failed.contains(&StepId { age: self.age, operation: *id })
+            let operation = *self.undo.joined_steps.get(id).unwrap_or(id);
+            !self.undo.staying_steps.contains(id) && !failed.contains(&StepId { age: self.age, operation })
         });
         undone
     }
 
     fn call(&self, function: &str, ids: &BTreeSet<usize>) -> String {
         let ids: String = ids.iter().map(|id| format!(" {id}")).collect();
-        format!("journal_use {} {function}{ids}\n", shell::quote(&self.undo.summary.run.number))
+        format!("journal_use {} {function}{ids}\n", self.undo.summary.run.number)
     }
 }

@@ -7,8 +7,11 @@ use crate::resource::{
     ActionCode, NodeState, OperationVerb, ResourceChange, ResourceDiff, ResourceId, ServiceGuard, ServiceStep, Undo,
     is_access_unit,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+
+/// The beginning of the name of a line with a symlink.
+const LINK: &str = "?link ";
 
 /// Everything that an undo does with one unit.
 #[derive(Default)]
@@ -18,7 +21,9 @@ struct UnitRestore<'a> {
     /// The operations of the run in which it has read files that the undo restores.
     reactions: BTreeMap<usize, &'a ServiceReaction>,
     /// The resources that the undo changes for it.
-    reads: Vec<ResourceId>,
+    reads: BTreeSet<ResourceId>,
+    /// True if the run has changed its symlinks.
+    has_new_links: bool,
 }
 
 /// Some steps with a unit, with their words and their diff.
@@ -31,6 +36,11 @@ struct UnitSteps {
 
 fn read_unit(lines: &StateLines) -> (&str, bool) {
     (lines.get("enabled").map_or("no", String::as_str), lines.get("running").is_some_and(|running| running == "yes"))
+}
+
+/// The lines of its symlinks. Older journals lack them.
+fn read_links(lines: &StateLines) -> Option<BTreeMap<&String, &String>> {
+    lines.contains_key("?links").then(|| lines.iter().filter(|(name, _)| name.starts_with(LINK)).collect())
 }
 
 impl UnitSteps {
@@ -73,19 +83,65 @@ impl<'a> UndoPlanner<'a> {
             }
         }
         for state in self.list_states().into_iter().filter(|state| state.kind == NodeState::UNIT) {
-            let is_changed = state.after.or(state.now) != Some(state.before);
+            let left = state.after.or(state.now);
+            let has_new_links =
+                left.and_then(read_links).zip(read_links(state.before)).is_some_and(|(left, before)| left != before);
+            let is_changed = has_new_links || left.map(read_unit) != Some(read_unit(state.before));
+
             self.plan.has_changes |= is_changed;
             if is_changed || units.contains_key(state.key) {
-                units.entry(state.key).or_default().saved = Some((state.record, state.before));
+                let restore = units.entry(state.key).or_default();
+                restore.saved = Some((state.record, state.before));
+                restore.has_new_links = has_new_links;
             }
         }
-        for (unit, restore) in units {
-            if let Some(now) = self.report.now.find_state(&format!("unit\t{unit}")) {
-                let wanted = restore.saved.map_or(now, |(_, before)| before);
-                self.turn_off(unit, &restore, read_unit(now), read_unit(wanted));
-                self.turn_on(unit, restore, read_unit(now), read_unit(wanted));
-            }
+
+        for (unit, mut restore) in units {
+            let Some(now) = self.report.now.find_state(&format!("unit\t{unit}")) else { continue };
+            let wanted = restore.saved.map_or(now, |(_, before)| before);
+
+            let expected = self.list_expected_lines(unit, &restore, now, wanted);
+            restore.has_new_links =
+                expected.iter().any(|(name, value)| name.starts_with(LINK) && now.get(name) != value.as_ref());
+            self.plan.summary.expected.units.insert(unit.to_owned(), expected);
+
+            self.turn_off(unit, &restore, read_unit(now), read_unit(wanted));
+            self.turn_on(unit, restore, read_unit(now), read_unit(wanted));
         }
+    }
+
+    /// The lines of a unit's state that the undo sets. A path or another unit with a record of its own is left to that record.
+    fn list_expected_lines(
+        &self,
+        unit: &str,
+        restore: &UnitRestore<'a>,
+        now: &StateLines,
+        wanted: &StateLines,
+    ) -> BTreeMap<String, Option<String>> {
+        let has_own_record = |link: &str| {
+            self.report.records.iter().any(|record| match &record.saved {
+                SavedThing::Path { path, .. } => path == link,
+                SavedThing::State { kind, key, .. } => {
+                    kind == NodeState::UNIT && key != unit && link.rsplit('/').next() == Some(key)
+                }
+                _ => false,
+            })
+        };
+        let is_restored = |name: &&String| match name.strip_prefix(LINK) {
+            Some(link) => restore.has_new_links && !has_own_record(link),
+            None => !name.starts_with('?') && now.get(*name) != wanted.get(*name),
+        };
+        now.keys()
+            .chain(wanted.keys())
+            .filter(is_restored)
+            .map(|name| (name.clone(), wanted.get(name).cloned()))
+            .collect()
+    }
+
+    /// `None` if the journal does not know the symlinks of the unit.
+    fn build_links_step(&self, restore: &UnitRestore<'a>) -> Option<ServiceStep> {
+        let (record, _) = restore.saved.filter(|(_, before)| read_links(before).is_some())?;
+        Some(ServiceStep::RestoreLinks { run: self.run.number, line: record.line })
     }
 
     /// A unit stops only after the later operations are undone, since they may need it: a grant needs its database server.
@@ -106,10 +162,13 @@ impl<'a> UndoPlanner<'a> {
             ("masked", "no" | "yes") => off.add(ServiceStep::Unmask, "unmask", Some(("masked", false))),
             _ => {}
         }
+        if enabled != "no" && was_enabled == "no" {
+            off.steps.extend(self.build_links_step(restore));
+        }
+
         let is_own = |record: &&JournalRecord| matches!(&record.saved, SavedThing::State { kind, key, file } if kind == NodeState::UNIT && key == unit && file != "unit-off");
         let record = self.report.records.iter().find(is_own).or(restore.saved.map(|(record, _)| record));
         if let Some(((id, change), record)) = off.to_change(unit).zip(record) {
-            self.plan.checked.insert(id.clone());
             self.add_operation(record.step, UndoTurn::reverse(record), id, change);
         }
     }
@@ -122,11 +181,22 @@ impl<'a> UndoPlanner<'a> {
         (was_enabled, ran): (&str, bool),
     ) {
         let mut on = UnitSteps::default();
-        match (enabled, was_enabled) {
-            ("no" | "masked", "yes") => on.add(ServiceStep::Enable, "enable", Some(("enabled", true))),
-            ("no" | "yes", "masked") => on.add(ServiceStep::Mask, "mask", Some(("masked", true))),
+        let links = self.build_links_step(&restore);
+        match (enabled, was_enabled, links) {
+            ("no" | "masked", "yes", _) => {
+                // systemd finds a linked unit only through its symlink, and `enable` may add further ones.
+                on.steps.extend(links);
+                on.add(ServiceStep::Enable, "enable", Some(("enabled", true)));
+                on.steps.extend(links);
+            }
+            ("no" | "yes", "masked", _) => {
+                on.add(ServiceStep::Mask, "mask", Some(("masked", true)));
+                on.steps.extend(links);
+            }
+            (.., Some(links)) if enabled == was_enabled && restore.has_new_links => on.add(links, "relink", None),
             _ => {}
         }
+
         let reactions = || restore.reactions.values();
         let is_reload = runs && reactions().all(|reaction| reaction.is_reload);
         match (ran, runs, restore.reactions.is_empty()) {
@@ -137,9 +207,6 @@ impl<'a> UndoPlanner<'a> {
         }
         let step = restore.reactions.keys().next_back().copied().or(restore.saved.map(|(record, _)| record.step));
         let Some(((id, mut change), step)) = on.to_change(unit).zip(step) else { return };
-        if !on.diff.attributes.is_empty() {
-            self.plan.checked.insert(id.clone());
-        }
         let check = reactions().find_map(|reaction| reaction.check.as_deref());
         change.service = on.steps.iter().any(|step| step.loads_files()).then(|| ServiceGuard {
             unit: unit.to_owned(),
@@ -149,7 +216,7 @@ impl<'a> UndoPlanner<'a> {
             ),
             watch_time: reactions().filter_map(|reaction| reaction.watch_seconds).max().map(Duration::from_secs),
             ready: None,
-            reacts_to: restore.reads.clone(),
+            reacts_to: restore.reads.iter().cloned().collect(),
             is_new: false,
             is_reload,
         });

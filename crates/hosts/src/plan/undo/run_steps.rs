@@ -84,7 +84,9 @@ impl RunStep {
             services: operation.list_services(),
             read_by: readers.iter().flat_map(|reader| reader.list_services()).collect(),
             readers: readers.iter().map(|reader| reader.id).collect(),
-            is_restorable: !is_restart && (!change.undo.states.is_empty() || change.undo.find_script().is_some()),
+            is_restorable: !is_restart
+                && (change.undo.states.iter().any(|state| !matches!(state, NodeState::Version(_)))
+                    || change.undo.find_script().is_some()),
             is_final: matches!(change.undo.limit, Some(UndoLimit::Final(_) | UndoLimit::Follows(_, Some(_)))),
             is_unread: false,
             builds_on: operation.builds_on.clone(),
@@ -142,10 +144,10 @@ impl JournalReport {
             let Some(step) = steps.get_mut(&record.step) else { continue };
             match &record.saved {
                 SavedThing::Path { path, .. } => drop(step.things.insert(path.clone())),
-                SavedThing::State { kind, .. } if kind == NodeState::UNIT => continue,
+                SavedThing::State { kind, .. } if kind == NodeState::UNIT || kind == NodeState::VERSION => continue,
                 SavedThing::State { kind, key, .. } => drop(step.things.insert(format!("{kind} {key}"))),
                 SavedThing::Script { .. } => {}
-                SavedThing::Stays { .. } => continue,
+                SavedThing::Stays { .. } | SavedThing::Differs { .. } => continue,
             }
             step.is_restorable = true;
         }

@@ -81,6 +81,11 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
             .problem("it would run every time")
             .expected("expected one of `creates`, `unless`, `only_if`, `triggered_by`"));
     }
+    if command.guard.runs_again() && command.triggered_by.is_empty() {
+        return Err(from
+            .attribute_problem("undo", "is `again`, but the command has no `triggered_by`")
+            .expected("expected a command that takes its change back"));
+    }
     Ok(Arc::new(command))
 }
 
@@ -303,10 +308,10 @@ impl CommandResource {
             verb: OperationVerb::Run,
             title: format!("run {}", self.name()),
             diff: ResourceDiff { attributes: self.settings.attributes(), text: None },
+            undo: self.guard.build_undo(&script, !self.triggered_by.is_empty(), surround),
             action: OperationAction::script(script),
             judged_then,
             guards_access: self.guard.guards_access,
-            undo: self.guard.build_undo(&run, !self.triggered_by.is_empty(), surround),
             guard: self.build_guard(run),
             attempts: self.settings.attempts,
             brings: self.creates.iter().map(|path| Effect::Path(path.clone())).collect(),

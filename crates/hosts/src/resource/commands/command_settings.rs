@@ -114,6 +114,11 @@ impl ScriptGuard {
         Ok(ScriptGuard { guards_access: from.boolean("guards_access")?.unwrap_or(false), undo: from.text("undo")? })
     }
 
+    /// True for `undo = "again"`.
+    pub fn runs_again(&self) -> bool {
+        self.undo.as_deref().map(str::trim) == Some("again")
+    }
+
     /// The undo of the script `run`. `surround` gives its code the folder, the environment and the user of the script.
     ///
     /// If the script makes a program read files, so does its undo, and runs after they are restored. A guarded undo runs as
@@ -123,10 +128,15 @@ impl ScriptGuard {
         let script = match self.undo.as_deref().map(str::trim) {
             None => return Undo::default(),
             Some("true") => UndoScript::new(String::new(), turn),
+            Some(_) if self.runs_again() => UndoScript::new(format!("set -e +u\n{run}"), ScriptTurn::Late),
             Some(code) if self.guards_access => UndoScript::new(format!("set +eu\n{code}"), ScriptTurn::Late),
             Some(code) => UndoScript::new(format!("set -e +u\n{}", surround(code)), turn),
         };
-        Undo { script: Some(script), ..Undo::saves(run.contains("keep_for_undo").then_some(NodeState::KeptByScript)) }
+        Undo {
+            script: Some(script),
+            runs_again: self.runs_again(),
+            ..Undo::saves(run.contains("keep_for_undo").then_some(NodeState::KeptByScript))
+        }
     }
 }
 

@@ -396,6 +396,11 @@ impl PackageResource {
             _ => Undo::needless(),
         };
         let is_new = verb == OperationVerb::Create;
+        let state = match action {
+            _ if is_new => Some(NodeState::NewUnits),
+            PackageAction::Install | PackageAction::Latest => Some(NodeState::Version(self.name().to_owned())),
+            _ => None,
+        };
         let version = action.removes().then(|| {
             (format!("the version and the services of {}", self.name()), "they are as after a new installation")
         });
@@ -403,10 +408,10 @@ impl PackageResource {
             verb,
             title,
             undo: Undo {
-                states: Vec::from_iter(is_new.then_some(NodeState::NewUnits)),
+                states: Vec::from_iter(state),
                 stays: Vec::from_iter(is_new.then(|| (self.id().to_string(), STAYS)).or(version)),
                 script: transaction.build_undo_script().or(undo.script),
-                limit: undo.limit,
+                ..undo
             },
             diff: ResourceDiff::default().attribute(self.name(), found.describe(), after),
             action: ActionCode::Packages(transaction).into(),

@@ -51,6 +51,17 @@ pub struct ToolRules {
 }
 
 impl PackageTool {
+    /// True for a file in which a tool holds packages at their versions.
+    pub fn is_pin_file(path: &str) -> bool {
+        let starts = [
+            "/etc/apt/preferences",
+            "/etc/dnf/plugins/versionlock.list",
+            "/etc/dnf/versionlock.toml",
+            "/etc/zypp/locks",
+        ];
+        starts.iter().any(|start| path.starts_with(start))
+    }
+
     pub const ALL: [PackageTool; 5] =
         [PackageTool::Apt, PackageTool::Dnf, PackageTool::Zypper, PackageTool::Apk, PackageTool::Pacman];
 

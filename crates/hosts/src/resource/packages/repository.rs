@@ -32,7 +32,7 @@ pub const KIND: ResourceKind = ResourceKind {
     facts: &[],
     footprint: |name| Footprint { paths: list_repository_paths(name), ..Footprint::NODE },
     tools: &[],
-    failure: FailedChange::Unchanged,
+    failure: FailedChange::Restored,
     undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Repositories, RemovalGuard::Never)),
     mount_order: MountOrder::Tool,

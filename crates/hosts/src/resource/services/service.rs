@@ -25,6 +25,7 @@ pub const KIND: ResourceKind = ResourceKind {
         "settings",
         "given_settings",
         "settings_help",
+        "public_settings",
     ],
     build,
     join: None,

@@ -11,6 +11,8 @@ pub struct ServiceSettings {
     pub given: Vec<String>,
     /// The place in the data for the other settings.
     pub help: Option<String>,
+    /// True if the module promises that `read` prints no secret, although only root can run it.
+    pub are_public: bool,
 }
 
 impl ServiceSettings {
@@ -25,6 +27,7 @@ impl ServiceSettings {
     /// An attribute has the wrong type.
     pub fn read(from: &ResourceAttributes<'_>) -> Result<ServiceSettings, Problem> {
         let given = from.lines("given_settings")?;
-        Ok(ServiceSettings { read: from.text("settings")?, given, help: from.line("settings_help")? })
+        let are_public = from.boolean("public_settings")?.unwrap_or(false);
+        Ok(ServiceSettings { are_public, read: from.text("settings")?, given, help: from.line("settings_help")? })
     }
 }

@@ -3,27 +3,35 @@
 use crate::catalogue::NodeEntry;
 use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget, ParkedSession};
 use crate::plan::NodePlan;
-use crate::plan::undo::{JournalRun, TextRequest, UndoPlan};
-use crate::run::HostRunner;
+use crate::plan::undo::{
+    JournalListing, JournalRun, MarkerReason, NewestRun, NodeDecision, RunChoice, RunMarker, TextRequest, UndoPlan,
+};
 use crate::run::command::command_plan::SessionPlan;
 use crate::run::for_each_node::NodeResult;
-use crate::run::node::journal::read_runs::{list_runs, plan_run, read_journal};
+use crate::run::node::journal::read_runs::{plan_run, read_journal, read_listing};
 use crate::run::node::lock;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::planned_node::PlannedUndo;
-use std::sync::Arc;
+use crate::run::{HostRunner, NodeOutcome, PlannedRun};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::{Problem, Problems};
 
 /// The run that an undo takes back.
 #[derive(Clone, Debug, Default)]
 pub struct UndoChoice {
-    /// Its id, or the beginning of its id. `None`: the newest run of each node.
+    /// Its id, or the beginning of its id. `None`: the newest run.
     pub run: Option<String>,
     /// For a merged run, the ids of its shards: the journals know only these.
     pub shards: Vec<String>,
     /// True if changes after the run are overwritten.
     pub force: bool,
+    /// True if the runs are to be deleted. That includes damaged runs, and the runs under earlier names of the machine.
+    pub forgets: bool,
 }
+
+/// The end of each node's journal. It is also needed of a node whose undo cannot be planned.
+pub(crate) type NewestRuns = Arc<Mutex<BTreeMap<String, NewestRun>>>;
 
 /// The runs that one node can undo, the newest first, each with its plan.
 pub type NodeJournal = NodeResult<(ParkedSession, Vec<UndoPlan>)>;
@@ -42,20 +50,44 @@ impl UndoChoice {
 ///
 /// # Errors
 /// The journal cannot be read, or something has changed after the run.
-async fn plan_undo(session: &mut NodeSession, choice: &UndoChoice) -> Result<Option<UndoPlan>, Problem> {
-    let runs = list_runs(session).await?;
+async fn plan_undo(
+    session: &mut NodeSession,
+    choice: &UndoChoice,
+    newest_runs: &NewestRuns,
+) -> Result<Option<UndoPlan>, Problem> {
+    let JournalListing { runs, mut markers, .. } = read_listing(session).await?;
     // An id is also the beginning of the ids of later runs in the same second.
     let is_exact = |run: &JournalRun| choice.run.as_ref() == Some(&run.id);
     let has_exact = runs.iter().any(is_exact);
+
+    let mut found = None;
     for run in runs.iter().filter(|run| if has_exact { is_exact(run) } else { choice.includes(run) }) {
         let plan = plan_run(session, run).await?;
-        if !plan.has_changes {
-            continue;
+        if plan.has_changes {
+            found = Some(plan);
+            break;
         }
-        let later = runs.first().filter(|newest| choice.run.is_some() && *newest != run);
-        return plan.explain_conflicts(session.node(), later).filter(|_| !choice.force).map_or(Ok(Some(plan)), Err);
+        markers.push(RunMarker {
+            number: run.number,
+            reason: MarkerReason::Reverted,
+            started: run.started,
+            id: run.id.clone(),
+        });
     }
-    Ok(None)
+
+    let undoable = found.as_ref().map(|plan| plan.summary.run.clone());
+    markers.retain(|marker| undoable.as_ref().is_none_or(|run| marker.number > run.number));
+    markers.sort_by_key(|marker| std::cmp::Reverse(marker.number));
+    let node = session.node();
+    newest_runs
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .insert(node.to_owned(), NewestRun { undoable, later: markers });
+
+    let Some(plan) = found else { return Ok(None) };
+    let later = runs.first().filter(|newest| choice.run.is_some() && **newest != plan.summary.run);
+    let conflicts = || plan.explain_conflicts(node, later).filter(|_| !choice.force);
+    plan.explain_damage(node).or_else(conflicts).map_or(Ok(Some(plan)), Err)
 }
 
 /// Adds the diffs of the files that hold no secrets.
@@ -94,9 +126,13 @@ fn split_undo(node: &str, undo: UndoPlan, force: bool) -> (NodePlan, PlannedUndo
     )
 }
 
-async fn plan_node(mut node: PlannedNode, choice: UndoChoice) -> Result<(PlannedNode, NodePlan), Problem> {
+async fn plan_node(
+    mut node: PlannedNode,
+    choice: UndoChoice,
+    newest_runs: NewestRuns,
+) -> Result<(PlannedNode, NodePlan), Problem> {
     let planned = async {
-        let Some(mut undo) = plan_undo(&mut node.session, &choice).await? else { return Ok(None) };
+        let Some(mut undo) = plan_undo(&mut node.session, &choice, &newest_runs).await? else { return Ok(None) };
         add_diffs(&mut node.session, &mut undo).await?;
         Ok(Some(split_undo(&node.node, undo, choice.force)))
     };
@@ -115,9 +151,24 @@ async fn plan_all_runs(
     choice: &UndoChoice,
 ) -> Result<Vec<UndoPlan>, Problem> {
     runner.wait_for_earlier_run(session).await?;
+    let JournalListing { mut runs, other_runs, damaged, .. } = read_listing(session).await?;
+    if choice.forgets {
+        runs.extend(other_runs.into_iter().filter(|run| !runner.context.workspace.has_node(&run.node)));
+        let name_unknown = |number| JournalRun {
+            number,
+            node: session.node().to_owned(),
+            id: "unknown".to_owned(),
+            ..JournalRun::default()
+        };
+        runs.extend(damaged.into_iter().map(name_unknown));
+    }
+
     let mut plans = Vec::new();
-    for run in list_runs(session).await?.iter().filter(|run| choice.includes(run)) {
-        plans.push(plan_run(session, run).await?);
+    for run in runs.iter().filter(|run| choice.includes(run)) {
+        plans.push(match plan_run(session, run).await {
+            Err(_) if choice.forgets => UndoPlan::for_damaged_run(run, vec!["log".to_owned()]),
+            planned => planned?,
+        });
     }
     Ok(plans)
 }
@@ -129,9 +180,38 @@ impl HostRunner {
         targets: Vec<NodeTarget>,
         entries: &Arc<[NodeEntry]>,
         choice: &UndoChoice,
+        newest_runs: &NewestRuns,
     ) -> Vec<NodeResult<SessionPlan>> {
-        let choice = choice.clone();
-        self.plan_sessions(targets, entries, move |node| plan_node(node, choice.clone())).await
+        let (choice, newest_runs) = (choice.clone(), newest_runs.clone());
+        self.plan_sessions(targets, entries, move |node| plan_node(node, choice.clone(), newest_runs.clone())).await
+    }
+
+    /// For an undo without the id of a run: drops the plans that would take back another run than the user means. Returns the warnings.
+    pub(crate) async fn keep_meant_run(&self, planned_run: &mut PlannedRun, newest_runs: &NewestRuns) -> Problems {
+        let newest_runs = std::mem::take(&mut *newest_runs.lock().unwrap_or_else(PoisonError::into_inner));
+        let unread: Vec<&str> = planned_run
+            .nodes
+            .iter()
+            .map(|(node, _)| node.as_str())
+            .filter(|node| !newest_runs.contains_key(*node))
+            .collect();
+        let mut choice = RunChoice::decide(&newest_runs, &unread, self.context.workspace.edition());
+
+        for ((node, waiting), plan) in planned_run.nodes.iter_mut().zip(&mut planned_run.plan.nodes) {
+            let mut outcome = match choice.exceptions.remove(node) {
+                Some(NodeDecision::LeaveAlone) => NodeOutcome::Nothing,
+                Some(NodeDecision::Refuse(problem)) => NodeOutcome::failed(0, 0, vec![*problem]),
+                None => continue,
+            };
+            outcome.complete_advice(&self.options.original);
+
+            let problems = outcome.problems().into_iter().cloned().collect();
+            *plan = NodePlan { node: node.clone(), problems, ..NodePlan::default() };
+            if let Ok(planned) = std::mem::replace(waiting, Err(outcome)) {
+                planned.close().await;
+            }
+        }
+        choice.warnings
     }
 
     /// Reads the chosen runs of each node.

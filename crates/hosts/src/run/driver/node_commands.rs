@@ -5,7 +5,7 @@ use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeSelection};
 use crate::node::NodeTarget;
 use crate::plan::{Plan, Rollout, RolloutLimits};
 use crate::run::command::command_plan::SessionPlan;
-use crate::run::command::undo_nodes::{NodeJournal, UndoChoice};
+use crate::run::command::undo_nodes::{NewestRuns, NodeJournal, UndoChoice};
 use crate::run::for_each_node::NodeResult;
 use crate::run::{self, CommandReply, CommandSteps, HostRunner, LockStatus, PlannedRun, RemoteCommand};
 use std::sync::Arc;
@@ -71,14 +71,18 @@ impl HostDriver {
         limits: &RolloutLimits,
         has_hooks: bool,
     ) -> Result<PlannedRun> {
-        let mut planned_run = self.plan_targets(selected, limits, has_hooks, async |runner, targets, entries| {
-            runner.plan_command(targets, entries, steps).await
-        })?;
+        let mut planned_run = self.plan_targets(
+            selected,
+            limits,
+            has_hooks,
+            |_| (),
+            async |runner, targets, entries| runner.plan_command(targets, entries, steps).await,
+        )?;
         planned_run.warn_of_shared_machines();
         Ok(planned_run)
     }
 
-    /// Plans the undo of a run from the journals of the nodes.
+    /// Plans the undo of a run from the journals of the nodes. Also returns the warnings about the choice of that run.
     ///
     /// # Errors
     /// As [`HostDriver::plan_command`].
@@ -87,10 +91,19 @@ impl HostDriver {
         selected: SelectedTargets,
         choice: &UndoChoice,
         limits: &RolloutLimits,
-    ) -> Result<PlannedRun> {
-        self.plan_targets(selected, limits, true, async |runner, targets, entries| {
-            runner.plan_undos(targets, entries, choice).await
-        })
+    ) -> Result<(PlannedRun, Problems)> {
+        let newest_runs = NewestRuns::default();
+        let mut warnings = Problems::new();
+
+        let narrow = |planned_run: &mut PlannedRun| {
+            if choice.run.is_none() {
+                warnings = self.with_runner(async |runner| runner.keep_meant_run(planned_run, &newest_runs).await);
+            }
+        };
+        let planned_run = self.plan_targets(selected, limits, true, narrow, async |runner, targets, entries| {
+            runner.plan_undos(targets, entries, choice, &newest_runs).await
+        })?;
+        Ok((planned_run, warnings))
     }
 
     /// Reads the chosen runs from the journals of the nodes.
@@ -127,6 +140,7 @@ impl HostDriver {
         selected: SelectedTargets,
         limits: &RolloutLimits,
         has_hooks: bool,
+        narrow: impl FnOnce(&mut PlannedRun),
         plan: impl AsyncFn(&HostRunner, Vec<NodeTarget>, &Arc<[NodeEntry]>) -> Vec<NodeResult<SessionPlan>>,
     ) -> Result<PlannedRun> {
         let entries: Arc<[NodeEntry]> = selected.catalogue.entries.into();
@@ -144,6 +158,8 @@ impl HostDriver {
             planned_run.add(node, answer.map_err(Into::into).and_then(|planned| planned.map_err(Into::into)));
         }
         planned_run.add_unreached_nodes(selected.broken);
+        narrow(&mut planned_run);
+
         planned_run.plan.rollout = build_rollout(&planned_run.plan)?;
         planned_run.tolerate_unreachable(limits.max_unreachable, planned_run.nodes.len(), 0);
         Ok(planned_run)

@@ -61,6 +61,9 @@ async fn recheck_undo(plan: &NodePlan, planned_node: &mut PlannedNode) -> Result
     }
 
     let now = read_runs::plan_run(session, run).await?;
+    if let Some(problem) = now.explain_damage(&plan.node) {
+        return Err(problem);
+    }
     if !*force && let Some(problem) = now.explain_conflicts(&plan.node, None) {
         return Err(problem);
     }

@@ -21,6 +21,7 @@ mod live_node;
 pub(crate) mod lock;
 mod lock_and_recheck;
 pub(crate) mod perform;
+mod private_text;
 mod report;
 mod restore;
 mod run_state;
@@ -29,8 +30,8 @@ mod scope;
 mod tests;
 mod verdict;
 
-use crate::plan::NodePlan;
 use crate::plan::health::UnprovenRuns;
+use crate::plan::{NodePlan, OutputFilter, Takeover};
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::{HostRunEvent, HostRunner, NodeOutcome, RunMode};
 use live_node::LiveNode;
@@ -45,6 +46,9 @@ pub(crate) struct NodeRun<'a> {
     planned_node: &'a mut PlannedNode,
     index: PlanIndex<'a>,
     state: RunState<'a>,
+    output_filter: OutputFilter,
+    /// The takeovers without consent, each with the settings before the first operation.
+    watched_takeovers: Vec<Takeover>,
     /// The first line of its journal, once the node keeps one.
     journal_head: Option<String>,
     /// True for the automatic undo within another run. It saves every state, because it may be taken back itself.
@@ -105,6 +109,8 @@ async fn start_node<'a>(
     }
 
     let mut node_run = NodeRun::new(runner, plan, planned_node);
+    node_run.read_private_text().await?;
+    node_run.read_earlier_settings().await?;
     node_run.read_baseline().await?;
     Ok(LiveNode::new(node_run))
 }
@@ -128,6 +134,8 @@ impl<'a> NodeRun<'a> {
             index: PlanIndex::with_resources(plan, planned_node, runner.context.workspace.graph()),
             planned_node,
             state: RunState::new(plan, policy),
+            output_filter: private_text::build_filter(plan, runner.context.vault.mask()),
+            watched_takeovers: Vec::new(),
             journal_head: None,
             is_automatic_undo: false,
         }

@@ -100,7 +100,7 @@ fn decide_on_operations(state: &RunState<'_>) -> Verdict {
 
     // An undo that stopped here would leave services running with files that are gone.
     let waiting = state.ledger.list(OperationState::Waiting);
-    let dropped = &waiting - &list_independent_reloads(state);
+    let dropped = &waiting - &list_rest_after_failed_paths(state).unwrap_or_else(|| list_independent_reloads(state));
     if dropped.len() == waiting.len() {
         Verdict::Stop
     } else if dropped.is_empty() {
@@ -108,6 +108,22 @@ fn decide_on_operations(state: &RunState<'_>) -> Verdict {
     } else {
         Verdict::Drop(dropped)
     }
+}
+
+/// The operations with which an undo goes on if only paths could not be restored: all but the services that read these paths.
+fn list_rest_after_failed_paths(state: &RunState<'_>) -> Option<BTreeSet<usize>> {
+    let find_failed_paths = |finding: &Finding| {
+        let Finding::FailedOperation { operation, stage: FailureStage::Script, .. } = finding else { return None };
+        state.plan.find_operation(*operation).filter(|failed| failed.change.undo.has_only_paths())
+    };
+    let failed: Vec<&Operation> = state.findings.iter().map(find_failed_paths).collect::<Option<_>>()?;
+
+    let is_independent = |operation: &&Operation| {
+        let mut read = operation.change.service.iter().flat_map(|service| &service.reacts_to);
+        let shares_guard = operation.change.guards_access && failed.iter().any(|failed| failed.change.guards_access);
+        !shares_guard && !read.any(|id| failed.iter().any(|failed| failed.resources.contains(id)))
+    };
+    Some(state.plan.operations.iter().filter(is_independent).map(|operation| operation.id).collect())
 }
 
 /// The operations of a failed undo that only put restored files in force.

@@ -126,7 +126,7 @@ async fn plan_node(runner: &HostRunner, prepared: PreparedNode) -> Result<(Plann
                 crate::run::node::checks::next_boot::warn_of_untested_firewalls(&mut planned_node, &plan).await;
             plan.warnings.extend(untested);
             if !runner.options.only_reads_facts {
-                crate::run::read::read_takeovers::add_takeovers(&mut planned_node, &mut plan, &runner.options).await?;
+                crate::run::read::read_takeovers::add_takeovers(runner, &mut planned_node, &mut plan).await?;
             }
             crate::run::read::further_packages::add_further_packages(&mut planned_node.session, &mut plan).await;
             crate::run::node::journal::journal_upkeep::check_journal(runner, &mut planned_node, &mut plan).await;

@@ -103,7 +103,7 @@ impl PlannedRun {
     /// True if too many nodes have failed already, so that no batch will begin.
     pub fn is_stopped(&self) -> bool {
         let outcomes = self.nodes.iter().filter_map(|(_, node)| node.as_ref().err());
-        self.plan.rollout.is_stopped(outcomes.filter(|outcome| !outcome.is_tolerated()).count())
+        self.plan.rollout.is_stopped(outcomes.filter(|outcome| outcome.is_failure() && !outcome.is_tolerated()).count())
     }
 
     /// The nodes that were reached.

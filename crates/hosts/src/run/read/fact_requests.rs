@@ -6,7 +6,7 @@ use crate::plan::NodePlan;
 use crate::plan::health::UnprovenRuns;
 use crate::plan::secret_content;
 use crate::plan::{
-    CollectorKind, DesiredState, FactRequest, ModuleState, managed_list, trigger_list, undo::JournalRun,
+    CollectorKind, DesiredState, FactRequest, ModuleState, managed_list, trigger_list, undo::JournalListing,
 };
 use crate::run::HostRunner;
 use crate::run::layer_runner;
@@ -36,7 +36,7 @@ pub fn build_fact_requests(desired: &DesiredState) -> Vec<FactRequest> {
         .chain([
             trigger_list::request_triggers(),
             managed_list::request_managed_list(&desired.node),
-            JournalRun::request_listing(&desired.node),
+            JournalListing::request(&desired.node),
             UnprovenRuns::request(&desired.node),
         ])
         .collect()

@@ -2,24 +2,38 @@
 
 use super::planned_node::PlannedNode;
 use crate::node::{NodeFailure, NodeSession};
-use crate::plan::{Edition, NodePlan, SettingValues, Takeover};
-use crate::run::HostRunOptions;
+use crate::plan::{Edition, MissingPreview, NodePlan, SettingValues, SettingsPreview, Takeover};
+use crate::run::HostRunner;
 use std::time::Duration;
-use suil_base::core::shell;
+use suil_base::core::{Mask, shell};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
+const TITLE: &str = "reading the settings of a service";
+
 /// Adds the takeovers to a plan. In edition 1, each of them only gives a warning.
 pub(crate) async fn add_takeovers(
+    runner: &HostRunner,
     planned_node: &mut PlannedNode,
     plan: &mut NodePlan,
-    options: &HostRunOptions,
 ) -> Result<(), NodeFailure> {
+    let edition = planned_node.entry.edition();
+
     for mut takeover in planned_node.desired.find_takeovers(plan, &planned_node.facts) {
-        read_losses(&mut planned_node.session, &mut takeover, plan).await?;
+        let missing_preview =
+            read_losses(&mut planned_node.session, &mut takeover, plan, runner.context.vault.mask()).await?;
         takeover.has_consent =
-            options.taken_over.iter().any(|name| name.trim_end_matches(".service") == takeover.service);
-        if planned_node.entry.edition() == Edition::First && takeover.has_losses() {
+            runner.options.taken_over.iter().any(|name| name.trim_end_matches(".service") == takeover.service);
+
+        if let Some(reason) = missing_preview {
+            if takeover.has_losses() || edition >= Edition::Third && reason != MissingPreview::NoIsolation {
+                takeover.missing_preview = Some(reason);
+            } else if !takeover.has_consent {
+                plan.warnings.push(takeover.warn_of_missing_preview(&plan.node, reason));
+            }
+        }
+
+        if edition == Edition::First && takeover.has_losses() {
             plan.warnings.extend(takeover.needs_consent().then(|| takeover.warn(&plan.node)));
             takeover.waive();
         }
@@ -28,29 +42,66 @@ pub(crate) async fn add_takeovers(
     Ok(())
 }
 
-async fn read_losses(session: &mut NodeSession, takeover: &mut Takeover, plan: &NodePlan) -> Result<(), NodeFailure> {
-    takeover.before = read_settings(session, takeover.build_reading()).await?;
-    let preview = takeover.before.as_ref().and_then(|_| takeover.build_preview(plan));
-    match read_settings(session, preview).await? {
-        Some(after) => takeover.compare_settings(&after),
-        // Without a preview, the settings are still compared after the run.
-        None if !takeover.replaced_files.is_empty() => {
-            let script =
-                format!("list_handmade_files {}\n", shell::join(takeover.replaced_files.iter().map(String::as_str)));
-            let output = session.run("looking for files made by hand", &script, LIMIT).await?;
-            takeover.handmade_files = output.stdout.lines().map(str::to_owned).collect();
+async fn read_losses(
+    session: &mut NodeSession,
+    takeover: &mut Takeover,
+    plan: &NodePlan,
+    mask: &Mask,
+) -> Result<Option<MissingPreview>, NodeFailure> {
+    let mut missing_preview = None;
+    if let Some(preview) = takeover.build_preview(plan, mask) {
+        for diff in
+            takeover.list_operations(plan).into_iter().filter_map(|operation| operation.change.diff.text.as_ref())
+        {
+            takeover.public_words.add_diff(diff, mask);
         }
-        None => {}
+
+        missing_preview = compare_preview(session, takeover, &preview).await?;
+        if missing_preview.is_none() && preview.after.is_some() && !takeover.has_private_settings {
+            return Ok(None);
+        }
     }
-    Ok(())
+
+    let files = shell::join(takeover.replaced_files.iter().chain(&takeover.removed_files).map(String::as_str));
+    if !files.is_empty() {
+        let output =
+            session.run("looking for files made by hand", &format!("list_handmade_files {files}\n"), LIMIT).await?;
+        takeover.handmade_files = output.stdout.lines().map(str::to_owned).collect();
+    }
+    Ok(missing_preview)
 }
 
-/// Returns `None` if there is no script, or if it fails.
+async fn compare_preview(
+    session: &mut NodeSession,
+    takeover: &mut Takeover,
+    preview: &SettingsPreview,
+) -> Result<Option<MissingPreview>, NodeFailure> {
+    match session.run_isolated(TITLE, &preview.before).await? {
+        Some(output) if output.status == 0 => takeover.before = Some(SettingValues::parse_stable(&output.stdout)),
+        Some(_) => return Ok(Some(MissingPreview::FailsNow)),
+        None => return Ok(Some(MissingPreview::NoIsolation)),
+    }
+
+    for script in &preview.public_readings {
+        if let Some(output) = session.run_isolated(TITLE, script).await? {
+            takeover.public_words.add_text(&output.stdout);
+        }
+    }
+
+    let Some(script) = &preview.after else { return Ok(None) };
+    match session.run_isolated(TITLE, script).await? {
+        Some(output) if output.status == 0 => takeover.compare_settings(&SettingValues::parse(&output.stdout)),
+        _ => return Ok(Some(MissingPreview::FailsWithPlan)),
+    }
+    Ok(None)
+}
+
+/// Runs the script on the node itself, which only an apply may do. Returns `None` if there is no script, or if it fails.
 pub(crate) async fn read_settings(
     session: &mut NodeSession,
     script: Option<String>,
 ) -> Result<Option<SettingValues>, NodeFailure> {
     let Some(script) = script else { return Ok(None) };
-    let output = session.run("reading the settings of a service", &script, LIMIT).await?;
-    Ok((output.status == 0).then(|| SettingValues::parse(&output.stdout)))
+    let output = session.run(TITLE, &script, LIMIT).await?;
+    Ok((output.status == 0).then(|| SettingValues::parse_stable(&output.stdout)))
 }

@@ -30,14 +30,15 @@ impl NodeRun<'_> {
         problems
     }
 
-    /// Checks the node after the last operation of an undo, by planning it again. Then the run leaves the journal.
+    /// Compares the node with its saved state after the last operation of an undo. Then the run leaves the journal.
     async fn finish_undo(&mut self) -> Result<(), Problem> {
         let Some(PlannedUndo { run, last_script, .. }) = &self.planned_node.undo else { return Ok(()) };
         let node = &self.plan.node;
         let session = &mut self.planned_node.session;
 
         if !self.plan.operations.is_empty()
-            && let Some(problem) = read_runs::plan_run(session, run).await?.explain_remaining(self.plan)
+            && let Some(undo) = &self.plan.undo
+            && let Some(problem) = undo.explain_differences(node, &read_runs::read_report(session, run).await?)
         {
             return Err(problem.advise(Advice::for_node(node).repeat_after("run ").text(" to continue")));
         }
@@ -66,12 +67,12 @@ impl NodeRun<'_> {
             }
         }
 
-        let NodeRun { runner, plan, planned_node, .. } = self;
+        let NodeRun { runner, plan, planned_node, output_filter, .. } = self;
         let remaining = planned_node.desired.plan_again(&planned_node.facts, plan);
         let services = match ServiceReports::build_script(&remaining, began.elapsed().as_secs() + 1) {
             Some(script) => {
                 match planned_node.session.run("checking why services are not running", &script, REPORT_LIMIT).await {
-                    Ok(outcome) => ServiceReports::parse(&outcome.stdout),
+                    Ok(outcome) => ServiceReports::parse(&outcome.stdout, output_filter),
                     Err(failure) => return vec![*failure.problem],
                 }
             }

@@ -5,8 +5,8 @@ use crate::plan::health::{
     CheckOrigin, HealthCheck, HealthChecks, HealthLoss, HealthReading, LossSubject, LossWeight, UnprovenRuns,
     list_numbers,
 };
-use crate::plan::undo::JournalRun;
-use crate::plan::{DesiredState, ModuleFilter};
+use crate::plan::undo::JournalListing;
+use crate::plan::{DesiredState, ModuleFilter, Takeover};
 use crate::run::HostRunner;
 use crate::run::node::{NodeRun, report};
 use crate::run::read::read_takeovers::read_settings;
@@ -43,7 +43,7 @@ impl NodeRun<'_> {
     pub(crate) async fn read_baseline(&mut self) -> Result<(), Problem> {
         let node = &self.plan.node;
         if self.plan.undo.is_some() {
-            let requests = [JournalRun::request_listing(node), UnprovenRuns::request(node)];
+            let requests = [JournalListing::request(node), UnprovenRuns::request(node)];
             self.planned_node.facts = self.planned_node.session.read_facts(&requests, &[]).await?.facts;
         }
         self.state.inherited =
@@ -117,7 +117,8 @@ impl NodeRun<'_> {
 
     async fn ask_health(&mut self, script: &str) -> Result<String, Problem> {
         let limit = self.runner.options.operation_limit;
-        Ok(self.planned_node.session.run("reading the health checks", script, limit).await?.stdout)
+        let output = self.planned_node.session.run("reading the health checks", script, limit).await?;
+        Ok(HealthChecks::filter_messages(&output.stdout, &self.output_filter))
     }
 
     pub(crate) async fn read_health(&mut self) -> Result<HealthReading, Problem> {
@@ -154,14 +155,22 @@ impl NodeRun<'_> {
             })
     }
 
+    /// The reading of the plan was isolated, so it may lack settings that only the running program knows.
+    pub(crate) async fn read_earlier_settings(&mut self) -> Result<(), Problem> {
+        for planned in self.plan.takeovers.iter().filter(|takeover| !takeover.has_consent) {
+            let before = read_settings(&mut self.planned_node.session, planned.build_double_reading()).await?;
+            if before.is_some() {
+                self.watched_takeovers.push(Takeover { before, ..planned.clone() });
+            }
+        }
+        Ok(())
+    }
+
     /// Finds the changes of a takeover that its preview could not show.
     pub(crate) async fn compare_settings(&mut self) -> Result<Vec<HealthLoss>, Problem> {
         let mut losses = Vec::new();
 
-        for planned in &self.plan.takeovers {
-            if planned.has_consent || planned.before.is_none() {
-                continue;
-            }
+        for planned in &self.watched_takeovers {
             let Some(settings) = read_settings(&mut self.planned_node.session, planned.build_reading()).await? else {
                 continue;
             };

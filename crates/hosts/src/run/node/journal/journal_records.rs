@@ -2,7 +2,7 @@
 //! `collector/undo/journal.sh` describes the records.
 
 use crate::plan::trigger_list::escape_word;
-use crate::plan::undo::JournalRun;
+use crate::plan::undo::{JournalListing, JournalRun};
 use crate::plan::{
     FailedChange, FileContent, FileCopy, FoundFile, NodePlan, NodeState, Operation, ScriptTurn, UndoLimit,
     secret_content,
@@ -43,21 +43,7 @@ impl NodeRun<'_> {
             return;
         }
         let is_continued = self.journal_head.is_some();
-        let (node, session) = (escape_word(&self.planned_node.node), &self.planned_node.session);
-        let mut script = format!("journal_open {}", shell::quote(&node));
-        if let Some(limits) = session.target().undo.filter(|_| self.keeps_journal()) {
-            let purpose = self.runner.context.vault.mask().apply(&self.runner.options.purpose);
-            let run = JournalRun {
-                id: self.runner.run_id.to_string(),
-                started: clock::now().timestamp(),
-                purpose,
-                ..Default::default()
-            };
-            let head =
-                self.journal_head.get_or_insert_with(|| run.format_head(&self.planned_node.node, session.name()));
-            let oldest = limits.find_oldest(run.started);
-            script += &format!(" {} {} {} {oldest}", shell::quote(head), estimate_room(self.plan), limits.runs);
-        }
+        let mut script = self.build_opening_script();
 
         if let Some(unproven) = self.state.describe_unproven_start() {
             script += &format!("\n{}", unproven.to_script(&self.plan.node));
@@ -74,6 +60,42 @@ impl NodeRun<'_> {
         }
         script += &format!("\njournal_write {}", shell::quote(&records));
         self.planned_node.session.open_journal(&script, is_continued).await;
+    }
+
+    /// A run that changes the node gets either a journal or a marker.
+    fn build_opening_script(&mut self) -> String {
+        let (node, session) = (&self.planned_node.node, &self.planned_node.session);
+        let opening = format!("journal_open {}", shell::quote(&escape_word(node)));
+        if self.runner.options.mode == RunMode::Undo {
+            return opening;
+        }
+
+        let now = clock::now().timestamp();
+        let limits = session.target().undo.filter(|_| self.keeps_journal());
+        let run = JournalRun {
+            node: node.clone(),
+            id: self.runner.run_id.to_string(),
+            started: now,
+            purpose: self.runner.context.vault.mask().apply(&self.runner.options.purpose),
+            time_limit: limits.map(|limits| now - limits.find_oldest(now)),
+            ..JournalRun::default()
+        };
+        let opening = format!("journal_marker={}\n{opening}", shell::quote(&run.format_marker()));
+
+        match limits {
+            Some(limits) => {
+                let head = shell::quote(self.journal_head.get_or_insert_with(|| run.format_head(session.name())));
+                format!(
+                    "{opening} {head} {} {} {} {now}",
+                    estimate_room(self.plan),
+                    limits.runs,
+                    limits.find_oldest(now)
+                )
+            }
+            None if self.runner.options.mode == RunMode::Command => format!("{opening}\njournal_mark script"),
+            None if JournalListing::read(node, &self.planned_node.facts).runs.is_empty() => opening,
+            None => format!("{opening}\njournal_mark unkept"),
+        }
     }
 
     /// The records about the service and the trigger of an operation. An undo needs them even if the operation never begins.
@@ -130,7 +152,11 @@ impl NodeRun<'_> {
                 ScriptTurn::Late => "late",
                 ScriptTurn::OnlyInUndo => "undo",
             };
-            let title = mask.apply(&script.title.clone().unwrap_or_else(|| format!("undo `{}`", change.title)));
+            let title = mask.apply(&match &script.title {
+                Some(title) => title.clone(),
+                None if change.undo.runs_again => format!("{} again", change.title),
+                None => format!("undo `{}`", change.title),
+            });
             before += &format!(
                 "journal_script {turn} {}\njournal_make_folder\n",
                 shell::join([title.as_str(), &script.code])
@@ -153,7 +179,12 @@ impl NodeRun<'_> {
         let (change, id, mask) = (&operation.change, operation.id, self.runner.context.vault.mask());
         let is_shown = change.diff.text.as_ref().is_some_and(|text| !secret_content::has_secret(text, mask))
             && change.action.uploads.iter().all(|upload| matches!(upload.content, FileContent::Bytes(_)));
-        let flags = [change.guards_access.then_some("access"), is_shown.then_some("shown")];
+        let flags = [
+            change.guards_access.then_some("access"),
+            is_shown.then_some("shown"),
+            operation.is_of_tree.then_some("tree"),
+            change.undo.runs_again.then_some("again"),
+        ];
         let flags = Vec::from_iter(flags.into_iter().flatten()).join(",");
         let readers = Vec::from_iter(self.index.list_readers(operation).iter().map(usize::to_string)).join(",");
         let resource = operation.resources.first().map(|id| mask.apply(id.as_str())).unwrap_or_default();
@@ -191,6 +222,11 @@ fn build_saving_script(state: &NodeState) -> String {
         NodeState::File(path, FileCopy::Unknown) => vec!["journal_save_file", path, "unknown"],
         NodeState::File(path, FileCopy::Private) => vec!["journal_save_file", path, "private"],
         NodeState::Entry(path) => vec!["journal_save_entry", path, "unknown"],
+        NodeState::Entries(folder, names) => {
+            let names: String = names.iter().map(|name| format!(" ./{}", shell::quote(name))).collect();
+            return format!("journal_save_entries {}{names}\n", shell::quote(folder));
+        }
+        NodeState::Version(package) => vec!["journal_save_state", NodeState::VERSION, package],
         NodeState::Access(path) => vec!["journal_save_access", path],
         NodeState::OtherOwners(path) => vec!["journal_save_other_owners", path],
         NodeState::Tree(path) => vec!["journal_save_tree", path],

@@ -4,7 +4,7 @@ use super::journal_records::estimate_room;
 use crate::plan::health::UnprovenRuns;
 use crate::plan::managed_list::{ManagedList, ManagedListUpdate};
 use crate::plan::trigger_list::escape_word;
-use crate::plan::{NodePlan, undo::JournalRun};
+use crate::plan::{NodePlan, undo::JournalListing};
 use crate::run::HostRunner;
 use crate::run::node::NodeRun;
 use crate::run::node::lock;
@@ -20,7 +20,7 @@ fn warn_of_full_disk(node: &str) -> Problem {
 /// Marks a plan that the node will not record or that follows an unproven run, and warns of a run that was cut off.
 pub(crate) async fn check_journal(runner: &HostRunner, planned_node: &mut PlannedNode, plan: &mut NodePlan) {
     let PlannedNode { node, session, facts, .. } = planned_node;
-    let runs = JournalRun::read_listing(node, facts);
+    let runs = JournalListing::read(node, facts).runs;
     if let Some(run) = runs.first().filter(|run| !run.is_sealed && session.changed_by().is_none()) {
         let warning = Problem::warning(format!("node `{node}`: run {} was interrupted", run.id));
         let advice =
@@ -58,11 +58,15 @@ pub(crate) async fn check_journal(runner: &HostRunner, planned_node: &mut Planne
 /// The script that removes the runs beyond the limits, if the journal has any.
 pub(crate) fn build_trim_script(planned_node: &PlannedNode) -> Option<String> {
     let PlannedNode { node, session, facts, .. } = planned_node;
-    let limits = session.target().undo.map(|limits| (limits.runs, limits.find_oldest(clock::now().timestamp())));
+    let now = clock::now().timestamp();
+    let limits = session.target().undo.map(|limits| (limits.runs, limits.find_oldest(now)));
     let (most, oldest) = limits.unwrap_or_default();
-    let runs = JournalRun::read_listing(node, facts);
-    let is_within = runs.len() <= most && runs.iter().all(|run| run.started >= oldest);
-    (!is_within).then(|| format!("journal_trim {} {most} {oldest}\n", shell::quote(&escape_word(node))))
+
+    let JournalListing { runs, other_runs, .. } = JournalListing::read(node, facts);
+    let is_within = runs.len() <= most
+        && runs.iter().all(|run| run.started >= oldest)
+        && other_runs.iter().all(|run| run.started >= run.time_limit.map_or(oldest, |limit| now.saturating_sub(limit)));
+    (!is_within).then(|| format!("journal_trim {} {most} {oldest} {now}\n", shell::quote(&escape_word(node))))
 }
 
 impl NodeRun<'_> {

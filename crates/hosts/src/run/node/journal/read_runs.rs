@@ -1,7 +1,7 @@
 //! Reads the runs in the journal of a node.
 
 use crate::node::NodeSession;
-use crate::plan::undo::{JOURNAL_VERSION, JournalReport, JournalRun, UndoPlan};
+use crate::plan::undo::{JOURNAL_VERSION, JournalListing, JournalReport, JournalRun, UndoPlan};
 use std::time::Duration;
 use suil_base::core::Problem;
 
@@ -12,9 +12,13 @@ pub(crate) async fn read_journal(session: &mut NodeSession, script: &str) -> Res
     session.read_journal(script, READING).await.map_err(|failure| *failure.problem)
 }
 
+pub(crate) async fn read_listing(session: &mut NodeSession) -> Result<JournalListing, Problem> {
+    let text = read_journal(session, JournalListing::SCRIPT).await?;
+    Ok(JournalListing::parse(session.node(), &text))
+}
+
 pub(crate) async fn list_runs(session: &mut NodeSession) -> Result<Vec<JournalRun>, Problem> {
-    let script = JournalRun::build_listing_script(session.node());
-    Ok(JournalRun::parse_listing(&read_journal(session, &script).await?))
+    Ok(read_listing(session).await?.runs)
 }
 
 pub(crate) async fn read_report(session: &mut NodeSession, run: &JournalRun) -> Result<JournalReport, Problem> {
@@ -26,7 +30,7 @@ pub(crate) async fn read_report(session: &mut NodeSession, run: &JournalRun) -> 
         return Err(Problem::new(what).help("use the newer suil that wrote it"));
     }
 
-    let text = read_journal(session, &JournalReport::build_script(&run.number)).await?;
+    let text = read_journal(session, &JournalReport::build_script(run.number)).await?;
     Ok(JournalReport::parse(&text))
 }
 

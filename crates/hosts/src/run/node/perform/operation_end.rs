@@ -4,7 +4,8 @@ use super::full_file_system::add_full_file_system;
 use super::node_progress::NodeProgress;
 use super::service_scripts;
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{CommandGuard, FailedChange, Operation};
+use crate::plan::{CommandGuard, FailedChange, Operation, OperationVerb};
+use crate::run::RunMode;
 use crate::run::node::checks::access;
 use crate::run::node::finding::{FailureStage, Finding};
 use crate::run::node::ledger::OperationState;
@@ -131,12 +132,22 @@ impl<'a> NodeRun<'a> {
         Finding::FailedOperation { operation: operation.id, stage, problem }
     }
 
-    /// A program that checks a file may quote lines of it.
+    /// A program may quote the files that it has read. The output of `suil run` is what the user has asked for.
     fn redact(&self, operation: &Operation, mut output: ScriptOutput) -> ScriptOutput {
-        if !operation.change.action.uploads.is_empty() {
-            for text in [&mut output.stdout, &mut output.stderr].into_iter().filter(|text| !text.is_empty()) {
-                *text = operation.change.diff.redact_output(text, self.runner.context.vault.mask());
+        let change = &operation.change;
+        if self.runner.options.mode == RunMode::Command {
+            return output;
+        }
+
+        for text in [&mut output.stdout, &mut output.stderr].into_iter().filter(|text| !text.is_empty()) {
+            if !change.action.uploads.is_empty() {
+                *text = change.diff.redact_output(text, self.runner.context.vault.mask());
             }
+            *text = if change.service.is_some() || change.verb == OperationVerb::Run {
+                self.output_filter.filter_program_output(text)
+            } else {
+                self.output_filter.filter_message(text)
+            };
         }
         output
     }
@@ -146,7 +157,7 @@ impl<'a> NodeRun<'a> {
         let OperationEnd { operation, seconds, .. } = end;
         let node = &self.plan.node;
 
-        let mut output = std::mem::take(&mut end.earlier_output);
+        let mut output = self.output_filter.filter_program_output(&end.earlier_output);
         end.result = end.result.map(|printed| self.redact(operation, printed));
         if let Ok(printed) = &end.result {
             self.runner.observer.event(&HostRunEvent::Printed { node, operation, output: printed });

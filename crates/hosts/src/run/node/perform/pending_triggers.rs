@@ -3,7 +3,7 @@
 
 use crate::node::NodeFailureReason;
 use crate::plan::{
-    Facts, NodePlan, Operation, ResourceId, TriggerAction,
+    Facts, NodePlan, Operation, ResourceId, TriggerAction, UndoLimit,
     trigger_list::{self, PendingTrigger, TriggerListUpdate, TriggersByModule},
 };
 use crate::run::node::NodeRun;
@@ -196,6 +196,21 @@ impl PendingTriggers {
                 update.complete(&module, &id);
             }
         }
+
+        // A command without `undo` has made its result from a change that is gone now.
+        for cause in undone.iter().filter_map(|id| node_run.plan.find_operation(*id)) {
+            for command in node_run.index.list_reactions(cause) {
+                if node_run.state.ledger.has_begun(command.id)
+                    && matches!(command.change.undo.limit, Some(UndoLimit::Part(_)))
+                {
+                    let trigger =
+                        PendingTrigger::after_undo(&cause.change.title).masked(node_run.runner.context.vault.mask());
+                    update.add(&command.module, &command.resource(), &trigger);
+                    self.debts.entry(command.module.clone()).or_default().insert(command.resource(), trigger);
+                }
+            }
+        }
+
         if !update.is_empty() {
             // If this fails, the next run reloads a service unnecessarily.
             let title = "removing the triggers of undone changes";

@@ -68,6 +68,10 @@ impl NodeRun<'_> {
             Err(problem) => return UndoResult { problems: vec![problem], ..UndoResult::default() },
         };
 
+        if undo.restores_older_private_text() {
+            self.output_filter.withhold_all();
+        }
+
         let (ledger, mut problems) = self.perform_undo(&undo.plan).await;
         let performed = &ledger.list(OperationState::Done) - &ledger.list_undone();
         let failed = undo.list_failed_steps(|id| performed.contains(&id));
@@ -97,7 +101,7 @@ impl NodeRun<'_> {
     async fn find_remaining(&mut self, undo: &PartialUndo) -> Option<Problem> {
         let session = &mut self.planned_node.session;
         match read_runs::read_report(session, undo.find_oldest_run()?).await {
-            Ok(report) => undo.explain_remaining(&report, session.user()),
+            Ok(report) => undo.explain_differences(&report),
             Err(problem) => Some(problem),
         }
     }
@@ -144,8 +148,12 @@ impl NodeRun<'_> {
 
         self.planned_node.session.leave_journal().await;
         let data = self.planned_node.take_data();
-        let mut node =
-            LiveNode::new(NodeRun { is_automatic_undo: true, ..NodeRun::new(&runner, plan, self.planned_node) });
+        let output_filter = self.output_filter.clone();
+        let mut node = LiveNode::new(NodeRun {
+            is_automatic_undo: true,
+            output_filter,
+            ..NodeRun::new(&runner, plan, self.planned_node)
+        });
         course::perform_plan(&mut node).await;
         let state = node.into_state();
 

@@ -16,10 +16,6 @@ use suil_base::core::shell;
 /// The time that links and daemons get after the access is restored.
 const RECOVERY: Duration = Duration::from_secs(30);
 
-fn describe_failure(output: &ScriptOutput) -> String {
-    output.stderr.trim().lines().last().unwrap_or("it printed nothing").to_owned()
-}
-
 /// Reads the output of `journal_roll_back`.
 fn has_restored_files(output: &ScriptOutput) -> bool {
     output.stdout.lines().any(|line| line == "restored")
@@ -46,6 +42,10 @@ impl NodeRun<'_> {
         }
     }
 
+    fn describe_failure(&self, output: &ScriptOutput) -> String {
+        self.output_filter.filter_program_output(output.stderr.trim().lines().last().unwrap_or("it printed nothing"))
+    }
+
     async fn run_restore(&mut self, title: &str, script: &str) -> RestoreEnd {
         if script.is_empty() {
             return RestoreEnd::Restored;
@@ -55,7 +55,7 @@ impl NodeRun<'_> {
         match self.planned_node.session.run(title, script, self.runner.options.operation_limit).await {
             // A redo may return to a service that does not start.
             Ok(output) if output.status == 0 || has_restored_files(&output) => RestoreEnd::Restored,
-            Ok(output) => RestoreEnd::Failed(describe_failure(&output)),
+            Ok(output) => RestoreEnd::Failed(self.describe_failure(&output)),
             Err(failure) => RestoreEnd::Failed(failure.problem.what),
         }
     }
@@ -90,8 +90,8 @@ impl NodeRun<'_> {
                 };
                 RestoreEnd::ServicesRestored { restarted: list_units("told "), stopped: list_units("stopped ") }
             }
-            Ok(output) if has_restored_files(&output) => RestoreEnd::OnlyFilesRestored(describe_failure(&output)),
-            Ok(output) => RestoreEnd::Failed(describe_failure(&output)),
+            Ok(output) if has_restored_files(&output) => RestoreEnd::OnlyFilesRestored(self.describe_failure(&output)),
+            Ok(output) => RestoreEnd::Failed(self.describe_failure(&output)),
             Err(failure) => RestoreEnd::Failed(failure.problem.what),
         }
     }
@@ -107,7 +107,7 @@ impl NodeRun<'_> {
         match access::retry_access_proof(self.planned_node, RECOVERY).await {
             Err(failure) => RestoreEnd::NoLogin(failure),
             Ok(()) if output.status == 0 => RestoreEnd::Restored,
-            Ok(()) => RestoreEnd::Failed(describe_failure(&output)),
+            Ok(()) => RestoreEnd::Failed(self.describe_failure(&output)),
         }
     }
 

@@ -2,7 +2,9 @@
 
 use std::borrow::Cow;
 use suil_base::core::mask::mask_url_passwords;
-use suil_base::core::secret_names::{ends_with_secret_name, is_switch_or_empty, split_at_assignments};
+use suil_base::core::secret_names::{
+    ends_with_credential_name, ends_with_secret_name, is_switch_or_empty, split_at_assignments,
+};
 
 /// Folders with files that contain secrets: the paths of such files may be shown.
 const FOLDERS: &[&str] = &["/etc/", "/var/", "/run/", "/usr/", "/opt/", "/srv/", "/home/", "/root/", "/proc/"];
@@ -26,9 +28,35 @@ pub fn split_named_secret(text: &str) -> Option<(&str, &str)> {
     named.map(|(_, value)| text.split_at(text.len() - value.len())).find(|(name, value)| is_secret(name, value))
 }
 
+/// The same for a name at any place of the line, as in `stats auth admin:PASSWORD`.
+fn split_credential(text: &str) -> Option<(&str, &str)> {
+    let is_comment = text.trim_start().starts_with(['#', ';']);
+    let spaced = text
+        .match_indices([' ', '\t'])
+        .map(|(at, _)| text.split_at(at))
+        .map(|(name, value)| (name, value.trim_start()));
+    let spaced = spaced.filter(|(name, _)| !is_comment && !name.ends_with("_pass"));
+    let named = spaced.filter(|(name, value)| ends_with_credential_name(name) && begins_with_value(value));
+
+    let assigned =
+        split_at_assignments(text).filter(|(name, value)| ends_with_credential_name(name) && begins_with_value(value));
+    let pairs = named.chain(assigned).map(|(_, value)| text.split_at(text.len() - value.len()));
+    pairs.filter(|(name, value)| is_secret(name, value)).min_by_key(|(name, _)| name.len())
+}
+
+/// False for the rest of a sentence or of a rule of PAM: `password authentication failed`, `auth [success=1]`.
+fn begins_with_value(rest: &str) -> bool {
+    let (word, later_words) = rest.split_once([' ', '\t']).unwrap_or((rest, ""));
+    let is_prose =
+        word.trim_end_matches([':', ',', '.']).chars().all(|c| c.is_ascii_lowercase()) && !later_words.is_empty();
+    !is_prose
+        && !word.starts_with(['[', '=', ':', '(', '`', '-'])
+        && word.chars().filter(|c| c.is_alphanumeric()).count() > 3
+}
+
 fn cover_line<'a>(line: &'a str, cover: &dyn Fn(&str) -> String) -> Cow<'a, str> {
     let text = line.trim_end();
-    match split_named_secret(text) {
+    match split_named_secret(text).into_iter().chain(split_credential(text)).min_by_key(|(name, _)| name.len()) {
         Some((name, value)) => {
             let end = line.get(text.len()..).unwrap_or_default();
             Cow::Owned(format!("{}{}{end}", mask_url_passwords(name), cover(value)))
@@ -60,6 +88,10 @@ mod tests {
             ("password=no password2, secret=CANARY", "password=*"),
             ("url = postgres://kim:CANARY@db/x", "url = postgres://kim:***@db/x"),
             ("env[DB_PASSWORD] = CANARY", "env[DB_PASSWORD] = *"),
+            ("    stats auth admin:CANARY", "    stats auth *"),
+            ("user kim insecure-password canary", "user kim insecure-password *"),
+            ("machine a.test password Canary1 login kim", "machine a.test password *"),
+            ("PresharedKey = CANARY=", "PresharedKey = *"),
             ("  remote_password CANARY", "  remote_password *"),
             ("DB_PASS = 'CANARY'\r\n", "DB_PASS = *\r\n"),
         ] {
@@ -71,6 +103,10 @@ mod tests {
             "PermitEmptyPasswords: no",
             "password required pam_unix.so",
             "tls_private_key = \"/etc/ssl/private/x.pem\"",
+            "auth [success=1 default=ignore] pam_unix.so",
+            "FATAL: password authentication failed for user kim",
+            "location / { proxy_pass http://127.0.0.1:8000; }",
+            "# the name of the password file",
             "password =",
             "keepalive = 10",
             "bypass = 10.0.0.0/8",

@@ -1,11 +1,12 @@
 //! Hides secrets in diffs.
 
 use super::named_secrets::cover_named_secrets;
-use super::{AttributeDiff, ResourceDiff, TextDiff};
+use crate::resource::{AttributeDiff, ResourceDiff, TextDiff};
 use similar::ChangeTag;
 use std::collections::BTreeSet;
 use suil_base::core::Mask;
 use suil_base::core::differences::diff_lines;
+use suil_base::core::secret_names::may_name_a_secret;
 
 /// Replaces a line of the node's own text.
 pub const HIDDEN: &str = "‹not shown: it may hold an earlier secret›";
@@ -91,13 +92,6 @@ fn hide_differing_part(line: &str, added: &[Vec<&str>]) -> String {
     old.iter().take(start).chain(hidden).chain(old.iter().skip(old.len() - end)).copied().collect()
 }
 
-fn may_name_a_secret(line: &str) -> bool {
-    let line = line.to_lowercase();
-    ["pass", "pw", "pin", "secret", "token", "key", "auth", "cred", "salt", "hash", "code"]
-        .iter()
-        .any(|name| line.contains(name))
-}
-
 /// True for a separator, a short word in lower case, an address, and a small number with its unit.
 fn is_ordinary_value(word: &str) -> bool {
     let number = word.trim_end_matches(|c: char| c.is_ascii_alphabetic() || c == '%');
@@ -131,8 +125,7 @@ impl ResourceDiff {
                 output = output.replace(line, HIDDEN);
             }
         }
-        let cover = |value: &str| if value.contains('‹') { value.to_owned() } else { HIDDEN.to_owned() };
-        cover_named_secrets(&output, &cover).into_owned()
+        output
     }
 
     /// Returns the attributes without values of the node that may be an earlier secret: those of diffs with a secret,

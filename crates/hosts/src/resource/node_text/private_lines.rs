@@ -1,9 +1,9 @@
 //! Hides lines of the node's current files: they may contain a secret from an earlier run or another person.
 
-use super::files::path::{PATH_FACT, PathState, PathType, parent_folder};
 use super::named_secrets::cover_named_secrets;
 use super::redact::HIDDEN;
-use super::{FactAnswer, FactRequest, Facts, Resource, ResourceChange};
+use crate::resource::files::path::{PATH_FACT, PathState, PathType, parent_folder};
+use crate::resource::{FactAnswer, FactRequest, Facts, Resource, ResourceChange};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

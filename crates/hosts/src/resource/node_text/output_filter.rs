@@ -1,0 +1,96 @@
+//! Keeps the private text of files out of the output of the programs that have read them.
+
+use super::list_words;
+use super::named_secrets::cover_named_secrets;
+use super::redact::HIDDEN;
+use crate::resource::TextDiff;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use suil_base::core::Mask;
+use suil_base::core::secret_names::{is_switch_or_empty, may_name_a_secret};
+
+const WITHHELD: &str =
+    "‹output not shown: it may hold a secret of a restored file. Read the program's log on the node›";
+
+/// A shorter word is a part of too many other texts, unless its line suggests a secret.
+const SHORTEST_WORD: usize = 6;
+const SHORTEST_SECRET: usize = 4;
+
+/// A longer line is cut.
+const LONGEST_LINE: usize = 2000;
+
+#[derive(Clone, Debug, Default)]
+pub struct OutputFilter {
+    /// The longest ones first, since one word may contain another.
+    private_words: BTreeSet<(Reverse<usize>, String)>,
+    withholds_all: bool,
+}
+
+impl OutputFilter {
+    /// Hides the values of the old file that its diff does not show.
+    pub fn add_diff(&mut self, diff: &TextDiff, mask: &Mask) {
+        let (shown, _) = diff.redacted(mask);
+        if shown != diff.before {
+            self.add_replaced_text(&diff.before, &if diff.shared { shown } else { format!("{shown}\n{}", diff.after) });
+        }
+    }
+
+    /// Hides the values of `old` that `known` lacks.
+    pub fn add_replaced_text(&mut self, old: &str, known: &str) {
+        let known: BTreeSet<&str> = list_words(known).collect();
+
+        for line in old.lines().filter(|line| !line.trim_start().starts_with('#')) {
+            let shortest = if may_name_a_secret(line) { SHORTEST_SECRET } else { SHORTEST_WORD };
+            let is_private = |word: &&str| word.len() >= shortest && !known.contains(word) && !is_switch_or_empty(word);
+            self.private_words
+                .extend(list_words(line).filter(is_private).map(|word| (Reverse(word.len()), word.to_owned())));
+        }
+    }
+
+    /// For private text that suil has not seen, such as a file that the node restores from its journal.
+    pub fn withhold_all(&mut self) {
+        self.withholds_all = true;
+    }
+
+    /// Filters the output of a service, a check or a command.
+    pub fn filter_program_output(&self, output: &str) -> String {
+        if self.withholds_all && !output.trim().is_empty() { WITHHELD.to_owned() } else { self.filter_message(output) }
+    }
+
+    /// Filters a text that is no output of a program with a restored file.
+    pub fn filter_message(&self, text: &str) -> String {
+        // The placeholder comes last, or a private word could match a part of it.
+        let mut filtered = text.replace('\0', "");
+        for (_, word) in self.private_words.iter().filter(|(_, word)| text.contains(word)) {
+            filtered = filtered.replace(word, "\0");
+        }
+
+        let filtered = filtered.replace('\0', HIDDEN);
+        let cover = |value: &str| if value.contains('‹') { value.to_owned() } else { HIDDEN.to_owned() };
+        cover_named_secrets(&filtered, &cover).split_inclusive('\n').map(cut_line).collect()
+    }
+}
+
+fn cut_line(line: &str) -> String {
+    match line.char_indices().nth(LONGEST_LINE) {
+        Some((end, _)) => format!("{} …\n", line.split_at(end).0),
+        None => line.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_words_that_a_file_loses_are_hidden() {
+        let mut filter = OutputFilter::default();
+        filter.add_replaced_text(
+            "# cannot connect\ndsn app:Old-Canary@tcp(database)\npin 4711\n",
+            "dsn app:new@tcp(database)",
+        );
+
+        let shown = filter.filter_program_output("cannot connect to database with [Old-Canary] and 4711\n");
+        assert_eq!(shown, format!("cannot connect to database with [{HIDDEN}] and {HIDDEN}\n"));
+    }
+}

@@ -1,0 +1,56 @@
+//! Finds the private text that a run replaces or restores, because a program may print it.
+
+use super::NodeRun;
+use super::journal::read_runs::read_journal;
+use crate::plan::{FileContent, FoundFile, NodePlan, Operation, OperationVerb, OutputFilter};
+use suil_base::core::{Mask, Problem, shell};
+
+/// The limits for the files without a diff whose old text is read.
+const MOST_FILES: usize = 100;
+const LARGEST_FILE: u64 = 64 * 1024;
+
+pub(super) fn build_filter(plan: &NodePlan, mask: &Mask) -> OutputFilter {
+    let mut filter = OutputFilter::default();
+    let diffs = plan.operations.iter().filter_map(|operation| operation.change.diff.text.as_ref());
+    for diff in diffs.filter(|diff| !diff.before.is_empty()) {
+        filter.add_diff(diff, mask);
+    }
+
+    if plan.undo.as_ref().is_some_and(|undo| undo.restores_private_text) {
+        filter.withhold_all();
+    }
+    filter
+}
+
+/// The path of a file that is replaced without a diff, and its new text.
+fn find_unseen_file(operation: &Operation) -> Option<(&str, &str)> {
+    let change = &operation.change;
+    if change.diff.text.is_some() || change.verb != OperationVerb::Change || operation.is_of_tree {
+        return None;
+    }
+
+    let file = change
+        .replaces
+        .iter()
+        .find(|file| matches!(file.found, FoundFile::Size(1..=LARGEST_FILE) | FoundFile::Unwanted))?;
+    let FileContent::Bytes(bytes) = &change.action.uploads.first()?.content else { return None };
+    Some((&file.path, str::from_utf8(bytes).ok()?))
+}
+
+impl NodeRun<'_> {
+    /// The old process of a service still has the old text, and a rollback brings it back.
+    pub(super) async fn read_private_text(&mut self) -> Result<(), Problem> {
+        let files: Vec<(&str, &str)> =
+            self.plan.operations.iter().filter_map(find_unseen_file).take(MOST_FILES).collect();
+        if files.is_empty() {
+            return Ok(());
+        }
+
+        let script = format!("print_old_texts {LARGEST_FILE} {}\n", shell::join(files.iter().map(|(path, _)| *path)));
+        let output = read_journal(&mut self.planned_node.session, &script).await?;
+        for ((_, new_text), old_text) in files.iter().zip(output.split('\0')) {
+            self.output_filter.add_replaced_text(old_text, new_text);
+        }
+        Ok(())
+    }
+}

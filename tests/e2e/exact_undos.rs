@@ -1,0 +1,185 @@
+//! Tests that an undo restores the whole state of paths and units, and leaves programs that agree with their files.
+
+use super::takeovers::{NODE, assert_has};
+use super::undone_runs::{create_workspace, declare};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
+use crate::common::processes::CommandOutput;
+use suil_base::core::shell;
+
+fn undo(workspace: &FleetWorkspace, exit: i32) -> CommandOutput {
+    workspace.suil(&["undo", "--node", NODE, "--confirm"]).expect(exit)
+}
+
+/// The apply must change the output of `reader`, and the undo must restore it. Returns the plan of the undo.
+#[track_caller]
+fn apply_and_undo(workspace: &FleetWorkspace, resources: &str, reader: &str) -> String {
+    let before = run_on_node(NODE, reader);
+    declare(workspace, resources);
+    workspace.apply(NODE, 0);
+    assert_ne!(run_on_node(NODE, reader), before, "{resources}");
+
+    let plan = undo(workspace, 0).stdout;
+    assert_eq!(run_on_node(NODE, reader), before, "{resources}\n{plan}");
+    plan
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn paths_get_back_their_bits_and_attributes_with_each_tool() {
+    const PURGE: &str = "[directory('/srv/t', ensure = 'absent', purge = True)]";
+    let workspace = create_workspace();
+    run_on_node(
+        NODE,
+        r"set -e; cp /usr/bin/getfattr /root; cd /srv; mkdir -p plain 't/a\b c' t/sub; chmod 700 t; chown nobody t/sub
+        setfacl -m u:deploy:rwx,d:u:deploy:rx t; setfacl -m g:adm:r t/a*; setfattr -n user.note -v 1 t t/a*; setfattr -n user.empty t
+        for name in -n %s tool; do echo $name >t/sub/$name; done; setcap cap_net_raw=ep t/sub/tool; chmod 4755 t/sub/-n
+        ln -s tool t/sub/link; chown -h nobody t/sub/link; setfacl -m d:u:daemon:rwx /srv",
+    );
+    let reader = "find /srv -printf '%p %y %m %u %g %l\\n' | sort; find /srv -print0 | sort -z | xargs -0 /root/getfattr -hd -m - -e hex";
+
+    for missing_tool in ["none", "getfattr", "perl"] {
+        run_on_node(NODE, &format!("rm -f /usr/bin/{missing_tool}"));
+        apply_and_undo(
+            &workspace,
+            "[directory('/srv/plain', mode = '2775'), directory('/srv/t', owner = 'daemon', recursive = True)]",
+            reader,
+        );
+
+        apply_and_undo(&workspace, PURGE, reader);
+    }
+
+    run_on_node(NODE, "ln /srv/t/sub/tool /srv/t/twin");
+    assert_has(&apply_and_undo(&workspace, PURGE, reader), &["/srv/t/twin", "not as a hard link"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_later_acl_is_a_conflict_and_a_lost_one_is_named() {
+    let workspace = create_workspace();
+    run_on_node(NODE, "mkdir -m 770 /srv/t; setfacl -m u:deploy:rwx /srv/t");
+    declare(&workspace, "[directory('/srv/t', owner = 'daemon')]");
+    workspace.apply(NODE, 0);
+
+    run_on_node(NODE, "setfacl -x u:deploy /srv/t; ln -s /bin/true /usr/local/sbin/setfattr");
+    assert_has(&undo(&workspace, 3).stderr, &["/srv/t differs in its ACL"]);
+    let forced = workspace.suil(&["undo", "--node", NODE, "--confirm", "--force"]).expect(1);
+    assert_has(&forced.stderr, &["is not as before run", "/srv/t differs in its ACL"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_unit_is_enabled_in_the_same_way_again() {
+    let workspace = create_workspace();
+    run_on_node(
+        NODE,
+        r"printf '[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n' |
+            tee /opt/a.service /lib/systemd/system/b.service /lib/systemd/system/c.service; echo Also=cron.service >>/lib/systemd/system/c.service",
+    );
+    let reader = "find /etc/systemd/system /run/systemd/system -type l -printf '%p %l\\n' | sort; systemctl is-enabled a b c || :";
+
+    for (set_up, service) in [
+        ("link /opt/a.service", "'a', enabled = True"),
+        ("enable a", "'a', enabled = False"),
+        ("enable --runtime b", "'b', enabled = True"),
+        ("add-wants graphical.target b", "'b', masked = True"),
+        ("disable --runtime b", "'b', enabled = False"),
+        ("enable cron", "'c', enabled = True"),
+    ] {
+        run_on_node(NODE, &format!("systemctl {set_up}"));
+        apply_and_undo(&workspace, &format!("[service({service})]"), reader);
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_path_that_cannot_be_written_does_not_stop_the_rest() {
+    let workspace = create_workspace();
+    for version in [1, 2] {
+        let program = format!("'echo {version} >/run/version; ' + GOOD");
+        declare(&workspace, &format!("app('a', {program}) + [file('/srv/stuck', content = '{version}')]"));
+        workspace.apply(NODE, 0);
+    }
+
+    run_on_node(NODE, "mount -o bind,ro /srv /srv");
+    assert_has(&undo(&workspace, 1).stderr, &["restore /srv/stuck"]);
+    assert_eq!(run_on_node(NODE, "cat /run/version /srv/stuck; umount /srv"), "1\n2");
+    undo(&workspace, 0);
+    assert_eq!(run_on_node(NODE, "cat /srv/stuck"), "1");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_mount_that_cannot_be_saved_gives_way_to_the_earlier_one() {
+    let workspace = create_workspace();
+    run_on_node(
+        NODE,
+        "mkdir /srv/new /srv/m; mount -t tmpfs old /srv/m; echo data >/srv/m/file; mount -o bind,ro /etc/fstab /etc/fstab",
+    );
+    declare(&workspace, "[mount('/srv/m', source = '/srv/new', type = 'none', options = 'bind', hide_files = True)]");
+
+    assert_has(&workspace.apply(NODE, 1).stderr, &["cannot replace /etc/fstab"]);
+    assert_eq!(run_on_node(NODE, "cat /srv/m/file; find /run -name 'suil-mount*'"), "data\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_pin_stays_exactly_if_its_upgrade_does() {
+    let workspace = create_workspace();
+    let apply_version = |version: &str, exit| {
+        workspace.role(&format!("modules: [packages]\npackages: {{versions: {{fleet-tool: '{version}'}}}}\n"));
+        workspace.apply(NODE, exit).stdout
+    };
+    let read_pin = || run_on_node(NODE, "grep Pin: /etc/apt/preferences.d/suil");
+    apply_version("1.0", 0);
+
+    apply_version("9.9", 1);
+    undo(&workspace, 0);
+    assert_eq!(read_pin(), "Pin: version 1.0\n");
+
+    assert_has(&apply_version("1.1", 0), &["its pin stays too"]);
+    assert_has(&undo(&workspace, 0).stdout, &["its pin stays too"]);
+    assert_eq!(read_pin(), "Pin: version 1.1\n");
+    run_on_node(NODE, "! apt-get -s upgrade | grep DOWNGRADED");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_run_on_a_full_disk_leaves_a_marker() {
+    let workspace = create_workspace();
+    run_on_node(NODE, "mkdir -p /var/lib/suil/undo && mount -t tmpfs -o size=1m,mode=700 small /var/lib/suil/undo");
+    declare(&workspace, "[file('/etc/a', content = 'a')]");
+    workspace.apply(NODE, 0);
+
+    run_on_node(NODE, "! cat /dev/zero >/var/lib/suil/undo/filler");
+    declare(&workspace, "[file('/etc/b', content = 'b')]");
+    workspace.apply(NODE, 0);
+    let refusal = undo(&workspace, 3).stderr;
+    assert_has(&refusal, &["has no journal of run"]);
+    assert_eq!(run_on_node(NODE, "cat /etc/a /etc/b"), "ab");
+
+    let advice = refusal.split('`').find_map(|part| part.strip_prefix("suil ")).expect("a command");
+    workspace.suil(&Vec::from_iter(advice.split(' ').chain(["--confirm"]))).expect(0);
+    run_on_node(NODE, "test ! -e /etc/a -a -e /etc/b");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_journal_of_899ed8b7_is_undone_with_its_accounts_and_services() {
+    let workspace = create_workspace();
+    run_on_node(NODE, include_str!("released_journals/before.sh"));
+    let reader = "getent passwd old gone; id old; id gone; getent group team; find /srv -printf '%p %m\\n'
+        until cmp -s /etc/old /run/old-has-read || [ $((n += 1)) = 200 ]; do sleep 0.1; done; cat /run/old-has-read
+        systemctl is-enabled old idle; systemctl is-active old idle || :";
+    let before = run_on_node(NODE, reader);
+
+    let archive = shell::quote_for_printf(include_bytes!("released_journals/899ed8b7.tar.gz"));
+    run_on_node(
+        NODE,
+        &format!(
+            "set -e; printf {archive} | tar -xz -C /; groupadd -g 4300 team; usermod -s /bin/bash -aG team old; userdel gone
+            systemctl restart old; systemctl enable -q --now idle"
+        ),
+    );
+    undo(&workspace, 0);
+    assert_eq!(run_on_node(NODE, reader), before);
+}
