@@ -5,6 +5,7 @@
     python3 benches/changes modules      five stock modules: beside one `apt-get install`
     python3 benches/changes readings     stock modules with nothing to do: beside the same without `in_force`
     python3 benches/changes tree         a folder of 10,000 files: beside tar and rsync
+    python3 benches/changes undo         the undo of a folder of 1,000 files: beside its apply
     python3 benches/changes work         no times: the processes that runs start on the node, and the bytes sent
 
 A part prints all its figures, and then exits with 1 if suil has missed a target:
@@ -13,6 +14,7 @@ A part prints all its figures, and then exits with 1 if suil has missed a target
     modules      1.5 times apt-get
     readings     1.3 times the run without them
     tree         2 times tar for the first apply, and 2 times rsync with nothing to do
+    undo         2 times the apply
     work         50 processes with nothing to do, and 150 for five restarts
 
 Needs root on Debian, and Python 3.11 or later. Each part borrows new nodes from `tests/fleet/fleet`. suil and the other
@@ -32,6 +34,7 @@ import large_tree
 import node_work
 import services
 import stock_modules
+import undone_tree
 from fleet_node import ROOT
 
 PARTS = {
@@ -39,6 +42,7 @@ PARTS = {
     "modules": stock_modules.measure,
     "readings": stock_modules.measure_readings,
     "tree": large_tree.measure,
+    "undo": undone_tree.measure,
     "work": node_work.measure,
 }
 
