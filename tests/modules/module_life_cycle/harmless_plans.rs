@@ -11,7 +11,7 @@ pub const LIST_CONFIGURATION: &str = "find /etc /usr/local -xdev -printf '%p %C@
 
 /// Every file, except those that a login or the running PostgreSQL writes. The time of a folder changes with suil's private folder in it.
 const LIST_EVERYTHING: &str = r"find / /run /tmp /dev/shm -xdev -regextype egrep \
-    -regex '/run/(systemd|user|sudo|log|utmp|motd.*|mount)|/var/log/(journal|wtmp|lastlog)|/var/lib/postgresql|/run/postgresql|/dev/shm/Post.*' \
+    -regex '/run/(systemd|user|sudo|log|utmp|motd.*|mount)|/var/log/(journal|wtmp|lastlog)|/srv/moved|/run/postgresql|/dev/shm/Post.*' \
     -prune -o -type d -printf '%p %u %g %m\n' -o -printf '%p %C@\n'";
 
 /// Returns the output of the plan.
