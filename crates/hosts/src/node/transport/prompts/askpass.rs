@@ -106,8 +106,11 @@ pub fn forward_question(socket: &Path, hint: &str, text: &str) -> Option<Zeroizi
         stream.read_to_string(&mut answer).ok()?;
         answer.ends_with('\n').then_some(answer)
     });
-    // If ssh has ended, the parent is a process that adopts orphans. That is in another process group.
-    let is_ssh = |pid: &_| rustix::process::getpgid(Some(*pid)).ok() == Some(rustix::process::getpgrp());
+    // If ssh has ended, the parent is a process that adopts orphans. That is in another process group. Init may be
+    // in group 0, for which rustix has no value.
+    let is_ssh = |pid: &rustix::process::Pid| {
+        !pid.is_init() && rustix::process::getpgid(Some(*pid)).ok() == Some(rustix::process::getpgrp())
+    };
     if let (None, Some(ssh)) = (&answer, parent.filter(is_ssh)) {
         let _ = kill_process(ssh, Signal::TERM);
     }
