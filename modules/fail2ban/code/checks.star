@@ -33,7 +33,9 @@ def check_jails(config, conf):
 def check_earlier_defaults(config, conf):
     wanted = "maxretry=%d findtime=%s bantime=%s " % (config.retries, config.within, config.ban)
     wanted += "banaction=nftables-multiport banaction_allports=nftables-allports"
-    read = lambda own: script("other-defaults.sh", jails = list(config.jails), own = own, wanted = wanted)
+    given = ["%s.%s" % (jail, option) for jail, options in config.jails.items() for option in options]
+    jails = list(config.jails)
+    read = lambda own: script("other-defaults.sh", jails = jails, given = given, own = own, wanted = wanted)
     return [
         in_force(
             "jails of fail2ban that the data does not name",

@@ -1,12 +1,13 @@
 # shellcheck shell=sh disable=SC2154
 # Prints the defaults of the administrator that the first file of suil replaces: for the jails that `jails` names if
-# `own` is 1, or else for the others. `wanted` has the defaults of the data, as NAME=VALUE.
+# `own` is 1, or else for the others. `wanted` has the defaults of the data, as NAME=VALUE, and `given` has
+# the options of its jails, as JAIL.NAME.
 [ ! -f /etc/fail2ban/jail.d/suil.local ] || exit 0
 set --
 for file in /etc/fail2ban/jail.d/*.conf /etc/fail2ban/jail.local /etc/fail2ban/jail.d/*.local; do
     case $file in */defaults-debian.conf) ;; *) [ ! -f "$file" ] || set -- "$@" "$file" ;; esac
 done
-[ $# = 0 ] || awk -v jails=" $jails " -v own="$own" -v wanted="$wanted" '
+[ $# = 0 ] || awk -v jails=" $jails " -v given=" $given " -v own="$own" -v wanted="$wanted" '
     /^\[/ { section = substr($0, 2, index($0, "]") - 2) }
     /^[A-Za-z][^=:]*[=:]/ {
         name = value = $0
@@ -22,6 +23,7 @@ done
             split(pairs[at], pair, "=")
             if (!is_on[jail] || (jail == "sshd" || index(jails, " " jail " ") > 0) != own || (jail, pair[1]) in last)
                 continue
+            if (index(given, " " jail "." pair[1] " ")) continue
             if (("DEFAULT", pair[1]) in last && last["DEFAULT", pair[1]] != pair[2])
                 print "`" jail "` would get " pair[1] " " pair[2] ", not " last["DEFAULT", pair[1]] \
                     " from " place["DEFAULT", pair[1]]

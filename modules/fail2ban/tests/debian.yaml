@@ -35,3 +35,4 @@ resources:
   - in_force addresses that fail2ban ignores
   - in_force jails of fail2ban that the data does not name
   - in_force earlier defaults of fail2ban
+  - in_force actions of the jails of fail2ban

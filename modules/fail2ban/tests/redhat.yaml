@@ -6,3 +6,4 @@ resources:
   - service fail2ban
   - in_force jails of fail2ban that the data does not name
   - in_force earlier defaults of fail2ban
+  - in_force actions of the jails of fail2ban

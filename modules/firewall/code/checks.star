@@ -11,13 +11,26 @@ def check_data(config, families):
                  "expected a number from 1 to 65535, or a range such as 8000-8100")
 
 def check_closing_ports(config):
-    allowed = ["tcp:%d" % config.suil.ssh_port] + ["%s:%s" % (item.protocol, item.port) for item in config.allow]
     return in_force(
         "ports that the firewall closes",
-        read = script("closing-ports.sh", allowed = allowed),
+        read = read_closing_ports(config),
         warning = "the firewall will block ports that programs are listening on",
         help = "add the ports that clients need to `firewall.allow`",
     ) if config.incoming == "drop" else None
+
+def read_closing_ports(config):
+    allowed = ["tcp:%d" % config.suil.ssh_port] + ["%s:%s" % (item.protocol, item.port) for item in config.allow]
+    return script("closing-ports.sh", allowed = allowed)
+
+# A port that was opened on purpose has clients, and no health check on the node sees that they are locked out.
+def check_ports_of_ufw(config, blocks):
+    parts = (UFW_STARTS_AT_BOOT, read_closing_ports(config), script("keep-ufw-ports.sh"))
+    return in_force(
+        "the ports that ufw has opened",
+        read = "{ %s; } || exit 0\n(\n%s\n) | (\n%s\n)" % parts,
+        blocks = blocks,
+        help = "add these ports to `firewall.allow`. If they should be closed, remove their rules with `ufw delete`",
+    ) if config.incoming == "drop" and edition() >= 3 else None
 
 def check_other_rules(config, path, conf, stops):
     items = [item for item in config.allow if ":" not in item["from"]]
@@ -34,6 +47,7 @@ def check_other_rules(config, path, conf, stops):
                    "old file",
         ),
         check_ufw_jails("the jails of fail2ban that need ufw", UFW_STARTS_AT_BOOT, blocks = [conf] + stops),
+        check_ports_of_ufw(config, blocks = [conf] + stops),
         in_force(
             "the limits of the earlier firewall",
             read = library + "list_ending_limits",

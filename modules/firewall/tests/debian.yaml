@@ -75,5 +75,6 @@ resources:
   - command stop of ufw
   - command stop of firewalld
   - in_force the rules of the earlier firewall
+  - in_force the jails of fail2ban that need ufw
   - in_force the limits of the earlier firewall
   - in_force the open ports of the firewall

@@ -6,12 +6,14 @@ use std::collections::BTreeSet;
 use std::fs;
 use suil_base::core::PlainValue;
 
-/// For a server whose programs write their own data meanwhile.
-pub const LIST_CONFIGURATION: &str = "find /etc /usr/local -xdev -printf '%p %C@\\n'; find /var/lib /var/log /srv -maxdepth 2 -type d -printf '%p %u %m\\n'";
+/// For a server whose programs write their own data meanwhile. Folders have no times here, because overlayfs touches a folder on first use.
+pub const LIST_CONFIGURATION: &str =
+    "find /etc /usr/local -xdev -type d -printf '%p %u %g %m\\n' -o -printf '%p %C@\\n'
+    find /var/lib /var/log /srv -maxdepth 2 -type d -printf '%p %u %m\\n'";
 
 /// Every file, except those that a login or the running PostgreSQL writes. The time of a folder changes with suil's private folder in it.
 const LIST_EVERYTHING: &str = r"find / /run /tmp /dev/shm -xdev -regextype egrep \
-    -regex '/run/(systemd|user|sudo|log|utmp|motd.*|mount)|/var/log/(journal|wtmp|lastlog)|/srv/moved|/run/postgresql|/dev/shm/Post.*' \
+    -regex '/run/(systemd|user|sudo|log|utmp|motd.*|mount)|/var/log/(journal|wtmp|lastlog)|/var/lib/postgresql|/srv/moved|/run/postgresql|/dev/shm/Post.*' \
     -prune -o -type d -printf '%p %u %g %m\n' -o -printf '%p %C@\n'";
 
 /// Returns the output of the plan.

@@ -13,6 +13,9 @@ steps:
   - data: "{modules: [firewall, fail2ban]}"
     fails: ["the jail `sshd` bans through ufw"]
     holds: "has 'Status: active' ufw status"
-  - data: "{modules: [firewall, fail2ban], fail2ban: {jails: {sshd: {banaction: nftables-multiport}}}}"
+  - run: ufw allow 8080; systemd-run python3 -m http.server 8080; soon curl -s localhost:8080
+    data: "{modules: [firewall, fail2ban], fail2ban: {jails: {sshd: {banaction: nftables-multiport}}}}"
+    fails: ["ufw allows 8080/tcp of python3"]
+  - run: ufw delete allow 8080
     holds: "has 'Status: inactive' ufw status"
   - run: sed -i /ufw/d /etc/fail2ban/jail.local
