@@ -2,6 +2,7 @@
 
 use super::sample_services::{SampleService, declare, kill_during_wait, start_services};
 use super::takeovers::{NODE, apply_with, assert_has};
+use super::undone_runs;
 use crate::common::fleet::{FleetWorkspace, run_on_node, wait_for_success};
 
 fn start_shop() -> (FleetWorkspace, SampleService) {
@@ -40,11 +41,14 @@ fn an_undo_that_breaks_a_check_fails() {
     declare(&workspace, &[&SampleService { code: "2 migrates".to_owned(), ..shop.clone() }], "");
     workspace.apply(NODE, 0);
 
-    declare(&workspace, &[&SampleService { timeout: Some("5s"), ..shop }], "");
+    declare(&workspace, &[&SampleService { timeout: Some("5s"), ..shop.clone() }], "");
     let undone = workspace.suil(&["undo", "--node", NODE, "--confirm"]).expect(1);
     assert_has(&undone.stdout, &["; broken"]);
     assert_has(&undone.stderr, &["`shop-page` answered 200", "bring the change back"]);
-    workspace.apply(NODE, 1);
+
+    // The restored code has made its migration pending.
+    assert_has(&workspace.apply(NODE, 0).stdout, &["unproven on", "run migrate shop", "; recovered"]);
+    assert_eq!(shop.request(NODE), shop.good_answer());
 }
 
 #[test]
@@ -162,4 +166,21 @@ fn a_finished_job_is_a_warning_and_a_proxy_hides_nothing() {
 
     declare(&workspace, &[&shop.with_bad_conf("404")], "");
     assert_has(&apply_with(&workspace, &[], 1).stderr, &["answered 200 before the run, and answers 404 now"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_service_with_new_files_and_no_check_is_not_said_to_work() {
+    let workspace = undone_runs::create_workspace();
+    // Postfix has such a unit in front of its real one.
+    run_on_node(NODE, "systemd-run -u front -r -p Type=oneshot true");
+
+    for service in ["cron", "front"] {
+        let steps = format!("file('/srv/{service}', content = '1'), command('stop', run = 'false', unless = 'false')");
+        undone_runs::declare(
+            &workspace,
+            &format!("[{steps}, service('{service}', restart_on = ['file /srv/{service}'])]"),
+        );
+        assert_has(&workspace.apply(NODE, 1).stdout, &["1 of 3 operations; unproven"]);
+    }
 }

@@ -1,11 +1,13 @@
 //! Explains the health checks, services and ports that do not work after a run.
 
-use crate::plan::EditionRule;
-use crate::plan::health::{HealthLoss, LossWeight};
+use crate::plan::health::{HealthLoss, LossWeight, shorten_unit};
+use crate::plan::{EditionRule, Operation};
 use crate::run::RunMode;
+use crate::run::node::checks::health_watch::HealthWatch;
 use crate::run::node::finding::{RestoreEnd, RestoreScope};
 use crate::run::node::ledger::OperationState;
 use crate::run::node::run_state::RunState;
+use crate::run::node::scope::service_rollback::find_unproven_changes;
 use crate::run::node::verdict;
 use crate::run::node_outcome::NodeHealth;
 use std::collections::BTreeSet;
@@ -32,7 +34,7 @@ pub(super) fn judge_health(state: &RunState<'_>) -> Option<NodeHealth> {
 
     match health.losses.iter().filter(|loss| !state.is_pending(loss)).map(|loss| loss.weight).max() {
         Some(LossWeight::Certain | LossWeight::Likely) => Some(NodeHealth::Broken),
-        _ if !health.pending.is_empty() => Some(NodeHealth::Unproven),
+        _ if !health.pending.is_empty() || has_unchecked_files(state, health) => Some(NodeHealth::Unproven),
         _ if was_broken => Some(NodeHealth::Recovered),
         // The run has stopped before it could satisfy a new check.
         Some(LossWeight::NeverWorked) if state.find_stop().is_some() => Some(NodeHealth::Works),
@@ -40,6 +42,23 @@ pub(super) fn judge_health(state: &RunState<'_>) -> Option<NodeHealth> {
         Some(LossWeight::Unrelated) => None,
         Some(LossWeight::Harmless) | None => Some(NodeHealth::Works),
     }
+}
+
+/// True if the run has stopped between the files of a running service and its reload, and no check asks that service. Some programs,
+/// such as Postfix, read their files for each request, so a living process proves nothing.
+fn has_unchecked_files(state: &RunState<'_>, health: &HealthWatch) -> bool {
+    let RunState { plan, ledger, .. } = state;
+    let readings = [&health.start, &health.baseline];
+    let checked: BTreeSet<String> = health.checks.0.iter().flat_map(|check| check.find_services(readings)).collect();
+
+    let is_unchecked = |reload: &&Operation| {
+        let service = reload.change.service.as_ref();
+        service.is_some_and(|service| !service.is_new && !checked.contains(shorten_unit(&service.unit)))
+    };
+    let waiting = plan.operations.iter().filter(|operation| ledger.state(operation.id) == OperationState::Waiting);
+
+    let mut changes = waiting.filter(is_unchecked).flat_map(|reload| find_unproven_changes(reload, plan));
+    changes.any(|change| ledger.state(change.id) == OperationState::Done && !ledger.is_undone(change.id))
 }
 
 /// The problems of the losses that have failed the run.
