@@ -32,11 +32,18 @@ set_access_below() {
 
 # set_access_of_each PATH OWNER GROUP MODE: the same for the paths on stdin, which are relative to PATH.
 set_access_of_each() {
+    below_linked=' '
     while IFS= read -r below_path; do
         case $below_path in ./*) below_path=$1/${below_path#./} ;; *) continue ;; esac
         if [ ! -e "$below_path" ]; then continue; fi
-        # shellcheck disable=SC2046 # three words
-        (below_access "$below_path" "$2" "$3" "$4" $(stat -c '%u %g %a' -- "$below_path")) || return 1
+
+        # A file with several names has its access after the first one.
+        below_found=$(stat -c '%h:%d:%i %u %g %a' -- "$below_path") || return 1
+        case $below_linked in *" ${below_found%% *} "*) continue ;; esac
+        if [ "${below_found%%:*}" != 1 ] && [ -f "$below_path" ]; then below_linked="$below_linked${below_found%% *} "; fi
+
+        # shellcheck disable=SC2086 # three words
+        (below_access "$below_path" "$2" "$3" "$4" ${below_found#* }) || return 1
     done
 }
 

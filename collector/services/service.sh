@@ -47,7 +47,7 @@ service_change() {
             start | *restart)
                 selinux_prepare_start "$service_unit"
                 service_know "$service_unit"
-                ! service_has NeedDaemonReload=yes || systemctl daemon-reload
+                ! service_may_be_outdated || systemctl daemon-reload
                 # systemd refuses to start a unit that was started too often, until its failures are reset.
                 service_has ActiveState=inactive InactiveExitTimestampMonotonic=0 ||
                     systemctl reset-failed -- "$service_unit" 2>/dev/null || :
@@ -108,7 +108,7 @@ service_know() {
 service_show() {
     service_shown=$lib_newline$(systemctl show -p Id -p Type -p LoadState -p ActiveState -p SubState -p Result \
         -p UnitFileState -p NeedDaemonReload -p Job -p NRestarts -p MainPID -p Conflicts -p ConflictedBy -p BoundBy -p RequiredBy \
-        -p InactiveExitTimestampMonotonic \
+        -p FragmentPath -p DropInPaths -p InactiveExitTimestampMonotonic \
         -p ActiveEnterTimestampMonotonic -p ActiveExitTimestampMonotonic -- "$@" 2>/dev/null) || :
     service_shown=$service_shown$lib_newline
 }
@@ -124,6 +124,21 @@ service_has() {
 service_get() {
     service_value=${service_shown#*"$lib_newline$1="}
     service_value=${service_value%%"$lib_newline"*}
+}
+
+# service_may_be_outdated: true if systemd may have loaded other files for that unit. systemd notices only a file that has become newer,
+# but a symlink may lead to an older release or to a restored file.
+service_may_be_outdated() {
+    ! service_has NeedDaemonReload=yes || return 0
+
+    for service_property in FragmentPath DropInPaths; do
+        service_get "$service_property"
+        for service_file in $service_value; do
+            [ ! -L "$service_file" ] || return 0
+            case $service_file in */systemd/* | /etc/init.d/*) ;; /*) return 0 ;; esac
+        done
+    done
+    return 1
 }
 
 service_is_active() {

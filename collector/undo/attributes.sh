@@ -32,6 +32,8 @@ attributes_read() {
 # attributes_restore PATH LIST: gives the file or folder exactly these attributes.
 attributes_restore() (
     if [ -L "$1" ] || [ ! -e "$1" ]; then exit 0; fi
+    if attributes_read "$1" && [ "$attributes_found" = "$2" ]; then exit 0; fi
+
     if [ -d "$1" ]; then go_to "$1" && entry_at=.; else go_beside "$1" && open_entry; fi || exit 1
     attributes_read "$entry_at" || [ "$2" = - ] || fail "the attributes of $1 cannot be read"
 

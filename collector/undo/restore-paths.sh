@@ -12,7 +12,12 @@ journal_restore_path() (
     folder | access) journal_put_access "$1" "$2" "${3%%:*}" "${3#*:}" ;;
     *) fail "$1 was not restored: $3" ;;
     esac || fail "$1 was not restored"
-    case $1 in */systemd/*) [ ! -d /run/systemd/system ] || systemctl daemon-reload ;; esac
+
+    # A unit may be linked from anywhere. plan/undo/path_operations.rs has the same list.
+    case $1 in
+    */systemd/*) [ ! -d /run/systemd/system ] || systemctl daemon-reload ;;
+    *.service | *.timer | *.socket | *.path | *.mount) [ ! -w /run/systemd/system ] || systemctl daemon-reload ;;
+    esac
 )
 
 # journal_restore_attributes PATH LIST: for the fields of a record.

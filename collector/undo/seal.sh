@@ -33,6 +33,7 @@ journal_list_damage() {
         return
     fi
 
+    [ "$(wc -l <log)" -ge "$seal_length" ] || { echo log && return; }
     journal_list_digests "$seal_length" | awk '
         NR == FNR { is_present[$0] = 1; next }
         !($0 in is_present) { sub(/^[^\/]*\//, ""); sub(/\047? -> .*/, ""); print }' - digests

@@ -88,7 +88,8 @@ journal_add_new_entry() {
 journal_save_access_below() (
     [ -n "${journal_step:-}" ] && go_to "$1" || exit 0
     journal_top_path=$PWD journal_lines=''
-    journal_list=$(find_access "$@" ! -path "*$lib_newline*" -exec stat -c '%f %u:%g:%a %n' '{}' +)
+    # Folders come first, and are thus restored last: a hard link can be changed only while it has the owner of its folder.
+    journal_list=$(find_access "$@" ! -path "*$lib_newline*" -exec stat -c '%f %u:%g:%a %n' '{}' + | sort -s -k 1.1,1.1)
     if journal_take_room 0; then
         journal_for_each journal_add_access
         journal_add_attributes

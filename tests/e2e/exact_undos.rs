@@ -5,6 +5,7 @@ use super::undone_runs::{create_workspace, declare};
 use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
 use suil_base::core::shell;
+use suil_hosts::edition::Edition;
 
 fn undo(workspace: &FleetWorkspace, exit: i32) -> CommandOutput {
     workspace.suil(&["undo", "--node", NODE, "--confirm"]).expect(exit)
@@ -87,6 +88,43 @@ fn a_unit_is_enabled_in_the_same_way_again() {
     ] {
         run_on_node(NODE, &format!("systemctl {set_up}"));
         apply_and_undo(&workspace, &format!("[service({service})]"), reader);
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_linked_unit_gets_its_earlier_definition() {
+    let workspace = create_workspace();
+    run_on_node(
+        NODE,
+        r"cd /opt; mkdir v1 v2; for n in 1 2; do printf '[Service]\nExecStart=/bin/sleep %sd\n' $n >v$n/a.service; done
+        touch -d yesterday v1/a.service; ln -s v1 current; ln -s /opt/current/a.service /etc/systemd/system; systemctl start a",
+    );
+    workspace.set_edition(Edition::First);
+    let running = "ps -o args= -p $(systemctl show --value -p MainPID a)";
+    let file = r"file('/opt/v1/a.service', content = '[Service]\nExecStart=/bin/sleep 3d\n')";
+
+    for (resource, id) in
+        [("link('/opt/current', target = 'v2')", "link /opt/current"), (file, "file /opt/v1/a.service")]
+    {
+        apply_and_undo(&workspace, &format!("[{resource}, service('a', restart_on = ['{id}'])]"), running);
+    }
+
+    let reload =
+        "command('load', run = 'systemctl daemon-reload', triggered_by = ['file /opt/v1/a.service'], undo = 'true')";
+    apply_and_undo(&workspace, &format!("[{file}, {reload}]"), "systemctl show -p ExecStart a | grep -o 'sleep .d'");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn hard_links_change_their_owner_and_get_it_back() {
+    let workspace = create_workspace();
+    run_on_node(NODE, "cd /srv; mkdir -p t/a t/b; touch t/a/f; ln t/a/f t/g; ln t/g t/b/h");
+
+    for (old, new) in [("deploy", "root"), ("root", "deploy"), ("deploy", "daemon")] {
+        run_on_node(NODE, &format!("chown -R {old} /srv/t"));
+        let folder = format!("[directory('/srv/t', owner = '{new}', recursive = True)]");
+        apply_and_undo(&workspace, &folder, "find /srv/t -printf '%p %u %n\\n'");
     }
 }
 

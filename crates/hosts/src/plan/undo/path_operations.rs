@@ -130,8 +130,8 @@ impl<'a> UndoPlanner<'a> {
         let mut lines = BTreeSet::new();
 
         // Only the slower way tells systemd, and waits for the disk.
-        let is_ordinary = restores.len() > 1
-            && !restores.iter().any(|one| is_access_path(one.path) || one.path.contains("/systemd/"));
+        let is_ordinary =
+            restores.len() > 1 && !restores.iter().any(|one| is_access_path(one.path) || may_define_unit(one.path));
         for PathRestore { path, records, wanted, now, copy, .. } in restores {
             let (folder, name) = (parent_folder(path), find_name(path));
             let named_copy = copy.filter(|copy| records.len() == 1 && copy.contains('/') && find_name(copy) == name);
@@ -161,6 +161,11 @@ impl<'a> UndoPlanner<'a> {
             calls.iter().map(|call| format!("journal_use {} {call} || undo_status=1\n", self.run.number)).collect();
         format!("undo_status=0\n{calls}[ \"$undo_status\" = 0 ] || exit 1\n")
     }
+}
+
+fn may_define_unit(path: &str) -> bool {
+    path.contains("/systemd/")
+        || [".service", ".timer", ".socket", ".path", ".mount"].iter().any(|end| path.ends_with(end))
 }
 
 fn find_name(path: &str) -> &str {
