@@ -23,7 +23,7 @@ fn a_takeover_shows_only_public_settings() {
     run_on_node(
         NODE,
         r#"cd /etc/nginx; echo 'server { server_name a.test; expires 7d; include private; }' >conf.d/a.test.conf
-        echo 'if ($http_x != "canary") { return 403; } secure_link_md5 "$uri canary";' >private; chmod 600 private
+        echo 'if ($http_x != "canary") { return 403; } auth_basic canary; secure_link_md5 "$uri canary";' >private; chmod 600 private
         systemctl start nginx; printf 'dsn=app:canary@tcp(db)/shop\ncanary\n' >>/etc/web/web.conf"#,
     );
     write_module(
@@ -34,7 +34,10 @@ fn a_takeover_shows_only_public_settings() {
     workspace.role("modules: [web, nginx]\nnginx: {sites: [{name: a.test, root: /srv/web}]}\n");
 
     let plan = run_without_leak(&workspace, "plan", 0);
-    assert_has(&plan, &["a.test:80 expires", "private settings", "made by hand: /etc/web/web.conf"]);
+    assert_has(
+        &plan,
+        &["a.test:80 expires", "private settings, including auth_basic, if, return", "made by hand: /etc/web/web.conf"],
+    );
     run_without_leak(&workspace, "plan --output json --out saved.json", 0);
     run_without_leak(&workspace, "apply --confirm", 3);
 }

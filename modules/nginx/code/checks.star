@@ -54,6 +54,12 @@ FIELDS = {
     "max_body": "client_max_body_size",
 }
 
+# A takeover names these even if they are in a private file. The ones that restrict access come first.
+NOTABLE_DIRECTIVES = """
+    auth_basic auth_request allow deny internal limit_except limit_req limit_conn secure_link ssl_verify_client
+    ssl_certificate location if return rewrite root alias proxy_pass fastcgi_pass uwsgi_pass add_header
+""".split()
+
 # The attributes of the service for a takeover.
 def describe_settings(config):
     given = [name for field, name in FIELDS.items() if is_given(field, by_user = True)] + list(config.settings)
@@ -70,6 +76,7 @@ def describe_settings(config):
     return {
         "settings": read("list-settings.sh", gone = gone, moved = moved, successor = name_successor(config.sites)),
         "given_settings": given,
+        "public_settings": NOTABLE_DIRECTIVES,
         "settings_help": "to keep a value, set it in `nginx.settings`, `nginx.connections`, " +
                          "or a site's `aliases` or `extra`",
     }

@@ -9,7 +9,7 @@ use similar::ChangeTag;
 use suil_base::core::Mask;
 use suil_base::core::differences;
 use suil_base::core::plural::format_count;
-use suil_hosts::resource::TextDiff;
+use suil_hosts::resource::{TextDiff, node_text::redact::HIDDEN};
 
 /// The largest number of lines of one diff on a terminal.
 pub const MAX_LINES: usize = 100;
@@ -84,5 +84,27 @@ pub fn compare_texts(before: &str, after: &str) -> Vec<(DiffLineKind, String)> {
             }
         }
     }
-    lines
+    lines.chunk_by(PartialEq::eq).flat_map(count_hidden_lines).collect()
+}
+
+/// Shortens a series of equal lines if they are only placeholders.
+fn count_hidden_lines(series: &[(DiffLineKind, String)]) -> Vec<(DiffLineKind, String)> {
+    match series {
+        [first, rest @ ..] if first.1 == HIDDEN && rest.len() > 2 * CONTEXT => {
+            vec![first.clone(), (DiffLineKind::Remark, format!("and {} more such lines", rest.len()))]
+        }
+        _ => series.to_vec(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_series_of_hidden_lines_is_counted() {
+        let lines = compare_texts(&format!("{HIDDEN}\n").repeat(100), "");
+        assert_eq!(Vec::from_iter(lines.iter().map(|(_, text)| text)), [HIDDEN, "and 99 more such lines"]);
+        assert_eq!(compare_texts(&"same\n".repeat(100), "").len(), 100);
+    }
 }

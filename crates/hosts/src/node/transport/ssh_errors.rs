@@ -2,7 +2,7 @@
 
 use crate::node::node_failure::{join_login_output, last_line};
 use crate::node::{NodeFailure, NodeFailureReason, NodeTarget, Transport};
-use suil_base::core::Problem;
+use suil_base::core::{Advice, Problem};
 
 /// Texts by which ssh's error messages are recognised, with the explanation of the failure from all that ssh printed.
 /// The first entry that matches is used.
@@ -79,12 +79,12 @@ pub(crate) fn classify_ssh_error(target: &NodeTarget, words: &str) -> Option<Nod
     let line = last_line(words).filter(|line| !line.is_empty())?;
     let problem = Problem::new(format!("node `{}`: ssh failed: {line}", target.node))
         .note(format!("ssh printed:\n{}", words.trim()))
-        .help(suggest_test_command(target));
+        .advise(suggest_test_command(target));
     Some(NodeFailure::new(target, NodeFailureReason::Unreachable, problem))
 }
 
-fn suggest_test_command(target: &NodeTarget) -> String {
-    format!("try `{}`, then `suil apply --node {}`", target.test_command(), target.node)
+fn suggest_test_command(target: &NodeTarget) -> Advice {
+    Advice::for_node(&target.node).repeat_after(format!("try `{}`, then ", target.test_command()))
 }
 
 fn explain_unreachable_node(target: &NodeTarget, why: &str) -> NodeFailure {
@@ -94,7 +94,7 @@ fn explain_unreachable_node(target: &NodeTarget, why: &str) -> NodeFailure {
     };
     let problem = Problem::new(format!("node `{}` is unreachable: {why}", target.node))
         .expected(expected)
-        .help(suggest_test_command(target));
+        .advise(suggest_test_command(target));
     NodeFailure::new(target, NodeFailureReason::Unreachable, problem)
 }
 

@@ -81,6 +81,12 @@ impl Takeover {
         self.missing_preview = None;
     }
 
+    /// True if `--take-over` means this service. The name of a template covers its instances.
+    pub fn has_name(&self, name: &str) -> bool {
+        let name = name.trim_end_matches(".service");
+        name == self.service || self.service.split_once('@').is_some_and(|(template, _)| template == name)
+    }
+
     pub fn is_given(&self, name: &str) -> bool {
         self.settings.given.iter().any(|given| NameGlob::new(&given.to_lowercase()).matches(&name.to_lowercase()))
     }
@@ -100,9 +106,17 @@ impl Takeover {
 
         self.has_private_settings = !private.is_empty();
         if self.has_private_settings {
-            let name = format_count(private.len(), "private setting");
+            let name = self.describe_private_settings(&Vec::from_iter(private.iter().map(|(name, _)| name.as_str())));
             self.changed_settings.push(AttributeDiff { name, before: Some(HIDDEN.to_owned()), after: None });
         }
+    }
+
+    fn describe_private_settings(&self, names: &[&str]) -> String {
+        let count = format_count(names.len(), "private setting");
+        let is_lost = |public: &&str| names.iter().any(|name| name.split(' ').any(|word| word == *public));
+        let lost: Vec<&str> = self.settings.public_names.iter().map(String::as_str).filter(is_lost).collect();
+
+        if lost.is_empty() { count } else { format!("{count}, including {}", lost.join(", ")) }
     }
 
     fn may_show(&self, text: &str) -> bool {
@@ -202,9 +216,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_name_of_a_template_gives_consent_for_its_instance() {
+        let takeover = Takeover { service: "db@main".to_owned(), ..Takeover::default() };
+        let names = ["db@main.service", "db", "db@other", "d"];
+        assert_eq!(names.map(|name| takeover.has_name(name)), [true, true, false, false]);
+    }
+
+    #[test]
     fn only_earlier_settings_that_the_data_does_not_set_are_listed() {
-        let before = "same 1\nChanged yes\ngiven a\nport 1\nport 2\nsite a root\t/a\nlost x\nrequirepass CANARY\n";
-        let after = "same 1\nChanged no\ngiven b\nport 1\nsite a root\t/b\nnew y\n";
+        let before = "same 1\nChanged = yes\ngiven a\nport 1\nport 2\nsite a root\t/a\nlost x\nrequirepass CANARY\n";
+        let after = "same 1\nChanged = no\ngiven b\nport 1\nsite a root\t/b\nnew y\n";
         let settings = ServiceSettings { given: vec!["GIVEN".into(), "site * root".into()], ..Default::default() };
         let mut takeover = Takeover { settings, before: Some(SettingValues::parse(before)), ..Takeover::default() };
         takeover.public_words.add_text(before);

@@ -27,7 +27,7 @@ impl SettingValues {
     pub fn parse(text: &str) -> SettingValues {
         let mut all = SettingValues::default();
         for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
-            let (name, value) = line.split_once('\t').or_else(|| line.split_once(' ')).unwrap_or((line, ""));
+            let (name, value) = line.split_once('\t').unwrap_or_else(|| split_at_space(line));
             let values = all.0.entry(name.to_owned()).or_default();
             if !values.iter().any(|known| known == value.trim()) {
                 values.push(value.trim().to_owned());
@@ -81,6 +81,14 @@ impl Takeover {
 
         let after = (!staging.is_empty()).then(|| staging + &reading);
         Some(SettingsPreview { before: self.build_double_reading()?, after, public_readings })
+    }
+}
+
+/// Splits `name value` or `name = value`.
+fn split_at_space(line: &str) -> (&str, &str) {
+    match line.split_once(' ').unwrap_or((line, "")) {
+        (name, "=") => (name, "\"\""),
+        (name, value) => (name, value.strip_prefix("= ").unwrap_or(value)),
     }
 }
 

@@ -13,6 +13,8 @@ pub struct ServiceSettings {
     pub help: Option<String>,
     /// True if the module promises that `read` prints no secret, although only root can run it.
     pub are_public: bool,
+    /// Otherwise, the words that are no secret even in a private file, such as the names of directives.
+    pub public_names: Vec<String>,
 }
 
 impl ServiceSettings {
@@ -27,7 +29,16 @@ impl ServiceSettings {
     /// An attribute has the wrong type.
     pub fn read(from: &ResourceAttributes<'_>) -> Result<ServiceSettings, Problem> {
         let given = from.lines("given_settings")?;
-        let are_public = from.boolean("public_settings")?.unwrap_or(false);
-        Ok(ServiceSettings { are_public, read: from.text("settings")?, given, help: from.line("settings_help")? })
+        let (are_public, public_names) = match from.boolean("public_settings") {
+            Ok(are_public) => (are_public.unwrap_or(false), Vec::new()),
+            Err(_) => (false, from.lines("public_settings")?),
+        };
+        Ok(ServiceSettings {
+            are_public,
+            public_names,
+            read: from.text("settings")?,
+            given,
+            help: from.line("settings_help")?,
+        })
     }
 }

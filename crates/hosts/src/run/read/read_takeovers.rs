@@ -22,8 +22,7 @@ pub(crate) async fn add_takeovers(
     for mut takeover in planned_node.desired.find_takeovers(plan, &planned_node.facts) {
         let missing_preview =
             read_losses(&mut planned_node.session, &mut takeover, plan, runner.context.vault.mask()).await?;
-        takeover.has_consent =
-            runner.options.taken_over.iter().any(|name| name.trim_end_matches(".service") == takeover.service);
+        takeover.has_consent = runner.options.taken_over.iter().any(|name| takeover.has_name(name));
 
         if let Some(reason) = missing_preview {
             if takeover.has_losses() || edition >= Edition::Third && reason != MissingPreview::NoIsolation {
