@@ -68,3 +68,19 @@ fn a_log_does_not_show_an_old_secret() {
     run_on_node(NODE, "touch /run/down");
     assert_has(&run_without_leak(&workspace, "undo --confirm", 1), &["output not shown"]);
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_log_does_not_show_the_private_files_that_suil_does_not_manage() {
+    let workspace = start_web_service(1);
+    run_on_node(
+        NODE,
+        r#"echo 'echo refused $API $(cut -d" " -f2 $1); journalctl --sync; test ! -e /srv/down' >/opt/app
+        printf '%s\n' '[Service]' Type=oneshot RemainAfterExit=yes EnvironmentFile=/etc/app.env \
+            'ExecStart=/bin/sh /opt/app /etc/app.conf' >/etc/systemd/system/app.service
+        umask 077; echo API=one-canary >/etc/app.env; printf 'token two-canary\nlevel verbose' >/etc/app.conf; systemctl start app"#,
+    );
+
+    write_module(&workspace, "file('/srv/down', content = '1'), service('app', restart_on = ['file /srv/down'])");
+    assert_has(&run_without_leak(&workspace, "apply --confirm", 1), &["refused ‹not shown", "› verbose"]);
+}

@@ -35,8 +35,6 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{Advice, NextCommand, PlainValue, Problem, clock, problem::ProblemKind, shell};
 
-const UNFINISHED: &str = "it did not finish, so suil does not know what it has changed";
-
 /// The undo of one run on one node.
 #[derive(Default)]
 pub struct UndoPlan {
@@ -234,8 +232,7 @@ impl<'a> UndoPlanner<'a> {
         for (id, step) in self.report.steps.iter().filter(|(_, step)| !step.is_undone) {
             let cause = step.follows.and_then(|id| self.find_step(id)).filter(|cause| !cause.is_undone);
             if let Some(why) = step.final_reason.as_ref().or(cause.and_then(|cause| cause.final_reason.as_ref())) {
-                let is_unfinished = step.final_reason.is_some() && !step.is_done;
-                self.keep_step(*id, if is_unfinished { UNFINISHED } else { why });
+                self.keep_step(*id, why);
             }
         }
     }

@@ -1,7 +1,7 @@
 //! The operations of an undo that run saved scripts, and the commands that must run again because their triggers are restored.
 
 use super::journal_report::{JournalRecord, JournalStep, SavedThing};
-use super::{UNFINISHED, UndoPlanner, UndoTurn};
+use super::{UndoPlanner, UndoTurn};
 use crate::resource::trigger_list::PendingTrigger;
 use crate::resource::{OperationAction, OperationVerb, ResourceChange, ScriptTurn};
 use std::collections::BTreeMap;
@@ -31,7 +31,11 @@ impl<'a> UndoPlanner<'a> {
     fn add_script(&mut self, record: &JournalRecord, step: &JournalStep) {
         let SavedThing::Script { file, turn, title } = &record.saved else { return };
         let Some(id) = step.resource.clone().filter(|_| step.is_done || step.runs_again) else {
-            return self.leave(record.step, &step.title, UNFINISHED);
+            return self.leave(
+                record.step,
+                &step.title,
+                "it did not finish, so suil does not know what it has changed",
+            );
         };
         self.mark_changed(record.step);
 

@@ -47,6 +47,11 @@ impl OutputFilter {
         }
     }
 
+    /// Hides the value of a private line that begins with its name.
+    pub fn add_setting(&mut self, line: &str) {
+        self.add_replaced_text(line, list_words(line).next().unwrap_or_default());
+    }
+
     /// For private text that suil has not seen, such as a file that the node restores from its journal.
     pub fn withhold_all(&mut self) {
         self.withholds_all = true;
