@@ -179,12 +179,13 @@ mount_drop() {
     rmdir "$1"
 }
 
-# mount_restore PATH WORD SAVED NOW ROOT: returns to the state that facts_mount has reported.
+# mount_restore PATH WORD SAVED NOW ROOT [keep-size]: returns to the state that facts_mount has reported. With `keep-size`, the journal
+# has the size of a tmpfs, which may differ from its line.
 mount_restore() {
     mount_status=0
     if mount_at "$1" && [ "${facts_value% *} $facts_root" = "${4% *} $5" ]; then
         # The saved line may be wrong itself. The flags of the earlier mount are known.
-        [ -z "$3" ] || mount_run "$1" "$3" remount || :
+        [ -z "$3" ] || [ "$facts_type:${6:-}" = tmpfs:keep-size ] || mount_run "$1" "$3" remount || :
         mount_at "$1"
         [ "$facts_value" = "$4" ] || mount_run "$1" "$4" remount,bind,suid,dev,exec || mount_status=1
         mount_write "$2" "$3" || return 1
@@ -271,18 +272,4 @@ swap_on() {
 # swap_off PATH
 swap_off() {
     ! swap_is_used "$1" || swapoff "$1"
-}
-
-# The state of a swap area in the journal. /etc/fstab is saved as a file.
-state_read_swap() {
-    swap_is_used "$1" || { state_line used no && return; }
-    state_line used yes
-    # The kernel chooses the negative ones itself.
-    [ "$swap_priority" -lt 0 ] || state_line priority "$swap_priority"
-}
-
-state_restore_swap() {
-    swap_off "$1" && state_get used || return 1
-    [ "$state_value" = yes ] || return 0
-    if state_get priority; then swapon -p "$state_value" "$1"; else swapon "$1"; fi
 }

@@ -147,6 +147,33 @@ fn a_path_that_cannot_be_written_does_not_stop_the_rest() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_mount_gets_its_live_options_back_and_keeps_new_files() {
+    let workspace = create_workspace();
+    let tmpfs =
+        |path: &str, options: &str| format!("mount('{path}', source = 'tmpfs', type = 'tmpfs', options = '{options}')");
+    let reader = "grep /srv/ /proc/mounts /etc/fstab";
+    run_on_node(NODE, "mkdir /srv/m; mount -t tmpfs tmpfs /srv/m");
+
+    for (set_up, options) in [
+        (":", "ro,noatime,size=1m"),
+        ("echo 'tmpfs /srv/m tmpfs defaults 0 0' >>/etc/fstab", "size=1m,nr_inodes=99,noexec"),
+        ("sed -i s/defaults/size=2m/ /etc/fstab; mount -o remount,size=6m /srv/m", "size=8m"),
+        (":", "size=6m"),
+    ] {
+        run_on_node(NODE, set_up);
+        apply_and_undo(&workspace, &format!("[{}]", tmpfs("/srv/m", options)), reader);
+    }
+
+    let new_mount = format!("[{}, file('/srv/n/own', content = '1')]", tmpfs("/srv/n", "size=1m"));
+    apply_and_undo(&workspace, &new_mount, reader);
+    workspace.apply(NODE, 0);
+    run_on_node(NODE, "touch /srv/n/data");
+    assert_has(&undo(&workspace, 0).stdout, &["unmounting it would delete"]);
+    assert_eq!(run_on_node(NODE, "ls /srv/n; grep -c /srv/n /etc/fstab"), "data\n1\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_mount_that_cannot_be_saved_gives_way_to_the_earlier_one() {
     let workspace = create_workspace();
     run_on_node(
@@ -171,7 +198,7 @@ fn a_pin_stays_exactly_if_its_upgrade_does() {
     apply_version("1.0", 0);
 
     apply_version("9.9", 1);
-    undo(&workspace, 0);
+    assert!(!undo(&workspace, 0).stdout.contains("keeps its new version"));
     assert_eq!(read_pin(), "Pin: version 1.0\n");
 
     assert_has(&apply_version("1.1", 0), &["its pin stays too"]);

@@ -110,6 +110,7 @@ pub enum UndoLimit {
 
 impl UndoLimit {
     pub const LARGE_FOLDER: &str = "if that is more than 2000 paths or 10 MiB";
+    pub const UPGRADE: &str = "a package keeps its new version";
     pub const PIN: &str = "a package keeps its new version, so its pin stays too";
 
     fn describe(&self) -> Option<String> {
@@ -123,6 +124,8 @@ impl UndoLimit {
 impl NodeState {
     /// The types of state that the plan of an undo treats in their own way.
     pub const UNIT: &str = "unit";
+    pub const MOUNT_OPTIONS: &str = "mount_options";
+    pub const MEMORY_FILES: &str = "memory_files";
     pub const USER: &str = "user";
     pub const VERSION: &str = "version";
 

@@ -15,6 +15,7 @@ mod restore_paths;
 mod restore_states;
 mod restore_units;
 mod run_steps;
+mod staying_mounts;
 
 pub use journal_report::JournalReport;
 pub use journal_runs::{JOURNAL_VERSION, JournalListing, JournalRun, MarkerReason, RunMarker, build_node_key};
@@ -154,6 +155,7 @@ impl UndoPlan {
         planner.keep_final_steps();
         planner.keep_login();
         planner.keep_pins();
+        planner.check_mounts();
         planner.restore_paths();
         planner.restore_states();
         planner.restore_commands();
@@ -258,16 +260,22 @@ impl<'a> UndoPlanner<'a> {
         }
     }
 
+    /// True if a package that the run has tried to upgrade has another version now. `None` if the journal has no versions.
+    fn has_new_version(&self) -> Option<bool> {
+        let report = self.report;
+        let compare = |record: &JournalRecord| match &record.saved {
+            SavedThing::State { kind, key, file } if kind == NodeState::VERSION => {
+                Some(report.before.find_state(file) != report.now.find_state(&format!("{kind}\t{key}")))
+            }
+            _ => None,
+        };
+        report.records.iter().filter_map(compare).max()
+    }
+
     /// An old pin would make the package tool want a downgrade, and fail its next upgrade.
     fn keep_pins(&mut self) {
         let report = self.report;
-        let has_new_version = |record: &JournalRecord| match &record.saved {
-            SavedThing::State { kind, key, file } if kind == NodeState::VERSION => {
-                report.before.find_state(file) != report.now.find_state(&format!("{kind}\t{key}"))
-            }
-            _ => false,
-        };
-        if !report.records.iter().any(has_new_version) {
+        if self.has_new_version() != Some(true) {
             return;
         }
 

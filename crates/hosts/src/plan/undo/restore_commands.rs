@@ -3,7 +3,7 @@
 use super::journal_report::{JournalRecord, JournalStep, SavedThing};
 use super::{UndoPlanner, UndoTurn};
 use crate::resource::trigger_list::PendingTrigger;
-use crate::resource::{OperationAction, OperationVerb, ResourceChange, ScriptTurn};
+use crate::resource::{OperationAction, OperationVerb, ResourceChange, ScriptTurn, UndoLimit};
 use std::collections::BTreeMap;
 
 impl<'a> UndoPlanner<'a> {
@@ -17,6 +17,8 @@ impl<'a> UndoPlanner<'a> {
 
             match &record.saved {
                 SavedThing::Script { .. } => self.add_script(record, step),
+                SavedThing::Stays { why, .. } if why == UndoLimit::UPGRADE && self.has_new_version() == Some(false) => {
+                }
                 SavedThing::Stays { thing, why } => self.leave(record.step, thing, why),
                 SavedThing::Differs { thing, why } if self.restored.contains_key(&record.step) => {
                     self.remainders.push((record.step, thing.clone(), why.clone()));

@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 /// Each type of state, with the kind of its resources and its name in a plan. A type whose key is `-` exists once.
-const TYPES: [(&str, &str, &str); 15] = [
+const TYPES: [(&str, &str, &str); 16] = [
     ("acl", "acl", "the ACL of"),
     ("alternative", "alternative", "the alternative"),
     ("checkout", "checkout", "the checkout"),
@@ -17,6 +17,7 @@ const TYPES: [(&str, &str, &str); 15] = [
     ("kernel_module", "kernel_module", "the kernel module"),
     ("mariadb_database", "database", "database"),
     ("mariadb_user", "database_user", "database user"),
+    (NodeState::MOUNT_OPTIONS, "mount", "the options of"),
     ("postgresql_database", "database", "database"),
     ("postgresql_rights", "grant", "the rights of"),
     ("postgresql_user", "database_user", "database user"),

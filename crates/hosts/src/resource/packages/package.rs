@@ -390,9 +390,7 @@ impl PackageResource {
                 Undo::never("other packages that it removes or downgrades do not return")
             }
             (PackageAction::Purge, _) => Undo::never("a purge deletes the settings and data of a package"),
-            (PackageAction::Install | PackageAction::Latest, OperationVerb::Change) => {
-                Undo::never("a package keeps its new version")
-            }
+            (PackageAction::Install | PackageAction::Latest, OperationVerb::Change) => Undo::never(UndoLimit::UPGRADE),
             _ => Undo::needless(),
         };
         let is_new = verb == OperationVerb::Create;

@@ -182,10 +182,7 @@ impl Resource for MountResource {
             remarks: is_remounted.then(|| ("options", REMOUNT_NOTE.to_owned())).into_iter().collect(),
             replaces: vec![ReplacedFile::unseen("/etc/fstab")],
             guards_access,
-            undo: Undo {
-                states: Vec::from_iter((!mounted && !shall_not).then(|| NodeState::Access(self.name().to_owned()))),
-                ..Undo::runs(self.build_undo_script(fields))
-            },
+            undo: self.build_undo(fields, is_other),
             ..ResourceChange::default()
         }])
     }
@@ -238,9 +235,25 @@ impl MountResource {
         (OperationVerb::Change, title, format!("{read}{function} {point} {line}{more}\n"))
     }
 
-    fn build_undo_script(&self, fields: &FactFields) -> String {
+    fn build_undo(&self, fields: &FactFields, has_other_source: bool) -> Undo {
+        let path = self.name();
+        let is_mounted = fields.text("now").is_some_and(|now| !now.is_empty());
+        let shall_be_mounted = self.ensure == MountEnsure::Mounted;
+
+        let mut states = Vec::new();
+        if !is_mounted && self.ensure != MountEnsure::Absent {
+            states.push(NodeState::Access(path.to_owned()));
+        }
+        if shall_be_mounted && is_mounted && !has_other_source {
+            states.push(NodeState::Value(NodeState::MOUNT_OPTIONS, path.to_owned()));
+        } else if shall_be_mounted || !is_mounted {
+            states.push(NodeState::Value(NodeState::MEMORY_FILES, path.to_owned()));
+        }
+
         let before = ["saved", "now", "root"].map(|name| shell::quote(&fields.text(name).unwrap_or_default()));
-        format!("mount_restore {} {}\n", self.quote_point(), before.join(" "))
+        let code = format!("mount_restore {} {} keep-size\n", self.quote_point(), before.join(" "));
+        let title = shall_be_mounted.then(|| format!("{} {path}", if is_mounted { "remount" } else { "unmount" }));
+        Undo { states, script: Some(UndoScript { code, turn: ScriptTurn::Early, title }), ..Undo::default() }
     }
 
     /// The arguments `PATH WORD` of the functions in `storage/mount.sh`.
