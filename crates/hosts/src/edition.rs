@@ -136,7 +136,7 @@ impl EditionRule {
         setting: "set the field in the data, for example to `!VALUE vars.NAME`",
     };
 
-    pub const ALL: [EditionRule; 17] = [
+    pub const ALL: [EditionRule; 18] = [
         EditionRule::DECLARED_CHECK,
         EditionRule::LOST_PORT,
         EditionRule::TAKEOVER,
@@ -183,6 +183,12 @@ impl EditionRule {
             setting: "remove it by hand",
         },
         EditionRule::IMPORTED_VARIABLE,
+        EditionRule {
+            subject: "a `firewall` that closes a port which ufw allows and a program uses",
+            since: Edition::Third,
+            effects: ["gives a warning", "is refused"],
+            setting: "add the port to `firewall.allow`",
+        },
         EditionRule {
             subject: "an application of `apps` that exits before `health` answers",
             since: Edition::Third,
