@@ -101,3 +101,19 @@ fn a_site_of_nginx_without_a_name_is_compared() {
         assert_has(&plan_site(name), &[":80 location /static"]);
     }
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_preview_has_the_effect_of_a_command() {
+    let workspace = start_web_service(3);
+    workspace.role("modules: [ssh]\n");
+
+    for file in ["sshd_config.d/00-a.conf", "sshd_config"] {
+        run_on_node(
+            NODE,
+            &format!("cd /etc/ssh; echo >sshd_config.d/00-a.conf; sed -i '1i PasswordAuthentication yes' {file}"),
+        );
+        assert_has(&workspace.apply(NODE, 3).stdout, &["passwordauthentication  yes → no"]);
+        assert_eq!(run_on_node(NODE, &format!("head -n 1 /etc/ssh/{file}")), "PasswordAuthentication yes\n");
+    }
+}

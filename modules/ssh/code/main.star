@@ -87,6 +87,7 @@ def remove_lines(config, names, server, earlier = False):
         "removal of %s from other files of sshd" % ("earlier values" if earlier else ", ".join(names)),
         run = library + "remove_other_lines",
         unless = library + "has_no_other_lines",
+        preview = library + script("preview-removal.sh"),
         needs = [server],
         guards_access = True,
         undo = RELOAD.get(config.suil.family, "systemctl reload sshd"),

@@ -23,6 +23,8 @@ pub struct ResourceChange {
     pub brings: Vec<Effect>,
     /// The files whose content it replaces, edits or removes. The node keeps their originals.
     pub replaces: Vec<ReplacedFile>,
+    /// A script with the same effect on files, for the isolated preview of a takeover.
+    pub preview: Option<String>,
     pub undo: Undo,
     /// The keys, passwords and accounts that stop working through it. Saved plans do not cover them.
     pub revokes: Vec<Revocation>,

@@ -21,6 +21,7 @@ changes:
   timeout: it only limits the time
   triggered_by: each other kind triggers a command when it fails
   guards_access: it only adds a login after the command
+  preview: only the plan of a takeover runs it
   undo: it runs only if that login fails
 texts:
   name: {before: rm -f /srv/c/out, holds: is one cat /srv/c/out}

@@ -12,7 +12,7 @@ const SEPARATOR: &str = "\n\x0b\x0c\n";
 /// These scripts write files, so they may only run in isolation.
 pub struct SettingsPreview {
     pub before: String,
-    /// It cannot show what a command does. `None` if the plan has no files for it.
+    /// It cannot show what a command without `preview` does. `None` if the plan has no files for it.
     pub after: Option<String>,
     /// The same two for an ordinary user, who gets only what is public.
     pub public_readings: Vec<String>,
@@ -95,6 +95,9 @@ fn split_at_space(line: &str) -> (&str, &str) {
 /// The script that writes or removes the file of an operation.
 fn build_staging(operation: &Operation) -> String {
     let change = &operation.change;
+    if let Some(script) = &change.preview {
+        return format!("(\n:\n{script}\n) </dev/null >/dev/null || exit\n");
+    }
     if let [FileUpload { content: FileContent::Bytes(bytes), beside: Some(path) }] = &change.action.uploads[..] {
         let (path, format) = (shell::quote(path), shell::quote_for_printf(bytes));
         return format!("file={path}; mkdir -p -- \"${{file%/*}}/\" && printf -- {format} >\"$file\" || exit\n");
