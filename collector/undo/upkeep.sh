@@ -2,7 +2,7 @@
 # (The files of undo/ share their variables. Subshells keep their own.)
 # Removes runs from the journal, and marks the runs that it lacks, so that an undo does not take an older run for the newest one.
 #
-# A marker is an empty file, for which even a full disk has room: `.marker-NUMBER-REASON-STARTED-KEY-RUN`. KEY stands for the name of the
+# A marker is an empty file, for which even a full disk has room: `.marker-NUMBER-REASON-STARTED-KEY-RUN`. KEY identifies the name of the
 # node, or is `any`. suil sets journal_marker to the last three parts. plan/undo/journal_runs.rs has the reasons.
 
 # journal_choose_number: sets journal_next.

@@ -63,7 +63,7 @@ pub struct JournalListing {
     pub damaged: Vec<u64>,
 }
 
-/// The part of a file name that stands for a node.
+/// The part of a file name that identifies a node.
 pub fn build_node_key(node: &str) -> String {
     digest::sha256(node.as_bytes()).chars().take(16).collect()
 }
