@@ -5,10 +5,11 @@ def is_fixed_address(address):
     return host not in ["", "*", "::*", "0.0.0.0", "::", "::1", "localhost"] and not host.startswith("127.")
 
 # At boot, the service would start before the node has such an address. It would then fail, or run without it.
-def wait_for_addresses(service_name, addresses):
+def wait_for_addresses(service_name, addresses, needs = []):
     return unit(
         service_name + ".service.d/suil-network.conf",
         content = "# Written by suil.\n[Unit]\nWants=network-online.target\nAfter=network-online.target\n",
+        needs = needs,
     ) if [address for address in addresses if is_fixed_address(address)] else None
 
 # The default of `listen` is localhost, and would shut out the clients of a server that was set up by hand.

@@ -45,7 +45,8 @@ def resources(config):
         selinux_label(data, type = "redis_var_lib_t", over = UNCLAIMED) if data else None,
         keep,
         changing,
-        wait_for_addresses(name, config.listen),
+        # If an undo must leave the addresses, it leaves this file too.
+        wait_for_addresses(name, config.listen, needs = [keep]),
         running,
         check_settings(config, server, main, changing + [running]),
         check_earlier_server(config, server, name, own, [installed, running]),
