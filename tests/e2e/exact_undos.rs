@@ -174,6 +174,35 @@ fn a_mount_gets_its_live_options_back_and_keeps_new_files() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_repository_that_fails_gives_way_to_the_earlier_one() {
+    let workspace = create_workspace();
+    let apply_folder = |folder: &str, exit| {
+        declare(
+            &workspace,
+            &format!("[repository('own', uris = 'file:/srv/{folder}', suites = './', trusted = True)]"),
+        );
+        workspace.apply(NODE, exit).stderr
+    };
+
+    // Alone, an entry for `second` works. Beside the node's own entry, it would stop apt.
+    run_on_node(NODE, "cd /srv; cp -a fleet-repo first; cp -a fleet-repo second");
+    apply_folder("first", 0);
+    run_on_node(NODE, "echo 'deb [trusted=no] file:/srv/second ./' >/etc/apt/sources.list.d/by-hand.list");
+
+    for journal in ["", "deployment: {undo: no}\n"] {
+        workspace.role(&format!("modules: [app]\n{journal}"));
+        for (folder, cause) in [
+            ("nosuch", "the lists of repository own cannot be fetched"),
+            ("second", "Conflicting values set for option Trusted"),
+        ] {
+            assert_has(&apply_folder(folder, 1), &[cause]);
+            run_on_node(NODE, "apt-get --print-uris update && grep -q first /etc/apt/sources.list.d/own.sources");
+        }
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_mount_that_cannot_be_saved_gives_way_to_the_earlier_one() {
     let workspace = create_workspace();
     run_on_node(

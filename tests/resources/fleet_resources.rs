@@ -78,7 +78,12 @@ impl Node {
         );
         for (n, planned) in planned.iter().enumerate() {
             let last = n + 1 == titles_count;
-            let (status, _, err) = self.run(&performed(&planned.change.action));
+            let mut script = performed(&planned.change.action);
+            if matches!(resources[planned.resources[0]].kind(), "mount" | "repository") {
+                script = add_journal(&script);
+            }
+
+            let (status, _, err) = self.run(&script);
             if let Some(words) = step.get("fails").and_then(PlainValue::as_str).filter(|_| last) {
                 assert!(!status && err.contains(words), "step {number}: {err}");
                 return;
@@ -136,6 +141,11 @@ fn resources(step: &PlainValue) -> Vec<Arc<dyn Resource>> {
         build_resource(&kind, &name, &PlainValue::Map(attributes), None, None).expect("a resource")
     };
     declared.iter().map(one).collect()
+}
+
+/// As in a run, the journal restores what the script has saved if it fails.
+fn add_journal(script: &str) -> String {
+    format!("suil_folder=$(mktemp -d); journal_open node; journal_step=1; journal_hold all\n{script}\njournal_release")
 }
 
 fn performed(action: &OperationAction) -> String {
