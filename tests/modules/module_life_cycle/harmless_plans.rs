@@ -56,7 +56,8 @@ fn no_stock_module_writes_during_a_plan() {
             let mut steps = case.get("steps")?.as_list()?.iter().filter(|step| step.get("fails").is_none());
             steps.find_map(|step| Some(step.get("data")?.as_str()?.to_owned()))
         };
-        let data = read_case(&name).and_then(find_data).unwrap_or_else(|| format!("modules: [{name}]\n"));
+        let required = if name == "infra" { "infra: {layers: []}\n" } else { "" };
+        let data = read_case(&name).and_then(find_data).unwrap_or_else(|| format!("modules: [{name}]\n{required}"));
         workspace.role(&encrypt_secrets(&workspace, &data));
 
         let output = expect_harmless_plan(DEBIAN_12, &workspace, LIST_EVERYTHING);
