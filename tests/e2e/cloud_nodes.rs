@@ -68,3 +68,25 @@ fn an_sshd_that_systemd_has_forgotten_is_replaced() {
     run_on_node(NODE, "systemctl disable -q --now ssh.socket; systemctl restart ssh; systemctl enable -q ssh");
     apply(&workspace, "", "port: [22, 2222]", 0, "22 2222");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_new_port_keeps_the_addresses_of_a_limited_socket() {
+    let workspace = create_workspace();
+    run_on_node(
+        NODE,
+        "mkdir -p /etc/systemd/system/ssh.socket.d && cd /etc/systemd/system/ssh.socket.d
+        printf '[Socket]\\nListenStream=\\nListenStream=%s:22\\n' $(hostname -I | cut -d ' ' -f 1) >private.conf
+        systemctl daemon-reload; systemctl stop ssh.socket ssh.service; systemctl start ssh.socket ssh.service",
+    );
+
+    apply(&workspace, "", "port: [22, 2222]", 0, "22 2222");
+    let hosts = run_on_node(NODE, "ss -Hltn | awk '{ print $4 }' | sed 's/:[0-9]*$//' | sort -u");
+    assert_eq!(hosts, run_on_node(NODE, "hostname -I | cut -d ' ' -f 1"));
+
+    run_on_node(NODE, "systemctl start nginx");
+    workspace.role("modules: [ssh]\nssh: {password_login: no, port: [22, 80]}\n");
+    let failure = workspace.apply(NODE, 1).stderr;
+    assert!(failure.contains("port 80 is used by nginx"), "{failure}");
+    expect_one_sshd("22 80 2222");
+}

@@ -17,10 +17,33 @@ socket_lacks_port() {
     return 1
 }
 
-# The socket's addresses, as sshd would open them.
+# Prints the IP addresses to which other files limit the socket, or nothing if it has no limit.
+list_socket_hosts() {
+    systemctl cat ssh.socket | awk -v own="# $socket_file" '
+        /^# \/.*\.(conf|socket)$/ { is_skipped = $0 == own || /\/generator\// }
+        is_skipped || !sub(/^[ \t]*ListenStream[ \t]*=[ \t]*/, "") { next }
+        NF == 0 { hosts = ""; is_open = 0 }
+        /^(\[::\]:)?[0-9]+[ \t\r]*$/ { is_open = 1 }
+        /^[0-9[]/ && sub(/:[0-9]+[ \t\r]*$/, "") { hosts = hosts $0 "\n" }
+        END { if (!is_open) printf "%s", hosts }'
+}
+
+# The addresses as sshd would open them. Unless the data names addresses, a new port keeps the socket's limit.
+list_wanted_addresses() {
+    socket_hosts=$(list_socket_hosts)
+    if [ -z "$socket_hosts" ] || printf '%s\n' "$listen" | grep -qi '^ListenAddress '; then
+        sshd -T | sed -n 's/^listenaddress //p'
+        return
+    fi
+
+    for port in $(sshd -T | sed -n 's/^listenaddress .*://p'); do
+        printf '%s\n' "$socket_hosts" | sed "s/\$/:$port/"
+    done
+}
+
 print_socket_file() {
     printf '%s\n' '# Written by suil.' '[Socket]' FreeBind=yes BindIPv6Only=ipv6-only ListenStream=
-    sshd -T | sed -n 's/^listenaddress /ListenStream=/p' | sort -u
+    list_wanted_addresses | sed 's/^/ListenStream=/' | sort -u
 }
 
 socket_needs_restart() {
@@ -59,6 +82,9 @@ update_socket_file() {
 restart_socket() {
     systemctl daemon-reload
     systemctl reset-failed ssh.socket || true
-    sshd_control restart ssh.socket
+    if ! sshd_control restart ssh.socket; then
+        list_wanted_addresses | sed 's/^/address in use /' | name_port_owners | grep -v ' by sshd ' >&2 || :
+        return 1
+    fi
     systemctl start ssh.service
 }
