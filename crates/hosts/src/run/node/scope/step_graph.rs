@@ -1,7 +1,8 @@
 //! The changes that are in force on a node, and how they depend on each other.
 
-use super::held_steps::find_held_steps;
+use super::held_steps::{find_held_steps, is_service_state};
 use crate::plan::health::{HealthCheck, HealthLoss, LossSubject};
+use crate::plan::leftovers::PRUNE_MODULE;
 use crate::plan::undo::{RunStep, StepId};
 use crate::run::node::ledger::OperationState;
 use crate::run::node::run_state::RunState;
@@ -43,7 +44,8 @@ impl<'s> StepGraph<'s> {
         self.steps.values().filter(|step| step.is_restorable && is_selected(step)).map(|step| step.id).collect()
     }
 
-    /// The step, with the steps that react to it, and the steps of the same or a later run that change the same things.
+    /// The step, with the steps that react to it, the steps of the same or a later run that change the same things, and the removals
+    /// of what a stopped service needs.
     pub fn find_group(&self, first: StepId) -> Vec<&'s RunStep> {
         let mut group = BTreeMap::new();
         let mut seen_things = BTreeSet::new();
@@ -56,9 +58,25 @@ impl<'s> StepGraph<'s> {
                 let new_things = step.things.iter().filter(|thing| seen_things.insert((id.age, *thing)));
                 let sharing = new_things.filter_map(|thing| self.by_thing.get(thing.as_str())).flatten();
                 unvisited.extend(sharing.filter(|other| other.age <= id.age));
+                unvisited.extend(self.list_needed_removals(step));
             }
         }
         group.into_values().collect()
+    }
+
+    /// A pruned service cannot start without its unit, files and account. The data no longer says which these are, so all pruned things
+    /// count, but credentials only if they have the service's name.
+    fn list_needed_removals(&self, stop: &RunStep) -> BTreeSet<StepId> {
+        if stop.module != PRUNE_MODULE || !is_service_state(stop) {
+            return BTreeSet::new();
+        }
+
+        self.select(|step| {
+            let mut words = step.resources.iter().flat_map(|id| id.name().split(['/', '.']));
+            let is_removal = step.module == PRUNE_MODULE && step.id.age == stop.id.age && !is_service_state(step);
+            let is_harmless = step.revokes.is_empty() && !self.held.contains_key(&step.id);
+            is_removal && (is_harmless || words.any(|word| stop.services.contains(word)))
+        })
     }
 
     pub fn find_check(&self, loss: &HealthLoss) -> Option<&'s HealthCheck> {

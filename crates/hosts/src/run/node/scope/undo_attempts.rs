@@ -3,6 +3,7 @@
 use super::held_steps::is_service_state;
 use super::step_graph::StepGraph;
 use crate::plan::health::{HealthLoss, LossSubject, UnitCondition};
+use crate::plan::leftovers::PRUNE_MODULE;
 use crate::plan::undo::{RunStep, StepId};
 use crate::plan::{Operation, is_access_unit};
 use crate::run::node::finding::{AttemptKind, Restore, RestoreScope, UndoAttempt};
@@ -171,7 +172,9 @@ impl<'s> AttemptChooser<'s> {
         let is_named = |account: &String| {
             let mentions =
                 |loss: &&HealthLoss| self.graph.find_check(loss).is_some_and(|check| check.probe.mentions(account));
-            damage.iter().any(|loss| loss.services.contains(account) || mentions(loss))
+            let is_of_pruned_service =
+                self.graph.steps.values().any(|step| step.module == PRUNE_MODULE && step.services.contains(account));
+            is_of_pruned_service || damage.iter().any(|loss| loss.services.contains(account) || mentions(loss))
         };
         let may_be_used =
             |step: &RunStep| step.revokes.iter().any(|revocation| revocation.account.as_ref().is_none_or(is_named));
