@@ -6,7 +6,8 @@
 list_outdated_processes() {
     grep -lsE '^[^ ]+ r-x. [^/]* /(usr|lib|lib64|bin|sbin|opt)/.* \(deleted\)$' /proc/[0-9]*/maps | cut -d / -f 3 |
         while read -r outdated_pid; do
-            sed -nE -e "s,^[^/]*/([^/]*\.slice/)*([^/]*\.service|init\.scope)(/.*)?\$,\2 $outdated_pid,p" \
+            sed -nE -e '\,/user@[0-9]*\.service/(.*\.scope$|session\.slice),d' \
+                -e "s,^[^/]*/([^/]*\.slice/)*([^/]*\.service|init\.scope)(/.*)?\$,\2 $outdated_pid,p" \
                 -e "s,^[^/]*/openrc\.([^/]*)\$,\1.service $outdated_pid,p" "/proc/$outdated_pid/cgroup" 2>/dev/null || :
         done | sort -u
 }
@@ -26,7 +27,7 @@ find_outdated_services() {
             continue
         fi
 
-        case $outdated_unit in user@* | apt-daily* | cloud-final.* | cloud-init*) continue ;; esac
+        case $outdated_unit in apt-daily* | cloud-final.* | cloud-init*) continue ;; esac
         if is_unsafe_to_restart "$outdated_unit"; then
             outdated_kept="$outdated_kept $outdated_unit"
         else
@@ -38,7 +39,7 @@ find_outdated_services() {
 # is_unsafe_to_restart UNIT: true if a restart would interrupt logins, the network, containers or guests, or would repeat a job.
 is_unsafe_to_restart() {
     case ${1%.service} in
-    dbus* | systemd-logind | *getty* | gdm* | lightdm | sddm | unattended-upgrades | rc-local) ;;
+    dbus* | user@* | systemd-logind | *getty* | gdm* | lightdm | sddm | unattended-upgrades | rc-local) ;;
     network* | NetworkManager | ifup@* | dhcpcd* | wpa_supplicant* | openvpn* | tailscaled | iscsid) ;;
     docker | containerd | libvirtd | virtlogd | lx[cd]* | incus* | systemd-nspawn@*) ;;
     *) service_has Type=oneshot || service_has Transient=yes || service_has RefuseManualStop=yes || service_has RefuseManualStart=yes ;;

@@ -216,6 +216,10 @@ service_evidence() {
     service_journal "$1" | grep -vxF -e "${service_own:-.}" | grep -vE -e '^(Start|Stopp|Reload)(ing|ed) |^Failed to start |^Reload failed for ' \
         -e ": (Deactivated successfully|Consumed |Scheduled restart job|Failed with result 'exit-code')" | uniq
 
+    # A server whose worker has crashed logs its own shutdown after the cause.
+    service_journal 500 | grep -E '^[A-Za-z0-9_.]*(Error|Exception): ' | head -n 1 |
+        grep -vxF -e "$(printf '%s\n' "$service_own" | tail -n 8)" | sed 's/^/first error in its log: /'
+
     { printf '%s\n' "$service_own" && service_journal 200; } | name_port_owners
     selinux_denials "$service_begun"
 }
@@ -224,8 +228,8 @@ service_evidence() {
 service_own_journal() {
     ! openrc_is_here || return 0
     journalctl --sync >/dev/null 2>&1 || :
-    journalctl --no-pager -q -n "$1" -o cat --since "$service_begun" "_SYSTEMD_UNIT=${service_unit%.service}.service" + \
-        "SYSLOG_IDENTIFIER=${service_unit%.service}" 2>/dev/null | uniq
+    journalctl --no-pager -q -o cat --since "$service_begun" "_SYSTEMD_UNIT=${service_unit%.service}.service" + \
+        "SYSLOG_IDENTIFIER=${service_unit%.service}" 2>/dev/null | tail -n "$1" | uniq
 }
 
 # Reads a log, and names the programs that listen on the ports which it reports as taken.
@@ -243,7 +247,8 @@ service_journal() {
         openrc_journal "$1"
         return
     fi
-    journalctl --no-pager -q -n "$1" -o cat --since "$service_begun" -u "$service_unit" 2>/dev/null || :
+    # With --since, the -n of systemd 252 keeps the first lines.
+    journalctl --no-pager -q -o cat --since "$service_begun" -u "$service_unit" 2>/dev/null | tail -n "$1"
 }
 
 # Prints the time in seconds since 1970, with a fraction if `date` supports it, since an earlier failure may be in the

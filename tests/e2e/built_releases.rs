@@ -92,3 +92,63 @@ fn only_the_user_goes_back_behind_a_migration() {
     run_on_node(node, "ls /opt/shop/*/hotfix");
     assert!(workspace.apply(node, 0).stderr.contains("/hotfix"));
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_last_healthy_commit_of_a_branch_stays_and_needs_no_migration() {
+    let [node, _] = NODES;
+    let workspace = FleetWorkspace::new(&[node]);
+    workspace.set_edition(NEWEST_EDITION);
+    let commit = |start: &str| {
+        let script = format!(
+            "git init -q -b main /srv/shop && cd /srv/shop && echo '{start}' >start && git add start
+            git -c user.name=a -c user.email=a@example.com commit -qm change && git rev-parse HEAD"
+        );
+        run_on_node(node, &script).trim().to_owned()
+    };
+    let deploy = |revision: &str, exit| {
+        workspace.role(&format!(
+            "modules: [apps]\napps:\n  items:\n    - {{name: shop, repo: /srv/shop, revision: '{revision}', \
+             migrate: echo >>~/log, run: sh start, ports: [8000], health: /}}\n"
+        ));
+        workspace.apply(node, exit).stderr
+    };
+    run_on_node(node, "type git || { apt-get -q update && apt-get -qy install git; }");
+
+    let healthy = commit(SERVE);
+    deploy("main", 0);
+    let unknown = deploy("v9", 1);
+    assert!(unknown.contains("--> data/roles/web.yaml"), "{unknown}");
+
+    commit("echo ImportError: no flask; seq 40; sleep 1; false");
+    let failure = deploy("main", 1);
+    assert!(failure.contains("ImportError: no flask"), "{failure}");
+    commit("sleep 5; false");
+    deploy("main", 1);
+
+    let warnings = deploy(&healthy, 0);
+    assert!(!warnings.contains("/source"), "{warnings}");
+    assert_eq!(run_on_node(node, "wc -l </var/lib/shop/log"), "3\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_pruned_application_returns_if_a_site_still_needs_it() {
+    let [node, _] = NODES;
+    let workspace = FleetWorkspace::new(&[node]);
+    workspace.set_edition(NEWEST_EDITION);
+    publish(&workspace, &[node], "v1", ["true", "true", SERVE]);
+    workspace.apply(node, 0);
+
+    let site = "modules: [apps, nginx]\nnginx: {sites: [{name: www.example.com, upstream: ['127.0.0.1:8000']}]}\n";
+    workspace.role(&workspace.read("data/roles/web.yaml").replace("modules: [apps]\n", site));
+    workspace.suil(&["apply", "--node", node, "--take-over", "nginx", "--confirm"]).expect(0);
+
+    // Without its files, the account is pruned too.
+    for preparation in ["true", "chown -R root: /opt/shop /var/lib/shop"] {
+        run_on_node(node, preparation);
+        workspace.role(site);
+        let failure = workspace.suil(&["apply", "--node", node, "--prune", "--confirm"]).expect(1).stderr;
+        assert_eq!(run_on_node(node, "curl -s -H 'Host: www.example.com' localhost"), "v1\n", "{failure}");
+    }
+}

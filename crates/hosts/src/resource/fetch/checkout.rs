@@ -330,6 +330,7 @@ impl CheckoutResource {
         find_commit_in_refs(&refs, &self.revision).ok_or_else(|| {
             let what = format!("checkout `{}`: {} has no `{}`", self.name(), self.repo, self.revision);
             let problem = path::add_place(self, Problem::new(what))
+                .about_value(&self.revision)
                 .expected("expected a branch, a tag, or a commit with all its digits");
             match refs.lines().find(|line| line.starts_with("fatal:")) {
                 Some(words) => problem.note(words.to_owned()),

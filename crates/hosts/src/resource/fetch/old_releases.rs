@@ -1,7 +1,7 @@
 //! `old_releases`: removes the releases that suil put into a folder, when its symlink `current` gets another target. The
 //! new target and the one before it stay. `collector/fetch/facts/releases.sh` decides what a release is.
 
-use super::release::find_release_path;
+use super::release::{find_release_path, find_release_source};
 use crate::common_methods;
 use crate::resource::AttributeType::Text;
 use crate::resource::files::path;
@@ -75,6 +75,11 @@ impl Resource for OldReleases {
             return Ok(Vec::new());
         }
 
+        // The release that is serving may be broken, and then an older one is the way back.
+        if is_node_unproven(facts) {
+            return Ok(Vec::new());
+        }
+
         let names = fields.text("releases").unwrap_or_default();
         let releases = names.lines().map(|name| format!("{}/{name}", self.name()));
         let remove = |release: String| ResourceChange {
@@ -91,9 +96,14 @@ impl Resource for OldReleases {
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         let changed = facts.known_fields(&self.request()).ok()?.text("changed")?;
+        let source = find_release_source(facts, self.name());
+        let mut changed =
+            changed.lines().filter(|file| source.is_none_or(|source| !path::is_below(file, source))).peekable();
+        changed.peek()?;
+
         let problem =
             Problem::warning(format!("old releases in {} stay, because files were added or changed", self.name()));
-        let problem = changed.lines().take(5).fold(problem, |problem, line| problem.note(line.to_owned()));
+        let problem = changed.take(5).fold(problem, |problem, line| problem.note(line.to_owned()));
         Some(problem.help(
             "delete them on the node. Folders that suil has built, as with `build` of `apps`, are deleted for you",
         ))
@@ -102,6 +112,11 @@ impl Resource for OldReleases {
     fn simulate(&self, facts: &mut Facts) {
         facts.insert(self.request(), FactAnswer::Known(FactFields::default()));
     }
+}
+
+fn is_node_unproven(facts: &Facts) -> bool {
+    let records = facts.iter().filter(|(request, _)| request.kind == "unproven");
+    records.filter_map(|(request, _)| facts.known_fields(request).ok()?.text("runs")).any(|runs| !runs.is_empty())
 }
 
 impl OldReleases {

@@ -73,12 +73,26 @@ pub fn find_release_path(facts: &Facts, folder: &str) -> Option<String> {
     let (request, FactAnswer::Known(fields)) = facts.find(KIND.name, folder)? else { return None };
     let [_, source, version, recipe] = request.args.as_slice() else { return None };
 
-    let commit = checkout::read_commit(facts, source).unwrap_or_default();
+    let commit = checkout::read_commit(facts, source).unwrap_or_else(|| version.clone());
     let system = fields.text("system").unwrap_or_default();
-    let digest = digest::sha256(shell::join([source.as_str(), version, recipe, &commit, &system]).as_bytes());
+    let digest = digest::sha256(shell::join([source.as_str(), recipe, &commit, &system]).as_bytes());
+
+    // The way back from a branch is its previous commit, which was built under the branch's name. A new tag is built again,
+    // since a build may read it.
+    let built = fields.text("built").unwrap_or_default();
+    if commit.eq_ignore_ascii_case(version)
+        && let Some(name) = built.lines().find(|name| name.ends_with(&format!("-{digest:.8}")))
+    {
+        return Some(format!("{folder}{name}"));
+    }
 
     let label = version.replace(|c: char| !c.is_ascii_alphanumeric() && !"._".contains(c), "-");
     Some(format!("{folder}/{:.LONGEST_LABEL$}-{digest:.8}", label.trim_start_matches(['.', '-'])))
+}
+
+/// Returns the source of the release that is declared for `folder`.
+pub fn find_release_source<'f>(facts: &'f Facts, folder: &str) -> Option<&'f String> {
+    facts.find(KIND.name, folder)?.0.args.get(1)
 }
 
 impl Resource for ReleaseResource {
@@ -121,7 +135,7 @@ impl Resource for ReleaseResource {
             changes.push(ResourceChange {
                 title: format!("build {release}"),
                 action: OperationAction::call("build_release", [&release, self.user(), &script, &self.source]),
-                undo: Undo::leaves(release.clone(), "it is deleted after later deploys"),
+                undo: Undo::leaves(format!("release {release}"), "it is deleted after later deploys"),
                 brings: vec![Effect::Path(release.clone()), Effect::Filled(release.clone())],
                 ..self.describe_step(self.build.as_deref())
             });

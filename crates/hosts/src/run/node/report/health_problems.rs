@@ -151,7 +151,7 @@ fn describe_losses(state: &RunState<'_>, losses: &[&HealthLoss]) -> Option<Probl
     Some(notes.into_iter().fold(Problem::new(format!("node `{}`: {}", state.plan.node, first.text)), Problem::note))
 }
 
-fn format_accept_flags(losses: &[&HealthLoss]) -> String {
+pub(super) fn format_accept_flags(losses: &[&HealthLoss]) -> String {
     let names: BTreeSet<&String> = losses.iter().take(NAMED_LOSSES).filter_map(|loss| loss.names.first()).collect();
     Vec::from_iter(names.iter().map(|name| format!("--accept {}", shell::quote(name)))).join(" ")
 }

@@ -1,6 +1,6 @@
 //! Explains what was rolled back or undone, what was not, and why.
 
-use super::health_problems::NAMED_LOSSES;
+use super::health_problems::{NAMED_LOSSES, format_accept_flags};
 use super::{NAMED_OPERATIONS, add_undos, has_something_to_undo, name_operations, offer_undo, offer_undo_of};
 use crate::plan::ServiceGuard;
 use crate::plan::health::HealthLoss;
@@ -113,8 +113,7 @@ pub(super) fn explain_undos(state: &RunState<'_>, problem: Problem) -> Problem {
     let unrevoked = unstarted.flat_map(|operation| &operation.change.revokes).filter(|_| !state.is_cut_off());
     notes.extend(unrevoked.take(NAMED_LOSSES).map(|revocation| format!("not revoked yet: {}", revocation.credential)));
 
-    notes.dedup();
-    let problem = notes.into_iter().fold(problem, Problem::note);
+    let problem = IndexSet::<String>::from_iter(notes).into_iter().fold(problem, Problem::note);
     if damage.is_empty() || state.policy.mode != RunMode::Apply {
         return offer_undo(state, problem);
     }
@@ -194,6 +193,10 @@ fn explain_broken_node(state: &RunState<'_>, damage: &[&HealthLoss], mut problem
             problem = problem.note(
                 "a command that only reloads something can have itself as its `undo`; then suil goes back by itself",
             );
+        }
+        if state.ledger.list(OperationState::Failed).is_empty() {
+            problem =
+                problem.note(format!("if you want this change, apply again with `{}`", format_accept_flags(damage)));
         }
         return problem.advise(add_undos(forward.text(back), &list_runs_to_undo(state, &graph, oldest.age)));
     }
