@@ -28,6 +28,10 @@ use suil_base::core::{
 
 /// The stock module whose data are resources.
 pub const RESOURCES_MODULE: &str = "resources";
+
+pub const APPS_MODULE: &str = "apps";
+/// The fields of an item of `apps` that are commands for its new release.
+pub const RELEASE_STEPS: [&str; 2] = ["build", "migrate"];
 /// The top-level key for the user's own variables. It needs no module.
 pub const VARS_KEY: &str = "vars";
 

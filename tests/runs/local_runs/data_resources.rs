@@ -98,6 +98,20 @@ fn a_value_of_another_node_stays_text_in_a_command() {
 }
 
 #[test]
+fn a_value_of_another_node_stays_text_in_a_build_and_a_migration() {
+    for step in ["build", "migrate"] {
+        let sandbox = NodeSandbox::new(&[]);
+        sandbox.write("data/nodes/other.yaml", "vars: {name: a; reboot}\n");
+        sandbox.data(&format!(
+            "modules: [apps]\nvars: {{peer: !LOOKUP {{nodes: other, field: vars.name, one: yes}}}}\n\
+             apps: {{items: [{{name: shop, repo: /srv/shop, run: ./shop, {step}: !TEXT 'make {{vars.peer}}'}}]}}\n"
+        ));
+
+        assert_says(&sandbox.suil(&["config", "--node", NODE]).expect(0), &["make 'a; reboot'"]);
+    }
+}
+
+#[test]
 fn diff_saved_plans_prune_and_undo_follow_variables_and_templates() {
     let sandbox = create_sandbox(&["file @/a: {template: a.j2}"]);
     let edit = |template: &str, size: u8| {

@@ -77,6 +77,9 @@ impl NodeLookups {
         if let Some(resources) = own.data.get(crate::library::RESOURCES_MODULE).filter(|_| values.problems.is_empty()) {
             values.protect_commands(resources, &[]);
         }
+        if let Some(apps) = own.data.get(crate::library::APPS_MODULE).filter(|_| values.problems.is_empty()) {
+            values.protect_release_commands(apps);
+        }
         if values.problems.is_empty() { Ok(values.lookups) } else { Err(values.problems) }
     }
 

@@ -5,7 +5,7 @@ use super::joined_text::TextUse;
 use super::node_values::NodeValues;
 use super::own_value::OwnValue;
 use super::{NodeLookups, to_address};
-use crate::library::RESOURCES_MODULE;
+use crate::library::{APPS_MODULE, RELEASE_STEPS, RESOURCES_MODULE};
 use std::sync::Arc;
 use suil_base::core::{Place, Problem, shell};
 use suil_base::data::yaml_value::{LookupQuery, LookupSource, TextPart};
@@ -36,6 +36,23 @@ impl NodeValues<'_> {
         if !value.any(&|kind| matches!(kind, YamlKind::Lookup(_))) || !self.problems.is_empty() || !may_be_code() {
             return;
         }
+        self.protect_code(value, path);
+    }
+
+    /// The same for `build` and `migrate` in the data of `apps`.
+    pub(super) fn protect_release_commands(&mut self, apps: &YamlValue) {
+        for item in apps.get("items").and_then(YamlValue::list).into_iter().flatten() {
+            for step in RELEASE_STEPS {
+                let Some(command @ YamlValue { kind: YamlKind::Lookup(_), .. }) = item.get(step) else { continue };
+                let path = ["items", "0", step];
+                if self.workspace.schema_defaults().is_some_and(|all| all.may_be_code(APPS_MODULE, &path)) {
+                    self.protect_code(command, &path);
+                }
+            }
+        }
+    }
+
+    fn protect_code(&mut self, value: &YamlValue, path: &[&str]) {
         let is_foreign = self.lookups.has_foreign_value(value);
 
         match &value.kind {
