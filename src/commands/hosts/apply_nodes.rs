@@ -14,6 +14,7 @@ use std::path::PathBuf;
 use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, Problem, Problems, problem::ProblemKind};
 use suil_hosts::catalogue::NodeSelection;
+use suil_hosts::plan::Edition;
 use suil_hosts::run::driver::{ApplyRequest, ExpectedPlan, HostDriver, Shard, apply_in_rounds};
 use suil_hosts::run::{HostRunOptions, RunMode, SavedForm, rounds::FinishedRounds};
 
@@ -180,7 +181,16 @@ fn narrow_to_shard(
         recorded.set("attempt", attempt);
     }
     if let Some(limit) = request.limits.max_unreachable {
-        recorded.set("max_unreachable", part.count_allowed_unreachable(limit, driver.context.workspace.edition()));
+        let allowed = part.count_allowed_unreachable(limit, driver.context.workspace.edition());
+        recorded.set("max_unreachable", allowed);
+
+        if allowed > part.count_allowed_unreachable(limit, Edition::Third) {
+            let warning = Problem::warning(format!(
+                "`--max-unreachable` applies to each shard, so {allowed} nodes may be left out"
+            ))
+            .help("give a percentage. With `edition: 3` in data/common.yaml, a number applies to all shards together");
+            ui::print_warnings(&[warning], driver.mask());
+        }
     }
     request.recorded_selection.set("shard", recorded);
 

@@ -108,6 +108,15 @@ fn shards_tolerate_the_dead_nodes_that_one_run_would() {
 }
 
 #[test]
+fn an_older_edition_warns_that_each_shard_may_use_up_the_limit() {
+    let fleet = LocalFleet::new(4);
+    for (limit, warns) in [("1", true), ("25%", false)] {
+        let planned = fleet.suil(&format!("plan --role demo --shard 1/2 --max-unreachable {limit}")).expect(0);
+        assert_eq!(planned.stderr.contains("so 2 nodes may be left out"), warns, "{planned:?}");
+    }
+}
+
+#[test]
 fn an_apply_is_not_split_if_nodes_wait_for_each_other() {
     let fleet = LocalFleet::new(2);
     fleet.sandbox.module("key", "", "def facts(config):\n    return {\"id\": output(\"echo 7\")}\n");
