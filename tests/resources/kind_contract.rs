@@ -73,11 +73,25 @@ fn on_nodes_the_kinds_for_files_keep_the_contract() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn the_kinds_that_install_programs_keep_the_contract() {
+    check_containers(|name| PROGRAM_NODES.contains(&name));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_kinds_for_services_keep_the_contract() {
+    check_containers(|name| SERVICE_NODES.contains(&name));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn all_other_kinds_keep_the_contract() {
-    check_containers(|name| !QUICK_NODES.contains(&name) && !MACHINES.contains(&name));
+    check_containers(|name| ![&QUICK_NODES[..], &PROGRAM_NODES, &SERVICE_NODES, &MACHINES].concat().contains(&name));
 }
 
 const QUICK_NODES: [&str; 2] = ["files", "edits"];
+const PROGRAM_NODES: [&str; 5] = ["checkout", "fetch", "packages", "python", "repositories"];
+const SERVICE_NODES: [&str; 4] = ["databases", "services", "timers", "units"];
 
 fn check_containers(is_included: fn(&str) -> bool) {
     let chosen = TABLE.iter().filter(|kind| is_chosen("KINDS", kind.name)).map(Example::read);
