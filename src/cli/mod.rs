@@ -210,7 +210,7 @@ fn run_command(cli: Cli) -> ExitKind {
         let nothing = !problems.is_empty() && ui::problem_view::to_exit_kind(&problems) == ExitKind::Done;
         if nothing && output != OutputFormat::Text {
             // There are no nodes to handle, and a program that reads the result still gets valid JSON.
-            let none = || PlainValue::from_iter([("nodes", PlainValue::List(Vec::new()))]);
+            let none = || PlainValue::from_iter([("nodes", PlainValue::from(Vec::new()))]);
             if let Err(failed) = ui::print_result(output, String::new, none) {
                 return ui::print_problems(&[failed], &Mask::new());
             }

@@ -58,7 +58,7 @@ fn summarize_stacks(server: &ServerState, visible: &VisibleRepos) -> Result<Plai
                 ("environments", PlainValue::from(environments.len())),
                 ("waves", PlainValue::from(indexed_graph.waves.values().max().map_or(0, |last| last + 1))),
                 ("cycles", PlainValue::from(indexed_graph.cycles.len())),
-                ("problems", PlainValue::List(Vec::new())),
+                ("problems", PlainValue::from(Vec::new())),
             ])
         }
         Err(wrong) => {
@@ -151,8 +151,8 @@ fn summarize_nodes(server: &ServerState) -> PlainValue {
             ("never_read", PlainValue::Null),
             ("failed", PlainValue::Null),
             ("differing", PlainValue::Null),
-            ("first", PlainValue::List(Vec::new())),
-            ("runs", PlainValue::List(Vec::new())),
+            ("first", PlainValue::from(Vec::new())),
+            ("runs", PlainValue::from(Vec::new())),
             ("problems", problems_to_plain_value(&wrong)),
         ]),
         Ok(seen) => {
@@ -170,7 +170,7 @@ fn summarize_nodes(server: &ServerState) -> PlainValue {
                 ),
                 ("first", failed.iter().take(FEW).map(|one| node_to_plain_value(one, &seen)).collect()),
                 ("runs", seen.runs.iter().take(FEW).map(|past| host_run_to_plain_value(past)).collect()),
-                ("problems", PlainValue::List(Vec::new())),
+                ("problems", PlainValue::from(Vec::new())),
             ])
         }
     }

@@ -291,7 +291,7 @@ fn read_stack(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<
             || one.subject.split(" -> ").any(|end| end == key)
     });
     out.set("warnings", about.map(PlainValue::from_serialize).collect::<PlainValue>());
-    let (mut last, mut history, mut runs) = (PlainValue::map(), PlainValue::List(Vec::new()), Vec::new());
+    let (mut last, mut history, mut runs) = (PlainValue::map(), PlainValue::from(Vec::new()), Vec::new());
     let store = server.store()?;
     for phase in StackPhase::ALL {
         let outcome = store.as_ref().map(|store| store.last_outcome(&repo, &key, *phase)).transpose()?.flatten();

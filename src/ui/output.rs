@@ -124,7 +124,7 @@ pub(super) fn add_problems(problems: &[Problem], mask: &Mask) {
 pub fn print_pending_output() -> Result<(), Problem> {
     let mut kept = lock_pending_output();
     let (form, open, result) = (kept.form, kept.open.take(), kept.result.take());
-    let mut problems = PlainValue::List(std::mem::take(&mut kept.problems));
+    let mut problems = PlainValue::from(std::mem::take(&mut kept.problems));
     drop(kept);
     mask_output_value(&mut problems);
     let none = problems.as_list().is_none_or(<[PlainValue]>::is_empty);
@@ -242,8 +242,8 @@ impl ListWriter {
         if self.empty {
             return print_result(
                 self.output,
-                || serialize_value(self.output, &PlainValue::from_iter([(self.key, PlainValue::List(Vec::new()))])),
-                || PlainValue::from_iter([(self.key, PlainValue::List(Vec::new()))]),
+                || serialize_value(self.output, &PlainValue::from_iter([(self.key, PlainValue::from(Vec::new()))])),
+                || PlainValue::from_iter([(self.key, PlainValue::from(Vec::new()))]),
             );
         }
         if self.output == OutputFormat::Json {
@@ -274,7 +274,7 @@ impl ListWriter {
 
     /// The items without the document around them, which is the text of an empty list.
     fn bare(&self, items: Vec<PlainValue>) -> String {
-        let text = serialize_value(self.output, &PlainValue::from_iter([(self.key, PlainValue::List(items))]));
+        let text = serialize_value(self.output, &PlainValue::from_iter([(self.key, PlainValue::from(items))]));
         let (head, tail) = match self.output {
             OutputFormat::Json => (format!("{{\n  \"{}\": [\n", self.key), "\n  ]\n}\n"),
             _ => (format!("{}:\n", self.key), ""),
@@ -303,7 +303,7 @@ mod tests {
             for form in FORMS {
                 let head = format_plaintext(form, plaintext);
                 let text = String::from_utf8(head.to_vec()).expect("UTF-8")
-                    + &ListWriter::tail(form, PlainValue::List(Vec::new()));
+                    + &ListWriter::tail(form, PlainValue::from(Vec::new()));
                 let told = read(form, &text);
                 let value = told.get("value").and_then(PlainValue::as_str).expect("a value");
                 let found = match told.get("encoding").and_then(PlainValue::as_str) {
@@ -311,16 +311,16 @@ mod tests {
                     _ => value.as_bytes().to_vec(),
                 };
                 assert_eq!(found, plaintext, "{form:?}: {text}");
-                assert_eq!(told.get("problems"), Some(&PlainValue::List(Vec::new())));
+                assert_eq!(told.get("problems"), Some(&PlainValue::from(Vec::new())));
             }
         }
     }
 
     #[test]
     fn a_listing_is_the_same_document_as_one_that_was_built_at_once() {
-        let problems = || PlainValue::List(vec![problem_to_plain_value(&Problem::new("it \"failed\""), &Mask::new())]);
+        let problems = || PlainValue::from(vec![problem_to_plain_value(&Problem::new("it \"failed\""), &Mask::new())]);
         let items =
-            [PlainValue::from("a"), PlainValue::from_iter([("b", PlainValue::List(Vec::new()))]), PlainValue::Null];
+            [PlainValue::from("a"), PlainValue::from_iter([("b", PlainValue::from(Vec::new()))]), PlainValue::Null];
         for form in FORMS {
             let mut listing = ListWriter::new_buffered(form, "nodes");
             for item in &items {
@@ -344,7 +344,7 @@ mod tests {
             PlainValue::from_iter([("a", PlainValue::Null), ("version", PlainValue::Int(1))]),
             PlainValue::from_iter([("version", PlainValue::Int(1)), ("a", PlainValue::Null)]),
         ] {
-            assert_eq!(keys(&build_document(result, PlainValue::List(Vec::new()))), ["version", "a", "problems"]);
+            assert_eq!(keys(&build_document(result, PlainValue::from(Vec::new()))), ["version", "a", "problems"]);
         }
     }
 }

@@ -325,7 +325,7 @@ mod open_cases {
         assert!(fits(wanted.get("value").expect("value"), got.get("pk")), "{}", got.to_json());
         // Tests this check itself: a value that `never` forbids must be refused.
         let never = PlainValue::from_json(r#"{"any": [[], "absent"], "never": ["ghost"]}"#).expect("json");
-        assert!(!fits(&never, Some(&PlainValue::List(vec!["ghost".into()]))) && fits(&never, None));
+        assert!(!fits(&never, Some(&PlainValue::from(vec!["ghost".into()]))) && fits(&never, None));
     }
 
     #[test]

@@ -45,20 +45,20 @@ fn over(below: Option<PlainValue>, said: &Said) -> Result<Option<PlainValue>, Op
             over(below, &Said::Tagged(tag, Box::new(Said::List(vec![(**value).clone()]))))
         }
         Said::Tagged("merge", value) => match (below, &**value) {
-            (Some(PlainValue::List(below)), Said::List(items)) => by_name(below, items).map(Some),
+            (Some(PlainValue::List(below)), Said::List(items)) => by_name(below.into_vec(), items).map(Some),
             (below, value) => over(below, value),
         },
         Said::Tagged(_, value) => over(below, value),
         Said::Scalar(plain) => Ok(Some(plain.clone())),
         Said::List(items) => {
             let mut list = match below {
-                Some(PlainValue::List(below)) => below,
+                Some(PlainValue::List(below)) => below.into_vec(),
                 _ => Vec::new(),
             };
             for item in items {
                 list.extend(over(None, item)?);
             }
-            Ok(Some(PlainValue::List(list)))
+            Ok(Some(PlainValue::from(list)))
         }
         Said::Map(slots) => {
             let mut map = match below {
@@ -92,7 +92,7 @@ fn by_name(below: Vec<PlainValue>, items: &[Said]) -> Result<PlainValue, Open> {
             _ => return Err(Open),
         }
     }
-    Ok(PlainValue::List(list))
+    Ok(PlainValue::from(list))
 }
 
 fn delete(below: Option<PlainValue>, value: &Said) -> Result<Option<PlainValue>, Open> {

@@ -239,7 +239,7 @@ fn set_text(value: &PlainValue, steps: &[Step], text: &str) -> Option<PlainValue
             let mut items = value.as_list().filter(|items| !items.is_empty()).unwrap_or(&[PlainValue::Null]).to_vec();
             let at = choose(items.iter().collect());
             items[at] = set_text(&items[at], rest, text)?;
-            return Some(PlainValue::List(items));
+            return Some(PlainValue::from(items));
         }
         Step::Key => {
             let first = map.shift_remove_index(0).map_or_else(|| "sample".into(), |(_, first)| first);

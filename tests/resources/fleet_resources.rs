@@ -72,8 +72,8 @@ impl Node {
         let titles_count = planned.len();
         let titles: Vec<PlainValue> = planned.iter().map(|planned| PlainValue::from(&planned.change.title)).collect();
         assert_eq!(
-            PlainValue::List(titles),
-            step.get("plan").cloned().unwrap_or(PlainValue::List(Vec::new())),
+            PlainValue::from(titles),
+            step.get("plan").cloned().unwrap_or(PlainValue::from(Vec::new())),
             "step {number}"
         );
         for (n, planned) in planned.iter().enumerate() {

@@ -56,7 +56,7 @@ fn select_nodes(workspace: &Workspace, chosen: &PlanSelection) -> BTreeSet<Strin
 /// # Errors
 /// The output cannot be written.
 pub fn print_nothing_to_apply(plan: &ExpectedPlan, context: &CliContext) -> CliResult {
-    let nodes = ("nodes", PlainValue::List(Vec::new()));
+    let nodes = ("nodes", PlainValue::from(Vec::new()));
     let value = || PlainValue::from_iter([("version", PlainValue::Int(1)), nodes, ("plan", plan.to_plain_value())]);
     ui::print_result(context.output, || "Nothing to apply.\n".to_owned(), value)?;
     Ok(ExitKind::Done)

@@ -17,7 +17,7 @@ pub fn print_no_stacks(context: &CliContext) -> CliResult {
             ("state", PlainValue::Null),
             ("commit", PlainValue::Null),
         ];
-        PlainValue::from_iter(empty.into_iter().chain([("stacks", PlainValue::List(Vec::new()))]))
+        PlainValue::from_iter(empty.into_iter().chain([("stacks", PlainValue::from(Vec::new()))]))
     };
     ui::print_result(context.output, || "no stacks affected\n".to_owned(), value)?;
     Ok(ExitKind::Done)

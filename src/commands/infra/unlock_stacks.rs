@@ -63,7 +63,7 @@ pub fn unlock_stacks(options: &UnlockStacksOptions, context: &CliContext) -> Cli
                 if options.force_state {
                     gone.iter().map(|lock| PlainValue::from(build_unlock_command(lock))).collect()
                 } else {
-                    PlainValue::List(Vec::new())
+                    PlainValue::from(Vec::new())
                 },
             ),
         ])

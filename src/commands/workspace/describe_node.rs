@@ -30,8 +30,8 @@ pub fn describe_modules(loaded: &LoadedWorkspace, node: &str) -> Result<PlainVal
         }
         PlainValue::from_iter([
             ("name", PlainValue::from(module.name())),
-            ("data", PlainValue::List(data)),
-            ("resources", PlainValue::List(resources)),
+            ("data", PlainValue::from(data)),
+            ("resources", PlainValue::from(resources)),
             ("problems", problems.iter().map(|problem| problem_to_plain_value(problem, &loaded.mask)).collect()),
         ])
     };

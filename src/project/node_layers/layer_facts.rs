@@ -52,11 +52,11 @@ pub fn read_plan(shown: &Value, folder: &str, mask: &Mask) -> LayerFacts {
     let plan = (!clean).then(|| digest_plan(shown));
     if let Some(plan) = &plan {
         state.set("plan", plan);
-        state.set("changes", PlainValue::List(changes));
-        state.set("outputs", PlainValue::List(moved));
+        state.set("changes", PlainValue::from(changes));
+        state.set("outputs", PlainValue::from(moved));
     }
     if !sensitive.is_empty() {
-        state.set("sensitive", PlainValue::List(sensitive));
+        state.set("sensitive", PlainValue::from(sensitive));
     }
     LayerFacts { clean, outputs, state, plan }
 }
@@ -98,7 +98,7 @@ pub fn build_deferred_facts(folder: &str, why: &str, outputs: LayerOutputs) -> L
         ("waits", PlainValue::from(why)),
     ]);
     if !sensitive.is_empty() {
-        state.set("sensitive", PlainValue::List(sensitive));
+        state.set("sensitive", PlainValue::from(sensitive));
     }
     let outputs = if values.is_null() { PlainValue::map() } else { values };
     LayerFacts { clean: false, outputs, state, plan: None }

@@ -189,7 +189,7 @@ impl<'a> OutputReader<'a> {
             let problem = Problem::new(format!("the state of layer `{name}` has no outputs, or is missing here"));
             return Err(problem.note(format!("if it was destroyed, `suil facts --node {node}` records that")).into());
         }
-        let state = PlainValue::from_iter([("sensitive", PlainValue::List(sensitive))]);
+        let state = PlainValue::from_iter([("sensitive", PlainValue::from(sensitive))]);
         let states = PlainValue::from_iter([(name.as_str(), state)]);
         let values = PlainValue::from_iter([(name.as_str(), values), ("layers", states)]);
         Ok(ModuleFacts { values, ..ModuleFacts::default() })

@@ -32,7 +32,7 @@ fn plain(value: &YamlValue) -> PlainValue {
         YamlKind::Scalar(scalar) => of(scalar),
         YamlKind::List(list) => list.iter().map(plain).collect(),
         YamlKind::Map(map) => map.iter().map(|(key, entry)| (&**key, plain(&entry.value))).collect(),
-        YamlKind::Secret(cipher) => PlainValue::List(vec![PlainValue::from(&cipher.base64)]),
+        YamlKind::Secret(cipher) => PlainValue::from(vec![PlainValue::from(&cipher.base64)]),
         YamlKind::Lookup(lookup) => PlainValue::from_iter([("field", PlainValue::from(&lookup.field))]),
     }
 }

@@ -62,13 +62,13 @@ fn bare(stdout: &str) -> String {
     assert_eq!(result.shift_remove("version"), Some(PlainValue::Int(1)));
     assert!(result.shift_remove("problems").is_some_and(|problems| problems.as_list().is_some()));
     let nodes = result.get_mut("nodes").and_then(|nodes| match nodes {
-        PlainValue::List(nodes) => Some(nodes),
+        PlainValue::List(nodes) => Some(nodes.iter_mut()),
         _ => None,
     });
     for node in nodes.into_iter().flatten() {
         let PlainValue::Map(node) = node else { panic!("no node: {node:?}") };
         let roles = node.shift_remove("roles");
-        assert_eq!(roles, node.get("role").map(|role| PlainValue::List(vec![role.clone()])));
+        assert_eq!(roles, node.get("role").map(|role| PlainValue::from(vec![role.clone()])));
     }
     if result.is_empty() { String::new() } else { PlainValue::Map(result).to_json() + "\n" }
 }

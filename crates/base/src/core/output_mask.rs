@@ -53,7 +53,7 @@ mod tests {
         ["tQ7-output-4711", "app", "password"].into_iter().for_each(|secret| mask.add(secret));
         let shown = mask_output("apply the password tQ7-output-4711 now");
         assert_eq!(shown, format!("apply the password {} now", mask.hide("tQ7-output-4711")));
-        let mut document = PlainValue::from_iter([("help", PlainValue::List(vec!["tQ7-output-4711".into()]))]);
+        let mut document = PlainValue::from_iter([("help", PlainValue::from(vec!["tQ7-output-4711".into()]))]);
         mask_output_value(&mut document);
         assert!(!document.to_json().contains("4711"));
     }

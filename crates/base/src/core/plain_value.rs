@@ -1,5 +1,6 @@
 //! Plain values: what facts, records, module configs and answers are made of. No places, no secrets, no tags.
 
+use super::PlainList;
 use indexmap::IndexMap;
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::ser::{SerializeMap, SerializeSeq};
@@ -15,7 +16,7 @@ pub enum PlainValue {
     Int(i64),
     Float(f64),
     Str(String),
-    List(Vec<PlainValue>),
+    List(PlainList),
     Map(IndexMap<String, PlainValue>),
 }
 
@@ -179,7 +180,7 @@ from! {
     &str => |x| PlainValue::Str(x.to_owned()),
     &String => |x| PlainValue::Str(x.clone()),
     String => |x| PlainValue::Str(x),
-    Vec<PlainValue> => |x| PlainValue::List(x),
+    Vec<PlainValue> => |x| PlainValue::List(PlainList::Owned(x)),
     IndexMap<String, PlainValue> => |x| PlainValue::Map(x),
 }
 
@@ -274,7 +275,7 @@ impl<'de> Deserialize<'de> for PlainValue {
                 while let Some(item) = seq.next_element()? {
                     list.push(item);
                 }
-                Ok(PlainValue::List(list))
+                Ok(PlainValue::from(list))
             }
 
             fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<PlainValue, A::Error> {
@@ -367,7 +368,7 @@ mod tests {
                 format!("a {text}"),
             ] {
                 let value = PlainValue::from_iter([
-                    ("k", PlainValue::List(vec![PlainValue::from(&text)])),
+                    ("k", PlainValue::from(vec![PlainValue::from(&text)])),
                     (&*text, PlainValue::Null),
                 ]);
                 let yaml = value.to_yaml();

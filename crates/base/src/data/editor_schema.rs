@@ -28,7 +28,7 @@ pub fn list_custom_tags() -> Vec<String> {
 /// The definitions in `#/$defs` that the functions below refer to.
 pub fn build_definitions() -> PlainValue {
     let names = || PlainValue::from_iter([("type", ["string", "array"].into_iter().map(PlainValue::from).collect())]);
-    let require = |name: &str| PlainValue::from_iter([("required", PlainValue::List(vec![PlainValue::from(name)]))]);
+    let require = |name: &str| PlainValue::from_iter([("required", PlainValue::from(vec![PlainValue::from(name)]))]);
     let option = |name: &str| match name {
         "field" => with_description(of_type("string"), "the dotted path to read on each node: `module.key`"),
         "nodes" => with_description(of_type("string"), "a glob of node names; `*` matches all"),
@@ -50,7 +50,7 @@ pub fn build_definitions() -> PlainValue {
         ("description", PlainValue::from("`!LOOKUP`: reads a field of other nodes")),
         ("type", PlainValue::from("object")),
         ("properties", LOOKUP_OPTIONS.iter().map(|name| (*name, option(name))).collect()),
-        ("anyOf", PlainValue::List(vec![require("field"), require("fields")])),
+        ("anyOf", PlainValue::from(vec![require("field"), require("fields")])),
         ("additionalProperties", PlainValue::from(false)),
     ]);
     let marker = PlainValue::from_iter([
@@ -69,13 +69,13 @@ pub fn build_definitions() -> PlainValue {
     ]);
     let secret = PlainValue::from_iter([
         ("description", PlainValue::from("a secret, `!ENC[…]`; `suil encrypt` makes one")),
-        ("anyOf", PlainValue::List(vec![marker, inline, stored])),
+        ("anyOf", PlainValue::from(vec![marker, inline, stored])),
     ]);
     let removed = PlainValue::from_iter([
         ("description", PlainValue::from("`!delete` alone, `!VALUE`, or a `!LOOKUP` of one value")),
         ("type", ["string", "object"].into_iter().map(PlainValue::from).collect()),
         ("pattern", PlainValue::from(format!("^({OWN_VALUE})?$"))),
-        ("required", PlainValue::List(vec![PlainValue::from("field")])),
+        ("required", PlainValue::from(vec![PlainValue::from("field")])),
     ]);
     PlainValue::from_iter([("lookup", lookup), ("secret", secret), ("removed", removed)])
 }
@@ -136,7 +136,7 @@ pub fn number() -> PlainValue {
 pub fn any_scalar() -> PlainValue {
     PlainValue::from_iter([
         ("type", allow_lookup(&["string", "number", "boolean"])),
-        ("required", PlainValue::List(vec![PlainValue::from("field")])),
+        ("required", PlainValue::from(vec![PlainValue::from("field")])),
     ])
 }
 

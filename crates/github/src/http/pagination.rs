@@ -117,7 +117,7 @@ impl ResultPage {
     /// `{KEY: items, next, total}`; `total` only if it is known.
     pub fn into_api_result(self, key: &str) -> ApiResult {
         let mut out =
-            PlainValue::from_iter([(key, PlainValue::List(self.items)), ("next", PlainValue::from(self.next))]);
+            PlainValue::from_iter([(key, PlainValue::from(self.items)), ("next", PlainValue::from(self.next))]);
         if let Some(total) = self.total {
             out.set("total", total);
         }

@@ -6,6 +6,7 @@ use super::interpreter::StarlarkCall;
 use super::secret_trials::{SecretTrials, split_words};
 use super::{DeclaredFact, Module, ModuleConfig, ModuleInner, QueuedOperation};
 use crate::resource::{Facts, Resource, ResourceId, list_wanted_lines};
+use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 use suil_base::core::{Mask, PlainValue, Problem, Problems, secret_digest::HIDDEN_SECRET};
@@ -101,8 +102,9 @@ struct DerivationSearch<'a> {
     module: &'a ModuleInner,
     mask: &'a Mask,
     secrets: Vec<Zeroizing<String>>,
-    /// The public config as text.
-    public: String,
+    public: &'a PlainValue,
+    /// The public config as text. Few searches need it, and it may list thousands of nodes.
+    public_text: OnceCell<String>,
     found: DerivedTexts,
 }
 
@@ -185,7 +187,7 @@ impl Module {
         };
         // The answer of a command may repeat a derived word, which does not make the word public.
         let data = config.public.as_map().into_iter().flatten().filter(|(key, _)| *key != "suil");
-        search.public = data.map(|(_, value)| value.to_json_line()).collect();
+        search.public_text = data.map(|(_, value)| value.to_json_line()).collect::<String>().into();
         let trials = self.run_secret_trials(config, |changed| self.declare_facts(changed));
         search.compare(&WrittenLines::of_facts(declared), &trials.map(|others| Some(WrittenLines::of_facts(others))));
         search.finish()
@@ -232,12 +234,18 @@ impl<'a> DerivationSearch<'a> {
     /// Returns `None` for a config without secrets.
     fn begin(module: &'a ModuleInner, config: &'a ModuleConfig) -> Option<DerivationSearch<'a>> {
         let secrets = config.has_secrets().then(|| config.list_secrets()).filter(|secrets| !secrets.is_empty())?;
-        let (public, found) = (config.public.to_json_line(), DerivedTexts::default());
-        Some(DerivationSearch { module, mask: &config.mask, secrets, public, found })
+        Some(DerivationSearch {
+            module,
+            mask: &config.mask,
+            secrets,
+            public: &config.public,
+            public_text: OnceCell::new(),
+            found: DerivedTexts::default(),
+        })
     }
 
     fn is_public(&self, text: &str) -> bool {
-        self.public.contains(text) || self.module.sources.has_text(text)
+        self.public_text.get_or_init(|| self.public.to_json_line()).contains(text) || self.module.sources.has_text(text)
     }
 
     /// Warns if a name that does not depend on secrets contains one. The mask cannot tell the two apart.

@@ -255,8 +255,8 @@ fn list_alternatives(value: &PlainValue) -> Vec<PlainValue> {
         PlainValue::Int(n) => vec![PlainValue::Int(n.saturating_add(1)), PlainValue::Int(0)],
         PlainValue::Float(x) => vec![PlainValue::Float(x + 1.0), PlainValue::Float(0.0)],
         PlainValue::Str(word) => vec![text(&shift_characters(word)), text(&change_ending(word)), text("")],
-        PlainValue::List(list) if list.is_empty() => vec![PlainValue::List(vec![text("x")])],
-        PlainValue::List(_) => vec![PlainValue::List(Vec::new())],
+        PlainValue::List(list) if list.is_empty() => vec![PlainValue::from(vec![text("x")])],
+        PlainValue::List(_) => vec![PlainValue::from(Vec::new())],
         PlainValue::Map(map) if map.is_empty() => vec![PlainValue::from_iter([("x", text("x"))])],
         PlainValue::Map(_) => vec![PlainValue::map()],
     }

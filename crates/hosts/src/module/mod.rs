@@ -307,7 +307,7 @@ impl Module {
     pub fn check(&self, config: &Arc<ModuleConfig>, facts: &PlainValue) -> Result<Problems> {
         let found = match self.call_for_plain("check", config, std::slice::from_ref(facts))? {
             PlainValue::Null | PlainValue::Bool(true) => Vec::new(),
-            PlainValue::List(items) => items,
+            PlainValue::List(items) => items.into_vec(),
             text @ PlainValue::Str(_) => vec![text],
             other => return Err(self.return_type_problem("check", &other, "a list of problems").into()),
         };

@@ -91,7 +91,16 @@ impl std::fmt::Debug for RevealedConfig {
 
 impl Drop for RevealedConfig {
     fn drop(&mut self) {
-        self.0.visit_texts(&mut String::zeroize);
+        overwrite_texts(&mut self.0);
+    }
+}
+
+fn overwrite_texts(value: &mut PlainValue) {
+    match value {
+        PlainValue::Str(text) => text.zeroize(),
+        PlainValue::List(items) if !items.is_shared() => items.iter_mut().for_each(overwrite_texts),
+        PlainValue::Map(map) => map.values_mut().for_each(overwrite_texts),
+        _ => {}
     }
 }
 

@@ -80,7 +80,7 @@ fn visit_secrets(plain: &mut PlainValue, public: &PlainValue, visit: &mut dyn Fn
                 visit_secrets(value, public.get(key).unwrap_or(&PlainValue::Null), visit);
             }
         }
-        (PlainValue::List(list), PlainValue::List(public)) => {
+        (PlainValue::List(list), PlainValue::List(public)) if !list.is_shared() => {
             list.iter_mut().zip(public).for_each(|(value, public)| visit_secrets(value, public, visit));
         }
         (PlainValue::Str(text), PlainValue::Str(public))

@@ -86,13 +86,16 @@ impl DesiredState {
         ids.iter().any(is_declared)
     }
 
-    /// Moves each problem about a resource of a stock module to the name of that resource in the data.
+    /// Moves each problem about a resource of a stock module to the name of that resource in the data, or to another of its subjects.
     pub(super) fn move_to_data(&self, problems: &mut Problems) {
         for problem in problems.iter_mut().take(MOVED) {
             let find_in = |module_state: &ModuleState| {
                 let mut declared = module_state.resources.iter().filter(|resource| resource.place() == problem.place);
                 let resource = declared.find(|resource| problem.is_about(resource.name()))?;
-                module_state.config.find_cause(problem.place, resource.name())
+                let subjects = problem.subjects.iter().filter_map(ProblemSubject::text);
+                once(resource.name())
+                    .chain(subjects)
+                    .find_map(|text| module_state.config.find_cause(problem.place, text))
             };
             problem.place = self.parts.iter().find_map(find_in).or(problem.place);
         }

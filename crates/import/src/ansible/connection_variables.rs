@@ -157,7 +157,7 @@ impl ConnectionSettings {
             }
         }
         let mut kept: Vec<PlainValue> = match self.get("ssh_options") {
-            Some(PlainValue::List(known)) => known.clone(),
+            Some(PlainValue::List(known)) => known.to_vec(),
             _ => Vec::new(),
         };
         for option in options {
@@ -175,7 +175,7 @@ impl ConnectionSettings {
             }
         }
         if !kept.is_empty() {
-            self.set("ssh_options", PlainValue::List(kept));
+            self.set("ssh_options", PlainValue::from(kept));
         }
         if unknown.is_empty() {
             Ok(())

@@ -162,7 +162,7 @@ fn build_hook_schema(when: &str) -> PlainValue {
     let timed = PlainValue::from_iter([
         ("type", PlainValue::from("object")),
         ("properties", PlainValue::from_iter([("run", run()), ("timeout", editor_schema::any_scalar())])),
-        ("required", PlainValue::List(vec![PlainValue::from("run")])),
+        ("required", PlainValue::from(vec![PlainValue::from("run")])),
         ("additionalProperties", PlainValue::from(false)),
     ]);
     let words = format!("runs on the control machine {when} a batch of a rolling run");
@@ -174,7 +174,7 @@ fn build_retention_schema() -> PlainValue {
     let number = || PlainValue::from_iter([("type", PlainValue::from("integer")), ("minimum", PlainValue::from(0))]);
     let all = editor_schema::any_of([
         number(),
-        PlainValue::from_iter([("enum", PlainValue::List(vec![PlainValue::from("all")]))]),
+        PlainValue::from_iter([("enum", PlainValue::from(vec![PlainValue::from("all")]))]),
     ]);
     PlainValue::from_iter([
         ("type", PlainValue::from("object")),
@@ -237,7 +237,7 @@ fn build_recipient_schema() -> PlainValue {
             "properties",
             ["name", "key"].into_iter().map(|key| (key, editor_schema::of_type("string"))).collect::<PlainValue>(),
         ),
-        ("required", PlainValue::List(vec![PlainValue::from("key")])),
+        ("required", PlainValue::from(vec![PlainValue::from("key")])),
         ("additionalProperties", PlainValue::from(false)),
     ]);
     editor_schema::any_of([editor_schema::of_type("string"), named])
@@ -251,7 +251,7 @@ fn build_manifest_schema() -> PlainValue {
             "properties",
             PlainValue::from_iter([("version", version.clone()), ("sha256", editor_schema::of_type("string"))]),
         ),
-        ("required", PlainValue::List(vec![PlainValue::from("version")])),
+        ("required", PlainValue::from(vec![PlainValue::from("version")])),
     ]);
     let versions = PlainValue::from_iter([
         ("type", PlainValue::from("object")),

@@ -127,5 +127,5 @@ fn read_items<'v>(
             _ => out.push(read_value(value, depth - 1, room)?),
         }
     }
-    Ok(PlainValue::List(out))
+    Ok(PlainValue::from(out))
 }

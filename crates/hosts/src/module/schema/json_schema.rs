@@ -37,7 +37,7 @@ fn to_json_property(field: &SchemaField) -> PlainValue {
     let mut out = to_json_type(&field.kind);
     // A layer may leave a key to higher layers, so an optional field may be null.
     if field.optional && !matches!(field.kind, SchemaType::Any { .. }) {
-        out = PlainValue::from_iter([("anyOf", PlainValue::List(vec![out, build_type_schema("null")]))]);
+        out = PlainValue::from_iter([("anyOf", PlainValue::from(vec![out, build_type_schema("null")]))]);
     }
     add_description(out, field)
 }
@@ -79,7 +79,7 @@ fn to_json_type(kind: &SchemaType) -> PlainValue {
             }
             out
         }
-        SchemaType::Enum(choices) => PlainValue::from_iter([("enum", PlainValue::List(choices.clone()))]),
+        SchemaType::Enum(choices) => PlainValue::from_iter([("enum", PlainValue::from(choices.clone()))]),
         SchemaType::List { item, length, unique } => {
             let mut out = add_range(build_type_schema("array"), length, "minItems", "maxItems");
             out.set("items", to_json_property(item));

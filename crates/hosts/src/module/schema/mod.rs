@@ -1,6 +1,7 @@
 //! A module's schema: the keys of its data, and their types.
 
 pub mod check;
+mod checked_lists;
 mod field_defaults;
 mod field_list;
 mod json_schema;
@@ -53,6 +54,7 @@ pub struct SchemaField {
     pub doc: Option<String>,
     /// The place of the rule.
     pub place: Option<Place>,
+    checked_lists: checked_lists::CheckedLists,
 }
 
 #[derive(Clone, Debug)]
@@ -144,7 +146,15 @@ pub enum IpVersion {
 
 impl SchemaType {
     fn into_field(self) -> Arc<SchemaField> {
-        Arc::new(SchemaField { kind: self, default: None, optional: false, is_left_out: false, doc: None, place: None })
+        Arc::new(SchemaField {
+            kind: self,
+            default: None,
+            optional: false,
+            is_left_out: false,
+            doc: None,
+            place: None,
+            checked_lists: Default::default(),
+        })
     }
 
     fn one_or_list(item: Arc<SchemaField>) -> SchemaType {

@@ -28,7 +28,15 @@ impl Schema {
 fn to_object(attributes: &[Attribute]) -> SchemaType {
     let to_field = |attribute: &Attribute| {
         let kind = to_type(attribute.kind);
-        let field = SchemaField { kind, default: None, optional: true, is_left_out: true, doc: None, place: None };
+        let field = SchemaField {
+            kind,
+            default: None,
+            optional: true,
+            is_left_out: true,
+            doc: None,
+            place: None,
+            checked_lists: Default::default(),
+        };
         (attribute.name.to_owned(), Arc::new(field))
     };
     SchemaType::Object(attributes.iter().map(to_field).collect::<SchemaFields>())

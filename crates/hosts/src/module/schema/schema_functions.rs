@@ -151,7 +151,15 @@ fn finish_type<'v>(
     let optional = args.flag("optional")? || is_left_out;
     let default = args.take("default").filter(|v| !v.is_none());
     args.reject_unused()?;
-    let mut field = SchemaField { kind, default: None, optional, is_left_out, doc, place: args.place };
+    let mut field = SchemaField {
+        kind,
+        default: None,
+        optional,
+        is_left_out,
+        doc,
+        place: args.place,
+        checked_lists: Default::default(),
+    };
     if let Some(value) = default {
         if matches!(field.kind, SchemaType::Secret) {
             return Err(args.problem("a secret cannot have a default").into());

@@ -265,3 +265,26 @@ fn the_schema_is_exported_for_editors() {
     assert_eq!(sites.as_deref(), Some(r#"["name","root"]"#));
     assert_eq!(found.get("additionalProperties"), Some(&PlainValue::Bool(false)));
 }
+
+#[test]
+fn a_long_list_is_checked_once_unless_it_has_a_problem_or_a_secret() {
+    let module = module(Memory::of([(
+        "code/config.star",
+        "Config = schema(peers = t.list(t.object(port = t.port(), key = t.secret(optional = True))))",
+    )]));
+    let check_twice = |last: &str| {
+        let data = slice(&format!("peers:\n{}- {last}\n", "- port: 1\n".repeat(40))).expect("data");
+        let mut reveal = |_: &Ciphertext, _, _: &str| Ok(RevealedSecret::Plaintext("a secret".to_owned().into()));
+        [(); 2].map(|()| module.config(data.as_ref(), &header(), &mut reveal))
+    };
+
+    for (last, port, is_shared) in
+        [("port: 2", 2, true), ("port: 3", 3, true), ("port: 4\n  key: !ENC[c2VjcmV0]", 4, false)]
+    {
+        let configs = check_twice(last).map(|config| config.expect("a config"));
+        let [first, second] =
+            configs.each_ref().map(|config| config.plain.get_path(&["peers", "40", "port"]).expect("a port"));
+        assert_eq!((second.as_int(), std::ptr::eq(first, second)), (Some(port), is_shared));
+    }
+    assert!(check_twice("port: 0").iter().all(Result::is_err));
+}

@@ -53,8 +53,8 @@ impl NodeImpact {
 fn layer_to_plain_value(impact: &LayerImpact) -> PlainValue {
     let (files, why) = match &impact.change {
         LayerChange::Changed(files) => (files.iter().map(PlainValue::from).collect(), None),
-        LayerChange::Unknown(why) => (PlainValue::List(Vec::new()), Some(PlainValue::from(why))),
-        LayerChange::Added | LayerChange::Removed => (PlainValue::List(Vec::new()), None),
+        LayerChange::Unknown(why) => (PlainValue::from(Vec::new()), Some(PlainValue::from(why))),
+        LayerChange::Added | LayerChange::Removed => (PlainValue::from(Vec::new()), None),
     };
     PlainValue::from_iter([
         ("layer", PlainValue::from(&impact.layer)),

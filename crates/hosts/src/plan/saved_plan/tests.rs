@@ -9,7 +9,7 @@ fn step(title: &str) -> SavedOperation {
         ("module", PlainValue::from("app")),
         ("resource", PlainValue::from(format!("file {title}"))),
         ("title", PlainValue::from(title)),
-        ("uploads", PlainValue::List(Vec::new())),
+        ("uploads", PlainValue::from(Vec::new())),
         ("owed", PlainValue::Null),
     ]);
     SavedOperation {
@@ -151,7 +151,7 @@ fn any_plain() -> impl Strategy<Value = PlainValue> {
     ];
     leaf.prop_recursive(3, 12, 4, |inner| {
         prop_oneof![
-            prop::collection::vec(inner.clone(), 0..4).prop_map(PlainValue::List),
+            prop::collection::vec(inner.clone(), 0..4).prop_map(PlainValue::from),
             prop::collection::vec(("(node|module|sha256|config|[a-z]{1,3})", inner), 0..4)
                 .prop_map(|pairs| pairs.into_iter().collect()),
         ]

@@ -109,7 +109,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         let file = make("unit", &file_name, PlainValue::from_iter([("content", content)]))?;
         let triggers = [secrets.id(), file.id()].map(|id| PlainValue::from(id.as_str())).to_vec();
         let mut state =
-            PlainValue::from_iter([("running", PlainValue::Bool(true)), ("restart_on", PlainValue::List(triggers))]);
+            PlainValue::from_iter([("running", PlainValue::Bool(true)), ("restart_on", PlainValue::from(triggers))]);
         if form == UnitForm::Service {
             // The generator of Podman enables the services of quadlets itself.
             state.set("enabled", true);

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use suil_base::core::{Mask, PlainValue, Problem, clock, file, file_tree::TreeBounds};
 
 /// The content of `facts/<node>/<module>.yaml` besides the facts.
@@ -68,14 +69,21 @@ fn parse_timestamp(bytes: &[u8]) -> Option<DateTime<Utc>> {
 pub struct FactsFolder {
     root: PathBuf,
     path: PathBuf,
+    /// True if no symlink lies between the workspace and the folder.
+    is_inside: OnceLock<bool>,
 }
 
 impl FactsFolder {
     pub fn new(root: &Path, node: &str) -> FactsFolder {
-        FactsFolder { root: root.to_owned(), path: root.join("facts").join(node) }
+        FactsFolder { root: root.to_owned(), path: root.join("facts").join(node), is_inside: OnceLock::new() }
     }
 
     fn read(&self, path: &Path) -> std::io::Result<String> {
+        // Resolving the whole path of each file costs more than reading it.
+        let is_inside = *self.is_inside.get_or_init(|| !self.path.ancestors().take(2).any(Path::is_symlink));
+        if is_inside && !path.is_symlink() {
+            return file::read_text(path);
+        }
         TreeBounds::of_workspace(&self.root)?.read_text(path)
     }
 

@@ -157,7 +157,7 @@ impl MergedRun {
         let plan = [
             version(),
             ("nodes", self.plans.into_values().collect()),
-            ("batches", PlainValue::List(Vec::new())),
+            ("batches", PlainValue::from(Vec::new())),
             ("max_failures", PlainValue::Null),
         ];
         write_new_file(&folder.join("plan.json"), &(PlainValue::from_iter(plan).to_json() + "\n"))?;

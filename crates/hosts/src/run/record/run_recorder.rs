@@ -207,7 +207,7 @@ impl RunRecorder {
             let node = |(node, outcome): &(String, NodeOutcome)| {
                 let mut end = outcome.to_plain_value();
                 if short {
-                    end.set("problems", PlainValue::List(Vec::new()));
+                    end.set("problems", PlainValue::from(Vec::new()));
                 }
                 (node.clone(), end)
             };

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use suil_base::core::{Mask, PlainValue};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use suil_base::core::{Mask, PlainList, PlainValue};
 
 /// A value with more items than this is split into parts.
 const WHOLE_ITEMS: usize = 64;
@@ -43,6 +43,8 @@ pub struct ValueTable(Mutex<ValueParts>);
 struct ValueParts {
     parts: Vec<ValuePart>,
     by_hash: HashMap<u64, Vec<ValueId>>,
+    /// By address. The weak pointer keeps other lists from getting it.
+    shared_lists: HashMap<usize, (Weak<Vec<PlainValue>>, ValueId)>,
 }
 
 impl ValueTable {
@@ -52,16 +54,8 @@ impl ValueTable {
 
     pub fn add(&self, value: &PlainValue) -> ValueId {
         match value {
-            PlainValue::List(items) if items.len() > WHOLE_ITEMS => {
-                // The items decide where a piece ends, so lists that differ in one item share all other pieces.
-                let pieces = items.split_inclusive(|item| hash_values([item]).is_multiple_of(PIECE_ITEMS));
-                let add_piece = |piece: &[PlainValue]| {
-                    let is_same =
-                        |part: &ValuePart| matches!(part, ValuePart::Value(PlainValue::List(known)) if known == piece);
-                    self.find_or_add(hash_values(piece), is_same, || ValuePart::Value(PlainValue::List(piece.to_vec())))
-                };
-                self.add_part(ValuePart::Join(pieces.map(add_piece).collect()))
-            }
+            PlainValue::List(PlainList::Shared(items)) if items.len() > WHOLE_ITEMS => self.add_shared_list(items),
+            PlainValue::List(items) if items.len() > WHOLE_ITEMS => self.add_long_list(items),
             PlainValue::Map(map) if count_items(value) > WHOLE_ITEMS => {
                 self.add_part(ValuePart::Map(map.iter().map(|(key, item)| (key.clone(), self.add(item))).collect()))
             }
@@ -70,6 +64,27 @@ impl ValueTable {
                 self.find_or_add(hash_values([value]), is_same, || ValuePart::Value(value.clone()))
             }
         }
+    }
+
+    fn add_shared_list(&self, items: &Arc<Vec<PlainValue>>) -> ValueId {
+        let address = Arc::as_ptr(items).addr();
+        if let Some((_, id)) = self.lock().shared_lists.get(&address) {
+            return *id;
+        }
+
+        let id = self.add_long_list(items);
+        self.lock().shared_lists.insert(address, (Arc::downgrade(items), id));
+        id
+    }
+
+    fn add_long_list(&self, items: &[PlainValue]) -> ValueId {
+        // The items decide where a piece ends, so lists that differ in one item share all other pieces.
+        let pieces = items.split_inclusive(|item| hash_values([item]).is_multiple_of(PIECE_ITEMS));
+        let add_piece = |piece: &[PlainValue]| {
+            let is_same = |part: &ValuePart| matches!(part, ValuePart::Value(known) if known.as_list() == Some(piece));
+            self.find_or_add(hash_values(piece), is_same, || ValuePart::Value(piece.to_vec().into()))
+        };
+        self.add_part(ValuePart::Join(pieces.map(add_piece).collect()))
     }
 
     /// Adds a config. Its key `suil` differs on every node, so it is kept apart from the data.
@@ -96,7 +111,7 @@ impl ValueTable {
         is_same: impl Fn(&ValuePart) -> bool,
         build: impl FnOnce() -> ValuePart,
     ) -> ValueId {
-        let ValueParts { parts, by_hash } = &mut *self.lock();
+        let ValueParts { parts, by_hash, .. } = &mut *self.lock();
         let ids = by_hash.entry(hash).or_default();
         ids.iter().copied().find(|id| parts.get(*id).is_some_and(&is_same)).unwrap_or_else(|| {
             ids.push(parts.len());

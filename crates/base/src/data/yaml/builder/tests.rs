@@ -269,7 +269,7 @@ fn tree() -> impl Strategy<Value = PlainValue> {
     ];
     leaf.prop_recursive(3, 12, 4, |inner| {
         prop_oneof![
-            prop::collection::vec(inner.clone(), 0..4).prop_map(PlainValue::List),
+            prop::collection::vec(inner.clone(), 0..4).prop_map(PlainValue::from),
             prop::collection::vec(("[a-z]{1,6}|yes|0644", inner), 0..4).prop_map(|pairs| pairs.into_iter().collect()),
         ]
     })

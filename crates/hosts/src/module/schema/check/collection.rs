@@ -2,9 +2,10 @@
 
 use super::default::to_yaml_value;
 use super::{CheckedValue, ConfigPathStep, SchemaValidator, add_rule_note};
+use crate::module::schema::checked_lists::SHORTEST_SHARED_LIST;
 use crate::module::schema::{SchemaField, SchemaRange};
 use suil_base::core::PlainValue;
-use suil_base::data::YamlValue;
+use suil_base::data::{YamlKind, YamlValue};
 
 impl SchemaValidator<'_, '_> {
     pub fn list(
@@ -15,7 +16,12 @@ impl SchemaValidator<'_, '_> {
         length: SchemaRange<i64>,
         unique: bool,
     ) -> Option<CheckedValue> {
-        let Some(items) = value.list() else { return self.report_wrong_type(field, value) };
+        let YamlKind::List(items) = &value.kind else { return self.report_wrong_type(field, value) };
+        let may_be_shared = items.len() >= SHORTEST_SHARED_LIST && !self.partial && !self.lenient;
+        if may_be_shared && let Some(checked) = field.checked_lists.find(items) {
+            return Some(PlainValue::List(checked).into());
+        }
+
         if !length.has(items.len() as i64) {
             let words = format!("expected a list{}, found {}", length.describe_count("item"), items.len());
             let problem = self.problem("is too short or too long").at(value.place).expected(words);
@@ -40,7 +46,13 @@ impl SchemaValidator<'_, '_> {
             plain.push(both.plain);
             public.push(both.public);
         }
-        Some(CheckedValue { plain: PlainValue::List(plain), public: PlainValue::List(public) })
+
+        let is_public =
+            || !value.any(&|kind| matches!(kind, YamlKind::Secret(_) | YamlKind::Lookup(_))) && plain == public;
+        if may_be_shared && self.problems.is_empty() && is_public() {
+            return Some(PlainValue::List(field.checked_lists.share(items, public)).into());
+        }
+        Some(CheckedValue { plain: PlainValue::from(plain), public: PlainValue::from(public) })
     }
 
     pub fn map(

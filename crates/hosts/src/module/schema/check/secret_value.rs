@@ -116,7 +116,7 @@ impl SchemaValidator<'_, '_> {
                     plain.push(both.plain);
                     public.push(both.public);
                 }
-                CheckedValue { plain: PlainValue::List(plain), public: PlainValue::List(public) }
+                CheckedValue { plain: PlainValue::from(plain), public: PlainValue::from(public) }
             }
             data::YamlKind::Map(map) => {
                 let mut both = CheckedValue { plain: PlainValue::map(), public: PlainValue::map() };
