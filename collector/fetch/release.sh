@@ -20,11 +20,23 @@ build_release() {
     echo built >|"$release_marks.built"
 }
 
-# migrate_release PATH USER SCRIPT
+# migrate_release PATH USER SCRIPT SECONDS: half a migration is worse than a whole one, so it continues if suil or the connection ends.
 migrate_release() {
+    # The script has secrets, and every user can read the arguments of a process.
+    export suil_migration="$3"
+    outlive "migrate with $1" run_migration "$1" "$2" "$4"
+}
+
+# run_migration PATH USER SECONDS
+run_migration() {
     enter_releases "$1"
     rm -f -- "$release_marks.migrated"
-    run_in_release "$1" "$2" "$3"
+
+    run_in_release "$1" "$2" "exec timeout -k 10 $3 sh -ec 'eval \"unset suil_migration; \$suil_migration\"'" || {
+        release_status=$?
+        [ "$release_status" != 124 ] || echo "the migration was stopped after its \`timeout\` of $3 s, and may be half done" >&2
+        return "$release_status"
+    }
     touch -- "$release_marks.built" "$release_marks.migrated"
 }
 

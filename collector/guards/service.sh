@@ -299,11 +299,11 @@ suil_start_again() {
 	wait
 }
 
-# suil_watch_again UNIT: fails if a unit that was started a moment ago does not stay up.
+# suil_watch_again UNIT [SINCE]: fails if a unit that was started a moment ago does not stay up.
 suil_watch_again() (
 	service_known='' suil_service=$suil_folder/again-$1 journal_step=''
 	suil_service_told "$1" restart
 	service_get NRestarts
-	suil_restarts=${service_value:-0} suil_watched=$suil_watch_time
+	suil_restarts=${service_value:-0} suil_watched=$suil_watch_time service_begun=${2:-$service_begun}
 	suil_stays_up
 )

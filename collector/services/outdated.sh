@@ -69,7 +69,7 @@ restart_outdated_services() {
     done
 
     case $outdated_units in *init.scope*) systemctl daemon-reexec ;; esac
-    outdated_watches=''
+    outdated_watches='' outdated_begun=$(service_clock)
     for outdated_unit; do
         service_known=''
         service_change "$outdated_unit" restart
@@ -77,7 +77,7 @@ restart_outdated_services() {
 
     # The watches come last, because an application may stop for a moment while its database restarts.
     for outdated_unit; do
-        suil_watch_again "$outdated_unit" &
+        suil_watch_again "$outdated_unit" "$outdated_begun" &
         outdated_watches="$outdated_watches $!"
     done
     for outdated_watch in $outdated_watches; do wait "$outdated_watch"; done

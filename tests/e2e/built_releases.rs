@@ -1,6 +1,7 @@
 //! Tests `build` and `migrate` of the module `apps`.
 
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, run_on_node};
+use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, run_on_node, wait_for_success};
+use std::process::Stdio;
 
 const NODES: [&str; 2] = ["debian1", "debian2"];
 
@@ -151,4 +152,53 @@ fn a_pruned_application_returns_if_a_site_still_needs_it() {
         let failure = workspace.suil(&["apply", "--node", node, "--prune", "--confirm"]).expect(1).stderr;
         assert_eq!(run_on_node(node, "curl -s -H 'Host: www.example.com' localhost"), "v1\n", "{failure}");
     }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_migration_outlives_suil_but_not_its_timeout() {
+    let [node, _] = NODES;
+    let workspace = FleetWorkspace::new(&[node]);
+    publish(&workspace, &[node], "v1", ["true", "until test -e /srv/ready; do sleep 0.1; done", SERVE]);
+
+    let role = workspace.read("data/roles/web.yaml");
+    workspace.role(&role.replace("health:", "timeout: 10s, health:"));
+    assert!(workspace.apply(node, 1).stderr.contains("may be half done"));
+    run_on_node(node, "! pgrep -u shop -f migrate && rm /var/lib/shop/log");
+
+    workspace.role(&role);
+    let mut suil =
+        workspace.command(&["apply", "--node", node, "--confirm"]).stdout(Stdio::null()).spawn().expect("suil starts");
+    wait_for_success(node, "test -e /var/lib/shop/log");
+    assert!(!run_on_node(node, "ps -eww -o args").contains("COLOUR"));
+    suil.kill().and_then(|()| suil.wait()).expect("its end");
+
+    wait_for_success(node, "ls /run/suil*/left");
+    run_on_node(node, "touch /srv/ready");
+    workspace.apply(node, 0);
+    assert_eq!(run_on_node(node, "cut -d ' ' -f 2 /var/lib/shop/log"), "begin\nend\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_old_service_and_its_password_work_during_a_build() {
+    let [node, _] = NODES;
+    let workspace = FleetWorkspace::new(&[node]);
+    workspace.set_edition(NEWEST_EDITION);
+    workspace.suil(&["keygen"]).expect(0);
+
+    let deploy = |name: &str, scripts| {
+        publish(&workspace, &[node], name, scripts);
+        let password = workspace.suil(&["encrypt", &format!("word-of-{name}")]).expect(0).stdout;
+        let role = workspace.read("data/roles/web.yaml").replace("[apps]", "[postgresql, apps]").replace("shop", name);
+        workspace.role(&format!("{role}postgresql:\n  access: [{{database: all, user: app, from: 127.0.0.1/32}}]\n  users:\n  - name: app\n    password: {password}"));
+        workspace.suil(&["apply", "--node", node, "--prune", "--confirm"]).expect(0).stderr
+    };
+    let log_in =
+        |name| format!("curl -f localhost:8000; PGPASSWORD=word-of-{name} psql -h 127.0.0.1 -U app postgres -c select");
+    let [build, migrate] = ["old", "new"].map(log_in);
+
+    deploy("old", ["true", "true", SERVE]);
+    assert!(deploy("new", [&build, &migrate, SERVE]).contains("in two runs"));
+    assert_eq!(read_site(node), "new");
 }

@@ -1,5 +1,6 @@
 //! Puts the operations of one node in order.
 
+mod late_disruptions;
 mod triggered_steps;
 
 use super::mount_order::move_mounts_first;
@@ -80,6 +81,8 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     }
     add_triggered_steps(inputs, facts, &mut steps);
     steps.sort_by_key(|step| step.turn);
+    late_disruptions::move_behind_builds(&mut steps, inputs);
+
     let mut plan = NodePlan { node: name.to_owned(), warnings: Vec::from_iter(cycle), ..NodePlan::default() };
     problem::sort(&mut problems);
     if problems.is_empty() {

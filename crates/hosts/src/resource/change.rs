@@ -19,6 +19,8 @@ pub struct ResourceChange {
     pub has_code_of_data: bool,
     /// True if it changes data that nodes share. It is irreversible, and runs on one node at a time.
     pub is_migration: bool,
+    /// True for slow work that disturbs no running service.
+    pub is_build: bool,
     /// Runs before the action, and lets it cope with what earlier operations may have brought. Saved plans do not cover it.
     pub preparation: String,
     /// A check that is only possible when the operation runs, such as `validate`.

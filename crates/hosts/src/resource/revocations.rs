@@ -13,6 +13,13 @@ const NO_PASSWORDS: &[&str] =
 
 const QUOTES: [char; 2] = ['"', '\''];
 
+impl ResourceChange {
+    /// True if it takes a password or a right from an account that is no user of the system, as in a database.
+    pub fn ends_service_login(&self) -> bool {
+        self.replaces.is_empty() && self.revokes.iter().any(|revocation| revocation.account.is_none())
+    }
+}
+
 impl Revocation {
     pub fn new(credential: String) -> Revocation {
         Revocation { credential, account: None }

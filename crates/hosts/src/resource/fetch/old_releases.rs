@@ -75,8 +75,8 @@ impl Resource for OldReleases {
             return Ok(Vec::new());
         }
 
-        // The release that is serving may be broken, and then an older one is the way back.
-        if is_node_unproven(facts) {
+        // A broken release keeps serving after its migration, and then an older one is the way back.
+        if new_release.is_some() && is_node_unproven(facts) {
             return Ok(Vec::new());
         }
 

@@ -9,6 +9,7 @@ use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::services::job_user::{check_job_user, request_account};
 use crate::resource::*;
+use std::time::Duration;
 use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -26,9 +27,9 @@ pub const KIND: ResourceKind = ResourceKind {
     join: None,
     facts: &[("release", &["system built migrated"])],
     footprint: |_| Footprint::NODE,
-    tools: &["awk", "find"],
+    tools: &["awk", "find", "timeout"],
     failure: FailedChange::Partial,
-    undo: UndoRule::ByChange("the data stays migrated"),
+    undo: UndoRule::ByChange("what it changes in the data stays"),
     // `old_releases` removes its folders.
     removal: None,
     mount_order: MountOrder::ByPath,
@@ -36,6 +37,7 @@ pub const KIND: ResourceKind = ResourceKind {
 
 /// The number of characters of a version in the name of its folder.
 const LONGEST_LABEL: usize = 24;
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1800);
 
 #[derive(Debug)]
 struct ReleaseResource {
@@ -136,6 +138,7 @@ impl Resource for ReleaseResource {
                 title: format!("build {release}"),
                 action: OperationAction::call("build_release", [&release, self.user(), &script, &self.source]),
                 undo: Undo::leaves(format!("release {release}"), "it is deleted after later deploys"),
+                is_build: true,
                 brings: vec![Effect::Path(release.clone()), Effect::Filled(release.clone())],
                 ..self.describe_step(self.build.as_deref())
             });
@@ -144,9 +147,18 @@ impl Resource for ReleaseResource {
         if let Some(code) = &self.migrate
             && !is_listed("migrated")
         {
+            // The node stops a slow migration itself, and suil waits for its answer.
+            let mut attempts = self.settings.attempts;
+            let limit = attempts.timeout.unwrap_or(DEFAULT_TIMEOUT).max(Duration::from_secs(1));
+            attempts.timeout = Some(limit + Duration::from_secs(30));
+
             changes.push(ResourceChange {
                 title: format!("migrate with {release}"),
-                action: OperationAction::call("migrate_release", [&release, self.user(), &self.build_script(code)]),
+                action: OperationAction::call(
+                    "migrate_release",
+                    [&release, self.user(), &self.build_script(code), &limit.as_secs().to_string()],
+                ),
+                attempts,
                 is_migration: true,
                 ..self.describe_step(Some(code))
             });
