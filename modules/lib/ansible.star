@@ -21,6 +21,17 @@ def to_list(value):
         return value
     return [item.strip() for item in value.split(",") if item.strip()]
 
+# A value inside a text, as Jinja prints it.
+def to_text(value):
+    if type(value) == "string":
+        return value
+    return "" if value == None else ansible.string(value)
+
+# `with_items` unpacks the lists in a list, and takes a single value as one item.
+def with_items(value):
+    items = value if type(value) in ["list", "mapping", "dict"] else [value]
+    return [inner for item in items for inner in (item if type(item) == "list" else [item])]
+
 # These keep `None`, which is Ansible's `omit`.
 def to_bool(value):
     return None if value == None else ansible.bool(value)
@@ -48,7 +59,7 @@ def service_state(state, changes = None):
 # The name of a `cron` for Ansible's job. `place` is its `cron_file`, or else its user.
 def job_name(place, name):
     text = "%s %s" % ((place or "root").split("/")[-1], name)
-    return "-".join("".join([c if c.isalnum() else " " for c in text.lower().elems()]).split())
+    return "-".join("".join([c if c in "abcdefghijklmnopqrstuvwxyz0123456789" else " " for c in text.lower().elems()]).split())
 
 # The first of `names` that is one of the role's `files`, or None.
 def first_found(names, files):

@@ -2,7 +2,7 @@
 
 use crate::commands::CliResult;
 use crate::commands::workspace::create_workspace::{self, HostAddress};
-use crate::commands::workspace::from_ansible;
+use crate::commands::workspace::{from_ansible, sync_nodes};
 use crate::project::CliContext;
 use std::path::PathBuf;
 use suil_import::ansible::ImportOptions;
@@ -27,6 +27,9 @@ pub struct Args {
     /// Also write a draft module for each role, and give the nodes the modules of their plays
     #[arg(long, requires = "from_ansible", conflicts_with = "host")]
     roles: bool,
+    /// Also import the hosts of a cloud, from the JSON of `ansible-inventory --list`; `-` is stdin
+    #[arg(long, value_name = "FILE", requires = "from_ansible", conflicts_with = "host")]
+    host_list: Option<PathBuf>,
     /// Decrypt Ansible's vaults with the password in this file, and encrypt their values for you. May be repeated
     #[arg(long, value_name = "FILE", requires = "from_ansible", conflicts_with = "host")]
     vault_password_file: Vec<PathBuf>,
@@ -36,8 +39,13 @@ pub fn run(args: Args, context: &CliContext) -> CliResult {
     let folder = args.folder.unwrap_or_else(|| PathBuf::from("."));
     match args.from_ansible {
         Some(source) => {
-            let options =
-                ImportOptions { source: &source, password_files: &args.vault_password_file, drafts_roles: args.roles };
+            let host_list = args.host_list.as_deref().map(sync_nodes::read_host_list).transpose()?;
+            let options = ImportOptions {
+                source: &source,
+                password_files: &args.vault_password_file,
+                drafts_roles: args.roles,
+                host_list: host_list.as_deref().map(String::as_str),
+            };
             from_ansible::create_from_ansible(&options, &folder, context)
         }
         None => create_workspace::create_workspace(&folder, args.host.as_ref(), context),

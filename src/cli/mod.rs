@@ -18,6 +18,7 @@ mod help_groups;
 pub mod infra;
 mod init;
 mod install;
+mod inventory;
 mod keygen;
 mod lazy_args;
 mod man;
@@ -102,6 +103,7 @@ enum CliCommand {
     Config(LazyArgs<config::Args>),
     Nodes(LazyArgs<nodes::Args>),
     Roles(LazyArgs<roles::Args>),
+    Inventory(LazyArgs<inventory::Args>),
     Keygen(LazyArgs<keygen::Args>),
     Encrypt(LazyArgs<encrypt::Args>),
     Decrypt(LazyArgs<decrypt::Args>),
@@ -186,6 +188,7 @@ fn run_command(cli: Cli) -> ExitKind {
         Some(CliCommand::Explain(LazyArgs(args))) => explain::run(args, &context),
         Some(CliCommand::Diff(LazyArgs(args))) => diff::run(args, &context),
         Some(CliCommand::Nodes(LazyArgs(args))) => nodes::run(args, &context),
+        Some(CliCommand::Inventory(LazyArgs(args))) => inventory::run(args, &context),
         Some(CliCommand::Roles(LazyArgs(args))) => roles::run(args, &context),
         Some(CliCommand::Modules(LazyArgs(args))) => modules::run(args, &context),
         Some(CliCommand::Runs(LazyArgs(args))) => runs::run(args, &context),

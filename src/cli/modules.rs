@@ -1,7 +1,7 @@
 //! `suil modules`.
 
 use crate::commands::CliResult;
-use crate::commands::modules::{list_modules, show_module};
+use crate::commands::modules::{list_drafts, list_modules, show_module};
 use crate::project::CliContext;
 
 /// List the modules, or show the fields of one module
@@ -16,11 +16,15 @@ pub struct Args {
     /// Show this module
     #[arg(value_name = "MODULE")]
     module: Option<String>,
+    /// Show what is left to do in the drafts of Ansible roles, easiest first
+    #[arg(long)]
+    drafts: bool,
 }
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {
-    let Args { module } = args;
+    let Args { module, drafts } = args;
     match module {
+        _ if drafts => list_drafts::list_drafts(module.as_deref(), context),
         Some(name) => show_module::show_module(&name, context),
         None => list_modules::list_modules(context),
     }

@@ -29,6 +29,10 @@ pub fn print_stop_note() {
     }
 }
 
+pub fn print_secret_progress(count: usize, total: usize) {
+    super::print_stderr(&format!("reading secrets from their stores: {count} of {total}\n"));
+}
+
 /// The result of a node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum ProgressOutcome {

@@ -6,6 +6,7 @@ use super::{Paint, TextTable, terminal_width};
 use std::collections::BTreeSet;
 use suil_base::core::plural::format_count;
 use suil_hosts::catalogue::Catalogue;
+use suil_hosts::plan::ModuleSet;
 
 /// The largest width of the names of a group.
 const WIDTH: usize = 60;
@@ -14,13 +15,14 @@ const WIDTH: usize = 60;
 /// age of a node's last facts in seconds.
 pub fn render(
     catalogue: &Catalogue,
+    modules: &ModuleSet,
     only: &BTreeSet<String>,
     read: impl Fn(&str) -> Option<i64>,
     paint: Paint,
 ) -> String {
     let mut groups: Vec<(String, String, Vec<String>)> = Vec::new();
     for entry in &catalogue.entries {
-        let modules = entry.modules.iter().filter(|m| only.is_empty() || only.contains(&***m));
+        let modules = entry.modules.iter().filter(|m| modules.is_selected(m, only));
         let modules = modules.map(|m| m.to_string()).collect::<Vec<_>>().join(", ");
         let role = entry.roles.to_string();
         match groups.iter_mut().find(|(r, m, _)| *r == role && *m == modules) {
@@ -33,8 +35,15 @@ pub fn render(
         let ages: Vec<Option<i64>> = nodes.iter().map(|node| read(node)).collect();
         table.row([format_group(&nodes), role, format_facts_age(&ages), modules]);
     }
+
+    let all = catalogue.entries.iter().flat_map(|entry| entry.modules.iter().map(String::as_str));
+    let skipped: BTreeSet<&str> = all.filter(|name| only.is_empty() && modules.stays_with_ansible(name)).collect();
+    let skipped = match Vec::from_iter(skipped).join(", ") {
+        names if names.is_empty() => names,
+        names => format!("skipped, staying with Ansible: {names}\n"),
+    };
     format!(
-        "{}\n{}\n",
+        "{}\n{}{skipped}\n",
         paint.heading(&format_count(catalogue.entries.len(), "node")),
         table.render(terminal_width(), paint)
     )

@@ -1,7 +1,10 @@
 //! The drafts of roles, compared with the real Ansible.
 
+mod random_roles;
+
 use crate::common::fleet::{FleetWorkspace, fleet_dir, install_package, node_address, run_on_node};
 use crate::common::{files::read_repository_file, processes::CommandOutput, sandbox::Sandbox};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// A repository of `tests/ansible_repositories/` whose only host is a node of the fleet, and its workspace.
@@ -9,6 +12,19 @@ struct MovedRepository {
     ansible: Sandbox,
     suil: FleetWorkspace,
     host: &'static str,
+}
+
+fn run_playbook(repository: &Sandbox, options: &[&str]) -> CommandOutput {
+    let suil = Path::new(env!("CARGO_BIN_EXE_suil")).parent().expect("its folder");
+
+    let mut command = Command::new(std::env::var("ANSIBLE_PLAYBOOK").expect("`.ci/long ansible` sets it"));
+    command.arg("site.yml").args(options).current_dir(repository.path()).stdin(Stdio::null());
+    command.envs([
+        ("ANSIBLE_PIPELINING", "1"),
+        ("LC_ALL", "C.UTF-8"),
+        ("PATH", &format!("{}:/usr/bin:/bin", suil.display())),
+    ]);
+    CommandOutput::from(command.output().expect("Ansible starts")).expect(0)
 }
 
 impl MovedRepository {
@@ -27,10 +43,7 @@ impl MovedRepository {
     }
 
     fn run_ansible(&self, options: &[&str]) -> CommandOutput {
-        let mut command = Command::new(std::env::var("ANSIBLE_PLAYBOOK").expect("`.ci/long ansible` sets it"));
-        command.arg("site.yml").args(options).current_dir(self.ansible.path()).stdin(Stdio::null());
-        command.envs([("ANSIBLE_PIPELINING", "1"), ("LC_ALL", "C.UTF-8")]);
-        CommandOutput::from(command.output().expect("Ansible starts")).expect(0)
+        run_playbook(&self.ansible, options)
     }
 
     fn replace(&self, path: &str, old: &str, new: &str) {
@@ -50,6 +63,7 @@ impl MovedRepository {
 fn the_example_of_the_manual_has_an_empty_plan_once_its_todo_is_done() {
     let moved = MovedRepository::import("shop", "web-01", "debian1");
     moved.run_ansible(&[]);
+    moved.replace("modules/shop/requires.yaml", "stays_with_ansible: yes", "");
     moved.suil.apply("web-01", 3);
     let page = read_repository_file("docs/migrate/ansible.md");
     let done = page
@@ -98,4 +112,33 @@ fn ansible_changes_nothing_after_the_drafts_have_configured_a_new_node() {
     // Ansible does not look for jobs in suil's files, and reports each refresh of the package lists as a change.
     let ran = moved.run_ansible(&["--skip-tags", "cron,lists", "--diff"]);
     assert!(ran.stdout.contains("changed=0 "), "{}", ran.stdout);
+}
+
+#[test]
+#[ignore = "needs the fleet and Ansible"]
+fn with_suil_as_the_inventory_the_roles_move_one_by_one_without_a_change() {
+    let moved = MovedRepository::import("kinds", "app-01", "debian1");
+    moved.run_ansible(&[]);
+    for folder in ["group_vars", "host_vars"] {
+        std::fs::remove_dir_all(moved.ansible.path().join(folder)).expect("the old data is removed");
+    }
+
+    let marks = ["common", "app"].map(|module| format!("modules/{module}/requires.yaml"));
+    for path in &marks {
+        let requirements = std::fs::read_to_string(moved.suil.path().join(path)).unwrap_or_default();
+        moved.suil.write(path, &(requirements + "stays_with_ansible: yes\n"));
+    }
+
+    let script = moved.suil.path().join("inventory.sh").display().to_string();
+    let expect_no_change = || {
+        moved.expect_empty_plan();
+        moved.suil.apply("app-01", 0);
+        let ran = moved.run_ansible(&["-i", &script, "--skip-tags", "lists", "--diff"]);
+        assert!(ran.stdout.contains("changed=0 "), "{ran:?}");
+    };
+    expect_no_change();
+    for path in &marks {
+        moved.replace(path, "stays_with_ansible: yes", "");
+        expect_no_change();
+    }
 }

@@ -29,11 +29,16 @@ use suil_base::core::{
 /// The stock module whose data are resources.
 pub const RESOURCES_MODULE: &str = "resources";
 
+/// The key of `requires.yaml` for a draft whose role Ansible still applies.
+pub const STAYS_WITH_ANSIBLE: &str = "stays_with_ansible";
+
 pub const APPS_MODULE: &str = "apps";
 /// The fields of an item of `apps` that are commands for its new release.
 pub const RELEASE_STEPS: [&str; 2] = ["build", "migrate"];
 /// The top-level key for the user's own variables. It needs no module.
 pub const VARS_KEY: &str = "vars";
+/// The variables that only `suil inventory` reads. Ansible evaluates their expressions.
+pub const FOR_ANSIBLE_KEY: &str = "for_ansible";
 
 /// The modules of a workspace, by name.
 #[derive(Clone, Debug)]

@@ -107,7 +107,13 @@ impl ApplyFrontend for ApplyTerminal<'_> {
         let find_age = |node: &str| {
             find_last_read(driver.context.workspace.root(), node).map(|at| (clock::now() - at).num_seconds())
         };
-        ui::print_stdout(&ui::selected_nodes::render(catalogue, &driver.options.modules, find_age, Paint::ON))
+        ui::print_stdout(&ui::selected_nodes::render(
+            catalogue,
+            &driver.context.modules,
+            &driver.options.modules,
+            find_age,
+            Paint::ON,
+        ))
     }
 
     fn show_output_nodes(&self, count: usize) {

@@ -47,7 +47,7 @@ pub fn drive_run(
     let screen = Arc::new(HostProgressView::new(&cancellation));
     screen.use_mask(&mask);
     let layers = NodeLayers::new(&context, workspace.root(), &mask, cancellation.clone()).with_facts(workspace.facts());
-    let vault = vault.with_fetcher(StoreReader::new(&workspace));
+    let vault = vault.with_fetcher(StoreReader::new(&workspace, ui::progress::print_secret_progress));
     let context = HostRunContext {
         checkout: Arc::new(WorkspaceCheckout::new(workspace.root(), format_user_at_host())),
         workspace,

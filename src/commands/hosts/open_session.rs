@@ -21,7 +21,8 @@ pub fn open_session(node: &str, command: &[String], print: bool, context: &CliCo
         let all = format!("`suil run --node {} -- COMMAND` runs a command on all of them", shell::quote(node));
         return Err(problem.help(all).into());
     };
-    let vault = loaded.vault.with_fetcher(run::StoreReader::new(&loaded.workspace));
+    let vault =
+        loaded.vault.with_fetcher(run::StoreReader::new(&loaded.workspace, crate::ui::progress::print_secret_progress));
     let mut target = run::build_target(&vault, entry, context.login_user.as_deref())?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| Problem::new(format!("cannot start ssh: {error}")))?;

@@ -1,6 +1,7 @@
 //! Commands that install, show and test modules.
 
 pub mod install_modules;
+pub mod list_drafts;
 pub mod list_modules;
 pub mod show_module;
 pub mod test_modules;

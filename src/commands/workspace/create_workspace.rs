@@ -11,6 +11,7 @@ use crate::ui::{self, ExitKind};
 use std::fs;
 use std::path::Path;
 use suil_base::core::{PlainValue, Problem, Problems, file, shell};
+use suil_import::ansible::INVENTORY_SCRIPT;
 
 /// The path and text of the file that every new workspace has.
 const COMMON: (&str, &str) = ("data/common.yaml", include_str!("create_workspace/common.yaml"));
@@ -122,5 +123,5 @@ fn write_file(path: &Path, content: &[u8]) -> Result<(), Problem> {
     if let Some(folder) = path.parent() {
         fs::create_dir_all(folder).map_err(|e| Problem::io("make folder", folder, &e))?;
     }
-    file::write(path, content, 0o644)
+    file::write(path, content, if content == INVENTORY_SCRIPT.1.as_bytes() { 0o755 } else { 0o644 })
 }

@@ -1,13 +1,16 @@
 //! `suil init --from-ansible`: makes a workspace from an Ansible inventory.
 
 use super::create_workspace::{CreatedFile, create_files};
+use super::mark_drafts::mark_unfinished_drafts;
+use super::sync_nodes::parse_host_list;
 use crate::commands::CliResult;
 use crate::project::{CliContext, Settings, settings::find_default_key_file};
 use crate::ui::{self, ExitKind, untaken_items::render_untaken_items};
 use std::path::Path;
 use suil_base::core::plural::format_count;
-use suil_base::core::{PlainValue, Problem, shell};
+use suil_base::core::{PlainValue, Problem, file, shell};
 use suil_base::data::secret::Recipients;
+use suil_hosts::catalogue::synced_nodes::{SYNCED_NODES_FILE, SyncTarget};
 use suil_import::ansible::{DraftModule, ImportOptions, ImportedWorkspace, LIST, PlaybookRole, import_inventory};
 use suil_import::untaken::UntakenItem;
 
@@ -20,11 +23,23 @@ pub fn create_from_ansible(options: &ImportOptions, root: &Path, context: &CliCo
     let ImportedWorkspace { files, node_count, role_count, untaken, fixed, roles, drafts, has_recipients } = imported;
     let paths =
         create_files(root, files.into_iter().map(|(path, content)| CreatedFile { path, content }).collect(), context)?;
+    if let Some(text) = options.host_list {
+        let listed = parse_host_list(text, &SyncTarget::read(root)?)?;
+        file::write(&root.join("data").join(SYNCED_NODES_FILE), listed.to_yaml().as_bytes(), 0o644)?;
+    }
+    let marked_count = mark_unfinished_drafts(root, &drafts, context)?;
+
     let counts = format!("{} and {}", format_count(node_count, "node"), format_count(role_count, "role"));
     let text = || {
         let folder = shell::quote(&root.to_string_lossy());
         let mut text = format!("created a workspace in {} with {counts}\n", root.display());
         text.extend(options.drafts_roles.then(|| summarize_drafts(&drafts)));
+        if marked_count > 0 {
+            text.push_str(&format!(
+                "left to Ansible: {}; see `suil modules --drafts`\n",
+                format_count(marked_count, "module")
+            ));
+        }
         text.push_str(&render_items(&untaken));
         if !fixed.is_empty() {
             let count = format_count(fixed.len(), "expression");

@@ -9,6 +9,8 @@ pub mod export_schemas;
 pub mod from_ansible;
 pub mod list_nodes;
 pub mod list_roles;
+mod mark_drafts;
 pub mod print_configs;
+pub mod print_inventory;
 pub mod sync_nodes;
 pub mod validate_workspace;

@@ -7,7 +7,8 @@ use std::io::Read;
 use std::path::Path;
 use suil_base::core::plural::format_count;
 use suil_base::core::source_text::{decode_source_text, normalize_source_text};
-use suil_base::core::{PlainValue, Problem, file, problem::ProblemKind};
+use suil_base::core::{Mask, PlainValue, Problem, file, problem::ProblemKind};
+use suil_base::data::load_data_file;
 use suil_hosts::catalogue::synced_nodes::{SYNCED_NODES_FILE, SyncTarget};
 use suil_import::ansible::ListedHosts;
 use suil_import::layer_text::write_flow;
@@ -34,18 +35,23 @@ struct SyncDifference<'a> {
 
 pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
     let root = context.find_workspace_root()?;
-    let (target, bytes) = (SyncTarget::read(&root)?, read_input(options.source)?);
-    // The text may contain secrets, so no message quotes it.
-    let text = decode_source_text(options.source, &bytes).map_err(|problem| Problem { place: None, ..problem })?;
-    let listed = ListedHosts::parse(&normalize_source_text(text), &target)
+    let target = SyncTarget::read(&root)?;
+    let listed = parse_host_list(&read_host_list(options.source)?, &target)
         .map_err(|problem| problem.note("nothing was changed"))?;
+
     let (old, new, shown) = (&target.synced, &listed.entries, format!("data/{SYNCED_NODES_FILE}"));
     let difference = SyncDifference {
         added: new.keys().filter(|name| !old.contains_key(*name)).collect(),
         changed: new.keys().filter(|name| old.get(*name).is_some_and(|entry| Some(entry) != new.get(*name))).collect(),
         removed: old.keys().filter(|name| !new.contains_key(*name)).collect(),
     };
-    let is_refused = difference.removed.len() * 10 > old.len() && !options.confirm && !options.dry_run;
+
+    let is_stripped = |name: &&&String| {
+        old.get(**name).zip(new.get(**name)).is_some_and(|(old, new)| loses_roles_or_address(old, new))
+    };
+    let stripped_count = difference.changed.iter().filter(is_stripped).count();
+    let is_refused =
+        (difference.removed.len() + stripped_count) * 10 > old.len() && !options.confirm && !options.dry_run;
     let is_written = old != new && !is_refused && !options.dry_run;
     if is_written {
         file::write(&root.join(&shown), listed.to_yaml().as_bytes(), 0o644)?;
@@ -71,14 +77,48 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
     };
     ui::print_result(context.output, text, value)?;
     if is_refused {
-        let what =
-            format!("the list would remove {} of {}", difference.removed.len(), format_count(old.len(), "synced node"));
+        let all = format_count(old.len(), "synced node");
+        let what = match difference.removed.len() {
+            0 => format!("the list would take all roles or the address from {stripped_count} of {all}"),
+            count => format!("the list would remove {count} of {all}"),
+        };
         let problem = Problem::new(what)
             .kind(ProblemKind::Refused)
             .note("a cloud may answer with a part of its hosts if a region or a login fails");
-        return Err(problem.help("if these nodes are really gone, add `--confirm`").into());
+        return Err(problem.help("if the list is complete, add `--confirm`").into());
     }
     Ok(ExitKind::Done)
+}
+
+fn loses_roles_or_address(old: &PlainValue, new: &PlainValue) -> bool {
+    [["roles", "0"], ["deployment", "ssh_host"]]
+        .iter()
+        .any(|path| old.get_path(path).is_some() && new.get_path(path).is_none())
+}
+
+/// The text may contain secrets, so no message quotes it.
+pub fn read_host_list(source: &Path) -> Result<Zeroizing<String>, Problem> {
+    let bytes = read_input(source)?;
+    let text = decode_source_text(source, &bytes).map_err(|problem| Problem { place: None, ..problem })?;
+    Ok(Zeroizing::new(normalize_source_text(text).to_string()))
+}
+
+pub(super) fn parse_host_list(text: &str, target: &SyncTarget) -> Result<ListedHosts, Problem> {
+    let listed = ListedHosts::parse(text, target)?;
+    let warning = listed.describe_ignored_hosts().map(|problem| problem.kind(ProblemKind::Warning));
+    ui::print_warnings(warning.as_slice(), &Mask::new());
+
+    // A file that suil cannot read would also block the next sync.
+    if let Err(problems) = load_data_file(&Path::new("data").join(SYNCED_NODES_FILE), listed.to_yaml().as_bytes()) {
+        let problem =
+            Problem::new(format!("suil cannot read a file with these {}", format_count(listed.entries.len(), "node")));
+        return Err(problems
+            .into_iter()
+            .take(1)
+            .fold(problem, |problem, cause| problem.note(cause.what))
+            .help("divide the hosts among several workspaces"));
+    }
+    Ok(listed)
 }
 
 impl SyncDifference<'_> {

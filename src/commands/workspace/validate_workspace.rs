@@ -13,6 +13,9 @@ use suil_hosts::library::ModuleOrigin;
 use suil_hosts::plan::{module_conflicts, module_input::ModuleInput, unknown_references::find_unknown_references};
 use suil_hosts::run::{driver::find_schedule, layer_runner};
 
+pub const FOUND_WITH_EXAMPLES: &str =
+    "suil found this with example facts: the whole module is checked once `suil facts` has read the node";
+
 /// Prints every problem of the workspace. Without a problem, prints its size.
 pub fn validate_workspace(context: &CliContext) -> CliResult {
     let mut loaded = None;
@@ -30,7 +33,11 @@ pub fn validate_workspace(context: &CliContext) -> CliResult {
                 None | Some(0) => String::new(),
                 Some(count) => format!(", but {} with todos", format_count(count, "module")),
             };
-            format!("{size}: no problem{drafts}{}\n", format_missing_os_layers(unprobed))
+            let skipped = match loaded.as_ref().map(count_with_ansible) {
+                None | Some(0) => String::new(),
+                Some(count) => format!("; {} left to Ansible", format_count(count, "module")),
+            };
+            format!("{size}: no problem{drafts}{skipped}{}\n", format_missing_os_layers(unprobed))
         }
         _ => String::new(),
     };
@@ -55,8 +62,16 @@ fn count_roles(loaded: &LoadedWorkspace) -> usize {
 }
 
 fn count_drafts(loaded: &LoadedWorkspace) -> usize {
-    let own = loaded.workspace.library().iter().filter(|dir| dir.origin != ModuleOrigin::Stock);
+    let own = loaded
+        .workspace
+        .library()
+        .iter()
+        .filter(|dir| dir.origin != ModuleOrigin::Stock && !loaded.modules.stays_with_ansible(&dir.name));
     own.filter_map(|dir| loaded.modules.get(&dir.name)?.list_todos()).count()
+}
+
+fn count_with_ansible(loaded: &LoadedWorkspace) -> usize {
+    loaded.modules.iter().filter(|module| loaded.modules.stays_with_ansible(module.name())).count()
 }
 
 fn describe_size(loaded: &LoadedWorkspace) -> String {
@@ -73,7 +88,10 @@ fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems,
     }
     let (catalogue, found) = catalogue::validate_workspace(workspace);
     // Stock modules are only compiled if a node has them, because users cannot fix them here.
-    let own = workspace.library().iter().filter(|dir| dir.origin != ModuleOrigin::Stock);
+    let own = workspace
+        .library()
+        .iter()
+        .filter(|dir| dir.origin != ModuleOrigin::Stock && !loaded.modules.stays_with_ansible(&dir.name));
     for module in own.filter_map(|dir| loaded.modules.get(&dir.name)) {
         problems.extend(module.list_todos());
         // Code that is not ported yet stops nothing until a node has its module.
@@ -171,11 +189,7 @@ fn keep_common_problems(mut own: Problems, with_examples: Option<Problems>) -> P
     let Some(found) = with_examples else { return own };
     own.retain(|problem| has_problem(&found, problem));
     let later = found.into_iter().filter(|problem| problem.kind != ProblemKind::Warning && !has_problem(&own, problem));
-    let warn = |problem: Problem| {
-        let note =
-            "suil found this with example facts: the whole module is checked once `suil facts` has read the node";
-        problem.kind(ProblemKind::Warning).note(note)
-    };
+    let warn = |problem: Problem| problem.kind(ProblemKind::Warning).note(FOUND_WITH_EXAMPLES);
     let later: Problems = later.map(warn).collect();
     own.into_iter().chain(later).collect()
 }
@@ -185,7 +199,8 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
     let mut problems = Problems::new();
     let mut inputs = Vec::new();
     let short = entry.without_found_texts();
-    for module in entry.modules.iter().filter_map(|name| loaded.modules.get(name)) {
+    let names = entry.modules.iter().filter(|name| !loaded.modules.stays_with_ansible(name));
+    for module in names.filter_map(|name| loaded.modules.get(name)) {
         problems.extend(loaded.modules.find_unused_code(module));
         let entry = if module.accepts_any_data() { &short } else { entry };
         if module.accepts_unchecked(|| entry.slice(module.name())) {
@@ -215,12 +230,13 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
                 inputs.push(ModuleInput { module: module.name().to_owned(), resources, ..ModuleInput::default() })
             }
             // The cause is often a todo, and no run applies such a module.
-            Err(found) if module.warn_of_todos().is_some() => {
+            Err(found) if module.warn_of_todos(&config).is_some() => {
                 problems.extend(found.into_iter().map(|problem| problem.kind(ProblemKind::Warning)))
             }
             Err(found) => problems.extend(found),
         }
         problems.extend(config.list_warnings());
+        problems.extend(module.warn_of_todos(&config).filter(|_| module.list_todos().is_none()));
     }
 
     if inputs.len() == entry.modules.len() {

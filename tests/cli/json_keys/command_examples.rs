@@ -140,6 +140,11 @@ impl ExampleRecorder {
         self.same(&sandbox, "`suil nodes`", &["nodes"], WELL);
         self.same(&sandbox, "`suil roles`", &["roles"], WELL);
         self.same(&sandbox, "`suil modules`", &["modules"], WELL);
+        let draft = Sandbox::with(&[
+            ("data/common.yaml", "hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']"),
+            ("modules/a/code/main.star", "todo('a', 'b')"),
+        ]);
+        self.same(&draft, "`suil modules --drafts`", &["modules", "--drafts"], WELL);
         self.same(&sandbox, "`suil modules MODULE`", &["modules", "nginx"], WELL);
         self.same(&sandbox, "`suil config`", &["config"], WELL);
         self.same(&sandbox, "`suil config`", &["config", "--role", "nobody"], ILL);

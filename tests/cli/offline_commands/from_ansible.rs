@@ -1,6 +1,7 @@
 //! `suil init --from-ansible`. The inventories here are small ones of our own, in the layouts that people use.
 
 mod ansible_vaults;
+mod beside_ansible;
 mod converted_values;
 mod inventory_layouts;
 mod role_drafts;

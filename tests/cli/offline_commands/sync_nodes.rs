@@ -123,3 +123,22 @@ fn a_node_can_remove_a_module_of_the_layer_for_all_nodes() {
     );
     assert_eq!(sandbox.run(&["validate"]).expect(0).stderr, "");
 }
+
+#[test]
+fn groups_give_their_port_and_a_list_without_roles_needs_consent() {
+    let sandbox = create_workspace();
+    sync(&sandbox, r#"{"web": {"hosts": ["a"], "vars": {"ansible_port": 2222}}}"#, &[]).expect(0);
+    sync(&sandbox, r#"{"other": ["a"]}"#, &[]).expect(3);
+    assert!(read_synced(&sandbox).contains("a: {roles: [web], deployment: {ssh_port: 2222}}"));
+}
+
+#[test]
+fn a_list_that_suil_could_not_read_again_is_not_written() {
+    let groups = (0..40_000).map(|number| (format!("name_{number}"), json!([format!("w{number:0220}")])));
+    let mut list = Value::Object(groups.collect());
+    list["all"] = json!({"children": Vec::from_iter((0..40_000).map(|number| format!("name_{number}")))});
+
+    let sandbox = create_workspace();
+    assert!(sync(&sandbox, &list.to_string(), &[]).expect(1).stderr.contains("several workspaces"));
+    assert!(!sandbox.path().join("data/synced-nodes.yaml").exists());
+}

@@ -1,6 +1,7 @@
 //! `!SECRET_FROM`.
 
 use crate::common::node_sandbox::{NODE, NodeSandbox};
+use crate::common::terminal::TerminalSession;
 use crate::common::{files::write_program, processes::CommandOutput};
 
 /// Notes each call, and prints the file of the key.
@@ -136,4 +137,44 @@ fn pass_is_a_store() {
         "{ran:?}"
     );
     assert_eq!(sandbox.read_node_file(NODE), "from the store");
+}
+
+#[test]
+fn a_store_says_how_its_program_ends_a_value() {
+    for (strip, value) in [("nothing", "one\ntwo \n\n"), ("newline", "one\ntwo \n"), ("whitespace", "one\ntwo")] {
+        let sandbox = create_workspace(&format!("{{command: [./store, '{{key}}'], strip: {strip}}}"), "a");
+        sandbox.write("../values/a", "one\ntwo \n\n");
+        sandbox.apply(&["--confirm"]).expect(0);
+        assert_eq!(sandbox.read_node_file(NODE), value);
+    }
+}
+
+#[test]
+fn a_run_for_another_module_reads_no_key() {
+    let sandbox = create_workspace("[./store, '{key}']", "a");
+    sandbox.module("other", "", "def resources(config):\n    return file('@/other', content = 'x')\n");
+    sandbox.data("modules: [other]\n");
+
+    sandbox.apply(&["--module", "other", "--confirm"]).expect(0);
+    assert_eq!(sandbox.read("../calls"), "");
+}
+
+#[test]
+fn keys_are_read_together_unless_the_program_may_prompt() {
+    // The keys after the first wait for each other. A prompt keeps a lock until its answer.
+    let together = "echo >>../calls; until [ $1 = a ] || [ $(wc -l <../calls) = 5 ]; do sleep 0.1; done; echo value-$1";
+    let prompting = "mkdir ../lock && echo \"phrase $1?\" >/dev/tty && head -n 1 /dev/tty && rmdir ../lock";
+
+    for (prompts, program) in [(false, together), (true, prompting)] {
+        let sandbox = create_workspace(&format!("{{command: [./store, '{{key}}'], prompts: {prompts}}}"), "a");
+        write_program(&sandbox.path().join("store"), &format!("#!/bin/sh\n{program}\n"));
+        ["b", "c", "d", "e"].iter().for_each(|key| add_node(&sandbox, key, key));
+
+        let mut terminal =
+            TerminalSession::start(&sandbox.command_of(&sandbox.suil_path().to_string(), &["plan", "--node", "*"]));
+        for key in ["a", "b", "c", "d", "e"].iter().filter(|_| prompts) {
+            terminal.answer(&format!("phrase {key}?"), "an-answer");
+        }
+        terminal.finish(0);
+    }
 }

@@ -1,5 +1,6 @@
 //! Warnings about `"{{ name }}"` in data, which Ansible would replace and suil does not.
 
+use crate::library::FOR_ANSIBLE_KEY;
 use regex::Regex;
 use std::sync::LazyLock;
 use suil_base::core::{Problem, Problems};
@@ -21,6 +22,7 @@ pub(super) fn check_jinja(value: &TaggedValue, problems: &mut Problems) {
     }
     value.items().iter().for_each(|item| check_jinja(item, problems));
     // Templates do evaluate `ansible_managed`.
-    let members = value.members().into_iter().filter(|(key, _)| &**key != "ansible_managed");
+    let members =
+        value.members().into_iter().filter(|(key, _)| !["ansible_managed", FOR_ANSIBLE_KEY].contains(&&**key));
     members.for_each(|(_, member)| check_jinja(&member.value, problems));
 }

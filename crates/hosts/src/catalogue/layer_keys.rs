@@ -1,7 +1,7 @@
 //! The top-level keys of layer files: names of modules, `deployment`, and a few that control the run.
 
 use super::batch_hooks;
-use crate::library::{ModuleLibrary, VARS_KEY};
+use crate::library::{FOR_ANSIBLE_KEY, ModuleLibrary, VARS_KEY};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems, nearest::find_nearest};
 use suil_base::data::TaggedValue;
@@ -39,6 +39,7 @@ pub fn check(file: &TaggedValue, kind: YamlLayerKind, library: &ModuleLibrary, g
         let (key, place) = (&*key, member.key);
         if key == "deployment"
             || key == VARS_KEY
+            || key == FOR_ANSIBLE_KEY
             || is_control_key(kind, key, groups)
             || library.get(key).is_some()
             || library.absent(key).is_some()

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::time::Duration;
+use suil_base::core::source_text::trim_single_line;
 use suil_base::core::{Place, Problem, duration::parse_timeout, nearest::find_nearest};
 use suil_base::data::yaml_value::StoredSecret;
 use suil_base::data::{ResolvedScalar, YamlValue};
@@ -17,9 +18,21 @@ pub struct SecretStore {
     /// The program and its arguments, with `{key}` and `{field}`.
     command: Vec<String>,
     pub timeout: Duration,
-    /// True if the secret is only the first line of the output, as is usual with `pass`.
-    pub takes_first_line: bool,
+    ending: ValueEnding,
+    /// True if its program may ask something on the terminal for each key.
+    pub prompts: bool,
     pub place: Place,
+}
+
+/// The part of a program's output that is the secret.
+#[derive(Clone, Copy, Debug)]
+enum ValueEnding {
+    /// A single line loses its newline, and several lines keep it.
+    Guessed,
+    FirstLine,
+    Exact,
+    AddedNewline,
+    AddedWhitespace,
 }
 
 impl SecretStores {
@@ -68,10 +81,10 @@ impl SecretStore {
         let refuse = |what: &str, place: Place, expected: &str| {
             Problem::new(format!("the secret store `{name}` {what}")).at(place).expected(format!("expected {expected}"))
         };
-        let is_known = |key: &str| ["command", "timeout", "first_line"].contains(&key);
+        let is_known = |key: &str| ["command", "timeout", "first_line", "strip", "prompts"].contains(&key);
         if let Some((key, entry)) = value.map().into_iter().flatten().find(|(key, _)| !is_known(key)) {
             let what = format!("has the unknown key `{key}`");
-            return Err(refuse(&what, entry.key, "`command`, `timeout` or `first_line`"));
+            return Err(refuse(&what, entry.key, "`command`, `timeout`, `first_line`, `strip` or `prompts`"));
         }
         let written = value.get("command").unwrap_or(value);
         let words = written.list().unwrap_or_default().iter().map(|word| Some(word.scalar()?.text.to_string()));
@@ -87,12 +100,35 @@ impl SecretStore {
             let timeout = given.scalar().and_then(|scalar| parse_timeout(&scalar.text)).filter(|time| !time.is_zero());
             timeout.ok_or_else(|| refuse("has no valid `timeout`", given.place, "a duration such as `30s`"))
         })?;
-        let takes_first_line =
-            value.get("first_line").map_or(Ok(false), |given| match given.scalar().map(|scalar| scalar.resolved) {
+        let read_flag = |key: &str, default| {
+            value.get(key).map_or(Ok(default), |given| match given.scalar().map(|scalar| scalar.resolved) {
                 Some(ResolvedScalar::Bool(flag)) => Ok(flag),
-                _ => Err(refuse("has no valid `first_line`", given.place, "`yes` or `no`")),
-            })?;
-        Ok(SecretStore { command, timeout, takes_first_line, place: value.place })
+                _ => Err(refuse(&format!("has no valid `{key}`"), given.place, "`yes` or `no`")),
+            })
+        };
+
+        let ending = match (value.get("strip"), read_flag("first_line", false)?) {
+            (None, false) => ValueEnding::Guessed,
+            (None, true) => ValueEnding::FirstLine,
+            (Some(given), true) => return Err(refuse("has `strip` and `first_line`", given.place, "one of them")),
+            (Some(given), false) => match given.as_str() {
+                Some("nothing") => ValueEnding::Exact,
+                Some("newline") => ValueEnding::AddedNewline,
+                Some("whitespace") => ValueEnding::AddedWhitespace,
+                _ => return Err(refuse("has no valid `strip`", given.place, "`nothing`, `newline` or `whitespace`")),
+            },
+        };
+        Ok(SecretStore { command, timeout, ending, prompts: read_flag("prompts", true)?, place: value.place })
+    }
+
+    pub fn extract_value<'a>(&self, output: &'a str) -> &'a str {
+        match self.ending {
+            ValueEnding::Guessed => trim_single_line(output),
+            ValueEnding::FirstLine => output.lines().next().unwrap_or_default(),
+            ValueEnding::Exact => output,
+            ValueEnding::AddedNewline => output.strip_suffix('\n').unwrap_or(output),
+            ValueEnding::AddedWhitespace => output.trim_end(),
+        }
     }
 
     /// The program and the arguments that print this secret.

@@ -1,12 +1,14 @@
 //! Finds the places of `!SECRET_FROM`, and keeps installed modules from using it: a personal store has more than the secrets of servers.
 
 use super::workspace::Workspace;
+use super::{Catalogue, NodeEntry};
 use crate::edition::{Edition, EditionRule};
 use crate::library::{ModuleDir, ModuleOrigin};
+use std::collections::BTreeSet;
 use suil_base::core::{Place, Problem, Problems, Result, file};
 use suil_base::data::yaml::load_any_value;
 use suil_base::data::yaml_value::StoredSecret;
-use suil_base::data::{TaggedContent, TaggedValue, YamlKind, YamlValue};
+use suil_base::data::{TaggedContent, TaggedValue, Vault, YamlKind, YamlValue};
 
 /// One `!SECRET_FROM` in a data file.
 pub struct StoredSecretUse {
@@ -68,6 +70,21 @@ impl Workspace {
         let is_installed =
             |module: &&ModuleDir| matches!(module.origin, ModuleOrigin::Remote { installed: Some(_), .. });
         self.library().iter().filter(is_installed).find(|module| path.starts_with(module.display_path("data")))
+    }
+}
+
+impl Catalogue {
+    /// Asks the stores for the secrets below the top-level keys that `is_needed` accepts.
+    pub fn fetch_stored_secrets(&self, vault: &Vault, is_needed: impl Fn(&NodeEntry, &str) -> bool) {
+        let mut secrets = BTreeSet::new();
+        for entry in self.entries.iter().filter(|entry| entry.has_secrets()) {
+            let mut uses = Vec::new();
+            for (_, slot) in entry.without_found_texts().data().iter().filter(|(key, _)| is_needed(entry, key)) {
+                find_in_value(&slot.value, "", &mut uses);
+            }
+            secrets.extend(uses.into_iter().map(|found| found.secret));
+        }
+        vault.fetch_ahead(&secrets);
     }
 }
 

@@ -5,7 +5,7 @@ use crate::edition::EditionRule;
 use crate::resource::ResourceId;
 use std::collections::BTreeSet;
 use std::sync::Mutex;
-use suil_base::core::Problems;
+use suil_base::core::{Place, Problems};
 
 /// The warnings of all calls with one config.
 #[derive(Debug, Default)]
@@ -13,6 +13,8 @@ pub struct CodeWarnings {
     given: Mutex<Problems>,
     /// The resources whose changes get the warning of an edition.
     marks: Mutex<BTreeSet<(EditionRule, ResourceId)>>,
+    /// The places of the calls of `todo`.
+    reached_todos: Mutex<Vec<Option<Place>>>,
 }
 
 impl Clone for CodeWarnings {
@@ -34,6 +36,14 @@ impl ModuleConfig {
 
     pub(super) fn add_edition_mark(&self, rule: EditionRule, resource: ResourceId) {
         self.warnings.marks.lock().unwrap_or_else(|e| e.into_inner()).insert((rule, resource));
+    }
+
+    pub(super) fn add_reached_todo(&self, place: Option<Place>) {
+        self.warnings.reached_todos.lock().unwrap_or_else(|e| e.into_inner()).push(place);
+    }
+
+    pub(super) fn list_reached_todos(&self) -> Vec<Option<Place>> {
+        self.warnings.reached_todos.lock().unwrap_or_else(|e| e.into_inner()).clone()
     }
 
     pub(crate) fn add_warnings(&self, warnings: Problems) {

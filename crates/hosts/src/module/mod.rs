@@ -428,8 +428,9 @@ impl ModuleInner {
     /// Names the likely causes of a missing value: a `todo`, or a field with `if_given` that the data does not set.
     fn explain_missing_value(&self, mut problem: Problem, config: &ModuleConfig) -> Problem {
         if !self.sources.list_todos().is_empty() {
-            problem =
-                problem.note("the module has todos, and one of them may be the cause: `suil validate` lists them");
+            problem = problem.note(
+                "the module has todos, and one of them may be the cause: `suil modules --drafts NAME` lists them",
+            );
         }
         let Ok(Some(schema)) = self.schema() else { return problem };
         let is_named = |name: &&String| config.plain.get(name).is_none() && problem.is_about(name);

@@ -53,7 +53,7 @@ impl DeclaredResources {
     }
 
     /// True if the data still declares the resource, another one for the same thing, or one that needs it.
-    pub(super) fn has(&self, id: &ResourceId) -> bool {
+    pub fn has(&self, id: &ResourceId) -> bool {
         let is_used = |path: &String| {
             let folder = format!("{path}/");
             self.paths.contains(path)

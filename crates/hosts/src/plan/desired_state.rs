@@ -65,7 +65,7 @@ pub struct ModuleState {
 /// The results of the modules' own collectors: the facts, or why they are unknown.
 pub type CollectedFacts = BTreeMap<String, Result<PlainValue, String>>;
 
-/// The modules of a run; empty means all modules.
+/// The modules of a run; empty means all that do not stay with Ansible.
 pub type ModuleFilter = BTreeSet<String>;
 
 impl DesiredState {
@@ -82,7 +82,7 @@ impl DesiredState {
     ) -> Result<DesiredState> {
         let mut problems = Problems::new();
         let mut parts = Vec::new();
-        for name in entry.modules.iter().filter(|name| only.is_empty() || only.contains(*name)) {
+        for name in entry.modules.iter().filter(|name| modules.is_selected(name, only)) {
             let Some(module) = modules.get(name) else { continue };
             match ModuleState::evaluate(entry, module, modules, vault, ssh_user) {
                 Ok(module_state) => parts.push(module_state),
@@ -122,6 +122,11 @@ impl DesiredState {
         })
     }
 
+    /// The problems of the drafts whose todos this node reaches.
+    pub fn refuse_todos(&self) -> Problems {
+        self.parts.iter().filter_map(|part| part.module.refuse_todos(&part.config)).collect()
+    }
+
     /// The name of the node, and then its earlier names.
     pub fn list_names(&self) -> impl Iterator<Item = &str> {
         [self.node.as_str()].into_iter().chain(self.earlier_names.iter().map(|earlier| earlier.name.as_str()))
@@ -148,7 +153,7 @@ impl DesiredState {
         only: &ModuleFilter,
     ) -> Result<Problems> {
         let mut problems = Problems::new();
-        for name in entry.modules.iter().filter(|name| only.is_empty() || only.contains(*name)) {
+        for name in entry.modules.iter().filter(|name| modules.is_selected(name, only)) {
             let Some(module) = modules.get(name) else { continue };
             let slice = module.select_data(|key| entry.slice(key));
             problems.extend(module.check_partial_config(
@@ -251,6 +256,7 @@ impl DesiredState {
                 plan.warnings.push(EditionRule::NEEDS_CYCLE.soften(cycle));
             }
         }
+        plan.warnings.extend(plan.warn_of_migration_without_login());
         plan.warnings.extend(self.list_warnings(&plan, facts));
         plan.warnings.extend(self.parts.iter().flat_map(|module_state| module_state.config.list_warnings()));
         super::kept_originals::choose_originals(&mut plan, facts);
@@ -409,7 +415,10 @@ impl ModuleState {
         mask_values(&module.find_derived_facts(&config, &declared));
         // The run reads the facts with what is known, and then evaluates the module again.
         let (resources, expected) = match config.is_complete {
-            true => (module.resources(&config)?, module.expected(&config)?),
+            true => (
+                module.resources(&config).map_err(|problems| module.blame_todos(&config, problems))?,
+                module.expected(&config)?,
+            ),
             false => (Vec::new(), PlainValue::map()),
         };
         let family = entry.family().unwrap_or_default().to_owned();
@@ -421,7 +430,7 @@ impl ModuleState {
         };
         let resources = resources.into_iter().map(in_edition).collect();
         let unused = modules.find_unused_code(module).filter(|problem| problem.kind == ProblemKind::Warning);
-        config.add_warnings(unused.into_iter().chain(module.warn_of_todos()).collect());
+        config.add_warnings(unused.into_iter().chain(module.warn_of_todos(&config)).collect());
         let state = ModuleState {
             derived,
             run_mask: vault.mask().clone(),

@@ -1,13 +1,14 @@
 //! The modules of a run, and their configs on a node.
 
 use super::desired_state::build_header;
-use crate::catalogue::{NodeEntry, SchemaDefaults};
+use crate::catalogue::{NodeEntry, SchemaDefaults, stays_with_ansible};
 use crate::library::{self, ModuleDir, ModuleLibrary};
 use crate::module::{CollectorKind, Module, ModuleConfig, RevealedSecret, SecretRevealer};
+use crate::resource::Resource;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{Problem, Result, secret_digest::HIDDEN_SECRET};
-use suil_base::data::YamlValue;
+use suil_base::data::{YamlKind, YamlValue, secret::NO_KEY};
 use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder};
 
 /// The modules of a run. Each is compiled once for all nodes.
@@ -15,6 +16,7 @@ pub struct ModuleSet {
     modules: BTreeMap<String, Module>,
     /// The modules whose facts are Terraform layers.
     with_layers: OnceLock<BTreeSet<String>>,
+    with_ansible: BTreeSet<String>,
 }
 
 impl ModuleSet {
@@ -32,7 +34,20 @@ impl ModuleSet {
             let module = Module::load(&dir.name, Arc::new(dir.clone()), Some(others.clone()));
             (dir.name.clone(), module)
         });
-        ModuleSet { modules: modules.collect(), with_layers: OnceLock::new() }
+
+        // The catalogue reports a broken mark.
+        let marked = library.iter().filter(|dir| stays_with_ansible(dir).unwrap_or(false));
+        let with_ansible = marked.map(|dir| dir.name.clone()).collect();
+        ModuleSet { modules: modules.collect(), with_layers: OnceLock::new(), with_ansible }
+    }
+
+    pub fn stays_with_ansible(&self, name: &str) -> bool {
+        self.with_ansible.contains(name)
+    }
+
+    /// True if a run with these values of `--module` includes the module.
+    pub fn is_selected(&self, name: &str, only: &BTreeSet<String>) -> bool {
+        if only.is_empty() { !self.stays_with_ansible(name) } else { only.contains(name) }
     }
 
     pub fn get(&self, name: &str) -> Option<&Module> {
@@ -74,6 +89,28 @@ impl ModuleSet {
     pub fn build_hidden_config(entry: &NodeEntry, module: &Module, ssh_user: &str) -> Result<ModuleConfig> {
         let mut hide = |_: &_, _, _: &str| Ok(RevealedSecret::Marker(HIDDEN_SECRET.to_owned()));
         module.config(module.select_data(|key| entry.slice(key)).as_ref(), &build_header(entry, ssh_user), &mut hide)
+    }
+
+    /// False if the module needs a secret store, and has no such resource with placeholders for its secrets. A run that has not
+    /// selected the module then need not ask the store.
+    pub fn may_declare(
+        &self,
+        entry: &NodeEntry,
+        name: &str,
+        ssh_user: &str,
+        is_wanted: impl Fn(&[Arc<dyn Resource>]) -> bool,
+    ) -> bool {
+        let needs_store = |module: &&Module| {
+            let data = module.select_data(|key| entry.slice(key));
+            data.is_some_and(|data| data.any(&|kind| matches!(kind, YamlKind::Secret(cipher) if cipher.needs_store())))
+        };
+        let Some(module) = self.get(name).filter(needs_store) else { return true };
+
+        let mut pretend = |_: &_, _, _: &str| Ok(RevealedSecret::Plaintext(NO_KEY.to_owned().into()));
+        let resources = self
+            .build_config(entry, module, ssh_user, &mut pretend)
+            .and_then(|config| module.resources(&Arc::new(config)));
+        resources.map_or(true, |resources| is_wanted(&resources))
     }
 
     /// As [`Module::find_unused_code`], for a module of a node.

@@ -13,11 +13,19 @@ pub struct AnsibleVariable {
     pub file: Rc<str>,
     /// True if its mappings are merged over those of a lower variable: `hash_behaviour = merge`.
     pub merges: bool,
+    /// True for a setting of `ansible.cfg` or of the plays, which Ansible still reads there.
+    pub is_outside_inventory: bool,
 }
 
 impl AnsibleVariable {
     pub fn new(name: &str, value: AnsibleValue, file: &Rc<str>) -> AnsibleVariable {
-        AnsibleVariable { name: name.to_owned(), value: Rc::new(value), file: file.clone(), merges: false }
+        AnsibleVariable {
+            name: name.to_owned(),
+            value: Rc::new(value),
+            file: file.clone(),
+            merges: false,
+            is_outside_inventory: false,
+        }
     }
 }
 
@@ -78,6 +86,8 @@ pub struct AnsibleInventory {
     pub groups: BTreeMap<String, AnsibleGroup>,
     /// Each host with its variables from the inventory file.
     pub hosts: BTreeMap<String, AnsibleVariables>,
+    /// The hosts that only a cloud lists. `suil nodes sync` maintains their roles.
+    pub synced_hosts: BTreeSet<String>,
 }
 
 pub const ALL: &str = "all";
@@ -98,14 +108,23 @@ impl AnsibleInventory {
     /// The groups of a host except `all`, in the order in which their variables are read: parents before children, then
     /// by `ansible_group_priority`, then by name.
     pub fn groups_of(&self, host: &str) -> Vec<&str> {
+        let direct = self.groups.iter().filter(|(_, group)| group.hosts.contains_key(host));
+        self.add_parent_groups(direct.map(|(name, _)| name.as_str()).collect(), &self.find_parents())
+    }
+
+    /// The same for all hosts, in one pass over the groups.
+    pub fn list_groups_by_host(&self) -> BTreeMap<&str, Vec<&str>> {
+        let mut direct: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for (name, group) in &self.groups {
+            group.hosts.keys().for_each(|host| direct.entry(host).or_default().push(name));
+        }
+
         let parents = self.find_parents();
+        direct.into_iter().map(|(host, groups)| (host, self.add_parent_groups(groups, &parents))).collect()
+    }
+
+    fn add_parent_groups<'a>(&self, mut open: Vec<&'a str>, parents: &BTreeMap<&str, Vec<&'a str>>) -> Vec<&'a str> {
         let mut found: BTreeSet<&str> = BTreeSet::new();
-        let mut open: Vec<&str> = self
-            .groups
-            .iter()
-            .filter(|(_, group)| group.hosts.contains_key(host))
-            .map(|(name, _)| name.as_str())
-            .collect();
         while let Some(name) = open.pop() {
             if name != ALL && found.insert(name) {
                 open.extend(parents.get(name).into_iter().flatten());
@@ -117,7 +136,7 @@ impl AnsibleInventory {
             found.insert(UNGROUPED);
         }
         let mut groups: Vec<&str> = found.into_iter().collect();
-        groups.sort_by_key(|name| (self.depth(name, &parents, 0), self.priority(name), *name));
+        groups.sort_by_key(|name| (self.depth(name, parents, 0), self.priority(name), *name));
         groups
     }
 

@@ -4,7 +4,7 @@ use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, UNGROUPED
 use super::ansible_value::AnsibleValue;
 use crate::layer_text::{quote, write_flow};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{PlainValue, Problem};
+use suil_base::core::{PlainValue, Problem, plural::format_count};
 use suil_hosts::catalogue::synced_nodes::SyncTarget;
 
 const HEADER: &str =
@@ -13,11 +13,14 @@ const HEADER: &str =
 const FORM: &str =
     r#"expected groups with their hosts, such as `{"web": ["web-01"]}`, as `ansible-inventory --list` prints them"#;
 
+#[derive(Default)]
 pub struct ListedHosts {
     /// The entry of each node, by its name.
     pub entries: BTreeMap<String, PlainValue>,
     /// The groups with hosts that are neither a role nor a group of the hierarchy.
     pub ignored_groups: BTreeSet<String>,
+    /// The hosts whose names a node cannot have.
+    pub ignored_hosts: Vec<String>,
 }
 
 impl ListedHosts {
@@ -26,34 +29,48 @@ impl ListedHosts {
     /// # Errors
     /// The text is no such JSON, has no host, or has a name or an address that a node cannot have.
     pub fn parse(text: &str, target: &SyncTarget) -> Result<ListedHosts, Problem> {
-        let root =
-            PlainValue::from_json(text).map_err(|_| Problem::new("the list of nodes is not valid JSON").note(FORM))?;
-        let inventory = read_groups(&root)?;
-        if inventory.hosts.is_empty() {
-            return Err(Problem::new("the list of nodes has no host").note(FORM));
-        }
-        let mut listed = ListedHosts { entries: BTreeMap::new(), ignored_groups: BTreeSet::new() };
-        for host in inventory.hosts.keys() {
+        let (root, inventory) = parse_list(text)?;
+        let mut listed = ListedHosts::default();
+
+        for (host, groups) in inventory.list_groups_by_host() {
             if !is_plain_name(host) {
-                return Err(Problem::new(format!("`{}` cannot be the name of a node", host.escape_debug()))
-                    .note("expected letters, digits, `.`, `-`, `_` and `:`"));
+                listed.ignored_hosts.push(host.to_owned());
+                continue;
             }
-            let entry = listed.build_entry(
-                host,
-                &inventory.groups_of(host),
-                root.get_path(&["_meta", "hostvars", host]),
-                target,
-            )?;
-            listed.entries.insert(host.clone(), entry);
+
+            let of_groups = groups.iter().rev().chain(&[ALL]).filter_map(|group| root.get_path(&[group, "vars"]));
+            let variables: Vec<&PlainValue> =
+                root.get_path(&["_meta", "hostvars", host]).into_iter().chain(of_groups).collect();
+            let entry = listed.build_entry(host, &groups, &variables, target)?;
+            listed.entries.insert(host.to_owned(), entry);
         }
-        Ok(listed)
+
+        match listed.describe_ignored_hosts() {
+            // Tags such as `Build Server` are usual, but other strange names suggest a broken list.
+            Some(problem)
+                if listed.entries.is_empty() || listed.ignored_hosts.iter().any(|host| !host.contains(' ')) =>
+            {
+                Err(problem)
+            }
+            _ => Ok(listed),
+        }
     }
 
+    pub fn describe_ignored_hosts(&self) -> Option<Problem> {
+        let first = self.ignored_hosts.first()?;
+        Some(
+            Problem::new(format!("`{}` cannot be the name of a node", first.escape_debug()))
+                .note("expected letters, digits, `.`, `-`, `_` and `:`")
+                .note(format!("left out: {}", format_count(self.ignored_hosts.len(), "host"))),
+        )
+    }
+
+    /// `variables` has the mappings of the host and of its groups, the strongest first.
     fn build_entry(
         &mut self,
         host: &str,
         groups: &[&str],
-        variables: Option<&PlainValue>,
+        variables: &[&PlainValue],
         target: &SyncTarget,
     ) -> Result<PlainValue, Problem> {
         let mut entry = PlainValue::from_iter([(
@@ -67,9 +84,9 @@ impl ListedHosts {
         let mut ignored: BTreeSet<&str> =
             groups.iter().copied().filter(|name| !target.roles.contains(*name) && *name != UNGROUPED).collect();
         let read = |names: &[&str]| -> Result<Option<String>, Problem> {
-            let Some((name, value)) =
-                names.iter().find_map(|name| Some((name, variables?.get(name).filter(|value| !value.is_null())?)))
-            else {
+            let Some((name, value)) = names.iter().find_map(|name| {
+                Some((name, variables.iter().find_map(|mapping| mapping.get(name)).filter(|value| !value.is_null())?))
+            }) else {
                 return Ok(None);
             };
             let text =
@@ -118,6 +135,31 @@ impl ListedHosts {
             .iter()
             .fold(HEADER.to_owned(), |text, (name, entry)| text + &format!("{}: {}\n", quote(name), write_flow(entry)))
     }
+}
+
+fn parse_list(text: &str) -> Result<(PlainValue, AnsibleInventory), Problem> {
+    let root =
+        PlainValue::from_json(text).map_err(|_| Problem::new("the list of nodes is not valid JSON").note(FORM))?;
+    let inventory = read_groups(&root)?;
+    if inventory.hosts.is_empty() {
+        return Err(Problem::new("the list of nodes has no host").note(FORM));
+    }
+    Ok((root, inventory))
+}
+
+/// Adds the hosts and groups of a list, so that they get their `host_vars`, `group_vars` and plays. The list's own variables are left
+/// out, because they include the decrypted values of vaults.
+pub(super) fn add_listed_hosts(inventory: &mut AnsibleInventory, text: &str) -> Result<(), Problem> {
+    let (_, listed) = parse_list(text)?;
+    inventory.synced_hosts = listed.hosts.into_keys().filter(|host| !inventory.hosts.contains_key(host)).collect();
+
+    for (name, group) in listed.groups.into_iter().filter(|(name, _)| is_plain_name(name)) {
+        inventory.group(&name).children.extend(group.children.into_iter().filter(|child| is_plain_name(child)));
+        for host in group.hosts.keys().filter(|host| is_plain_name(host)) {
+            inventory.add_host(&name, host);
+        }
+    }
+    Ok(())
 }
 
 fn read_groups(root: &PlainValue) -> Result<AnsibleInventory, Problem> {

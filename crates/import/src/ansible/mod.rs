@@ -15,6 +15,7 @@ mod expression;
 mod host_range;
 mod inventory_reader;
 mod inventory_search;
+mod kept_variables;
 mod listed_hosts;
 mod looked_up_file;
 mod playbook_roles;
@@ -36,6 +37,7 @@ use ansible_inventory::{ALL, AnsibleInventory};
 use ansible_vault::AnsibleVault;
 use inventory_reader::InventoryReader;
 use inventory_search::FoundInventory;
+pub use kept_variables::INVENTORY_SCRIPT;
 pub use listed_hosts::ListedHosts;
 use playbook_roles::AnsiblePlay;
 pub use playbook_roles::PlaybookRole;
@@ -71,6 +73,8 @@ pub struct ImportOptions<'a> {
     pub source: &'a Path,
     pub password_files: &'a [PathBuf],
     pub drafts_roles: bool,
+    /// The JSON of `ansible-inventory --list`, with the hosts of a cloud.
+    pub host_list: Option<&'a str>,
 }
 
 /// Converts an inventory. `find_recipients` is called only if there are passwords for vaults.
@@ -81,7 +85,7 @@ pub fn import_inventory(
     options: &ImportOptions,
     find_recipients: impl FnOnce() -> Result<Recipients, Problems>,
 ) -> Result<ImportedWorkspace, Problems> {
-    let ImportOptions { source, password_files, drafts_roles } = *options;
+    let ImportOptions { source, password_files, drafts_roles, host_list } = *options;
     let found = inventory_search::find_inventory(source)?;
     let vault = (!password_files.is_empty()).then(|| AnsibleVault::new(password_files, find_recipients)).transpose()?;
     let (config, plays) = (AnsibleConfig::read(&found.playbooks), playbook_roles::find_plays(&found.playbooks));
@@ -91,6 +95,7 @@ pub fn import_inventory(
     if let Some(user) = playbook_roles::find_login_user(&plays, config.get("remote_user"), &mut untaken) {
         lowest.set(user);
     }
+    lowest.iter_mut().for_each(|variable| variable.is_outside_inventory = true);
     let mut inventory = AnsibleInventory::default();
     inventory.group(ALL).variables = lowest;
     let merges = config.get("hash_behaviour") == Some("merge");
@@ -103,10 +108,10 @@ pub fn import_inventory(
         vault_problems: Problems::new(),
         has_closed_vault: false,
         may_be_saved: false,
-        accepts_dynamic: drafts_roles,
+        accepts_dynamic: drafts_roles || host_list.is_some(),
         is_dynamic: false,
     };
-    let mut layers = read_layers(&mut reader, &found, &plays)?;
+    let mut layers = read_layers(&mut reader, &found, &plays, host_list)?;
     let finder = RoleFinder { root: found.playbooks.clone(), configured: config.list_role_folders() };
     let mut of_roles = RoleVariables::read(&finder, &plays);
     of_roles.lacks_inventory = reader.untaken.has_whole_file() || config.get("vars_plugins").is_some();
@@ -141,7 +146,10 @@ pub fn import_inventory(
     let roles = playbook_roles::find_playbook_roles(&plays, &mut untaken);
     let (untaken, fixed) = (untaken.into_sorted(), written.fixed.into_sorted());
     let list = write_list(&format_paths(&found.paths), &untaken, &fixed) + &write_role_table(&roles, &drafts);
-    let texts = [common].into_iter().chain(written.files).chain([(LIST.to_owned(), list)]);
+    let texts = [common]
+        .into_iter()
+        .chain(written.files)
+        .chain([(LIST.to_owned(), list), (INVENTORY_SCRIPT.0.to_owned(), INVENTORY_SCRIPT.1.to_owned())]);
     let mut files: Vec<_> = texts.map(|(path, text)| (path, text.into_bytes())).collect();
     for draft in &mut drafts {
         files.extend(
@@ -167,11 +175,16 @@ fn read_layers(
     reader: &mut InventoryReader,
     found: &FoundInventory,
     plays: &[AnsiblePlay],
+    host_list: Option<&str>,
 ) -> Result<WorkspaceLayers, Problems> {
     for path in &found.paths {
         reader.read(path)?;
     }
     found.others.iter().for_each(|path| reader.report_other_inventory(path));
+    if let Some(text) = host_list {
+        listed_hosts::add_listed_hosts(&mut reader.inventory, text)?;
+    }
+
     // The groups of a cloud are only known by their use.
     for name in plays.iter().filter(|_| reader.is_dynamic).flat_map(AnsiblePlay::list_patterns) {
         if name != "localhost"
@@ -239,7 +252,7 @@ fn cell(text: &str) -> String {
 fn write_role_table(roles: &[PlaybookRole], drafts: &[DraftModule]) -> String {
     let mut text = String::new();
     if !drafts.is_empty() {
-        text.push_str("\n## Draft modules\n\n`suil validate` lists the todos. A draft hides the stock module of the same name.\n\n");
+        text.push_str("\n## Draft modules\n\n`suil modules --drafts` lists the todos. A draft hides the stock module of the same name.\n\n");
         text.push_str("| module | role | converted tasks | todos | stock module for this work |\n| --- | --- | --- | --- | --- |\n");
         for DraftModule { name, source, task_count, converted_count, todo_count, .. } in drafts {
             let stock = playbook_roles::find_module(name).map(|module| format!("`{module}`")).unwrap_or_default();

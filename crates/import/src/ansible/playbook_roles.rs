@@ -86,6 +86,10 @@ pub struct AnsiblePlay {
 }
 
 impl AnsiblePlay {
+    pub fn place(&self) -> String {
+        format!("{}:{}", self.file, self.value.line)
+    }
+
     pub fn find_folder(&self, root: &Path) -> PathBuf {
         root.join(&self.file).parent().unwrap_or(root).to_owned()
     }

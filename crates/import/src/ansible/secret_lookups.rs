@@ -39,6 +39,12 @@ impl SecretLookup {
         }
     }
 
+    /// A note for a lookup whose file the workspace would lack.
+    pub fn describe_missing_file(&self) -> Option<String> {
+        (self.plugin == "sops" && !self.term.starts_with('/'))
+            .then(|| format!("copy its file to `{}` in the workspace", self.term))
+    }
+
     pub fn from_call(call: &Call) -> Option<SecretLookup> {
         let (mut terms, mut options) = (Vec::new(), BTreeMap::new());
         for argument in &call.args {
@@ -119,10 +125,14 @@ impl SecretLookup {
             );
         }
         let list = format!("[{}]", words.iter().map(|word| quote(word)).collect::<Vec<_>>().join(", "));
-        stores.insert(
-            name.clone(),
-            if self.plugin == "pass" { format!("{{command: {list}, first_line: yes}}") } else { list },
-        );
+        // These give the bytes of Ansible's lookups.
+        let settings = match self.plugin {
+            "pass" => "first_line: yes",
+            "sops" => "strip: whitespace",
+            "vault" => "strip: nothing, prompts: no",
+            _ => "strip: newline, prompts: no",
+        };
+        stores.insert(name.clone(), format!("{{command: {list}, {settings}}}"));
         let field = field.map(|field| format!(", field: {}", quote(&field))).unwrap_or_default();
         Ok(format!("!SECRET_FROM {{store: {}, key: {}{field}}}", quote(&name), quote(&key)))
     }

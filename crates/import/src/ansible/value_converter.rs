@@ -181,6 +181,9 @@ impl<'a> ValueConverter<'a> {
                         let is_optional = is_nested && matches!(shape, ValueShape::Optional);
                         self.notes.untaken.extend(is_optional.then(|| item("if it is null, it is left out", false)));
                         self.notes.fixed.extend(self.has_fixed_group(text).then(|| item(&short, false)));
+                        let missing_file =
+                            SecretLookup::from_text(text).and_then(|lookup| lookup.describe_missing_file());
+                        self.notes.untaken.extend(missing_file.map(|why| item(&why, true)));
                         return (value, shape);
                     }
                     Err(refusal) => refusal,

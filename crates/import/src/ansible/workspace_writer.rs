@@ -5,6 +5,7 @@
 
 use super::ansible_inventory::{ALL, AnsibleVariable, AnsibleVariables};
 use super::connection_variables::{ConnectionSettings, OPTION_VARIABLES, find_setting, is_shadowed};
+use super::kept_variables::KeptVariables;
 use super::role_variables::RoleVariables;
 use super::roles::{LayerModules, ModuleLayers, RoleUses};
 use super::secret_lookups::StoreCommands;
@@ -53,9 +54,9 @@ pub fn write_layers(
         }
     }
     let modules = uses.map(|uses| ModuleLayers::new(uses, &scope, !fields.is_empty(), untaken));
-    let (fixed, written, copies, stores) = Default::default();
+    let (fixed, written, copies, stores, kept) = Default::default();
     let mut writer =
-        WorkspaceWriter { layers, modules: modules.as_ref(), fields, untaken, fixed, written, copies, stores };
+        WorkspaceWriter { layers, modules: modules.as_ref(), fields, untaken, fixed, written, copies, stores, kept };
     modules.iter().flat_map(|modules| &modules.converted).for_each(|converted| writer.keep_notes(converted));
     let mut hosts: Vec<ImportedHost> = hosts
         .iter()
@@ -74,10 +75,21 @@ pub fn write_layers(
         };
         for name in names {
             let path = format!("data/{}", plan.pattern.replace("{role}", name));
+            writer.kept.layers.insert(path.clone(), plan.groups.get(name).cloned().unwrap_or_default());
             files.push((path, writer.write_group(plan, name, &mut hosts, &scope)));
         }
     }
     files.extend(hosts.iter_mut().map(|host| (format!("data/nodes/{}.yaml", host.name), writer.write_node(host))));
+    writer.kept.append_sections(&layers.inventory, &mut files);
+
+    // With a file of its own, a host would stay a node after it has left the cloud.
+    let is_synced = |path: &str| {
+        path.strip_prefix("data/nodes/")
+            .and_then(|name| name.strip_suffix(".yaml"))
+            .is_some_and(|host| layers.inventory.synced_hosts.contains(host))
+    };
+    files.retain(|(path, text)| text != "{}\n" || !is_synced(path));
+
     if !writer.fields.is_empty() {
         files.push((format!("modules/{MODULE}/code/config.star"), write_schema(&writer.fields)));
         files.push((format!("modules/{MODULE}/code/main.star"), MAIN.to_owned()));
@@ -104,6 +116,7 @@ struct WorkspaceWriter<'a> {
     /// The files that `!FILE` reads.
     copies: BTreeMap<String, String>,
     stores: StoreCommands,
+    kept: KeptVariables,
 }
 
 impl<'a> WorkspaceWriter<'a> {
@@ -147,12 +160,14 @@ impl<'a> WorkspaceWriter<'a> {
             host.groups.iter().filter(|name| layers.roles.contains(**name)).map(|role| quote(role)).collect();
         let text = match roles.as_slice() {
             [] => self.write_modules(),
+            _ if layers.inventory.synced_hosts.contains(host.name) => String::new(),
             [role] => format!("role: {role}\n"),
             roles => format!("roles: [{}]\n", roles.join(", ")),
         };
         let modules = self.modules.and_then(|modules| modules.hosts.get(host.name));
         let text = text + &modules.map(LayerModules::write_list).unwrap_or_default();
         let own = layers.hosts.get(host.name).cloned().unwrap_or_default();
+        self.kept.layers.insert(format!("data/nodes/{}.yaml", host.name), own.clone());
         let mut below = Vec::new();
         for plan in &layers.plans {
             below.extend(
@@ -206,6 +221,7 @@ impl<'a> WorkspaceWriter<'a> {
     /// Keeps what the list, the schema and the copies need of a value that is written.
     fn record(&mut self, variable: &AnsibleVariable, converted: &ConvertedVariable) -> LayerValue {
         self.keep_notes(converted);
+        self.kept.note_conversion(variable, converted);
         if let Some(field) = self.fields.get_mut(&variable.name) {
             field.types.extend(converted.shape.to_schema_type());
             field.lost.extend(converted.is_lost().then(|| format!("{}:{}", variable.file, variable.value.line)));

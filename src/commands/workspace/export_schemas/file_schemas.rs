@@ -5,7 +5,7 @@ use suil_base::core::{PlainValue, Problems, file_tree::LINKED_FOLDERS};
 use suil_base::data::editor_schema;
 use suil_hosts::catalogue::{SecretStores, Workspace, deployment_schema};
 use suil_hosts::edition::Edition;
-use suil_hosts::library::VARS_KEY;
+use suil_hosts::library::{FOR_ANSIBLE_KEY, STAYS_WITH_ANSIBLE, VARS_KEY};
 
 /// A kind of file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, clap::ValueEnum)]
@@ -137,6 +137,8 @@ fn build_layer_schema(loaded: &LoadedWorkspace) -> Result<PlainValue, Problems> 
         let doc = format!("the {group} of the node, for the layers that the hierarchy names; only in node files");
         slots.set(&**group, editor_schema::with_description(editor_schema::any_scalar(), &doc));
     }
+    let mapping = PlainValue::from_iter([("type", PlainValue::from("object"))]);
+    slots.set(FOR_ANSIBLE_KEY, editor_schema::with_description(mapping, "variables that only `suil inventory` prints"));
     if slots.get(VARS_KEY).is_none() {
         slots.set(
             VARS_KEY,
@@ -294,5 +296,9 @@ fn build_manifest_schema() -> PlainValue {
 fn build_requires_schema(loaded: &LoadedWorkspace) -> PlainValue {
     let list =
         PlainValue::from_iter([("type", PlainValue::from("array")), ("items", build_module_names_schema(loaded))]);
-    PlainValue::from_iter([("requires", editor_schema::with_description(list, "the modules that run before this one"))])
+    let flag = PlainValue::from_iter([("type", PlainValue::from("boolean"))]);
+    PlainValue::from_iter([
+        ("requires", editor_schema::with_description(list, "the modules that run before this one")),
+        (STAYS_WITH_ANSIBLE, editor_schema::with_description(flag, "runs skip the module unless `--module` names it")),
+    ])
 }

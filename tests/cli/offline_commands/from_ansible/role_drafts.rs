@@ -7,9 +7,22 @@ use std::os::unix::fs::MetadataExt;
 
 const HOSTS: &str = "[web]\nw1 ansible_connection=local ansible_become=no\n";
 
-/// Imports the files below `a/`. `OUT` in them is a folder of the sandbox.
+/// Imports the files, and gives all drafts to suil.
 #[track_caller]
 pub fn import_roles(files: &[(&str, &str)], options: &[&str]) -> (Sandbox, CommandOutput) {
+    let (sandbox, imported) = import_repository(files, options);
+    for module in fs::read_dir(sandbox.path().join("new/modules")).into_iter().flatten().flatten() {
+        let path = module.path().join("requires.yaml");
+        if let Ok(text) = fs::read_to_string(&path) {
+            fs::write(path, text.replace("stays_with_ansible: yes\n", "")).expect("a file");
+        }
+    }
+    (sandbox, imported)
+}
+
+/// Imports the files below `a/`. `OUT` in them is a folder of the sandbox.
+#[track_caller]
+pub fn import_repository(files: &[(&str, &str)], options: &[&str]) -> (Sandbox, CommandOutput) {
     let sandbox = Sandbox::with(&[
         ("a/hosts", HOSTS),
         ("a/site.yml", "- hosts: web\n  roles: [app]\n"),
@@ -31,7 +44,7 @@ pub fn apply(sandbox: &Sandbox) -> CommandOutput {
 }
 
 #[track_caller]
-fn read_result(sandbox: &Sandbox, name: &str) -> String {
+pub fn read_result(sandbox: &Sandbox, name: &str) -> String {
     fs::read_to_string(sandbox.path().join("out").join(name)).expect(name)
 }
 
@@ -44,11 +57,13 @@ fn list_modules(sandbox: &Sandbox, node: &str) -> String {
 fn the_example_of_the_manual_is_what_suil_writes_and_prints() {
     let sandbox = Sandbox::copy("tests/ansible_repositories/shop");
     let printed = sandbox.run(&["init", "--from-ansible", ".", "--roles", "new"]).expect(0).stdout;
-    let todos = sandbox.run(&["validate", "--workspace", "new"]).expect(0).stderr;
+    let [table, todos] = [&["modules", "--drafts"][..], &["modules", "--drafts", "shop"]]
+        .map(|words| sandbox.run_in("new", &[], words).expect(0).stdout);
     let page = read_repository_file("docs/migrate/ansible.md");
     let tasks = fs::read_to_string(sandbox.path().join("roles/shop/tasks/main.yml")).expect("the tasks");
     for text in [
         printed,
+        table,
         todos,
         tasks,
         file(&sandbox, "modules/shop/code/main.star"),
@@ -115,6 +130,9 @@ fn expressions_give_the_values_of_jinja() {
         ("site.ports | map('string') | join(',')", "80,443"),
         (r"'a.b' | regex_replace('(\w)\.', '\1-')", "a-b"),
         ("'1.10' is version('1.9', '>') and 'web' in group_names", "True"),
+        ("none", ""),
+        ("[word, none]", "['Word', None]"),
+        ("word ~ [word]", "Word['Word']"),
         ("'x' if 80 not in site.ports", ""),
         ("(site | dict2items | first).key | replace('p', 'P')", "Ports"),
     ];
@@ -314,4 +332,45 @@ fn drafts_have_the_defaults_and_the_names_that_ansible_means() {
     sandbox.write("new/modules/app/code/main.star", &code.replace("wanted.append(authorized_key(", "print(dict(u = "));
     let keys = sandbox.run(&["validate", "--workspace", "new"]).stderr;
     assert!(keys.contains(&format!("\"{key}\"")) && keys.contains(&format!("\"restrict {key}\"")), "{keys}");
+}
+
+#[test]
+fn the_tasks_of_a_play_are_modules_with_its_variables_includes_and_handlers() {
+    let site = "- hosts: web\n  vars: {word: play}\n  roles: [app]\n  \
+        pre_tasks: [{shell: echo pre >>OUT/log, args: {creates: OUT/log}}]\n  \
+        tasks: [{include_tasks: {file: tasks/more.yml, apply: {notify: relay}}}]\n  \
+        handlers: [{name: relay, debug: , changed_when: true, notify: note}, {name: note, shell: echo handler >>OUT/log}]\n";
+    let files = [
+        ("site.yml", site),
+        ("tasks/more.yml", "- template: src=a.j2 dest=OUT/a"),
+        ("templates/a.j2", "{{ word }}"),
+        ("roles/app/meta/main.yml", "dependencies: [first]"),
+        ("roles/first/defaults/main.yml", "word: default\nnames: [[b, c], d]"),
+        ("roles/first/tasks/main.yml", "- {copy: 'dest=OUT/{{ item }} content={{ word }}', with_items: '{{ names }}'}"),
+    ];
+    let (sandbox, _) = import_roles(&files, &[]);
+    assert_eq!(list_modules(&sandbox, "w1"), "web_pre_tasks,first,app,web_tasks");
+
+    apply(&sandbox).expect(0);
+    assert_eq!(["log", "a", "c"].map(|name| read_result(&sandbox, name)), ["pre\nhandler\n", "play", "play"]);
+}
+
+#[test]
+fn the_hosts_of_a_cloud_keep_their_own_values_and_plays() {
+    let sandbox = Sandbox::with(&[
+        ("a/hosts", "#!/bin/sh\n"),
+        ("a/site.yml", "- {hosts: 'app:&prod', roles: [app]}"),
+        ("a/roles/app/tasks/main.yml", ""),
+        ("a/group_vars/app.yml", "size: 1"),
+        ("a/host_vars/i-2.yml", "size: 2"),
+        ("list.json", r#"{"app": ["i-1", "i-2", "Build Server"], "prod": ["i-2"]}"#),
+    ]);
+    sandbox.run(&["init", "--from-ansible", "a", "new", "--roles", "--host-list", "list.json"]).expect(0);
+
+    assert_eq!(["i-1", "i-2"].map(|node| list_modules(&sandbox, node)), ["vars", "vars,app"]);
+    assert!(config(&sandbox, "i-1").contains("\"size\":1") && config(&sandbox, "i-2").contains("\"size\":2"));
+    assert!(!sandbox.path().join("new/data/nodes/i-1.yaml").exists());
+
+    let synced = sandbox.run(&["nodes", "sync", "list.json", "--workspace", "new"]).expect(0);
+    assert!(synced.stdout.contains("is up to date") && synced.stderr.contains("Build Server"), "{synced:?}");
 }

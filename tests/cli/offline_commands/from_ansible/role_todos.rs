@@ -31,6 +31,17 @@ fn a_task_without_an_exact_counterpart_is_a_todo_with_its_place_and_reason() {
         ("sysctl: {name: a.b, value: '{{ x | default(omit) }}'}", "its `value` may be `omit`"),
         ("copy: {dest: /x, content: x, force: '{{ x | default(omit) }}'}", "its `force` may be `omit`"),
         ("service: name=a state=restarted", "in every run"),
+        ("{copy: dest=/x content=x, check_mode: yes}", "`check_mode` has no counterpart"),
+        ("{copy: dest=/x content=x, changed_when: true, notify: known}", "`changed_when` decides"),
+        ("{debug: , changed_when: true, notify: known}", "`changed_when` decides"),
+        ("{debug: , failed_when: true}", "`failed_when` has no counterpart"),
+        ("{apt: update_cache=yes, notify: known}", "it triggers something"),
+        ("{sysctl: {name: a.b, value: '{{ y }}'}, vars: {y: '{{ x | default(omit) }}'}}", "its `value` may be `omit`"),
+        (
+            "block: [{stat: path=/x, register: seen}, {file: path=/x state=directory}, {command: make, when: not seen.stat.exists}]",
+            "the result of a task",
+        ),
+        ("{block: [{set_fact: z=1}, {file: path=/x state=directory}], when: z is undefined}", "changes its condition"),
         ("apt: upgrade=dist", "`upgrade` of `apt`"),
         ("my.collection.file: path=/x", "`my.collection.file` has no exact counterpart"),
         ("include_tasks: main.yml", "has no `main.yml`"),
@@ -46,7 +57,7 @@ fn a_task_without_an_exact_counterpart_is_a_todo_with_its_place_and_reason() {
             ("roles/app/templates/broken.j2", "{% if %}"),
         ];
         let (sandbox, _) = import_roles(&files, &[]);
-        let listed = sandbox.run(&["validate", "--workspace", "new"]).expect(0).stderr;
+        let listed = sandbox.run(&["modules", "--drafts", "app", "--workspace", "new"]).expect(0).stdout;
         let is_listed = listed.lines().any(|line| line.contains("/main.yml:2: ") && line.contains(why));
         assert!(is_listed, "{task}\n{listed}\n{}", file(&sandbox, "modules/app/code/main.star"));
     }
@@ -61,6 +72,7 @@ fn a_value_that_was_not_imported_never_gives_way_to_the_default() {
         ("group_vars/web.yml", lost),
         ("site.yml", &site),
         ("site.yml", twice),
+        ("site.yml", "- {hosts: web, pre_tasks: [{set_fact: app_port=9}], roles: [app]}"),
         ("site.yml", "- hosts: web\n  roles: [{role: app, port: 81}]\n"),
         ("roles/app/meta/main.yml", "dependencies: [missing]"),
     ] {
@@ -74,9 +86,35 @@ fn a_value_that_was_not_imported_never_gives_way_to_the_default() {
 }
 
 #[test]
-fn a_module_with_a_todo_in_any_branch_is_planned_but_not_applied() {
-    let tasks = "- copy: dest=OUT/x content=x\n- {command: make, when: false}\n";
+fn a_todo_stops_only_a_node_that_reaches_it() {
+    for task in [
+        "{command: make, when: build}",
+        "{command: make, when: [build, hostvars]}",
+        "{copy: 'dest=OUT/y content=a{{ lost }}', when: build}",
+    ] {
+        let tasks = format!("- {task}\n");
+        let files = [
+            ("roles/app/tasks/main.yml", tasks.as_str()),
+            ("roles/app/vars/main.yml", "lost: '{{ hostvars }}'"),
+            ("group_vars/all.yml", "build: no"),
+        ];
+        let (sandbox, _) = import_roles(&files, &[]);
+        apply(&sandbox).expect(0);
+
+        sandbox.write("new/data/all.yaml", &file(&sandbox, "data/all.yaml").replace("false", "true"));
+        apply(&sandbox).expect(3);
+    }
+}
+
+#[test]
+fn an_earlier_draft_with_a_todo_in_any_branch_is_planned_but_not_applied() {
+    let tasks = "- copy: dest=OUT/x content=x\n- {command: make, when: build is defined}\n";
     let (sandbox, _) = import_roles(&[("roles/app/tasks/main.yml", tasks)], &[]);
+    sandbox.write(
+        "new/modules/app/code/main.star",
+        &file(&sandbox, "modules/app/code/main.star").replace("todo_scope = \"node\"", ""),
+    );
+
     let planned = sandbox.run_in("new", &[], &["plan", "--node", "w1", "--out", "plan.json"]).expect(0);
     assert!(planned.stdout.contains("out/x") && planned.stderr.contains("a draft with 1 todo"), "{planned:?}");
     assert!(apply(&sandbox).expect(3).stderr.contains("tasks/main.yml:2"));

@@ -4,7 +4,7 @@ use super::{DecryptFailure, Plaintext, SecretKeys, decrypt};
 use crate::core::{Mask, Place, Problem};
 use crate::data::Ciphertext;
 use crate::data::yaml_value::{StoredSecret, TextPart};
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, RwLock};
 
 /// Shown in the public config for a secret if there is no key.
@@ -21,6 +21,9 @@ pub trait SecretFetcher: Send + Sync {
     /// # Errors
     /// The store does not answer with a value.
     fn fetch(&self, secret: &StoredSecret) -> Result<Arc<Plaintext>, Problem>;
+
+    /// Reads secrets that will be needed, several at once.
+    fn fetch_ahead(&self, secrets: &BTreeSet<StoredSecret>);
 }
 
 /// The keys of a run and the secrets that they opened so far. Shared between threads.
@@ -50,6 +53,12 @@ impl Vault {
             (Some(_), _) => self.fetcher.is_some(),
             (None, []) => self.keys.is_some(),
             (None, parts) => parts.iter().filter_map(TextPart::cipher).all(|one| self.can_reveal(one)),
+        }
+    }
+
+    pub fn fetch_ahead(&self, secrets: &BTreeSet<StoredSecret>) {
+        if let Some(fetcher) = &self.fetcher {
+            fetcher.fetch_ahead(secrets);
         }
     }
 

@@ -27,7 +27,7 @@ macro_rules! members {
 members! {
     filters: "b64decode" "b64encode" "basename" "bool" "combine" "dict2items" "dirname" "flatten" "format" "from_json"
         "from_yaml" "hash" "int" "items2dict" "join" "map" "password_hash" "product" "quote" "regex_escape" "regex_replace" "regex_search"
-        "reject" "rejectattr" "select" "selectattr" "sort" "splitext" "subelements" "sum" "to_json" "to_nice_json"
+        "reject" "rejectattr" "select" "selectattr" "sort" "splitext" "string" "subelements" "sum" "to_json" "to_nice_json"
         "to_nice_yaml" "to_yaml" "unique" "zip";
     tests: "match" "search" "version"
 }

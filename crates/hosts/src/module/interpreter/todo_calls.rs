@@ -1,4 +1,4 @@
-//! The function `todo`. Its calls are found in the text, so that they count in each branch of the code.
+//! The function `todo`. Its calls are also found in the text, so that each branch of the code is covered.
 
 use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkCallContext};
@@ -19,10 +19,13 @@ pub struct TodoCall {
 }
 
 pub fn add_todo_function(builder: &mut GlobalsBuilder) {
-    builder.set(NAME, StarlarkBuiltin { name: NAME, body: return_nothing });
+    builder.set(NAME, StarlarkBuiltin { name: NAME, body: note_call });
 }
 
-fn return_nothing<'v>(_: StarlarkArguments<'v>, _: StarlarkCallContext<'v, '_>) -> Result<Value<'v>, Problems> {
+fn note_call<'v>(args: StarlarkArguments<'v>, call: StarlarkCallContext<'v, '_>) -> Result<Value<'v>, Problems> {
+    if let Some(context) = call.context {
+        context.config().add_reached_todo(args.place);
+    }
     Ok(Value::new_none())
 }
 

@@ -233,7 +233,7 @@ fn explain_moved_port(mut failure: NodeFailure, prepared: &PreparedNode) -> Node
         && ports.iter().any(is_wanted)
     {
         failure.problem = Box::new(failure.problem.note(format!(
-            "`ssh.port` moves sshd to {port}: apply with both ports first, then change `deployment.ssh_port`, then drop the old port. If the port has worked before, fail2ban may have banned you"
+            "`ssh.port` moves sshd to {port}: apply with both ports first, then change `deployment.ssh_port`, then drop the old port. If sshd has the port already, a firewall may block it (`ufw allow {port}/tcp`), or fail2ban may have banned you"
         )));
     }
     failure
@@ -261,6 +261,12 @@ fn plan_from_facts(runner: &HostRunner, planned_node: &mut PlannedNode) -> Resul
         {
             plan.warnings.push(problem.kind(ProblemKind::Warning));
         }
+    }
+
+    // The todos that a node reaches depend on its facts.
+    let todos = planned_node.desired.refuse_todos();
+    if runner.options.mode == crate::run::RunMode::Apply && !runner.options.only_reads_facts && !todos.is_empty() {
+        return Err(todos);
     }
     if !plan.problems.is_empty() {
         return Err(plan.problems);

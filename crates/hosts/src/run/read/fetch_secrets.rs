@@ -5,11 +5,15 @@ use crate::node::secret_program::{SecretProgramFailure, run_secret_program};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use suil_base::core::{Problem, duration::format_duration, shell, source_text::trim_single_line};
+use std::time::Duration;
+use suil_base::core::{Problem, clock, duration::format_duration, shell};
 use suil_base::data::secret::{Plaintext, SecretFetcher};
 use suil_base::data::yaml_value::StoredSecret;
 
 type FetchResult = Result<Arc<Plaintext>, Problem>;
+
+const PARALLEL_READS: usize = 8;
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(3);
 
 pub struct StoreReader {
     root: PathBuf,
@@ -18,15 +22,34 @@ pub struct StoreReader {
     results: Mutex<BTreeMap<StoredSecret, Arc<OnceLock<FetchResult>>>>,
     /// The stores that have timed out. They are not asked for other keys.
     silent_stores: Mutex<BTreeSet<String>>,
+    /// Held by a program that may prompt: a second one would switch the echo on again. `None` without a terminal.
+    terminal: Option<Mutex<()>>,
+    /// Gets the number of secrets that are read, and the number of all.
+    show_progress: fn(usize, usize),
 }
 
 impl StoreReader {
-    pub fn new(workspace: &Workspace) -> StoreReader {
+    pub fn new(workspace: &Workspace, show_progress: fn(usize, usize)) -> StoreReader {
         let (root, stores) = (workspace.root().to_owned(), workspace.secret_stores().clone());
-        StoreReader { root, stores, results: Mutex::default(), silent_stores: Mutex::default() }
+        let terminal = (!stores.is_empty() && std::fs::File::open("/dev/tty").is_ok()).then(Mutex::default);
+        StoreReader {
+            root,
+            stores,
+            results: Mutex::default(),
+            silent_stores: Mutex::default(),
+            terminal,
+            show_progress,
+        }
+    }
+
+    fn may_prompt(&self, secret: &StoredSecret) -> bool {
+        self.terminal.is_some() && self.stores.find(secret).is_ok_and(|store| store.prompts)
     }
 
     fn read(&self, store: &SecretStore, secret: &StoredSecret) -> FetchResult {
+        let terminal = self.terminal.as_ref().filter(|_| store.prompts);
+        let _turn = terminal.map(|terminal| terminal.lock().unwrap_or_else(PoisonError::into_inner));
+
         let words = store.build_command(secret);
         let silent_stores = || self.silent_stores.lock().unwrap_or_else(PoisonError::into_inner);
         let is_silent = silent_stores().contains(&secret.store);
@@ -56,8 +79,7 @@ impl StoreReader {
             }
         })?;
         let text = std::str::from_utf8(&output).map_err(|_| explain("the value is not UTF-8"))?;
-        let text =
-            if store.takes_first_line { text.lines().next().unwrap_or_default() } else { trim_single_line(text) };
+        let text = store.extract_value(text);
         match text.trim().is_empty() {
             true => Err(explain("the value is empty")),
             false => Ok(Arc::new(Plaintext::new(text.as_bytes().to_vec()))),
@@ -71,5 +93,35 @@ impl SecretFetcher for StoreReader {
         let result =
             self.results.lock().unwrap_or_else(PoisonError::into_inner).entry(secret.clone()).or_default().clone();
         result.get_or_init(|| self.read(store, secret)).clone()
+    }
+
+    fn fetch_ahead(&self, secrets: &BTreeSet<StoredSecret>) {
+        let progress = Mutex::new((0, clock::instant()));
+        let read = |secret| {
+            // The node that needs the secret reports a failure.
+            let _ = self.fetch(secret);
+
+            let (count, shown_at) = &mut *progress.lock().unwrap_or_else(PoisonError::into_inner);
+            *count += 1;
+            if clock::instant() >= *shown_at + PROGRESS_INTERVAL && *count < secrets.len() {
+                *shown_at = clock::instant();
+                (self.show_progress)(*count, secrets.len());
+            }
+        };
+
+        // The first key of a store may need a login, which then serves the others.
+        let mut stores = BTreeSet::new();
+        let (alone, together): (Vec<_>, Vec<_>) =
+            secrets.iter().partition(|secret| stores.insert(&secret.store) || self.may_prompt(secret));
+        alone.into_iter().for_each(read);
+
+        let thread_count = PARALLEL_READS.min(together.len());
+        let waiting = Mutex::new(together.into_iter());
+        let take_next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
+        std::thread::scope(|scope| {
+            for _ in 0..thread_count {
+                scope.spawn(|| std::iter::from_fn(take_next).for_each(read));
+            }
+        });
     }
 }

@@ -35,27 +35,40 @@ pub(crate) async fn find_leftovers(
     };
     let mut warnings = Vec::from_iter(warning);
 
-    let parts_only = !options.modules.is_empty();
+    let mut parts_only = !options.modules.is_empty();
     let declared = DeclaredResources::new(desired.resources());
     let is_part = |id| removal::build_removal(id).is_some_and(|removal| removal.resource.part_of().is_some());
     let may_remove_parts = || {
         desired.resources().any(|resource| resource.has_exclusive_keys())
             || list.iter().any(|(id, _)| !declared.contains(id) && is_part(id))
     };
-    let declared = match parts_only && may_remove_parts() {
-        false => declared,
-        // Another module of the node may declare the resource. If one fails, it is not known whether there are
-        // leftovers.
-        true => match DesiredState::evaluate(
-            entry,
-            &context.modules,
-            &context.vault,
-            &desired.ssh_user,
-            &ModuleFilter::new(),
-        ) {
-            Ok(whole) if whole.is_complete() => DeclaredResources::new(whole.resources()),
-            _ => return Ok(warnings),
-        },
+    let evaluate = |only: ModuleFilter| {
+        let state = DesiredState::evaluate(entry, &context.modules, &context.vault, &desired.ssh_user, &only);
+        state.ok().filter(DesiredState::is_complete)
+    };
+
+    // Another module of the node may declare the resource. If one fails, it is not known whether there are leftovers.
+    let mut unselected = Vec::new();
+    if parts_only && may_remove_parts() {
+        let Some(whole) = evaluate(ModuleFilter::new()) else { return Ok(warnings) };
+        unselected.push(whole);
+    }
+
+    // A role may have gone back to Ansible. An unfinished draft must not delay the removal of a key, though.
+    let may_remove = if parts_only { may_remove_parts() } else { list.iter().any(|(id, _)| !declared.has(id)) };
+    for name in entry.modules.iter().filter(|name| may_remove && context.modules.stays_with_ansible(name)) {
+        let draft = evaluate(ModuleFilter::from([name.clone()]));
+        if draft.is_none() {
+            parts_only = true;
+            warnings.extend(options.prune.then(|| warn_of_unknown_draft(&desired.node, name)));
+        }
+        unselected.extend(draft);
+    }
+
+    let declared = if unselected.is_empty() {
+        declared
+    } else {
+        DeclaredResources::new(desired.resources().chain(unselected.iter().flat_map(DesiredState::resources)))
     };
     let modules = desired.parts.iter().flat_map(|part| part.resources.iter().map(|one| (part.name.as_str(), one)));
     let modules: Vec<_> = modules.collect();
@@ -84,6 +97,11 @@ pub(crate) async fn find_leftovers(
     desired.set_leftovers(leftovers, &list, facts);
     read_missing_facts(session, facts, desired.removal_requests.clone()).await?;
     Ok(warnings)
+}
+
+fn warn_of_unknown_draft(node: &str, module: &str) -> Problem {
+    Problem::warning(format!("node `{node}`: nothing is pruned, because suil cannot tell what belongs to `{module}`"))
+        .help(format!("`suil plan --node {node} --module {module}` shows the error in its draft"))
 }
 
 async fn read_missing_facts(

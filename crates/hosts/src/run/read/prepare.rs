@@ -1,6 +1,7 @@
 //! Finds all problems that can be found before suil connects to a node.
 
 use crate::catalogue::{BrokenNode, Catalogue, LookupResult, NodeEntry, add_lookup_sources, add_replaced_values};
+use crate::module::ModuleConfig;
 use crate::node::transport::host_key::pin_host_key;
 use crate::node::{NodeTarget, OPEN_NODES, Transport};
 use crate::plan::{DesiredState, Vault};
@@ -40,6 +41,12 @@ pub fn prepare_usable_nodes(
     options: &HostRunOptions,
     checks_all: bool,
 ) -> Result<(Vec<PreparedNode>, Vec<BrokenNode>)> {
+    if !context.workspace.secret_stores().is_empty() {
+        catalogue.fetch_stored_secrets(&context.vault, |entry, key| {
+            entry.modules.iter().any(|name| name == key) && context.modules.is_selected(key, &options.modules)
+        });
+    }
+
     let reads: Arc<[LookupResult]> = catalogue.reads.as_slice().into();
     let (mut prepared, mut broken) = (Vec::with_capacity(catalogue.entries.len()), Vec::new());
     for entries in catalogue.entries.chunks(OPEN_NODES) {
@@ -53,7 +60,7 @@ pub fn prepare_usable_nodes(
                 return node.evaluate(context, options);
             }
             // Another node may show them before this one is evaluated.
-            entry.open_secrets(&context.vault, |name| options.modules.is_empty() || options.modules.contains(name));
+            entry.open_secrets(&context.vault, |name| context.modules.is_selected(name, &options.modules));
             if checks_all {
                 node.build_desired_state(context, options)?;
             }
@@ -126,9 +133,12 @@ fn evaluate_node(
     target: &NodeTarget,
     options: &HostRunOptions,
 ) -> Result<Option<DesiredState>> {
-    let is_planned = |name: &&String| options.modules.is_empty() || options.modules.contains(*name);
+    let is_planned = |name: &&String| context.modules.is_selected(name, &options.modules);
     let modules = entry.modules.iter().filter(is_planned).filter_map(|name| context.modules.get(name));
-    let todos = modules.clone().filter(|_| options.mode == RunMode::Apply).filter_map(|one| one.refuse_todos());
+    let todos = modules
+        .clone()
+        .filter(|_| options.mode == RunMode::Apply)
+        .filter_map(|one| one.refuse_todos(&ModuleConfig::default()));
     let found = modules.filter_map(|one| one.find_unrunnable_code().or_else(|| context.modules.find_unused_code(one)));
     let unrunnable: Problems =
         found.chain(todos).filter(|problem| problem.kind != problem::ProblemKind::Warning).collect();

@@ -20,7 +20,19 @@ pub fn find_unselected_listeners(runner: &HostRunner, planned_node: &PlannedNode
     if options.modules.is_empty() {
         return Vec::new();
     }
-    let others = entry.modules.iter().filter(|module| !options.modules.contains(*module));
+    let others = entry
+        .modules
+        .iter()
+        .filter(|module| !options.modules.contains(*module) && !context.modules.stays_with_ansible(module));
+    let others = others.filter(|module| {
+        context.modules.may_declare(entry, module, user, |resources| {
+            let mut causes = resources.iter().flat_map(|resource| resource.triggers()).map(|trigger| trigger.on);
+            causes.any(|cause| {
+                resources.iter().all(|own| own.id() != cause)
+                    || planned_node.desired.resources().any(|selected| selected.name().starts_with(cause.name()))
+            })
+        })
+    });
     let intents = others.filter_map(|module| {
         DesiredState::evaluate(entry, &context.modules, &context.vault, user, &ModuleFilter::from([module.to_string()]))
             .ok()

@@ -1,6 +1,8 @@
 //! Reads the roles of a repository.
 
 use super::ansible_task::{AnsibleTask, TaskFile};
+use super::play_sections::{PlaySection, read_play_sections};
+use super::role_uses::list_main_plays;
 use crate::ansible::ansible_inventory::{AnsibleVariable, AnsibleVariables};
 use crate::ansible::ansible_value::AnsibleValue;
 use crate::ansible::expression::list_names;
@@ -16,12 +18,15 @@ const MAX_DEPTH: usize = 16;
 
 /// Names that mean something else in a layer.
 const RESERVED: &str =
-    "after after_batch before_batch deployment facts family modules name node release role roles suil vars";
+    "after after_batch before_batch deployment facts family for_ansible modules name node release role roles suil vars";
 
 /// The tasks of a file, or why it cannot be read.
 pub type TaskList = Result<Vec<AnsibleTask>, String>;
 
+#[derive(Default)]
 pub struct AnsibleRole {
+    /// Set if these are the tasks of a play.
+    pub play: Option<PlaySection>,
     pub name: String,
     pub module: String,
     pub folder: PathBuf,
@@ -39,7 +44,7 @@ pub struct AnsibleRole {
     /// The variables that its tasks set or include.
     pub set_names: BTreeSet<String>,
     /// Those of them that `set_fact` sets.
-    fact_names: BTreeSet<String>,
+    pub fact_names: BTreeSet<String>,
     /// The indexes of the roles whose variables and handlers it sees, because they are in the same play.
     pub companions: BTreeSet<usize>,
 }
@@ -65,10 +70,31 @@ impl AnsibleRoles {
                 all.push(AnsibleRole { folder: real, ..role });
             }
         }
+        for mut role in
+            list_main_plays(&finder.root, plays).iter().flat_map(|play| read_play_sections(play, &finder.root, reader))
+        {
+            for number in 2.. {
+                if all.iter().all(|known| known.module != role.module) {
+                    break;
+                }
+                role.module = format!("{}_{number}", role.name);
+            }
+            all.push(role);
+        }
+
         let mut roles = AnsibleRoles { all, finder };
         let in_plays = plays.iter().map(|play| {
             let names = list_role_names(&play.value, "roles");
-            names.iter().filter_map(|name| roles.find(name, &play.find_folder(&roles.finder.root))).collect()
+            let sections = roles
+                .all
+                .iter()
+                .enumerate()
+                .filter(|(_, role)| role.play.as_ref().is_some_and(|section| section.place == play.place()));
+            names
+                .iter()
+                .filter_map(|name| roles.find(name, &play.find_folder(&roles.finder.root)))
+                .chain(sections.map(|(index, _)| index))
+                .collect()
         });
         let groups: Vec<Vec<usize>> = in_plays.chain((0..roles.all.len()).map(|index| vec![index])).collect();
         for group in groups.into_iter().map(|group| roles.add_dependencies(group)).collect::<Vec<_>>() {
@@ -111,6 +137,41 @@ impl AnsibleRoles {
         found
     }
 
+    /// The role, and all roles that it depends on or includes, also through each other.
+    pub fn list_used<'a>(&'a self, role: &'a AnsibleRole) -> impl Iterator<Item = &'a AnsibleRole> {
+        let mut used = BTreeMap::new();
+        let mut unvisited = vec![role];
+
+        while let Some(role) = unvisited.pop() {
+            if used.insert(&role.module, role).is_some() {
+                continue;
+            }
+
+            let tasks = role.list_tasks("");
+            let included = tasks
+                .iter()
+                .filter(|task| task.action.ends_with("_role"))
+                .filter_map(|task| task.argument(&["name"])?.text());
+            let names = role.dependencies.iter().filter_map(read_role_name).chain(included);
+            unvisited.extend(names.filter_map(|name| self.all.get(self.find_beside(name, role)?)));
+        }
+        used.into_values()
+    }
+
+    /// The roles that always run before this one, in their order.
+    pub fn list_dependencies<'a>(&'a self, role: &AnsibleRole, seen: &mut BTreeSet<usize>) -> Vec<&'a AnsibleRole> {
+        let mut ordered = Vec::new();
+        for name in role.dependencies.iter().filter(|entry| entry.get("when").is_none()).filter_map(read_role_name) {
+            if let Some(other) =
+                self.find_beside(name, role).filter(|index| seen.insert(*index)).and_then(|index| self.all.get(index))
+            {
+                ordered.extend(self.list_dependencies(other, seen));
+                ordered.push(other);
+            }
+        }
+        ordered
+    }
+
     pub fn list_companions<'a>(&'a self, role: &'a AnsibleRole) -> impl Iterator<Item = &'a AnsibleRole> {
         role.companions.iter().filter_map(|index| self.all.get(*index))
     }
@@ -124,30 +185,27 @@ impl AnsibleRole {
             name,
             folder: folder.to_owned(),
             shown: reader.show(folder).to_string(),
-            task_files: BTreeMap::new(),
-            variable_files: BTreeMap::new(),
-            unread_files: Vec::new(),
-            dependencies: Vec::new(),
-            words: BTreeSet::new(),
-            set_names: BTreeSet::new(),
-            fact_names: BTreeSet::new(),
-            companions: BTreeSet::new(),
+            ..AnsibleRole::default()
         };
         for part in ["defaults", "handlers", "meta", "tasks", "templates", "vars"] {
             list_files(folder, part).iter().for_each(|path| role.read_file(part, path, reader));
         }
-        let included =
-            role.variable_files.iter().filter(|(path, _)| !is_main(path, "vars") && !is_main(path, "defaults"));
-        role.set_names.extend(included.flat_map(|(_, all)| all.iter().map(|variable| variable.name.clone())));
-        for task in role.list_tasks("") {
-            let facts = task.arguments.iter().filter(|_| task.action == "set_fact").map(|(name, _)| name.clone());
-            role.fact_names.extend(facts.clone());
-            role.set_names.extend(facts.chain(task.keyword("register").and_then(AnsibleValue::to_text)));
-        }
+        role.collect_set_names();
         role
     }
 
-    fn read_file(&mut self, part: &str, path: &str, reader: &mut InventoryReader) {
+    pub fn collect_set_names(&mut self) {
+        let included =
+            self.variable_files.iter().filter(|(path, _)| !is_main(path, "vars") && !is_main(path, "defaults"));
+        self.set_names.extend(included.flat_map(|(_, all)| all.iter().map(|variable| variable.name.clone())));
+        for task in self.list_tasks("") {
+            let facts = task.arguments.iter().filter(|_| task.action == "set_fact").map(|(name, _)| name.clone());
+            self.fact_names.extend(facts.clone());
+            self.set_names.extend(facts.chain(task.keyword("register").and_then(AnsibleValue::to_text)));
+        }
+    }
+
+    pub fn read_file(&mut self, part: &str, path: &str, reader: &mut InventoryReader) {
         let (real, shown) = (self.folder.join(path), format!("{}/{path}", self.shown));
         let text = read_source_text(&real, &shown).map_err(|problem| problem.what);
         let words = text.as_deref().unwrap_or_default().split(|c: char| !c.is_alphanumeric() && c != '_');

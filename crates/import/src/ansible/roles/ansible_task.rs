@@ -40,7 +40,9 @@ pub struct AnsibleTask {
     /// The short name of its module; empty for a block.
     pub action: String,
     pub arguments: Vec<(String, AnsibleValue)>,
+    /// Its own keywords come first, and so take precedence over inherited ones.
     pub keywords: Vec<(String, AnsibleValue)>,
+    pub own_keyword_count: usize,
 }
 
 impl AnsibleTask {
@@ -69,7 +71,14 @@ impl AnsibleTask {
             }
         }
         let arguments = AnsibleValue::from_entries(arguments, value.line).map().unwrap_or_default().to_vec();
-        AnsibleTask { file: file.clone(), line: value.line, action, arguments, keywords }
+        AnsibleTask {
+            file: file.clone(),
+            line: value.line,
+            action,
+            arguments,
+            own_keyword_count: keywords.len(),
+            keywords,
+        }
     }
 
     pub fn keyword(&self, name: &str) -> Option<&AnsibleValue> {
@@ -96,6 +105,11 @@ impl AnsibleTask {
 
     pub fn place(&self) -> String {
         format!("{}:{}", self.file.shown, self.line)
+    }
+
+    /// Several tasks may share a line.
+    pub fn identify(&self) -> (String, Option<String>) {
+        (self.place(), self.name())
     }
 
     pub fn list_children(&self, keyword: &str) -> Vec<AnsibleTask> {

@@ -41,7 +41,7 @@ impl DraftModule {
         let (requires, todos) = (list_requirements(&writer), list_module_todos(&writer.scope));
         let (task_count, converted_count) = count_tasks(&writer, untaken);
         let mut texts = BTreeMap::from([
-            ("README.md", format!("# {}\n\nA draft of the Ansible role `{}`.\n", role.module, role.name)),
+            ("README.md", write_readme(role)),
             ("code/config.star", write_schema(&writer.scope.fields)),
             ("code/main.star", write_main(&writer, &todos)),
             ("code/variables.star", write_functions(&writer.scope)),
@@ -59,7 +59,8 @@ impl DraftModule {
             .map(|(path, text)| (path.to_owned(), text.into_bytes()))
             .chain(writer.files.copies)
             .collect();
-        let (name, source) = (role.module.clone(), role.shown.clone());
+        let name = role.module.clone();
+        let source = role.play.as_ref().map_or(&role.shown, |section| &section.place).clone();
         DraftModule { name, source, task_count, converted_count, todo_count, files, stores: writer.scope.stores }
     }
 
@@ -74,10 +75,18 @@ impl DraftModule {
     }
 }
 
+fn write_readme(role: &AnsibleRole) -> String {
+    let origin = match &role.play {
+        Some(section) => format!("`{}` in the play at {}", section.key, section.place),
+        None => format!("the Ansible role `{}`", role.name),
+    };
+    format!("# {}\n\nA draft of {origin}.\n", role.module)
+}
+
 /// Returns the numbers of all tasks and of the converted ones, and lists the files that the draft does not reach.
 fn count_tasks(writer: &TaskWriter, untaken: &mut UntakenItems) -> (usize, usize) {
     let (role, mut places) = (writer.scope.role, BTreeSet::new());
-    for path in role.task_files.keys().filter(|path| path.starts_with("tasks/")) {
+    for path in role.task_files.keys().filter(|path| !path.starts_with("handlers/")) {
         let own: Vec<String> = role.list_tasks(path).iter().map(|task| task.place()).collect();
         if !own.is_empty() && !own.iter().any(|place| writer.tally.contains_key(place)) {
             let name = path.rsplit('/').next().unwrap_or_default();
@@ -159,6 +168,9 @@ fn write_main(writer: &TaskWriter, todos: &BTreeSet<String>) -> String {
         write_load(&body, "@stock//lib/ansible.star", &HELPERS) + &write_load(&body, "variables.star", &functions);
     if writer.files.copies.keys().any(|path| path.starts_with("templates/")) {
         text.push_str("\ntemplate_dialect = \"ansible\"\n");
+    }
+    if writer.scope.has_todos.get() {
+        text.push_str("\n# A todo stops only the nodes that reach it.\ntodo_scope = \"node\"\n");
     }
     format!("{text}\ndef resources(config):\n{}\n\n    return wanted\n", body.trim_end()).trim_start().to_owned()
 }

@@ -4,6 +4,7 @@ use super::Converted;
 use super::ansible_task::{AnsibleTask, FREE_FORM};
 use super::starlark_code::{CodeType, Precedence, StarlarkCode};
 use super::task_conditions::read_loop_variable;
+use super::task_keywords::is_inherited;
 use super::task_writer::TaskWriter;
 use crate::ansible::ansible_inventory::AnsibleVariable;
 use crate::ansible::ansible_value::AnsibleValue;
@@ -75,7 +76,11 @@ impl TaskWriter<'_> {
         let role = roles.find_beside(name, caller).and_then(|index| roles.all.get(index));
         let role = role.ok_or_else(|| format!("the role `{name}` is not installed"))?;
         let is_plain = task.keywords.iter().all(|(key, _)| ["name", "tags"].contains(&key.as_str()));
+        let reads_own_value = |name: &String| roles.list_used(role).any(|used| used.words.contains(name));
+        let own_names = caller.variable_files.values().flat_map(|file| file.iter()).map(|variable| &variable.name);
         if is_plain
+            && !self.has_changed_config
+            && !self.scope.sources.list_parameters(&self.scope.owner.module).chain(own_names).any(reads_own_value)
             && task.arguments.len() == 1
             && self.headers.is_empty()
             && self.declared.is_empty()
@@ -85,7 +90,7 @@ impl TaskWriter<'_> {
             self.requires.push(role.module.clone());
             return Ok(());
         }
-        if task.arguments.iter().any(|(key, _)| !["name", "tasks_from"].contains(&key.as_str()))
+        if task.arguments.iter().any(|(key, _)| !["apply", "name", "tasks_from"].contains(&key.as_str()))
             || !role.dependencies.is_empty()
             || !role.unread_files.is_empty()
         {
@@ -98,12 +103,11 @@ impl TaskWriter<'_> {
             .iter()
             .map(|end| format!("tasks/{stem}{end}"))
             .find(|path| role.task_files.contains_key(path));
+        let parent = build_parent(task)?;
         self.open_scope_or_todo(task);
+        self.scope.included_modules.insert(role.module.clone());
         (self.scope.role, self.files.role) = (role, role);
-        let written = self.write_file(
-            &path.unwrap_or(format!("tasks/{stem}")),
-            Some(task).filter(|task| task.action == "import_role"),
-        );
+        let written = self.write_file(&path.unwrap_or(format!("tasks/{stem}")), Some(&parent));
         (self.scope.role, self.files.role) = (caller, caller);
         written
     }
@@ -143,7 +147,7 @@ impl TaskWriter<'_> {
 
     fn write_included(&mut self, task: &AnsibleTask, path: &str) -> Converted<()> {
         if task.action != "include_vars" {
-            return self.write_file(path, Some(task).filter(|task| task.action != "include_tasks"));
+            return self.write_file(path, Some(&build_parent(task)?));
         }
         let role = self.scope.role;
         let mut open: Vec<&AnsibleVariable> =
@@ -180,8 +184,26 @@ impl TaskWriter<'_> {
     }
 }
 
+/// The task whose keywords the included tasks inherit. A dynamic include passes on `apply` and what it has inherited, but not its
+/// own keywords.
+fn build_parent(include: &AnsibleTask) -> Converted<AnsibleTask> {
+    let mut parent = include.clone();
+    if !include.action.starts_with("include_") {
+        return Ok(parent);
+    }
+
+    let applied =
+        include.argument(&["apply"]).map_or(Some(&[][..]), AnsibleValue::map).ok_or("its `apply` is no mapping")?;
+    let mut own = parent.keywords.splice(..include.own_keyword_count, applied.iter().cloned());
+    let refused =
+        own.find(|(key, _)| key == "run_once").or_else(|| applied.iter().find(|(key, _)| !is_inherited(key)).cloned());
+    drop(own);
+
+    refused.map_or(Ok(parent), |(key, _)| Err(format!("`{key}` has no counterpart")))
+}
+
 fn read_included_names(task: &AnsibleTask, role: &str, folder: &str) -> Converted<IncludedNames> {
-    let given = match task.arguments.as_slice() {
+    let given = match Vec::from_iter(task.arguments.iter().filter(|(key, _)| key != "apply")).as_slice() {
         [(key, given)] if [FREE_FORM, "file"].contains(&key.as_str()) => given.to_text().unwrap_or_default(),
         _ => return Err(format!("only `{}` with just the name of a file is converted", task.action)),
     };

@@ -33,17 +33,22 @@ impl RoleScope<'_> {
             AnsibleValueKind::Literal(text) => Ok(text.as_str().into()),
             AnsibleValueKind::List(items) => {
                 let items = items.iter().map(|item| self.translate_value(item)).collect::<Converted<_>>()?;
-                refuse_omit(value).map(|()| StarlarkCode::list(items))
+                self.refuse_omit(value).map(|()| StarlarkCode::list(items))
             }
             AnsibleValueKind::Map(entries) => {
                 let entries = entries.iter().map(|(key, entry)| Ok((key.clone(), self.translate_value(entry)?)));
                 let entries = entries.collect::<Converted<Vec<_>>>()?;
-                refuse_omit(value).map(|()| StarlarkCode::mapping(None, &entries))
+                self.refuse_omit(value).map(|()| StarlarkCode::mapping(None, &entries))
             }
             AnsibleValueKind::Secret { marker, .. } => Ok(self.declare_secret(&self.name_secret(), marker.clone())),
             AnsibleValueKind::Vault(_) => Err("it is encrypted: `--vault-password-file` takes it over".to_owned()),
             AnsibleValueKind::Withheld(why) | AnsibleValueKind::Unsupported(why) => Err((*why).to_owned()),
         }
+    }
+
+    /// Ansible removes such an item or key, and Starlark would keep a `None`.
+    fn refuse_omit(&self, value: &AnsibleValue) -> Converted<()> {
+        if self.may_be_omit(value) { Err("it has `omit` inside a list or a mapping".to_owned()) } else { Ok(()) }
     }
 
     fn name_secret(&self) -> String {
@@ -75,7 +80,7 @@ impl RoleScope<'_> {
     fn translate_statements(&mut self, statements: &[Stmt]) -> Converted<StarlarkCode> {
         let pieces = statements.iter().map(|statement| match statement {
             Stmt::EmitRaw(raw) => Ok(raw.raw.into()),
-            Stmt::EmitExpr(emit) => self.translate(&emit.expr),
+            Stmt::EmitExpr(emit) => Ok(self.translate(&emit.expr)?.to_piece("to_text")),
             Stmt::IfCond(choice) => {
                 let (yes, no) =
                     (self.translate_statements(&choice.true_body)?, self.translate_statements(&choice.false_body)?);
@@ -345,16 +350,6 @@ impl RoleScope<'_> {
     }
 }
 
-/// Ansible removes such an item or key, and Starlark would keep a `None`.
-fn refuse_omit(value: &AnsibleValue) -> Converted<()> {
-    if has_omit(value) { Err("it has `omit` inside a list or a mapping".to_owned()) } else { Ok(()) }
-}
-
-pub fn has_omit(value: &AnsibleValue) -> bool {
-    let is_word_in = |text: &str| text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == "omit");
-    value.list_texts().into_iter().any(|text| is_template(text) && is_word_in(text))
-}
-
 fn select_key(base: &StarlarkCode, key: &StarlarkCode) -> Converted<StarlarkCode> {
     match base.text.starts_with("ansible.fact(\"default_")
         && base.text.ends_with(')')
@@ -367,7 +362,9 @@ fn select_key(base: &StarlarkCode, key: &StarlarkCode) -> Converted<StarlarkCode
 
 fn combine(operator: BinOpKind, left: &StarlarkCode, right: StarlarkCode) -> Converted<StarlarkCode> {
     let (word, precedence) = match operator {
-        BinOpKind::Concat => return Ok(StarlarkCode::concat([left.clone(), right])),
+        BinOpKind::Concat => {
+            return Ok(StarlarkCode::concat([left, &right].map(|side| side.to_piece("ansible.string"))));
+        }
         BinOpKind::Pow => return Err(TOO_COMPLEX.to_owned()),
         BinOpKind::ScAnd => ("and", Precedence::And),
         BinOpKind::ScOr => ("or", Precedence::Or),

@@ -9,11 +9,13 @@ mod draft_module;
 mod included_files;
 mod jinja_translator;
 mod module_layers;
+mod play_sections;
 mod role_files;
 mod role_scope;
 mod role_uses;
 mod starlark_code;
 mod task_conditions;
+mod task_keywords;
 mod task_types;
 mod task_writer;
 

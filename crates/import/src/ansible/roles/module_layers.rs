@@ -32,6 +32,8 @@ pub struct ModuleLayers {
     /// Each converted parameter, for its notes.
     pub converted: Vec<Rc<ConvertedVariable>>,
     pub todos: Vec<ModuleTodo>,
+    /// See [`RoleUses::earlier_modules`].
+    pub earlier_modules: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl ModuleLayers {
@@ -41,7 +43,8 @@ impl ModuleLayers {
         has_variables: bool,
         untaken: &mut UntakenItems,
     ) -> ModuleLayers {
-        let mut layers = ModuleLayers { todos: uses.todos, ..ModuleLayers::default() };
+        let mut layers =
+            ModuleLayers { todos: uses.todos, earlier_modules: uses.earlier_modules, ..ModuleLayers::default() };
         layers.groups.entry(ALL.to_owned()).or_default().names.extend(has_variables.then(|| MODULE.to_owned()));
         // For each host: its modules in order, each with its parameters, and true if the layer of a group has those.
         let mut wanted: BTreeMap<&str, Vec<(&RoleUse, Parameters, bool)>> = BTreeMap::new();

@@ -3,6 +3,7 @@
 use super::Converted;
 use super::ansible_role::{AnsibleRole, list_files};
 use crate::ansible::ansible_vault::VAULT_HEADER;
+use crate::ansible::expression::is_template;
 use crate::untaken::UntakenItems;
 use regex::Regex;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,7 +52,21 @@ impl<'a> RoleFiles<'a> {
     /// Copies `templates/` and `files/` of a role, and lists those that it leaves out.
     pub fn copy(role: &'a AnsibleRole, root: &Path, untaken: &mut UntakenItems) -> RoleFiles<'a> {
         let mut files = RoleFiles { role, root: root.canonicalize().unwrap_or_default(), copies: BTreeMap::new() };
-        for path in ["files", "templates"].into_iter().flat_map(|part| list_files(&role.folder, part)) {
+
+        // All plays share these folders, and `find_source` copies each file that a task names.
+        let tasks = role.list_tasks("");
+        let is_needed = |part: &&str| {
+            role.play.is_none()
+                || tasks.iter().any(|task| match *part {
+                    "templates" => task.action == "template",
+                    _ => {
+                        task.action == "copy"
+                            && task.argument(&["src"]).and_then(|source| source.text()).is_some_and(is_template)
+                    }
+                })
+        };
+        for path in ["files", "templates"].into_iter().filter(is_needed).flat_map(|part| list_files(&role.folder, part))
+        {
             let (shown, name) = (format!("{}/{path}", role.shown), path.rsplit('/').next().unwrap_or_default());
             match files.read(&role.folder.join(&path)) {
                 Ok(bytes) if is_vault(&bytes) => untaken.add_secret(

@@ -8,10 +8,11 @@ use super::starlark_code::{CodeType, Precedence, StarlarkCode, to_identifier, wr
 use super::{Converted, DraftSources};
 use crate::ansible::ansible_inventory::AnsibleVariable;
 use crate::ansible::ansible_value::{AnsibleValue, AnsibleValueKind};
-use crate::ansible::expression::list_names;
+use crate::ansible::expression::{is_template, list_names};
 use crate::ansible::secret_lookups::StoreCommands;
 use crate::ansible::value_shape::{ANY_WITH_SECRETS, ValueShape, join_schema_types};
 use crate::ansible::workspace_layers::{MODULE, is_data};
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{PlainValue, secret_names::ends_with_secret_name};
 use suil_base::template::is_ansible_fact;
@@ -57,6 +58,11 @@ pub struct RoleScope<'a> {
     pub bindings: Vec<(String, Binding)>,
     /// The names after `register` so far.
     pub registered: BTreeSet<String>,
+    /// The variables that a `set_fact` has set on every node so far.
+    pub own_facts: BTreeSet<String>,
+    /// The modules of the roles whose tasks are written into this draft.
+    pub included_modules: BTreeSet<String>,
+    pub has_todos: Cell<bool>,
     pub fields: BTreeMap<String, DraftField>,
     /// The key is the name of the variable or the file that the function computes.
     pub functions: BTreeMap<String, DraftFunction>,
@@ -77,7 +83,22 @@ struct Definition<'a> {
 impl<'a> RoleScope<'a> {
     pub fn new(sources: &'a DraftSources<'a>, role: &'a AnsibleRole) -> RoleScope<'a> {
         let (bindings, registered, fields, functions, stores, trail) = Default::default();
-        RoleScope { sources, owner: role, role, bindings, registered, fields, functions, stores, trail, fuel: 1 << 20 }
+        let (own_facts, included_modules, has_todos) = Default::default();
+        RoleScope {
+            own_facts,
+            included_modules,
+            has_todos,
+            sources,
+            owner: role,
+            role,
+            bindings,
+            registered,
+            fields,
+            functions,
+            stores,
+            trail,
+            fuel: 1 << 20,
+        }
     }
 
     pub fn roles(&self) -> &'a AnsibleRoles {
@@ -105,6 +126,7 @@ impl<'a> RoleScope<'a> {
     /// A place in the repository, as a `todo` of this role names it.
     pub fn format_todo(&self, place: &str, why: &str) -> String {
         let place = place.strip_prefix(&format!("{}/", self.owner.shown)).unwrap_or(place);
+        self.has_todos.set(true);
         format!("todo({}, {})", write_string(place), write_string(why))
     }
 
@@ -129,6 +151,8 @@ impl<'a> RoleScope<'a> {
         if let Some(code) = self.read_magic_variable(name)? {
             return Ok(code);
         }
+        self.refuse_earlier_fact(name)?;
+
         let late = self.list_late_definitions(name);
         if late.is_empty() {
             return self.read_definition(name);
@@ -149,6 +173,43 @@ impl<'a> RoleScope<'a> {
             );
         }
         Ok(self.call_function(&key))
+    }
+
+    /// What a task sets stays set for all later roles of its host, and overrides their defaults and the inventory.
+    fn refuse_earlier_fact(&self, name: &str) -> Converted<()> {
+        let earlier =
+            self.sources.layers.earlier_modules.get(&self.owner.module).filter(|_| !self.own_facts.contains(name));
+        let is_source = |other: &&AnsibleRole| {
+            other.set_names.contains(name)
+                && earlier.is_some_and(|modules| modules.contains(&other.module))
+                && !self.included_modules.contains(&other.module)
+        };
+
+        match self.roles().all.iter().find(is_source) {
+            Some(other) => Err(format!("it reads `{name}`, which a task of the role `{}` sets", other.name)),
+            None => Ok(()),
+        }
+    }
+
+    /// True if a value reads `omit`, also through other variables.
+    pub fn may_be_omit(&self, value: &AnsibleValue) -> bool {
+        let mut unvisited = vec![value.clone()];
+        let mut seen = BTreeSet::new();
+
+        while let Some(value) = unvisited.pop() {
+            let texts = value.list_texts().into_iter().filter(|text| is_template(text));
+            let words = texts.flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '_'));
+            for name in words.filter(|name| seen.insert((*name).to_owned())) {
+                if let Some(Binding::Value(bound)) = self.find_binding(name) {
+                    unvisited.push(bound);
+                }
+
+                let roles = [self.role, self.owner].into_iter().chain(self.roles().list_companions(self.owner));
+                let definitions = roles.flat_map(|role| role.variable_files.values()).filter_map(|file| file.get(name));
+                unvisited.extend(definitions.map(|variable| AnsibleValue::clone(&variable.value)));
+            }
+        }
+        seen.contains("omit")
     }
 
     /// Each with the condition under which its file is included.
@@ -299,6 +360,7 @@ impl<'a> RoleScope<'a> {
         let kind = match field.kind {
             _ if is_set_by_task || field.default == Some(PlainValue::Null) => CodeType::Unknown,
             "t.bool()" => CodeType::Bool,
+            "t.int()" => CodeType::Int,
             "t.string()" | "t.secret()" => CodeType::Text,
             list if list.starts_with("t.list") => CodeType::List,
             _ => CodeType::Unknown,

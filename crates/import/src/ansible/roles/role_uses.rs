@@ -8,12 +8,13 @@ use crate::ansible::expression::is_template;
 use crate::ansible::inventory_reader::InventoryReader;
 use crate::ansible::playbook_roles::{AnsiblePlay, read_plays};
 use crate::ansible::workspace_layers::is_data;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use suil_hosts::catalogue::NameGlob;
 
 /// Keywords of a play, or of one of its roles, that change what the tasks do.
-const UNCONVERTED: [&str; 9] = [
+const UNCONVERTED: [&str; 10] = [
+    "check_mode",
     "become_user",
     "delegate_to",
     "environment",
@@ -52,6 +53,8 @@ pub struct ModuleTodo {
 pub struct RoleUses {
     pub all: Vec<RoleUse>,
     pub todos: Vec<ModuleTodo>,
+    /// For each module, the others whose roles may run before it on one of its hosts.
+    pub earlier_modules: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl RoleUses {
@@ -71,19 +74,31 @@ impl RoleUses {
             reader.untaken.add(&play.file, play.value.line, "play", why);
         }
         for play in main {
-            for (key, tasks) in
-                ["pre_tasks", "tasks", "post_tasks"].iter().filter_map(|key| Some((key, play.value.get(key)?)))
-            {
-                reader.untaken.add(
-                    &play.file,
-                    tasks.line,
-                    key,
-                    "only the tasks of roles are converted: move them to a role",
-                );
-            }
             uses.add_play(roles, play, inventory, reader);
         }
+
+        uses.find_earlier_modules(roles);
         uses
+    }
+
+    fn find_earlier_modules(&mut self, roles: &AnsibleRoles) {
+        let list_used = |role| roles.list_used(role).map(|used| &used.module).collect::<BTreeSet<_>>();
+        let used: BTreeMap<&String, _> = roles.all.iter().map(|role| (&role.module, list_used(role))).collect();
+
+        for (index, later) in self.all.iter().enumerate() {
+            // The hosts of a cloud are not known.
+            let shares_host = |other: &&RoleUse| {
+                other.hosts.is_empty() || later.hosts.is_empty() || !other.hosts.is_disjoint(&later.hosts)
+            };
+            let uses = self.all.iter().take(index + 1).filter(shares_host);
+            let earlier: BTreeSet<&String> =
+                uses.filter_map(|other| used.get(&other.module)).flatten().copied().collect();
+
+            for module in used.get(&later.module).into_iter().flatten() {
+                let others = earlier.iter().filter(|other| *other != module && **other != &later.module);
+                self.earlier_modules.entry((*module).clone()).or_default().extend(others.map(|other| (*other).clone()));
+            }
+        }
     }
 
     fn add_play(
@@ -93,7 +108,29 @@ impl RoleUses {
         inventory: &AnsibleInventory,
         reader: &mut InventoryReader,
     ) {
-        let entries = play.value.get("roles").and_then(AnsibleValue::list).unwrap_or_default();
+        let no_keywords = AnsibleValue::from_entries([], play.value.line);
+        let find_section = |key: &str| {
+            let is_meant = |role: &&AnsibleRole| {
+                role.play.as_ref().is_some_and(|section| section.key == key && section.place == play.place())
+            };
+            roles.all.iter().find(is_meant).map(|role| (&no_keywords, Some(role)))
+        };
+        let folder = play.find_folder(&roles.finder.root);
+        let find_role = |entry| roles.all.get(roles.find(read_role_name(entry)?, &folder)?);
+        let listed = play
+            .value
+            .get("roles")
+            .and_then(AnsibleValue::list)
+            .into_iter()
+            .flatten()
+            .map(|entry| (entry, find_role(entry)));
+        let entries: Vec<_> = find_section("pre_tasks")
+            .into_iter()
+            .chain(listed)
+            .chain(find_section("tasks"))
+            .chain(find_section("post_tasks"))
+            .collect();
+
         let selected = select_hosts(&play.list_patterns(), inventory);
         let Some((groups, hosts)) = selected.filter(|(groups, hosts)| !groups.is_empty() || !hosts.is_empty()) else {
             let why =
@@ -103,12 +140,11 @@ impl RoleUses {
                 .into_iter()
                 .for_each(|_| reader.untaken.add(&play.file, play.value.line, "play", why));
         };
-        let (of_play, unread) = read_play_variables(play, &play.find_folder(&roles.finder.root), reader);
-        for entry in entries {
-            let name = read_role_name(entry).unwrap_or_default();
-            let Some(role) =
-                roles.find(name, &play.find_folder(&roles.finder.root)).and_then(|index| roles.all.get(index))
-            else {
+        let (of_play, unread) = read_play_variables(play, &folder, reader);
+        let first_use = self.all.len();
+        for (entry, role) in entries {
+            let name = read_role_name(entry).unwrap_or("play");
+            let Some(role) = role else {
                 reader.untaken.add(
                     &play.file,
                     entry.line,
@@ -130,36 +166,67 @@ impl RoleUses {
                 );
                 continue;
             }
-            let keywords = [&play.value, entry].into_iter().flat_map(|one| one.map().unwrap_or_default());
-            let keywords = keywords.filter(|(key, value)| {
-                UNCONVERTED.contains(&key.as_str())
-                    && !["root", "ssh", "local", "false", "22"].contains(&value.to_text().unwrap_or_default().as_str())
-            });
-            for (line, why) in keywords
-                .map(|(key, value)| (value.line, format!("`{key}` of its play has no counterpart")))
-                .chain(unread.clone())
-            {
-                self.todos.push(ModuleTodo {
-                    module: role.module.clone(),
-                    place: format!("{}:{line}", play.file),
-                    why,
-                });
-            }
             let mut own = read_parameters(entry, &play.file, reader);
-            let (mut context, mut parameters) = (of_play.clone(), of_play.clone());
-            parameters.retain(|variable| reads_play_variable(roles, role, &variable.name));
             own.retain(|variable| is_data(&variable.name));
+            let mut context = of_play.clone();
             context.extend(&own);
-            parameters.extend(&own);
+
             let conditions = entry
                 .get("when")
                 .map(|when| when.as_items().iter().filter_map(AnsibleValue::to_text).collect::<Vec<_>>());
             let condition = conditions.map(|all| format!("{{{{ true if ({}) else false }}}}", all.join(") and (")));
             let groups = if condition.is_some() { Vec::new() } else { groups.clone() };
-            let (module, file, hosts) = (role.module.clone(), play.file.clone(), hosts.clone());
-            self.all.push(RoleUse { module, file, line: entry.line, groups, hosts, condition, parameters, context });
+
+            // The variables and keywords also apply to the role's dependencies.
+            for used in roles.list_dependencies(role, &mut BTreeSet::new()).into_iter().chain([role]) {
+                for (line, why) in list_unconverted_keywords(play, entry, &hosts).into_iter().chain(unread.clone()) {
+                    self.todos.push(ModuleTodo {
+                        module: used.module.clone(),
+                        place: format!("{}:{line}", play.file),
+                        why,
+                    });
+                }
+
+                let is_listed = used.module == role.module;
+                let mut parameters = context.clone();
+                parameters.retain(|variable| match own.get(&variable.name) {
+                    Some(_) => is_listed || used.words.contains(&variable.name),
+                    None => reads_play_variable(roles, used, &variable.name),
+                });
+
+                // A dependency runs only once in a play.
+                let is_new = self.all.iter().skip(first_use).all(|earlier| earlier.module != used.module);
+                if is_listed || is_new && !parameters.is_empty() {
+                    self.all.push(RoleUse {
+                        module: used.module.clone(),
+                        file: play.file.clone(),
+                        line: entry.line,
+                        groups: groups.clone(),
+                        hosts: hosts.clone(),
+                        condition: condition.clone(),
+                        parameters,
+                        context: context.clone(),
+                    });
+                }
+            }
         }
     }
+}
+
+/// The line and the reason for each.
+fn list_unconverted_keywords(
+    play: &AnsiblePlay,
+    entry: &AnsibleValue,
+    hosts: &BTreeSet<String>,
+) -> Vec<(usize, String)> {
+    let is_usual = |value: &AnsibleValue| match value.to_text().unwrap_or_default().as_str() {
+        "local" => hosts.iter().all(|host| ["localhost", "127.0.0.1"].contains(&host.as_str())),
+        text => ["root", "ssh", "false", "22"].contains(&text),
+    };
+
+    let keywords = [&play.value, entry].into_iter().flat_map(|one| one.map().unwrap_or_default());
+    let unconverted = keywords.filter(|(key, value)| UNCONVERTED.contains(&key.as_str()) && !is_usual(value));
+    unconverted.map(|(key, value)| (value.line, format!("`{key}` of its play has no counterpart"))).collect()
 }
 
 /// A variable of a play overrides the defaults of a role, but not its `vars/`.
@@ -170,7 +237,9 @@ fn reads_play_variable(roles: &AnsibleRoles, role: &AnsibleRole, name: &str) -> 
     };
     is_data(name)
         && role.find_variable("vars", name).is_none()
-        && (role.words.contains(name) || roles.list_companions(role).any(is_in_default))
+        && (role.play.is_some()
+            || roles.list_used(role).any(|used| used.words.contains(name))
+            || roles.list_companions(role).any(is_in_default))
 }
 
 /// The parameters and the `vars` in an entry of `roles` or `dependencies`.
@@ -224,7 +293,7 @@ fn read_play_variables(
 }
 
 /// The plays that describe the hosts, in their order. Other playbooks are often for one job, such as a restore or an upgrade.
-fn list_main_plays<'p>(root: &Path, plays: &'p [AnsiblePlay]) -> Vec<&'p AnsiblePlay> {
+pub fn list_main_plays<'p>(root: &Path, plays: &'p [AnsiblePlay]) -> Vec<&'p AnsiblePlay> {
     let sites = ["site.yml", "site.yaml", "playbooks/site.yml", "playbooks/site.yaml"];
     let Some(site) = sites.into_iter().map(|name| root.join(name)).find(|path| path.is_file()) else {
         return plays.iter().filter(|play| !play.file.trim_start_matches("playbooks/").contains('/')).collect();

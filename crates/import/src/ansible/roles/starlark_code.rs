@@ -11,8 +11,20 @@ const TAKEN: &str =
     "ansible changes chosen config fail len list mapping max min name quote range resources str todo type wanted";
 
 /// The functions of `@stock//lib/ansible.star`.
-pub const HELPERS: [&str; 10] =
-    ["cron_field", "first_found", "get", "has", "job_name", "service_state", "to_bool", "to_int", "to_list", "to_mode"];
+pub const HELPERS: [&str; 12] = [
+    "cron_field",
+    "first_found",
+    "get",
+    "has",
+    "job_name",
+    "service_state",
+    "to_bool",
+    "to_int",
+    "to_list",
+    "to_mode",
+    "to_text",
+    "with_items",
+];
 
 /// How tightly an expression binds, from the weakest on.
 #[derive(Clone, Copy, PartialEq, PartialOrd, Debug)]
@@ -32,6 +44,7 @@ pub enum Precedence {
 pub enum CodeType {
     Unknown,
     Bool,
+    Int,
     Text,
     List,
     Map,
@@ -166,8 +179,19 @@ impl StarlarkCode {
         match (self.to_literal(), self.kind) {
             (Some(text), _) => text.as_str().into(),
             (None, CodeType::Text) => self.clone(),
-            _ => StarlarkCode::call("str", std::slice::from_ref(self), CodeType::Text),
+            (None, CodeType::Bool | CodeType::Int) => {
+                StarlarkCode::call("str", std::slice::from_ref(self), CodeType::Text)
+            }
+            _ => StarlarkCode::call("ansible.string", std::slice::from_ref(self), CodeType::Text),
         }
+    }
+
+    /// The value as a piece of a text. `function` converts it if `%s` may print it differently than Python.
+    pub fn to_piece(&self, function: &str) -> StarlarkCode {
+        if matches!(self.kind, CodeType::Bool | CodeType::Int | CodeType::Text) || self.to_literal().is_some() {
+            return self.clone();
+        }
+        StarlarkCode::call(function, std::slice::from_ref(self), CodeType::Text)
     }
 
     /// The text, in brackets if it binds less tightly than `needed`.
@@ -194,6 +218,12 @@ impl StarlarkCode {
             ("and", Some(false)) | ("or", Some(true)) => return self.clone(),
             _ => {}
         }
+        match (operator, right.as_bool(), self.as_str().zip(right.as_str())) {
+            ("and", Some(true), _) | ("or", Some(false), _) if self.kind == CodeType::Bool => return self.clone(),
+            ("==" | "!=", _, Some((left, right))) => return ((left == right) == (operator == "==")).into(),
+            _ => {}
+        }
+
         let (left, other) = match precedence {
             Precedence::Comparison => (Precedence::Sum, Precedence::Sum),
             Precedence::Sum => (precedence, Precedence::Product),

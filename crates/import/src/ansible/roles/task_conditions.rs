@@ -9,7 +9,7 @@ use super::role_scope::Binding;
 use super::starlark_code::{CodeType, Precedence, StarlarkCode, to_identifier};
 use super::task_types::read_probe_command;
 use super::task_writer::TaskWriter;
-use crate::ansible::ansible_value::AnsibleValue;
+use crate::ansible::ansible_value::{AnsibleValue, AnsibleValueKind};
 use minijinja::machinery::ast::{BinOpKind, Expr, UnaryOpKind};
 use minijinja::machinery::parse_expr;
 use suil_hosts::catalogue::NameGlob;
@@ -71,6 +71,10 @@ impl TaskWriter<'_> {
                 }
             }
         }
+        if items.is_some() && !guards.attributes.is_empty() {
+            return Err("its loop may change what an earlier task has found".to_owned());
+        }
+
         // A condition that does not read the item comes before the loop, whose list may be undefined without it.
         let reads_item = |code: &StarlarkCode| {
             code.text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| Some(word) == variable.as_deref())
@@ -86,6 +90,9 @@ impl TaskWriter<'_> {
     pub fn open_scope_or_todo(&mut self, task: &AnsibleTask) {
         let (length, depth) = (self.lines.len(), self.headers.len());
         let why = match self.open_scope(task) {
+            Ok(_) if self.changes_own_condition(task) => {
+                "one of its tasks changes its condition, which Ansible evaluates for each task".to_owned()
+            }
             Ok(guards) if guards.is_empty() => return,
             Ok(_) => TaskGuards::UNUSED.to_owned(),
             Err(why) => why,
@@ -93,6 +100,9 @@ impl TaskWriter<'_> {
         self.lines.truncate(length);
         self.headers.truncate(depth);
         self.tally.insert(task.place(), false);
+        let conditions = self.list_first_conditions(task);
+        self.open_if(&conditions);
+
         let todo = self.scope.format_todo(&task.place(), &why);
         let when = task.list_keyword("when").iter().filter_map(AnsibleValue::to_text);
         when.for_each(|text| {
@@ -105,9 +115,55 @@ impl TaskWriter<'_> {
         self.open(format!("for {variable} in {todo} or []"));
     }
 
+    /// True for a block or an import that sets a variable of its `when` before its last task.
+    fn changes_own_condition(&self, group: &AnsibleTask) -> bool {
+        let mut tasks = match (group.action.as_str(), group.arguments.first().and_then(|(_, file)| file.text())) {
+            ("import_tasks", Some(file)) => {
+                self.scope.role.list_tasks(&format!("tasks/{}", file.trim_start_matches("tasks/")))
+            }
+            _ => group.clone().flatten(),
+        };
+        tasks.pop();
+
+        let conditions = group.list_keyword("when").iter().filter_map(AnsibleValue::text);
+        let mut words = conditions.flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '_'));
+        words.any(|word| tasks.iter().any(|task| task.action == "set_fact" && task.argument(&[word]).is_some()))
+    }
+
+    /// Writes the `if` and `for` lines around a `todo`, as far as they can be converted.
+    pub fn open_known_scope(&mut self, task: &AnsibleTask) {
+        if self.open_scope(task).is_err() {
+            let conditions = self.list_first_conditions(task);
+            self.open_if(&conditions);
+        }
+    }
+
+    pub fn is_never_run(&mut self, task: &AnsibleTask) -> bool {
+        self.list_first_conditions(task).iter().any(|condition| condition.as_bool() == Some(false))
+    }
+
+    /// The terms of `when` before the first one that reads the item or has no conversion. Later ones may fail without that one.
+    fn list_first_conditions(&mut self, task: &AnsibleTask) -> Vec<StarlarkCode> {
+        let bound = self.scope.bindings.len();
+        if find_loop(task).is_some() {
+            let control = task.keyword("loop_control").and_then(|control| control.get("index_var")?.text());
+            let unknown = AnsibleValue::new(AnsibleValueKind::Unsupported("it reads the item"), task.line);
+            let names = control.into_iter().chain([read_loop_variable(task)]);
+            self.scope.bindings.extend(names.map(|name| (name.to_owned(), Binding::Value(unknown.clone()))));
+        }
+
+        let texts: Vec<String> = task.list_keyword("when").iter().map_while(|when| read_condition(when).ok()).collect();
+        let parsed: Vec<Expr> = texts.iter().map_while(|text| parse_condition(text).ok()).collect();
+        let terms = parsed.iter().flat_map(|condition| list_terms(condition, BinOpKind::ScAnd));
+        let conditions = terms.map_while(|term| self.scope.translate(term).ok()).collect();
+
+        self.scope.bindings.truncate(bound);
+        conditions
+    }
+
     fn open_if(&mut self, conditions: &[StarlarkCode]) {
-        let all =
-            conditions.iter().fold(StarlarkCode::from(true), |all, next| all.combine("and", Precedence::And, next));
+        let open = conditions.iter().filter(|condition| condition.as_bool() != Some(true));
+        let all = open.fold(StarlarkCode::from(true), |all, next| all.combine("and", Precedence::And, next));
         if all.as_bool() != Some(true) {
             self.open(format!("if {all}"));
         }
@@ -133,8 +189,8 @@ impl TaskWriter<'_> {
             |item: &StarlarkCode| matches!(item.kind, CodeType::Unknown | CodeType::List) && item.constant.is_none();
         Ok(Some(match (keyword, items.parts.as_slice()) {
             ("with_items", _) if items.kind == CodeType::Text => StarlarkCode::list(vec![items]),
-            ("with_items", parts) if parts.iter().any(may_be_list) => {
-                StarlarkCode::atom(format!("ansible.flatten({items}, levels = 1)"), CodeType::List)
+            ("with_items", parts) if parts.is_empty() || parts.iter().any(may_be_list) => {
+                StarlarkCode::call("with_items", &[items], CodeType::List)
             }
             ("loop" | "with_list" | "with_items", _) => items,
             ("with_dict", _) => StarlarkCode::call("ansible.dict2items", &[items], CodeType::List),

@@ -7,17 +7,11 @@ use super::role_files::RoleFiles;
 use super::role_scope::{Binding, RoleScope};
 use super::starlark_code::{CodeType, Precedence, StarlarkCode, to_identifier};
 use super::task_conditions::{TaskGuards, TaskResult};
+use super::task_keywords::{TaskOutcome, check_keywords, is_inherited};
 use super::task_types::{ResourceCall, convert_task};
 use crate::ansible::ansible_value::AnsibleValue;
 use crate::ansible::expression::is_template;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// Keywords that the tasks of a block or of an imported file inherit.
-const INHERITED: &str = "become become_user changed_when connection delegate_to environment failed_when ignore_errors \
-    module_defaults no_log notify remote_user run_once tags";
-
-/// Keywords for which there is no counterpart, unless they are false.
-const REFUSED: &str = "async connection delegate_to module_defaults port remote_user run_once";
 
 /// A handler, and the list of the resources that notify it.
 pub struct NotifiedHandler {
@@ -85,6 +79,11 @@ impl<'a> TaskWriter<'a> {
             self.write_line(self.scope.format_todo(main, &why));
         }
         self.write_handlers();
+
+        let repeated = self.handlers.iter().filter(|handler| handler.is_pending).map(|handler| handler.task.place());
+        for place in Vec::from_iter(repeated) {
+            self.write_line(self.scope.format_todo(&place, "a later handler notifies it again"));
+        }
     }
 
     pub fn write_line(&mut self, line: impl Into<String>) {
@@ -122,9 +121,8 @@ impl<'a> TaskWriter<'a> {
 
     fn write_tasks(&mut self, tasks: Vec<AnsibleTask>, parent: Option<&AnsibleTask>) {
         for mut task in tasks {
-            let is_inherited = |(key, _): &&(String, AnsibleValue)| INHERITED.split(' ').any(|known| known == key);
-            // The task's own keywords come first, and so take precedence.
-            task.keywords.extend(parent.iter().flat_map(|parent| parent.keywords.iter().filter(is_inherited)).cloned());
+            let inherited = parent.iter().flat_map(|parent| &parent.keywords).filter(|(key, _)| is_inherited(key));
+            task.keywords.extend(inherited.cloned());
             self.write_task(&task, None);
         }
     }
@@ -138,11 +136,30 @@ impl<'a> TaskWriter<'a> {
         let (length, depth, bound) = (self.lines.len(), self.headers.len(), self.scope.bindings.len());
         let own = task.keyword("vars").and_then(AnsibleValue::map).unwrap_or_default();
         self.scope.bindings.extend(own.iter().map(|(name, value)| (name.clone(), Binding::Value(value.clone()))));
-        let result = check_keywords(task).and_then(|()| self.write_statements(task, changes));
+        let (declared_count, task_bound) = (self.declared.len(), self.scope.bindings.len());
+
+        let result = if self.is_never_run(task) {
+            self.write_line("# Its condition is never true.");
+            Ok(())
+        } else {
+            self.write_statements(task, changes.clone()).and_then(|outcome| check_keywords(task, outcome))
+        };
         if let Err(why) = &result {
             self.lines.truncate(length);
             self.headers.truncate(depth);
+            self.declared.truncate(declared_count);
+            self.scope.bindings.truncate(task_bound);
+
+            if let Some((list, false)) = changes {
+                self.open(format!("if {list}"));
+            }
+            self.open_known_scope(task);
             self.write_todo(task, why);
+        }
+
+        // A guard looks at the node right before its command, and this task may have changed the answer.
+        if result.is_err() || self.declared.len() > declared_count {
+            self.results.retain(|_, result| matches!(result, TaskResult::Changes { .. }));
         }
         self.close(depth);
         self.scope.bindings.truncate(bound);
@@ -163,7 +180,7 @@ impl<'a> TaskWriter<'a> {
         }
     }
 
-    fn write_statements(&mut self, task: &AnsibleTask, changes: Option<(String, bool)>) -> Converted<()> {
+    fn write_statements(&mut self, task: &AnsibleTask, changes: Option<(String, bool)>) -> Converted<TaskOutcome> {
         match task.action.as_str() {
             action
                 if changes.is_some()
@@ -171,10 +188,11 @@ impl<'a> TaskWriter<'a> {
             {
                 Err("a handler with several tasks has no counterpart".to_owned())
             }
-            "" => self.write_block(task),
-            "include_tasks" | "import_tasks" | "include" | "include_vars" => self.write_include(task),
-            "include_role" | "import_role" => self.write_included_role(task),
-            _ if self.register_probe(task) => Ok(()),
+            "" => self.write_block(task).map(|()| TaskOutcome::Tasks),
+            "include_tasks" | "import_tasks" | "include" => self.write_include(task).map(|()| TaskOutcome::Tasks),
+            "include_vars" => self.write_include(task).map(|()| TaskOutcome::NoChange),
+            "include_role" | "import_role" => self.write_included_role(task).map(|()| TaskOutcome::Tasks),
+            _ if changes.is_none() && self.register_probe(task) => Ok(TaskOutcome::Probe),
             _ => {
                 let mut guards = self.open_scope(task)?;
                 if let Some((list, is_certain)) = changes {
@@ -196,7 +214,17 @@ impl<'a> TaskWriter<'a> {
         Ok(())
     }
 
-    fn write_action(&mut self, task: &AnsibleTask, guards: TaskGuards) -> Converted<()> {
+    fn write_action(&mut self, task: &AnsibleTask, guards: TaskGuards) -> Converted<TaskOutcome> {
+        let is_relay =
+            task.action == "debug" && task.flag_keyword("changed_when") == Some(true) && guards.attributes.is_empty();
+        if is_relay && let Some(changes) = &guards.changes {
+            for list in self.list_receivers(task, self.headers.is_empty() && guards.find_condition().is_none())? {
+                self.write_line(format!("{list} += {changes}"));
+            }
+            self.used_results.extend(guards.results);
+            return Ok(TaskOutcome::Relay);
+        }
+
         let message = task.argument(&["msg", "fail_msg"]).cloned();
         let fail = |writer: &mut TaskWriter| {
             let text = message
@@ -222,11 +250,15 @@ impl<'a> TaskWriter<'a> {
                     task.arguments.iter().filter(|(name, _)| name != "cacheable").map(|(name, value)| {
                         match name == FREE_FORM || is_template(name) || name.starts_with("ansible_") {
                             true => Err("it sets a variable of Ansible itself, or computes a name".to_owned()),
+                            false if self.scope.may_be_omit(value) => Err(format!("its `{name}` may be `omit`")),
                             false => Ok((name.clone(), self.scope.translate_value(value)?)),
                         }
                     });
                 let facts = facts.collect::<Converted<Vec<_>>>()?;
                 self.write_line(format!("config = {}", StarlarkCode::mapping(Some("config"), &facts)));
+                if self.headers.is_empty() {
+                    self.scope.own_facts.extend(facts.into_iter().map(|(name, _)| name));
+                }
                 self.has_changed_config = true;
             }
             "meta"
@@ -235,9 +267,13 @@ impl<'a> TaskWriter<'a> {
             {
                 self.write_handlers();
             }
-            _ => self.write_resources(task, guards)?,
+            _ => return self.write_resources(task, guards).map(|()| TaskOutcome::Resources),
         }
-        Ok(())
+        Ok(if matches!(task.action.as_str(), "fail" | "assert") {
+            TaskOutcome::Assertion
+        } else {
+            TaskOutcome::NoChange
+        })
     }
 
     fn write_resources(&mut self, task: &AnsibleTask, guards: TaskGuards) -> Converted<()> {
@@ -246,7 +282,15 @@ impl<'a> TaskWriter<'a> {
         calls.iter().try_for_each(|call| self.check_conflict(call))?;
         let is_read = |name: &AnsibleValue| name.text().is_some_and(|name| self.used_results.contains(name));
         let triggers = task.keyword("notify").is_some() || task.keyword("register").is_some_and(is_read);
-        if triggers && task.keyword("changed_when").is_some() && task.flag_keyword("changed_when") != Some(true) {
+        if triggers && calls.is_empty() {
+            return Err("it triggers something, but suil needs no resource for it".to_owned());
+        }
+
+        // Ansible also evaluates `changed_when` if `creates` has skipped the command.
+        let always_changes =
+            matches!(task.action.as_str(), "command" | "shell") && task.argument(&["creates", "removes"]).is_none();
+        let is_redundant = always_changes && task.flag_keyword("changed_when") == Some(true);
+        if triggers && task.keyword("changed_when").is_some() && !is_redundant {
             return Err("`changed_when` decides what it triggers".to_owned());
         }
         let needs_changes = calls.iter().any(ResourceCall::needs_changes);
@@ -339,7 +383,7 @@ impl<'a> TaskWriter<'a> {
     /// Returns the list of a handler.
     fn notify(&mut self, task: AnsibleTask, is_certain: bool) -> String {
         if let Some(known) =
-            self.handlers.iter_mut().find(|known| known.is_pending && known.task.place() == task.place())
+            self.handlers.iter_mut().find(|known| known.is_pending && known.task.identify() == task.identify())
         {
             known.is_certain |= is_certain;
             return known.list.clone();
@@ -356,25 +400,13 @@ impl<'a> TaskWriter<'a> {
     fn write_handlers(&mut self) {
         let mut written = BTreeSet::new();
         loop {
-            let pending = self.handlers.iter_mut().filter(|one| one.is_pending && !written.contains(&one.task.place()));
+            let pending =
+                self.handlers.iter_mut().filter(|one| one.is_pending && !written.contains(&one.task.identify()));
             let Some(handler) = pending.min_by_key(|one| (one.task.file.shown.clone(), one.task.line)) else { return };
             handler.is_pending = false;
             let (task, changes) = (handler.task.clone(), (handler.list.clone(), handler.is_certain));
-            written.insert(task.place());
+            written.insert(task.identify());
             self.write_task(&task, Some(changes));
         }
-    }
-}
-
-fn check_keywords(task: &AnsibleTask) -> Converted<()> {
-    if task.action.is_empty() || task.action.starts_with("import_") {
-        return Ok(());
-    }
-    if task.keywords.iter().any(|(key, tags)| key == "tags" && tags.list_texts().contains(&"never")) {
-        return Err("it has the tag `never`".to_owned());
-    }
-    match REFUSED.split(' ').find(|key| task.keyword(key).is_some() && task.flag_keyword(key) != Some(false)) {
-        Some(key) => Err(format!("`{key}` has no counterpart")),
-        None => Ok(()),
     }
 }

@@ -25,7 +25,18 @@ fn list_other_checks(runner: &HostRunner, entry: &NodeEntry, ssh_user: &str) -> 
     let context = &runner.context;
     let mut other = OtherChecks::default();
 
-    for module in entry.modules.iter().filter(|module| !runner.options.modules.contains(*module)) {
+    for module in entry
+        .modules
+        .iter()
+        .filter(|module| !runner.options.modules.contains(*module) && !context.modules.stays_with_ansible(module))
+    {
+        if !context
+            .modules
+            .may_declare(entry, module, ssh_user, |all| all.iter().any(|resource| resource.health_settings().is_some()))
+        {
+            continue;
+        }
+
         let filter = ModuleFilter::from([module.clone()]);
         match DesiredState::evaluate(entry, &context.modules, &context.vault, ssh_user, &filter) {
             Ok(desired) => {

@@ -13,7 +13,6 @@ pub use commands::read_probe_command;
 
 use super::Converted;
 use super::ansible_task::{AnsibleTask, FREE_FORM};
-use super::jinja_translator::has_omit;
 use super::starlark_code::{CodeType, StarlarkCode};
 use super::task_conditions::TaskGuards;
 use super::task_writer::TaskWriter;
@@ -167,21 +166,10 @@ pub fn convert_task(writer: &mut TaskWriter, task: &AnsibleTask, guards: TaskGua
     };
     let mut arguments = TaskArguments::new(writer, task, guards)?;
     let calls = convert(&mut arguments)?;
-    if let Some(key) = ["ignore_errors", "failed_when"].into_iter().find(|key| task.keyword(key).is_some()) {
-        let is_off = key == "ignore_errors"
-            && (task.flag_keyword(key) == Some(false) || task.list_keyword(key).iter().any(is_check_mode));
-        if !is_off {
-            return Err(format!("`{key}` has no counterpart: a failed operation stops the node"));
-        }
-    }
     match arguments.omittable.iter().find(|(_, code)| !calls.iter().any(|call| call.passes_on(code))) {
         Some((name, _)) => Err(format!("its `{name}` may be `omit`, and is not an attribute of its own in suil")),
         None => arguments.finish().map(|()| calls),
     }
-}
-
-fn is_check_mode(value: &AnsibleValue) -> bool {
-    value.text().is_some_and(|text| text.split_whitespace().collect::<String>() == "{{ansible_check_mode}}")
 }
 
 impl<'w, 'a> TaskArguments<'w, 'a> {
@@ -229,10 +217,14 @@ impl<'w, 'a> TaskArguments<'w, 'a> {
     fn take(&mut self, names: &str) -> Converted<Option<StarlarkCode>> {
         let Some(value) = self.take_raw(names) else { return Ok(None) };
         let code = self.writer.scope.translate_value(&value)?;
-        if has_omit(&value) && code.constant.is_none() {
+        if self.writer.scope.may_be_omit(&value) && code.constant.is_none() {
             self.omittable.push((names.split(' ').next().unwrap_or_default().to_owned(), code.text.clone()));
         }
         Ok(Some(code).filter(|code| code.text != "None"))
+    }
+
+    fn may_be_omitted(&self, code: &StarlarkCode) -> bool {
+        self.omittable.iter().any(|(_, omittable)| *omittable == code.text)
     }
 
     /// Declares that the converter handles the `None` of this argument itself.

@@ -22,6 +22,15 @@ pub fn convert_service(task: &mut TaskArguments) -> Calls {
     };
     let call = ResourceCall::new("service", name).with("enabled", enabled).with("masked", masked);
     let Some(state) = state else { return Ok(vec![call]) };
+
+    // Ansible's restart and reload also start a stopped service.
+    let sets_state = |other: &ResourceCall| {
+        other.kind == call.kind && other.name == call.name && other.get("running").or(other.get("")).is_some()
+    };
+    let is_restart = task.guards.changes.is_some() && !matches!(state.as_str(), Some("started" | "stopped"));
+    let starts = is_restart && !task.writer.declared.iter().any(|(_, other)| sets_state(other));
+    let call = call.with("running", starts.then(|| true.into()));
+
     Ok(vec![match state.as_str() {
         Some(word @ ("started" | "stopped")) => call.with("running", Some((word == "started").into())),
         Some(word @ ("restarted" | "reloaded")) => {
@@ -54,7 +63,13 @@ pub fn convert_cron(task: &mut TaskArguments) -> Calls {
     };
     let mut fields = Vec::new();
     for names in SCHEDULE_FIELDS {
-        fields.extend([task.take(names)?.map_or("*".into(), with_star_for_omit), " ".into()]);
+        let field = task.take(names)?.unwrap_or("*".into());
+        let field = if task.may_be_omitted(&field) {
+            StarlarkCode::call("cron_field", &[field], CodeType::Text)
+        } else {
+            field
+        };
+        fields.extend([field, " ".into()]);
     }
     fields.pop();
     let schedule = StarlarkCode::concat(task.take("special_time")?.map_or(fields, |word| vec!["@".into(), word]));
@@ -64,11 +79,4 @@ pub fn convert_cron(task: &mut TaskArguments) -> Calls {
     }
     let call = ResourceCall::new("cron", name).with("schedule", command.as_ref().map(|_| schedule));
     Ok(vec![call.with("command", command).with("user", user).with("ensure", ensure)])
-}
-
-fn with_star_for_omit(field: StarlarkCode) -> StarlarkCode {
-    match field.constant.is_none() && ["get(", "config.get(", "None"].iter().any(|sign| field.text.contains(sign)) {
-        true => StarlarkCode::call("cron_field", &[field], CodeType::Text),
-        false => field,
-    }
 }
