@@ -427,7 +427,7 @@ impl ExampleRecorder {
             fs::canonicalize(&path).expect("a folder").to_string_lossy().into_owned()
         };
         let (run, node, state) = (aside("run"), aside("node"), aside("state"));
-        let sandbox = sandbox.set("XDG_RUNTIME_DIR", &run).set("XDG_STATE_HOME", &state);
+        let sandbox = sandbox.set("XDG_RUNTIME_DIR", &run).set("XDG_STATE_HOME", &state).set("SUIL_ATTEMPT", "1");
         for (path, text) in WORKSPACE {
             sandbox.write(path, &text.replace('@', &node));
         }
@@ -501,7 +501,7 @@ impl ExampleRecorder {
         // The other module's resources are no longer in the data.
         self.file(&sandbox, "`.runs/latest/plan.json`", ".runs/latest/plan.json");
         listed("demo, twin");
-        let shard = ["plan", "--where", "role=demo", "--exclude", "there", "--shard", "1/1"];
+        let shard = ["plan", "--where", "role=demo", "--exclude", "there", "--shard", "1/1", "--max-unreachable", "1"];
         self.same(&sandbox, plan, &shard, WELL);
         self.same(&sandbox, "`suil runs`", &["runs"], WELL);
         let record = fs::canonicalize(sandbox.path().join(".runs/latest")).expect("a record");

@@ -3,7 +3,7 @@
 
 use super::ansible_inventory::{AnsibleInventory, AnsibleVariable, AnsibleVariables};
 use super::ansible_value::{AnsibleValue, AnsibleValueKind};
-use super::connection_variables::{find_setting, is_shadowed};
+use super::connection_variables::{OPTION_VARIABLES, find_setting, is_shadowed};
 use super::expression::is_template;
 use super::value_converter::ConvertedVariable;
 use super::workspace_layers::is_data;
@@ -75,8 +75,14 @@ impl KeptVariables {
                 .find(|(setting, _)| find_setting(name) == Some(setting))
                 .map(|(_, name)| *name);
 
+            // A setting of ansible.cfg is left out: as a variable, it would override `--user` and the keywords of plays.
             match printed_name {
-                // As a variable, it would override `--user` and the keywords of plays.
+                None if variable.is_outside_inventory && OPTION_VARIABLES.contains(&name) => {
+                    entries.insert("ansible_ssh_common_args".to_owned(), to_text(OMIT_EXPRESSION));
+                }
+                None if variable.is_outside_inventory && is_data(name) => {
+                    drop(entries.insert(name.to_owned(), to_text(OMIT_EXPRESSION)))
+                }
                 Some(printed) if variable.is_outside_inventory => {
                     drop(entries.insert(printed.to_owned(), to_text(OMIT_EXPRESSION)))
                 }

@@ -74,7 +74,7 @@ fn vaults_become_secrets_and_no_plain_text_is_written() {
         }
         assert_eq!(
             decrypt_layer(&sandbox, "data/all.yaml"),
-            ["CANARY-db", "CANARY-name", "CANARY-é\nline\n", "73519046"]
+            ["CANARY-db", "CANARY-name", "CANARY-é\nline\n", "73519046", "CANARY-sudo", "-F CANARY-file"]
         );
         assert_eq!(decrypt_layer(&sandbox, "data/roles/web.yaml"), ["CANARY-0123456789abcdef0123456"]);
         assert_eq!(decrypt_layer(&sandbox, "data/nodes/w1.yaml"), ["CANARY-{{ root }}", "CANARY-16-bytes."]);

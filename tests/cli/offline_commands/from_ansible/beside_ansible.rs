@@ -19,7 +19,7 @@ fn ansible_gets_the_groups_and_the_variables_that_it_had() {
     });
     let files = [
         ("hosts", "[db]\nsecond ansible_user=anna loud=x\nfirst\n[berlin:children]\ndb\n[empty]\n"),
-        ("ansible.cfg", "[defaults]\nremote_user = ben\n"),
+        ("ansible.cfg", "[defaults]\nremote_user = ben\nansible_managed = {file}\n[ssh_connection]\nssh_args = -C\n"),
         ("group_vars/all.yml", &variables.to_string()),
     ];
     let (sandbox, _) = import_repository(&files, &[]);

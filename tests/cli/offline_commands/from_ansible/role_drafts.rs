@@ -299,13 +299,14 @@ fn lookups_of_secret_stores_become_tags() {
 #[test]
 fn new_parent_folders_and_several_matching_lines_end_as_with_ansible() {
     let tasks = "- command: mkdir -m 711 OUT/made creates=OUT/made\n\
+                 - command: mkdir OUT/own creates=OUT/own\n- file: path=OUT/own state=directory mode=0700\n\
                  - file: path=OUT/made/a/b state=directory mode=0750\n\
                  - lineinfile: {path: OUT/conf, regexp: '^#?\\s*Port', line: Port 2}\n";
     let (sandbox, _) = import_roles(&[("roles/app/tasks/main.yml", tasks)], &[]);
     sandbox.write("out/conf", "# Port is the port\nPort 1\n");
     apply(&sandbox).expect(0);
     let read_mode = |path| fs::metadata(sandbox.path().join(path)).expect(path).mode() & 0o777;
-    assert_eq!(["out/made", "out/made/a", "out/made/a/b"].map(read_mode), [0o711, 0o750, 0o750]);
+    assert_eq!(["out/made", "out/made/a", "out/made/a/b", "out/own"].map(read_mode), [0o711, 0o750, 0o750, 0o700]);
     assert_eq!(read_result(&sandbox, "conf"), "# Port is the port\nPort 2\n");
     assert!(sandbox.run_in("new", &[], &["plan", "--node", "w1"]).expect(0).stdout.contains("nothing to do"));
 }
@@ -373,4 +374,19 @@ fn the_hosts_of_a_cloud_keep_their_own_values_and_plays() {
 
     let synced = sandbox.run(&["nodes", "sync", "list.json", "--workspace", "new"]).expect(0);
     assert!(synced.stdout.contains("is up to date") && synced.stderr.contains("Build Server"), "{synced:?}");
+}
+
+#[test]
+fn a_copy_replaces_a_symlink_unless_it_follows() {
+    for (follow, target) in [("no", "old"), ("yes", "new")] {
+        let (sandbox, _) = import_roles(
+            &[("roles/app/tasks/main.yml", &format!("- copy: dest=OUT/link content=new follow={follow}"))],
+            &[],
+        );
+        sandbox.write("out/target", "old");
+        std::os::unix::fs::symlink("target", sandbox.path().join("out/link")).expect("a link");
+
+        apply(&sandbox).expect(0);
+        assert_eq!(["link", "target"].map(|name| read_result(&sandbox, name)), ["new", target]);
+    }
 }

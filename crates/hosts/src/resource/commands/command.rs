@@ -200,6 +200,7 @@ impl Resource for CommandResource {
             path::simulate_path(facts, creates, &asked, |fields| {
                 if fields.bytes("type") == Some(b"missing") {
                     fields.set("type", "file");
+                    fields.set("type_is_guessed", "yes");
                 }
             });
         }

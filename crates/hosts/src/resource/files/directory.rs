@@ -132,6 +132,16 @@ impl Resource for DirectoryResource {
             return self.remove(&found, facts, effects);
         }
         path::reject_stray_link(self, &found)?;
+
+        // The `creates` of an earlier command does not say whether it is a file or a folder.
+        let is_guessed =
+            facts.known_fields(&self.request()).is_ok_and(|fields| fields.bytes("type_is_guessed").is_some());
+        let found = if is_guessed && found.kind == PathType::File {
+            PathState { kind: PathType::Missing, ..found }
+        } else {
+            found
+        };
+
         let (kind, there) = found.follow_links();
         let through = found.format_through(self.name());
         let path = shell::quote(self.name());

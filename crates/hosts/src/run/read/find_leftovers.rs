@@ -55,8 +55,10 @@ pub(crate) async fn find_leftovers(
     }
 
     // A role may have gone back to Ansible. An unfinished draft must not delay the removal of a key, though.
-    let may_remove = if parts_only { may_remove_parts() } else { list.iter().any(|(id, _)| !declared.has(id)) };
-    for name in entry.modules.iter().filter(|name| may_remove && context.modules.stays_with_ansible(name)) {
+    let may_remove = || if parts_only { may_remove_parts() } else { list.iter().any(|(id, _)| !declared.has(id)) };
+    let drafts: Vec<&String> =
+        entry.modules.iter().filter(|name| context.modules.stays_with_ansible(name) && may_remove()).collect();
+    for name in drafts {
         let draft = evaluate(ModuleFilter::from([name.clone()]));
         if draft.is_none() {
             parts_only = true;

@@ -55,12 +55,12 @@ fn is_listed(list: &str, key: &str) -> bool {
     list.split(' ').any(|known| known == key)
 }
 
-/// True if the value says what Ansible does without the keyword.
+/// True if the value gives the same result as no keyword.
 fn is_default(key: &str, value: &AnsibleValue) -> bool {
     let text: String = value.text().unwrap_or_default().split_whitespace().collect();
     match key {
         "failed_when" => false,
-        "become_method" => text == "sudo",
+        "become_method" => matches!(text.rsplit('.').next(), Some("sudo" | "su" | "doas")),
         _ => value.to_flag() == Some(false) || text == "{{ansible_check_mode}}",
     }
 }

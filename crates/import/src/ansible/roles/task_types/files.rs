@@ -79,13 +79,20 @@ pub fn convert_copy(task: &mut TaskArguments) -> Calls {
         _ => return Err("it needs either `src` or `content`".to_owned()),
     };
     let is_hidden = task.task.flag_keyword("no_log") == Some(true) || task.task.flag_keyword("diff") == Some(false);
-    task.ignore("directory_mode follow");
+    task.ignore("directory_mode");
     let call = task
         .add_access(call)?
         .with("validate", task.take("validate")?)
         .with("backup", task.take_flag("backup")?.filter(|flag| flag.as_bool() != Some(false)));
     let keep = task.take_flag("force")?.map(|force| force.negate()).filter(|keep| keep.as_bool() != Some(false));
-    Ok(vec![call.with("keep", keep).with("diff", is_hidden.then(|| false.into()))])
+
+    let is_remote = task.task.argument(&["remote_src"]).and_then(AnsibleValue::to_flag) == Some(true);
+    let replaces_link = !task.take_switch("follow", false)? && !is_remote && keep.is_none();
+    Ok(vec![
+        call.with("keep", keep)
+            .with("replace_link", replaces_link.then(|| true.into()))
+            .with("diff", is_hidden.then(|| false.into())),
+    ])
 }
 
 impl TaskArguments<'_, '_> {
