@@ -109,9 +109,13 @@ impl Mask {
     /// True if `text` contains a known secret, even one that is too short to be masked.
     pub fn is_in(&self, text: &[u8]) -> bool {
         let inner = self.inner.read().unwrap_or_else(|e| e.into_inner());
-        let text = String::from_utf8_lossy(text);
-        inner.substrings.matches_any(&text, &inner.words, |(word, _)| word)
-            || inner.short.iter().any(|secret| text.contains(secret.as_str()))
+        let search = || {
+            let text = String::from_utf8_lossy(text);
+            inner.substrings.matches_any(&text, &inner.words, |(word, _)| word)
+                || inner.short.iter().any(|secret| text.contains(secret.as_str()))
+        };
+        let words = inner.words.iter().map(|(word, _)| word).chain(&inner.short);
+        super::repeated_search::search_once(text, words, search)
     }
 
     fn cover_words(&self, text: &str) -> String {

@@ -37,6 +37,7 @@ pub mod problem;
 mod problem_subject;
 pub mod python_json;
 pub mod python_number;
+mod repeated_search;
 pub mod run_list;
 pub mod secret_digest;
 pub mod secret_forms;

@@ -168,7 +168,8 @@ impl Module {
         facts: &PlainValue,
         force: bool,
     ) -> DerivedTexts {
-        let Some(mut search) = DerivationSearch::begin(&self.inner, config).filter(|_| !operations.is_empty()) else {
+        let Some(mut search) = (!operations.is_empty()).then(|| DerivationSearch::begin(&self.inner, config)).flatten()
+        else {
             return DerivedTexts::default();
         };
         // With other secrets, the code may queue more or less, so each trial has all of its operations.
@@ -182,7 +183,8 @@ impl Module {
 impl Module {
     /// The same for the commands and paths that `facts()` has declared.
     pub fn find_derived_facts(&self, config: &ModuleConfig, declared: &[DeclaredFact]) -> DerivedTexts {
-        let Some(mut search) = DerivationSearch::begin(&self.inner, config).filter(|_| !declared.is_empty()) else {
+        let Some(mut search) = (!declared.is_empty()).then(|| DerivationSearch::begin(&self.inner, config)).flatten()
+        else {
             return DerivedTexts::default();
         };
         // The answer of a command may repeat a derived word, which does not make the word public.

@@ -20,9 +20,18 @@ struct AffectedResult {
 
 /// Returns `value` with other placeholders, or `None` if it has none.
 fn replace_placeholders(value: &PlainValue) -> Option<PlainValue> {
-    let mut changed = value.clone();
+    let mut changed = has_placeholder(value).then(|| value.clone())?;
     changed.visit_texts(&mut |text| *text = text.replace(PLACEHOLDER, OTHER));
-    (changed != *value).then_some(changed)
+    Some(changed)
+}
+
+fn has_placeholder(value: &PlainValue) -> bool {
+    match value {
+        PlainValue::Str(text) => text.contains(PLACEHOLDER),
+        PlainValue::List(items) => items.iter().any(has_placeholder),
+        PlainValue::Map(map) => map.values().any(has_placeholder),
+        _ => false,
+    }
 }
 
 /// The dotted path of each placeholder in `value`, with a copy of `value` in which only that placeholder is replaced.

@@ -28,10 +28,11 @@ impl DeclaredResources {
     pub fn new<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resource>>) -> DeclaredResources {
         let mut declared = DeclaredResources::default();
         for resource in resources {
-            let footprint = resource.id().footprint();
-            declared.resources.insert(resource.id());
-            declared.ids.extend(find_managed_id(&**resource).into_iter().chain(resource.scope_entry()));
-            declared.ids.extend(find_managed_id(&**resource).map(|_| to_normal_entry(&**resource)));
+            let (id, managed_id) = (resource.id(), find_managed_id(&**resource));
+            let footprint = id.footprint();
+            declared.resources.insert(id);
+            declared.ids.extend(managed_id.is_some().then(|| to_normal_entry(&**resource)));
+            declared.ids.extend(managed_id.into_iter().chain(resource.scope_entry()));
             declared.paths.extend(footprint.paths);
             declared.units.extend(footprint.units);
             let whole = resource.claim().filter(|(_, claim)| *claim == PathClaim::Whole);
@@ -54,15 +55,16 @@ impl DeclaredResources {
 
     /// True if the data still declares the resource, another one for the same thing, or one that needs it.
     pub fn has(&self, id: &ResourceId) -> bool {
+        if self.ids.contains(id) || self.dependencies.contains(id) {
+            return true;
+        }
+
         let is_used = |path: &String| {
             let folder = format!("{path}/");
             self.paths.contains(path)
                 || self.paths.range(folder.clone()..).next().is_some_and(|next| next.starts_with(&folder))
         };
         let footprint = id.footprint();
-        self.ids.contains(id)
-            || self.dependencies.contains(id)
-            || footprint.paths.iter().any(is_used)
-            || footprint.units.iter().any(|unit| self.units.contains(unit))
+        footprint.paths.iter().any(is_used) || footprint.units.iter().any(|unit| self.units.contains(unit))
     }
 }

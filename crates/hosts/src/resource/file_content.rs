@@ -2,7 +2,7 @@
 
 use super::ControlDownload;
 use std::path::PathBuf;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use suil_base::core::digest;
 
 /// The content of a file on a node.
@@ -57,8 +57,28 @@ struct HashedBytes {
 
 impl<T: Into<Vec<u8>>> From<T> for ContentBytes {
     fn from(bytes: T) -> ContentBytes {
-        ContentBytes(Arc::new(HashedBytes { bytes: bytes.into(), sha256: OnceLock::new() }))
+        ContentBytes(share_equal_content(Arc::new(HashedBytes { bytes: bytes.into(), sha256: OnceLock::new() })))
     }
+}
+
+const SMALLEST_SHARED: usize = 16 << 10;
+const MOST_SHARED: usize = 8;
+
+/// Each node and each trial of a secret builds its own copy of a file that lists all nodes. Only one is kept and hashed.
+fn share_equal_content(content: Arc<HashedBytes>) -> Arc<HashedBytes> {
+    static RECENT: Mutex<Vec<Weak<HashedBytes>>> = Mutex::new(Vec::new());
+    if content.bytes.len() < SMALLEST_SHARED {
+        return content;
+    }
+
+    let mut recent = RECENT.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(known) = recent.iter().filter_map(Weak::upgrade).find(|known| known.bytes == content.bytes) {
+        return known;
+    }
+
+    recent.insert(0, Arc::downgrade(&content));
+    recent.truncate(MOST_SHARED);
+    content
 }
 
 impl std::ops::Deref for ContentBytes {

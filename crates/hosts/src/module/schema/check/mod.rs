@@ -150,8 +150,10 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             suil_base::core::problem::sort(&mut self.problems);
             return Err(self.problems);
         }
+
+        let header = header.to_plain_value();
         Ok(ModuleConfig {
-            plain: RevealedConfig(add_header(header, body.plain)),
+            plain: RevealedConfig(add_header(header.clone(), body.plain)),
             public: add_header(header, body.public),
             revealed: self.revealed,
             is_complete: true,
@@ -330,9 +332,9 @@ fn add_rule_note(problem: Problem, field: &SchemaField) -> Problem {
 }
 
 /// Adds the header as the first key.
-fn add_header(header: &ModuleConfigHeader, mut body: PlainValue) -> PlainValue {
+fn add_header(header: PlainValue, mut body: PlainValue) -> PlainValue {
     if let PlainValue::Map(map) = &mut body {
-        map.shift_insert(0, "suil".to_owned(), header.to_plain_value());
+        map.shift_insert(0, "suil".to_owned(), header);
     }
     body
 }
