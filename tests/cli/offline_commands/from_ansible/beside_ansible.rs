@@ -97,3 +97,11 @@ fn unfinished_drafts_are_skipped_and_a_role_that_goes_back_is_not_pruned() {
     run("apply --node w1 --prune --confirm", 0);
     assert!(!sandbox.path().join("out/app").exists());
 }
+
+#[test]
+fn the_tasks_of_one_of_several_playbooks_are_not_applied_unasked() {
+    let removal = "- {hosts: all, tasks: [{file: path=/srv/data state=absent}]}";
+    let sandbox = Sandbox::with(&[("a/hosts", "w1"), ("a/setup.yml", "- hosts: all"), ("a/uninstall.yml", removal)]);
+    sandbox.run(&["init", "--from-ansible", "a", "new", "--roles"]).expect(0);
+    assert_eq!(file(&sandbox, "modules/all_tasks/requires.yaml"), "stays_with_ansible: yes\n");
+}

@@ -12,6 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use suil_hosts::catalogue::NameGlob;
 
+const SITES: [&str; 4] = ["site.yml", "site.yaml", "playbooks/site.yml", "playbooks/site.yaml"];
+
 /// Keywords of a play, or of one of its roles, that change what the tasks do.
 const UNCONVERTED: [&str; 10] = [
     "check_mode",
@@ -73,6 +75,15 @@ impl RoleUses {
                 "no node gets its roles, because it is not part of `site.yml` or is in a subfolder of the playbooks";
             reader.untaken.add(&play.file, play.value.line, "play", why);
         }
+
+        let has_site = SITES.iter().any(|name| roles.finder.root.join(name).is_file());
+        if !has_site && BTreeSet::from_iter(main.iter().map(|play| &play.file)).len() > 1 {
+            for (role, section) in roles.all.iter().filter_map(|role| Some((role, role.play.as_ref()?))) {
+                let why = "there is no `site.yml`, so this may be a single job, such as an uninstall".to_owned();
+                uses.todos.push(ModuleTodo { module: role.module.clone(), place: section.place.clone(), why });
+            }
+        }
+
         for play in main {
             uses.add_play(roles, play, inventory, reader);
         }
@@ -294,8 +305,7 @@ fn read_play_variables(
 
 /// The plays that describe the hosts, in their order. Other playbooks are often for one job, such as a restore or an upgrade.
 pub fn list_main_plays<'p>(root: &Path, plays: &'p [AnsiblePlay]) -> Vec<&'p AnsiblePlay> {
-    let sites = ["site.yml", "site.yaml", "playbooks/site.yml", "playbooks/site.yaml"];
-    let Some(site) = sites.into_iter().map(|name| root.join(name)).find(|path| path.is_file()) else {
+    let Some(site) = SITES.into_iter().map(|name| root.join(name)).find(|path| path.is_file()) else {
         return plays.iter().filter(|play| !play.file.trim_start_matches("playbooks/").contains('/')).collect();
     };
     let (mut main, mut seen) = (Vec::new(), BTreeSet::new());
