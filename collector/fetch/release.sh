@@ -34,7 +34,7 @@ run_migration() {
 
     run_in_release "$1" "$2" "exec timeout -k 10 $3 sh -ec 'eval \"unset suil_migration; \$suil_migration\"'" || {
         release_status=$?
-        [ "$release_status" != 124 ] || echo "the migration was stopped after its \`timeout\` of $3 s, and may be half done" >&2
+        [ "$release_status" != 124 ] || printf '%s\n' "the migration was stopped after its \`timeout\` of $3 s, and may be half done" >&2
         return "$release_status"
     }
     touch -- "$release_marks.built" "$release_marks.migrated"

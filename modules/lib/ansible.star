@@ -59,7 +59,8 @@ def service_state(state, changes = None):
 # The name of a `cron` for Ansible's job. `place` is its `cron_file`, or else its user.
 def job_name(place, name):
     text = "%s %s" % ((place or "root").split("/")[-1], name)
-    return "-".join("".join([c if c in "abcdefghijklmnopqrstuvwxyz0123456789" else " " for c in text.lower().elems()]).split())
+    allowed = "abcdefghijklmnopqrstuvwxyz0123456789"
+    return "-".join("".join([c if c in allowed else " " for c in text.lower().elems()]).split())
 
 # The first of `names` that is one of the role's `files`, or None.
 def first_found(names, files):

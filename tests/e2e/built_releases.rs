@@ -121,10 +121,11 @@ fn the_last_healthy_commit_of_a_branch_stays_and_needs_no_migration() {
     let unknown = deploy("v9", 1);
     assert!(unknown.contains("--> data/roles/web.yaml"), "{unknown}");
 
+    // On purpose: the journal cannot name the unit of a process that has ended already.
     commit("echo ImportError: no flask; seq 40; sleep 1; false");
     let failure = deploy("main", 1);
     assert!(failure.contains("ImportError: no flask"), "{failure}");
-    commit("sleep 5; false");
+    commit("false");
     deploy("main", 1);
 
     let warnings = deploy(&healthy, 0);

@@ -1,6 +1,6 @@
 //! Leaves the unfinished drafts of an import to Ansible, so that the new workspace can be applied at once.
 
-use super::validate_workspace::{FOUND_WITH_EXAMPLES, check_probed_or_not};
+use super::validate_workspace::{EXAMPLE_FACTS, check_probed_or_not};
 use crate::project::CliContext;
 use crate::project::workspace::loaded_workspace::LoadedWorkspace;
 use std::collections::BTreeSet;
@@ -47,7 +47,8 @@ fn find_failing_draft<'a>(loaded: &LoadedWorkspace, candidates: &BTreeSet<&'a st
     let systems = OnceLock::new();
     let list_errors = |entry: &NodeEntry| {
         let is_error = |problem: &Problem| {
-            problem.kind != ProblemKind::Warning || problem.notes.iter().any(|note| note.text == FOUND_WITH_EXAMPLES)
+            problem.kind != ProblemKind::Warning
+                || problem.subjects.iter().any(|subject| subject.text() == Some(EXAMPLE_FACTS))
         };
         check_probed_or_not(loaded, entry, &systems).into_iter().filter(is_error)
     };

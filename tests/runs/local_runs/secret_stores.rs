@@ -170,8 +170,7 @@ fn keys_are_read_together_unless_the_program_may_prompt() {
         write_program(&sandbox.path().join("store"), &format!("#!/bin/sh\n{program}\n"));
         ["b", "c", "d", "e"].iter().for_each(|key| add_node(&sandbox, key, key));
 
-        let mut terminal =
-            TerminalSession::start(&sandbox.command_of(&sandbox.suil_path().to_string(), &["plan", "--node", "*"]));
+        let mut terminal = TerminalSession::start(&sandbox.command_of(sandbox.suil_path(), &["plan", "--node", "*"]));
         for key in ["a", "b", "c", "d", "e"].iter().filter(|_| prompts) {
             terminal.answer(&format!("phrase {key}?"), "an-answer");
         }

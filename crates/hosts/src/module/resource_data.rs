@@ -1,7 +1,6 @@
 //! The form of resources that are written in the data, as `KIND NAME: {ATTRIBUTES}`.
 
 use super::Module;
-use crate::library::{APPS_MODULE, RELEASE_STEPS};
 use crate::resource::AttributeType::{Any, Code, Flag, Ids, Nested, Text};
 use crate::resource::build_resource::SHARED;
 use crate::resource::{Attribute, KINDS, find_kind};
@@ -72,8 +71,8 @@ impl Module {
 
     /// True if the value at this path of the data is code for a shell, or may contain some.
     pub fn may_be_code(&self, path: &[&str]) -> bool {
-        // A workspace may have its own module of this name.
-        if self.name() == APPS_MODULE && path.last().is_some_and(|field| RELEASE_STEPS.contains(field)) {
+        // A workspace may have its own module `apps`.
+        if matches!(path, ["items", _, "build" | "migrate"]) {
             return matches!(self.rule_place(path), Ok(Some(place)) if super::module_config::is_stock_place(place));
         }
 

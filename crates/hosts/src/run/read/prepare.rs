@@ -1,7 +1,6 @@
 //! Finds all problems that can be found before suil connects to a node.
 
 use crate::catalogue::{BrokenNode, Catalogue, LookupResult, NodeEntry, add_lookup_sources, add_replaced_values};
-use crate::module::ModuleConfig;
 use crate::node::transport::host_key::pin_host_key;
 use crate::node::{NodeTarget, OPEN_NODES, Transport};
 use crate::plan::{DesiredState, Vault};
@@ -138,7 +137,7 @@ fn evaluate_node(
     let todos = modules
         .clone()
         .filter(|_| options.mode == RunMode::Apply)
-        .filter_map(|one| one.refuse_todos(&ModuleConfig::default()));
+        .filter_map(|one| one.refuse_todos(&Default::default()));
     let found = modules.filter_map(|one| one.find_unrunnable_code().or_else(|| context.modules.find_unused_code(one)));
     let unrunnable: Problems =
         found.chain(todos).filter(|problem| problem.kind != problem::ProblemKind::Warning).collect();

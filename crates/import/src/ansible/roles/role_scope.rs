@@ -175,7 +175,7 @@ impl<'a> RoleScope<'a> {
         Ok(self.call_function(&key))
     }
 
-    /// What a task sets stays set for all later roles of its host, and overrides their defaults and the inventory.
+    /// A variable from a task stays set for all later roles of its host, and overrides their defaults and the inventory.
     fn refuse_earlier_fact(&self, name: &str) -> Converted<()> {
         let earlier =
             self.sources.layers.earlier_modules.get(&self.owner.module).filter(|_| !self.own_facts.contains(name));

@@ -14,7 +14,7 @@ const HARMLESS: &str = "any_errors_fatal collections debugger delay diff ignore_
 /// Keywords that the writer consumes for each task. A later task that reads a result in an unknown way is a `todo` itself.
 const COMMON: &str = "args become become_user environment loop loop_control register vars when";
 
-/// What a task has become.
+/// The result of converting a task.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum TaskOutcome {
     Resources,
