@@ -211,7 +211,10 @@ fn a_plan_hides_a_secret_that_the_layer_no_longer_uses() {
             tree.infra("apply --stacks stacks/net:prod --fresh --confirm").expect(0);
         }
         if is_new_clone {
-            tree.commit();
+            for number in 0..30 {
+                tree.layer("web", &format!("# Edit {number}, which is not applied.\n"));
+                tree.commit();
+            }
             tree.forget_runs();
         }
 

@@ -11,6 +11,11 @@ use std::sync::Arc;
 use suil_base::core::{Problem, digest, file};
 use suil_base::git::GitRepository;
 
+/// The number of commits that are rendered for every plan with old values.
+const RECENT_COMMITS: usize = 18;
+/// The largest number of commits that git accepts as a limit.
+const ALL_CHANGES: usize = i32::MAX as usize;
+
 impl TerraformSession<'_> {
     pub(super) fn learn_former_secrets(&self, plan: &Value) {
         let Some(layer) = &self.stack.layer else { return };
@@ -46,21 +51,28 @@ impl TerraformSession<'_> {
         let is_lost = |read: &StateRead| read.digest.is_none() && !present_reads.contains(read);
         let mut has_lost_secret = git.is_shallow();
 
-        let commits = self.list_earlier_commits(&git, head).into_iter().chain(self.find_base_commit(&git));
-        for revision in BTreeSet::from_iter(commits).iter().filter_map(|commit| git.revision(commit).ok()) {
+        code.extend(list_lines(plan, "after"));
+        code.extend(get_list(plan, "resource_changes").iter().map(|resource| get_text(resource, "address")));
+        let mut unexplained = list_lines(plan, "before");
+        unexplained.retain(|line| !code.contains(line));
+
+        // The last apply may be older than any number of commits, so the search goes on until each old value has an origin.
+        let commits = self.find_base_commit(&git).into_iter().chain(self.list_earlier_commits(&git, head, ALL_CHANGES));
+        for (age, commit) in commits.enumerate() {
+            if age >= RECENT_COMMITS && unexplained.is_empty() {
+                break;
+            }
+            let Ok(revision) = git.revision(&commit) else { continue };
+
             let (old_code, reads) = render_in_memory(&Arc::new(context.of_revision(Arc::new(revision))), layer);
             has_lost_secret |= reads.iter().any(is_lost);
-            code += &old_code;
+            unexplained.retain(|line| !old_code.contains(line));
         }
 
         // The other layer may have changed that secret since, or the clone lacks its commit. So any old value that no code contains may
         // be a secret.
         if has_lost_secret {
-            code.extend(list_lines(plan, "after"));
-            code.extend(get_list(plan, "resource_changes").iter().map(|resource| get_text(resource, "address")));
-
-            let old_lines = list_lines(plan, "before");
-            old_lines.iter().filter(|line| !code.contains(*line)).for_each(|line| environment.redactor.add(line));
+            unexplained.iter().for_each(|line| environment.redactor.add(line));
         }
     }
 

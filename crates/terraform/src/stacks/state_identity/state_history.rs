@@ -13,7 +13,7 @@ use suil_base::core::{Problem, file_tree::FileTree};
 use suil_base::git::GitRepository;
 
 /// The number of changes of a stack that are searched in git.
-const CHANGES: usize = 16;
+const RECENT_CHANGES: usize = 16;
 
 /// The number of runs of a stack that are searched for a successful apply.
 const RUNS: u32 = 50;
@@ -157,7 +157,7 @@ impl TerraformSession<'_> {
         };
         let base = self.find_base_commit(&git);
 
-        let mut earlier = self.list_earlier_commits(&git, head).into_iter();
+        let mut earlier = self.list_earlier_commits(&git, head, RECENT_CHANGES).into_iter();
         let (mut found, mut has_folder) = (Vec::new(), true);
         while let Some(commit) = earlier.next().filter(|_| has_folder) {
             let Some(old) = self.scan_commit(&git, &commit) else { continue };
@@ -171,8 +171,8 @@ impl TerraformSession<'_> {
         in_base.into_iter().flatten().chain(found).collect()
     }
 
-    /// `head`, and the commits before the latest changes of the stack's files.
-    pub(in crate::stacks) fn list_earlier_commits(&self, git: &GitRepository, head: &str) -> Vec<String> {
+    /// `head`, and the commits before the latest `count` changes of the stack's files.
+    pub(in crate::stacks) fn list_earlier_commits(&self, git: &GitRepository, head: &str, count: usize) -> Vec<String> {
         let stack = &self.stack.stack;
         let backend_files = stack.config.backend_config.iter().filter(|entry| !entry.contains('=')).cloned();
         let variable_files =
@@ -183,7 +183,7 @@ impl TerraformSession<'_> {
             [stack.path.clone(), ROOT_FILE.to_owned()].into_iter().chain(backend_files).chain(shared_files),
         );
 
-        std::iter::once(head.to_owned()).chain(git.before_changes(head, &paths, CHANGES).unwrap_or_default()).collect()
+        std::iter::once(head.to_owned()).chain(git.before_changes(head, &paths, count).unwrap_or_default()).collect()
     }
 
     fn list_places_in(&self, old: &Graph, commit: &str) -> Vec<FormerState> {
