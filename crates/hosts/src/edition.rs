@@ -171,7 +171,14 @@ impl EditionRule {
         setting: "the removal takes effect at the service's next start, so check its settings before then",
     };
 
-    pub const ALL: [EditionRule; 25] = [
+    pub const STRIPPED_NODES: EditionRule = EditionRule {
+        subject: "a `nodes sync` that takes the roles or addresses of over a tenth of the nodes",
+        since: Edition::Third,
+        effects: ["goes ahead", "needs your consent"],
+        setting: "check that the list is complete before you commit the file",
+    };
+
+    pub const ALL: [EditionRule; 26] = [
         EditionRule::DECLARED_CHECK,
         EditionRule::LOST_PORT,
         EditionRule::TAKEOVER,
@@ -247,6 +254,7 @@ impl EditionRule {
             effects: ["applies to each shard", "applies to all shards together"],
             setting: "give a percentage",
         },
+        EditionRule::STRIPPED_NODES,
     ];
 
     pub fn find(subject: &str) -> Option<EditionRule> {

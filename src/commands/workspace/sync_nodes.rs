@@ -10,6 +10,7 @@ use suil_base::core::source_text::{decode_source_text, normalize_source_text};
 use suil_base::core::{Mask, PlainValue, Problem, file, problem::ProblemKind};
 use suil_base::data::load_data_file;
 use suil_hosts::catalogue::synced_nodes::{SYNCED_NODES_FILE, SyncTarget};
+use suil_hosts::plan::EditionRule;
 use suil_import::ansible::ListedHosts;
 use suil_import::layer_text::write_flow;
 use zeroize::Zeroizing;
@@ -50,8 +51,11 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
         old.get(**name).zip(new.get(**name)).is_some_and(|(old, new)| loses_roles_or_address(old, new))
     };
     let stripped_count = difference.changed.iter().filter(is_stripped).count();
+    let needs_consent = |count: usize| count * 10 > old.len() && !options.confirm && !options.dry_run;
+    let is_suspect = needs_consent(difference.removed.len() + stripped_count);
     let is_refused =
-        (difference.removed.len() + stripped_count) * 10 > old.len() && !options.confirm && !options.dry_run;
+        needs_consent(difference.removed.len()) || is_suspect && target.edition >= EditionRule::STRIPPED_NODES.since;
+
     let is_written = old != new && !is_refused && !options.dry_run;
     if is_written {
         file::write(&root.join(&shown), listed.to_yaml().as_bytes(), 0o644)?;
@@ -76,17 +80,22 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
         ])
     };
     ui::print_result(context.output, text, value)?;
-    if is_refused {
-        let all = format_count(old.len(), "synced node");
-        let what = match difference.removed.len() {
-            0 => format!("the list would take all roles or the address from {stripped_count} of {all}"),
-            count => format!("the list would remove {count} of {all}"),
-        };
-        let problem = Problem::new(what)
-            .kind(ProblemKind::Refused)
-            .note("a cloud may answer with a part of its hosts if a region or a login fails");
-        return Err(problem.help("if the list is complete, add `--confirm`").into());
+    if !is_suspect {
+        return Ok(ExitKind::Done);
     }
+
+    let all = format_count(old.len(), "synced node");
+    let what = if needs_consent(difference.removed.len()) {
+        format!("the list would remove {} of {all}", difference.removed.len())
+    } else {
+        format!("the list takes all roles or the address from {} of {all}", difference.removed.len() + stripped_count)
+    };
+    let problem = Problem::new(what).note("a cloud may answer with a part of its hosts if a region or a login fails");
+    if is_refused {
+        return Err(problem.kind(ProblemKind::Refused).help("if the list is complete, add `--confirm`").into());
+    }
+
+    ui::print_warnings(&[EditionRule::STRIPPED_NODES.soften(problem)], &Mask::new());
     Ok(ExitKind::Done)
 }
 

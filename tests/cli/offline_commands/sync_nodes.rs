@@ -125,8 +125,12 @@ fn a_node_can_remove_a_module_of_the_layer_for_all_nodes() {
 }
 
 #[test]
-fn groups_give_their_port_and_a_list_without_roles_needs_consent() {
+fn groups_give_their_port_and_a_list_without_roles_needs_consent_from_edition_3() {
     let sandbox = create_workspace();
+    sync(&sandbox, r#"{"web": ["a"]}"#, &[]).expect(0);
+    assert!(sync(&sandbox, r#"{"other": ["a"]}"#, &[]).expect(0).stderr.contains("With `edition: 3`"));
+
+    sandbox.write("data/common.yaml", &format!("{COMMON}edition: 3\n"));
     sync(&sandbox, r#"{"web": {"hosts": ["a"], "vars": {"ansible_port": 2222}}}"#, &[]).expect(0);
     sync(&sandbox, r#"{"other": ["a"]}"#, &[]).expect(3);
     assert!(read_synced(&sandbox).contains("a: {roles: [web], deployment: {ssh_port: 2222}}"));

@@ -6,6 +6,7 @@ use super::inventory::{Inventory, check_name};
 use super::layer_keys::YamlLayerKind;
 use super::output_nodes::{OUTPUT_NODES_FILE, OutputNodes};
 use super::yaml_layer::{YamlLayer, is_absent};
+use crate::edition::Edition;
 use crate::library::ModuleLibrary;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -21,6 +22,7 @@ pub(super) type SyncedLayers = BTreeMap<String, Arc<YamlLayer>>;
 
 /// The parts of a workspace that a sync needs. They can be read even if the workspace is not valid without the new nodes.
 pub struct SyncTarget {
+    pub edition: Edition,
     pub roles: BTreeSet<String>,
     /// The keys of node files that the hierarchy names, such as `site`.
     pub group_keys: Vec<Arc<str>>,
@@ -35,8 +37,10 @@ impl SyncTarget {
     /// The hierarchy or the file of the last sync is not valid.
     pub fn read(root: &Path) -> Result<SyncTarget> {
         let tree = DiskTree::new(root);
-        let hierarchy = CommonFile::read(&tree)?.hierarchy()?;
+        let common = CommonFile::read(&tree)?;
+        let hierarchy = common.hierarchy()?;
         Ok(SyncTarget {
+            edition: common.edition()?.edition,
             roles: Inventory::list(&tree, hierarchy.role())?.names,
             group_keys: hierarchy.groups(),
             own_nodes: Inventory::list(&tree, hierarchy.node())?.names,
