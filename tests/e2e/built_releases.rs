@@ -203,3 +203,35 @@ fn the_old_service_and_its_password_work_during_a_build() {
     assert!(deploy("new", [&build, &migrate, SERVE]).contains("in two runs"));
     assert_eq!(read_site(node), "new");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_password_that_the_old_release_needs_is_rotated_in_a_run_of_its_own() {
+    let workspace = FleetWorkspace::new(&NODES);
+    workspace.set_edition(NEWEST_EDITION);
+    workspace.suil(&["keygen"]).expect(0);
+
+    // The first node has the database for both.
+    let path = format!("data/nodes/{}.yaml", NODES[0]);
+    let node_file = workspace.read(&path);
+    let deploy = |version, password, exit| {
+        publish(&workspace, &NODES, version, ["true", "true", SERVE]);
+        let password = workspace.suil(&["encrypt", password]).expect(0).stdout;
+        let secrets = format!("secrets: {{LOGIN: '{}'}}, health:", password.trim());
+        workspace.role(&workspace.read("data/roles/web.yaml").replace("health:", &secrets));
+        let database = format!("modules: [postgresql]\npostgresql:\n  users:\n  - name: app\n    password: {password}");
+        workspace.write(&path, &format!("{node_file}{database}"));
+        workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(exit).stderr
+    };
+    let read_verifier = || run_on_node(NODES[0], "cd /; runuser -u postgres -- psql -c 'select passwd from pg_shadow'");
+
+    deploy("v1", "first-password", 0);
+    let verifier = read_verifier();
+    assert!(deploy("v2", "second-password", 1).contains("with the present version first"));
+    assert_eq!(read_verifier(), verifier);
+    assert_eq!(NODES.map(read_site), ["v1", "v1"]);
+
+    deploy("v1", "second-password", 0);
+    deploy("v2", "second-password", 0);
+    assert_eq!(NODES.map(read_site), ["v2", "v2"]);
+}

@@ -256,7 +256,7 @@ impl DesiredState {
                 plan.warnings.push(EditionRule::NEEDS_CYCLE.soften(cycle));
             }
         }
-        plan.warnings.extend(plan.warn_of_migration_without_login());
+        plan.warnings.extend(plan.warn_of_release_without_login());
         plan.warnings.extend(self.list_warnings(&plan, facts));
         plan.warnings.extend(self.parts.iter().flat_map(|module_state| module_state.config.list_warnings()));
         super::kept_originals::choose_originals(&mut plan, facts);

@@ -11,12 +11,16 @@ use suil_base::core::{Mask, secret_names::is_switch_or_empty};
 const NO_PASSWORDS: &[&str] =
     &["proxy_pass", "proxypass", "cgi_pass", "uwsgi_pass", "grpc_pass", "memcached_pass", "nopasswd"];
 
+pub(super) const OLD_PASSWORD: &str = "the old password";
+
 const QUOTES: [char; 2] = ['"', '\''];
 
 impl ResourceChange {
-    /// True if it takes a password or a right from an account that is no user of the system, as in a database.
-    pub fn ends_service_login(&self) -> bool {
-        self.replaces.is_empty() && self.revokes.iter().any(|revocation| revocation.account.is_none())
+    /// The password of a database user that this change replaces.
+    pub fn find_replaced_database_password(&self) -> Option<&Revocation> {
+        let is_password =
+            |revocation: &&Revocation| revocation.account.is_none() && revocation.credential.starts_with(OLD_PASSWORD);
+        self.revokes.iter().find(is_password).filter(|_| self.replaces.is_empty())
     }
 }
 

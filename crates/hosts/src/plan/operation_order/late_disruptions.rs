@@ -1,5 +1,5 @@
 //! Keeps an application serving while its successor is built. The steps that would cut it off wait for the build, unless a step before
-//! that may need them: the removal of a pruned service, and the end of a database login.
+//! that may need them: the removal of a pruned service, and a new password in a database.
 
 use super::OperationDraft;
 use crate::plan::NodePlan;
@@ -22,7 +22,7 @@ pub(super) fn move_behind_builds(steps: &mut [OperationDraft], inputs: &[ModuleI
 fn count_steps_to_pass(steps: &[OperationDraft], inputs: &[ModuleInput]) -> usize {
     let Some((step, later)) = steps.split_first() else { return 0 };
     let is_pruned = |step: &OperationDraft| inputs.get(step.module).is_some_and(ModuleInput::is_prune);
-    if !is_pruned(step) && !step.change.ends_service_login() {
+    if !is_pruned(step) && step.change.find_replaced_database_password().is_none() {
         return 0;
     }
 
@@ -45,13 +45,12 @@ fn count_steps_to_pass(steps: &[OperationDraft], inputs: &[ModuleInput]) -> usiz
 
 impl NodePlan {
     /// A migration needs the new password, so no order spares the release that still has the old one.
-    pub(crate) fn warn_of_migration_without_login(&self) -> Option<Problem> {
+    pub(crate) fn warn_of_release_without_login(&self) -> Option<Problem> {
         let mut changes = self.operations.iter().map(|operation| &operation.change);
-        let credential = &changes.find(|change| change.ends_service_login())?.revokes.first()?.credential;
-        changes.find(|change| change.is_migration)?;
+        let password = &changes.find_map(|change| change.find_replaced_database_password())?.credential;
+        changes.find(|change| change.is_build || change.is_migration)?;
 
-        let what =
-            format!("node `{}`: the old release must serve without {credential} during the migration", self.node);
+        let what = format!("node `{}`: the old release must serve without {password} until the switch", self.node);
         Some(Problem::warning(what).help("if it needs that login, apply this change and the new release in two runs"))
     }
 }

@@ -9,6 +9,7 @@ use crate::resource::AttributeType::{Text, Texts};
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::managed_list::ManagedList;
+use crate::resource::revocations::OLD_PASSWORD;
 use crate::resource::*;
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -243,7 +244,7 @@ impl DatabaseUserResource {
 
         let has_password = fields.text("password").is_some_and(|digest| !digest.is_empty());
         if has_password && self.password.as_ref().is_some_and(|password| !is_scram_password(password, fields)) {
-            lost.push("the old password".to_owned());
+            lost.push(OLD_PASSWORD.to_owned());
         }
 
         lost.iter().map(|thing| Revocation::of_database_user(thing, self.name())).collect()

@@ -7,6 +7,7 @@ use super::password_verifier::{build_ed25519_verifier, build_native_verifier};
 use crate::common_methods;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path::add_place;
+use crate::resource::revocations::OLD_PASSWORD;
 use crate::resource::*;
 use std::collections::BTreeSet;
 use suil_base::core::digest;
@@ -239,7 +240,7 @@ impl MariaDbUser {
 
         let mut lost = Vec::new();
         if found.iter().any(|(plugin, digest)| plugin != SOCKET && !unrevoked.contains(digest)) {
-            lost.push(Revocation::of_database_user("the old password", self.name()));
+            lost.push(Revocation::of_database_user(OLD_PASSWORD, self.name()));
         }
         if !self.options.contains(SOCKET) && found.iter().any(|(plugin, _)| plugin == SOCKET) {
             lost.push(Revocation::of_database_user("the socket login", self.name()));

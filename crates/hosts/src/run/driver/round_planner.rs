@@ -158,6 +158,7 @@ impl<'a> RoundPlanner<'a> {
             planned_run.warn_of_shared_machines();
         } else {
             driver.runtime.block_on(planned_run.refuse_shared_machines(driver.context.workspace.edition()));
+            driver.runtime.block_on(planned_run.refuse_rotation_during_deploy());
         }
         Ok(planned_run)
     }

@@ -3,6 +3,7 @@
 pub mod node_summary;
 pub mod plan_nodes;
 pub mod planned_run;
+mod rotated_passwords;
 mod same_machine;
 pub mod second_plan;
 pub mod unreachable_nodes;
