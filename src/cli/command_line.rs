@@ -62,7 +62,8 @@ fn to_problem(error: &Error, args: &[OsString]) -> Problem {
     let whole = foreign_options::find_single_dash_option(&arg, &words);
     let arg = whole.filter(|_| error.kind() == ErrorKind::UnknownArgument).map_or(arg, str::to_owned);
     let value = text(ContextKind::InvalidValue).unwrap_or_default();
-    let choice = || text(ContextKind::ValidValue).map(|all| format!("expected one of {all}"));
+    let choice =
+        || text(ContextKind::ValidValue).filter(|all| !all.is_empty()).map(|all| format!("expected one of {all}"));
     let (what, expected) = match error.kind() {
         ErrorKind::InvalidSubcommand => {
             (format!("unknown command `{}`", text(ContextKind::InvalidSubcommand).unwrap_or_default()), None)
