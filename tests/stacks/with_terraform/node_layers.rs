@@ -507,3 +507,26 @@ fn a_layer_comes_after_those_that_its_template_reads_however_they_are_listed() {
     let facts = sandbox.yaml(&format!("facts/{NODE}/infra.yaml"))["facts"].clone();
     assert_eq!(facts["yard/harbor"], json!({"address": "harbor-2"}));
 }
+
+#[test]
+#[ignore = "needs Terraform"]
+fn nodes_with_layers_close_their_sessions_while_they_wait() {
+    let towns = ["aa", "bb", "cc", "dd", "ee", "ff"];
+    let sandbox = nest(&towns);
+    for town in towns {
+        let home = sandbox.node().join(town);
+        let login = format!("mkdir -p {0}; echo >>{0}/logins; XDG_RUNTIME_DIR={0} HOME={0} exec sh", home.display());
+        let deployment = format!("deployment: {{transport: exec, exec: [sh, -c, '{login}']}}");
+        let data = format!("modules: [infra]\ninfra: {{layers: [kiln/{town}]}}\n{deployment}\n");
+        sandbox.write(&format!("data/nodes/kiln-{town}.yaml"), &data);
+    }
+    sandbox.data("infra: {layers: []}\n");
+
+    // With so few open files, only two nodes may wait with their session.
+    let script = format!("ulimit -n 90; exec {} apply --node 'kiln-*' --confirm", sandbox.suil_path());
+    CommandOutput::from(sandbox.command_of("sh", &["-c", &script]).output().expect("sh")).expect(0);
+
+    let logins = towns.map(|town| sandbox.read_node_file(&format!("{town}/logins")).len());
+    assert!(logins.iter().filter(|count| **count > 1).count() >= 4, "{logins:?}");
+    assert!(towns.iter().all(|town| state(&sandbox, town).contains(&format!("{town}-1"))));
+}
