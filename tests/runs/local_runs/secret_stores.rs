@@ -150,6 +150,23 @@ fn a_store_says_how_its_program_ends_a_value() {
 }
 
 #[test]
+fn a_field_of_json_is_read_and_a_wrong_document_is_not_shown() {
+    let sandbox = create_workspace("{command: [./store, '{key}'], json: yes}", "a', field: 'word");
+    sandbox.write("../values/a", r#"{"word": "one\ntwo\n"}"#);
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert_eq!(sandbox.read_node_file(NODE), "one\ntwo\n");
+
+    for document in [r#"{"other": "CANARY"}"#, r#"{"word": ["CANARY"]}"#, "CANARY"] {
+        sandbox.write("../values/a", document);
+        let failed = sandbox.apply(&["--confirm", "-vv"]).expect(1);
+        assert!(
+            failed.stderr.contains("with a text `word`") && !format!("{failed:?}").contains("CANARY"),
+            "{failed:?}"
+        );
+    }
+}
+
+#[test]
 fn a_run_for_another_module_reads_no_key() {
     let sandbox = create_workspace("[./store, '{key}']", "a");
     sandbox.module("other", "", "def resources(config):\n    return file('@/other', content = 'x')\n");

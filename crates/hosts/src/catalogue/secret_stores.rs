@@ -19,6 +19,8 @@ pub struct SecretStore {
     command: Vec<String>,
     pub timeout: Duration,
     ending: ValueEnding,
+    /// True if its program prints a JSON object, in which `field` names the secret.
+    pub prints_json: bool,
     /// True if its program may ask something on the terminal for each key.
     pub prompts: bool,
     pub place: Place,
@@ -67,7 +69,7 @@ impl SecretStores {
             };
             return Err(Problem::new(format!("unknown secret store `{name}`")).help(help));
         };
-        let what = match (has_placeholder(&store.command, "{field}"), &secret.field) {
+        let what = match (store.prints_json || has_placeholder(&store.command, "{field}"), &secret.field) {
             (true, None) => format!("the secret store `{name}` needs a `field`"),
             (false, Some(_)) => format!("the command of the secret store `{name}` has no `{{field}}`"),
             _ => return Ok(store),
@@ -81,10 +83,10 @@ impl SecretStore {
         let refuse = |what: &str, place: Place, expected: &str| {
             Problem::new(format!("the secret store `{name}` {what}")).at(place).expected(format!("expected {expected}"))
         };
-        let is_known = |key: &str| ["command", "timeout", "first_line", "strip", "prompts"].contains(&key);
+        let is_known = |key: &str| ["command", "timeout", "first_line", "strip", "json", "prompts"].contains(&key);
         if let Some((key, entry)) = value.map().into_iter().flatten().find(|(key, _)| !is_known(key)) {
             let what = format!("has the unknown key `{key}`");
-            return Err(refuse(&what, entry.key, "`command`, `timeout`, `first_line`, `strip` or `prompts`"));
+            return Err(refuse(&what, entry.key, "`command`, `timeout`, `first_line`, `strip`, `json` or `prompts`"));
         }
         let written = value.get("command").unwrap_or(value);
         let words = written.list().unwrap_or_default().iter().map(|word| Some(word.scalar()?.text.to_string()));
@@ -118,7 +120,14 @@ impl SecretStore {
                 _ => return Err(refuse("has no valid `strip`", given.place, "`nothing`, `newline` or `whitespace`")),
             },
         };
-        Ok(SecretStore { command, timeout, ending, prompts: read_flag("prompts", true)?, place: value.place })
+        Ok(SecretStore {
+            command,
+            timeout,
+            ending,
+            prints_json: read_flag("json", false)?,
+            prompts: read_flag("prompts", true)?,
+            place: value.place,
+        })
     }
 
     pub fn extract_value<'a>(&self, output: &'a str) -> &'a str {

@@ -72,6 +72,8 @@ impl AnsibleVariables {
 
 #[derive(Clone, Debug, Default)]
 pub struct AnsibleGroup {
+    /// The number of groups that the inventory names before this one.
+    position: usize,
     /// In the order of the inventory. A name may be there twice.
     pub children: Vec<String>,
     /// Each host with its position in the group.
@@ -88,6 +90,8 @@ pub struct AnsibleInventory {
     pub hosts: BTreeMap<String, AnsibleVariables>,
     /// The hosts that only a cloud lists. `suil nodes sync` maintains their roles.
     pub synced_hosts: BTreeSet<String>,
+    /// The names of the variables that only the cloud gives these hosts.
+    pub cloud_variables: BTreeSet<String>,
 }
 
 pub const ALL: &str = "all";
@@ -95,7 +99,8 @@ pub const UNGROUPED: &str = "ungrouped";
 
 impl AnsibleInventory {
     pub fn group(&mut self, name: &str) -> &mut AnsibleGroup {
-        self.groups.entry(name.to_owned()).or_default()
+        let position = self.groups.len();
+        self.groups.entry(name.to_owned()).or_insert_with(|| AnsibleGroup { position, ..AnsibleGroup::default() })
     }
 
     pub fn add_host(&mut self, group: &str, host: &str) -> &mut AnsibleVariables {
@@ -143,14 +148,31 @@ impl AnsibleInventory {
     /// The hosts of a group in Ansible's order: its own, then those of its children, level by level.
     pub fn list_hosts(&self, name: &str) -> Vec<&str> {
         let (mut open, mut seen) = (VecDeque::from([name]), BTreeSet::from([name]));
+        if name == ALL {
+            open.extend(self.list_top_groups().into_iter().filter(|child| seen.insert(*child)));
+        }
+
         let (mut hosts, mut known) = (Vec::new(), BTreeSet::new());
-        while let Some(group) = open.pop_front().and_then(|name| self.groups.get(name)) {
+        while let Some(name) = open.pop_front() {
+            let Some(group) = self.groups.get(name) else { continue };
             let mut own: Vec<(&String, &usize)> = group.hosts.iter().collect();
+            own.retain(|(host, _)| name != UNGROUPED || self.groups_of(host) == [UNGROUPED]);
             own.sort_by_key(|(_, position)| **position);
             hosts.extend(own.into_iter().map(|(host, _)| host.as_str()).filter(|host| known.insert(*host)));
             open.extend(group.children.iter().map(String::as_str).filter(|child| seen.insert(*child)));
         }
         hosts
+    }
+
+    /// The children of `all`. Ansible adds each group without a parent after those that are written.
+    fn list_top_groups(&self) -> Vec<&str> {
+        let parents = self.find_parents();
+        let mut orphans = Vec::from_iter(self.groups.iter().filter(|(name, _)| !parents.contains_key(name.as_str())));
+        orphans.sort_by_key(|(_, group)| group.position);
+
+        let written = self.groups.get(ALL).into_iter().flat_map(|all| &all.children);
+        let names = written.chain(orphans.into_iter().map(|(name, _)| name)).map(String::as_str);
+        [UNGROUPED].into_iter().chain(names).collect()
     }
 
     fn find_parents(&self) -> BTreeMap<&str, Vec<&str>> {

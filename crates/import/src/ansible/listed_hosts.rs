@@ -2,7 +2,10 @@
 
 use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, UNGROUPED};
 use super::ansible_value::AnsibleValue;
+use super::inventory_reader::VariableFiles;
+use super::workspace_layers::is_data;
 use crate::layer_text::{quote, write_flow};
+use crate::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{PlainValue, Problem, plural::format_count};
 use suil_hosts::catalogue::synced_nodes::SyncTarget;
@@ -150,8 +153,13 @@ fn parse_list(text: &str) -> Result<(PlainValue, AnsibleInventory), Problem> {
 /// Adds the hosts and groups of a list, so that they get their `host_vars`, `group_vars` and plays. The list's own variables are left
 /// out, because they include the decrypted values of vaults.
 pub(super) fn add_listed_hosts(inventory: &mut AnsibleInventory, text: &str) -> Result<(), Problem> {
-    let (_, listed) = parse_list(text)?;
+    let (root, listed) = parse_list(text)?;
     inventory.synced_hosts = listed.hosts.into_keys().filter(|host| !inventory.hosts.contains_key(host)).collect();
+
+    let variables =
+        inventory.synced_hosts.iter().filter_map(|host| root.get_path(&["_meta", "hostvars", host])?.as_map());
+    inventory.cloud_variables =
+        variables.flat_map(|mapping| mapping.keys()).filter(|name| is_data(name)).cloned().collect();
 
     for (name, group) in listed.groups.into_iter().filter(|(name, _)| is_plain_name(name)) {
         inventory.group(&name).children.extend(group.children.into_iter().filter(|child| is_plain_name(child)));
@@ -160,6 +168,24 @@ pub(super) fn add_listed_hosts(inventory: &mut AnsibleInventory, text: &str) -> 
         }
     }
     Ok(())
+}
+
+/// Keeps the names of the list's variables that no file defines, and lists them.
+pub(super) fn report_cloud_variables(
+    inventory: &mut AnsibleInventory,
+    files: &[VariableFiles],
+    untaken: &mut UntakenItems,
+) {
+    let of_files = files.iter().flat_map(|files| files.groups.values().chain(files.hosts.values()));
+    for layer in of_files.chain(inventory.groups.values().map(|group| &group.variables)) {
+        inventory.cloud_variables.retain(|name| layer.get(name).is_none());
+    }
+
+    if let Some(first) = inventory.cloud_variables.first() {
+        let count = format_count(inventory.cloud_variables.len(), "variable");
+        let why = format!("only the cloud has {count}: if plays read such values, keep its plugin as a second `-i`");
+        untaken.add("--host-list", 0, first, &why);
+    }
 }
 
 fn read_groups(root: &PlainValue) -> Result<AnsibleInventory, Problem> {

@@ -11,6 +11,7 @@ mod ansible_vault;
 mod ansible_yaml;
 mod connection_variables;
 mod copied_variables;
+mod embedded_lookups;
 mod expression;
 mod host_range;
 mod inventory_reader;
@@ -134,9 +135,16 @@ pub fn import_inventory(
     }
     let mut written = workspace_writer::write_layers(&layers, &found.playbooks, &of_roles, uses, &mut untaken);
     let mut drafts = Vec::new();
+    let cloud_variables = &layers.inventory.cloud_variables;
     if let Some((roles, layers)) = all_roles.as_ref().zip(written.modules.as_ref()) {
-        let sources =
-            DraftSources { roles, variables: &written.fields, layers, vault: vault.as_ref(), has_closed_vault };
+        let sources = DraftSources {
+            roles,
+            variables: &written.fields,
+            layers,
+            vault: vault.as_ref(),
+            has_closed_vault,
+            cloud_variables,
+        };
         drafts.extend(roles.all.iter().map(|role| DraftModule::write(&sources, role, &mut untaken)));
     }
     written.stores.extend(drafts.iter().flat_map(|draft| draft.stores.clone()));
@@ -205,7 +213,7 @@ fn read_layers(
     let to_real = |folder: &Path| ["group_vars", "host_vars"].map(|name| folder.join(name).canonicalize().ok());
     let mut seen = BTreeSet::new();
     let files = folders.filter(|folder| seen.insert(to_real(folder))).map(|folder| reader.read_variable_files(&folder));
-    let files: Vec<_> = files.collect::<Result<_, _>>()?;
+    let mut files: Vec<_> = files.collect::<Result<_, _>>()?;
     match reader.vault {
         Some(vault) => copied_variables::encrypt_copies(&mut reader.inventory, &files, vault),
         None if reader.has_closed_vault && reader.may_be_saved => {
@@ -214,6 +222,10 @@ fn read_layers(
         None => {}
     }
     copied_variables::remove_copies(&mut reader.inventory, &files);
+    listed_hosts::report_cloud_variables(&mut reader.inventory, &files, reader.untaken);
+
+    let layers = files.iter_mut().flat_map(|files| files.groups.values_mut().chain(files.hosts.values_mut()));
+    layers.for_each(embedded_lookups::extract_embedded_lookups);
     Ok(WorkspaceLayers::new(std::mem::take(&mut reader.inventory), files))
 }
 

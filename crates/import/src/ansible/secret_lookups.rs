@@ -1,18 +1,24 @@
 //! Converts the lookups of secret stores to `!SECRET_FROM`, and collects the commands of those stores.
 
+use super::expression::is_template;
 use crate::layer_text::quote;
-use minijinja::machinery::ast::{Call, CallArg, Expr};
+use minijinja::machinery::ast::{BinOpKind, Call, CallArg, Expr};
 use minijinja::machinery::parse_expr;
 use std::collections::BTreeMap;
 
 /// The value of each store in `secret_stores`, by its name.
 pub type StoreCommands = BTreeMap<String, String>;
 
-/// A lookup whose arguments are all literals.
+/// Returns the result of a template, if it is known.
+type RenderText<'a> = &'a mut dyn FnMut(&str) -> Option<String>;
+
+/// A lookup whose arguments are all known.
 pub struct SecretLookup {
     plugin: &'static str,
     term: String,
     options: BTreeMap<String, String>,
+    /// The part that is read of a secret in JSON.
+    json_field: Option<String>,
 }
 
 /// The last part of the names of lookup plugins, and the store of each.
@@ -28,15 +34,31 @@ const PLUGINS: [(&str, &str); 8] = [
 ];
 
 impl SecretLookup {
-    /// Reads a text that is only `{{ lookup(…) }}`.
+    /// Reads a text that is only `{{ lookup(…) }}`, with literal arguments.
     pub fn from_text(text: &str) -> Option<SecretLookup> {
+        SecretLookup::from_template(text, &mut |_| None)
+    }
+
+    /// The same with arguments that may read variables.
+    pub fn from_template(text: &str, render: RenderText) -> Option<SecretLookup> {
         let inside = text.trim().strip_prefix("{{")?.strip_suffix("}}").filter(|inside| !inside.contains('\\'))?;
-        match parse_expr(inside).ok()? {
-            Expr::Call(call) if matches!(&call.expr, Expr::Var(name) if name.id == "lookup") => {
-                SecretLookup::from_call(&call)
-            }
-            _ => None,
-        }
+        SecretLookup::from_expression(&parse_expr(inside).ok()?, render)
+    }
+
+    /// Reads `lookup(…)` or `(lookup(…) | from_json).field`.
+    pub fn from_expression(expression: &Expr, render: RenderText) -> Option<SecretLookup> {
+        let (document, field) = match expression {
+            Expr::Call(call) => return SecretLookup::from_call(call, render),
+            Expr::GetAttr(step) => (&step.expr, step.name.to_owned()),
+            Expr::GetItem(step) => (&step.expr, step.subscript_expr.as_const()?.as_str()?.to_owned()),
+            _ => return None,
+        };
+
+        let Expr::Filter(filter) = document else { return None };
+        let ("from_json", Some(Expr::Call(call))) = (filter.name, &filter.expr) else { return None };
+        let lookup = SecretLookup::from_call(call, render)?;
+        let is_whole = lookup.json_field.is_none() && matches!(lookup.plugin, "aws" | "ssm" | "sops");
+        is_whole.then_some(SecretLookup { json_field: Some(field), ..lookup })
     }
 
     /// A note for a lookup whose file the workspace would lack.
@@ -45,12 +67,16 @@ impl SecretLookup {
             .then(|| format!("copy its file to `{}` in the workspace", self.term))
     }
 
-    pub fn from_call(call: &Call) -> Option<SecretLookup> {
+    fn from_call(call: &Call, render: RenderText) -> Option<SecretLookup> {
+        if !matches!(&call.expr, Expr::Var(name) if name.id == "lookup") {
+            return None;
+        }
+
         let (mut terms, mut options) = (Vec::new(), BTreeMap::new());
         for argument in &call.args {
             match argument {
-                CallArg::Pos(value) => terms.push(value.as_const()?.to_string()),
-                CallArg::Kwarg(name, value) => drop(options.insert((*name).to_owned(), value.as_const()?.to_string())),
+                CallArg::Pos(value) => terms.push(read_argument(value, render)?),
+                CallArg::Kwarg(name, value) => drop(options.insert((*name).to_owned(), read_argument(value, render)?)),
                 _ => return None,
             }
         }
@@ -68,7 +94,13 @@ impl SecretLookup {
             );
             term = options.remove("secret").unwrap_or(plain.join(" "));
         }
-        Some(SecretLookup { plugin, term, options })
+
+        let is_nested = plugin == "aws" && options.get("nested").is_some_and(|flag| flag.eq_ignore_ascii_case("true"));
+        if is_nested && let [secret, field] = Vec::from_iter(term.split('.'))[..] {
+            options.remove("nested");
+            return Some(SecretLookup { plugin, term: secret.to_owned(), options, json_field: Some(field.to_owned()) });
+        }
+        Some(SecretLookup { plugin, term, options, json_field: None })
     }
 
     /// The tag for this lookup, or for one `entry` of a lookup that returns several secrets. Adds its store to `stores`.
@@ -78,7 +110,7 @@ impl SecretLookup {
     pub fn to_tag(&self, entry: Option<&str>, stores: &mut StoreCommands) -> Result<String, String> {
         let mut options = self.options.clone();
         let mut take_flag = |name: &str| options.remove(name).is_some_and(|value| value.eq_ignore_ascii_case("true"));
-        let (mut key, mut field, mut has_entries) = (self.term.clone(), None, false);
+        let (mut key, mut field, mut has_entries) = (self.term.clone(), self.json_field.clone(), false);
         let (command, passed): (&str, &[(&str, &str)]) = match self.plugin {
             "ssm" => {
                 has_entries = take_flag("bypath") && take_flag("shortnames");
@@ -127,13 +159,30 @@ impl SecretLookup {
         let list = format!("[{}]", words.iter().map(|word| quote(word)).collect::<Vec<_>>().join(", "));
         // These give the bytes of Ansible's lookups.
         let settings = match self.plugin {
+            "sops" if self.json_field.is_some() => "json: yes",
+            _ if self.json_field.is_some() => "json: yes, prompts: no",
             "pass" => "first_line: yes",
             "sops" => "strip: whitespace",
             "vault" => "strip: nothing, prompts: no",
             _ => "strip: newline, prompts: no",
         };
+        name.extend(self.json_field.as_ref().map(|_| "-json"));
         stores.insert(name.clone(), format!("{{command: {list}, {settings}}}"));
         let field = field.map(|field| format!(", field: {}", quote(&field))).unwrap_or_default();
         Ok(format!("!SECRET_FROM {{store: {}, key: {}{field}}}", quote(&name), quote(&key)))
+    }
+}
+
+fn read_argument(argument: &Expr, render: RenderText) -> Option<String> {
+    match argument {
+        Expr::Var(variable) => render(&format!("{{{{ {} }}}}", variable.id)),
+        Expr::BinOp(sum) if matches!(sum.op, BinOpKind::Concat | BinOpKind::Add) => {
+            Some(read_argument(&sum.left, render)? + &read_argument(&sum.right, render)?)
+        }
+        _ => {
+            // Ansible also renders a template inside the text of an argument.
+            let text = argument.as_const()?.to_string();
+            if is_template(&text) { render(&text) } else { Some(text) }
+        }
     }
 }

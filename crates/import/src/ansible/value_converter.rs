@@ -180,9 +180,13 @@ impl<'a> ValueConverter<'a> {
                     Ok((value, shape)) => {
                         let is_optional = is_nested && matches!(shape, ValueShape::Optional);
                         self.notes.untaken.extend(is_optional.then(|| item("if it is null, it is left out", false)));
-                        self.notes.fixed.extend(self.has_fixed_group(text).then(|| item(&short, false)));
-                        let missing_file =
-                            SecretLookup::from_text(text).and_then(|lookup| lookup.describe_missing_file());
+
+                        let lookup = self.find_secret_lookup(text);
+                        let has_fixed_key = lookup.is_some() && SecretLookup::from_text(text).is_none();
+                        self.notes
+                            .fixed
+                            .extend((has_fixed_key || self.has_fixed_group(text)).then(|| item(&short, false)));
+                        let missing_file = lookup.and_then(|lookup| lookup.describe_missing_file());
                         self.notes.untaken.extend(missing_file.map(|why| item(&why, true)));
                         return (value, shape);
                     }
@@ -250,7 +254,7 @@ impl<'a> ValueConverter<'a> {
     }
 
     fn convert_template(&mut self, text: &str, is_item: bool) -> Conversion {
-        if let Some(lookup) = SecretLookup::from_text(text) {
+        if let Some(lookup) = self.find_secret_lookup(text) {
             return self.convert_secret_lookup(&lookup, None);
         }
         let pieces = parse_template(text).ok_or_else(Refusal::default)?;
@@ -259,6 +263,13 @@ impl<'a> ValueConverter<'a> {
             [TemplatePiece::Expression(one)] => self.convert_expression(one),
             pieces => self.convert_text(pieces),
         }
+    }
+
+    /// Its arguments are computed for this host.
+    fn find_secret_lookup(&mut self, text: &str) -> Option<SecretLookup> {
+        SecretLookup::from_template(text, &mut |argument| {
+            Some(self.computer.compute(argument).ok()?.value.as_str()?.to_owned())
+        })
     }
 
     fn convert_secret_lookup(&mut self, lookup: &SecretLookup, entry: Option<&str>) -> Conversion {

@@ -297,6 +297,35 @@ fn lookups_of_secret_stores_become_tags() {
 }
 
 #[test]
+fn a_lookup_may_have_a_computed_key_a_field_of_json_and_a_text_around_it() {
+    let variables = r#"
+stage: prod
+joined: "{{ lookup('aws_ssm', '/' ~ stage ~ '/a') }}"
+inner: "{{ lookup('aws_ssm', '/{{ stage }}/b') }}"
+parsed: "{{ (lookup('aws_secret', 'db') | from_json).password }}"
+nested: "{{ lookup('aws_secret', 'db.user', nested=true) }}"
+url: "db://app:{{ lookup('passwordstore', stage + '/db') }}@db"
+unknown: "{{ lookup('aws_ssm', '/{{ missing }}/b') }}"
+"#;
+    let sandbox = Sandbox::with(&[("a/hosts", HOSTS), ("a/group_vars/all.yml", variables)]);
+    convert(&sandbox, "a");
+
+    let written = file(&sandbox, "data/all.yaml");
+    for line in [
+        "joined: !SECRET_FROM {store: ssm, key: /prod/a}",
+        "inner: !SECRET_FROM {store: ssm, key: /prod/b}",
+        "parsed: !SECRET_FROM {store: aws-json, key: db, field: password}",
+        "nested: !SECRET_FROM {store: aws-json, key: db, field: user}",
+        "url: !TEXT \"db://app:{vars.stored_secret_",
+        ": !SECRET_FROM {store: pass, key: prod/db}",
+        "unknown: !delete",
+    ] {
+        assert!(written.contains(line), "{line}\n{written}");
+    }
+    sandbox.run_in("new", &[], &["validate"]).expect(0);
+}
+
+#[test]
 fn new_parent_folders_and_several_matching_lines_end_as_with_ansible() {
     let tasks = "- command: mkdir -m 711 OUT/made creates=OUT/made\n\
                  - command: mkdir OUT/own creates=OUT/own\n- file: path=OUT/own state=directory mode=0700\n\
@@ -389,4 +418,48 @@ fn a_copy_replaces_a_symlink_unless_it_follows() {
         apply(&sandbox).expect(0);
         assert_eq!(["link", "target"].map(|name| read_result(&sandbox, name)), ["new", target]);
     }
+}
+
+#[test]
+fn a_file_task_also_takes_a_folder() {
+    let tasks = "- {file: 'path=OUT/{{ item }} state=absent', loop: [folder, plain, link, missing]}\n- file: path=OUT/kept mode=0700";
+    let (sandbox, _) = import_roles(&[("roles/app/tasks/main.yml", tasks)], &[]);
+    ["out/folder/a", "out/plain", "out/kept/a"].iter().for_each(|path| sandbox.write(path, "old"));
+    let out = sandbox.path().join("out");
+    std::os::unix::fs::symlink("kept", out.join("link")).expect("a link");
+
+    sandbox.run(&["apply", "--workspace", "new", "--node", "*", "--confirm", "--take-over", "app"]).expect(0);
+    assert_eq!(["folder", "plain", "link", "kept/a"].map(|name| out.join(name).exists()), [false, false, false, true]);
+    assert_eq!(out.join("kept").metadata().expect("a folder").mode() & 0o777, 0o700);
+    assert!(apply(&sandbox).expect(0).stdout.contains("nothing to do"));
+}
+
+#[test]
+fn a_default_does_not_replace_a_variable_that_only_the_cloud_has() {
+    let sandbox = Sandbox::with(&[
+        ("a/hosts", "#!/bin/sh\n"),
+        ("a/site.yml", "- {hosts: app, roles: [app]}"),
+        ("a/roles/app/defaults/main.yml", "zone: none"),
+        (
+            "a/roles/app/tasks/main.yml",
+            "- copy: dest=/srv/a content={{ zone }}\n- copy: dest=/srv/b content=n{{ size }}",
+        ),
+        ("a/group_vars/app.yml", "size: 1"),
+        ("list.json", r#"{"app": ["i-1"], "_meta": {"hostvars": {"i-1": {"zone": "west", "size": 1}}}}"#),
+    ]);
+    let imported =
+        sandbox.run(&["init", "--from-ansible", "a", "new", "--roles", "--host-list", "list.json"]).expect(0);
+
+    assert!(imported.stdout.contains("1 of 2 tasks converted"), "{imported:?}");
+    assert_eq!(list_section(&sandbox, "Not taken over").iter().filter(|name| *name == "zone").count(), 1);
+}
+
+#[test]
+fn the_group_of_all_hosts_keeps_its_order() {
+    let sandbox = Sandbox::with(&[("a/hosts", "z\nw2\n[inner]\ni\n[web]\nw1\nw2\n[db]\nd\n[outer:children]\ninner\n")]);
+    convert(&sandbox, "a");
+
+    let printed = sandbox.run_in("new", &[], &["inventory", "--list"]).expect(0).stdout;
+    let inventory: serde_json::Value = serde_json::from_str(&printed).expect("JSON");
+    assert_eq!(inventory["all"]["hosts"], serde_json::json!(["z", "w1", "w2", "d", "i"]));
 }

@@ -11,6 +11,7 @@ changes:
   validate: {to: "grep -q four %s", with: {content: "four\n"}, holds: is four cat /srv/c/f}
   ensure: {to: absent, with: {content: null}, holds: "[ ! -e /srv/c/f ]"}
   replace_link: {to: true, with: {ensure: null, content: "four\n"}, before: "echo old >/srv/c/t; ln -s t /srv/c/f", shown: symlink, holds: "is old cat /srv/c/t && is four cat /srv/c/f"}
+  or_directory: it only applies to a folder, which is then compared as a `directory`
   template: the module renders it to a content
   unchanged_if: it only adds a note to the plan
   diff: it only hides a part of the plan

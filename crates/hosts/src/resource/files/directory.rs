@@ -98,6 +98,29 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }))
 }
 
+/// The meaning of a `file` with `or_directory` on a node where its path is a folder. A top-level folder is never removed.
+pub(super) fn build_instead_of_file(
+    from: &ResourceAttributes<'_>,
+    path: &str,
+) -> Result<Option<Arc<dyn Resource>>, Problem> {
+    let present = from.present()?;
+    if !present && path.matches('/').count() < 2 {
+        return Ok(None);
+    }
+
+    let access = DesiredAccess::read(from, 0o755, false)?;
+    Ok(Some(Arc::new(DirectoryResource {
+        common: from.common(path.to_owned())?,
+        initial_access: access.clone(),
+        access,
+        shares_access: false,
+        present,
+        purge: !present,
+        below: None,
+        only: None,
+    })))
+}
+
 impl Resource for DirectoryResource {
     common_methods!("directory");
 

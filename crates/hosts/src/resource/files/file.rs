@@ -29,6 +29,7 @@ pub const KIND: ResourceKind = ResourceKind {
         Text.named("keep_lines"),
         Flag.named("backup"),
         Flag.named("replace_link"),
+        Flag.named("or_directory"),
     ],
     build,
     join: None,
@@ -66,6 +67,8 @@ pub struct FileResource {
     pub backup: Option<bool>,
     /// True if the file takes the place of a symlink at its path. Otherwise the target of the symlink is written.
     pub replaces_link: bool,
+    /// Takes its place if the path is a folder.
+    pub directory: Option<Arc<dyn Resource>>,
     /// True if a content with the same values as JSON counts as equal, in any order and layout.
     pub is_json: bool,
     /// The words before the path in the title of a change of the content.
@@ -103,6 +106,12 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
             .attribute_problem("replace_link", "needs a content")
             .expected("expected `content`, `template`, or a `source` in the module"));
     }
+    let accepts_directory = from.boolean("or_directory")?.unwrap_or(false);
+    if accepts_directory && has_content {
+        return Err(from
+            .attribute_problem("or_directory", "is set, but a folder has no content")
+            .expected("expected one of the two"));
+    }
     let validate = from.text("validate")?;
     if validate.as_ref().is_some_and(|command| !command.contains("%s")) {
         return Err(from
@@ -121,6 +130,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         keep,
         backup: from.boolean("backup")?,
         replaces_link,
+        directory: if accepts_directory { super::directory::build_instead_of_file(from, &path)? } else { None },
         is_json: from.choice("compare", &["bytes", "json"])? == "json",
         common: from.common(path.clone())?,
         kind: "file",
@@ -156,7 +166,8 @@ impl Resource for FileResource {
 
     fn requests(&self) -> Vec<FactRequest> {
         let folder = path::request_path(path::parent_folder(&self.path), ContentDetail::Nothing);
-        [self.request(), folder].into_iter().chain(self.request_effect()).collect()
+        let of_directory = self.directory.iter().flat_map(|directory| directory.requests());
+        [self.request(), folder].into_iter().chain(self.request_effect()).chain(of_directory).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -172,6 +183,9 @@ impl Resource for FileResource {
         }
         if self.replaces_link {
             wanted.set("replace_link", true);
+        }
+        if self.directory.is_some() {
+            wanted.set("or_directory", true);
         }
         wanted
     }
@@ -192,6 +206,10 @@ impl Resource for FileResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        if let Some(directory) = self.choose_directory(facts) {
+            return directory.compare(facts, effects, force);
+        }
+
         let found =
             PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
         match self.insert_kept_lines(found.content.as_deref()) {
@@ -224,6 +242,10 @@ impl Resource for FileResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
+        if let Some(directory) = self.choose_directory(facts) {
+            return directory.simulate(facts);
+        }
+
         path::simulate_path(facts, &self.path, &self.request(), |fields| {
             if !self.present {
                 *fields = path::build_missing_fields(fields);
@@ -248,6 +270,18 @@ impl Resource for FileResource {
 }
 
 impl FileResource {
+    /// A removal takes a symlink itself, and whatever an earlier operation brings. Owner and mode apply to a symlink's target.
+    fn choose_directory(&self, facts: &Facts) -> Option<&Arc<dyn Resource>> {
+        let directory = self.directory.as_ref()?;
+        let found = PathState::read(facts, &self.request()).ok()?;
+        let is_chosen = if self.present {
+            matches!(found.follow_links().0, PathType::Directory)
+        } else {
+            matches!(found.kind, PathType::Directory | PathType::Missing)
+        };
+        is_chosen.then_some(directory)
+    }
+
     /// A file without a content and without options, for kinds of resources that are files.
     pub fn new(kind: &'static str, common: CommonAttributes, path: String, access: DesiredAccess) -> FileResource {
         FileResource {
@@ -265,6 +299,7 @@ impl FileResource {
             kept_lines: None,
             backup: None,
             replaces_link: false,
+            directory: None,
             is_json: false,
             write_words: "write".to_owned(),
         }

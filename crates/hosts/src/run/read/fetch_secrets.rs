@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
-use suil_base::core::{Problem, clock, duration::format_duration, shell};
+use suil_base::core::{PlainValue, Problem, clock, duration::format_duration, shell};
 use suil_base::data::secret::{Plaintext, SecretFetcher};
 use suil_base::data::yaml_value::StoredSecret;
+use zeroize::Zeroizing;
 
 type FetchResult = Result<Arc<Plaintext>, Problem>;
 
@@ -79,11 +80,23 @@ impl StoreReader {
             }
         })?;
         let text = std::str::from_utf8(&output).map_err(|_| explain("the value is not UTF-8"))?;
-        let text = store.extract_value(text);
+        let text = match secret.field.as_deref().filter(|_| store.prints_json) {
+            Some(field) => read_json_field(text, field)
+                .ok_or_else(|| explain(&format!("the value is no JSON object with a text `{field}`")))?,
+            None => store.extract_value(text).to_owned().into(),
+        };
         match text.trim().is_empty() {
             true => Err(explain("the value is empty")),
             false => Ok(Arc::new(Plaintext::new(text.as_bytes().to_vec()))),
         }
+    }
+}
+
+fn read_json_field(document: &str, field: &str) -> Option<Zeroizing<String>> {
+    match PlainValue::from_json(document).ok()?.get(field)? {
+        PlainValue::Str(text) => Some(text.clone().into()),
+        PlainValue::Int(number) => Some(number.to_string().into()),
+        _ => None,
     }
 }
 

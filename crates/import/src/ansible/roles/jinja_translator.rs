@@ -2,7 +2,7 @@
 
 use super::Converted;
 use super::role_scope::{RoleScope, read_fact};
-use super::starlark_code::{CodeType, Precedence, StarlarkCode};
+use super::starlark_code::{CodeForm, CodeType, Precedence, StarlarkCode};
 use crate::ansible::ansible_value::{AnsibleValue, AnsibleValueKind};
 use crate::ansible::expression::is_template;
 use crate::ansible::looked_up_file::read_looked_up_file;
@@ -93,6 +93,10 @@ impl RoleScope<'_> {
 
     pub fn translate(&mut self, expression: &Expr) -> Converted<StarlarkCode> {
         self.fuel = self.fuel.checked_sub(1).ok_or(TOO_COMPLEX)?;
+        if let Some(lookup) = SecretLookup::from_expression(expression, &mut |_| None) {
+            let tag = lookup.to_tag(None, &mut self.stores)?;
+            return Ok(self.declare_secret(&self.name_secret(), tag));
+        }
         if let Some((base, key)) = self.split_step(expression)? {
             return match base {
                 Expr::Var(name) if name.id == "ansible_facts" => read_fact(key.as_str().ok_or(TOO_COMPLEX)?),
@@ -217,13 +221,13 @@ impl RoleScope<'_> {
         }
     }
 
-    fn translate_default(&mut self, value: &Expr, arguments: &[StarlarkCode]) -> Converted<StarlarkCode> {
+    fn translate_default(&mut self, value: &Expr, arguments: &[CallArg]) -> Converted<StarlarkCode> {
         let (other, replaces_false) = match arguments {
             [] => ("".into(), false),
-            [other] if !other.text.starts_with("boolean = ") && !other.text.starts_with("default_value = ") => {
-                (other.clone(), false)
+            [CallArg::Pos(other)] => (self.translate(other)?, false),
+            [CallArg::Pos(other), CallArg::Pos(flag) | CallArg::Kwarg("boolean", flag)] => {
+                (self.translate(other)?, self.translate(flag)?.as_bool().ok_or(TOO_COMPLEX)?)
             }
-            [other, flag] if ["True", "boolean = True"].contains(&flag.text.as_str()) => (other.clone(), true),
             _ => return Err(TOO_COMPLEX.to_owned()),
         };
         let (is_defined, code) = (self.test_defined(value)?, self.translate(value)?);
@@ -231,8 +235,9 @@ impl RoleScope<'_> {
             return Ok(is_defined.combine("and", Precedence::And, &code).combine("or", Precedence::Or, &other));
         }
         // An argument of `get` is computed even if it is not needed, so it must not fail.
-        let is_safe = other.constant.is_some() || ["[]", "mapping()", "item"].contains(&other.text.as_str());
-        let fallback = Some(other.clone()).filter(|other| other.text != "None");
+        let is_empty = [StarlarkCode::list(Vec::new()), StarlarkCode::mapping(None, &[])].contains(&other);
+        let is_safe = other.constant.is_some() || is_empty || other.form == CodeForm::LoopVariable;
+        let fallback = Some(other.clone()).filter(|other| !other.is_null());
         Ok(match (value, self.split_path(value)?) {
             (Expr::Var(name), _) if is_safe && is_defined.as_bool().is_none() => StarlarkCode::call(
                 "config.get",
@@ -255,10 +260,11 @@ impl RoleScope<'_> {
         if is_default && given.len() < 2 && self.test_defined(value)?.as_bool() == Some(true) {
             return self.translate(value);
         }
-        let arguments = self.translate_arguments(given)?;
         if is_default {
-            return self.translate_default(value, &arguments);
+            return self.translate_default(value, given);
         }
+
+        let arguments = self.translate_arguments(given)?;
         let (value, is_positional) = (self.translate(value)?, given.iter().all(|one| matches!(one, CallArg::Pos(_))));
         let call = |function: &str, kind| StarlarkCode::call(function, std::slice::from_ref(&value), kind);
         Ok(match (name, arguments.as_slice()) {
@@ -333,10 +339,6 @@ impl RoleScope<'_> {
     }
 
     fn translate_lookup(&mut self, call: &Call) -> Converted<StarlarkCode> {
-        if let Some(lookup) = SecretLookup::from_call(call) {
-            let tag = lookup.to_tag(None, &mut self.stores)?;
-            return Ok(self.declare_secret(&self.name_secret(), tag));
-        }
         let arguments = self.translate_arguments(&call.args)?;
         match arguments.iter().map(StarlarkCode::as_str).collect::<Vec<_>>().as_slice() {
             [Some("file" | "ansible.builtin.file"), Some(path)] => {
@@ -351,13 +353,11 @@ impl RoleScope<'_> {
 }
 
 fn select_key(base: &StarlarkCode, key: &StarlarkCode) -> Converted<StarlarkCode> {
-    match base.text.starts_with("ansible.fact(\"default_")
-        && base.text.ends_with(')')
-        && key.as_str() != Some("address")
-    {
-        true => Err(format!("suil has only the `address` of the default route, not {key}")),
-        false => Ok(base.select(key)),
+    let fact = base.find_argument_of("ansible.fact").and_then(StarlarkCode::as_str);
+    if matches!(fact, Some("default_ipv4" | "default_ipv6")) && key.as_str() != Some("address") {
+        return Err(format!("suil has only the `address` of the default route, not {key}"));
     }
+    Ok(base.select(key))
 }
 
 fn combine(operator: BinOpKind, left: &StarlarkCode, right: StarlarkCode) -> Converted<StarlarkCode> {

@@ -39,6 +39,7 @@ pub struct DraftSources<'a> {
     pub layers: &'a ModuleLayers,
     pub vault: Option<&'a AnsibleVault>,
     pub has_closed_vault: bool,
+    pub cloud_variables: &'a BTreeSet<String>,
 }
 
 impl<'a> DraftSources<'a> {

@@ -298,6 +298,9 @@ impl<'a> RoleScope<'a> {
                 return Err(format!("it reads `{name}`: `!LOOKUP` gives the values of other nodes"));
             }
             _ if self.registered.contains(name) => return Err(format!("it reads `{name}`, the result of a task")),
+            _ if self.sources.cloud_variables.contains(name) && !self.own_facts.contains(name) => {
+                return Err(format!("it reads `{name}`, which only the cloud's inventory has"));
+            }
             _ if UNAVAILABLE.split(' ').any(|known| known == name) => return Err(format!("suil has no `{name}`")),
             _ if is_data(name) => return Ok(None),
             _ => return read_fact(name.trim_start_matches("ansible_")).map(Some),

@@ -59,6 +59,20 @@ pub struct StarlarkCode {
     pub constant: Option<PlainValue>,
     /// The pieces of a joined text, or the items of a literal list.
     pub parts: Vec<StarlarkCode>,
+    pub form: CodeForm,
+    /// The argument of the task whose `omit` makes this `None`. Most operations lose it, since they would not pass a `None` on.
+    pub omitted_argument: Option<String>,
+}
+
+/// The outermost operation of an expression, for the conversions that depend on it.
+#[derive(Clone, PartialEq, Debug)]
+pub enum CodeForm {
+    Other,
+    /// The variable of a loop, which is always defined.
+    LoopVariable,
+    Call(String, Vec<StarlarkCode>),
+    /// `item in collection`
+    Membership(Box<[StarlarkCode; 2]>),
 }
 
 impl fmt::Display for StarlarkCode {
@@ -81,7 +95,15 @@ impl From<bool> for StarlarkCode {
 
 impl StarlarkCode {
     pub fn new(text: impl Into<String>, precedence: Precedence, kind: CodeType) -> StarlarkCode {
-        StarlarkCode { text: text.into(), precedence, kind, constant: None, parts: Vec::new() }
+        StarlarkCode {
+            text: text.into(),
+            precedence,
+            kind,
+            constant: None,
+            parts: Vec::new(),
+            form: CodeForm::Other,
+            omitted_argument: None,
+        }
     }
 
     /// A name, a call, or anything else that needs no brackets.
@@ -99,7 +121,25 @@ impl StarlarkCode {
     }
 
     pub fn call(function: &str, arguments: &[StarlarkCode], kind: CodeType) -> StarlarkCode {
-        StarlarkCode::atom(format!("{function}({})", join_codes(arguments)), kind)
+        let form = CodeForm::Call(function.to_owned(), arguments.to_vec());
+        StarlarkCode { form, ..StarlarkCode::atom(format!("{function}({})", join_codes(arguments)), kind) }
+    }
+
+    /// Calls a helper that returns `None` for `None`.
+    pub fn convert_unless_omitted(self, helper: &str, kind: CodeType) -> StarlarkCode {
+        StarlarkCode { omitted_argument: self.omitted_argument.clone(), ..StarlarkCode::call(helper, &[self], kind) }
+    }
+
+    /// The first argument, if this is a call of `function`.
+    pub fn find_argument_of(&self, function: &str) -> Option<&StarlarkCode> {
+        match &self.form {
+            CodeForm::Call(name, arguments) if name == function => arguments.first(),
+            _ => None,
+        }
+    }
+
+    pub fn is_null(&self) -> bool {
+        self.constant == Some(PlainValue::Null)
     }
 
     pub fn list(items: Vec<StarlarkCode>) -> StarlarkCode {
@@ -200,13 +240,10 @@ impl StarlarkCode {
     }
 
     pub fn negate(&self) -> StarlarkCode {
-        let is_simple = self.precedence == Precedence::Comparison && self.text.matches(' ').count() == 2;
-        match self.as_bool() {
-            Some(flag) => (!flag).into(),
-            None if is_simple && self.text.contains(" in ") => {
-                StarlarkCode { text: self.text.replacen(" in ", " not in ", 1), ..self.clone() }
-            }
-            None => {
+        match (self.as_bool(), &self.form) {
+            (Some(flag), _) => (!flag).into(),
+            (None, CodeForm::Membership(sides)) => sides[0].combine("not in", Precedence::Comparison, &sides[1]),
+            (None, _) => {
                 StarlarkCode::new(format!("not {}", self.bracket(Precedence::Sum)), Precedence::Not, CodeType::Bool)
             }
         }
@@ -231,7 +268,13 @@ impl StarlarkCode {
             _ => (precedence, precedence),
         };
         let kind = if precedence == Precedence::Comparison { CodeType::Bool } else { self.find_common_type(right) };
-        StarlarkCode::new(format!("{} {operator} {}", self.bracket(left), right.bracket(other)), precedence, kind)
+        let text = format!("{} {operator} {}", self.bracket(left), right.bracket(other));
+        let form = if operator == "in" {
+            CodeForm::Membership(Box::new([self.clone(), right.clone()]))
+        } else {
+            CodeForm::Other
+        };
+        StarlarkCode { form, ..StarlarkCode::new(text, precedence, kind) }
     }
 
     /// `yes if self else no`

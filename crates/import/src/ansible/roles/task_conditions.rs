@@ -6,7 +6,7 @@ use super::ansible_task::AnsibleTask;
 use super::included_files::strip_role_path;
 use super::jinja_translator::LONGEST;
 use super::role_scope::Binding;
-use super::starlark_code::{CodeType, Precedence, StarlarkCode, to_identifier};
+use super::starlark_code::{CodeForm, CodeType, Precedence, StarlarkCode, to_identifier};
 use super::task_types::read_probe_command;
 use super::task_writer::TaskWriter;
 use crate::ansible::ansible_value::{AnsibleValue, AnsibleValueKind};
@@ -62,12 +62,22 @@ impl TaskWriter<'_> {
     pub fn open_scope(&mut self, task: &AnsibleTask) -> Converted<TaskGuards> {
         let items = self.translate_loop(task)?;
         let variable = items.as_ref().map(|items| self.bind_loop_variable(task, items));
-        let (mut guards, mut conditions) = (TaskGuards::default(), Vec::new());
+        let mut guards = TaskGuards::default();
+
+        // A condition that does not read the item comes before the loop, whose list may be undefined without it.
+        let (mut outer, mut inner) = (Vec::new(), Vec::new());
         for condition in task.list_keyword("when") {
             let text = read_condition(condition)?;
             for term in list_terms(&parse_condition(&text)?, BinOpKind::ScAnd) {
-                if !self.add_guard(term, &mut guards)? {
-                    conditions.push(self.scope.translate(term)?);
+                if self.add_guard(term, &mut guards)? {
+                    continue;
+                }
+
+                let condition = self.scope.translate(term)?;
+                if inner.is_empty() && self.translate_without_item(task, term).as_ref() == Ok(&condition) {
+                    outer.push(condition);
+                } else {
+                    inner.push(condition);
                 }
             }
         }
@@ -75,20 +85,15 @@ impl TaskWriter<'_> {
             return Err("its loop may change what an earlier task has found".to_owned());
         }
 
-        // A condition that does not read the item comes before the loop, whose list may be undefined without it.
-        let reads_item = |code: &StarlarkCode| {
-            code.text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| Some(word) == variable.as_deref())
-        };
-        let (outer, inner) = conditions.split_at(conditions.iter().position(reads_item).unwrap_or(conditions.len()));
-        self.open_if(outer);
+        self.open_if(&outer);
         variable.zip(items).into_iter().for_each(|(variable, items)| self.open(format!("for {variable} in {items}")));
-        self.open_if(inner);
+        self.open_if(&inner);
         Ok(guards)
     }
 
     /// The same for a block or an include. Its tasks are converted even if its own condition or loop is left to do.
     pub fn open_scope_or_todo(&mut self, task: &AnsibleTask) {
-        let (length, depth) = (self.lines.len(), self.headers.len());
+        let (length, depth, bound) = (self.lines.len(), self.headers.len(), self.scope.bindings.len());
         let why = match self.open_scope(task) {
             Ok(_) if self.changes_own_condition(task) => {
                 "one of its tasks changes its condition, which Ansible evaluates for each task".to_owned()
@@ -99,6 +104,7 @@ impl TaskWriter<'_> {
         };
         self.lines.truncate(length);
         self.headers.truncate(depth);
+        self.scope.bindings.truncate(bound);
         self.tally.insert(task.place(), false);
         let conditions = self.list_first_conditions(task);
         self.open_if(&conditions);
@@ -144,6 +150,13 @@ impl TaskWriter<'_> {
 
     /// The terms of `when` before the first one that reads the item or has no conversion. Later ones may fail without that one.
     fn list_first_conditions(&mut self, task: &AnsibleTask) -> Vec<StarlarkCode> {
+        let texts: Vec<String> = task.list_keyword("when").iter().map_while(|when| read_condition(when).ok()).collect();
+        let parsed: Vec<Expr> = texts.iter().map_while(|text| parse_condition(text).ok()).collect();
+        let terms = parsed.iter().flat_map(|condition| list_terms(condition, BinOpKind::ScAnd));
+        terms.map_while(|term| self.translate_without_item(task, term).ok()).collect()
+    }
+
+    fn translate_without_item(&mut self, task: &AnsibleTask, term: &Expr) -> Converted<StarlarkCode> {
         let bound = self.scope.bindings.len();
         if find_loop(task).is_some() {
             let control = task.keyword("loop_control").and_then(|control| control.get("index_var")?.text());
@@ -152,13 +165,9 @@ impl TaskWriter<'_> {
             self.scope.bindings.extend(names.map(|name| (name.to_owned(), Binding::Value(unknown.clone()))));
         }
 
-        let texts: Vec<String> = task.list_keyword("when").iter().map_while(|when| read_condition(when).ok()).collect();
-        let parsed: Vec<Expr> = texts.iter().map_while(|text| parse_condition(text).ok()).collect();
-        let terms = parsed.iter().flat_map(|condition| list_terms(condition, BinOpKind::ScAnd));
-        let conditions = terms.map_while(|term| self.scope.translate(term).ok()).collect();
-
+        let condition = self.scope.translate(term);
         self.scope.bindings.truncate(bound);
-        conditions
+        condition
     }
 
     fn open_if(&mut self, conditions: &[StarlarkCode]) {
@@ -234,15 +243,18 @@ impl TaskWriter<'_> {
         }
         let has_texts = !items.parts.is_empty() && items.parts.iter().all(|item| item.kind == CodeType::Text);
         let code = StarlarkCode::atom(&own, if has_texts { CodeType::Text } else { CodeType::Unknown });
-        self.scope.bindings.push((name.to_owned(), Binding::Code(code)));
+        self.scope
+            .bindings
+            .push((name.to_owned(), Binding::Code(StarlarkCode { form: CodeForm::LoopVariable, ..code })));
         own
     }
 
     pub fn list_loop_variables(&self) -> Vec<String> {
-        self.headers
-            .iter()
-            .filter_map(|header| Some(header.strip_prefix("for ")?.split(' ').next()?.to_owned()))
-            .collect()
+        let loops = self.scope.bindings.iter().filter_map(|(_, binding)| match binding {
+            Binding::Code(code) if code.form == CodeForm::LoopVariable => Some(code.to_string()),
+            _ => None,
+        });
+        loops.collect()
     }
 
     /// Returns true if the task only looks at the node for one later command, which then does that itself.
@@ -314,7 +326,7 @@ pub fn test_path(path: &StarlarkCode) -> StarlarkCode {
 }
 
 /// The keyword and the value of a task's loop. `with_first_found` of an include is none: it only chooses the file.
-fn find_loop(task: &AnsibleTask) -> Option<(&str, &AnsibleValue)> {
+pub fn find_loop(task: &AnsibleTask) -> Option<(&str, &AnsibleValue)> {
     let is_loop = |key: &str| {
         key == "loop" || key.starts_with("with_") && !(key == "with_first_found" && task.action.starts_with("include"))
     };

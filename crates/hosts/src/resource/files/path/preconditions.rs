@@ -29,9 +29,13 @@ pub fn wrong_type_problem(resource: &dyn Resource, here: &PathType, there: &Path
         here => format!("is {}", here.noun()),
     };
     let wanted = if resource.kind() == "download" { "file" } else { resource.kind() };
+    let help = match there {
+        PathType::Directory if wanted == "file" => "add the name of the file to the path, or declare a `directory`",
+        _ => "suil does not replace a path of another type: move it away on the node, or use another path",
+    };
     add_place(resource, Problem::new(format!("{} `{}`: the path {what}", resource.kind(), resource.name())))
         .expected(format!("expected a {wanted}, or nothing at this path"))
-        .help("suil does not replace a path of another type: move it away on the node, or use another path")
+        .help(help)
 }
 
 /// # Errors

@@ -11,7 +11,7 @@ pub fn convert_user(task: &mut TaskArguments) -> Calls {
     task.accept_omit("append");
     if let Some(groups) = task.take_list("groups")? {
         // The list may be `omit`, and then the user keeps all groups.
-        let is_exact = match groups.text.starts_with("to_list(") && appends.as_bool() != Some(true) {
+        let is_exact = match groups.find_argument_of("to_list").is_some() && appends.as_bool() != Some(true) {
             true => appends.negate().combine(
                 "and",
                 Precedence::And,

@@ -1,7 +1,7 @@
 //! Commands, which need a guard in suil, and waits.
 
 use super::super::ansible_task::{AnsibleTask, FREE_FORM};
-use super::super::starlark_code::{CodeType, Precedence, StarlarkCode, write_string};
+use super::super::starlark_code::{CodeType, Precedence, StarlarkCode};
 use super::super::task_conditions::{TaskGuards, test_path};
 use super::super::task_writer::TaskWriter;
 use super::{Calls, Converted, ResourceCall, TaskArguments, clean_path};
@@ -141,10 +141,7 @@ impl TaskArguments<'_, '_> {
         };
         let mut name = start + &own.unwrap_or_else(|| self.task.action.clone()).replace(['{', '}'], "");
         let (base, is_taken) = (name.clone(), |name: &str| {
-            self.writer
-                .declared
-                .iter()
-                .any(|(_, call)| call.name.text.starts_with(write_string(name).trim_end_matches('"')))
+            self.writer.declared.iter().any(|(_, call)| call.name.to_outline().starts_with(name))
         });
         name = (2..)
             .map(|number| format!("{base} ({number})"))

@@ -2,7 +2,8 @@
 
 use super::super::included_files::strip_role_path;
 use super::super::role_files::FoundSource;
-use super::super::starlark_code::{CodeType, StarlarkCode, to_identifier, write_string};
+use super::super::starlark_code::{CodeType, StarlarkCode, to_identifier};
+use super::super::task_conditions::find_loop;
 use super::{Calls, Converted, ResourceCall, TaskArguments, clean_path};
 use crate::ansible::ansible_value::{AnsibleValue, AnsibleValueKind};
 use crate::ansible::expression::is_template;
@@ -21,7 +22,11 @@ pub fn convert_file(task: &mut TaskArguments) -> Calls {
     let call = match state.as_str() {
         "absent" => {
             task.ignore("owner group mode force");
-            return Ok(vec![ResourceCall::new("file", path).with("ensure", Some("absent".into()))]);
+            return Ok(vec![
+                ResourceCall::new("file", path)
+                    .with("ensure", Some("absent".into()))
+                    .with("or_directory", Some(true.into())),
+            ]);
         }
         "link" => {
             task.ignore("force follow");
@@ -35,7 +40,8 @@ pub fn convert_file(task: &mut TaskArguments) -> Calls {
             return Err("with `recursive`, suil would give plain files the mode without its execute bits".to_owned());
         }
         "directory" => return task.make_folder(path, is_recursive),
-        "file" => ResourceCall::new("file", path),
+        "file" => ResourceCall::new("file", path)
+            .with("or_directory", task.task.argument(&["state"]).is_none().then(|| true.into())),
         "touch" => {
             task.ignore("access_time modification_time");
             ResourceCall::new("file", path)
@@ -109,9 +115,9 @@ impl TaskArguments<'_, '_> {
 
     /// Ansible gives the parent folders that it creates the same owner and mode.
     fn make_folder(&mut self, path: StarlarkCode, is_recursive: bool) -> Calls {
-        let parent = path.text.rsplit_once('/').map(|(start, _)| start).filter(|_| path.constant.is_some());
+        let parent = path.as_str().and_then(|path| path.rsplit_once('/')).map(|(start, _)| start);
         let is_there = |parent: &str| {
-            let is_declared = |(_, call): &(_, ResourceCall)| call.name.text.strip_suffix('"') == Some(parent);
+            let is_declared = |(_, call): &(_, ResourceCall)| call.name.as_str() == Some(parent);
             parent.matches('/').count() < 2 || self.writer.declared.iter().any(is_declared)
         };
         let has_parent = parent.is_some_and(is_there);
@@ -174,11 +180,11 @@ impl TaskArguments<'_, '_> {
         let matching: Vec<String> =
             self.writer.files.list_names(folder).into_iter().filter(|own| pattern.is_match(own)).collect();
         // A loop over a literal list names the files.
-        let loops = self.writer.headers.join(" ");
+        let items = find_loop(self.task).map(|(_, items)| items.list_texts()).unwrap_or_default();
         let is_named = |own: &&String| {
-            pattern.captures(own).is_some_and(|found| {
-                found.iter().skip(1).flatten().all(|part| loops.contains(&write_string(part.as_str())))
-            })
+            pattern
+                .captures(own)
+                .is_some_and(|found| found.iter().skip(1).flatten().all(|part| items.contains(&part.as_str())))
         };
         let named: Vec<String> = matching.iter().filter(is_named).cloned().collect();
         match matching.is_empty() || self.writer.scope.is_in_included_role() {
@@ -256,7 +262,7 @@ impl TaskArguments<'_, '_> {
 fn convert_mode(mode: &StarlarkCode) -> Converted<StarlarkCode> {
     let bits = match &mode.constant {
         None if mode.kind == CodeType::Text => return Ok(mode.clone()),
-        None => return Ok(StarlarkCode::call("to_mode", std::slice::from_ref(mode), CodeType::Unknown)),
+        None => return Ok(mode.clone().convert_unless_omitted("to_mode", CodeType::Unknown)),
         Some(PlainValue::Null) => return Ok(mode.clone()),
         Some(PlainValue::Int(bits)) => Some(*bits),
         Some(PlainValue::Str(text)) => {

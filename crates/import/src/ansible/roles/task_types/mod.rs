@@ -88,27 +88,22 @@ impl ResourceCall {
     }
 
     fn with(mut self, attribute: &'static str, value: impl Into<Option<StarlarkCode>>) -> ResourceCall {
-        self.attributes.extend(value.into().filter(|value| value.text != "None").map(|value| (attribute, value)));
+        self.attributes.extend(value.into().filter(|value| !value.is_null()).map(|value| (attribute, value)));
         self
     }
 
-    fn get(&self, attribute: &str) -> Option<&str> {
-        self.attributes.iter().find(|(name, _)| *name == attribute).map(|(_, value)| value.text.as_str())
+    fn get(&self, attribute: &str) -> Option<&StarlarkCode> {
+        self.attributes.iter().find(|(name, _)| *name == attribute).map(|(_, value)| value)
     }
 
-    /// True if `code` is a whole attribute, so that its `None` means "not given".
-    fn passes_on(&self, code: &str) -> bool {
-        let is_whole = |text: &str| {
-            let wrapped = ["to_bool", "to_int", "to_list", "to_mode"].map(|helper| format!("{helper}({code})"));
-            let handled = [format!("cron_field({code})"), format!("service_state({code}"), format!("{code} or None")];
-            text == code || wrapped.iter().any(|own| own == text) || handled.iter().any(|own| text.contains(own))
-        };
-        self.attributes.iter().any(|(_, value)| is_whole(&value.text))
+    /// True if this argument of the task is a whole attribute, so that its `None` means "not given".
+    fn passes_on(&self, argument: &str) -> bool {
+        self.attributes.iter().any(|(_, value)| value.omitted_argument.as_deref() == Some(argument))
     }
 
     /// True if it reacts to any earlier change of the module.
     pub fn needs_changes(&self) -> bool {
-        self.get("triggered_by") == Some("wanted")
+        self.get("triggered_by") == Some(&read_earlier_resources())
     }
 
     /// True if both are about the same thing, and want different states.
@@ -120,9 +115,9 @@ impl ResourceCall {
         };
         let is_own = |name: &str| ["", "needs", "reload_on", "restart_on"].contains(&name);
         let differs = |(name, value): &(&str, StarlarkCode)| {
-            !is_own(name) && other.get(name).is_some_and(|own| own != value.text)
+            !is_own(name) && other.get(name).is_some_and(|own| own.text != value.text)
         };
-        let is_absent = |call: &ResourceCall| call.get("ensure") == Some("\"absent\"");
+        let is_absent = |call: &ResourceCall| call.get("ensure").and_then(StarlarkCode::as_str) == Some("absent");
         let is_comparable = self.each.is_none() && other.each.is_none();
         let is_same_kind = self.kind == other.kind && !PARTS.contains(&self.kind)
             || PATHS.contains(&self.kind) && PATHS.contains(&other.kind);
@@ -154,8 +149,8 @@ struct TaskArguments<'w, 'a> {
     /// The user of `become_user`, unless that is root.
     user: Option<StarlarkCode>,
     environment: Option<&'w AnsibleValue>,
-    /// The taken arguments that may be `omit`: the name and the code of each.
-    omittable: Vec<(String, String)>,
+    /// The names of the taken arguments that may be `omit`.
+    omittable: Vec<String>,
 }
 
 pub fn convert_task(writer: &mut TaskWriter, task: &AnsibleTask, guards: TaskGuards) -> Calls {
@@ -166,8 +161,8 @@ pub fn convert_task(writer: &mut TaskWriter, task: &AnsibleTask, guards: TaskGua
     };
     let mut arguments = TaskArguments::new(writer, task, guards)?;
     let calls = convert(&mut arguments)?;
-    match arguments.omittable.iter().find(|(_, code)| !calls.iter().any(|call| call.passes_on(code))) {
-        Some((name, _)) => Err(format!("its `{name}` may be `omit`, and is not an attribute of its own in suil")),
+    match arguments.omittable.iter().find(|name| !calls.iter().any(|call| call.passes_on(name))) {
+        Some(name) => Err(format!("its `{name}` may be `omit`, and is not an attribute of its own in suil")),
         None => arguments.finish().map(|()| calls),
     }
 }
@@ -216,20 +211,17 @@ impl<'w, 'a> TaskArguments<'w, 'a> {
 
     fn take(&mut self, names: &str) -> Converted<Option<StarlarkCode>> {
         let Some(value) = self.take_raw(names) else { return Ok(None) };
-        let code = self.writer.scope.translate_value(&value)?;
+        let mut code = self.writer.scope.translate_value(&value)?;
         if self.writer.scope.may_be_omit(&value) && code.constant.is_none() {
-            self.omittable.push((names.split(' ').next().unwrap_or_default().to_owned(), code.text.clone()));
+            code.omitted_argument = names.split(' ').next().map(str::to_owned);
+            self.omittable.extend(code.omitted_argument.clone());
         }
-        Ok(Some(code).filter(|code| code.text != "None"))
-    }
-
-    fn may_be_omitted(&self, code: &StarlarkCode) -> bool {
-        self.omittable.iter().any(|(_, omittable)| *omittable == code.text)
+        Ok(Some(code).filter(|code| !code.is_null()))
     }
 
     /// Declares that the converter handles the `None` of this argument itself.
     fn accept_omit(&mut self, name: &str) {
-        self.omittable.retain(|(own, _)| own != name);
+        self.omittable.retain(|omittable| omittable != name);
     }
 
     fn require(&mut self, names: &str) -> Converted<StarlarkCode> {
@@ -240,7 +232,7 @@ impl<'w, 'a> TaskArguments<'w, 'a> {
         let convert = |code: StarlarkCode| match code.to_literal().as_deref().map(parse_flag) {
             Some(flag) => flag.map(StarlarkCode::from).ok_or(format!("{code} is not a boolean")),
             None if code.kind == CodeType::Bool => Ok(code),
-            None => Ok(StarlarkCode::call("to_bool", &[code], CodeType::Bool)),
+            None => Ok(code.convert_unless_omitted("to_bool", CodeType::Bool)),
         };
         self.take(names)?.map(convert).transpose()
     }
@@ -269,7 +261,7 @@ impl<'w, 'a> TaskArguments<'w, 'a> {
     fn take_number(&mut self, names: &str) -> Converted<Option<StarlarkCode>> {
         let convert = |code: StarlarkCode| match code.to_literal().and_then(|text| text.parse::<i64>().ok()) {
             Some(number) => StarlarkCode::from_scalar(number.into()),
-            None => StarlarkCode::call("to_int", &[code], CodeType::Unknown),
+            None => code.convert_unless_omitted("to_int", CodeType::Unknown),
         };
         Ok(self.take(names)?.map(convert))
     }
@@ -281,7 +273,7 @@ impl<'w, 'a> TaskArguments<'w, 'a> {
                 text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(Into::into).collect(),
             ),
             (_, CodeType::List) => code,
-            _ => StarlarkCode::call("to_list", &[code], CodeType::List),
+            _ => code.convert_unless_omitted("to_list", CodeType::List),
         };
         Ok(self.take(names)?.map(convert))
     }
@@ -300,8 +292,12 @@ impl<'w, 'a> TaskArguments<'w, 'a> {
 
     /// `wanted`, if the module has a resource before this one.
     fn list_earlier(&self) -> Option<StarlarkCode> {
-        (!self.writer.declared.is_empty()).then(|| StarlarkCode::atom("wanted", CodeType::List))
+        (!self.writer.declared.is_empty()).then(read_earlier_resources)
     }
+}
+
+fn read_earlier_resources() -> StarlarkCode {
+    StarlarkCode::atom("wanted", CodeType::List)
 }
 
 /// The path without doubled slashes and a last one.

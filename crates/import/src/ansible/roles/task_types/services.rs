@@ -43,6 +43,7 @@ pub fn convert_service(task: &mut TaskArguments) -> Calls {
         }
         Some(other) => return Err(format!("the state `{other}` has no counterpart")),
         None => {
+            task.accept_omit("state");
             let arguments: Vec<_> = [state].into_iter().chain(task.guards.changes.take()).collect();
             call.with("", StarlarkCode::call("service_state", &arguments, CodeType::Map))
         }
@@ -64,7 +65,8 @@ pub fn convert_cron(task: &mut TaskArguments) -> Calls {
     let mut fields = Vec::new();
     for names in SCHEDULE_FIELDS {
         let field = task.take(names)?.unwrap_or("*".into());
-        let field = if task.may_be_omitted(&field) {
+        let field = if let Some(argument) = &field.omitted_argument {
+            task.accept_omit(argument);
             StarlarkCode::call("cron_field", &[field], CodeType::Text)
         } else {
             field

@@ -1,6 +1,6 @@
 //! Packages, and software from other sources.
 
-use super::super::starlark_code::{CodeType, Precedence, StarlarkCode};
+use super::super::starlark_code::{CodeForm, CodeType, Precedence, StarlarkCode};
 use super::{Calls, ResourceCall, TaskArguments};
 
 pub fn convert_package(task: &mut TaskArguments) -> Calls {
@@ -17,17 +17,16 @@ pub fn convert_package(task: &mut TaskArguments) -> Calls {
     let is_special = |name: &StarlarkCode| {
         name.to_outline().contains(['/', '*', '=', '<', '>', ' ']) || name.to_outline().starts_with('@')
     };
-    let single = names
-        .text
-        .strip_prefix("to_list(")
-        .and(task.task.argument(&["name", "pkg", "package"]))
-        .map(|name| task.writer.scope.translate_value(name))
-        .transpose()?;
+    let single = names.find_argument_of("to_list").cloned();
     if names.parts.iter().chain(&single).any(is_special) {
         return Err("it names a file, a group, a pattern or a version: `package` has `source` and `version`".to_owned());
     }
+
+    // A variable may have several names with commas.
     let single = single.filter(|name| {
-        name.kind == CodeType::Text && !name.to_outline().contains(',') && !name.text.starts_with("config.")
+        name.kind == CodeType::Text
+            && !name.to_outline().contains(',')
+            && (name.form == CodeForm::LoopVariable || !name.parts.is_empty())
     });
     let call = match (single, names.parts.as_slice()) {
         (Some(name), _) => ResourceCall::new("package", name),
@@ -51,6 +50,7 @@ pub fn convert_package(task: &mut TaskArguments) -> Calls {
     let source = task
         .take("default_release")?
         .map(|release| if release.constant.is_some() { release } else { or_none(release) });
+    task.accept_omit("default_release");
     Ok(vec![call.with("source", source).with("needs", needs)])
 }
 
