@@ -54,6 +54,8 @@ pub struct RenderRequest<'a> {
 pub struct RenderedText {
     pub text: String,
     pub warnings: Problems,
+    /// The names that it has looked up, also in vain.
+    pub read_variables: BTreeSet<String>,
 }
 
 /// A dialect, and the template whose header sets the syntax.
@@ -153,7 +155,7 @@ impl ModuleTemplates {
             let differing = ansible::warn_of_differing_facts(source.file, request.vars).into_iter();
             warnings.extend(differing.map(|one| Problem { what: self.describe(request.name) + &one.what, ..one }));
         }
-        Ok(RenderedText { text, warnings })
+        Ok(RenderedText { text, warnings, read_variables: state.take_read_variables() })
     }
 
     /// The origins of the parts of `text`, which is the result of `request`; empty if they cannot be determined.

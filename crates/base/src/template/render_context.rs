@@ -30,6 +30,7 @@ struct RenderRecord {
     /// The first of them, if it is not a string.
     first: Option<String>,
     warnings: Vec<TemplateWarning>,
+    read_variables: BTreeSet<String>,
 }
 
 /// The settings and the record of one rendering.
@@ -127,6 +128,10 @@ impl RenderState {
         }
     }
 
+    pub fn take_read_variables(&self) -> BTreeSet<String> {
+        std::mem::take(&mut self.lock().read_variables)
+    }
+
     pub fn take_warnings(&self) -> Vec<TemplateWarning> {
         std::mem::take(&mut self.lock().warnings)
     }
@@ -159,6 +164,8 @@ impl Object for RenderContext {
         if name == STATE {
             return Some(Value::from_dyn_object(Arc::clone(&self.state)));
         }
+
+        self.state.lock().read_variables.insert(name.to_owned());
         match self.vars.get_attr(name).ok().filter(|value| !value.is_undefined()) {
             Some(value) if !value.is_none() => Some(value),
             None if name == "config" => Some(self.vars.clone()),

@@ -20,6 +20,7 @@ mod resource_data;
 mod resource_origin;
 mod schema;
 mod secret_trials;
+mod shared_resources;
 mod shell_programs;
 mod signature;
 mod source_files;
@@ -74,6 +75,7 @@ struct ModuleInner {
     templates: OnceLock<suil_base::template::ModuleTemplates>,
     contents: OnceLock<Result<signature::ModuleFileDigests, Problem>>,
     source_files: source_files::SourceFiles,
+    shared_resources: shared_resources::SharedResources,
     read_modules: OnceLock<Vec<String>>,
     /// The results of `declares_facts` and `takes_facts`.
     fact_usage: OnceLock<(bool, bool)>,
@@ -104,6 +106,7 @@ impl Module {
             templates: OnceLock::new(),
             contents: OnceLock::new(),
             source_files: source_files::SourceFiles::default(),
+            shared_resources: Default::default(),
             read_modules: OnceLock::new(),
             fact_usage: OnceLock::new(),
             unrunnable: OnceLock::new(),
@@ -262,15 +265,27 @@ impl Module {
     /// # Errors
     /// Errors in the module's code, in a template or in an attribute of a resource.
     pub fn resources(&self, config: &Arc<ModuleConfig>) -> Result<Vec<Arc<dyn Resource>>> {
+        let resources = match self.inner.shared_resources.find(self.name(), config) {
+            Some(shared) => shared,
+            None => self.call_for_resources(config)?,
+        };
+
+        // The contents of a trial are only compared, so their digests appear nowhere.
+        if !config.is_trial {
+            secret_content::cover_wanted(&resources, &config.mask);
+        }
+        self.refuse_foreign_secrets(config, &resources, |trial| self.resources(trial))?;
+        Ok(resources)
+    }
+
+    fn call_for_resources(&self, config: &Arc<ModuleConfig>) -> Result<Vec<Arc<dyn Resource>>> {
         let returns = StarlarkReturnType::Resources;
         match self.call(&StarlarkCall { function: "resources", config, more: &[], returns, is_traced: false })? {
-            Some(interpreter::StarlarkCallResult { answer: StarlarkReturnValue::Resources(list), .. }) => {
-                // The contents of a trial are only compared, so their digests appear nowhere.
-                if !config.is_trial {
-                    secret_content::cover_wanted(&list, &config.mask);
-                }
-                self.refuse_foreign_secrets(config, &list, |trial| self.resources(trial))?;
-                Ok(list)
+            Some(interpreter::StarlarkCallResult {
+                answer: StarlarkReturnValue::Resources(resources), reads, ..
+            }) => {
+                self.inner.shared_resources.add(config, reads.take(), &resources);
+                Ok(resources)
             }
             _ => Ok(Vec::new()),
         }

@@ -5,7 +5,7 @@ use super::{DeclaredFact, wrong_declaration};
 use crate::edition::Edition;
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem, ProblemSubject};
-use suil_base::data::{Ciphertext, YamlValue};
+use suil_base::data::{Ciphertext, ResolvedScalar, YamlValue};
 use zeroize::{Zeroize, Zeroizing};
 
 /// A module's config on one node.
@@ -39,6 +39,17 @@ impl ModuleConfig {
         ModuleConfig { is_trial: true, declared: None, ..self.clone() }
     }
 
+    /// False for a default of the schema; with `by_user`, also for a default in the `data/` of `module`.
+    pub(super) fn is_given(&self, module: &str, path: &[String], by_user: bool) -> bool {
+        let mut value = self.data.as_ref();
+        for key in path {
+            value = value.and_then(|value| value.get(key).or_else(|| value.list()?.get(key.parse::<usize>().ok()?)));
+        }
+
+        let is_null = |value: &YamlValue| value.scalar().is_some_and(|scalar| scalar.resolved == ResolvedScalar::Null);
+        value.is_some_and(|value| !(is_null(value) || by_user && is_module_data(module, value)))
+    }
+
     /// For a problem at `declared` in a stock module, whose code the user cannot change: the place of the value `text` in
     /// the data, or of the value under the key `text`.
     pub fn find_cause(&self, declared: Option<Place>, text: &str) -> Option<Place> {
@@ -64,6 +75,11 @@ impl ModuleConfig {
         let editable = problem.place.filter(|place| !is_stock_place(*place));
         editable.or_else(|| find_refused_value(self.data.as_ref()?, &problem.subjects))
     }
+}
+
+/// True for a value in the module's own `data/`.
+pub(super) fn is_module_data(module: &str, value: &YamlValue) -> bool {
+    value.place.to_string().contains(&format!("{module}/data/"))
 }
 
 /// True for a place in the files of a stock module.

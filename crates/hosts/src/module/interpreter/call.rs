@@ -3,12 +3,14 @@
 #![allow(unsafe_code, reason = "the interpreter's derive implements an unsafe marker trait; none is written here")]
 
 use super::compile::ModuleProgram;
+use super::config_reads::{ConfigPath, ConfigRead, ConfigReads};
 use super::deploy::QueuedOperation;
 use super::dropped_resources::{MadeResource, warn_of_dropped_resources};
 use super::evaluation_trace::EvaluationTrace;
 use super::limit::{catch_panic, set_limits};
 use super::resource_value::ResourceValue;
 use super::starlark_error::{StarlarkSources, from_starlark_error};
+use super::starlark_mapping::StarlarkMapping;
 use super::value_conversion::{to_plain_value, to_starlark, type_name};
 use crate::module::declared_fact::DeclaredFact;
 use crate::module::source_files::DiskFile;
@@ -24,7 +26,6 @@ use starlark::values::{Value, ValueLike};
 use std::cell::RefCell;
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem, Problems};
-use suil_base::data::YamlValue;
 use suil_base::template::check_relative_path;
 
 /// Data for built-in functions while a function of the module runs.
@@ -33,6 +34,7 @@ pub struct ModuleContext {
     pub(super) inner: Arc<ModuleInner>,
     sources: Arc<StarlarkSources>,
     config: Arc<ModuleConfig>,
+    pub reads: ConfigReads,
     build: ResourceBuilder,
     /// Inside `facts()`: the facts that it has declared so far.
     pub facts: Option<RefCell<Vec<DeclaredFact>>>,
@@ -52,13 +54,21 @@ impl ModuleContext {
         &self.sources
     }
 
+    /// After this, no other node gets the result of the call.
     pub fn config(&self) -> &ModuleConfig {
+        self.config_for(ConfigRead::Untracked)
+    }
+
+    /// The config, for a caller that takes only `read` from it, or that adds its further reads itself.
+    pub fn config_for(&self, read: ConfigRead) -> &ModuleConfig {
+        self.reads.add(read);
         &self.config
     }
 
-    /// True for a value in the module's own `data/`.
-    pub fn is_own_data(&self, value: &YamlValue) -> bool {
-        value.place.to_string().contains(&format!("{}/data/", self.inner.name))
+    pub fn add_warnings(&self, warnings: Problems) {
+        if !warnings.is_empty() {
+            self.config().add_warnings(warnings);
+        }
     }
 
     pub fn build(
@@ -88,11 +98,15 @@ impl ModuleContext {
             wrong(format!("source `{path}` is outside the module")).expected("expected a path inside `files/`")
         })?;
         let path = format!("files/{path}");
-        inner.read_source(&path, DiskFile::find(&*inner.files, &path))
+
+        // A hook may build the file again during the run.
+        let on_disk = DiskFile::find(&*inner.files, &path).inspect(|_| self.reads.add(ConfigRead::Untracked));
+        inner.read_source(&path, on_disk)
     }
 
     /// The files in a folder under `files/`, with their paths from that folder.
     pub fn read_source_folder(&self, folder: &str) -> Result<Vec<(String, FileContent)>, Problem> {
+        self.reads.add(ConfigRead::Untracked);
         let inner = &self.inner;
         let wrong = |text: String| Problem::new(format!("module `{}`: {text}", inner.name));
         check_relative_path(folder).ok_or_else(|| {
@@ -148,6 +162,7 @@ pub struct StarlarkCallResult {
     pub queued: Vec<QueuedOperation>,
     /// Empty unless a trace was requested.
     pub story: EvaluationTrace,
+    pub reads: ConfigReads,
 }
 
 pub enum StarlarkReturnValue {
@@ -190,6 +205,7 @@ pub fn call_function(
                 inner: Arc::clone(inner),
                 sources: Arc::clone(&program.sources),
                 config: Arc::clone(config),
+                reads: ConfigReads::default(),
                 build: inner.build,
                 facts: (function == "facts").then(RefCell::default),
                 queues: function == "deploy",
@@ -199,10 +215,12 @@ pub fn call_function(
                 made: RefCell::default(),
                 story: is_traced.then(RefCell::default),
             };
-            let mut given = vec![to_starlark(&config.plain, heap)];
+            let mut given =
+                vec![StarlarkMapping::alloc_config(&config.plain, ConfigPath::default(), &context.reads, heap)];
             given.extend(more.iter().map(|plain| to_starlark(plain, heap)));
             // Here and not in `more`, so that each trial with a changed config has its own facts.
             if function == "resources" && inner.takes_facts() {
+                context.reads.add_value(&["suil", "facts"]);
                 given.push(to_starlark(config.plain.get_path(&["suil", "facts"]).unwrap_or(&PlainValue::map()), heap));
             }
             let code = heap.access_owned_frozen_value(&code);
@@ -214,7 +232,7 @@ pub fn call_function(
                     .eval_function(code, &given, &[])
                     .map_err(|e| from_starlark_error(&inner.name, &program.sources, &e))
                     .map_err(|problems| context.add_printed_lines(problems));
-                config.add_warnings(context.printed.take());
+                context.add_warnings(context.printed.take());
                 let wrong = context.wrong.take();
                 if !wrong.is_empty() {
                     let mut problems: Problems =
@@ -224,10 +242,10 @@ pub fn call_function(
                 }
                 read_return_value(inner, function, value?, returns)?
             };
-            config.add_warnings(warn_of_dropped_resources(&inner.name, function, &context.made.borrow(), &answer));
+            context.add_warnings(warn_of_dropped_resources(&inner.name, function, &context.made.borrow(), &answer));
             let story = context.story.map(RefCell::into_inner).unwrap_or_default();
             let facts = context.facts.map(RefCell::into_inner).unwrap_or_default();
-            Ok(Some(StarlarkCallResult { answer, facts, queued: context.queued.take(), story }))
+            Ok(Some(StarlarkCallResult { answer, facts, queued: context.queued.take(), story, reads: context.reads }))
         })
     });
     let result = result.unwrap_or_else(|panic| Err(panic.into()));

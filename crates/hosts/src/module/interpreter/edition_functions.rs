@@ -2,6 +2,7 @@
 
 use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkCallContext};
+use super::config_reads::{ConfigPath, ConfigRead};
 use super::resource_value::ResourceValue;
 use crate::edition::{Edition, EditionRule};
 use starlark::environment::GlobalsBuilder;
@@ -17,7 +18,9 @@ pub fn add_edition_functions(builder: &mut GlobalsBuilder) {
 fn read_edition<'v>(args: StarlarkArguments<'v>, call: StarlarkCallContext<'v, '_>) -> Result<Value<'v>, Problems> {
     let Some(context) = call.context else { return Err(args.problem("it is not known while the file loads").into()) };
     args.reject_unused()?;
-    Ok(call.heap.alloc(Edition::from_config(&context.config().public).number()))
+
+    let config = context.config_for(ConfigRead::Value(ConfigPath::default().join("suil").join(Edition::KEY)));
+    Ok(call.heap.alloc(Edition::from_config(&config.plain).number()))
 }
 
 /// `warn_of_edition(subject, resource)`: returns the resource. A plan that changes it gets the warning of that [`EditionRule`].

@@ -3,6 +3,7 @@
 
 use super::call::ModuleContext;
 use crate::edition::{Edition, EditionRule};
+use crate::module::module_config::is_module_data;
 use suil_base::core::{PlainValue, Problem};
 use suil_base::data::YamlValue;
 use suil_base::template::VariableTemplate;
@@ -44,7 +45,8 @@ impl ModuleContext {
         let is_other = |given: &YamlValue| {
             !config.is_secret(&[name]) && Some(&given.to_plain_value(&mut |_, _| PlainValue::Null)) != imported
         };
-        config.plain.get(name) == Some(value) && given.is_none_or(|given| self.is_own_data(given) && is_other(given))
+        config.plain.get(name) == Some(value)
+            && given.is_none_or(|given| is_module_data(&self.inner.name, given) && is_other(given))
     }
 
     fn refuse_default(&self, name: &str) -> Result<(), Problem> {

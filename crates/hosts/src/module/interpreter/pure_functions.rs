@@ -2,14 +2,15 @@
 
 use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkCallContext};
+use super::config_reads::{ConfigPath, ConfigRead};
 use super::resource_value::add_call_place;
+use super::starlark_mapping::StarlarkMapping;
 use super::template_call::take_dialect;
 use super::value_conversion::{to_plain_value, to_starlark};
 use crate::module::fact_difference::compare_facts;
 use starlark::environment::GlobalsBuilder;
 use starlark::values::Value;
 use suil_base::core::{PlainValue, Problem, ProblemSubject, Problems};
-use suil_base::data::{ResolvedScalar, YamlValue};
 use suil_base::template::TemplateDialect;
 
 /// The number of lines that one call of a module may print.
@@ -43,10 +44,8 @@ fn render_template<'v>(
     let Some(name) = name.unpack_str() else {
         return Err(args.problem("the template's name is not a string").into());
     };
-    let mut vars = match args.next_or_none("vars") {
-        Some(value) => read_plain(value, &args)?,
-        None => PlainValue::clone(&context.config().plain),
-    };
+    let vars = context.convert_template_vars(args.next_or_none("vars"));
+    let mut vars = vars.map_err(|found| args.problem(format_args!("cannot use {found}")))?;
     if !matches!(vars, PlainValue::Map(_)) {
         return Err(args
             .problem(format_args!("its variables are {}", vars.type_name()))
@@ -77,10 +76,11 @@ fn read_module_config<'v>(
     let name = args.next("module")?;
     args.reject_unused()?;
     // suil finds these calls in the text, so that `suil diff` knows which modules a value reaches.
-    let config = name.unpack_str().and_then(|name| context.config().others.get(name)).ok_or_else(|| {
+    let path = ConfigPath { other_module: Some(name.unpack_str().unwrap_or_default().to_owned()), keys: Vec::new() };
+    let config = path.find(context.config_for(ConfigRead::Keys(path.clone()))).ok_or_else(|| {
         args.problem("the name of the module is computed").expected("expected it in quotes: `module_config(\"php\")`")
     })?;
-    Ok(to_starlark(config, call.heap))
+    Ok(StarlarkMapping::alloc_config(config, path, &context.reads, call.heap))
 }
 
 /// `is_given(*path, by_user =)`: false for a default of the schema; with `by_user`, also for a default in the module's `data/`.
@@ -94,12 +94,9 @@ fn is_given_in_data<'v>(
     let by_user = args.flag("by_user")?;
     let path = take_path(&mut args)?;
     args.reject_unused()?;
-    let mut value = context.config().data.as_ref();
-    for key in &path {
-        value = value.and_then(|value| value.get(key).or_else(|| value.list()?.get(key.parse::<usize>().ok()?)));
-    }
-    let is_null = |value: &YamlValue| value.scalar().is_some_and(|scalar| scalar.resolved == ResolvedScalar::Null);
-    Ok(Value::new_bool(value.is_some_and(|value| !(is_null(value) || by_user && context.is_own_data(value)))))
+
+    let config = context.config_for(ConfigRead::IsGiven { path: path.clone(), by_user });
+    Ok(Value::new_bool(config.is_given(&context.inner.name, &path, by_user)))
 }
 
 /// `warn(text, help =)`: as `fail`, but the run goes on.

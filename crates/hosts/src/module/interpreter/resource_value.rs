@@ -215,10 +215,8 @@ fn take_content<'v>(
         return Ok(Some(context.source(&source).map_err(|p| add_call_place(p, args))?));
     }
     let Some(template) = template else { return Ok(None) };
-    let vars = match vars.filter(|v| !v.is_none()) {
-        None => PlainValue::clone(&context.config().plain),
-        Some(value) => to_plain_value(value).map_err(|found| args.problem(format_args!("`vars` cannot be {found}")))?,
-    };
+    let vars = context.convert_template_vars(vars.filter(|vars| !vars.is_none()));
+    let vars = vars.map_err(|found| args.problem(format_args!("`vars` cannot be {found}")))?;
     let text = context.render(&template, vars, take_dialect(args)?).map_err(|p| add_call_place(p, args))?;
     Ok(Some(FileContent::Bytes(text.as_bytes().into())))
 }

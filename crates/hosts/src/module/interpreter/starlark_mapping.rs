@@ -6,19 +6,79 @@
 
 #![allow(unsafe_code, reason = "the interpreter's derive implements an unsafe marker trait; none is written here")]
 
+use super::config_reads::{ConfigPath, ConfigRead, ConfigReads};
+use super::value_conversion::to_starlark;
 use allocative::Allocative;
-use starlark::values::dict::DictRef;
-use starlark::values::{Heap, ProvidesStaticType, StarlarkPagablePanic, StarlarkValue, Trace, Value, starlark_value};
+use starlark::values::dict::{AllocDict, DictRef};
+use starlark::values::{
+    Heap, ProvidesStaticType, StarlarkPagablePanic, StarlarkValue, Trace, Value, ValueLike, starlark_value,
+};
+use suil_base::core::PlainValue;
+
+const HEADER_KEY: &str = "suil";
 
 #[derive(Debug, Trace, ProvidesStaticType, StarlarkPagablePanic, Allocative)]
 pub struct StarlarkMapping<'v> {
-    pub dict: Value<'v>,
+    /// Its values must only be reached through `read_all` or `read_key`. Its keys always count as read.
+    dict: Value<'v>,
+    /// Set for a config and for its header.
+    #[trace(static)]
+    #[allocative(skip)]
+    origin: Option<Box<MappingOrigin>>,
+}
+
+#[derive(Debug)]
+struct MappingOrigin {
+    path: ConfigPath,
+    reads: ConfigReads,
 }
 
 impl<'v> StarlarkMapping<'v> {
     pub fn alloc(dict: Value<'v>, heap: Heap<'v>) -> Value<'v> {
-        heap.alloc_complex_no_freeze(StarlarkMapping { dict })
+        heap.alloc_complex_no_freeze(StarlarkMapping { dict, origin: None })
     }
+
+    /// Converts the config at `path`. Each later use of it is added to `reads`.
+    pub fn alloc_config(config: &PlainValue, path: ConfigPath, reads: &ConfigReads, heap: Heap<'v>) -> Value<'v> {
+        reads.add(ConfigRead::Keys(path.clone()));
+        let Some(entries) = config.as_map() else { return to_starlark(config, heap) };
+
+        let convert = |key: &str, value| {
+            if is_header(&path, key) {
+                StarlarkMapping::alloc_config(value, path.join(key), reads, heap)
+            } else {
+                to_starlark(value, heap)
+            }
+        };
+        let dict = heap.alloc(AllocDict(entries.iter().map(|(key, value)| (key.as_str(), convert(key, value)))));
+        let origin = Some(Box::new(MappingOrigin { path, reads: reads.clone() }));
+        heap.alloc_complex_no_freeze(StarlarkMapping { dict, origin })
+    }
+
+    fn read_all(&self) -> Value<'v> {
+        if let Some(origin) = &self.origin {
+            origin.reads.add(ConfigRead::Value(origin.path.clone()));
+        }
+        self.dict
+    }
+
+    /// The header records its reads itself.
+    fn read_key(&self, key: &str) -> Value<'v> {
+        if let Some(origin) = self.origin.as_ref().filter(|origin| !is_header(&origin.path, key)) {
+            origin.reads.add(ConfigRead::Value(origin.path.join(key)));
+        }
+        self.dict
+    }
+}
+
+fn is_header(parent: &ConfigPath, key: &str) -> bool {
+    parent.keys.is_empty() && key == HEADER_KEY
+}
+
+/// True for the first argument of the module's function.
+pub fn is_own_config(value: Value) -> bool {
+    let origin = value.downcast_ref::<StarlarkMapping>().and_then(|mapping| mapping.origin.as_ref());
+    origin.is_some_and(|origin| origin.path == ConfigPath::default())
 }
 
 /// The dict in `value`, or `value` itself if it is one.
@@ -28,19 +88,18 @@ pub fn as_dict<'v>(value: Value<'v>) -> Option<DictRef<'v>> {
 
 /// The dict in a record; other values are returned unchanged.
 pub fn unwrap_mapping<'v>(value: Value<'v>) -> Value<'v> {
-    use starlark::values::ValueLike;
-    value.downcast_ref::<StarlarkMapping>().map_or(value, |record| record.dict)
+    value.downcast_ref::<StarlarkMapping>().map_or(value, StarlarkMapping::read_all)
 }
 
 impl std::fmt::Display for StarlarkMapping<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        std::fmt::Display::fmt(&self.dict, f)
+        std::fmt::Display::fmt(&self.read_all(), f)
     }
 }
 
 impl serde::Serialize for StarlarkMapping<'_> {
     fn serialize<S: serde::Serializer>(&self, s: S) -> Result<S::Ok, S::Error> {
-        self.dict.serialize(s)
+        self.read_all().serialize(s)
     }
 }
 
@@ -50,8 +109,8 @@ impl<'v> StarlarkValue<'v> for StarlarkMapping<'v> {
 
     fn get_attr(&self, attribute: &str, heap: Heap<'v>) -> Option<Value<'v>> {
         match self.dict.get_attr(attribute, heap) {
-            Ok(Some(method)) => Some(method),
-            _ => as_dict(self.dict)?.get_str(attribute),
+            Ok(Some(_)) => self.read_all().get_attr(attribute, heap).ok()?,
+            _ => as_dict(self.read_key(attribute))?.get_str(attribute),
         }
     }
 
@@ -68,7 +127,7 @@ impl<'v> StarlarkValue<'v> for StarlarkMapping<'v> {
     }
 
     fn at(&self, index: Value<'v>, heap: Heap<'v>) -> starlark::Result<Value<'v>> {
-        self.dict.at(index, heap)
+        index.unpack_str().map_or(self.dict, |key| self.read_key(key)).at(index, heap)
     }
 
     fn is_in(&self, other: Value<'v>) -> starlark::Result<bool> {
@@ -88,10 +147,10 @@ impl<'v> StarlarkValue<'v> for StarlarkMapping<'v> {
     }
 
     fn equals(&self, other: Value<'v>) -> starlark::Result<bool> {
-        self.dict.equals(unwrap_mapping(other))
+        self.read_all().equals(unwrap_mapping(other))
     }
 
     fn bit_or(&self, other: Value<'v>, heap: Heap<'v>) -> starlark::Result<Value<'v>> {
-        self.dict.bit_or(unwrap_mapping(other), heap)
+        self.read_all().bit_or(unwrap_mapping(other), heap)
     }
 }

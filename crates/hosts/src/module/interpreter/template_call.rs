@@ -2,7 +2,11 @@
 
 use super::arguments::StarlarkArguments;
 use super::call::ModuleContext;
+use super::config_reads::ConfigRead;
 use super::evaluation_trace::RenderedTemplate;
+use super::starlark_mapping::is_own_config;
+use super::value_conversion::to_plain_value;
+use starlark::values::Value;
 use std::collections::BTreeSet;
 use suil_base::core::{PlainValue, Problem};
 use suil_base::template::{RenderRequest, TemplateDialect};
@@ -20,6 +24,25 @@ pub fn take_dialect(args: &mut StarlarkArguments) -> Result<Option<TemplateDiale
 }
 
 impl ModuleContext {
+    /// Converts the `vars` of a template. `None` stands for the config, of which the template may read only a part.
+    pub fn convert_template_vars(&self, vars: Option<Value>) -> Result<PlainValue, String> {
+        match vars {
+            None => Ok(PlainValue::clone(&self.config_for(ConfigRead::NullKeys).plain)),
+            Some(config) if is_own_config(config) => {
+                let earlier = self.reads.take();
+                let converted = to_plain_value(config)?;
+                let of_conversion = self.reads.take();
+
+                // The code may have added something to a list in it. Otherwise, `render` adds the values that matter.
+                let is_changed = converted != *self.config_for(ConfigRead::NullKeys).plain;
+                let reads = earlier.into_iter().chain(of_conversion.into_iter().filter(|_| is_changed));
+                reads.for_each(|read| self.reads.add(read));
+                Ok(converted)
+            }
+            Some(other) => to_plain_value(other),
+        }
+    }
+
     /// Renders a template of the module. The variable `suil` is always available.
     pub fn render(
         &self,
@@ -27,23 +50,34 @@ impl ModuleContext {
         mut vars: PlainValue,
         dialect: Option<TemplateDialect>,
     ) -> Result<String, Problem> {
+        let config = &self.config_for(ConfigRead::NullKeys).plain;
         if vars.get("suil").is_none()
-            && let Some(header) = self.config().plain.get("suil")
+            && let Some(header) = config.get("suil")
         {
             vars.set("suil", header.clone());
         }
+
         let dialect = dialect.map_or_else(|| self.read_module_dialect(), Ok)?;
         if dialect == TemplateDialect::Ansible {
+            self.reads.add(ConfigRead::Untracked);
             self.add_imported_variables(name, &mut vars)?;
         }
-        let mut unset = BTreeSet::new();
-        collect_null_keys(&vars, &mut unset);
-        let mut of_config = BTreeSet::new();
-        collect_null_keys(&self.config().plain, &mut of_config);
-        let passed_none = &unset - &of_config;
+
+        let unset = list_null_keys(&vars);
+        let passed_none = &unset - &list_null_keys(config);
         let request = RenderRequest { name, vars: &vars, dialect, unset, passed_none };
         let rendered = self.inner.templates().render_request(&request)?;
-        self.config().add_warnings(rendered.warnings);
+        self.add_warnings(rendered.warnings);
+
+        // Any variable may come from the config. The family says whether the node was probed.
+        self.reads.add_value(&["suil", "family"]);
+        for variable in &rendered.read_variables {
+            match variable.as_str() {
+                "config" => self.reads.add_value(&[]),
+                key => self.reads.add_value(&[key]),
+            }
+        }
+
         if let Some(story) = &self.story {
             let pieces = self.inner.templates().find_spans(&request, &rendered.text);
             let text = rendered.text.clone().into();
@@ -65,6 +99,12 @@ impl ModuleContext {
 
 /// Data has no nulls, so a null is a field without a value. Keys count by name, because code may pass any part of the
 /// config.
+pub(super) fn list_null_keys(value: &PlainValue) -> BTreeSet<String> {
+    let mut keys = BTreeSet::new();
+    collect_null_keys(value, &mut keys);
+    keys
+}
+
 fn collect_null_keys(value: &PlainValue, keys: &mut BTreeSet<String>) {
     match value {
         PlainValue::List(items) => items.iter().for_each(|item| collect_null_keys(item, keys)),
