@@ -115,10 +115,9 @@ def check_pages(sites):
 
 def check_names(config, own, needs):
     names = {name.lower(): path for site, path in zip(config.sites, own) for name in list_names(site) if name != "_"}
-    addresses = [config.suil.address, config.suil.address6]
     return in_force(
         "sites of nginx",
-        read = read("read-sites.sh", folder = find_system(config)["sites"], own = own, addresses = addresses),
+        read = read("read-sites.sh", folder = find_system(config)["sites"], own = own),
         values = names,
         help = "remove the name or address from the other file, list that file in `absent_sites`, or apply with " +
                "`--prune` if suil wrote it. You can also add the same `listen` to your site's `extra`",

@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 use suil_base::core::PlainValue;
 
+pub const HEADER_KEY: &str = "suil";
+
 /// A place in the config of this module, or in the config of `other_module`.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct ConfigPath {
@@ -19,6 +21,8 @@ pub enum ConfigRead {
     Untracked,
     /// The whole value, or the fact that it is missing.
     Value(ConfigPath),
+    /// All values of a config except its header, which records its reads itself.
+    Fields(ConfigPath),
     /// The keys of a mapping, or the fact that it is no mapping.
     Keys(ConfigPath),
     /// The names of the fields without a value.
@@ -38,6 +42,14 @@ impl ConfigReads {
     /// Adds a value of the module's own config.
     pub fn add_value(&self, keys: &[&str]) {
         self.add(ConfigRead::Value(keys.iter().fold(ConfigPath::default(), |path, key| path.join(key))));
+    }
+
+    /// Runs `action`, and forgets what it has read.
+    pub fn ignore<T>(&self, action: impl FnOnce() -> T) -> T {
+        let earlier = self.take();
+        let result = action();
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = earlier;
+        result
     }
 
     pub fn take(&self) -> BTreeSet<ConfigRead> {
@@ -67,6 +79,12 @@ impl ConfigRead {
             ConfigRead::Value(path) => match configs.map(|config| path.find(config)) {
                 [Some(one), Some(other)] => is_identical(one, other),
                 [one, other] => one == other,
+            },
+            ConfigRead::Fields(path) => match configs.map(|config| path.find(config)) {
+                [Some(PlainValue::Map(one)), Some(other)] => one.iter().all(|(key, value)| {
+                    key == HEADER_KEY || other.get(key).is_some_and(|other| is_identical(value, other))
+                }),
+                _ => false,
             },
             ConfigRead::Keys(path) => match configs.map(|config| path.find(config)) {
                 [Some(PlainValue::Map(one)), Some(PlainValue::Map(other))] => one.keys().eq(other.keys()),

@@ -6,7 +6,7 @@
 
 #![allow(unsafe_code, reason = "the interpreter's derive implements an unsafe marker trait; none is written here")]
 
-use super::config_reads::{ConfigPath, ConfigRead, ConfigReads};
+use super::config_reads::{ConfigPath, ConfigRead, ConfigReads, HEADER_KEY};
 use super::value_conversion::to_starlark;
 use allocative::Allocative;
 use starlark::values::dict::{AllocDict, DictRef};
@@ -14,8 +14,6 @@ use starlark::values::{
     Heap, ProvidesStaticType, StarlarkPagablePanic, StarlarkValue, Trace, Value, ValueLike, starlark_value,
 };
 use suil_base::core::PlainValue;
-
-const HEADER_KEY: &str = "suil";
 
 #[derive(Debug, Trace, ProvidesStaticType, StarlarkPagablePanic, Allocative)]
 pub struct StarlarkMapping<'v> {
@@ -57,7 +55,8 @@ impl<'v> StarlarkMapping<'v> {
 
     fn read_all(&self) -> Value<'v> {
         if let Some(origin) = &self.origin {
-            origin.reads.add(ConfigRead::Value(origin.path.clone()));
+            let read = if origin.path.keys.is_empty() { ConfigRead::Fields } else { ConfigRead::Value };
+            origin.reads.add(read(origin.path.clone()));
         }
         self.dict
     }
@@ -75,10 +74,10 @@ fn is_header(parent: &ConfigPath, key: &str) -> bool {
     parent.keys.is_empty() && key == HEADER_KEY
 }
 
-/// True for the first argument of the module's function.
-pub fn is_own_config(value: Value) -> bool {
+/// True for the mapping at `keys` in the first argument of the module's function.
+pub fn is_in_own_config(value: Value, keys: &[&str]) -> bool {
     let origin = value.downcast_ref::<StarlarkMapping>().and_then(|mapping| mapping.origin.as_ref());
-    origin.is_some_and(|origin| origin.path == ConfigPath::default())
+    origin.is_some_and(|origin| origin.path.other_module.is_none() && origin.path.keys == keys)
 }
 
 /// The dict in `value`, or `value` itself if it is one.

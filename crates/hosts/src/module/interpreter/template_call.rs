@@ -2,9 +2,9 @@
 
 use super::arguments::StarlarkArguments;
 use super::call::ModuleContext;
-use super::config_reads::ConfigRead;
+use super::config_reads::{ConfigRead, HEADER_KEY};
 use super::evaluation_trace::RenderedTemplate;
-use super::starlark_mapping::is_own_config;
+use super::starlark_mapping::{as_dict, is_in_own_config};
 use super::value_conversion::to_plain_value;
 use starlark::values::Value;
 use std::collections::BTreeSet;
@@ -24,23 +24,25 @@ pub fn take_dialect(args: &mut StarlarkArguments) -> Result<Option<TemplateDiale
 }
 
 impl ModuleContext {
-    /// Converts the `vars` of a template. `None` stands for the config, of which the template may read only a part.
+    /// Converts the `vars` of a template; `None` stands for the config. Values that keep their names from the config do not count
+    /// as read yet, because `render` adds those that the template uses.
     pub fn convert_template_vars(&self, vars: Option<Value>) -> Result<PlainValue, String> {
-        match vars {
-            None => Ok(PlainValue::clone(&self.config_for(ConfigRead::NullKeys).plain)),
-            Some(config) if is_own_config(config) => {
-                let earlier = self.reads.take();
-                let converted = to_plain_value(config)?;
-                let of_conversion = self.reads.take();
+        let config: &PlainValue = &self.config_for(ConfigRead::NullKeys).plain;
+        let Some(vars) = vars else { return Ok(config.clone()) };
 
-                // The code may have added something to a list in it. Otherwise, `render` adds the values that matter.
-                let is_changed = converted != *self.config_for(ConfigRead::NullKeys).plain;
-                let reads = earlier.into_iter().chain(of_conversion.into_iter().filter(|_| is_changed));
-                reads.for_each(|read| self.reads.add(read));
-                Ok(converted)
-            }
-            Some(other) => to_plain_value(other),
+        // The code may have added something to a list in the config.
+        let converted = self.reads.ignore(|| to_plain_value(vars))?;
+        if is_in_own_config(vars, &[]) && converted == *config {
+            return Ok(converted);
         }
+
+        let Some(entries) = as_dict(vars) else { return to_plain_value(vars) };
+        for (key, value) in entries.iter() {
+            if key.unpack_str() != Some(HEADER_KEY) || !is_in_own_config(value, &[HEADER_KEY]) {
+                to_plain_value(value)?;
+            }
+        }
+        Ok(converted)
     }
 
     /// Renders a template of the module. The variable `suil` is always available.

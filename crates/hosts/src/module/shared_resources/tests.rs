@@ -105,6 +105,7 @@ fn every_way_to_read_a_config_in_a_template_gives_each_node_its_own_result() {
         "render('t.j2', config)",
         "render('t.j2', {'size': config.size})",
         "render('t.j2', word = None)",
+        "render('t.j2', mapping(config, size = 3))",
     ];
     let expressions = [
         "suil.node",
@@ -122,6 +123,7 @@ fn every_way_to_read_a_config_in_a_template_gives_each_node_its_own_result() {
     assert_equal_to_unshared("render('t.j2')", "{{ word }}");
     assert_equal_to_unshared("config.pairs.update(a = config.suil) or render('t.j2', config)", "{{ pairs }}");
     assert_equal_to_unshared("render('t.j2', all = config)", "{{ all.suil.node }}");
+    assert_equal_to_unshared("render('t.j2', {'all': config.suil})", "{{ all.node }}");
     assert_equal_to_unshared("render('t.j2', config.suil)", "{{ node }}");
     assert_equal_to_unshared("render('t.j2', dialect = 'ansible')", "{{ inventory_hostname }}");
 }
