@@ -39,6 +39,11 @@ def to_bool(value):
 def to_int(value):
     return None if value == None else int(value)
 
+def to_content(value):
+    if type(value) in ["list", "mapping", "dict"]:
+        return ansible.to_json(value)
+    return None if value == None else to_text(value)
+
 def cron_field(value):
     return "*" if value == None else str(value)
 

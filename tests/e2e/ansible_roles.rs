@@ -142,3 +142,14 @@ fn with_suil_as_the_inventory_the_roles_move_one_by_one_without_a_change() {
         expect_no_change();
     }
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_restart_waits_for_the_handlers_before_it() {
+    let moved = MovedRepository::import("handlers", "app-01", "debian1");
+    for version in ["first", "second"] {
+        moved.replace("data/roles/app.yaml", "first", version);
+        moved.suil.apply("app-01", 0);
+        assert_eq!(run_on_node("debian1", "cat /srv/loaded"), version);
+    }
+}

@@ -4,6 +4,7 @@ mod ansible_vaults;
 mod beside_ansible;
 mod converted_values;
 mod inventory_layouts;
+mod later_changes;
 mod role_drafts;
 mod role_todos;
 

@@ -137,7 +137,15 @@ impl VariableWriter<'_> {
                         format_failing_expression("a secret: suil inventory needs --reveal-secrets").into(),
                     ));
                 };
-                let plaintext = vault.reveal(cipher, name, value.place)?;
+                let plaintext = match vault.reveal(cipher, name, value.place) {
+                    // Without an inventory, Ansible would only warn, skip every host and exit with 0.
+                    Err(_) if cipher.needs_store() => {
+                        return Ok(Some(
+                            format_failing_expression("its secret store has failed: suil plan shows why").into(),
+                        ));
+                    }
+                    revealed => revealed?,
+                };
                 let not_text = || Problem::new(format!("the secret `{name}` is not text")).at(value.place);
                 mark_unsafe(plaintext.as_str().ok_or_else(not_text)?)
             }

@@ -302,10 +302,16 @@ impl DesiredState {
         all.map(|warning| Problem { what: format!("node `{}`: {}", self.node, warning.what), ..warning }).collect()
     }
 
-    /// Plans the modules that had operations again, with the facts after a run: the remaining operations are
-    /// differences.
+    /// The modules that have operations, and those whose desired state the operations may change.
+    pub fn list_modules_to_check(&self, plan: &NodePlan) -> BTreeSet<String> {
+        let followers =
+            self.parts.iter().filter(|part| part.resources.iter().any(|resource| resource.has_source_on_node()));
+        plan.modules().into_iter().chain(followers.map(|part| part.name.clone())).collect()
+    }
+
+    /// Plans these modules again, with the facts after a run: the remaining operations are differences.
     pub fn plan_again(&self, facts: &Facts, plan: &NodePlan) -> NodePlan {
-        let changed = plan.modules();
+        let changed = self.list_modules_to_check(plan);
         let inputs: Vec<ModuleInput> = self
             .parts
             .iter()

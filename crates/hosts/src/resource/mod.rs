@@ -227,6 +227,11 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
         None
     }
 
+    /// True if its desired state is read from the node, where an operation of any module may change it.
+    fn has_source_on_node(&self) -> bool {
+        false
+    }
+
     /// For a health check: its question to the node.
     fn health_settings(&self) -> Option<&HealthSettings> {
         None

@@ -69,6 +69,12 @@ impl AnsibleConfig {
         AnsibleConfig { folder: folder.to_owned(), settings }
     }
 
+    pub fn becomes_root(&self) -> bool {
+        let setting =
+            self.settings.iter().rfind(|setting| setting.section == "privilege_escalation" && setting.name == "become");
+        setting.and_then(|setting| super::ansible_value::parse_flag(&setting.value)) == Some(true)
+    }
+
     /// A setting of the section `defaults`.
     pub fn get(&self, name: &str) -> Option<&str> {
         let found = self.settings.iter().rfind(|setting| setting.section == "defaults" && setting.name == name);

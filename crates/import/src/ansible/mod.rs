@@ -117,7 +117,11 @@ pub fn import_inventory(
     let mut of_roles = RoleVariables::read(&finder, &plays);
     of_roles.lacks_inventory = reader.untaken.has_whole_file() || config.get("vars_plugins").is_some();
     let all_roles = drafts_roles.then(|| AnsibleRoles::read(finder.clone(), &plays, &mut reader));
-    let uses = all_roles.as_ref().map(|roles| RoleUses::find(roles, &plays, &layers.inventory, &mut reader));
+    let mut uses = all_roles.as_ref().map(|roles| RoleUses::find(roles, &plays, &layers.inventory, &mut reader));
+    for role_use in uses.iter_mut().flat_map(|uses| &mut uses.all) {
+        role_use.becomes_root.get_or_insert(config.becomes_root());
+    }
+
     let has_closed_vault = reader.has_closed_vault;
     if !reader.vault_problems.is_empty() {
         return Err(reader.vault_problems);
@@ -147,6 +151,14 @@ pub fn import_inventory(
         };
         drafts.extend(roles.all.iter().map(|role| DraftModule::write(&sources, role, &mut untaken)));
     }
+
+    for name in drafts.iter().flat_map(|draft| &draft.inherited_variables) {
+        written.fields.entry(name.clone()).or_default();
+    }
+    if drafts_roles || !written.fields.is_empty() {
+        written.files.extend(variable_module::write_module(&written.fields));
+    }
+
     written.stores.extend(drafts.iter().flat_map(|draft| draft.stores.clone()));
     let recipients = vault.map(|vault| vault.recipients.names()).unwrap_or_default();
     let common =

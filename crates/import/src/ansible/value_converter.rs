@@ -80,6 +80,11 @@ pub struct ConvertedVariable {
 }
 
 impl ConvertedVariable {
+    /// True if it would not follow a change of a value that it reads.
+    pub fn is_fixed(&self) -> bool {
+        !self.notes.fixed.is_empty() || self.notes.reads_fixed_value
+    }
+
     /// True if the value or a part of it is missing from the data.
     pub fn is_lost(&self) -> bool {
         !self.shape.is_complete() || matches!(self.value, LayerValue::Missing(_))
@@ -91,6 +96,7 @@ pub struct ConversionNotes {
     pub untaken: Vec<UntakenItem>,
     /// The expressions that have become their results, and no longer follow what they read.
     pub fixed: Vec<UntakenItem>,
+    reads_fixed_value: bool,
     /// The files that `!FILE` reads: the path in the workspace, and the text.
     pub files: Vec<(String, String)>,
     pub stores: StoreCommands,
@@ -398,7 +404,10 @@ impl<'a> ValueConverter<'a> {
         if self.trail.iter().any(|open| open == name) || self.trail.len() > MAX_CHAIN {
             return Err(format!("`{name}` reads itself, or too many others").into());
         }
-        match self.convert(variable).shape.find(steps) {
+
+        let converted = self.convert(variable);
+        self.notes.reads_fixed_value |= converted.is_fixed();
+        match converted.shape.find(steps) {
             Some(shape) if shape.is_complete() => Ok((target, shape.clone())),
             Some(shape) => Err(Refusal {
                 why: format!("`{path}` is not taken over completely"),

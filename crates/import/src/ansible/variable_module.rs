@@ -13,7 +13,7 @@ const RESERVED: [&str; 34] = [
     "raise", "return", "try", "while", "with", "yield", "None",
 ];
 
-pub const MAIN: &str = "# This module only holds values. To use one in a module of yours, write `!VALUE vars.NAME` in its data, or put\n\
+const MAIN: &str = "# This module only holds values. To use one in a module of yours, write `!VALUE vars.NAME` in its data, or put\n\
                     # resources here: `config.NAME` is the value on the node, and None if it has none.\n\
                     def resources(config):\n    return []\n";
 
@@ -26,6 +26,8 @@ pub struct VariableField {
     pub layers: usize,
     /// The places of its values that were not taken over completely.
     pub lost: BTreeSet<String>,
+    /// The places of its expressions that were replaced by their results.
+    pub fixed: BTreeSet<String>,
 }
 
 pub fn is_identifier(name: &str) -> bool {
@@ -34,8 +36,14 @@ pub fn is_identifier(name: &str) -> bool {
         && !RESERVED.contains(&name)
 }
 
-/// The schema of the module: one field for each variable.
-pub fn write_schema(fields: &BTreeMap<String, VariableField>) -> String {
+/// The paths and texts of the module's files.
+pub fn write_module(fields: &BTreeMap<String, VariableField>) -> [(String, String); 2] {
+    [("config", write_schema(fields)), ("main", MAIN.to_owned())]
+        .map(|(name, text)| (format!("modules/{MODULE}/code/{name}.star"), text))
+}
+
+/// One field for each variable. A field without files is only there to override the default of a role later.
+fn write_schema(fields: &BTreeMap<String, VariableField>) -> String {
     let mut text = format!(
         "# The variables of the inventory. Other data reads them as `!VALUE {MODULE}.NAME`.\n\nConfig = schema(\n"
     );
@@ -46,7 +54,11 @@ pub fn write_schema(fields: &BTreeMap<String, VariableField>) -> String {
         let doc = PlainValue::from(format!("from {}", files.join(", "))).to_json_line();
         let open = kind.strip_suffix(')').unwrap_or(kind);
         let comma = if open.ends_with('(') { "" } else { ", " };
-        let call = format!("{open}{comma}optional = True, doc = {doc})");
+        let call = if files.is_empty() {
+            "t.any(secrets = True, optional = True)".to_owned()
+        } else {
+            format!("{open}{comma}optional = True, doc = {doc})")
+        };
         match is_identifier(name) {
             true => text.push_str(&format!("    {name} = {call},\n")),
             false => words.push_str(&format!("        {}: {call},\n", PlainValue::from(name).to_json_line())),

@@ -10,7 +10,7 @@ use super::role_variables::RoleVariables;
 use super::roles::{LayerModules, ModuleLayers, RoleUses};
 use super::secret_lookups::StoreCommands;
 use super::value_converter::{ConvertedVariable, ExpressionScope, ValueConverter};
-use super::variable_module::{MAIN, VariableField, write_schema};
+use super::variable_module::VariableField;
 use super::workspace_layers::{LayerPlan, MODULE, ROLE_PATTERN, WorkspaceLayers, is_data};
 use crate::layer_text::{LayerValue, quote, write_entry};
 use crate::untaken::UntakenItems;
@@ -53,7 +53,7 @@ pub fn write_layers(
             untaken.add(&variable.file, variable.value.line, "suil", "suil uses this name itself: rename the variable");
         }
     }
-    let modules = uses.map(|uses| ModuleLayers::new(uses, &scope, !fields.is_empty(), untaken));
+    let modules = uses.map(|uses| ModuleLayers::new(uses, &scope, untaken));
     let (fixed, written, copies, stores, kept) = Default::default();
     let mut writer =
         WorkspaceWriter { layers, modules: modules.as_ref(), fields, untaken, fixed, written, copies, stores, kept };
@@ -90,10 +90,6 @@ pub fn write_layers(
     };
     files.retain(|(path, text)| text != "{}\n" || !is_synced(path));
 
-    if !writer.fields.is_empty() {
-        files.push((format!("modules/{MODULE}/code/config.star"), write_schema(&writer.fields)));
-        files.push((format!("modules/{MODULE}/code/main.star"), MAIN.to_owned()));
-    }
     let WorkspaceWriter { copies, fixed, fields, stores, .. } = writer;
     files.extend(copies);
     WrittenLayers { files, fixed, fields, stores, modules }
@@ -224,7 +220,9 @@ impl<'a> WorkspaceWriter<'a> {
         self.kept.note_conversion(variable, converted);
         if let Some(field) = self.fields.get_mut(&variable.name) {
             field.types.extend(converted.shape.to_schema_type());
-            field.lost.extend(converted.is_lost().then(|| format!("{}:{}", variable.file, variable.value.line)));
+            let format_place = || format!("{}:{}", variable.file, variable.value.line);
+            field.lost.extend(converted.is_lost().then(format_place));
+            field.fixed.extend(converted.is_fixed().then(format_place));
         }
         converted.value.clone()
     }

@@ -40,7 +40,14 @@ pub fn import_repository(files: &[(&str, &str)], options: &[&str]) -> (Sandbox, 
 }
 
 pub fn apply(sandbox: &Sandbox) -> CommandOutput {
-    sandbox.run(&["apply", "--workspace", "new", "--node", "*", "--confirm"])
+    apply_with(sandbox, &[])
+}
+
+/// All these tests have this machine as their node, and suil waits only a short time for its lock.
+fn apply_with(sandbox: &Sandbox, options: &[&str]) -> CommandOutput {
+    let turn = fs::File::open(std::env::current_exe().expect("the test program")).expect("a file");
+    turn.lock().expect("its lock");
+    sandbox.run(&[&["apply", "--workspace", "new", "--node", "*", "--confirm"], options].concat())
 }
 
 #[track_caller]
@@ -379,7 +386,7 @@ fn the_tasks_of_a_play_are_modules_with_its_variables_includes_and_handlers() {
         ("roles/first/tasks/main.yml", "- {copy: 'dest=OUT/{{ item }} content={{ word }}', with_items: '{{ names }}'}"),
     ];
     let (sandbox, _) = import_roles(&files, &[]);
-    assert_eq!(list_modules(&sandbox, "w1"), "web_pre_tasks,first,app,web_tasks");
+    assert_eq!(list_modules(&sandbox, "w1"), "vars,web_pre_tasks,first,app,web_tasks");
 
     apply(&sandbox).expect(0);
     assert_eq!(["log", "a", "c"].map(|name| read_result(&sandbox, name)), ["pre\nhandler\n", "play", "play"]);
@@ -428,7 +435,7 @@ fn a_file_task_also_takes_a_folder() {
     let out = sandbox.path().join("out");
     std::os::unix::fs::symlink("kept", out.join("link")).expect("a link");
 
-    sandbox.run(&["apply", "--workspace", "new", "--node", "*", "--confirm", "--take-over", "app"]).expect(0);
+    apply_with(&sandbox, &["--take-over", "app"]).expect(0);
     assert_eq!(["folder", "plain", "link", "kept/a"].map(|name| out.join(name).exists()), [false, false, false, true]);
     assert_eq!(out.join("kept").metadata().expect("a folder").mode() & 0o777, 0o700);
     assert!(apply(&sandbox).expect(0).stdout.contains("nothing to do"));

@@ -225,8 +225,13 @@ fn build_reaction_step(
     let module = asked.first().map(|(m, _)| *m).or(owed.as_ref().map(|(m, ..)| *m))?;
     let (_, resource) = reaction.sites.iter().find(|(m, _)| *m == module)?;
     let last = asked.iter().filter_map(|(_, t)| changed.get(&t.on).copied()).max();
-    // A start before the last change does not replace the restart: the service started with the old files.
-    let after = |step: &&OperationDraft| last.is_none_or(|last| step.turn > last);
+
+    // A start before the last change does not replace the restart: the service started with the old files. A later declaration
+    // in the same module may also need something that comes after the start.
+    let repeated = reaction.sites.iter().filter(|(site_module, _)| *site_module == module).skip(1);
+    let late_needs = repeated.flat_map(|(_, resource)| resource.needs()).filter(|need| *need != reaction.id);
+    let last_input = late_needs.filter_map(|need| changed.get(&need).copied()).max().max(last);
+    let after = |step: &&OperationDraft| Some(step.turn) > last_input;
     let own = own.iter().filter_map(|at| steps.get(*at)).filter(after);
     let present: Vec<ResourceChange> = own.map(|s| s.change.clone()).collect();
     let installs = |step: &OperationDraft| step.change.brings.iter().any(|one| matches!(one, Effect::NewPackage(_)));

@@ -70,6 +70,10 @@ impl Resource for CopiedFile {
         Ok(changes)
     }
 
+    fn has_source_on_node(&self) -> bool {
+        !self.file.keep
+    }
+
     fn in_edition(&self, edition: Edition, has_secret: bool) -> Option<Arc<dyn Resource>> {
         Some(Arc::new(CopiedFile { file: self.file.adapt_access(edition, has_secret)?, source: self.source.clone() }))
     }

@@ -54,7 +54,7 @@ pub async fn refresh_facts(
     plan: &NodePlan,
     planned_node: &mut PlannedNode,
 ) -> Result<(), Problems> {
-    let changed = plan.modules();
+    let changed = planned_node.desired.list_modules_to_check(plan);
     let mut requests = planned_node.desired.requests_for(&changed);
     if !planned_node.probe.is_null() {
         requests.push(super::fresh_facts::request_description());

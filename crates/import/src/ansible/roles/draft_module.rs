@@ -2,9 +2,9 @@
 
 use super::DraftSources;
 use super::ansible_role::{AnsibleRole, read_role_name};
+use super::module_todos::list_module_todos;
 use super::role_files::RoleFiles;
 use super::role_scope::{DraftField, RoleScope};
-use super::role_uses::list_parameters;
 use super::starlark_code::{HELPERS, write_literal, write_string, write_wrapped};
 use super::task_writer::TaskWriter;
 use crate::ansible::secret_lookups::StoreCommands;
@@ -12,7 +12,7 @@ use crate::ansible::variable_module::is_identifier;
 use crate::layer_text::{LayerValue, quote, write_entry};
 use crate::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{PlainValue, secret_names::ends_with_secret_name};
+use suil_base::core::PlainValue;
 
 pub struct DraftModule {
     pub name: String,
@@ -22,6 +22,8 @@ pub struct DraftModule {
     pub task_count: usize,
     pub converted_count: usize,
     pub todo_count: usize,
+    /// The variables that it takes from the inventory, if that has them.
+    pub(in crate::ansible) inherited_variables: Vec<String>,
     /// By their paths in the module.
     pub files: BTreeMap<String, Vec<u8>>,
     pub stores: StoreCommands,
@@ -61,7 +63,18 @@ impl DraftModule {
             .collect();
         let name = role.module.clone();
         let source = role.play.as_ref().map_or(&role.shown, |section| &section.place).clone();
-        DraftModule { name, source, task_count, converted_count, todo_count, files, stores: writer.scope.stores }
+        let inherited = writer.scope.fields.into_iter().filter(|(_, field)| field.is_inherited);
+        let inherited_variables = inherited.map(|(name, _)| name).collect();
+        DraftModule {
+            name,
+            source,
+            task_count,
+            converted_count,
+            todo_count,
+            inherited_variables,
+            files,
+            stores: writer.scope.stores,
+        }
     }
 
     pub fn to_plain_value(&self) -> PlainValue {
@@ -111,47 +124,6 @@ fn list_requirements(writer: &TaskWriter) -> Vec<String> {
     let mut seen = BTreeSet::new();
     let names = found.map(|other| &other.module).chain(&writer.requires).filter(|name| seen.insert(*name));
     names.map(|name| quote(name)).collect()
-}
-
-/// The calls of `todo` for what the whole module lacks.
-fn list_module_todos(scope: &RoleScope) -> BTreeSet<String> {
-    let role = scope.role;
-    let of_plays = scope.sources.layers.todos.iter().filter(|todo| todo.module == role.module);
-    let mut todos: BTreeSet<String> = of_plays.map(|todo| scope.format_todo(&todo.place, &todo.why)).collect();
-    todos.extend(
-        role.unread_files
-            .iter()
-            .map(|path| scope.format_todo(path, "the file is encrypted or not valid, and was not imported")),
-    );
-    for entry in &role.dependencies {
-        let name = read_role_name(entry).unwrap_or_default();
-        let why = match scope.roles().find_beside(name, role) {
-            None => "is not installed",
-            Some(_) if entry.get("when").is_some() => "has a condition: add its module to the nodes that need it",
-            Some(_) if list_parameters(entry).next().is_some() => "has parameters: set them in the data",
-            Some(_) => continue,
-        };
-        todos.insert(
-            scope.format_todo(&format!("meta/main.yml:{}", entry.line), &format!("the dependency `{name}` {why}")),
-        );
-    }
-    let is_parameter = |name: &String| scope.sources.list_parameters(&role.module).any(|parameter| parameter == name);
-    for (name, field) in scope.fields.iter().filter(|(name, _)| scope.sources.has_closed_vault && !is_parameter(name)) {
-        let is_secret = name.contains("vault") || name.contains("encrypted") || ends_with_secret_name(name);
-        if is_secret && field.default.is_none() && field.data.is_none() && !role.set_names.contains(name) {
-            todos.insert(scope.format_todo(
-                "code/config.star",
-                &format!("`{name}` has no value: it may be in a vault that stayed closed"),
-            ));
-        }
-    }
-    for name in scope.fields.iter().filter(|(_, field)| field.data.is_some()).map(|(name, _)| name) {
-        let lost = scope.sources.variables.get(name).into_iter().flat_map(|variable| &variable.lost);
-        todos.extend(lost.map(|place| {
-            scope.format_todo(place, &format!("this value of `{name}` was not imported: set it in the data"))
-        }));
-    }
-    todos
 }
 
 fn write_main(writer: &TaskWriter, todos: &BTreeSet<String>) -> String {

@@ -9,6 +9,7 @@ mod draft_module;
 mod included_files;
 mod jinja_translator;
 mod module_layers;
+mod module_todos;
 mod play_sections;
 mod role_files;
 mod role_scope;

@@ -32,23 +32,29 @@ pub struct ModuleLayers {
     /// Each converted parameter, for its notes.
     pub converted: Vec<Rc<ConvertedVariable>>,
     pub todos: Vec<ModuleTodo>,
+    /// By module: the place of a play that runs it as another user than root.
+    pub unprivileged_plays: BTreeMap<String, String>,
     /// See [`RoleUses::earlier_modules`].
     pub earlier_modules: BTreeMap<String, BTreeSet<String>>,
 }
 
 impl ModuleLayers {
-    pub fn new(
-        uses: RoleUses,
-        scope: &ExpressionScope,
-        has_variables: bool,
-        untaken: &mut UntakenItems,
-    ) -> ModuleLayers {
+    pub fn new(uses: RoleUses, scope: &ExpressionScope, untaken: &mut UntakenItems) -> ModuleLayers {
         let mut layers =
             ModuleLayers { todos: uses.todos, earlier_modules: uses.earlier_modules, ..ModuleLayers::default() };
-        layers.groups.entry(ALL.to_owned()).or_default().names.extend(has_variables.then(|| MODULE.to_owned()));
+        layers.groups.entry(ALL.to_owned()).or_default().names.push(MODULE.to_owned());
         // For each host: its modules in order, each with its parameters, and true if the layer of a group has those.
         let mut wanted: BTreeMap<&str, Vec<(&RoleUse, Parameters, bool)>> = BTreeMap::new();
         for one in &uses.all {
+            if one
+                .hosts
+                .iter()
+                .filter_map(|host| scope.hosts.get(host))
+                .any(|variables| is_unprivileged(one, variables))
+            {
+                layers.unprivileged_plays.insert(one.module.clone(), format!("{}:{}", one.file, one.line));
+            }
+
             let hosts = one.hosts.iter().filter(|host| is_selected(one, host, scope, untaken));
             let of_hosts: Vec<(&String, Parameters)> =
                 hosts.map(|host| (host, layers.convert_parameters(one, Some(host), scope))).collect();
@@ -83,11 +89,8 @@ impl ModuleLayers {
             for name in groups.filter_map(|group| layers.groups.get(group)).flat_map(|layer| &layer.names) {
                 inherited.extend((!inherited.contains(&name)).then_some(name));
             }
-            let names: Vec<String> = has_variables
-                .then(|| MODULE.to_owned())
-                .into_iter()
-                .chain(modules.iter().map(|(one, ..)| one.module.clone()))
-                .collect();
+            let names: Vec<String> =
+                [MODULE.to_owned()].into_iter().chain(modules.iter().map(|(one, ..)| one.module.clone())).collect();
             let replaces = !inherited.iter().copied().eq(names.iter().take(inherited.len()));
             let names = names.into_iter().skip(if replaces { 0 } else { inherited.len() }).collect();
             let data = modules
@@ -159,6 +162,14 @@ impl LayerModules {
         }
         text
     }
+}
+
+/// `ansible_become` overrides the play, and is also suil's `sudo`, so with it both tools work as the same user.
+fn is_unprivileged(role_use: &RoleUse, variables: &AnsibleVariables) -> bool {
+    let user = variables.get("ansible_user").or(variables.get("ansible_ssh_user"));
+    role_use.becomes_root != Some(true)
+        && variables.get("ansible_become").is_none()
+        && user.is_some_and(|user| user.value.text() != Some("root"))
 }
 
 fn add_context(one: &RoleUse, host: Option<&str>, scope: &ExpressionScope) -> AnsibleVariables {

@@ -39,6 +39,8 @@ pub struct DraftField {
     /// Its value in the module's data, as it is written there.
     pub data: Option<String>,
     pub doc: Option<String>,
+    /// True if a variable of the inventory overrides it, also one that is added after the import.
+    pub is_inherited: bool,
 }
 
 /// A function in `variables.star`.
@@ -63,6 +65,7 @@ pub struct RoleScope<'a> {
     /// The modules of the roles whose tasks are written into this draft.
     pub included_modules: BTreeSet<String>,
     pub has_todos: Cell<bool>,
+    pub has_task_without_become: bool,
     pub fields: BTreeMap<String, DraftField>,
     /// The key is the name of the variable or the file that the function computes.
     pub functions: BTreeMap<String, DraftFunction>,
@@ -88,6 +91,7 @@ impl<'a> RoleScope<'a> {
             own_facts,
             included_modules,
             has_todos,
+            has_task_without_become: false,
             sources,
             owner: role,
             role,
@@ -238,7 +242,7 @@ impl<'a> RoleScope<'a> {
         let is_imported = self.sources.variables.contains_key(name);
         match (variable.value.to_plain(), &variable.value.kind) {
             (Some(default), _) if !(overrides && is_imported) => {
-                Ok(self.declare_field(name, Some((variable, default)), true))
+                Ok(self.declare_field(name, Some((variable, default)), !overrides))
             }
             (_, AnsibleValueKind::Secret { marker, .. }) if !is_imported => {
                 Ok(self.declare_secret(name, marker.clone()))
@@ -358,7 +362,8 @@ impl<'a> RoleScope<'a> {
             kind,
             doc: foreign.map(|(variable, _)| format!("from {}", variable.file)),
             default: default.map(|(_, value)| value),
-            data: imported.map(|_| format!("!VALUE {MODULE}.{name}")),
+            data: is_inherited.then(|| format!("!VALUE {MODULE}.{name}")),
+            is_inherited,
         });
         let kind = match field.kind {
             _ if is_set_by_task || field.default == Some(PlainValue::Null) => CodeType::Unknown,
@@ -377,8 +382,10 @@ impl<'a> RoleScope<'a> {
         while self.fields.get(&name).is_some_and(|field| field.data.as_ref() != Some(&tag)) {
             name.push_str("_2");
         }
-        self.fields
-            .insert(name.clone(), DraftField { kind: ANY_WITH_SECRETS, default: None, data: Some(tag), doc: None });
+        self.fields.insert(
+            name.clone(),
+            DraftField { kind: ANY_WITH_SECRETS, default: None, data: Some(tag), doc: None, is_inherited: false },
+        );
         StarlarkCode { kind: CodeType::Text, ..read_config(&name) }
     }
 

@@ -38,6 +38,8 @@ pub struct RoleUse {
     pub hosts: BTreeSet<String>,
     /// The `when` of the entry, as an expression.
     pub condition: Option<String>,
+    /// The `become` of the entry or its play.
+    pub becomes_root: Option<bool>,
     /// The variables of the play that the role reads, and its own parameters.
     pub parameters: AnsibleVariables,
     /// All variables of the play, and the parameters.
@@ -215,6 +217,10 @@ impl RoleUses {
                         groups: groups.clone(),
                         hosts: hosts.clone(),
                         condition: condition.clone(),
+                        becomes_root: entry
+                            .get("become")
+                            .or(play.value.get("become"))
+                            .map(|flag| flag.to_flag() != Some(false)),
                         parameters,
                         context: context.clone(),
                     });
@@ -237,7 +243,18 @@ fn list_unconverted_keywords(
 
     let keywords = [&play.value, entry].into_iter().flat_map(|one| one.map().unwrap_or_default());
     let unconverted = keywords.filter(|(key, value)| UNCONVERTED.contains(&key.as_str()) && !is_usual(value));
-    unconverted.map(|(key, value)| (value.line, format!("`{key}` of its play has no counterpart"))).collect()
+    let reasons = unconverted.map(|(key, value)| (value.line, format!("`{key}` of its play has no counterpart")));
+
+    // A layer has no conditions, so the module is in the files of the nodes that these select today.
+    let pattern =
+        play.value.get("hosts").filter(|_| play.list_patterns().iter().any(|name| name.contains(['!', '&', '*', '?'])));
+    let selections = [("hosts", pattern), ("when", entry.get("when"))].into_iter().filter_map(|(key, value)| {
+        Some((
+            value?.line,
+            format!("`{key}` of its play was evaluated once: give its nodes a role, so that new ones get it too"),
+        ))
+    });
+    reasons.chain(selections).collect()
 }
 
 /// A variable of a play overrides the defaults of a role, but not its `vars/`.

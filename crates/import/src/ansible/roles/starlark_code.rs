@@ -11,7 +11,7 @@ const TAKEN: &str =
     "ansible changes chosen config fail len list mapping max min name quote range resources str todo type wanted";
 
 /// The functions of `@stock//lib/ansible.star`.
-pub const HELPERS: [&str; 12] = [
+pub const HELPERS: [&str; 13] = [
     "cron_field",
     "first_found",
     "get",
@@ -19,6 +19,7 @@ pub const HELPERS: [&str; 12] = [
     "job_name",
     "service_state",
     "to_bool",
+    "to_content",
     "to_int",
     "to_list",
     "to_mode",

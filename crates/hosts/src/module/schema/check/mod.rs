@@ -221,6 +221,10 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
 
         let translation = translate_ansible_word(key).filter(|_| fields.contains_key("needs"));
         let help = translation.map(str::to_owned).or(nearest.map(|near| format!("did you mean `{near}`?")));
+        let help = help.or_else(|| {
+            let advice = "add it to modules/vars/code/config.star, or to `for_ansible` if only playbooks read it";
+            (self.module == crate::module::resource_data::VARS_KEY).then(|| advice.to_owned())
+        });
         self.problems.push(Problem { help, ..problem });
     }
 

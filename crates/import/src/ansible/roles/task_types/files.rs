@@ -147,6 +147,9 @@ impl TaskArguments<'_, '_> {
             let code = self.writer.scope.translate_value(content)?;
             return match code.kind {
                 CodeType::List | CodeType::Map => Err("Ansible would write its content as JSON".to_owned()),
+                CodeType::Unknown | CodeType::Int if code.constant.is_none() && self.task.action == "copy" => {
+                    Ok(call.with("content", code.convert_unless_omitted("to_content", CodeType::Text)))
+                }
                 _ => Ok(call.with("content", if code.constant.is_some() { code.to_text() } else { code })),
             };
         };

@@ -169,6 +169,7 @@ pub fn convert_task(writer: &mut TaskWriter, task: &AnsibleTask, guards: TaskGua
 
 impl<'w, 'a> TaskArguments<'w, 'a> {
     fn new(writer: &'w mut TaskWriter<'a>, task: &'w AnsibleTask, guards: TaskGuards) -> Converted<Self> {
+        writer.scope.has_task_without_become |= task.keyword("become").is_none();
         let user = match task.flag_keyword("become") {
             Some(false) => Some(StarlarkCode::atom("config.suil.ssh_user", CodeType::Text)),
             _ => task.keyword("become_user").map(|user| writer.scope.translate_value(user)).transpose()?,

@@ -31,6 +31,9 @@ pub fn convert_service(task: &mut TaskArguments) -> Calls {
     let starts = is_restart && !task.writer.declared.iter().any(|(_, other)| sets_state(other));
     let call = call.with("running", starts.then(|| true.into()));
 
+    // If an earlier task declares the service too, the restart would come right after the change that triggers it.
+    let call = call.with("needs", task.list_earlier().filter(|_| is_restart));
+
     Ok(vec![match state.as_str() {
         Some(word @ ("started" | "stopped")) => call.with("running", Some((word == "started").into())),
         Some(word @ ("restarted" | "reloaded")) => {
