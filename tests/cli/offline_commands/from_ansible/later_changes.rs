@@ -29,7 +29,7 @@ fn a_new_variable_overrides_a_default_but_not_the_vars_of_a_role() {
 #[test]
 fn a_role_that_could_differ_later_stays_with_ansible() {
     let login = ("hosts", "[web]\nw1 ansible_user=deploy\n");
-    let rows: [(&[(&str, &str)], Option<&str>); 9] = [
+    let rows: [(&[_], Option<&str>); 9] = [
         (&[("site.yml", "- {hosts: 'web:!db', roles: [app]}")], Some("`hosts` of its play")),
         (&[("site.yml", "- {hosts: web, roles: [{role: app, when: colour == 'red'}]}")], Some("`when` of its play")),
         (&[("group_vars/web.yml", "{a: x, b: '{{ a | upper }}', colour: '{{ b }}'}")], Some("a fixed value")),

@@ -24,8 +24,8 @@ pub fn take_dialect(args: &mut StarlarkArguments) -> Result<Option<TemplateDiale
 }
 
 impl ModuleContext {
-    /// Converts the `vars` of a template; `None` stands for the config. Values that keep their names from the config do not count
-    /// as read yet, because `render` adds those that the template uses.
+    /// Converts the `vars` of a template; the default is the config. Values that keep their names from the config are not
+    /// recorded here, because `render` records the values that the template uses.
     pub fn convert_template_vars(&self, vars: Option<Value>) -> Result<PlainValue, String> {
         let config: &PlainValue = &self.config_for(ConfigRead::NullKeys).plain;
         let Some(vars) = vars else { return Ok(config.clone()) };

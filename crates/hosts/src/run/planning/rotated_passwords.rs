@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use suil_base::core::Problem;
 
 impl PlannedRun {
-    /// Refuses the nodes of both the database and the application, since either change alone would end the login too.
+    /// Refuses the nodes of both the database and the application, since either change alone would also lock the application out.
     pub async fn refuse_rotation_during_deploy(&mut self) {
         for (index, problem) in find_conflicts(&self.plan.nodes) {
             if let Some(((_, node), plan)) = self.nodes.get_mut(index).zip(self.plan.nodes.get_mut(index)) {
