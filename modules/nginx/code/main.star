@@ -10,7 +10,8 @@ def resources(config):
     system = find_system(config)
     keys = [write_key(site) for site in config.sites if site.key]
     sites = [write_site(config, site) for site in config.sites]
-    text = render("nginx.conf.j2", config, system = system, family = config.suil.family, http = list_http_settings(config))
+    text = render("nginx.conf.j2", config, system = system, family = config.suil.family,
+                  http = list_http_settings(config))
     main = file(MAIN, content = text, validate = "nginx -t -q -c %s")
     files = keys + sites + remove_sites(config) + [main]
 
