@@ -2,7 +2,7 @@
 
 mod random_roles;
 
-use crate::common::fleet::{FleetWorkspace, fleet_dir, install_package, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, file_exists, fleet_dir, install_package, node_address, run_on_node};
 use crate::common::{files::read_repository_file, processes::CommandOutput, sandbox::Sandbox};
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -186,4 +186,26 @@ fn a_second_import_with_the_same_host_revokes_no_key_of_the_first() {
 
     assert!(second.suil.apply("app-01", 3).stderr.contains("another workspace"));
     run_on_node("debian1", "grep anna@example.com /root/.ssh/authorized_keys");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_job_without_ansible_name_never_removes_the_job_of_another_user() {
+    let of_deploy = "#Ansible: Backup\n@daily /bin/other\n";
+    let workspace = FleetWorkspace::new(&["debian1"]);
+    run_on_node("debian1", &format!("printf '{of_deploy}' | crontab -u deploy -"));
+
+    let present = "cron('deploy-backup', schedule = '@daily', command = 'true')";
+    for declaration in [present, "", "cron('deploy-backup', ensure = 'absent')"] {
+        workspace.module(
+            "jobs",
+            "Config = schema()\n",
+            &format!("def resources(config):\n    return [{declaration}]\n"),
+        );
+        workspace.role("modules: [jobs]\n");
+        workspace.suil(&["apply", "--node", "debian1", "--confirm", "--prune"]).expect(0);
+
+        assert_eq!(file_exists("debian1", "/etc/cron.d/deploy-backup"), declaration == present);
+        assert_eq!(run_on_node("debian1", "crontab -l -u deploy"), of_deploy, "{declaration}");
+    }
 }

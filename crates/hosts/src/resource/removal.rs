@@ -71,6 +71,8 @@ mod tests {
             ("grant", "report on shop", "{server: postgresql, on: shop, to: report, rights: read}"),
             ("python_environment", "/opt/a/venv", "{}"),
             ("cron", "report", "{schedule: '5 3 * * *', command: 'true'}"),
+            ("cron", "ben-a-of-b", "{schedule: '@daily', command: 'true', user: ben, ansible_name: 'A: of b'}"),
+            ("cron", "jobs-a", "{schedule: '@daily', command: 'true', ansible_name: A, ansible_file: jobs}"),
         ];
         for kind in TABLE {
             let has_example = declared.iter().any(|(name, ..)| *name == kind.name);

@@ -78,7 +78,8 @@ impl<'a> AnsibleJob<'a> {
 #[derive(Debug)]
 pub(super) struct AnsiblePlace {
     name: String,
-    /// `None` for the crontab of the job's user.
+    user: String,
+    /// `None` for the crontab of the user.
     file: Option<String>,
 }
 
@@ -104,7 +105,7 @@ impl AnsiblePlace {
             return Err(from.attribute_problem("ansible_file", "is not a file in /etc/cron.d"));
         }
 
-        // `--prune` knows only the name of the resource, which must not fit other jobs too.
+        // The job is found by the name of the resource, which must not fit other jobs too.
         let is_lost = |word: &str| word.contains(char::is_alphabetic) && simplify_job_name(word).is_empty();
         if name.split_whitespace().any(is_lost) {
             return Err(from.attribute_problem("ansible_name", "has a word without Latin letters"));
@@ -116,7 +117,21 @@ impl AnsiblePlace {
                 .problem("its name does not match `ansible_name`")
                 .expected(format!("expected `{expected}`")));
         }
-        Ok(Some(AnsiblePlace { name, file: file.map(|file| format!("/etc/cron.d/{file}")) }))
+        Ok(Some(AnsiblePlace { name, user, file: file.map(|file| format!("/etc/cron.d/{file}")) }))
+    }
+
+    /// The name in the node's list: `anna-backup of anna: Backup`. A file takes the place of the user.
+    pub fn name_entry(&self, resource_name: &str) -> String {
+        format!("{resource_name} of {}: {}", self.file.as_ref().unwrap_or(&self.user), self.name)
+    }
+
+    /// Splits such a name into the name of the resource and the attributes of its place. `None` for a job without a place.
+    pub fn parse_entry(entry: &str) -> Option<(&str, [(&str, &str); 2])> {
+        let (resource_name, place) = entry.split_once(" of ")?;
+        let (owner, name) = place.split_once(": ")?;
+
+        let owner_key = if owner.starts_with('/') { "ansible_file" } else { "user" };
+        Some((resource_name, [(owner_key, owner), ("ansible_name", name)]))
     }
 
     fn build_creation(&self, line: &CronLine) -> ResourceChange {
@@ -188,7 +203,7 @@ impl WantedJobs<'_> {
         let wanted: Vec<CronLine> = lines.filter_map(|line| CronLine::parse(line, None)).collect();
         let is_twin = |job: &AnsibleJob| {
             let has_full_name = name_ansible_job(job.file, job.name) == simplify_job_name(self.name);
-            if self.place.is_some() || has_full_name && self.absent_user.is_some() {
+            if self.place.is_some() {
                 return has_full_name;
             }
 

@@ -34,11 +34,14 @@ pub const KIND: ResourceKind = ResourceKind {
         (ansible_jobs::FACT, &["jobs"]),
         ("account", &["account"]),
     ],
-    footprint: |name| Footprint::of_path(&format!("/etc/cron.d/{name}")),
+    footprint: find_footprint,
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
-    removal: Some(RemovalRule::by_ensure(RemovalTurn::Jobs, RemovalGuard::Never)),
+    removal: Some(RemovalRule {
+        build: build_removal,
+        ..RemovalRule::by_ensure(RemovalTurn::Jobs, RemovalGuard::Never)
+    }),
     mount_order: MountOrder::ByPath,
 };
 
@@ -97,9 +100,29 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     Ok(Arc::new(CronResource { file, users, absent_user, ansible_place: AnsiblePlace::read(from)?, crontab_job }))
 }
 
+/// The place does not count, so a job that gains or loses `ansible_name` has not left the data.
+fn find_footprint(entry: &str) -> Footprint {
+    let name = AnsiblePlace::parse_entry(entry).map_or(entry, |(name, _)| name);
+    Footprint::of_path(&format!("/etc/cron.d/{name}"))
+}
+
+fn build_removal(entry: &ResourceId) -> BuiltResource {
+    match AnsiblePlace::parse_entry(entry.name()) {
+        Some((name, place)) => build_absent(KIND.name, name, place),
+        None => build_absent(KIND.name, entry.name(), []),
+    }
+}
+
 impl Resource for CronResource {
     file_methods!("cron");
     file_content_methods!();
+
+    fn list_entry(&self) -> ResourceId {
+        match &self.ansible_place {
+            Some(place) => ResourceId::new(KIND.name, &place.name_entry(self.name())),
+            None => self.id(),
+        }
+    }
 
     fn requests(&self) -> Vec<FactRequest> {
         let program = self.file.present.then(request_any_daemon);
