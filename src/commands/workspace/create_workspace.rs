@@ -10,7 +10,9 @@ use crate::project::workspace::digest_key;
 use crate::ui::{self, ExitKind};
 use std::fs;
 use std::path::Path;
-use suil_base::core::{PlainValue, Problem, Problems, file, shell};
+use suil_base::core::secret_digest::DigestKey;
+use suil_base::core::{PlainValue, Problem, Problems, digest, file, shell};
+use suil_hosts::plan::node_memory::WorkspaceIdentity;
 use suil_import::ansible::INVENTORY_SCRIPT;
 
 /// The path and text of the file that every new workspace has.
@@ -31,7 +33,7 @@ const EXAMPLE_FILES: [(&str, &str); 7] = [
     ("modules/greeting/tests/greeting.yaml", include_str!("create_workspace/test.yaml")),
 ];
 
-/// The only file that may already exist. It gets the patterns that it lacks.
+/// If this file exists, it gets the patterns that it lacks.
 const IGNORED: (&str, &str) = (".gitignore", include_str!("create_workspace/gitignore"));
 
 /// A file of a new workspace.
@@ -57,7 +59,10 @@ pub fn create_workspace(root: &Path, host: Option<&HostAddress>, context: &CliCo
         path: format!("data/nodes/{}.yaml", host.node_name()),
         content: format!("{}{}", include_str!("create_workspace/server_node.yaml"), host.format_deployment()).into(),
     });
-    let paths = create_files(root, files.iter().copied().map(CreatedFile::from).chain(node).collect(), context)?;
+
+    let files = files.iter().copied().map(CreatedFile::from).chain(node).collect();
+    let paths = create_files(root, files, DigestKey::random().text().as_bytes(), context)?;
+
     let mut text = format!("created a workspace in {}:\n", root.display());
     for path in &paths {
         text.push_str(&format!("  {path}\n"));
@@ -75,11 +80,17 @@ pub fn create_workspace(root: &Path, host: Option<&HostAddress>, context: &CliCo
     Ok(ExitKind::Done)
 }
 
-/// Writes the files of a new workspace, with `.gitignore` and the key of the digests. Returns their paths.
+/// Writes the files of a new workspace, with `.gitignore` and the key of the digests. Returns their paths. Nodes tell apart
+/// workspaces with different values of `identity`.
 ///
 /// # Errors
 /// One of the files exists, or `root` is a workspace already. Then nothing is written.
-pub fn create_files(root: &Path, files: Vec<CreatedFile>, context: &CliContext) -> Result<Vec<String>, Problems> {
+pub fn create_files(
+    root: &Path,
+    files: Vec<CreatedFile>,
+    identity: &[u8],
+    context: &CliContext,
+) -> Result<Vec<String>, Problems> {
     if root.join("data/common.yaml").symlink_metadata().is_ok() {
         let what = format!("`{}` is already a workspace: it has data/common.yaml", root.display());
         return Err(Problem::new(what).help("choose another folder").into());
@@ -92,10 +103,17 @@ pub fn create_files(root: &Path, files: Vec<CreatedFile>, context: &CliContext) 
     if !taken.is_empty() {
         return Err(taken);
     }
+
     let mut paths = Vec::new();
     if add_ignored_patterns(root)? {
         paths.push(IGNORED.0.to_owned());
     }
+    if !exists(WorkspaceIdentity::MARK_FILE) {
+        let mark = format!("{:.16}\n", digest::sha256(identity));
+        write_file(&root.join(WorkspaceIdentity::MARK_FILE), mark.as_bytes())?;
+        paths.push(WorkspaceIdentity::MARK_FILE.to_owned());
+    }
+
     for file in files {
         write_file(&root.join(&file.path), &file.content)?;
         paths.push(file.path);

@@ -20,9 +20,12 @@ const SHOWN: usize = 20;
 /// Makes a workspace in `root` from an inventory, and prints what it could not take over.
 pub fn create_from_ansible(options: &ImportOptions, root: &Path, context: &CliContext) -> CliResult {
     let imported = import_inventory(options, || Ok(find_recipients(Settings::read(root)?)?))?;
-    let ImportedWorkspace { files, node_count, role_count, untaken, fixed, roles, drafts, has_recipients } = imported;
-    let paths =
-        create_files(root, files.into_iter().map(|(path, content)| CreatedFile { path, content }).collect(), context)?;
+    let ImportedWorkspace { repository, files, node_count, role_count, untaken, fixed, roles, drafts, has_recipients } =
+        imported;
+
+    // A second import of the same repository continues the work of the first.
+    let files = files.into_iter().map(|(path, content)| CreatedFile { path, content }).collect();
+    let paths = create_files(root, files, repository.as_os_str().as_encoded_bytes(), context)?;
     if let Some(text) = options.host_list {
         let listed = parse_host_list(text, &SyncTarget::read(root)?)?;
         file::write(&root.join("data").join(SYNCED_NODES_FILE), listed.to_yaml().as_bytes(), 0o644)?;

@@ -8,6 +8,7 @@ fn a_new_workspace_is_made_once() {
     let want = "\
 created a workspace in ws:
   .gitignore
+  .workspace-id
   data/common.yaml
   data/roles/example.yaml
   data/nodes/here.yaml
@@ -57,8 +58,8 @@ fn a_workspace_for_a_host_has_its_login() {
     for (host, node, login) in hosts {
         let (sandbox, path) = (Sandbox::new(), format!("data/nodes/{node}.yaml"));
         let want = format!(
-            "created a workspace in ws:\n  .gitignore\n  data/common.yaml\n  data/roles/server.yaml\n  {path}\n\
-             next: cd ws && suil apply --role server\n"
+            "created a workspace in ws:\n  .gitignore\n  .workspace-id\n  data/common.yaml\n  \
+             data/roles/server.yaml\n  {path}\nnext: cd ws && suil apply --role server\n"
         );
         sandbox.run(&["init", "ws", "--host", host]).is(0, &want, "");
         let text = std::fs::read_to_string(sandbox.path().join("ws").join(path)).expect("the node");

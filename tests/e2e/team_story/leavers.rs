@@ -6,6 +6,16 @@ fn declare_users(colleague: &Colleague, users: &str) {
     colleague.workspace.role(&format!("modules: [accounts]\naccounts: {{users: [{users}]}}\n"));
 }
 
+fn create_with_init() -> FleetWorkspace {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let common = workspace.read("data/common.yaml");
+    std::fs::remove_file(workspace.path().join("data/common.yaml")).expect("it is no workspace yet");
+
+    workspace.suil(&["init", "."]).expect(0);
+    workspace.write("data/common.yaml", &format!("edition: 3\n{common}"));
+    workspace
+}
+
 fn install_keys(file: &str, keys: &[&str]) {
     let keys = keys.join("\n");
     run_on_node(
@@ -92,4 +102,19 @@ fn a_leaver_who_was_first_removed_by_hand_does_not_return() {
     let refused = ben.try_apply("", 3).stdout;
     assert_eq!(refused.matches("taken back by").count(), 3, "{refused}");
     assert!(!team.can_log_in("carl", "carl") && !team.can_log_in("carl", "shared"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_new_workspace_without_git_revokes_no_key_of_another_but_a_copy_does() {
+    let team = Team::start();
+    let [first, second, copy] = [(); 3].map(|()| create_with_init());
+    first.apply_users(NODE, &format!("{{name: cloud, ssh_keys: [{}]}}", team.generate_key("first")), 0);
+
+    assert_has(&second.apply_users(NODE, "{name: cloud}", 3).stderr, &["another workspace"]);
+    assert!(team.can_log_in("first", "cloud"));
+
+    copy.write(".workspace-id", &first.read(".workspace-id"));
+    copy.apply_users(NODE, "{name: cloud}", 0);
+    assert!(!team.can_log_in("first", "cloud"));
 }

@@ -47,9 +47,8 @@ pub use roles::DraftModule;
 use roles::{AnsibleRoles, DraftSources, RoleUses};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use suil_base::core::{Problem, Problems, digest};
+use suil_base::core::{Problem, Problems};
 use suil_base::data::secret::Recipients;
-use suil_hosts::plan::node_memory::WorkspaceIdentity;
 use used_roles::RoleFinder;
 use workspace_layers::WorkspaceLayers;
 
@@ -58,6 +57,8 @@ pub const LIST: &str = "from-ansible.md";
 
 /// A workspace that is not written yet.
 pub struct ImportedWorkspace {
+    /// The real path of the folder with the playbooks.
+    pub repository: PathBuf,
     /// The path and the content of each file.
     pub files: Vec<(String, Vec<u8>)>,
     pub node_count: usize,
@@ -167,9 +168,8 @@ pub fn import_inventory(
     let (untaken, fixed) = (untaken.into_sorted(), written.fixed.into_sorted());
     let origin = if found.paths.is_empty() { source.display().to_string() } else { format_paths(&found.paths) };
     let list = write_list(&origin, &untaken, &fixed) + &write_role_table(&roles, &drafts);
-    let repository = inventory_reader::find_real_folder(&found.playbooks);
-    let mark = format!("{:.16}\n", digest::sha256(repository.as_os_str().as_encoded_bytes()));
-    let texts = [common, (WorkspaceIdentity::MARK_FILE.to_owned(), mark)]
+
+    let texts = [common]
         .into_iter()
         .chain(written.files)
         .chain([(LIST.to_owned(), list), (INVENTORY_SCRIPT.0.to_owned(), INVENTORY_SCRIPT.1.to_owned())]);
@@ -183,6 +183,7 @@ pub fn import_inventory(
     }
     let (node_count, role_count) = (layers.count_nodes(), layers.count_roles());
     Ok(ImportedWorkspace {
+        repository: inventory_reader::find_real_folder(&found.playbooks),
         files,
         node_count,
         role_count,

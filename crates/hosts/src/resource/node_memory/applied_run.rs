@@ -93,7 +93,7 @@ impl AppliedRun {
 }
 
 impl WorkspaceIdentity {
-    /// The import writes it, because two imports often have the same node names, and no git history yet.
+    /// `suil init` writes it, because new workspaces often have the same node names, and no git history yet.
     pub const MARK_FILE: &str = ".workspace-id";
 
     /// Returns `None` if the marks do not tell. A common history proves nothing, because a fork has it too.
