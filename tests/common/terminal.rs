@@ -2,6 +2,8 @@
 
 use crate::common::processes::wait_until;
 use std::io::Write;
+use std::os::unix::fs::{MetadataExt, chown};
+use std::os::unix::process::CommandExt;
 use std::process::{Child, Command, Stdio};
 use suil_base::core::shell;
 
@@ -14,7 +16,8 @@ pub struct TerminalSession {
 }
 
 impl TerminalSession {
-    /// Starts the program of `command`, with its arguments, folder and variables.
+    /// Starts the program of `command`, with its arguments, folder and variables. A `Command` does not tell its user,
+    /// so the owner of the folder runs it. As root, a local node would share this machine's lists with other runs.
     pub fn start(command: &Command) -> TerminalSession {
         let folder = tempfile::tempdir().expect("a folder");
         let words = [command.get_program()].into_iter().chain(command.get_args());
@@ -23,9 +26,18 @@ impl TerminalSession {
             format!("trap : INT; stty cols 80 rows 24; tty >{at}/name; {words}; s=$?; stty >{at}/modes; exit $s");
         let mut script = Command::new("script");
         script.args(["-qec", &line, "/dev/null"]).env_clear().envs([("TERM", "xterm"), ("PATH", "/usr/bin:/bin")]);
+        // A pager would wait for a key as soon as the output outgrows the screen.
+        script.env("PAGER", "");
         script.envs(command.get_envs().filter_map(|(name, value)| Some((name, value?))));
-        script.current_dir(command.get_current_dir().expect("a folder")).stdin(Stdio::piped());
-        script.stdout(std::fs::File::create(folder.path().join("output")).expect("a file"));
+        script.stdin(Stdio::piped()).stdout(std::fs::File::create(folder.path().join("output")).expect("a file"));
+
+        let workspace = command.get_current_dir().expect("a folder");
+        script.current_dir(workspace);
+        if rustix::process::getuid().is_root() {
+            let owner = workspace.metadata().expect("an owner");
+            chown(folder.path(), Some(owner.uid()), Some(owner.gid())).expect("an owner");
+            script.uid(owner.uid()).gid(owner.gid());
+        }
         TerminalSession { child: script.spawn().expect("script"), folder, seen: 0 }
     }
 

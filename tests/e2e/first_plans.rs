@@ -14,7 +14,7 @@ const PASSWORD: &str = "redis-pw-1";
 fn build_command(workspace: &FleetWorkspace, args: &[&str]) -> Command {
     let mut command = workspace.command(args);
     command.env("SUIL_AGE_KEY_FILE", KEY_FILE);
-    command.envs([("SUIL_AGE_RECIPIENT", RECIPIENT), ("PAGER", ""), ("NO_COLOR", "1")]).env("HOME", workspace.path());
+    command.envs([("SUIL_AGE_RECIPIENT", RECIPIENT), ("NO_COLOR", "1")]).env("HOME", workspace.path());
     command
 }
 

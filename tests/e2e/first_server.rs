@@ -90,7 +90,7 @@ impl NewUser {
         let mut shell = Command::new("sh");
         shell.args(["-c", &line.replace(ADDRESS, &self.address)]).current_dir(&self.folder);
         shell.env("PATH", format!("{}:/usr/bin:/bin", self.home.path().display()));
-        shell.env("HOME", self.home.path()).envs([("PAGER", ""), ("LC_ALL", "C.UTF-8")]);
+        shell.env("HOME", self.home.path()).env("LC_ALL", "C.UTF-8");
         let mut terminal = TerminalSession::start(&shell);
         for line in shown {
             if let Some((_, answer)) = line.split_once("[y/N] ") {
