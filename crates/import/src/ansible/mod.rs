@@ -1,7 +1,7 @@
 //! Makes a workspace from an Ansible inventory.
 //!
 //! Groups become roles, connection variables become `deployment`, and all other variables the data of a small module of
-//! the workspace. Expressions become tags or their results, and vaults become secrets. On request, [`roles`] become
+//! the workspace. Expressions become tags or their results, and vaults become secrets. On request, roles become
 //! draft modules. All else is listed.
 
 mod ansible_config;

@@ -6,10 +6,10 @@
 //!
 //! | part | applies the rule to |
 //! | --- | --- |
-//! | [`private_lines`], [`redact`] | the lines of a diff |
+//! | `private_lines`, [`redact`] | the lines of a diff |
 //! | [`PublicWords`] | the settings of a takeover |
 //! | [`OutputFilter`] | logs and other output of programs |
-//! | [`named_secrets`] | whatever these let through |
+//! | `named_secrets` | whatever these let through |
 
 pub(super) mod named_secrets;
 mod output_filter;

@@ -249,7 +249,7 @@ impl HostRunner {
         self.for_each_node(targets, work).await
     }
 
-    /// Ends the sessions of [`HostRunner::read_journals`]. With `forget`, deletes the runs that were read first. Returns the
+    /// Ends the sessions that read `journals`. With `forget`, deletes the runs that were read first. Returns the
     /// problems of all nodes.
     pub async fn close_journals(&self, journals: Vec<NodeJournal>, forget: bool) -> Problems {
         let work = move |runner: HostRunner, journal: NodeJournal, _| async move {
