@@ -9,9 +9,13 @@ use std::time::Duration;
 use suil_base::core::{Cancellation, Problem, own_variables::remove_private_variables, shell};
 use suil_hosts::plan::Plan;
 
-/// The options for `less` if `LESS` is not set: end on a short text and on Ctrl-C, show colours, leave the text on the
-/// screen.
-const LESS: &str = "FRXK";
+/// The variables of `less`, unless the user has set them.
+const LESS_DEFAULTS: [(&str, &str); 2] = [
+    // End on a short text and on Ctrl-C, show colours, leave the text on the screen.
+    ("LESS", "FRXK"),
+    // suil writes UTF-8 in every locale. In the locale C, `less` would show `·` as `<C2><B7>`.
+    ("LESSCHARSET", "utf-8"),
+];
 
 /// The time between two checks whether the pager has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -66,9 +70,7 @@ fn open_pager(words: &[String], text: &str) -> std::io::Result<Child> {
     let mut command = Command::new(program);
     command.args(arguments).stdin(Stdio::from(file));
     remove_private_variables(&mut command);
-    if read_variable("LESS").is_none() {
-        command.env("LESS", LESS);
-    }
+    command.envs(LESS_DEFAULTS.into_iter().filter(|(name, _)| read_variable(name).is_none()));
     command.spawn()
 }
 

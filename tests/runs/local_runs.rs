@@ -31,6 +31,7 @@ mod node_locks;
 mod node_memory;
 mod older_commits;
 mod operations_sent_ahead;
+mod paged_plans;
 mod proven_undos;
 mod record_failures;
 mod record_format;
