@@ -76,20 +76,23 @@ with_block() {
     tail -n "+$((with_to + 1))" -- "$1"
 }
 
+# can_store_in FOLDER: true if this user can write to the folder, or can create it.
+can_store_in() {
+    while [ ! -e "$1" ] && [ "$1" != "${1%/*}" ]; do set -- "${1%/*}"; done
+    [ -d "$1/" ] && [ -w "$1/" ]
+}
+
 # owed_place: sets owed_file to the file for the pending triggers of this node; empty if this user cannot store them.
 owed_place() {
     owed_file=/var/lib/suil/owed
     if [ "${suil_own:-$(id -u)}" = 0 ]; then
         # The file lies beside the list, unless an older suil has left triggers in the usual place, or that folder is unusable.
         owed_base=${XDG_STATE_HOME:-/var/lib}/suil
-        while [ ! -e "$owed_base" ] && [ "$owed_base" != "${owed_base%/*}" ]; do owed_base=${owed_base%/*}; done
-        if [ ! -e "$owed_file" ] && [ -d "$owed_base/" ] && [ -w "$owed_base/" ]; then owed_file=${XDG_STATE_HOME:-/var/lib}/suil/owed; fi
-        return 0
-    fi
-    owed_file=${XDG_STATE_HOME:-${HOME:+$HOME/.local/state}}
-    owed_base=${XDG_STATE_HOME:-${HOME:-}}
-    if [ -n "$owed_base" ] && [ -d "$owed_base" ] && [ -w "$owed_base" ]; then
-        owed_file=$owed_file/suil/owed
+        if [ ! -e "$owed_file" ] && can_store_in "$owed_base"; then owed_file=$owed_base/owed; fi
+    elif [ -n "${XDG_STATE_HOME:-}" ] && can_store_in "$XDG_STATE_HOME"; then
+        owed_file=$XDG_STATE_HOME/suil/owed
+    elif [ -z "${XDG_STATE_HOME:-}" ] && [ -d "${HOME:-}" ] && [ -w "$HOME" ]; then
+        owed_file=$HOME/.local/state/suil/owed
     else
         owed_file=''
     fi

@@ -101,3 +101,16 @@ def resources(config):
     sandbox.apply(&["--prune", "--confirm"]).expect(0);
     assert_eq!(sandbox.outcome(), "nothing to do");
 }
+
+#[test]
+fn a_state_folder_that_does_not_exist_yet_keeps_the_run() {
+    let mut sandbox = NodeSandbox::new(&[]);
+    sandbox.resources(&["file @/new: {content: text}"]);
+    sandbox.set("XDG_STATE_HOME", &sandbox.node().join("not/yet").display().to_string());
+
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert!(sandbox.read_node_file("not/yet/suil/managed").contains("/new\tmade"));
+
+    sandbox.suil(&["undo", "--role", "demo", "--confirm"]).expect(0);
+    assert_eq!(sandbox.read_node_file("new"), "none");
+}
