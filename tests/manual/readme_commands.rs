@@ -246,16 +246,15 @@ fn run(command: &str, here: &Path, tools: &Path) -> String {
     crate::common::processes::remove_progress(&String::from_utf8_lossy(&output.stdout))
 }
 
-/// Writes `root` in place of the user and the group that run the test, because the pages were written as root.
+/// Drops the lines that name the user and the group that run the test, unless that is root. The pages were written as root,
+/// and a plan does not name root as the owner of a new file.
 fn as_root(found: &str, tools: &Path) -> String {
-    let mine = run("id -un; id -u; id -gn; id -g", Path::new("/"), tools);
-    let line = |line: &str| match line.trim_start().split_once(' ') {
-        Some(("owner" | "group", name)) if mine.lines().any(|own| own == name.trim()) => {
-            line.replace(name.trim(), "root")
-        }
-        _ => line.to_owned(),
+    let mine = run("[ $(id -u) = 0 ] || { id -un; id -u; id -gn; id -g; }", Path::new("/"), tools);
+    let is_mine = |line: &str| match line.trim_start().split_once(' ') {
+        Some(("owner" | "group", name)) => mine.lines().any(|own| own == name.trim()),
+        _ => false,
     };
-    found.lines().map(|text| line(text) + "\n").collect()
+    found.lines().filter(|line| !is_mine(line)).flat_map(|line| [line, "\n"]).collect()
 }
 
 pub fn matches(wanted: &[String], found: &[String]) -> bool {

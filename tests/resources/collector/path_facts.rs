@@ -231,7 +231,8 @@ fn the_homes_of_several_users_are_each_their_own() {
     let at = root.path().display();
     let accounts = format!(
         "getent() {{ case $* in *jan*jane*) echo \"jane:x:7:8:,,,:{at}/jane:/bin/sh\"; echo \"jan:x:9:9::{at}/jan:/bin/sh\"; \
-         return 2 ;; 'passwd alone') echo \"alone:x:5:5::{at}/alone:/bin/sh\" ;; *) return 2 ;; esac; }}\n"
+         return 2 ;; 'passwd alone') echo \"alone:x:5:5::{at}/alone:/bin/sh\" ;; *) return 2 ;; esac; }}\n\
+         id() {{ case $* in '-u jane') echo 7 ;; '-u jan') echo 9 ;; '-u alone') echo 5 ;; *) command id \"$@\" ;; esac; }}\n"
     );
     for shell in shells() {
         let output = shell.run(&format!("set -u\n{accounts}{}", fact::build_request_script(&requests)), &[]);
