@@ -150,8 +150,14 @@ fn the_port_of_sshd_is_checked_and_keeps_its_type() {
 
 #[test]
 #[ignore = "needs a virtual machine"]
-fn the_kinds_keep_the_contract() {
-    check_kinds(&ROWS[..6]);
+fn the_kinds_keep_the_first_rows_of_the_contract() {
+    check_kinds(&ROWS[..3]);
+}
+
+#[test]
+#[ignore = "needs a virtual machine"]
+fn the_kinds_keep_the_other_rows_of_the_contract() {
+    check_kinds(&ROWS[3..6]);
 }
 
 #[test]
