@@ -19,8 +19,11 @@ pub(super) fn build_filter(plan: &NodePlan, mask: &Mask) -> OutputFilter {
         filter.add_diff(diff, mask);
     }
 
-    for service in plan.operations.iter().filter_map(|operation| operation.change.service.as_ref()) {
+    // The plan shows both names, and the account and folders of a service usually have one of them.
+    for operation in &plan.operations {
+        let Some(service) = &operation.change.service else { continue };
         filter.add_public_text(service.unit.trim_end_matches(".service"));
+        filter.add_public_text(&operation.module);
     }
 
     if plan.undo.as_ref().is_some_and(|undo| undo.restores_private_text) {
