@@ -2,8 +2,8 @@
 
 mod ci_examples; // the pipelines in docs/automation/ci
 mod generated_parts; // lists and tables that `BLESS=1` writes
+mod guide_examples; // the number of examples in the guides
 mod manual_limits; // the numbers in docs/reference/limits.md
-mod page_length; // the number of words and examples
 mod page_structure; // links, tables and the index
 pub mod readme_commands; // the commands that README.md shows
 mod reference_examples; // the example of each kind and of each stock module
