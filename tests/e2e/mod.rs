@@ -44,6 +44,7 @@ mod other_systems;
 mod package_tools;
 mod password_logins;
 mod patch_day;
+mod plan_reviews;
 mod plans_elsewhere;
 mod private_text;
 mod random_undos;
