@@ -1,4 +1,4 @@
-load("@stock//lib/editions.star", "stop_in_edition_2")
+load("@stock//lib/editions.star", "check_rule")
 
 # fail2ban reports a ban through ufw as a success, also while ufw is off. `condition` is a shell command.
 def check_ufw_jails(name, condition, blocks = []):
@@ -7,7 +7,7 @@ def check_ufw_jails(name, condition, blocks = []):
     warning = "these jails of fail2ban ban nobody while ufw is off"
     help = "set `banaction` of the jail to `nftables-multiport`, in that file or in `fail2ban.jails`"
     if blocks:
-        return stop_in_edition_2(name, read = read, blocks = blocks, warning = warning, help = help)
+        return check_rule("UfwJails", name, read = read, blocks = blocks, warning = warning, help = help)
     return in_force(name, read = read, warning = warning, help = help)
 
 # The lines of the module `fail2ban` that decide about the actions.

@@ -166,7 +166,7 @@ fn list_arguments<'a>(node: &'a str, edition: Edition, step: &'a PlainValue) -> 
     let flags = step.get("flags").and_then(PlainValue::as_str).unwrap_or_default().split_whitespace();
     let mut args = vec!["apply", "--node", node, "--confirm"];
     args.extend(flags);
-    if edition > Edition::First
+    if suil_hosts::rules::Rule::Takeover.is_enforced(edition)
         && let Some(service) = step.get("take_over").and_then(PlainValue::as_str)
     {
         args.extend(["--take-over", service]);

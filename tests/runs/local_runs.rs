@@ -36,6 +36,7 @@ mod proven_undos;
 mod record_failures;
 mod record_format;
 mod repeated_apply;
+mod repeated_flags;
 mod rolling_runs;
 mod run_command;
 mod secret_stores;

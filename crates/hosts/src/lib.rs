@@ -11,7 +11,7 @@
 //! - [`plan`]: compares what is wanted with what was found;
 //! - [`run`]: applies a plan, checks the result and records it.
 //!
-//! [`edition`] has the differences between the editions of a workspace, and [`module_test`] runs the tests of a module.
+//! [`rules`] says what warns, asks or refuses in each [`edition`], and [`module_test`] runs the tests of a module.
 //! [`install`] downloads the modules of other repositories, and [`built_in_files`] has the stock modules and the shell code.
 //!
 //! Begin reading at [`catalogue::Catalogue::build`], then [`run`].
@@ -29,6 +29,7 @@ pub mod module_test;
 pub mod node;
 pub mod plan;
 pub mod resource;
+pub mod rules;
 pub mod run;
 
 #[cfg(test)]

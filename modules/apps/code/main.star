@@ -51,7 +51,7 @@ def install_program(item):
         low_port = any([port < 1024 for port in item.ports]),
         health = quote.unit(format_health_url(item)) if item.health else None,
         has_proxy = any([name.lower().endswith("_proxy") for name in list(item.environment) + list(item.secrets)]),
-        exit_test = EXIT_TEST if edition() > 2 else "",
+        exit_test = EXIT_TEST if edition_rule("EarlyExit").is_enforced else "",
         has_brackets = any([char in (item.health or "") for char in "[]{}".elems()]),
     ))
     server = service(item.name, enabled = True, running = True, restart_on = restart_on + [own] + secrets)

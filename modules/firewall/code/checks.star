@@ -30,7 +30,7 @@ def check_ports_of_ufw(config, blocks):
         read = "{ %s; } || exit 0\n(\n%s\n) | (\n%s\n)" % parts,
         blocks = blocks,
         help = "add these ports to `firewall.allow`. If they should be closed, remove their rules with `ufw delete`",
-    ) if config.incoming == "drop" and edition() >= 3 else None
+    ) if config.incoming == "drop" and edition_rule("ClosedUfwPort").is_enforced else None
 
 def check_other_rules(config, path, conf, stops):
     items = [item for item in config.allow if ":" not in item["from"]]

@@ -1,5 +1,5 @@
 load("@stock//lib/accounts.star", "list_closed_paths")
-load("@stock//lib/editions.star", "stop_in_edition_2")
+load("@stock//lib/editions.star", "check_rule")
 load("@stock//lib/lists.star", "distinct")
 load("layout.star", "ACME", "MAIN", "find_site_path", "find_system", "list_absent_paths")
 load("layout.star", "list_default_settings", "list_enabled_paths", "list_http_settings")
@@ -133,7 +133,8 @@ def check_hidden_sites(config, own, files):
         for port in list_ports(site)
         if name != "_" and not name.startswith("~")
     ]
-    return stop_in_edition_2(
+    return check_rule(
+        "HiddenSite",
         "sites that were made by hand",
         read = read("read-hidden-sites.sh", folder = find_system(config)["sites"], own = own, sites = sites),
         blocks = files,
@@ -142,14 +143,14 @@ def check_hidden_sites(config, own, files):
                "`certificate: acme` for a certbot certificate. Then add the file's name to `nginx.absent_sites`",
     ) if sites else None
 
-# Only edition 2 removes these files.
+# Edition 1 does not remove these files.
 def check_absent_sites(config):
     paths = [path for path in list_enabled_paths(config, config.absent_sites) if path not in list_absent_paths(config)]
     return in_force(
         "absent sites in sites-enabled",
         read = "ls -d %s 2>/dev/null || :" % " ".join(paths),
         warning = "`absent_sites` does not remove these sites",
-        help = "remove them by hand. With `edition: 2` in data/common.yaml, suil removes them",
+        help = "remove them by hand. With `edition: %d` in data/common.yaml, suil removes them" % edition_rule("AbsentSite").since,
     ) if paths else None
 
 # Without `default_server`, the first site of a port answers for all other names. A new file may come before it.
@@ -241,7 +242,8 @@ def check_scripts(config, files):
         for site in config.sites
         if site.php in pools and not site.socket
     ]
-    return stop_in_edition_2(
+    return check_rule(
+        "NewPoolUser",
         "scripts that the pools of PHP must read",
         read = "".join(reads),
         blocks = files,

@@ -68,7 +68,8 @@ def choose_cluster(at):
 
 # The rules for localhost stay, unless the data has rules for localhost itself.
 def keeps_local_rules(config):
-    return edition() > 1 and not [rule for rule in config.access if rule["from"].startswith(("127.", "::1/"))]
+    local_rules = [rule for rule in config.access if rule["from"].startswith(("127.", "::1/"))]
+    return edition_rule("LocalDatabaseRule").is_enforced and not local_rules
 
 def size_memory(config):
     if not config.memory or not config.suil.memory:

@@ -13,7 +13,7 @@ TIMESYNCD = "/etc/systemd/timesyncd.conf.d/suil.conf"
 CLIENTS = ["chrony", "ntp", "ntpsec", "openntpd", "systemd-timesyncd"]
 
 def resources(config):
-    keeps_client = config.client == "any" or edition() > 1 and not is_given("client", by_user = True)
+    keeps_client = config.client == "any" or edition_rule("TimeClient").is_enforced and not is_given("client", by_user = True)
     chosen = None if keeps_client else config.client
     client = chosen or find_usual_client(config)
     check_data(config, client, list(CHRONY))
@@ -25,13 +25,13 @@ def resources(config):
     return [set_zone(config), use(config)]
 
 def set_zone(config):
-    if not is_given("zone", by_user = True) and edition() > 1:
+    if not is_given("zone", by_user = True) and edition_rule("TimeZone").is_enforced:
         return []
 
     # Alpine comes without time zones.
     zones = package("tzdata") if config.suil.family == "alpine" else None
     wanted = timezone(config.zone)
-    return [zones, wanted if is_given("zone", by_user = True) else warn_of_edition("the time zone", wanted)]
+    return [zones, wanted if is_given("zone", by_user = True) else warn_of_edition("TimeZone", wanted)]
 
 # Ubuntu has chrony from 25.10 on.
 def find_usual_client(config):
@@ -72,7 +72,7 @@ def use_timesyncd(config):
     family = config.suil.family
     removal = remove_client("chrony", family)
     if removal and not is_given("client", by_user = True) and not config.servers:
-        warn_of_edition("the time client", removal)
+        warn_of_edition("TimeClient", removal)
 
     # On Arch, it is a part of systemd.
     packages = [] if family == "arch" else [package("systemd-timesyncd"), removal]

@@ -14,9 +14,9 @@ use std::path::PathBuf;
 use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, Problem, Problems, problem::ProblemKind};
 use suil_hosts::catalogue::NodeSelection;
-use suil_hosts::plan::Edition;
+use suil_hosts::rules::Rule;
 use suil_hosts::run::driver::{ApplyRequest, ExpectedPlan, HostDriver, Shard, apply_in_rounds};
-use suil_hosts::run::{HostRunOptions, RunMode, SavedForm, rounds::FinishedRounds};
+use suil_hosts::run::{ApplyFlags, HostRunOptions, RunMode, SavedForm, rounds::FinishedRounds};
 
 #[derive(clap::Args, Debug, Default)]
 pub struct ApplyOptions {
@@ -28,18 +28,8 @@ pub struct ApplyOptions {
     /// Show the plan and change nothing
     #[arg(long)]
     pub dry_run: bool,
-    /// Undo the whole run on each node that fails
-    #[arg(long, conflicts_with = "dry_run")]
-    pub undo_on_failure: bool,
-    /// Allow suil to replace the existing configuration of this running service; may be given several times
-    #[arg(long, value_name = "SERVICE")]
-    pub take_over: Vec<String>,
-    /// Allow the plan to take back work that was applied from commits which this checkout lacks
-    #[arg(long)]
-    pub take_back: bool,
-    /// Accept that this health check, site, service or port does not work after this run or an unproven one; may be given several times
-    #[arg(long, value_name = "NAME", conflicts_with = "dry_run")]
-    pub accept: Vec<String>,
+    #[command(flatten)]
+    pub flags: ApplyFlags,
     /// Record this reason in the lock of each node that is changed
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
@@ -134,11 +124,8 @@ fn apply_selection(options: &ApplyOptions, saved: Option<&ExpectedPlan>, context
         modules: modules.iter().cloned().collect(),
         is_confirmed: options.confirm,
         has_other_shards: !options.dry_run && options.planning.shard.is_some_and(|shard| shard.count > 1),
-        undo_on_failure: options.undo_on_failure,
-        taken_over: options.take_over.clone(),
-        takes_back: options.take_back,
-        accepted: options.accept.clone(),
-        original: describe_apply(options, modules, context),
+        flags: options.flags.clone(),
+        original: describe_apply(options, saved, context),
         saved_form: saved
             .map(|plan| SavedForm::Given(plan.digests.clone()))
             .or(options.out.as_ref().map(|_| SavedForm::New)),
@@ -184,11 +171,14 @@ fn narrow_to_shard(
         let allowed = part.count_allowed_unreachable(limit, driver.context.workspace.edition());
         recorded.set("max_unreachable", allowed);
 
-        if allowed > part.count_allowed_unreachable(limit, Edition::Third) {
+        if allowed > limit.allowed_unreachable(part.total) {
             let warning = Problem::warning(format!(
                 "`--max-unreachable` applies to each shard, so {allowed} nodes may be left out"
             ))
-            .help("give a percentage. With `edition: 3` in data/common.yaml, a number applies to all shards together");
+            .help(
+                Rule::UnreachablePerShard
+                    .name_newer_edition("give a percentage", "a number applies to all shards together"),
+            );
             ui::print_warnings(&[warning], driver.mask());
         }
     }

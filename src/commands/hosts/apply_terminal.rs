@@ -73,11 +73,10 @@ impl<'a> ApplyTerminal<'a> {
 
     /// Prints the warnings of all nodes.
     fn print_warnings(&self, driver: &HostDriver, plan: &Plan) {
-        let by_node: Vec<_> = plan
-            .nodes
-            .iter()
-            .flat_map(|node| node.warnings.iter().map(|warning| (node.node.as_str(), warning)))
-            .collect();
+        let of_nodes = Vec::from_iter(plan.nodes.iter().map(|node| (node.node.as_str(), node.review.list_warnings())));
+        let by_node: Vec<_> =
+            of_nodes.iter().flat_map(|(node, warnings)| warnings.iter().map(|warning| (*node, warning))).collect();
+
         let mut warnings = Problems::new();
         for (_, warning) in &by_node {
             if !warnings.contains(warning) {

@@ -1,11 +1,12 @@
-//! Asks for consent to take back newer work, and to the takeovers of a plan, once for each service.
+//! Asks for the consents that the reviews of a plan need. Each question covers all nodes that it concerns.
 
 use crate::commands::confirm_apply::confirm_apply;
 use crate::ui::terminal_text::clean_line;
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use suil_base::core::Problems;
 use suil_base::core::plural::format_count;
-use suil_hosts::plan::{NodePlan, Plan, Takeover};
+use suil_hosts::plan::{NodePlan, Plan, review::Decision};
+use suil_hosts::rules::ConsentFlag;
 use suil_hosts::run::driver::HostDriver;
 
 /// Returns false if no node is left to change.
@@ -13,43 +14,27 @@ use suil_hosts::run::driver::HostDriver;
 /// # Errors
 /// The user pressed Ctrl-C.
 pub fn ask_for_consent(plan: &mut Plan, driver: &HostDriver) -> Result<bool, Problems> {
-    confirm_taking_back(plan, driver)?;
-    confirm_takeovers(plan, driver)?;
+    let questions = plan.nodes.iter().flat_map(|node| node.review.list_questions());
+    let questions: BTreeSet<_> = questions.map(|(flag, subject)| (flag, subject.to_owned())).collect();
 
-    let has_consent =
-        |node: &NodePlan| !node.newer_work.needs_consent && !node.takeovers.iter().any(Takeover::needs_consent);
-    Ok(plan.nodes.iter().any(|node| node.needs_turn() && has_consent(node)))
+    for (flag, subject) in questions {
+        let nodes = Vec::from_iter(plan.nodes.iter_mut().filter(|node| node.review.needs_consent(flag, &subject)));
+        let question = format_question(flag, &subject, &nodes);
+
+        if confirm_apply(&clean_line(&driver.mask().apply(&question)), &driver.cancellation)? {
+            nodes.into_iter().for_each(|node| node.review.give_consent(flag, &subject));
+        }
+    }
+    Ok(plan.nodes.iter().any(|node| node.needs_turn() && node.review.decision() < Decision::Ask))
 }
 
-fn confirm_taking_back(plan: &mut Plan, driver: &HostDriver) -> Result<(), Problems> {
-    let outdated: Vec<&mut NodePlan> = plan.nodes.iter_mut().filter(|node| node.newer_work.needs_consent).collect();
-    let nodes = match outdated.as_slice() {
-        [] => return Ok(()),
+fn format_question(flag: ConsentFlag, subject: &str, nodes: &[&mut NodePlan]) -> String {
+    let nodes = match nodes {
         [only] => only.node.clone(),
         several => format_count(several.len(), "node"),
     };
-
-    if confirm_apply(&clean_line(&format!("Take back the newer work on {nodes}?")), &driver.cancellation)? {
-        outdated.into_iter().for_each(|node| node.newer_work.needs_consent = false);
+    match flag {
+        ConsentFlag::TakeBack => format!("Take back the newer work on {nodes}?"),
+        ConsentFlag::TakeOver => format!("Take over {subject} on {nodes}, with the changes above?"),
     }
-    Ok(())
-}
-
-fn confirm_takeovers(plan: &mut Plan, driver: &HostDriver) -> Result<(), Problems> {
-    let mut by_service: BTreeMap<String, Vec<(&str, &mut Takeover)>> = BTreeMap::new();
-    for node in &mut plan.nodes {
-        for takeover in node.takeovers.iter_mut().filter(|takeover| takeover.needs_consent()) {
-            by_service.entry(takeover.service.clone()).or_default().push((&node.node, takeover));
-        }
-    }
-    for (service, takeovers) in by_service {
-        let nodes = match takeovers.as_slice() {
-            [(node, _)] => (*node).to_owned(),
-            several => format_count(several.len(), "node"),
-        };
-        let question = format!("Take over {service} on {nodes}, with the changes above?");
-        let has_consent = confirm_apply(&clean_line(&driver.mask().apply(&question)), &driver.cancellation)?;
-        takeovers.into_iter().for_each(|(_, takeover)| takeover.has_consent = has_consent);
-    }
-    Ok(())
 }

@@ -22,7 +22,7 @@ pub fn change_by_command(
     let mask = driver.mask();
     let addresses = list_addresses(&selected.targets);
     let planned_run = driver.plan_command(selected, steps, &options.rolling.to_limits(), options.hooks)?;
-    let warnings = planned_run.plan.nodes.iter().flat_map(|node| node.warnings.clone());
+    let warnings = planned_run.plan.nodes.iter().flat_map(|node| node.review.list_warnings());
     ui::print_warnings(&warnings.collect::<Problems>(), mask);
     // The data of the nodes is not applied, so it is not recorded.
     let recorder = driver.begin_record(&options.selection.to_plain_value(), &planned_run.plan, &[], &[])?;

@@ -50,7 +50,7 @@ fn print_facts(
         &planned_run.summaries().filter_map(|node| Some((node.entry.name.to_string(), node.facts.clone()?))).collect(),
     );
     ui::print_result(context.output, || write_yaml(&facts), || PlainValue::from_iter([("facts", facts.clone())]))?;
-    let warnings: Problems = planned_run.plan.nodes.iter().flat_map(|node| node.warnings.clone()).collect();
+    let warnings: Problems = planned_run.plan.nodes.iter().flat_map(|node| node.review.list_warnings()).collect();
     ui::print_warnings(&warnings, driver.mask());
     let outcomes = driver.abandon_plan(planned_run);
     let by_node =

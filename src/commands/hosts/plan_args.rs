@@ -2,6 +2,7 @@
 
 use super::host_terminal::build_run_options;
 use super::login_args::LoginArgs;
+use super::original_command::GivenFlags;
 use super::read_args::ReadArgs;
 use super::report_file::{self, ReportFile};
 use super::rollout_args::RolloutArgs;
@@ -13,6 +14,8 @@ pub const DEFAULT_PARALLEL: u16 = 32;
 
 #[derive(clap::Args, Debug, Default)]
 pub struct PlanArgs {
+    #[command(flatten)]
+    pub given: GivenFlags,
     #[command(flatten)]
     pub selection: SelectionArgs,
     #[command(flatten)]

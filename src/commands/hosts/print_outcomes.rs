@@ -1,6 +1,6 @@
 //! The end of an apply: how it ended by node, the problems, the exit code.
 
-use suil_hosts::plan::Edition;
+use suil_hosts::rules::Rule;
 use suil_hosts::run::driver::ExpectedPlan;
 use suil_hosts::run::driver::HostDriver;
 
@@ -92,7 +92,7 @@ impl OutcomeView<'_> {
         }
 
         // A plan without operations is for an unproven node. Before edition 3, that may be a mere warning.
-        let counts_unproven = self.driver.context.workspace.edition() >= Edition::Third;
+        let counts_unproven = Rule::UnprovenExitCode.is_enforced(self.driver.context.workspace.edition());
         let waits = outcomes.iter().any(|(_, outcome)| {
             matches!(outcome, run::NodeOutcome::Planned { operations } if *operations > 0 || counts_unproven)
         });

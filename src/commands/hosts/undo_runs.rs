@@ -1,7 +1,7 @@
 //! Takes back a run: plans its undo from the journals of the nodes, asks, performs the operations, and records them.
 
 use super::host_terminal::{build_run_options, drive_run};
-use super::original_command::{describe_command, format_switch, list_rollout_flags};
+use super::original_command::GivenFlags;
 use super::plan_args::DEFAULT_PARALLEL;
 use super::print_outcomes::{OutcomeView, RunNodes, summarize_outcomes};
 use super::{list_journals, login_args::LoginArgs, rollout_args::RolloutArgs, run_command::list_addresses};
@@ -10,7 +10,7 @@ use crate::commands::{CliResult, pager};
 use crate::project::workspace::loaded_workspace::LoadedWorkspace;
 use crate::project::{CliContext, SelectionArgs};
 use crate::ui::{self, OutputFormat, Paint, plan::PlanForm};
-use suil_base::core::{OriginalCommand, OriginalVerb};
+use suil_base::core::OriginalVerb;
 use suil_hosts::run::RunMode;
 use suil_hosts::run::driver::HostDriver;
 use suil_hosts::run::driver::SelectedTargets;
@@ -24,6 +24,8 @@ use suil_hosts::run::{HostRunResult, NodeOutcome, PlannedRun};
 
 #[derive(clap::Args, Debug)]
 pub struct UndoOptions {
+    #[command(flatten)]
+    given: GivenFlags,
     /// The id of a run, or a prefix of the id [default: the newest run]
     #[arg(value_name = "RUN", allow_negative_numbers = true)]
     run: Option<String>,
@@ -81,11 +83,7 @@ pub fn undo_runs(options: &UndoOptions, context: &CliContext) -> CliResult {
 
     let mut run_options = build_run_options(context, RunMode::Undo, options.parallel);
     if !options.list && !options.forget && !options.dry_run {
-        run_options.original = OriginalCommand {
-            plan_flags: format_switch("--force", options.force),
-            run_flags: list_rollout_flags(&options.rolling, options.parallel),
-            ..describe_command(OriginalVerb::Undo(choice.run.clone()), context)
-        };
+        run_options.original = options.given.describe::<UndoOptions>(OriginalVerb::Undo(choice.run.clone()), context);
     }
 
     drive_run(loaded.with_fresh_addresses(&selected)?, &options.selection, run_options, |driver| {
@@ -172,7 +170,7 @@ struct UndoRun<'a> {
 impl UndoRun<'_> {
     fn confirm_and_perform(mut self, mut planned_run: PlannedRun) -> CliResult {
         let (driver, mask) = (self.view.driver, self.view.driver.mask());
-        let warnings = planned_run.plan.nodes.iter().flat_map(|node| node.warnings.clone());
+        let warnings = planned_run.plan.nodes.iter().flat_map(|node| node.review.list_warnings());
         ui::print_warnings(&warnings.collect::<Problems>(), mask);
         let go = self.show_and_confirm(&planned_run.plan);
         if !matches!(go, Ok(true)) {

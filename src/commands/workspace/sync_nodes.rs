@@ -10,7 +10,7 @@ use suil_base::core::source_text::{decode_source_text, normalize_source_text};
 use suil_base::core::{Mask, PlainValue, Problem, file, problem::ProblemKind};
 use suil_base::data::load_data_file;
 use suil_hosts::catalogue::synced_nodes::{SYNCED_NODES_FILE, SyncTarget};
-use suil_hosts::plan::EditionRule;
+use suil_hosts::rules::Rule;
 use suil_import::ansible::ListedHosts;
 use suil_import::layer_text::write_flow;
 use zeroize::Zeroizing;
@@ -54,7 +54,7 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
     let needs_consent = |count: usize| count * 10 > old.len() && !options.confirm && !options.dry_run;
     let is_suspect = needs_consent(difference.removed.len() + stripped_count);
     let is_refused =
-        needs_consent(difference.removed.len()) || is_suspect && target.edition >= EditionRule::STRIPPED_NODES.since;
+        needs_consent(difference.removed.len()) || is_suspect && Rule::StrippedNodes.is_enforced(target.edition);
 
     let is_written = old != new && !is_refused && !options.dry_run;
     if is_written {
@@ -101,7 +101,7 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
         return Err(problem.kind(ProblemKind::Refused).help("if the list is complete, add `--confirm`").into());
     }
 
-    ui::print_warnings(&[EditionRule::STRIPPED_NODES.soften(problem)], &Mask::new());
+    ui::print_warnings(&[Rule::StrippedNodes.to_warning(problem, target.edition)], &Mask::new());
     Ok(ExitKind::Done)
 }
 

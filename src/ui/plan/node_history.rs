@@ -4,6 +4,7 @@ use super::{PlanLayout, render_groups};
 use crate::ui::{Paint, terminal_text::clean_line};
 use suil_base::core::Mask;
 use suil_hosts::plan::{EarlierName, NameChange, Plan};
+use suil_hosts::rules::ConsentFlag;
 
 pub fn render_earlier_names(plan: &Plan, paint: Paint) -> String {
     let describe = |EarlierName { name, change }: &EarlierName| {
@@ -28,7 +29,7 @@ pub fn render_newer_work(plan: &Plan, mask: &Mask, paint: Paint) -> String {
             text.extend(run.list_titles().iter().map(|title| layout.render_note("taken back by", &show(title))));
         }
 
-        if node.newer_work.needs_consent {
+        if node.review.needs_consent(ConsentFlag::TakeBack, "") {
             text += &format!("  {}\n", paint.quiet("this needs your consent, or `--take-back`"));
         }
         text

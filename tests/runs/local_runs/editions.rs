@@ -5,7 +5,7 @@ use crate::common::node_sandbox::NodeSandbox;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
-use suil_hosts::edition::EditionRule;
+use suil_hosts::rules::{EditionDifference, Rule};
 
 fn create_sandbox(edition: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
@@ -69,7 +69,10 @@ fn a_saved_plan_is_stale_if_another_edition_changes_it() {
 #[test]
 fn the_manual_has_every_difference() {
     let page = read_repository_file("docs/hosts/editions.md");
-    let rows = EditionRule::ALL
-        .map(|rule| format!("| {} | {} | {} |", rule.subject, rule.effects.join(" | "), rule.since.number()));
+    let format_row = |rule: &Rule| {
+        let EditionDifference { subject, effects, .. } = rule.difference()?;
+        Some(format!("| {subject} | {} | {} |", effects.join(" | "), rule.since()?.number()))
+    };
+    let rows = Vec::from_iter(Rule::ALL.iter().filter_map(format_row));
     assert_eq!(page.lines().filter(|line| line.starts_with('|')).skip(2).collect::<Vec<_>>(), rows);
 }

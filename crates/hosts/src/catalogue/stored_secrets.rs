@@ -2,8 +2,8 @@
 
 use super::workspace::Workspace;
 use super::{Catalogue, NodeEntry};
-use crate::edition::{Edition, EditionRule};
 use crate::library::{ModuleDir, ModuleOrigin};
+use crate::rules::Rule;
 use std::collections::BTreeSet;
 use suil_base::core::{Place, Problem, Problems, Result, file};
 use suil_base::data::yaml::load_any_value;
@@ -59,10 +59,10 @@ impl Workspace {
         };
         let problems: Problems = uses.iter().filter_map(explain).collect();
 
-        if self.edition() >= Edition::Third && !problems.is_empty() {
+        if Rule::ModuleSecret.is_enforced(self.edition()) && !problems.is_empty() {
             return Err(problems);
         }
-        Ok(problems.into_iter().map(|problem| EditionRule::MODULE_SECRET.soften(problem)).collect())
+        Ok(problems.into_iter().map(|problem| Rule::ModuleSecret.to_warning(problem, self.edition())).collect())
     }
 
     fn find_installed_module(&self, place: Place) -> Option<&ModuleDir> {

@@ -1,8 +1,8 @@
 //! Warnings of a module's code and templates on one node.
 
 use super::{ModuleConfig, mask_problems};
-use crate::edition::EditionRule;
 use crate::resource::ResourceId;
+use crate::rules::Rule;
 use std::collections::BTreeSet;
 use std::sync::Mutex;
 use suil_base::core::{Place, Problems};
@@ -12,7 +12,7 @@ use suil_base::core::{Place, Problems};
 pub struct CodeWarnings {
     given: Mutex<Problems>,
     /// The resources whose changes get the warning of an edition.
-    marks: Mutex<BTreeSet<(EditionRule, ResourceId)>>,
+    marks: Mutex<BTreeSet<(Rule, ResourceId)>>,
     /// The places of the calls of `todo`.
     reached_todos: Mutex<Vec<Option<Place>>>,
 }
@@ -30,11 +30,11 @@ impl ModuleConfig {
         self.warnings.given.lock().unwrap_or_else(|e| e.into_inner()).clone()
     }
 
-    pub fn list_edition_marks(&self) -> BTreeSet<(EditionRule, ResourceId)> {
+    pub fn list_edition_marks(&self) -> BTreeSet<(Rule, ResourceId)> {
         self.warnings.marks.lock().unwrap_or_else(|e| e.into_inner()).clone()
     }
 
-    pub(super) fn add_edition_mark(&self, rule: EditionRule, resource: ResourceId) {
+    pub(super) fn add_edition_mark(&self, rule: Rule, resource: ResourceId) {
         self.warnings.marks.lock().unwrap_or_else(|e| e.into_inner()).insert((rule, resource));
     }
 

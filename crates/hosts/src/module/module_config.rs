@@ -197,7 +197,7 @@ impl ModuleConfigHeader {
             ("ssh_port", PlainValue::from(i64::from(self.ssh_port))),
             ("roles", self.roles.iter().map(PlainValue::from).collect()),
         ]);
-        if self.edition != Edition::First {
+        if self.edition != Edition::default() {
             header.set(Edition::KEY, self.edition.number());
         }
         for (key, value) in self.identity.as_map().into_iter().flatten() {

@@ -6,7 +6,7 @@ mod read_values;
 pub use read_values::DesiredSnapshot;
 
 use super::drift_problems::{DriftEvidence, drift_problem};
-use super::{EarlierName, Edition, EditionRule, managed_list::ManagedList, remembered_triggers::RemovalTriggers};
+use super::{EarlierName, Edition, managed_list::ManagedList, remembered_triggers::RemovalTriggers};
 use super::{
     Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput,
     operation_order,
@@ -202,7 +202,7 @@ impl DesiredState {
         past: &dyn Fn(&ModuleState) -> ModuleHistory,
     ) -> NodePlan {
         let mut problems = Problems::new();
-        let mut warnings = Problems::new();
+        let mut has_unknown_facts = false;
         let mut inputs = Vec::with_capacity(self.parts.len());
         let memory = ManagedList::read_memory(facts);
         let mut queued_texts = BTreeMap::new();
@@ -215,7 +215,7 @@ impl DesiredState {
             let mut want = ModuleInput { owed, ..module_state.to_input(force == ForceReason::Asked) };
             self.match_pending_causes(&memory, &mut want);
             match collected.get(&module_state.name) {
-                Some(Err(words)) => warnings.push(module_state.unknown_facts_problem(&self.node, words)),
+                Some(Err(_)) => has_unknown_facts = true,
                 found => {
                     let facts = module_state.facts(facts, found.and_then(|f| f.as_ref().ok()));
                     let (ModuleState { module, config, .. }, force) = (module_state, force != ForceReason::No);
@@ -246,19 +246,7 @@ impl DesiredState {
             module_state.cover_derived_texts(&mut plan, queued_texts.get(&module_state.name));
         }
         self.add_file_revocations(&mut plan);
-        plan.has_unknown_facts = !warnings.is_empty();
-
-        // So far, the only warning of a plan is a cycle between modules.
-        for cycle in std::mem::replace(&mut plan.warnings, warnings) {
-            if self.edition >= EditionRule::NEEDS_CYCLE.since {
-                problems.push(cycle);
-            } else {
-                plan.warnings.push(EditionRule::NEEDS_CYCLE.soften(cycle));
-            }
-        }
-        plan.warnings.extend(plan.warn_of_release_without_login());
-        plan.warnings.extend(self.list_warnings(&plan, facts));
-        plan.warnings.extend(self.parts.iter().flat_map(|module_state| module_state.config.list_warnings()));
+        plan.has_unknown_facts = has_unknown_facts;
         super::kept_originals::choose_originals(&mut plan, facts);
         self.mark_hand_edits(&mut plan, facts);
 
@@ -266,9 +254,7 @@ impl DesiredState {
             plan.problems.extend(problems);
             plan.operations.clear();
         }
-        if plan.problems.is_empty() {
-            self.verify_plan(&mut plan, facts);
-        } else {
+        if !plan.problems.is_empty() {
             self.explain_blocked_resources(&mut plan.problems, facts);
         }
         plan
@@ -282,24 +268,6 @@ impl DesiredState {
             let mask = module_state.map_or(&no_secrets, |module_state| module_state.config.mask());
             operation.change.revokes = find_file_revocations(&operation.change, mask);
         }
-    }
-
-    /// The warnings of the resources, and that about a node that cannot write its list.
-    fn list_warnings(&self, plan: &NodePlan, facts: &Facts) -> Problems {
-        let lacks_tool = !plan.operations.is_empty() && node_tools::lacks_tool(facts, node_tools::LIST_TOOL);
-        let unlisted = lacks_tool.then(|| {
-            Problem::warning(format!(
-                "the node has no {}, so suil cannot record what it creates there",
-                node_tools::LIST_TOOL
-            ))
-            .help("install it; until then, `--prune` does not know the new resources")
-        });
-        let all = self.parts.iter().flat_map(|module_state| module_state.list_warnings(facts)).chain(unlisted);
-        let all = all.chain(self.warn_of_edition(plan, facts)).chain(self.removal_triggers.warn_of_lost_commands(plan));
-        let all = all.chain(self.removal_triggers.warn_of_withheld_triggers(plan, self.edition));
-        let all = all.chain(self.warn_of_missing_reloads(plan)).chain(self.warn_of_readable_secrets(plan, facts));
-        let all = all.chain(self.warn_of_staying_lines(plan, facts));
-        all.map(|warning| Problem { what: format!("node `{}`: {}", self.node, warning.what), ..warning }).collect()
     }
 
     /// The modules that have operations, and those whose desired state the operations may change.
@@ -548,7 +516,7 @@ impl ModuleState {
         all
     }
 
-    fn unknown_facts_problem(&self, node: &str, words: &str) -> Problem {
+    pub(super) fn unknown_facts_problem(&self, node: &str, words: &str) -> Problem {
         let path = self.collector.as_ref().map_or("its collector", |c| c.path.as_str());
         Problem::new(format!("node `{node}`: module `{}`: `{path}` failed, its facts are unknown", self.name))
             .note(words)

@@ -6,8 +6,16 @@ use crate::resource::files::path::PATH_FACT;
 use crate::resource::files::shared_content::request_digest;
 use crate::resource::managed_list::ManagedList;
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
-use crate::resource::{FactRequest, Facts, FoundFile, ReplacedFile};
-use suil_base::core::{PlainValue, Problem};
+use crate::resource::{FactRequest, Facts, FoundFile, ReplacedFile, ResourceId};
+use suil_base::core::PlainValue;
+
+/// A resource with many files, such as a checkout, of which some were edited.
+pub(super) struct EditedResource {
+    pub id: ResourceId,
+    /// `edited on the node since run …`
+    pub description: String,
+    pub files: Vec<String>,
+}
 
 impl DesiredState {
     /// The digests of the noted files that this run may remove. Nothing else reads their contents.
@@ -21,11 +29,10 @@ impl DesiredState {
         removed.flat_map(|id| id.footprint().paths).filter(has_digest).map(|path| request_digest(&path)).collect()
     }
 
-    /// Marks the operations that overwrite an edit, and warns of the edits in checkouts that stay.
+    /// Marks the operations that overwrite an edit.
     pub(super) fn mark_hand_edits(&self, plan: &mut NodePlan, facts: &Facts) {
         let memory = ManagedList::read_memory(facts);
         let journal = JournalListing::read(&self.node, facts);
-        let describe_edit = |path: &str| describe_edit(path, &memory, &journal);
 
         for operation in &mut plan.operations {
             // An edit of single lines keeps what others have written.
@@ -33,30 +40,34 @@ impl DesiredState {
                 continue;
             }
             for file in operation.change.replaces.iter().filter(|file| is_edited(&file.path, &memory, facts)) {
-                operation.hand_edit = Some(describe_edit(&file.path));
+                operation.hand_edit = Some(describe_edit(&file.path, &memory, &journal));
                 if matches!(file.found, FoundFile::Size(_)) {
                     operation.originals.push(ReplacedFile::new(&file.path, FoundFile::Edited));
                 }
             }
         }
 
+        for EditedResource { id, description, files } in self.list_edited_resources(facts) {
+            if let Some(operation) = plan.operations.iter_mut().find(|operation| operation.resources.contains(&id)) {
+                operation.hand_edit = Some(format!("{description}: {}", files.join(", ")));
+            }
+        }
+    }
+
+    pub(super) fn list_edited_resources(&self, facts: &Facts) -> Vec<EditedResource> {
+        let mut edited = Vec::new();
         for resource in self.resources() {
-            let mut edited = resource.list_edited_files(facts);
-            edited.retain(|path| !self.resources().any(|one| one.claim().is_some_and(|(own, _)| own == path)));
-            if edited.is_empty() {
+            let mut files = resource.list_edited_files(facts);
+            files.retain(|path| !self.resources().any(|one| one.claim().is_some_and(|(own, _)| own == path)));
+            if files.is_empty() {
                 continue;
             }
 
-            let edit = describe_edit(resource.name());
-            match plan.operations.iter_mut().find(|operation| operation.resources.contains(&resource.id())) {
-                Some(operation) => operation.hand_edit = Some(format!("{edit}: {}", edited.join(", "))),
-                None => {
-                    let what = format!("node `{}`: {} `{}` was {edit}", self.node, resource.kind(), resource.name());
-                    let help = "commit the change to the repository; the next revision replaces these files";
-                    plan.warnings.push(edited.into_iter().fold(Problem::warning(what), Problem::note).help(help));
-                }
-            }
+            let memory = ManagedList::read_memory(facts);
+            let description = describe_edit(resource.name(), &memory, &JournalListing::read(&self.node, facts));
+            edited.push(EditedResource { id: resource.id(), description, files });
         }
+        edited
     }
 }
 

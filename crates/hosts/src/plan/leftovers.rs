@@ -4,6 +4,8 @@
 mod leftover_keys;
 mod service_settings;
 
+pub(super) use leftover_keys::StayingKey;
+
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
 use crate::resource::files::file_access::is_firewall_file;
@@ -54,6 +56,7 @@ pub struct Leftovers {
     /// The resources whose additional parts the plan lists. Empty if the run does not know all of the data.
     wholes: Vec<Arc<dyn Resource>>,
     declared: DeclaredResources,
+    pub(super) staying_keys: Vec<StayingKey>,
 }
 
 /// One line at the end of a plan.
@@ -129,7 +132,8 @@ impl Leftovers {
             _ => one.rank.cmp(&other.rank),
         });
         let wholes = modules.iter().filter(|(_, one)| !parts_only && !one.part_requests().is_empty());
-        Leftovers { found, prune: false, wholes: wholes.map(|(_, one)| Arc::clone(one)).collect(), declared }
+        let wholes = wholes.map(|(_, one)| Arc::clone(one)).collect();
+        Leftovers { found, wholes, declared, ..Leftovers::default() }
     }
 
     /// Keeps what other nodes on the same machine list too. A right that suil has granted is still taken away.

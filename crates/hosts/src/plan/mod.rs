@@ -6,12 +6,10 @@
 pub mod declared_resources;
 pub mod desired_state;
 pub mod drift_problems;
-mod edition_warnings;
 mod hand_edits;
 pub mod health;
 mod kept_originals;
 pub mod leftovers;
-mod missing_reloads;
 pub mod module_conflicts;
 pub mod module_input;
 mod module_set;
@@ -21,20 +19,19 @@ pub mod node_impact;
 mod node_order;
 pub mod operation_order;
 pub mod plan_json;
-mod readable_secrets;
 mod remembered_triggers;
 pub mod resource_explanation;
 mod resource_inputs;
+pub mod review;
 pub mod rollout;
 pub mod saved_plan;
 pub mod service_reports;
-mod staying_lines;
 mod takeover;
 pub mod undo;
 pub mod unknown_references;
 mod verification;
 
-pub use crate::edition::{Edition, EditionRule};
+pub use crate::edition::Edition;
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::files::{shared_content, written_file};
 pub use crate::resource::node_text::OutputFilter;
@@ -57,8 +54,17 @@ pub use suil_base::data::Vault;
 pub use takeover::{MissingPreview, SettingValues, SettingsPreview, Takeover};
 
 use crate::resource::ChangeNote;
-use std::collections::BTreeSet;
+use crate::rules::ConsentFlag;
+use review::PlanReview;
+use std::collections::{BTreeSet, HashSet};
 use suil_base::core::{Mask, Place, Problem};
+
+/// The advice if the user of the data cannot log in.
+pub const LOGIN_USER_HELP: &str =
+    "create the user with `accounts.users`: a public key in `ssh_keys`, and `admin: true`";
+
+const FIREWALLS: &[&str] =
+    &["nftables", "iptables", "ip6tables", "netfilter-persistent", "firewalld", "ufw", "ferm", "shorewall"];
 
 /// The operations of a run, by node, in the order of the catalogue.
 #[derive(Clone, Debug, Default)]
@@ -74,7 +80,10 @@ pub struct NodePlan {
     pub operations: Vec<Operation>,
     /// The problems of a node that could not be planned; then it has no operations.
     pub problems: Vec<Problem>,
-    pub warnings: Vec<Problem>,
+    /// The concerns about this plan, and what follows from them.
+    pub review: PlanReview,
+    /// Set if resources of several modules need each other. The operations then follow the order of the modules.
+    pub needs_cycle: Option<Box<Problem>>,
     /// True if a collector failed, so that operations of its module may be missing.
     pub has_unknown_facts: bool,
     /// The resources that are not in the data, and that this plan does not remove.
@@ -191,6 +200,15 @@ impl Operation {
         }
     }
 
+    /// The name of the firewall that it enables for the next boot only.
+    pub fn find_firewall_enabled_without_start(&self) -> Option<&str> {
+        let action = &self.change.action;
+        let ActionCode::Service { unit, .. } = &action.code else { return None };
+        let is_untested =
+            action.has_service_step(&[ServiceStep::Enable]) && !action.has_service_step(ServiceStep::STARTS);
+        unit.strip_suffix(".service").filter(|name| is_untested && FIREWALLS.contains(name))
+    }
+
     pub fn runs_program(&self) -> bool {
         self.resources.iter().any(ResourceId::is_program)
     }
@@ -217,6 +235,21 @@ impl Operation {
 impl NodePlan {
     pub fn find_operation(&self, id: usize) -> Option<&Operation> {
         self.operations.get(id.checked_sub(1)?)
+    }
+
+    pub fn changes(&self, id: &ResourceId) -> bool {
+        self.operations.iter().any(|operation| operation.resources.contains(id))
+    }
+
+    pub fn list_changed_resources(&self) -> HashSet<&ResourceId> {
+        self.operations.iter().flat_map(|operation| &operation.resources).collect()
+    }
+
+    /// The takeovers that the plan lists, because they depend on the user's consent.
+    pub fn list_shown_takeovers(&self) -> impl Iterator<Item = &Takeover> {
+        self.takeovers
+            .iter()
+            .filter(|takeover| self.review.depends_on_consent(ConsentFlag::TakeOver, &takeover.service))
     }
 
     /// True if the node waits for its batch, and gets its hooks.

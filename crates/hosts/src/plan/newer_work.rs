@@ -1,8 +1,7 @@
 //! The work of earlier runs that a plan would take back, because this checkout lacks it.
 
 use super::node_memory::AppliedRun;
-use crate::edition::EditionRule;
-use suil_base::core::{PlainValue, Problem, problem::ProblemKind};
+use suil_base::core::PlainValue;
 use suil_base::git::WorkPresence;
 
 /// The number of operations that are named for each run.
@@ -12,7 +11,10 @@ const NAMED_OPERATIONS: usize = 10;
 pub struct NewerWork {
     /// The newest first.
     pub runs: Vec<NewerRun>,
-    pub needs_consent: bool,
+    /// Set if a run that this checkout lacks has declared resources, which therefore look as if they had left the data.
+    pub run_of_leftovers: Option<Box<NewerRun>>,
+    /// Set if the plan changes the work of a run that this checkout may or may not have, with the reason for the doubt.
+    pub unknown_run: Option<Box<(AppliedRun, &'static str)>>,
 }
 
 #[derive(Clone, Debug)]
@@ -21,41 +23,6 @@ pub struct NewerRun {
     pub presence: WorkPresence,
     /// The ids and titles of the operations that change what the run has applied.
     pub operations: Vec<(usize, String)>,
-}
-
-impl NewerWork {
-    pub fn refuse(&self, node: &str) -> Problem {
-        let (cause, remedy) = self.explain();
-        let what = format!("node `{node}`: {cause}, and this plan would take back newer work");
-        self.add_notes(Problem::new(what).kind(ProblemKind::Refused))
-            .help(format!("{remedy}; to overwrite that work on purpose, add `--take-back`"))
-    }
-
-    /// The same before edition 3.
-    pub fn warn(&self, node: &str) -> Problem {
-        let (cause, remedy) = self.explain();
-        let what = format!("node `{node}`: {cause}, and this plan takes back newer work");
-        self.add_notes(Problem::warning(what))
-            .help(format!("{remedy}. {}", EditionRule::NEWER_WORK.describe_safer_run()))
-    }
-
-    /// The cause and its remedy.
-    fn explain(&self) -> (&'static str, &'static str) {
-        let outdated = "this checkout is outdated";
-        match self.runs.first().map(|run| run.presence) {
-            Some(WorkPresence::OfOtherWorkspace) => {
-                ("another workspace uses this name for the machine", "give the node another name in this workspace")
-            }
-            Some(WorkPresence::LacksUncommittedChanges) => {
-                (outdated, "pull once these changes are committed and pushed")
-            }
-            _ => (outdated, "pull or merge that commit"),
-        }
-    }
-
-    fn add_notes(&self, problem: Problem) -> Problem {
-        self.runs.iter().map(NewerRun::describe).fold(problem, Problem::note)
-    }
 }
 
 impl NewerRun {

@@ -35,7 +35,7 @@ struct OperationDraft {
 /// Compares all modules of a node with its facts.
 ///
 /// The problems of all modules are reported. A node with a problem has no operations, since those after an unknown fact
-/// would be guesses. A cycle between modules is a warning, because the edition decides about it.
+/// would be guesses. A cycle between modules is left to the review.
 pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan {
     let mut problems = Vec::new();
     let mut steps: Vec<OperationDraft> = Vec::new();
@@ -48,7 +48,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     let inputs: Vec<ModuleInput> = inputs.iter().map(in_order).collect();
     let (inputs, cycle) = match obey_needs(&inputs) {
         Ok(reordered) => (reordered.unwrap_or(inputs), None),
-        Err(cycle) => (inputs, Some(Problem { what: format!("node `{name}`: {}", cycle.what), ..cycle })),
+        Err(cycle) => (inputs, Some(Box::new(cycle))),
     };
     let inputs = &move_mounts_first(move_removals_first(inputs), facts);
 
@@ -81,9 +81,9 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     }
     add_triggered_steps(inputs, facts, &mut steps);
     steps.sort_by_key(|step| step.turn);
-    late_disruptions::move_behind_builds(&mut steps, inputs);
+    late_disruptions::move_behind_preparations(&mut steps, inputs);
 
-    let mut plan = NodePlan { node: name.to_owned(), warnings: Vec::from_iter(cycle), ..NodePlan::default() };
+    let mut plan = NodePlan { node: name.to_owned(), needs_cycle: cycle, ..NodePlan::default() };
     problem::sort(&mut problems);
     if problems.is_empty() {
         plan.operations = steps.into_iter().enumerate().map(|(n, step)| build_operation(n + 1, step, inputs)).collect();

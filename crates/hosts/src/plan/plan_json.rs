@@ -54,7 +54,7 @@ impl Serialize for NodeDocument<'_> {
         if !node.leftovers.is_empty() {
             map.serialize_entry("leftovers", &LazyList(|| node.leftovers.iter().map(|one| one.to_plain_value(mask))))?;
         }
-        let takeovers = || node.takeovers.iter().filter(|takeover| takeover.has_losses());
+        let takeovers = || node.list_shown_takeovers();
         if takeovers().next().is_some() {
             let describe = |takeover: &Takeover| mask.apply_to_plain_value(&takeover.to_plain_value());
             map.serialize_entry("takeovers", &LazyList(|| takeovers().map(describe)))?;

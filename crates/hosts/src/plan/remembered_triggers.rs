@@ -1,9 +1,8 @@
 //! Triggers that only the node still knows: what a removed resource has triggered, and which change a pending command belongs to.
 
+use super::DesiredState;
 use super::leftovers::PRUNE_MODULE;
 use super::module_input::ModuleInput;
-use super::{DesiredState, NodePlan};
-use crate::edition::{Edition, EditionRule};
 use crate::resource::files::path::is_below;
 use crate::resource::managed_list::ManagedList;
 use crate::resource::node_memory::{NodeMemory, RememberedTrigger};
@@ -11,15 +10,15 @@ use crate::resource::trigger_list::{PendingTrigger, read_triggers};
 use crate::resource::{Facts, Resource, ResourceId, TriggerAction, build_resource, find_final_reason};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problem, Problems};
+use suil_base::core::PlainValue;
 
 /// The triggers of the resources that a run may remove.
 #[derive(Default)]
 pub struct RemovalTriggers {
     /// Each cause is the resource that does the removing.
-    triggers: Vec<RememberedTrigger>,
+    pub(super) triggers: Vec<RememberedTrigger>,
     /// These do not fire, because the change is `final`, or because the service has left the data with all of its settings.
-    withheld: Vec<RememberedTrigger>,
+    pub(super) withheld: Vec<RememberedTrigger>,
     /// The triggered services. The data may not declare them any more.
     pub(super) services: Vec<Arc<dyn Resource>>,
 }
@@ -77,40 +76,6 @@ impl RemovalTriggers {
             ..ModuleInput::default()
         }
     }
-
-    pub(super) fn warn_of_withheld_triggers(&self, plan: &NodePlan, edition: Edition) -> Problems {
-        let is_planned = |id: &ResourceId| plan.operations.iter().any(|one| one.resources.contains(id));
-        let withheld = self.withheld.iter().filter(|one| is_planned(&one.cause) && !is_planned(&one.target));
-        let by_target: BTreeMap<_, _> = withheld.map(|trigger| (&trigger.target, trigger)).collect();
-
-        let warn = |RememberedTrigger { cause, target, final_reason, .. }: &RememberedTrigger| {
-            let usual_reason = "the service has left the data too, and may not start without its settings";
-            let warning = Problem::warning(format!("`{cause}` is removed, but stays in force for `{target}`"))
-                .note(final_reason.as_deref().unwrap_or(usual_reason));
-
-            let rule = EditionRule::NEEDED_SETTING;
-            if edition < rule.since { rule.soften(warning) } else { warning.help(rule.setting) }
-        };
-        by_target.into_values().map(warn).collect()
-    }
-
-    /// The node does not store the script of a command, because it may contain secrets.
-    pub(super) fn warn_of_lost_commands(&self, plan: &NodePlan) -> Problems {
-        let planned: HashSet<&ResourceId> = plan.operations.iter().flat_map(|one| &one.resources).collect();
-        let is_lost = |trigger: &&RememberedTrigger| {
-            trigger.action == TriggerAction::Run
-                && planned.contains(&trigger.cause)
-                && !planned.contains(&trigger.target)
-        };
-        let causes: BTreeMap<_, _> =
-            self.triggers.iter().filter(is_lost).map(|one| (&one.target, &one.cause)).collect();
-
-        let warn = |(target, cause)| {
-            Problem::warning(format!("`{cause}` is removed, but `{target}`, which it triggered, has left the data"))
-                .help("if the removal needs that step to take effect, perform it by hand")
-        };
-        causes.into_iter().map(warn).collect()
-    }
 }
 
 impl DesiredState {
@@ -123,9 +88,7 @@ impl DesiredState {
             }
         }
 
-        // No program uses a release any more when it is removed.
-        let release_folders: Vec<&str> =
-            self.resources().filter(|one| one.removes_releases()).map(|one| one.name()).collect();
+        let swept_folders: Vec<&str> = self.resources().filter_map(|one| one.find_swept_folder()).collect();
 
         let final_reasons: BTreeMap<ResourceId, &str> =
             self.resources().filter_map(|one| find_final_reason(&**one).map(|reason| (one.id(), reason))).collect();
@@ -135,7 +98,7 @@ impl DesiredState {
             let Some(reactions) = by_cause.remove(&cause.id()) else { continue };
             let Some(entry) = super::removal::find_managed_id(&**cause) else { continue };
 
-            if cause.is_wanted() && !release_folders.iter().any(|folder| is_below(cause.name(), folder)) {
+            if cause.is_wanted() && !swept_folders.iter().any(|folder| is_below(cause.name(), folder)) {
                 let reason =
                     cause.needs().into_iter().chain([cause.id()]).find_map(|id| final_reasons.get(&id).copied());
                 let remember = |(action, target)| RememberedTrigger {

@@ -42,7 +42,7 @@ impl ResourceInputs {
 pub(super) fn mark_irreversible_operations(plan: &mut NodePlan, resources: &[Arc<dyn Resource>]) {
     let inputs = std::cell::LazyCell::new(|| ResourceInputs::new(resources.iter()));
     let is_irreversible = |operation: &&mut Operation| match operation.change.undo.limit {
-        _ if operation.change.is_migration => true,
+        _ if operation.change.traits.is_irreversible => true,
         _ if operation.is_of_stock_module() => false,
         Some(UndoLimit::Final(_)) => true,
         Some(UndoLimit::Part(_)) => operation.runs_program() && operation.change.action.layer.is_none(),

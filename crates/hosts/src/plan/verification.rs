@@ -1,7 +1,7 @@
-//! The differences that no operation removes, such as a setting that another file overrides. They hold back the
-//! operations of a node only if they block one of them, since an operation may remove the cause.
+//! The differences that no operation removes, such as a setting that another file overrides. The review judges
+//! them before a run, and they fail a run that leaves them.
 
-use super::{DesiredState, ModuleState, NodePlan};
+use super::{DesiredState, ModuleState};
 use crate::module::is_stock_place;
 use crate::resource::{Facts, LastingDifference, Resource, ResourceId};
 use std::collections::BTreeSet;
@@ -12,37 +12,6 @@ use suil_base::core::{Problem, ProblemSubject, Problems, problem::ProblemKind};
 const MOVED: usize = 100;
 
 impl DesiredState {
-    /// Adds them to a plan: as problems if it has no operation or a blocked one, or else as warnings.
-    pub(super) fn verify_plan(&self, plan: &mut NodePlan, facts: &Facts) {
-        let changed: BTreeSet<&ResourceId> =
-            plan.operations.iter().flat_map(|operation| &operation.resources).collect();
-        let mut expected_failures = Problems::new();
-        for (resource, LastingDifference { problem, blocks, .. }) in self.list_differences(facts) {
-            if let Some(blocked) = blocks.iter().find(|id| changed.contains(id)) {
-                plan.problems
-                    .push(problem.note(format!("so suil does not change `{blocked}`, or anything else on the node")));
-            } else if resource.needs().iter().any(|need| changed.contains(need)) {
-                continue;
-            } else if problem.kind == ProblemKind::Warning {
-                plan.warnings.push(problem);
-            } else {
-                expected_failures.push(problem);
-            }
-        }
-        if !plan.problems.is_empty() {
-            plan.operations.clear();
-        }
-        if plan.operations.is_empty() {
-            plan.problems.extend(expected_failures);
-            return;
-        }
-        plan.warnings.extend((expected_failures.into_iter()).map(|problem| {
-            problem
-                .kind(ProblemKind::Warning)
-                .note("unless this is fixed, the run will apply its changes and then fail")
-        }));
-    }
-
     /// Replaces the problems of blocked resources by the difference that blocks them, which is their likely cause.
     pub(super) fn explain_blocked_resources(&self, problems: &mut Problems, facts: &Facts) {
         for (_, LastingDifference { problem, blocks, .. }) in self.list_differences(facts) {
@@ -66,7 +35,10 @@ impl DesiredState {
         all.filter(|problem| problem.kind != ProblemKind::Warning).collect()
     }
 
-    fn list_differences<'a>(&'a self, facts: &'a Facts) -> impl Iterator<Item = (&'a dyn Resource, LastingDifference)> {
+    pub(super) fn list_differences<'a>(
+        &'a self,
+        facts: &'a Facts,
+    ) -> impl Iterator<Item = (&'a dyn Resource, LastingDifference)> {
         let all = self.parts.iter().flat_map(move |module_state| {
             module_state.resources.iter().filter_map(move |resource| {
                 let mut difference = resource.verify(facts).filter(|found| !self.declares_any(&found.excused_by))?;

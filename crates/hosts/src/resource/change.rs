@@ -17,16 +17,13 @@ pub struct ResourceChange {
     pub shown_code: Option<String>,
     /// True if the user has written that command, even if a stock module passes it on.
     pub has_code_of_data: bool,
-    /// True if it changes data that nodes share. It is irreversible, and runs on one node at a time.
-    pub is_migration: bool,
-    /// True for slow work that disturbs no running service.
-    pub is_build: bool,
+    pub traits: ChangeTraits,
     /// Runs before the action, and lets it cope with what earlier operations may have brought. Saved plans do not cover it.
     pub preparation: String,
     /// A check that is only possible when the operation runs, such as `validate`.
     pub judged_then: Option<ChangeNote>,
-    /// Set if edition 2 would not make this change, or would make another one.
-    pub edition_rule: Option<crate::edition::EditionRule>,
+    /// Set if a newer edition would not make this change, or would make another one.
+    pub edition_rule: Option<crate::rules::Rule>,
     /// More lines of the plan, each with a label. Saved plans do not cover them.
     pub remarks: Vec<(&'static str, String)>,
     /// The effects that later comparisons of the same plan can rely on.
@@ -52,6 +49,34 @@ pub struct ResourceChange {
     /// The entries of the node's list for the parts that it adds, such as the groups of a user.
     pub made_parts: Vec<ResourceId>,
     pub removed_parts: Vec<ResourceId>,
+}
+
+/// The properties by which the engine orders and runs a change, whatever its kind.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ChangeTraits {
+    /// Set if it changes something that nodes share: its name in messages, such as `migration`. The nodes of a run then perform
+    /// it one after the other, and stop at the first failure.
+    pub one_node_at_a_time: Option<&'static str>,
+    /// True if it cannot be reversed. Once it has run, no automatic undo restores what it builds on.
+    pub is_irreversible: bool,
+    /// True if the node finishes it even if the connection is lost.
+    pub outlives_connection: bool,
+    /// Set if it prepares the next version of a service, while the present version has to keep serving.
+    pub before_switch: Option<SwitchPreparation>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum SwitchPreparation {
+    /// Slow work that needs no other server. Steps that would disturb the present version wait for it.
+    Isolated,
+    /// It may log in to other servers, with the credentials of the next version.
+    WithLogins,
+}
+
+impl ChangeTraits {
+    pub fn prepares_switch(self) -> bool {
+        self.before_switch.is_some()
+    }
 }
 
 /// A credential that a change makes invalid. An automatic undo brings it back only if that cures the node, and every undo names it.

@@ -48,8 +48,8 @@ pub use attribute_types::{Attribute, AttributeType};
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
 pub use build_resource::build_resource;
 pub use change::{
-    AttributeDiff, ChangeNote, CommandGuard, LastingDifference, OperationAttempts, OperationVerb, ResourceChange,
-    ResourceDiff, Revocation, TextDiff,
+    AttributeDiff, ChangeNote, ChangeTraits, CommandGuard, LastingDifference, OperationAttempts, OperationVerb,
+    ResourceChange, ResourceDiff, Revocation, SwitchPreparation, TextDiff,
 };
 pub use commands::health_check::{HealthProbe, HealthSettings};
 pub use commands::probe::Probe;
@@ -305,9 +305,9 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
         Vec::new()
     }
 
-    /// True if it removes unused releases from the folder of its name.
-    fn removes_releases(&self) -> bool {
-        false
+    /// The folder whose entries it removes once nothing uses them. Their removal therefore triggers nothing.
+    fn find_swept_folder(&self) -> Option<&str> {
+        None
     }
 
     /// True if it mounts something on the folder of its name.

@@ -183,18 +183,6 @@ pub(super) fn has_undecided_layers(collected: &CollectedFacts, module: &str) -> 
     layers.any(|(_, layer)| layer.get("open").is_some())
 }
 
-/// Warns of layers that cannot be planned before others are applied.
-pub(super) fn warn_of_waiting_layers(node: &str, collected: &CollectedFacts) -> Vec<Problem> {
-    let facts = collected.values().filter_map(|facts| facts.as_ref().ok());
-    let layers = facts.flat_map(|facts| facts.get("layers").and_then(PlainValue::as_map).into_iter().flatten());
-    let waits = layers.filter_map(|(name, layer)| Some((name, layer.get("waits").and_then(PlainValue::as_str)?)));
-    let warning = |(name, why): (&String, &str)| {
-        Problem::warning(format!("node `{node}`: layer `{name}` is not in this plan: it cannot be planned yet"))
-            .note(why.to_owned())
-    };
-    waits.map(warning).collect()
-}
-
 /// The layers of these nodes that could not be planned before others were applied.
 pub fn list_unplanned_layers(context: &HostRunContext, nodes: &[String]) -> Vec<NodeLayerId> {
     let mut unplanned = Vec::new();

@@ -6,6 +6,7 @@
 //! in [`apply`], and is changed and checked in `node`.
 
 pub mod apply;
+mod apply_flags;
 pub mod command;
 pub mod driver;
 pub mod for_each_node;
@@ -21,6 +22,7 @@ pub mod rounds;
 
 pub use apply::apply_nodes::end_without_changes;
 pub use apply::apply_plan::HostRunResult;
+pub use apply_flags::ApplyFlags;
 pub use command::command_plan::CommandSteps;
 pub use command::command_replies::CommandReplies;
 pub use command::remote_command::{CommandReply, RemoteCommand, build_targets};
@@ -44,7 +46,7 @@ use suil_base::core::OriginalCommand;
 use suil_base::core::Problems;
 
 use crate::node::{RevisionCache, SessionContext};
-use crate::plan::{ModuleFilter, ModuleSet, Vault};
+use crate::plan::{ModuleFilter, ModuleSet, Vault, review::evidence::PlanPurpose};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -92,7 +94,7 @@ pub struct HostRunner {
     pub observer: Arc<dyn HostRunObserver>,
     pub cancellation: HostRunCancellation,
     pub restarts: Arc<RestartQueue>,
-    pub migrations: Arc<node::perform::migration_queue::MigrationQueue>,
+    pub shared_steps: Arc<node::perform::step_queue::StepQueue>,
     pub lookups: Arc<SharedLookups>,
     /// The id of the run's record; empty until a plan is applied.
     pub run_id: Arc<str>,
@@ -120,14 +122,7 @@ pub struct HostRunOptions {
     pub only_reads_facts: bool,
     /// True if the plan is applied without a question. Then the nodes are not asked beforehand for what the run shows anyway.
     pub is_confirmed: bool,
-    /// True if a node that fails takes back the whole run.
-    pub undo_on_failure: bool,
-    /// The services of `--take-over`.
-    pub taken_over: Vec<String>,
-    /// True if the plan may take back work that this checkout lacks.
-    pub takes_back: bool,
-    /// The health checks, services and ports of `--accept`.
-    pub accepted: Vec<String>,
+    pub flags: ApplyFlags,
     /// Set if the plan is saved, or compared with a saved one.
     pub saved_form: Option<SavedForm>,
     /// The command line, for the advice that repeats it.
@@ -138,6 +133,18 @@ pub struct HostRunOptions {
     pub uses_stored_facts: bool,
     /// True if other machines apply other shards at the same time.
     pub has_other_shards: bool,
+}
+
+impl HostRunOptions {
+    pub(crate) fn purpose_of_plan(&self) -> PlanPurpose {
+        match self.mode {
+            _ if self.only_reads_facts => PlanPurpose::Command,
+            RunMode::Apply if self.has_other_shards => PlanPurpose::ApplyShard,
+            RunMode::Apply => PlanPurpose::Apply,
+            RunMode::DryRun => PlanPurpose::DryRun,
+            RunMode::Command | RunMode::Undo => PlanPurpose::Command,
+        }
+    }
 }
 
 /// The kind of a run.

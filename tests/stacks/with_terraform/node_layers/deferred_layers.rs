@@ -260,3 +260,20 @@ fn a_layer_comes_after_the_one_of_another_node_that_it_needs() {
     all(&sandbox, &["--confirm"]).expect(0);
     assert_eq!(texts(&sandbox), json!("harbor-2"));
 }
+
+#[test]
+#[ignore = "needs Terraform"]
+fn the_second_plan_of_a_node_keeps_the_results_of_its_review() {
+    let sandbox = yard(&[("site-1", "one")], READS);
+    sandbox.data("deployment: {undo: no}\ninfra: {layers: [yard/harbor]}\n");
+    let list = sandbox.managed_list_path();
+    fs::create_dir_all(list.parent().expect("a folder"))
+        .and_then(|()| fs::write(list, "half a line\n"))
+        .expect("a list");
+
+    let ran = all(&sandbox, &["--dry-run", "--output", "json"]).expect(0);
+    assert!(ran.stderr.contains(&format!("node `{NODE}`: the list of what suil manages there is damaged")), "{ran:?}");
+
+    let plan: Value = serde_json::from_str(&ran.stdout).expect("JSON");
+    assert_eq!((&plan["nodes"][0]["node"], &plan["nodes"][0]["journal"]), (&json!(NODE), &json!(false)));
+}

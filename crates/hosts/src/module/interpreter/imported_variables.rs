@@ -2,8 +2,9 @@
 //! puts into the module `vars`, and `role_name`.
 
 use super::call::ModuleContext;
-use crate::edition::{Edition, EditionRule};
+use crate::edition::Edition;
 use crate::module::module_config::is_module_data;
+use crate::rules::Rule;
 use suil_base::core::{PlainValue, Problem};
 use suil_base::data::YamlValue;
 use suil_base::template::VariableTemplate;
@@ -54,8 +55,9 @@ impl ModuleContext {
         let what =
             format!("module `{module}`: its templates get the default of `{name}`, but the node has `vars.{name}`");
         let problem = Problem::new(what);
-        if Edition::from_config(&self.config().public) == Edition::First {
-            self.config().add_warnings(vec![EditionRule::IMPORTED_VARIABLE.soften(problem)]);
+        let edition = Edition::from_config(&self.config().public);
+        if !Rule::ImportedVariable.is_enforced(edition) {
+            self.config().add_warnings(vec![Rule::ImportedVariable.to_warning(problem, edition)]);
             return Ok(());
         }
         Err(problem

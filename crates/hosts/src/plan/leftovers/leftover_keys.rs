@@ -1,14 +1,22 @@
 //! Decides which SSH keys are revoked although suil did not install them.
 
 use super::{Leftover, Leftovers, PRUNE_MODULE};
-use crate::edition::{Edition, EditionRule};
+use crate::edition::Edition;
 use crate::resource::accounts::authorized_key::{find_key_user, parse_public_key};
 use crate::resource::accounts::key_removal::list_keys;
 use crate::resource::managed_list::ManagedOrigin;
 use crate::resource::removal::build_removal;
 use crate::resource::{Facts, Reach, Resource, ResourceId};
+use crate::rules::Rule;
 use std::sync::Arc;
-use suil_base::core::{Problem, Problems};
+
+/// A key that has left the data, but is not revoked.
+pub(in crate::plan) struct StayingKey {
+    /// ``the key `anna@desk` of deploy``
+    pub description: String,
+    /// The reason why no edition would revoke it.
+    pub obstacle: Option<&'static str>,
+}
 
 fn is_key(id: &ResourceId) -> bool {
     matches!(id.footprint().reach, Reach::Keys(_))
@@ -30,8 +38,8 @@ impl Leftover {
 }
 
 impl Leftovers {
-    /// Revokes the keys that have left the data. Returns a warning for each one that stays.
-    pub fn revoke_listed_keys(&mut self, node: &str, edition: Edition, facts: &Facts) -> Problems {
+    /// Revokes the keys that have left the data. Notes each one that stays.
+    pub fn revoke_listed_keys(&mut self, edition: Edition, facts: &Facts) {
         let is_leftover = |name: &str| self.found.iter().any(|one| one.is_key() && one.id.name() == name);
         let has_other_login_key = list_keys(facts, &facts.ssh_user).iter().any(|(name, _)| !is_leftover(name));
 
@@ -41,7 +49,6 @@ impl Leftovers {
             pruned.contains(&user) || self.declared.contains(&user) && !self.declared.wholes.contains(&user)
         };
 
-        let mut warnings = Problems::new();
         for leftover in self.found.iter_mut().filter(|leftover| leftover.is_key()) {
             if pruned.contains(&leftover.id) {
                 continue;
@@ -49,20 +56,18 @@ impl Leftovers {
             leftover.is_covered = leftover.removal.part_of().is_some_and(is_leaving);
             let Some(key) = leftover.describe_key(facts).filter(|_| !leftover.is_covered) else { continue };
 
-            let warning = Problem::warning(format!("node `{node}`: {key} has left the data, but can still log in"));
             let is_login = find_key_user(leftover.id.name()) == facts.ssh_user;
-            if let Some(reason) = leftover.kept {
-                warnings.push(warning.note(reason));
-            } else if is_login && !has_other_login_key && leftover.part_of.is_none() {
-                warnings.push(warning.note("suil logs in as this user, who would have no key left"));
-            } else if edition < EditionRule::LEFT_KEY.since {
-                warnings.push(EditionRule::LEFT_KEY.soften(warning));
+            let is_last_login = is_login && !has_other_login_key && leftover.part_of.is_none();
+            let obstacle =
+                leftover.kept.or(is_last_login.then_some("suil logs in as this user, who would have no key left"));
+
+            if obstacle.is_some() || !Rule::LeftKey.is_enforced(edition) {
+                self.staying_keys.push(StayingKey { description: key, obstacle });
             } else {
                 leftover.origin = ManagedOrigin::Made;
                 leftover.part_of.get_or_insert_with(|| PRUNE_MODULE.to_owned());
             }
         }
-        warnings
     }
 
     /// Revokes all other keys of the accounts whose list is exclusive. `modules` has the resources of the run.

@@ -1,6 +1,5 @@
 //! Takeovers: a plan changes the configuration of a running service, and suil manages none of its files yet, or the plan
-//! replaces a further file that was made by hand. In edition 2, a takeover needs consent if it changes something that the data does
-//! not mention.
+//! replaces a further file that was made by hand. The review judges what they change.
 
 mod find_takeovers;
 mod settings_preview;
@@ -8,12 +7,11 @@ mod settings_preview;
 pub use settings_preview::{SettingValues, SettingsPreview};
 
 use crate::catalogue::NameGlob;
-use crate::edition::EditionRule;
 use crate::resource::node_text::{PublicWords, redact::HIDDEN};
 use crate::resource::{AttributeDiff, ServiceSettings, cover_named_secrets};
 use suil_base::core::plural::format_count;
 use suil_base::core::secret_names::{ends_with_credential_name, is_switch_or_empty};
-use suil_base::core::{PlainValue, Problem, problem::ProblemKind, shell};
+use suil_base::core::{PlainValue, Problem, shell};
 
 /// The number of settings or files that a message names.
 const NAMED: usize = 20;
@@ -30,7 +28,6 @@ pub struct Takeover {
     /// The files that they remove, if the settings of the service can be read.
     pub removed_files: Vec<String>,
     pub public_words: PublicWords,
-    /// Set if the lack of a preview is a reason for consent.
     pub missing_preview: Option<MissingPreview>,
     /// The settings before the run, if the program has printed them.
     pub before: Option<SettingValues>,
@@ -40,7 +37,6 @@ pub struct Takeover {
     pub handmade_files: Vec<String>,
     /// True if `changed_settings` only counts some of the settings, because even their names are private.
     pub has_private_settings: bool,
-    pub has_consent: bool,
 }
 
 /// The reason why a plan cannot compare the settings of a service.
@@ -64,27 +60,9 @@ impl MissingPreview {
 }
 
 impl Takeover {
-    /// True if the run must not begin.
-    pub fn needs_consent(&self) -> bool {
-        !self.has_consent && self.has_losses()
-    }
-
+    /// True if it changes something that the data does not mention.
     pub fn has_losses(&self) -> bool {
-        !self.changed_settings.is_empty() || !self.handmade_files.is_empty() || self.missing_preview.is_some()
-    }
-
-    /// Lets the run go on without showing the list in the plan, as edition 1 does.
-    pub fn waive(&mut self) {
-        self.has_consent = true;
-        self.changed_settings.clear();
-        self.handmade_files.clear();
-        self.missing_preview = None;
-    }
-
-    /// True if `--take-over` means this service. The name of a template covers its instances.
-    pub fn has_name(&self, name: &str) -> bool {
-        let name = name.trim_end_matches(".service");
-        name == self.service || self.service.split_once('@').is_some_and(|(template, _)| template == name)
+        !self.changed_settings.is_empty() || !self.handmade_files.is_empty()
     }
 
     pub fn is_given(&self, name: &str) -> bool {
@@ -133,30 +111,6 @@ impl Takeover {
         values.iter().map(format).collect::<Vec<_>>().join(", ")
     }
 
-    /// The warning for a run that goes on without a preview.
-    pub fn warn_of_missing_preview(&self, node: &str, reason: MissingPreview) -> Problem {
-        let what = format!("node `{node}`: suil cannot show which settings of {} this plan changes", self.service);
-        let warning = Problem::warning(what).note(reason.describe());
-
-        if reason == MissingPreview::NoIsolation {
-            warning.note("suil compares the settings after the run instead")
-        } else {
-            EditionRule::FAILED_PREVIEW.soften(warning)
-        }
-    }
-
-    /// The problem of a node that stops before its first operation.
-    pub fn refuse(&self, node: &str) -> Problem {
-        let what = format!("node `{node}`: taking over {} would {}", self.service, self.name_losses());
-        self.explain(Problem::new(what).kind(ProblemKind::Refused))
-    }
-
-    /// The same in edition 1.
-    pub fn warn(&self, node: &str) -> Problem {
-        let what = format!("node `{node}`: taking over {} will {}", self.service, self.name_losses());
-        EditionRule::TAKEOVER.soften(self.list_losses(Problem::new(what)))
-    }
-
     /// The problem of settings that no preview has shown.
     pub fn explain_late_changes(&self, node: &str) -> Problem {
         self.explain(Problem::new(format!(
@@ -165,17 +119,8 @@ impl Takeover {
         )))
     }
 
-    fn name_losses(&self) -> &'static str {
-        if !self.changed_settings.is_empty() {
-            "change settings that the data does not set"
-        } else if !self.handmade_files.is_empty() {
-            "replace files that were made by hand"
-        } else {
-            "change its settings without a preview"
-        }
-    }
-
-    fn explain(&self, problem: Problem) -> Problem {
+    /// Adds the losses, and the way to accept them.
+    pub(super) fn explain(&self, problem: Problem) -> Problem {
         let flag = format!("`--take-over {}`", shell::quote(&self.service));
         let advice = self.settings.help.as_deref().unwrap_or("write the values that you want into the data");
 
@@ -188,7 +133,7 @@ impl Takeover {
         })
     }
 
-    fn list_losses(&self, problem: Problem) -> Problem {
+    pub(super) fn list_losses(&self, problem: Problem) -> Problem {
         let settings = self.changed_settings.iter().map(|AttributeDiff { name, before, after }| {
             format!("{name}: {} → {}", before.as_deref().unwrap_or_default(), after.as_deref().unwrap_or("nothing"))
         });
@@ -216,13 +161,6 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_name_of_a_template_gives_consent_for_its_instance() {
-        let takeover = Takeover { service: "db@main".to_owned(), ..Takeover::default() };
-        let names = ["db@main.service", "db", "db@other", "d"];
-        assert_eq!(names.map(|name| takeover.has_name(name)), [true, true, false, false]);
-    }
-
-    #[test]
     fn only_earlier_settings_that_the_data_does_not_set_are_listed() {
         let before = "same 1\nChanged = yes\ngiven a\nport 1\nport 2\nsite a root\t/a\nlost x\nrequirepass CANARY\n";
         let after = "same 1\nChanged = no\ngiven b\nport 1\nsite a root\t/b\nnew y\n";
@@ -230,7 +168,7 @@ mod tests {
         let mut takeover = Takeover { settings, before: Some(SettingValues::parse(before)), ..Takeover::default() };
         takeover.public_words.add_text(before);
         takeover.compare_settings(&SettingValues::parse(after));
-        let notes: Vec<String> = takeover.refuse("a").notes.into_iter().map(|note| note.text).collect();
+        let notes: Vec<String> = takeover.explain_late_changes("a").notes.into_iter().map(|note| note.text).collect();
         let hidden = format!("requirepass: {HIDDEN} → nothing");
         assert_eq!(notes, ["Changed: yes → no", "lost: x → nothing", "port: 1, 2 → 1", &hidden]);
     }

@@ -36,6 +36,11 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{Advice, NextCommand, PlainValue, Problem, clock, problem::ProblemKind, shell};
 
+pub fn explain_full_journal(node: &str) -> Problem {
+    Problem::warning(format!("node `{node}` has no room for its journal, so this run cannot be undone there"))
+        .help("free some space in /var/lib/suil on the node")
+}
+
 /// The undo of one run on one node.
 #[derive(Default)]
 pub struct UndoPlan {

@@ -1,7 +1,8 @@
 //! Decides which run `suil undo` means if none is named.
 
 use super::{JournalRun, MarkerReason, RunMarker, add_first_notes};
-use crate::edition::{Edition, EditionRule};
+use crate::edition::Edition;
+use crate::rules::Rule;
 use std::collections::BTreeMap;
 use suil_base::core::{Advice, NextCommand, Problem, Problems, problem::ProblemKind};
 
@@ -65,10 +66,11 @@ impl RunChoice {
             return choice;
         }
 
-        if edition >= Edition::Third {
+        // To keep to the newest run, suil must know which one that is.
+        if Rule::MixedUndo.is_enforced(edition) && Rule::UnclearUndo.is_enforced(edition) {
             choice.keep_newest_run(nodes, unread);
         } else {
-            choice.warn_of_other_runs(nodes, unread);
+            choice.warn_of_other_runs(nodes, unread, edition);
         }
         choice
     }
@@ -112,7 +114,7 @@ impl RunChoice {
         }
     }
 
-    fn warn_of_other_runs(&mut self, nodes: &BTreeMap<String, NewestRun>, unread: &[&str]) {
+    fn warn_of_other_runs(&mut self, nodes: &BTreeMap<String, NewestRun>, unread: &[&str], edition: Edition) {
         let mut by_run: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (node, newest) in nodes {
             match newest.find_obstacle() {
@@ -121,7 +123,7 @@ impl RunChoice {
                     continue;
                 }
                 Some(marker) => {
-                    self.warnings.push(EditionRule::UNCLEAR_UNDO.soften(newest.explain_obstacle(node, marker)))
+                    self.warnings.push(Rule::UnclearUndo.to_warning(newest.explain_obstacle(node, marker), edition))
                 }
                 None => {}
             }
@@ -130,12 +132,13 @@ impl RunChoice {
             }
         }
 
-        self.warnings.extend(unread.first().map(|node| EditionRule::UNCLEAR_UNDO.soften(explain_unread_node(node))));
+        self.warnings
+            .extend(unread.first().map(|node| Rule::UnclearUndo.to_warning(explain_unread_node(node), edition)));
         if by_run.len() > 1 {
             let notes: Vec<String> =
                 by_run.iter().rev().map(|(run, nodes)| format!("run {run} on {}", nodes.join(", "))).collect();
             let problem = Problem::new(format!("this undo takes back {} different runs", by_run.len()));
-            self.warnings.push(EditionRule::MIXED_UNDO.soften(add_first_notes(problem, &notes)));
+            self.warnings.push(Rule::MixedUndo.to_warning(add_first_notes(problem, &notes), edition));
         }
     }
 

@@ -50,8 +50,8 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
 impl Resource for OldReleases {
     common_methods!("old_releases");
 
-    fn removes_releases(&self) -> bool {
-        true
+    fn find_swept_folder(&self) -> Option<&str> {
+        Some(self.name())
     }
 
     fn requests(&self) -> Vec<FactRequest> {

@@ -9,6 +9,7 @@ use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::services::job_user::{check_job_user, request_account};
 use crate::resource::*;
+use crate::resource::{ChangeTraits, SwitchPreparation};
 use std::time::Duration;
 use suil_base::core::{digest, shell};
 
@@ -138,7 +139,7 @@ impl Resource for ReleaseResource {
                 title: format!("build {release}"),
                 action: OperationAction::call("build_release", [&release, self.user(), &script, &self.source]),
                 undo: Undo::leaves(format!("release {release}"), "it is deleted after later deploys"),
-                is_build: true,
+                traits: ChangeTraits { before_switch: Some(SwitchPreparation::Isolated), ..ChangeTraits::default() },
                 brings: vec![Effect::Path(release.clone()), Effect::Filled(release.clone())],
                 ..self.describe_step(self.build.as_deref())
             });
@@ -159,7 +160,12 @@ impl Resource for ReleaseResource {
                     [&release, self.user(), &self.build_script(code), &limit.as_secs().to_string()],
                 ),
                 attempts,
-                is_migration: true,
+                traits: ChangeTraits {
+                    one_node_at_a_time: Some("migration"),
+                    is_irreversible: true,
+                    outlives_connection: true,
+                    before_switch: Some(SwitchPreparation::WithLogins),
+                },
                 ..self.describe_step(Some(code))
             });
         }

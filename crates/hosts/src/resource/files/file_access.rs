@@ -1,9 +1,10 @@
 //! The desired owner, group and mode of a path.
 
 use super::path::{self, PathState, format_mode};
-use crate::edition::{Edition, EditionRule};
+use crate::edition::Edition;
 use crate::resource::attributes::ResourceAttributes;
 use crate::resource::{AttributeDiff, FactFields};
+use crate::rules::Rule;
 use std::borrow::Cow;
 use suil_base::core::{PlainValue, Problem, shell};
 
@@ -65,22 +66,22 @@ impl DesiredAccess {
     /// secret only together with the owner and the group, so these two get their defaults in every edition.
     pub fn in_edition(&self, edition: Edition, has_secret: bool) -> Option<DesiredAccess> {
         let is_settled = self.mode.is_some() && (has_secret || self.owner.is_some() && self.group.is_some());
-        let is_first = edition == Edition::First;
+        let sets_defaults = !Rule::FileAccess.is_enforced(edition);
         (self.whole && !is_settled).then(|| DesiredAccess {
-            whole: is_first,
-            warns_of_defaults: is_first,
+            whole: sets_defaults,
+            warns_of_defaults: sets_defaults,
             ..self.clone()
         })
     }
 
     /// The rule of the editions, if one of these differences comes from a default.
-    pub fn find_edition_rule(&self, differences: &[AttributeDiff]) -> Option<EditionRule> {
+    pub fn find_edition_rule(&self, differences: &[AttributeDiff]) -> Option<Rule> {
         let is_default = |difference: &AttributeDiff| match difference.name.as_str() {
             "owner" => self.owner.is_none(),
             "group" => self.group.is_none(),
             _ => self.mode.is_none(),
         };
-        (self.warns_of_defaults && differences.iter().any(is_default)).then_some(EditionRule::FILE_ACCESS)
+        (self.warns_of_defaults && differences.iter().any(is_default)).then_some(Rule::FileAccess)
     }
 
     /// The given ones as `OWNER GROUP MODE`, with `-` for the others.

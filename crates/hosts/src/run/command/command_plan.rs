@@ -3,10 +3,12 @@
 
 use crate::catalogue::NodeEntry;
 use crate::node::{NodeSession, NodeTarget, UserScript};
+use crate::plan::review::{Concern, PlanReview, evidence::NodeEvidence};
 use crate::plan::{
     ActionCode, CollectedFacts, CommandGuard, DesiredState, Facts, MachineRestart, NodePlan, Operation,
     OperationAction, OperationVerb, ResourceChange,
 };
+use crate::rules::{Consents, Rule};
 use crate::run::HostRunner;
 use crate::run::for_each_node::NodeResult;
 use crate::run::planning::waiting_node::WaitingNode;
@@ -101,12 +103,16 @@ impl HostRunner {
             let (runner, entries, plan) = (runner.clone(), entries.clone(), plan.clone());
             async move {
                 runner.wait_for_earlier_run(&mut session).await?;
-                let (node, warnings) = (session.node().to_owned(), session.take_finished_work());
+                let node = session.node().to_owned();
+                let concerns =
+                    session.take_finished_work().into_iter().map(|report| Concern::new(Rule::OtherRun, report));
+                let review =
+                    PlanReview::new(runner.context.workspace.edition(), &Consents::default(), concerns.collect());
                 Ok(async move {
                     let entry = entries.get(entries.partition_point(|entry| *entry.name < *node));
                     let entry = entry.ok_or_else(|| Problem::new(format!("node `{node}` has no data")))?;
                     let (planned, plan) = plan(build_planned_node(session, entry)).await?;
-                    let plan = NodePlan { node, warnings, ..plan };
+                    let plan = NodePlan { node, review, ..plan };
                     Ok((WaitingNode::new(&runner, planned, &plan, &Default::default()).await, plan))
                 }
                 .await)
@@ -128,6 +134,7 @@ fn build_planned_node(session: NodeSession, entry: &NodeEntry) -> PlannedNode {
         collected: CollectedFacts::new(),
         recorded: BTreeMap::new(),
         entry: entry.clone(),
+        evidence: NodeEvidence::default(),
         bystanders: Vec::new(),
         probe: PlainValue::Null,
         read_at: Some(clock::instant()),

@@ -3,7 +3,7 @@
 use super::booting_nodes::ServerAge;
 use super::{ExpectedPlan, HostDriver, PlannedRound, RoundPlanner};
 use crate::catalogue::{Catalogue, NodeSelection, Workspace, warn_of_unread_data};
-use crate::plan::{Rollout, RolloutLimits};
+use crate::plan::{Rollout, RolloutLimits, review::Decision};
 use crate::run::planning::second_plan::PlannedStates;
 use crate::run::record::lookup_record;
 use crate::run::rounds::{AppliedRound, DeferredNode, FinishedRounds};
@@ -196,7 +196,7 @@ impl ApplyRound<'_> {
     fn apply(mut self, round: PlannedRound, recorder: &Arc<RunRecorder>) -> Result<NextNodes> {
         let (driver, context) = (self.driver, &*self.driver.context);
         let PlannedRound { catalogue, mut planned_run, waiting, layers, .. } = round;
-        driver.with_runner(async |runner| runner.refuse_without_consent(&mut planned_run).await);
+        driver.runtime.block_on(planned_run.stop_nodes(Decision::Ask));
         lookup_record::write_lookups(recorder.folder(), &context.workspace, &catalogue.reads, driver.mask())?;
         let (has_operations, rollout) = (planned_run.plan.operations() > 0, planned_run.plan.rollout.clone());
         let with_layers = layer_runner::find_nodes_with_layers(&planned_run.plan);

@@ -19,7 +19,7 @@ pub use round_planner::{PlannedRound, RoundPlanner, find_schedule};
 
 pub use shard::{Shard, ShardNodes};
 
-use super::{HostRunContext, HostRunObserver, HostRunOptions, HostRunner};
+use super::{HostRunContext, HostRunObserver, HostRunOptions, HostRunner, PlannedRun};
 use crate::catalogue::Catalogue;
 use crate::node::transport::host_key::{self, HostKey};
 use crate::node::{NodeFailure, NodeFailureReason, NodeTarget};
@@ -107,7 +107,7 @@ impl HostDriver {
             observer,
             cancellation: self.cancellation.clone(),
             restarts: Arc::default(),
-            migrations: Arc::default(),
+            shared_steps: Arc::default(),
             lookups: Arc::default(),
             run_id: Arc::default(),
         }
@@ -119,6 +119,10 @@ impl HostDriver {
         let result = self.with_runner(work);
         self.frontend.end_stage();
         result
+    }
+
+    fn review_run(&self, planned_run: &mut PlannedRun) {
+        self.runtime.block_on(planned_run.review(self.options.purpose_of_plan()));
     }
 
     /// Calls `work` for all targets, and again for the targets whose unknown host keys the user accepts. `work` returns

@@ -79,7 +79,7 @@ impl HostDriver {
             |_| (),
             async |runner, targets, entries| runner.plan_command(targets, entries, steps).await,
         )?;
-        planned_run.warn_of_shared_machines();
+        self.review_run(&mut planned_run);
         Ok(planned_run)
     }
 

@@ -132,7 +132,8 @@ impl<'a> RoundPlanner<'a> {
         prepared: Vec<PreparedNode>,
         announce: &dyn Fn(&Catalogue) -> Result<(), Problem>,
     ) -> Result<PlannedRound> {
-        let mut planned_run = self.plan_nodes(prepared)?;
+        let mut planned_run = PlannedRun::default();
+        self.plan_nodes(&mut planned_run, prepared)?;
         if let Err(problems) = self.plan_deferred(&mut planned_run, announce) {
             self.driver.abandon_plan(planned_run);
             return Err(problems);
@@ -142,25 +143,23 @@ impl<'a> RoundPlanner<'a> {
         Ok(PlannedRound { catalogue: self.catalogue, planned_run, connections: self.connections, waiting, layers })
     }
 
-    /// Connects to every node and plans it. Unknown hosts are listed together, with one question.
-    fn plan_nodes(&mut self, prepared: Vec<PreparedNode>) -> Result<PlannedRun> {
+    /// Connects to every node, and adds its plan to the run. Unknown hosts are listed together, with one question.
+    fn plan_nodes(&mut self, planned_run: &mut PlannedRun, prepared: Vec<PreparedNode>) -> Result<()> {
         let (driver, awaited) = (self.driver, Arc::new(self.schedule.list_awaited_modules()));
         let plan = |nodes: Vec<PreparedNode>| {
             driver.run_stage("reading facts", nodes.len(), async |runner| runner.plan_nodes(nodes, &awaited).await)
         };
-        let mut planned_run = plan(prepared);
-        planned_run.add_broken_nodes(std::mem::take(&mut self.broken));
-        let unknown = std::mem::take(&mut planned_run.unknown);
+
+        let mut new_plans = plan(prepared);
+        new_plans.add_broken_nodes(std::mem::take(&mut self.broken));
+        let unknown = std::mem::take(&mut new_plans.unknown);
         if driver.learn_host_keys(&unknown.iter().map(|prepared| &prepared.target).collect::<Vec<_>>())? {
-            planned_run.join(plan(unknown));
+            new_plans.join(plan(unknown));
         }
-        if driver.options.only_reads_facts {
-            planned_run.warn_of_shared_machines();
-        } else {
-            driver.runtime.block_on(planned_run.refuse_shared_machines(driver.context.workspace.edition()));
-            driver.runtime.block_on(planned_run.refuse_rotation_during_deploy());
-        }
-        Ok(planned_run)
+
+        planned_run.join(new_plans);
+        driver.review_run(planned_run);
+        Ok(())
     }
 
     fn plan_deferred(
@@ -185,7 +184,7 @@ impl<'a> RoundPlanner<'a> {
                 }
                 self.connections.extend(saved_nodes::describe_connections(&prepared, driver.mask()));
                 announce(&more)?;
-                planned_run.join(self.plan_nodes(prepared)?);
+                self.plan_nodes(planned_run, prepared)?;
                 self.catalogue.join(more);
                 context.publish_planned_facts(planned_run);
             }
@@ -210,6 +209,7 @@ impl<'a> RoundPlanner<'a> {
             self.driver.run_stage("planning layers", nodes.len(), async |runner| {
                 runner.plan_deferred_layers(planned_run, nodes, &self.schedule.list_awaited_modules()).await
             });
+            self.driver.review_run(planned_run);
         }
     }
 

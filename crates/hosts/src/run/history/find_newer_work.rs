@@ -3,14 +3,13 @@
 use super::workspace_checkout::WorkspaceCheckout;
 use crate::plan::managed_list::ManagedList;
 use crate::plan::node_memory::{AppliedNote, AppliedRun, NodeMemory, name_subject};
-use crate::plan::{EditionRule, NewerRun, NodePlan, Operation};
+use crate::plan::{NewerRun, NewerWork, NodePlan, Operation};
 use crate::run::HostRunner;
 use crate::run::read::planned_node::PlannedNode;
 use std::collections::{HashMap, HashSet};
-use suil_base::core::Problem;
 use suil_base::git::WorkPresence;
 
-pub(crate) fn add_newer_work(runner: &HostRunner, planned_node: &PlannedNode, plan: &mut NodePlan) {
+pub(crate) fn find_newer_work(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan) -> NewerWork {
     let memory = ManagedList::read_memory(&planned_node.facts);
     let checkout = &runner.context.checkout;
     let leftovers: HashSet<_> = planned_node.desired.leftovers.removals().iter().map(|one| one.id()).collect();
@@ -23,7 +22,8 @@ pub(crate) fn add_newer_work(runner: &HostRunner, planned_node: &PlannedNode, pl
         }
     }
 
-    let mut doubt = None;
+    let mut work = NewerWork::default();
+    let mut unknown_run = None;
     for run in memory.list_runs() {
         let Some(mut operations) = by_run.remove(run.key.as_str()) else { continue };
         if is_superseded(run, &memory, checkout, |later| !later.has_leftovers) {
@@ -36,9 +36,9 @@ pub(crate) fn add_newer_work(runner: &HostRunner, planned_node: &PlannedNode, pl
         match find_applied_work(run, &memory, checkout).filter(|_| !operations.is_empty()) {
             None | Some((_, WorkPresence::Present)) => {}
             Some((run, WorkPresence::Unknown(reason))) => {
-                doubt = doubt.or_else(|| Some(warn_of_doubt(&plan.node, run, reason)))
+                unknown_run.get_or_insert_with(|| Box::new((run.clone(), reason)));
             }
-            Some((run, presence)) => plan.newer_work.runs.push(NewerRun {
+            Some((run, presence)) => work.runs.push(NewerRun {
                 run: run.clone(),
                 presence,
                 operations: operations.iter().map(|one| (one.id, one.change.title.clone())).collect(),
@@ -46,13 +46,12 @@ pub(crate) fn add_newer_work(runner: &HostRunner, planned_node: &PlannedNode, pl
         }
     }
 
-    if plan.newer_work.runs.is_empty() || runner.options.takes_back {
-        plan.warnings.extend(warn_of_newer_leftovers(planned_node, plan, &memory, checkout).or(doubt));
-    } else if planned_node.entry.edition() >= EditionRule::NEWER_WORK.since {
-        plan.newer_work.needs_consent = true;
-    } else {
-        plan.warnings.push(plan.newer_work.warn(&plan.node));
+    // Work that is lacking for certain makes the doubts needless, unless the user means to take it back.
+    if work.runs.is_empty() || runner.options.flags.consents.take_back {
+        work.run_of_leftovers = find_run_of_leftovers(planned_node, plan, &memory, checkout).map(Box::new);
+        work.unknown_run = unknown_run;
     }
+    work
 }
 
 /// A run without git, as from an exported archive, counts as at least as new as the last commit that was applied before it.
@@ -73,19 +72,17 @@ fn find_applied_work<'a>(
 }
 
 /// A resource that a colleague has added looks like one that has left the data.
-fn warn_of_newer_leftovers(
+fn find_run_of_leftovers(
     planned_node: &PlannedNode,
     plan: &NodePlan,
     memory: &NodeMemory,
     checkout: &WorkspaceCheckout,
-) -> Option<Problem> {
+) -> Option<NewerRun> {
     plan.leftovers.iter().find(|leftover| leftover.made)?;
     let removals = planned_node.desired.leftovers.removals();
     let notes = removals.iter().filter_map(|removal| memory.find_note(&name_subject(&**removal)));
 
-    let lacking = find_lacking_run(notes.filter(|note| note.declared.is_some()), memory, checkout)?;
-    let what = format!("node `{}`: this checkout lacks the data for some resources of the node", plan.node);
-    Some(Problem::warning(what).note(lacking.describe()))
+    find_lacking_run(notes.filter(|note| note.declared.is_some()), memory, checkout)
 }
 
 /// The newest run of these notes whose work this checkout lacks.
@@ -119,9 +116,4 @@ fn is_superseded(
     let later_runs = memory.list_runs().take_while(|later| later.number > run.number).filter(has_seen_run);
     let mut complete_runs = later_runs.filter(|later| later.is_complete() && !memory.is_undone(later) && counts(later));
     complete_runs.any(|later| checkout.find_work_of(later) == Some(WorkPresence::Present))
-}
-
-fn warn_of_doubt(node: &str, run: &AppliedRun, reason: &str) -> Problem {
-    let work = format!("what {} applied in {}", run.user(), run.name());
-    Problem::warning(format!("node `{node}`: cannot tell whether this checkout has {work}, because {reason}"))
 }

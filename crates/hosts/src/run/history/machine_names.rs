@@ -4,30 +4,29 @@
 use crate::catalogue::{Catalogue, NodeSelection};
 use crate::node::{NodeFailure, NodeSession, NodeTarget};
 use crate::plan::managed_list::{ManagedList, request_managed_list};
+use crate::plan::review::evidence::{MachineAddress, Neighbour, UnclearName};
 use crate::plan::trigger_list::escape_word;
 use crate::plan::undo::{JournalListing, build_node_key};
-use crate::plan::{DeclaredResources, DesiredState, EarlierName, EditionRule, Facts, NameChange, ResourceId};
+use crate::plan::{DeclaredResources, DesiredState, EarlierName, Facts, NameChange, ResourceId};
 use crate::run::read::fact_requests::request_history;
 use crate::run::read::planned_node::PlannedNode;
-use crate::run::read::unplanned_node::UnplannedNode;
 use crate::run::{HostRunner, build_target};
-use suil_base::core::{Problem, ProblemSubject, Problems, problem::ProblemKind, shell};
+use suil_base::core::{Problem, shell};
 use suil_base::git::WorkPresence;
 
 #[derive(Default)]
 pub(crate) struct MachineNames {
     pub earlier: Vec<EarlierName>,
-    /// The names that suil cannot judge.
-    pub warnings: Problems,
+    pub unclear: Vec<UnclearName>,
     /// Set if the data has a second name for the machine, and does not allow that.
-    pub second_name: Option<Problem>,
+    pub second_name: Option<[MachineAddress; 2]>,
 }
 
 enum NameRelation {
     Unrelated,
     /// The history under that name belongs to this node.
     Earlier(NameChange),
-    Second(Box<Problem>),
+    Second(Box<[MachineAddress; 2]>),
     /// With the reason.
     Unclear(&'static str),
 }
@@ -41,25 +40,15 @@ struct NameSearch<'a> {
     is_new_name: bool,
 }
 
-/// Makes the history of the earlier names a part of the node's facts, before it is planned. Returns the warnings.
-pub(crate) async fn add_earlier_names(
-    runner: &HostRunner,
-    planned_node: &mut PlannedNode,
-) -> Result<Problems, UnplannedNode> {
-    if runner.options.only_reads_facts {
-        return Ok(Problems::new());
-    }
-    let PlannedNode { session, facts, desired, .. } = planned_node;
-    let MachineNames { earlier, mut warnings, second_name } =
-        read_machine_names(runner, session, facts, Some(desired)).await?;
-    desired.earlier_names = earlier;
+/// Makes the history of the earlier names a part of the node's facts, before it is planned. The other names become evidence.
+pub(crate) async fn add_earlier_names(runner: &HostRunner, planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
+    let PlannedNode { session, facts, desired, evidence, .. } = planned_node;
+    let names = read_machine_names(runner, session, facts, Some(desired)).await?;
 
-    match second_name {
-        Some(problem) if desired.edition >= EditionRule::SHARED_MACHINE.since => return Err(vec![problem].into()),
-        Some(problem) => warnings.push(EditionRule::SHARED_MACHINE.soften(problem)),
-        None => {}
-    }
-    Ok(warnings)
+    desired.earlier_names = names.earlier;
+    evidence.unclear_names = names.unclear;
+    evidence.second_name = names.second_name;
+    Ok(())
 }
 
 /// For an undo, the runs of earlier names count as the node's own, also before an apply has moved them.
@@ -114,8 +103,8 @@ pub(crate) async fn read_machine_names(
         match relation {
             NameRelation::Unrelated => {}
             NameRelation::Earlier(change) => names.earlier.push(EarlierName { name: name.clone(), change }),
-            NameRelation::Second(problem) => names.second_name = Some(*problem),
-            NameRelation::Unclear(reason) => names.warnings.push(warn_of_name(search.session.node(), name, reason)),
+            NameRelation::Second(addresses) => names.second_name = Some(*addresses),
+            NameRelation::Unclear(reason) => names.unclear.push(UnclearName { name: name.clone(), reason }),
         }
     }
 
@@ -182,8 +171,8 @@ impl NameSearch<'_> {
 
         let own = self.session.target().clone();
         let second_name = || {
-            let problem = (!other.shares_machine).then(|| Box::new(explain_shared_machine(&other, &own)));
-            Ok(problem.map_or(NameRelation::Unrelated, NameRelation::Second))
+            let addresses = (!other.shares_machine).then(|| Box::new([&other, &own].map(describe_address)));
+            Ok(addresses.map_or(NameRelation::Unrelated, NameRelation::Second))
         };
         if other.has_same_address(&own) {
             return second_name();
@@ -215,7 +204,7 @@ impl NameSearch<'_> {
     }
 }
 
-pub(super) async fn read_list(session: &mut NodeSession, name: &str) -> Result<ManagedList, NodeFailure> {
+async fn read_list(session: &mut NodeSession, name: &str) -> Result<ManagedList, NodeFailure> {
     let answer = session.read_facts(&[request_managed_list(name)], &[]).await?;
     Ok(ManagedList::read(&answer.facts).ok().flatten().unwrap_or_default())
 }
@@ -226,23 +215,21 @@ fn has_most_resources(list: &ManagedList, is_known: impl Fn(&ResourceId) -> bool
     resources.iter().filter(|id| is_known(id)).count() * 2 >= resources.len()
 }
 
-pub(crate) fn explain_shared_machine(first: &NodeTarget, second: &NodeTarget) -> Problem {
-    let describe = |target: &NodeTarget| format!("`{}` connects to {}", target.node, target.address());
-    let problem = Problem::new(format!("nodes `{}` and `{}` are the same machine", first.node, second.node))
-        .kind(ProblemKind::Refused)
-.about([ProblemSubject::Name(first.node.clone())])
-        .note(format!("{}, and {}", describe(first), describe(second)))
-        .note("that machine gets the changes and the secrets of both")
-        .help("check `ssh_host` of both nodes, DNS, and `HostName` in your ssh configuration; if this is intended, add `shares_machine: yes` to `deployment`");
-    second.place.into_iter().fold(problem, Problem::at)
+pub(crate) fn describe_address(target: &NodeTarget) -> MachineAddress {
+    MachineAddress { node: target.node.clone(), address: target.address(), place: target.place }
 }
 
-fn warn_of_name(node: &str, name: &str, reason: &str) -> Problem {
-    Problem::warning(format!("node `{node}`: this machine was also configured as `{name}`"))
-        .note(format!("suil leaves those resources alone, because {reason}"))
-        .help(format!(
-            "if the machine was renamed or cloned, add `earlier_names: [{name}]` to `deployment`; otherwise add `shares_machine: yes`"
-        ))
+/// Reads the lists of the other nodes on the same machine.
+pub(crate) async fn read_neighbours(planned_node: &mut PlannedNode) -> Result<Vec<Neighbour>, NodeFailure> {
+    // The review reports a list that cannot be read.
+    let Ok(Some(own_list)) = ManagedList::read(&planned_node.facts) else { return Ok(Vec::new()) };
+
+    let mut neighbours = Vec::new();
+    for (name, workspace) in own_list.others.iter() {
+        let list = read_list(&mut planned_node.session, name).await?;
+        neighbours.push(Neighbour { name: name.clone(), workspace: workspace.as_ref().map(|one| one.name()), list });
+    }
+    Ok(neighbours)
 }
 
 /// Moves the history of the earlier names to the node's present name. Needs the lock.

@@ -1,6 +1,5 @@
 //! Compares a node's memory of its applies with this checkout, and keeps that memory up to date.
 
-pub(crate) mod contested_resources;
 pub(crate) mod find_newer_work;
 pub(crate) mod machine_names;
 pub(crate) mod memory_writer;

@@ -4,6 +4,7 @@ use super::journal::read_runs;
 use super::lock;
 use super::perform::pending_triggers;
 use crate::node::{NodeFacts, NodeFailureReason};
+use crate::plan::review::{Decision, evidence::PlanEvidence};
 use crate::plan::{NodePlan, Operation};
 use crate::plan::{saved_plan::changed_inputs, secret_content};
 use crate::run::RunMode;
@@ -108,8 +109,11 @@ async fn recheck_plan(runner: &HostRunner, plan: &NodePlan, planned_node: &mut P
     let now = planned_node.plan(options);
     secret_content::cover_found(&planned_node.facts);
     now.cover_digests(mask);
-    if !now.problems.is_empty() {
-        let found = now.problems.iter().map(|problem| problem.what.clone()).collect();
+
+    // The same plan would have the same evidence, and another plan is refused below.
+    let refusals = planned_node.review(&now, &PlanEvidence::default(), options).list_refusals(Decision::Refuse);
+    if !now.problems.is_empty() || !refusals.is_empty() {
+        let found = now.problems.iter().chain(&refusals).map(|problem| problem.what.clone()).collect();
         return Err(explain_changed_node(&plan.node, found));
     }
     let is = describe_reading(planned_node, &now, options);

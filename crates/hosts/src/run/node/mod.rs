@@ -137,8 +137,7 @@ impl<'a> NodeRun<'a> {
             run_id: runner.run_id.to_string(),
             mode: options.mode,
             edition: runner.context.workspace.edition(),
-            undo_on_failure: options.undo_on_failure,
-            accepted: options.accepted.clone(),
+            flags: options.flags.clone(),
             has_journal: options.mode == RunMode::Apply && planned_node.session.target().undo.is_some(),
             has_all_modules: options.mode == RunMode::Apply && options.modules.is_empty(),
         };

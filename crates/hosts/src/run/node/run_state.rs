@@ -7,7 +7,7 @@ use crate::node::{NodeFailureReason, RollbackStatus};
 use crate::plan::health::{HealthLoss, UnprovenRuns};
 use crate::plan::undo::{RunStep, StepId};
 use crate::plan::{Edition, NodePlan, Operation};
-use crate::run::RunMode;
+use crate::run::{ApplyFlags, RunMode};
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
@@ -17,8 +17,7 @@ pub(crate) struct RunPolicy {
     pub run_id: String,
     pub mode: RunMode,
     pub edition: Edition,
-    pub undo_on_failure: bool,
-    pub accepted: Vec<String>,
+    pub flags: ApplyFlags,
     /// True if the node keeps a journal from which the run can be undone.
     pub has_journal: bool,
     /// False if the run leaves modules out, whose triggers may still be pending.

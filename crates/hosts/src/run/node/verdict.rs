@@ -5,7 +5,8 @@ use super::ledger::OperationState;
 use super::run_state::{PastUndo, RunStage, RunState};
 use super::scope::{service_rollback, unapplied_changes::UnappliedChanges, undo_attempts};
 use crate::plan::health::{HealthLoss, LossWeight};
-use crate::plan::{ActionCode, Edition, Operation, OperationVerb, ResourceId};
+use crate::plan::{ActionCode, Operation, OperationVerb, ResourceId};
+use crate::rules::Rule;
 use crate::run::RunMode;
 use std::collections::BTreeSet;
 
@@ -35,9 +36,10 @@ pub(super) fn decide(state: &RunState<'_>) -> Verdict {
 
 /// True if the loss fails the run. Otherwise it is a warning.
 pub(super) fn fails_run(state: &RunState<'_>, loss: &HealthLoss) -> bool {
-    let edition = state.policy.edition;
+    let enforces = |rule: Rule| rule.is_enforced(state.policy.edition);
     if state.policy.mode == RunMode::Command {
-        return loss.is_damage() && (edition >= Edition::Third || state.has_action(&ActionCode::OutdatedServices));
+        return loss.is_damage()
+            && (enforces(Rule::BrokenByUpdates) || state.has_action(&ActionCode::OutdatedServices));
     }
 
     let has_other_failure = !state.findings.is_empty() || !state.harm.is_empty();
@@ -45,12 +47,14 @@ pub(super) fn fails_run(state: &RunState<'_>, loss: &HealthLoss) -> bool {
     match loss.weight {
         LossWeight::Harmless | LossWeight::Unrelated => false,
         // After another failure, the run has not done what the check asks for.
-        LossWeight::NeverWorked => edition >= Edition::Third && !has_other_failure,
-        // Edition 2 only promises not to stop a run that would otherwise succeed.
-        LossWeight::Likely if edition == Edition::Second => {
-            has_other_failure || state.list_losses().iter().any(|other| other.weight == LossWeight::Certain)
+        LossWeight::NeverWorked => enforces(Rule::DeclaredCheck) && !has_other_failure,
+        // An edition that tolerates a lost port only promises not to stop a run that would otherwise succeed.
+        LossWeight::Likely if !enforces(Rule::LostPort) => {
+            let has_certain_loss = state.list_losses().iter().any(|other| other.weight == LossWeight::Certain);
+            enforces(Rule::LostHealth) && (has_other_failure || has_certain_loss)
         }
-        LossWeight::Likely | LossWeight::Certain => edition >= Edition::Second,
+        LossWeight::Likely => true,
+        LossWeight::Certain => enforces(Rule::LostHealth),
     }
 }
 

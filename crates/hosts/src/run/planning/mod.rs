@@ -1,10 +1,11 @@
 //! Plans the nodes of a run, and keeps them until their turn.
 
+mod collect_evidence;
 pub mod node_summary;
 pub mod plan_nodes;
 pub mod planned_run;
-mod rotated_passwords;
-mod same_machine;
+mod read_node;
+mod review_run;
 pub mod second_plan;
 pub mod unreachable_nodes;
 pub mod waiting_node;

@@ -6,10 +6,10 @@ use crate::catalogue::BrokenNode;
 use crate::catalogue::ModuleFacts;
 use crate::plan::saved_plan::SavedNode;
 use crate::plan::{NodePlan, Plan};
+use crate::run::HostRunContext;
 use crate::run::read::prepare::PreparedNode;
 use crate::run::read::unplanned_node::UnplannedNode;
 use crate::run::rounds::PlanResults;
-use crate::run::{HostRunContext, HostRunner};
 use crate::run::{NodeOutcome, layer_runner};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::Problems;
@@ -130,24 +130,6 @@ impl PlanResults for PlannedRun {
 
     fn has_failed(&self, node: &str) -> bool {
         self.find_node(node).is_some_and(|(planned_node, _)| planned_node.is_err())
-    }
-}
-
-impl HostRunner {
-    /// Fails each node whose plan still needs consent, before any hook or operation.
-    pub async fn refuse_without_consent(&self, planned_run: &mut PlannedRun) {
-        for ((node, found), plan) in planned_run.nodes.iter_mut().zip(&mut planned_run.plan.nodes) {
-            let open = plan.takeovers.iter().filter(|takeover| takeover.needs_consent());
-            let mut problems: Problems = open.map(|takeover| takeover.refuse(node)).collect();
-            if plan.newer_work.needs_consent {
-                problems.push(plan.newer_work.refuse(node));
-            }
-
-            if !problems.is_empty() {
-                let planned = plan.operations.len();
-                fail_planned_node(found, plan, planned, problems).await;
-            }
-        }
     }
 }
 

@@ -4,6 +4,8 @@ use super::unselected_listener::UnselectedListener;
 use crate::catalogue::NodeEntry;
 use crate::node::NodeSession;
 use crate::plan::health::HealthReading;
+use crate::plan::review::evidence::{NodeEvidence, PlanEvidence, ReviewInput};
+use crate::plan::review::{PlanReview, check_plan};
 use crate::plan::saved_plan::SavedNode;
 use crate::plan::undo::JournalRun;
 use crate::plan::{CollectedFacts, DesiredState, Facts, ForceReason, Leftovers, ModuleHistory, ModuleState, NodePlan};
@@ -12,7 +14,7 @@ use crate::run::record::facts_folder::ModuleRecord;
 use std::collections::BTreeMap;
 use std::mem::take;
 use std::time::Instant;
-use suil_base::core::{PlainValue, Problem};
+use suil_base::core::PlainValue;
 
 /// While it waits for its turn, the session is a [`ParkedSession`](crate::node::ParkedSession).
 pub struct PlannedNode<Session = NodeSession> {
@@ -24,6 +26,7 @@ pub struct PlannedNode<Session = NodeSession> {
     /// The records of earlier runs, by module.
     pub recorded: BTreeMap<String, ModuleRecord>,
     pub entry: NodeEntry,
+    pub evidence: NodeEvidence,
     /// Resources that are not part of this run, but react to its changes.
     pub bystanders: Vec<UnselectedListener>,
     /// The system of the node, as stored in `facts/<node>/suil.yaml`.
@@ -63,6 +66,7 @@ impl<Session> PlannedNode<Session> {
             collected,
             recorded,
             entry,
+            evidence,
             bystanders,
             probe,
             read_at,
@@ -77,6 +81,7 @@ impl<Session> PlannedNode<Session> {
             collected,
             recorded,
             entry,
+            evidence,
             bystanders,
             probe,
             read_at,
@@ -110,14 +115,24 @@ impl PlannedNode {
     /// Plans the node from its facts.
     pub(crate) fn plan(&self, options: &HostRunOptions) -> NodePlan {
         let past = |module_state: &ModuleState| self.module_history(module_state, options);
-        let mut plan = self.desired.plan(&self.facts, &self.collected, &past);
+        self.desired.plan(&self.facts, &self.collected, &past)
+    }
 
-        if options.has_other_shards && plan.operations.iter().any(|operation| operation.change.is_migration) {
-            let what = format!("node `{}`: another shard could run its migration at the same time", self.node);
-            plan.problems.push(Problem::new(what).help("deploy this release without `--shard`"));
-            plan.operations.clear();
-        }
-        plan
+    pub(crate) fn review(&self, plan: &NodePlan, plan_evidence: &PlanEvidence, options: &HostRunOptions) -> PlanReview {
+        let PlannedNode { desired, facts, collected, evidence: node_evidence, .. } = self;
+        let input = ReviewInput {
+            plan,
+            desired,
+            facts,
+            collected,
+            node_evidence,
+            plan_evidence,
+            purpose: options.purpose_of_plan(),
+        };
+
+        let mut review = PlanReview::new(desired.edition, &options.flags.consents, check_plan(&input));
+        review.complete_advice(&options.original);
+        review
     }
 
     pub(crate) fn module_history(&self, module_state: &ModuleState, options: &HostRunOptions) -> ModuleHistory {

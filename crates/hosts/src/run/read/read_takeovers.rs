@@ -1,9 +1,8 @@
-//! Asks a node what the takeovers of its plan would change, and stops the nodes that lack consent.
+//! Asks a node what the takeovers of its plan would change.
 
 use super::planned_node::PlannedNode;
 use crate::node::{NodeFailure, NodeSession};
-use crate::plan::{Edition, MissingPreview, NodePlan, SettingValues, SettingsPreview, Takeover};
-use crate::run::HostRunner;
+use crate::plan::{MissingPreview, NodePlan, SettingValues, SettingsPreview, Takeover};
 use std::time::Duration;
 use suil_base::core::{Mask, shell};
 
@@ -11,34 +10,17 @@ const LIMIT: Duration = Duration::from_secs(60);
 
 const TITLE: &str = "reading the settings of a service";
 
-/// Adds the takeovers to a plan. In edition 1, each of them only gives a warning.
-pub(crate) async fn add_takeovers(
-    runner: &HostRunner,
+/// Finds the takeovers of a plan, each with what it would change.
+pub(crate) async fn read_takeovers(
     planned_node: &mut PlannedNode,
-    plan: &mut NodePlan,
-) -> Result<(), NodeFailure> {
-    let edition = planned_node.entry.edition();
-
-    for mut takeover in planned_node.desired.find_takeovers(plan, &planned_node.facts) {
-        let missing_preview =
-            read_losses(&mut planned_node.session, &mut takeover, plan, runner.context.vault.mask()).await?;
-        takeover.has_consent = runner.options.taken_over.iter().any(|name| takeover.has_name(name));
-
-        if let Some(reason) = missing_preview {
-            if takeover.has_losses() || edition >= Edition::Third && reason != MissingPreview::NoIsolation {
-                takeover.missing_preview = Some(reason);
-            } else if !takeover.has_consent {
-                plan.warnings.push(takeover.warn_of_missing_preview(&plan.node, reason));
-            }
-        }
-
-        if edition == Edition::First && takeover.has_losses() {
-            plan.warnings.extend(takeover.needs_consent().then(|| takeover.warn(&plan.node)));
-            takeover.waive();
-        }
-        plan.takeovers.push(takeover);
+    plan: &NodePlan,
+    mask: &Mask,
+) -> Result<Vec<Takeover>, NodeFailure> {
+    let mut takeovers = planned_node.desired.find_takeovers(plan, &planned_node.facts);
+    for takeover in &mut takeovers {
+        takeover.missing_preview = read_losses(&mut planned_node.session, takeover, plan, mask).await?;
     }
-    Ok(())
+    Ok(takeovers)
 }
 
 async fn read_losses(

@@ -69,10 +69,9 @@ pub struct RecordedConfigs<'a> {
 }
 
 impl RecordedConfigs<'_> {
-    /// Writes a folder for each node, or one file for many nodes. Scripts may read the folders, so the first edition
-    /// keeps them for as many nodes as its releases could run.
+    /// Writes a folder for each node, or one file for many nodes.
     pub(super) fn write(&self, record: &Path, mask: &Mask) -> Result<(), Problem> {
-        if self.nodes.len() > if self.edition == Edition::First { 2600 } else { 100 } {
+        if self.nodes.len() > self.edition.max_record_folders() {
             return create_file(&record.join(CONFIGS_FILE), |out| self.values.write_lines(self.nodes, mask, out));
         }
         for node in self.nodes {

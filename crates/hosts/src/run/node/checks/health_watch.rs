@@ -70,7 +70,7 @@ impl RunState<'_> {
         }
         baseline.inherit(&self.inherited.baseline, &checks);
 
-        let losses = baseline.find_losses(&start, &checks, &self.inherited.intents, &self.policy.accepted);
+        let losses = baseline.find_losses(&start, &checks, &self.inherited.intents, &self.policy.flags.accept);
         let broken_at_start = losses.iter().filter(|loss| loss.is_damage()).map(|loss| loss.subject.widen()).collect();
 
         self.health = Some(HealthWatch { checks, start, baseline, broken_at_start, ..HealthWatch::default() });
@@ -102,7 +102,8 @@ impl RunState<'_> {
         health.intents = self.build_intents(&health, |Operation { id, .. }| {
             ledger.has_begun(*id).then(|| ledger.state(*id) == OperationState::Done && !ledger.is_undone(*id))
         });
-        health.losses = health.baseline.find_losses(&reading, &health.checks, &health.intents, &self.policy.accepted);
+        health.losses =
+            health.baseline.find_losses(&reading, &health.checks, &health.intents, &self.policy.flags.accept);
         health.now = Some(reading);
 
         // `--module` does not excuse the check of a service that the run changes.

@@ -3,15 +3,11 @@
 
 use crate::built_in_files::read_collector_file;
 use crate::node::{NodeFailure, NodeFailureReason};
-use crate::plan::{ActionCode, NodePlan, Operation, ServiceStep};
 use crate::run::read::planned_node::PlannedNode;
 use std::time::Duration;
-use suil_base::core::{Problem, Problems, shell};
+use suil_base::core::{Problem, shell};
 
 const LIMIT: Duration = Duration::from_secs(30);
-
-const FIREWALLS: &[&str] =
-    &["nftables", "iptables", "ip6tables", "netfilter-persistent", "firewalld", "ufw", "ferm", "shorewall"];
 
 /// Records on the node whether a login would work after a boot. The first record counts until the guard ends.
 pub(crate) async fn record_login(planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
@@ -72,31 +68,4 @@ async fn call_function(planned_node: &mut PlannedNode, function: &str) -> Result
         // A missing answer is no reason for an undo.
         Err(_) => Ok(String::new()),
     }
-}
-
-/// Warns of each firewall that the plan enables, but that neither runs nor is started.
-pub(crate) async fn warn_of_untested_firewalls(planned_node: &mut PlannedNode, plan: &NodePlan) -> Problems {
-    let mut warnings = Problems::new();
-    for operation in &plan.operations {
-        let Some(unit) = find_firewall_enabled_without_start(operation) else { continue };
-        let script = format!("systemctl is-active -q -- {unit}\n");
-        // If the connection is lost, the next step reports it.
-        let found = planned_node.session.run("checking whether the firewall runs", &script, LIMIT).await;
-        if found.is_ok_and(|output| output.status != 0) {
-            let what = format!("node `{}`: the firewall `{unit}` will be enabled, but not started", planned_node.node);
-            let mut warning = Problem::warning(what)
-                .note("its rules will be loaded at the next boot without a test, and could shut suil out")
-                .help("set `running = True`: then suil tests a login, and undoes the change if that fails");
-            warning.place = operation.place;
-            warnings.push(warning);
-        }
-    }
-    warnings
-}
-
-fn find_firewall_enabled_without_start(operation: &Operation) -> Option<&str> {
-    let action = &operation.change.action;
-    let ActionCode::Service { unit, .. } = &action.code else { return None };
-    let is_untested = action.has_service_step(&[ServiceStep::Enable]) && !action.has_service_step(ServiceStep::STARTS);
-    unit.strip_suffix(".service").filter(|name| is_untested && FIREWALLS.contains(name))
 }

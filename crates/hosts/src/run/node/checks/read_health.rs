@@ -7,6 +7,7 @@ use crate::plan::health::{
 };
 use crate::plan::undo::JournalListing;
 use crate::plan::{DesiredState, ModuleFilter, Takeover};
+use crate::rules::ConsentFlag;
 use crate::run::node::{NodeRun, report};
 use crate::run::read::read_takeovers::read_settings;
 use crate::run::{HostRunner, RunMode};
@@ -168,10 +169,15 @@ impl NodeRun<'_> {
 
     /// The reading of the plan was isolated, so it may lack settings that only the running program knows.
     pub(crate) async fn read_earlier_settings(&mut self) -> Result<(), Problem> {
-        for planned in self.plan.takeovers.iter().filter(|takeover| !takeover.has_consent) {
+        for planned in &self.plan.takeovers {
+            // The user has accepted the losses that the review has found, or was warned of them.
+            if planned.has_losses() || self.plan.review.has_consent(ConsentFlag::TakeOver, &planned.service) {
+                continue;
+            }
+
             let before = read_settings(&mut self.planned_node.session, planned.build_double_reading()).await?;
             if before.is_some() {
-                self.watched_takeovers.push(Takeover { before, ..planned.clone() });
+                self.watched_takeovers.push(Takeover { before, missing_preview: None, ..planned.clone() });
             }
         }
         Ok(())

@@ -1,10 +1,10 @@
 //! Describes what a run leaves unproven on its node, for the next run from any clone.
 
 use super::health_watch::HealthWatch;
-use crate::plan::Edition;
 use crate::plan::health::{
     CheckOrigin, HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents, UnprovenRuns, find_host,
 };
+use crate::rules::Rule;
 use crate::run::RunMode;
 use crate::run::node::run_state::RunState;
 use crate::run::node::verdict;
@@ -75,8 +75,9 @@ impl RunState<'_> {
 
     /// Before edition 3, a check that has never worked is only a warning, and is not repeated by idle runs.
     fn list_open_checks(&self, health: &HealthWatch) -> BTreeSet<String> {
-        let is_required =
-            |loss: &&HealthLoss| loss.weight == LossWeight::NeverWorked && self.policy.edition >= Edition::Third;
+        let is_required = |loss: &&HealthLoss| {
+            loss.weight == LossWeight::NeverWorked && Rule::DeclaredCheck.is_enforced(self.policy.edition)
+        };
         let names = health.losses.iter().filter(is_required).filter_map(|loss| match &loss.subject {
             LossSubject::Check { name, .. } => Some(name.clone()),
             _ => None,

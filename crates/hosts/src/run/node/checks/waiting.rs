@@ -3,6 +3,7 @@
 use super::health_watch::HealthWatch;
 use crate::plan::Edition;
 use crate::plan::health::{HealthLoss, LossSubject, LossWeight, UnitCondition};
+use crate::rules::Rule;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -61,7 +62,8 @@ impl HealthWatch {
 
         for loss in self.losses.iter().filter(|loss| loss.is_damage() || is_complete) {
             // A check that has never worked must not slow down every run for which it is only a warning.
-            let is_expected = loss.is_damage() || loss.weight == LossWeight::NeverWorked && edition >= Edition::Third;
+            let is_expected =
+                loss.is_damage() || loss.weight == LossWeight::NeverWorked && Rule::DeclaredCheck.is_enforced(edition);
             let (deadline, granted) = match self.find_patience(loss, &restarted) {
                 Patience::None => continue,
                 Patience::Grace if !is_expected => continue,

@@ -1,61 +1,13 @@
-//! Ends the journal of a run, keeps the journal of a node within its limits, and warns of what it lacks.
+//! Ends the journal of a run, and keeps the journal of a node within its limits.
 
-use super::journal_records::estimate_room;
-use crate::plan::health::UnprovenRuns;
-use crate::plan::managed_list::{ManagedList, ManagedListUpdate};
+use crate::plan::managed_list::ManagedListUpdate;
 use crate::plan::trigger_list::escape_word;
-use crate::plan::{NodePlan, undo::JournalListing};
-use crate::run::HostRunner;
+use crate::plan::undo::{JournalListing, explain_full_journal};
 use crate::run::node::NodeRun;
 use crate::run::node::lock;
 use crate::run::node::perform::managed_updates;
 use crate::run::read::planned_node::PlannedNode;
-use suil_base::core::{Advice, NextCommand};
 use suil_base::core::{Problem, clock, shell};
-
-fn warn_of_full_disk(node: &str) -> Problem {
-    Problem::warning(format!("node `{node}` has no room for its journal, so this run cannot be undone there"))
-        .help("free some space in /var/lib/suil on the node")
-}
-
-/// Marks a plan that the node will not record or that follows an unproven run, and warns of a run that was cut off.
-pub(crate) async fn check_journal(runner: &HostRunner, planned_node: &mut PlannedNode, plan: &mut NodePlan) {
-    let PlannedNode { node, session, facts, desired, .. } = planned_node;
-    let runs = desired.list_names().flat_map(|name| JournalListing::read(name, facts).runs);
-    if let Some(run) = runs.max_by_key(|run| run.number).filter(|run| !run.is_sealed && session.changed_by().is_none())
-    {
-        let warning = Problem::warning(format!("node `{node}`: run {} was interrupted", run.id));
-        let advice =
-            Advice::for_node(node).text("if it has broken something, ").command(NextCommand::Undo(run.id.clone()));
-        plan.warnings.push(warning.advise(advice.text(" restores the earlier state")));
-    }
-
-    match desired.list_names().find_map(|name| UnprovenRuns::read(name, facts)) {
-        Some(Ok(unproven)) if unproven.needs_checks() => {
-            plan.resumes_run = !unproven.is_tolerated;
-            plan.unproven_run = Some(unproven.since);
-        }
-        Some(Err(error)) => {
-            let what =
-                format!("node `{node}`: the checks of an earlier run have not passed, and their record is damaged");
-            plan.warnings
-                .push(Problem::warning(what).note(error.to_string()).help("check the services of the node by hand"));
-        }
-        _ => {}
-    }
-
-    plan.lacks_journal = session.target().undo.is_none() || matches!(ManagedList::read(facts), Ok(None));
-    if plan.lacks_journal || plan.operations.is_empty() || runner.options.is_confirmed {
-        return;
-    }
-    let script = format!("journal_has_room {}\n", estimate_room(plan));
-    // If the connection is lost, the next step reports it.
-    let answer = session.run("checking the room for the journal", &script, runner.options.operation_limit).await;
-    if answer.is_ok_and(|output| output.status != 0) {
-        plan.lacks_journal = true;
-        plan.warnings.push(warn_of_full_disk(node));
-    }
-}
 
 /// The script that removes the runs beyond the limits, if the journal has any.
 pub(crate) fn build_trim_script(planned_node: &PlannedNode) -> Option<String> {
@@ -91,7 +43,7 @@ impl NodeRun<'_> {
         if output.stdout.lines().any(|line| line == "full") {
             self.state.policy.has_journal = false;
             if !self.plan.lacks_journal {
-                self.warn(warn_of_full_disk(node));
+                self.warn(explain_full_journal(node));
             }
         }
         if output.stdout.lines().any(|line| line == "forgotten") {

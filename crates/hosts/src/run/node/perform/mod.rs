@@ -3,7 +3,6 @@
 mod apply_layer;
 mod full_file_system;
 pub(crate) mod managed_updates;
-pub(crate) mod migration_queue;
 pub(super) mod node_progress;
 pub(super) mod open_steps;
 pub(super) mod operation_end;
@@ -12,6 +11,7 @@ mod perform_steps;
 pub(super) mod plan_index;
 pub(crate) mod restart_machine;
 pub(super) mod service_scripts;
+pub(crate) mod step_queue;
 mod step_scripts;
 mod step_sequence;
 mod watched_service;

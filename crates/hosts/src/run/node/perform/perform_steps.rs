@@ -208,17 +208,21 @@ impl<'a> NodeRun<'a> {
             return self.end_step(Err(failure), progress, open);
         }
 
-        let result = if change.is_migration {
-            self.migrate(operation, step).await
-        } else {
-            self.try_operation(operation, step).await
+        let result = match change.traits.one_node_at_a_time {
+            Some(noun) => self.perform_in_turn(operation, noun, step).await,
+            None => self.try_operation(operation, step).await,
         };
         self.end_step(result, progress, open);
         self.settle_steps(progress, open).await;
     }
 
-    async fn migrate(&mut self, operation: &Operation, step: SessionStep<'a>) -> Result<ScriptOutput, NodeFailure> {
-        let turn = self.wait_for_migration(operation).await?;
+    async fn perform_in_turn(
+        &mut self,
+        operation: &Operation,
+        noun: &str,
+        step: SessionStep<'a>,
+    ) -> Result<ScriptOutput, NodeFailure> {
+        let turn = self.wait_for_turn(operation, noun).await?;
         let output = self.try_operation(operation, step).await?;
         if output.status == 0 {
             turn.complete();

@@ -49,7 +49,7 @@ pub(crate) struct StepSequence<'a> {
 pub(crate) fn runs_alone(operation: &Operation) -> bool {
     let change = &operation.change;
     change.guards_access
-        || change.is_migration
+        || change.traits.one_node_at_a_time.is_some()
         || change.restart.is_some()
         || change.action.layer.is_some()
         || change.attempts.timeout.is_some()

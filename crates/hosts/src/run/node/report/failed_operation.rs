@@ -43,7 +43,9 @@ pub(crate) fn explain_node_failure(operation: &Operation, failure: &NodeFailure)
     }
 
     match failure.reason {
-        NodeFailureReason::Lost if operation.change.action.changes_packages() || operation.change.is_migration => {
+        NodeFailureReason::Lost
+            if operation.change.action.changes_packages() || operation.change.traits.outlives_connection =>
+        {
             problem.note("the node finishes it; the next run waits for it and reports how it ended")
         }
         NodeFailureReason::Limit if operation.change.attempts.timeout.is_some() => {

@@ -1,7 +1,8 @@
 //! Explains the health checks, services and ports that do not work after a run.
 
+use crate::plan::Operation;
 use crate::plan::health::{HealthLoss, LossWeight, shorten_unit};
-use crate::plan::{EditionRule, Operation};
+use crate::rules::Rule;
 use crate::run::RunMode;
 use crate::run::node::checks::health_watch::HealthWatch;
 use crate::run::node::finding::{RestoreEnd, RestoreScope};
@@ -99,9 +100,9 @@ pub(crate) fn list_warnings(state: &RunState<'_>) -> Problems {
     for (weight, rule) in [
         (LossWeight::Harmless, None),
         (LossWeight::Unrelated, None),
-        (LossWeight::NeverWorked, Some(EditionRule::DECLARED_CHECK)),
-        (LossWeight::Likely, Some(EditionRule::LOST_PORT)),
-        (LossWeight::Certain, Some(EditionRule::HEALTH)),
+        (LossWeight::NeverWorked, Some(Rule::DeclaredCheck)),
+        (LossWeight::Likely, Some(Rule::LostPort)),
+        (LossWeight::Certain, Some(Rule::LostHealth)),
     ] {
         let losses: Vec<&HealthLoss> = plain.iter().copied().filter(|loss| loss.weight == weight).collect();
         let Some(mut warning) = describe_losses(state, &losses) else { continue };
@@ -112,13 +113,13 @@ pub(crate) fn list_warnings(state: &RunState<'_>) -> Problems {
                 .note(format!("every apply repeats this warning until you add `{}`", format_accept_flags(&losses)));
         }
         warnings.push(match rule {
-            Some(rule) if is_apply && state.policy.edition < rule.since => rule.soften(warning),
+            Some(rule) if is_apply => rule.to_warning(warning, state.policy.edition),
             _ => warning.kind(ProblemKind::Warning),
         });
     }
 
     let settings = explained.iter().filter_map(|loss| loss.problem.clone());
-    warnings.extend(settings.map(|problem| EditionRule::TAKEOVER.soften(problem)));
+    warnings.extend(settings.map(|problem| Rule::Takeover.to_warning(problem, state.policy.edition)));
     warnings
 }
 

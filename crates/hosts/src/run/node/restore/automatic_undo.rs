@@ -137,7 +137,8 @@ impl NodeRun<'_> {
             return (Ledger::new(0), Problems::new());
         }
 
-        let options = HostRunOptions { mode: RunMode::Undo, undo_on_failure: false, ..(*self.runner.options).clone() };
+        let mut options = HostRunOptions { mode: RunMode::Undo, ..(*self.runner.options).clone() };
+        options.flags.undo_on_failure = false;
         let runner = HostRunner {
             options: Arc::new(options),
             observer: Arc::new(UndoPhases(self.runner.observer.clone())),

@@ -78,7 +78,7 @@ impl<'s> AttemptChooser<'s> {
 
     fn choose_whole_run(&self) -> Option<UndoAttempt> {
         let was_tried = self.undos.iter().any(|undo| undo.attempt.is_whole_run);
-        if !self.state.policy.undo_on_failure || was_tried {
+        if !self.state.policy.flags.undo_on_failure || was_tried {
             return None;
         }
         self.build_attempt(self.graph.select(|step| step.id.age == 0), AttemptKind::Unconditional)

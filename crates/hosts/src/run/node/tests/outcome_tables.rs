@@ -69,8 +69,8 @@ fn play_runs(runs: &'static str, edition: Edition) -> (String, String) {
         let mut policy = RunPolicy { run_id: format!("r{}", index + 1), ..build_policy(edition) };
         let (option, line) = run.strip_prefix('[').and_then(|rest| rest.split_once(']')).unwrap_or(("", run));
         match option.split_once(' ').unwrap_or((option, "")) {
-            ("accept", name) => policy.accepted = vec![name.to_owned()],
-            ("undo-on-failure", _) => policy.undo_on_failure = true,
+            ("accept", name) => policy.flags.accept = vec![name.to_owned()],
+            ("undo-on-failure", _) => policy.flags.undo_on_failure = true,
             ("no-journal", _) => policy.has_journal = false,
             ("undo", _) => {
                 policy = RunPolicy { mode: RunMode::Undo, has_journal: false, has_all_modules: false, ..policy }

@@ -1,4 +1,4 @@
-//! Lets the nodes of a run migrate one after the other, because they may share a database.
+//! Lets the nodes of a run perform a step one after the other, because it changes something that they share, such as a database.
 
 use crate::node::{NodeFailure, NodeFailureReason};
 use crate::plan::Operation;
@@ -12,28 +12,29 @@ use tokio::sync::{Mutex, OwnedMutexGuard};
 /// A waiting node gets a sign of life at this interval.
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// A lock for each resource. It contains the node whose migration has begun and has not succeeded.
+/// A lock for each resource. It contains the node whose step has begun and has not succeeded.
 #[derive(Debug, Default)]
-pub struct MigrationQueue(Mutex<BTreeMap<String, Arc<Mutex<Option<String>>>>>);
+pub struct StepQueue(Mutex<BTreeMap<String, Arc<Mutex<Option<String>>>>>);
 
-/// The right to migrate. Unless it is completed, no further node gets it: the migration may be half done, or still running.
-pub(super) struct MigrationTurn(OwnedMutexGuard<Option<String>>);
+/// The right to perform the step. Unless it is completed, no further node gets it: the step may be half done, or still running.
+pub(super) struct StepTurn(OwnedMutexGuard<Option<String>>);
 
-impl MigrationTurn {
+impl StepTurn {
     pub fn complete(mut self) {
         *self.0 = None;
     }
 }
 
 impl NodeRun<'_> {
-    pub(super) async fn wait_for_migration(&mut self, operation: &Operation) -> Result<MigrationTurn, NodeFailure> {
+    /// `noun` names the step in messages.
+    pub(super) async fn wait_for_turn(&mut self, operation: &Operation, noun: &str) -> Result<StepTurn, NodeFailure> {
         let node = &self.plan.node;
         let refuse = |reason: &str| NodeFailure {
             reason: NodeFailureReason::Local,
-            problem: Box::new(Problem::new(format!("node `{node}`: its migration was not started, because {reason}"))),
+            problem: Box::new(Problem::new(format!("node `{node}`: its {noun} was not started, because {reason}"))),
         };
 
-        let lock = self.runner.migrations.0.lock().await.entry(operation.resource()).or_default().clone();
+        let lock = self.runner.shared_steps.0.lock().await.entry(operation.resource()).or_default().clone();
         let mut acquisition = std::pin::pin!(lock.lock_owned());
         let mut unfinished = loop {
             let acquired = tokio::time::timeout(PAUSE, &mut acquisition).await;
@@ -44,7 +45,7 @@ impl NodeRun<'_> {
                 break guard;
             }
 
-            self.report_phase("waiting for the migration of another node");
+            self.report_phase(&format!("waiting for the {noun} of another node"));
             self.planned_node.session.send_sign_of_life().await;
         };
 
@@ -53,6 +54,6 @@ impl NodeRun<'_> {
         }
         *unfinished = Some(node.clone());
         self.report_phase(&operation.change.title);
-        Ok(MigrationTurn(unfinished))
+        Ok(StepTurn(unfinished))
     }
 }

@@ -1,0 +1,52 @@
+//! Finds the parts of a node's memory that cannot be read.
+
+use crate::plan::health::UnprovenRuns;
+use crate::plan::managed_list::ManagedList;
+use crate::plan::review::{Concern, evidence::ReviewInput};
+use crate::plan::trigger_list::read_triggers;
+use crate::rules::Rule;
+use suil_base::core::Problem;
+
+/// The path of the list on the node, if suil becomes root there.
+const LIST_FILE: &str = "/var/lib/suil/managed";
+
+pub(super) fn check_triggers(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let Err(reason) = read_triggers(input.facts) else { return Vec::new() };
+
+    let problem =
+        Problem::new("its pending triggers cannot be read").note(reason).note("suil uses those recorded in facts/");
+    vec![Concern::new(Rule::DamagedMemory, input.name_node(problem))]
+}
+
+pub(super) fn check_list(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let problem = match ManagedList::read(input.facts) {
+        Ok(list) => list.and_then(|list| explain_broken_lines(&list.broken)),
+        Err(reason) => Some(
+            Problem::new("the list of what suil manages there cannot be read")
+                .note(reason)
+                .help(format!("check {LIST_FILE} on the node; if you remove it, suil creates a new one")),
+        ),
+    };
+    Vec::from_iter(problem.map(|problem| Concern::new(Rule::DamagedMemory, input.name_node(problem))))
+}
+
+/// The resources of damaged lines are never removed, so the user must know about them.
+fn explain_broken_lines(lines: &[String]) -> Option<Problem> {
+    let (first, others) = lines.split_first()?;
+    let more = if others.is_empty() { String::new() } else { format!(", and {} more", others.len()) };
+
+    let help =
+        format!("remove that line from {LIST_FILE} on the node; suil then treats its resource as not created by suil");
+    let problem = Problem::new("the list of what suil manages there is damaged");
+    Some(problem.note(format!("an invalid line: `{}`{more}", first.escape_debug())).help(help))
+}
+
+pub(super) fn check_unproven_runs(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let record = input.desired.list_names().find_map(|name| UnprovenRuns::read(name, input.facts));
+    let Some(Err(error)) = record else { return Vec::new() };
+
+    let problem = Problem::new("the checks of an earlier run have not passed, and their record is damaged")
+        .note(error.to_string())
+        .help("check the services of the node by hand");
+    vec![Concern::new(Rule::DamagedMemory, input.name_node(problem))]
+}

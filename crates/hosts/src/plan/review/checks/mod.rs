@@ -1,0 +1,79 @@
+//! The checks. Each is a pure function that returns concerns. Messages appear in the order of the lists below.
+
+mod contested_resources;
+mod damaged_memory;
+mod earlier_runs;
+mod edited_checkouts;
+mod lasting_differences;
+mod later_logins;
+mod left_behind;
+mod machine_names;
+mod missing_records;
+mod missing_reloads;
+mod module_messages;
+mod needs_cycle;
+mod newer_work;
+mod older_defaults;
+mod readable_secrets;
+mod rotated_passwords;
+mod shared_steps;
+mod staying_lines;
+mod takeovers;
+mod unknown_facts;
+
+use super::Concern;
+use super::evidence::{NodeEvidence, ReviewInput, RunReviewInput};
+
+pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
+    module_messages::check_todos,
+    unknown_facts::check_collectors,
+    needs_cycle::check_cycle,
+    rotated_passwords::check_login_until_switch,
+    module_messages::check_resources,
+    missing_records::check_list_tool,
+    older_defaults::check_defaults,
+    left_behind::check_commands,
+    left_behind::check_settings,
+    missing_reloads::check_reloads,
+    readable_secrets::check_modes,
+    staying_lines::check_lines,
+    module_messages::check_code,
+    edited_checkouts::check_checkouts,
+    lasting_differences::check_differences,
+    shared_steps::check_shards,
+    damaged_memory::check_triggers,
+    unknown_facts::check_layers,
+    missing_records::check_facts_folder,
+    earlier_runs::check_lock,
+    machine_names::check_names,
+    damaged_memory::check_list,
+    left_behind::check_drafts,
+    left_behind::check_keys,
+    earlier_runs::check_finished_work,
+    later_logins::check_login_user,
+    later_logins::check_firewalls,
+    newer_work::check_history,
+    contested_resources::check_neighbours,
+    takeovers::check_takeovers,
+    earlier_runs::check_interruption,
+    damaged_memory::check_unproven_runs,
+    missing_records::check_journal_room,
+];
+
+/// Each concern comes with the position of the plan that it is about.
+type RunCheck = fn(&RunReviewInput<'_>) -> Vec<(usize, Concern)>;
+
+pub(super) const RUN_CHECKS: &[RunCheck] = &[machine_names::check_shared_machines, rotated_passwords::check_rotation];
+
+/// Checks that suil has reached the right machine. This needs no plan, and [`check_plan`] repeats it.
+pub fn check_machine(evidence: &NodeEvidence) -> Vec<Concern> {
+    Vec::from_iter(machine_names::check_second_name(evidence))
+}
+
+pub fn check_plan(input: &ReviewInput<'_>) -> Vec<Concern> {
+    PLAN_CHECKS.iter().flat_map(|check| check(input)).collect()
+}
+
+pub fn check_run(input: &RunReviewInput<'_>) -> Vec<(usize, Concern)> {
+    RUN_CHECKS.iter().flat_map(|check| check(input)).collect()
+}

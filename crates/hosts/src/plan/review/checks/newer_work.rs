@@ -1,0 +1,48 @@
+//! Reports work on the node that this checkout lacks.
+
+use crate::plan::review::{Concern, evidence::ReviewInput};
+use crate::plan::{NewerRun, NewerWork};
+use crate::rules::Rule;
+use suil_base::core::{Problem, problem::ProblemKind};
+use suil_base::git::WorkPresence;
+
+pub(super) fn check_history(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let work = &input.plan.newer_work;
+    let taking_back = work.runs.first().map(|newest| report_taking_back(input, newest));
+    let doubt = explain_doubt(work).map(|problem| Concern::new(Rule::UnclearHistory, input.name_node(problem)));
+    taking_back.into_iter().chain(doubt).collect()
+}
+
+fn report_taking_back(input: &ReviewInput<'_>, newest: &NewerRun) -> Concern {
+    let (cause, remedy) = match newest.presence {
+        WorkPresence::OfOtherWorkspace => {
+            ("another workspace uses this name for the machine", "give the node another name in this workspace")
+        }
+        WorkPresence::LacksUncommittedChanges => {
+            ("this checkout is outdated", "pull once these changes are committed and pushed")
+        }
+        _ => ("this checkout is outdated", "pull or merge that commit"),
+    };
+    let explain = |effect: &str| {
+        let problem = input.name_node(Problem::new(format!("{cause}, and this plan {effect} newer work")));
+        input.plan.newer_work.runs.iter().map(NewerRun::describe).fold(problem, Problem::note)
+    };
+
+    let refusal = explain("would take back")
+        .kind(ProblemKind::Refused)
+        .help(format!("{remedy}; to overwrite that work on purpose, add `--take-back`"));
+    let warning = explain("takes back").kind(ProblemKind::Warning).help(Rule::NewerWork.advise_newer_edition(remedy));
+    Concern::new(Rule::NewerWork, refusal).with_warning(warning)
+}
+
+fn explain_doubt(work: &NewerWork) -> Option<Problem> {
+    if let Some(lacking) = &work.run_of_leftovers {
+        return Some(
+            Problem::new("this checkout lacks the data for some resources of the node").note(lacking.describe()),
+        );
+    }
+
+    let (run, reason) = work.unknown_run.as_deref()?;
+    let work = format!("what {} applied in {}", run.user(), run.name());
+    Some(Problem::new(format!("cannot tell whether this checkout has {work}, because {reason}")))
+}

@@ -1,0 +1,48 @@
+//! Judges what the takeovers of a plan would change.
+
+use crate::plan::review::{Concern, evidence::ReviewInput};
+use crate::plan::{MissingPreview, Takeover};
+use crate::rules::Rule;
+use suil_base::core::{Problem, problem::ProblemKind};
+
+pub(super) fn check_takeovers(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let mut concerns = Vec::new();
+    for takeover in &input.plan.takeovers {
+        let concern = match takeover.missing_preview {
+            _ if takeover.has_losses() => report_losses(input, takeover),
+            Some(reason) => report_missing_preview(input, takeover, reason),
+            None => continue,
+        };
+        concerns.push(concern.about(&takeover.service));
+    }
+    concerns
+}
+
+fn report_losses(input: &ReviewInput<'_>, takeover: &Takeover) -> Concern {
+    let losses = if takeover.changed_settings.is_empty() {
+        "replace files that were made by hand"
+    } else {
+        "change settings that the data does not set"
+    };
+
+    let warning = input.name_node(Problem::new(format!("taking over {} will {losses}", takeover.service)));
+    let warning = Rule::Takeover.to_warning(takeover.list_losses(warning), input.desired.edition);
+    Concern::new(Rule::Takeover, explain_refusal(input, takeover, losses)).with_warning(warning)
+}
+
+fn report_missing_preview(input: &ReviewInput<'_>, takeover: &Takeover, reason: MissingPreview) -> Concern {
+    let what = format!("suil cannot show which settings of {} this plan changes", takeover.service);
+    let problem = input.name_node(Problem::new(what)).note(reason.describe());
+    if reason == MissingPreview::NoIsolation {
+        return Concern::new(Rule::UnisolatedPreview, problem.note("suil compares the settings after the run instead"));
+    }
+
+    let refusal = explain_refusal(input, takeover, "change its settings without a preview");
+    let warning = Rule::FailedPreview.to_warning(problem, input.desired.edition);
+    Concern::new(Rule::FailedPreview, refusal).with_warning(warning)
+}
+
+fn explain_refusal(input: &ReviewInput<'_>, takeover: &Takeover, effect: &str) -> Problem {
+    let problem = Problem::new(format!("taking over {} would {effect}", takeover.service)).kind(ProblemKind::Refused);
+    takeover.explain(input.name_node(problem))
+}

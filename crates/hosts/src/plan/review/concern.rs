@@ -1,0 +1,69 @@
+//! The result of a check. It says what is wrong, and not what follows from that.
+
+use crate::edition::Edition;
+use crate::rules::Rule;
+use suil_base::core::{OriginalCommand, Problem, problem::ProblemKind};
+
+#[derive(Clone, Debug)]
+pub struct Concern {
+    pub rule: Rule,
+    /// The thing that a consent must name, or the other node of a concern about several nodes. Often empty.
+    pub subject: String,
+    problem: Problem,
+    warning: WarningText,
+}
+
+/// The message if the plan goes ahead.
+#[derive(Clone, Debug)]
+enum WarningText {
+    /// The problem, as [`Rule::to_warning`] words it.
+    Usual,
+    Own(Box<Problem>),
+    /// Another node has the warning.
+    None,
+}
+
+impl Concern {
+    pub fn new(rule: Rule, problem: Problem) -> Concern {
+        Concern { rule, subject: String::new(), problem, warning: WarningText::Usual }
+    }
+
+    #[must_use]
+    pub fn about(self, subject: &str) -> Concern {
+        Concern { subject: subject.to_owned(), ..self }
+    }
+
+    /// Sets the exact message for a plan that goes ahead.
+    #[must_use]
+    pub fn with_warning(self, warning: Problem) -> Concern {
+        Concern { warning: WarningText::Own(Box::new(warning)), ..self }
+    }
+
+    #[must_use]
+    pub fn without_warning(self) -> Concern {
+        Concern { warning: WarningText::None, ..self }
+    }
+
+    pub(super) fn to_warning(&self, edition: Edition) -> Option<Problem> {
+        match &self.warning {
+            WarningText::Usual => Some(self.rule.to_warning(self.problem.clone(), edition)),
+            WarningText::Own(warning) => Some((**warning).clone()),
+            WarningText::None => None,
+        }
+    }
+
+    /// The kind of the problem gives the exit code, which must never be 0.
+    pub(super) fn to_refusal(&self) -> Problem {
+        match self.problem.kind {
+            ProblemKind::Warning => self.problem.clone().kind(ProblemKind::Refused),
+            _ => self.problem.clone(),
+        }
+    }
+
+    pub(super) fn complete_advice(&mut self, original: &OriginalCommand) {
+        self.problem.change_advice(|advice| advice.set_original(original));
+        if let WarningText::Own(warning) = &mut self.warning {
+            warning.change_advice(|advice| advice.set_original(original));
+        }
+    }
+}

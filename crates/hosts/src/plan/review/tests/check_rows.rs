@@ -1,0 +1,287 @@
+//! For each check of one node, a case that makes it fire, and a similar case that does not.
+
+use super::review_case::{NODE, ReviewCase};
+use crate::plan::review::checks::PLAN_CHECKS;
+use crate::plan::review::evidence::{Neighbour, PlanPurpose, UnclearName};
+use crate::plan::review::{check_machine, check_plan};
+use crate::plan::undo::{JournalListing, build_node_key};
+use crate::plan::{FactAnswer, FactRequest, MissingPreview, NewerRun, Revocation, Takeover, managed_list::ManagedList};
+use crate::resource::accounts::key_removal::request_keys;
+use crate::resource::{AttributeDiff, SwitchPreparation, build_resource};
+use crate::rules::Rule;
+use suil_base::core::{PlainValue, Problem};
+use suil_base::git::WorkPresence;
+
+const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
+
+/// The rule, a part of its message, and the case. With `true`, the case must raise only this rule, and with `false` none.
+type CheckRow = (Rule, &'static str, fn(bool) -> ReviewCase);
+
+fn choose<T>(fires: bool, firing: T, quiet: T) -> T {
+    if fires { firing } else { quiet }
+}
+
+fn write_file() -> ReviewCase {
+    ReviewCase::new("file('/srv/a', content = 'a')")
+}
+
+fn fail_check(resources: &str, fires: bool) -> ReviewCase {
+    ReviewCase::new(resources).change("in_force", None, &[("stdout", choose(fires, "locked out", ""))])
+}
+
+/// `/srv/old` has left the data, and has triggered `target`.
+fn prune_cause(resources: &str, trigger: &str) -> ReviewCase {
+    let list = format!("file\t/srv/old\tmade\ntrigger\t{{\"cause\":\"file /srv/old\",{trigger}}}\tmade\n");
+    ReviewCase::new(resources).remember(&list).with_file("/srv/old", "0644", "old")
+}
+
+/// The only key of `user` has left the data. suil did not install it.
+fn drop_key(edition: u8, user: &str) -> ReviewCase {
+    let attributes = PlainValue::from_iter([("key", PlainValue::from(KEY))]);
+    let key = build_resource("authorized_key", user, &attributes, None, None).expect("a key");
+
+    ReviewCase::with_modules(edition, &[""])
+        .answer(request_keys(user), &[("account", "present"), ("home", "/home/user"), ("content", KEY)])
+        .remember(&format!("authorized_key\t{}\tfound\n", key.name()))
+}
+
+fn take_over(takeover: Takeover) -> ReviewCase {
+    write_file().edit(|case| case.plan.takeovers.push(Takeover { service: "web".to_owned(), ..takeover }))
+}
+
+fn describe_newer_run() -> NewerRun {
+    NewerRun { run: Default::default(), presence: WorkPresence::LacksCommit, operations: Vec::new() }
+}
+
+const ROWS: &[CheckRow] = &[
+    (Rule::UnfinishedDraft, "is a draft with 1 todo", |fires| {
+        ReviewCase::new("todo('tasks/main.yml:1', 'unknown task')").edit(|case| {
+            case.purpose = choose(fires, PlanPurpose::Apply, PlanPurpose::Command);
+        })
+    }),
+    (Rule::FailedCollector, "its facts are unknown", |fires| {
+        let facts = choose(fires, Err("exit 1".to_owned()), Ok(PlainValue::map()));
+        write_file().edit(|case| case.collected.extend([("m0".to_owned(), facts)]))
+    }),
+    (Rule::WaitingLayer, "layer `net` is not in this plan", |fires| {
+        let facts = PlainValue::from_yaml(choose(fires, "layers: {net: {waits: later}}", "layers: {net: {}}"));
+        write_file().edit(|case| case.collected.extend([("m0".to_owned(), Ok(facts.expect("YAML")))]))
+    }),
+    (Rule::NeedsCycle, "resources need each other", |fires| {
+        let second = choose(fires, "file('/b', needs = ['file /a'])", "file('/b')");
+        ReviewCase::with_modules(3, &["file('/a', needs = ['file /b'])", second])
+    }),
+    (Rule::LoginLostBeforeSwitch, "must serve without the old password", |fires| {
+        ReviewCase::new("command('a', run = 'true'), command('b', run = 'true')").edit(|case| {
+            let (rotation, build) = choose(fires, (0, 1), (1, 0));
+            case.plan.operations[rotation].change.revokes.push(Revocation::of_database_user("the old password", "app"));
+            case.plan.operations[build].change.traits.before_switch = Some(SwitchPreparation::Isolated);
+        })
+    }),
+    (Rule::ModuleWarning, "root may log in", |fires| {
+        fail_check("in_force('logins', read = 'x', warning = 'root may log in')", fires)
+    }),
+    (Rule::ModuleWarning, "an old field", |fires| {
+        let warnings = Vec::from_iter(fires.then(|| Problem::warning("an old field")));
+        write_file().edit(|case| case.desired.parts[0].config.add_warnings(warnings))
+    }),
+    (Rule::MissingListTool, "the node has no awk", |fires| {
+        ReviewCase::new(choose(fires, "directory('/srv/a')", ""))
+            .answer(FactRequest::new("tool", ["awk"]), &[("found", "no")])
+    }),
+    (Rule::FileAccess, "becomes root or 0644", |fires| {
+        ReviewCase::with_modules(choose(fires, 1, 2), &["file('/srv/a', content = 'a')"])
+            .with_file("/srv/a", "0600", "a")
+    }),
+    (Rule::TimeZone, "the time zone becomes UTC", |fires| {
+        let zone = choose(fires, "", ", zone: Etc/UTC");
+        ReviewCase::with_data(1, &format!("modules: [time]\ntime: {{client: none{zone}}}\n"))
+    }),
+    (Rule::LostCommand, "`command index`, which it triggered, has left the data", |fires| {
+        let command = choose(fires, "", "command('index', run = 'true', triggered_by = ['file /srv/other'])");
+        prune_cause(command, r#""action":"run","target":"command index""#)
+    }),
+    (Rule::NeededSetting, "stays in force for `service db`", |fires| {
+        let reason = choose(fires, r#","final_reason":"it has the keys""#, "");
+        prune_cause("", &format!(r#""action":"restart","target":"service db"{reason}"#))
+    }),
+    (Rule::MissingReload, "nothing makes `shop` read it", |fires| {
+        let trigger = choose(fires, "", "restart_on = ['file /etc/shop.conf']");
+        ReviewCase::new(&format!("file('/etc/shop.conf', content = 'a'), service('shop', running = True, {trigger})"))
+            .change("service", None, &[("load", "loaded"), ("active", "active")])
+    }),
+    (Rule::ReadableSecret, "gets a secret and has no `mode`", |fires| {
+        let mode = choose(fires, "", "\n    mode: '0600'");
+        ReviewCase::with_data(
+            3,
+            &format!("modules: [resources]\nresources:\n  file /srv/a:\n    content: SECRET{mode}\n"),
+        )
+    }),
+    (Rule::StayingLine, "has left the data, but stays in the file", |fires| {
+        let declared = choose(fires, "0123", "-");
+        ReviewCase::new("line('/srv/a', line = 'new')")
+            .remember(&format!("applied\tr1 - {declared} line /srv/a: old\tmade\n"))
+            .with_file("/srv/a", "0644", "old\n")
+    }),
+    (Rule::EditedCheckout, "checkout `/srv/app` was edited on the node", |fires| {
+        let commit = "a".repeat(40);
+        let status = format!("{commit}\n{commit}\nhttps://example.com/app\n\n{}", choose(fires, " M index.html\n", ""));
+        ReviewCase::new(&format!("checkout('/srv/app', repo = 'https://example.com/app', revision = '{commit}')"))
+            .change("checkout", None, &[("said", &status)])
+            .edit(|case| (case.plan.operations, case.plan.problems) = Default::default())
+    }),
+    (Rule::BlockedChange, "so suil does not change `file /srv/a`", |fires| {
+        fail_check("file('/srv/a'), in_force('logins', read = 'x', blocks = ['file /srv/a'])", fires)
+    }),
+    (Rule::UncuredDifference, "the check `logins` failed", |fires| fail_check("in_force('logins', read = 'x')", fires)),
+    (Rule::LastingDifference, "will apply its changes and then fail", |fires| {
+        let needs = choose(fires, "", "needs = ['file /srv/a']");
+        fail_check(&format!("file('/srv/a'), in_force('logins', read = 'x', {needs})"), true)
+    }),
+    (Rule::SharedStepInShard, "another shard could run its migration", |fires| {
+        write_file().edit(|case| {
+            case.plan.operations[0].change.traits.one_node_at_a_time = Some("migration");
+            case.purpose = choose(fires, PlanPurpose::ApplyShard, PlanPurpose::Apply);
+        })
+    }),
+    (Rule::DamagedMemory, "its pending triggers cannot be read", |fires| {
+        let line = choose(fires, "half a line", "other\tservice db\tit has failed");
+        write_file().answer(FactRequest::new("owed", ["-"]), &[("state", "something"), ("owed", line)])
+    }),
+    (Rule::DamagedMemory, "an invalid line: `half a line`", |fires| {
+        write_file().remember(choose(fires, "half a line\n", ""))
+    }),
+    (Rule::DamagedMemory, "manages there cannot be read", |fires| {
+        let failure = (FactRequest::new("managed", [NODE]), FactAnswer::Unknown("permission denied".to_owned()));
+        write_file().edit(|case| case.facts.answers.extend(fires.then_some(failure)))
+    }),
+    (Rule::DamagedMemory, "their record is damaged", |fires| {
+        let request = FactRequest::new("unproven", [build_node_key(NODE).as_str()]);
+        write_file().answer(request, &[("runs", choose(fires, "{\"since", "{}"))])
+    }),
+    (Rule::UnwrittenFacts, "cannot write", |fires| {
+        write_file().edit(|case| case.plan_evidence.unwritten_facts.extend(fires.then(|| Problem::new("cannot write"))))
+    }),
+    (Rule::FullJournal, "no room for its journal", |fires| {
+        write_file().edit(|case| case.plan_evidence.is_journal_full = fires)
+    }),
+    (Rule::OtherRun, "is locked by anna", |fires| {
+        write_file().edit(|case| case.plan_evidence.lock_holder = fires.then(|| "anna".to_owned()))
+    }),
+    (Rule::OtherRun, "has finished", |fires| {
+        write_file().edit(|case| case.node_evidence.finished_work.extend(fires.then(|| Problem::new("has finished"))))
+    }),
+    (Rule::InterruptedRun, "run r1 was interrupted", |fires| {
+        let runs = format!("1\t{}\t1\t{NODE}\tr1\t100\tsession\tanna\n", choose(fires, "open", "sealed"));
+        write_file().answer(JournalListing::request(NODE), &[("runs", &runs)])
+    }),
+    (Rule::UnclearName, "was also configured as `old`", |fires| {
+        let name = UnclearName { name: "old".to_owned(), reason: "that node cannot be reached" };
+        write_file().edit(|case| case.node_evidence.unclear_names.extend(fires.then_some(name)))
+    }),
+    (Rule::SharedMachine, "are the same machine", |fires| {
+        write_file().edit(|case| case.node_evidence.second_name = fires.then(Default::default))
+    }),
+    (Rule::UnknownDraft, "nothing is pruned", |fires| {
+        write_file().edit(|case| case.node_evidence.unknown_drafts.extend(fires.then(|| "draft".to_owned())))
+    }),
+    (Rule::LeftKey, "can still log in", |fires| drop_key(choose(fires, 2, 3), "kim")),
+    (Rule::KeptKey, "suil logs in as this user", |fires| drop_key(3, choose(fires, "deploy", "kim"))),
+    (Rule::MissingLoginUser, "has no user `deploy`", |fires| {
+        write_file().edit(|case| case.plan_evidence.missing_login_user = fires.then(|| "deploy".to_owned()))
+    }),
+    (Rule::UntestedFirewall, "`ufw` will be enabled, but not started", |fires| {
+        ReviewCase::new(choose(
+            fires,
+            "service('ufw', enabled = True)",
+            "service('ufw', enabled = True, running = True)",
+        ))
+        .change("service", None, &[("load", "loaded"), ("enabled", "disabled")])
+        .edit(|case| case.plan_evidence.stopped_firewalls.push("ufw".to_owned()))
+    }),
+    (Rule::NewerWork, "this checkout is outdated", |fires| {
+        write_file().edit(|case| case.plan.newer_work.runs.extend(fires.then(describe_newer_run)))
+    }),
+    (Rule::UnclearHistory, "lacks the data for some resources", |fires| {
+        write_file().edit(|case| case.plan.newer_work.run_of_leftovers = fires.then(|| describe_newer_run().into()))
+    }),
+    (Rule::UnclearHistory, "because it had no commit", |fires| {
+        let unknown = Box::new((Default::default(), "it had no commit"));
+        write_file().edit(|case| case.plan.newer_work.unknown_run = fires.then_some(unknown))
+    }),
+    (Rule::ContestedResource, "changes what `other` manages", |fires| {
+        let other = ReviewCase::new("").remember(choose(fires, "file\t/srv/a\tmade\n", "file\t/srv/b\tmade\n"));
+        let list = ManagedList::read(&other.facts).expect("a readable list").expect("a list");
+        let neighbour = Neighbour { name: "other".to_owned(), workspace: None, list };
+        write_file().edit(|case| case.plan_evidence.neighbours.push(neighbour))
+    }),
+    (Rule::Takeover, "replace files that were made by hand", |fires| {
+        take_over(Takeover {
+            handmade_files: Vec::from_iter(fires.then(|| "/srv/a".to_owned())),
+            ..Takeover::default()
+        })
+    }),
+    (Rule::Takeover, "workers: 8 → nothing", |fires| {
+        let setting = AttributeDiff { name: "workers".to_owned(), before: Some("8".to_owned()), after: None };
+        take_over(Takeover { changed_settings: Vec::from_iter(fires.then_some(setting)), ..Takeover::default() })
+    }),
+    (Rule::FailedPreview, "fails with the new files", |fires| {
+        take_over(Takeover { missing_preview: fires.then_some(MissingPreview::FailsWithPlan), ..Takeover::default() })
+    }),
+    (Rule::UnisolatedPreview, "compares the settings after the run", |fires| {
+        take_over(Takeover { missing_preview: fires.then_some(MissingPreview::NoIsolation), ..Takeover::default() })
+    }),
+];
+
+/// Returns the rules that the case raises, and their messages.
+fn list_concerns(case: &ReviewCase) -> (Vec<Rule>, String) {
+    let mut concerns = check_plan(&case.to_input());
+    // A draft has its own warning in every kind of run.
+    let is_draft = !case.desired.refuse_todos().is_empty();
+    concerns.retain(|concern| !is_draft || concern.rule != Rule::ModuleWarning);
+
+    let messages = concerns.iter().map(|concern| format!("{:?}\n", concern.to_refusal())).collect();
+    (concerns.iter().map(|concern| concern.rule).collect(), messages)
+}
+
+#[test]
+fn each_row_fires_its_rule_and_its_twin_fires_none() {
+    let mut mistakes = Vec::new();
+    for (rule, message, build_case) in ROWS {
+        for fires in [true, false] {
+            let case = build_case(fires);
+            let (rules, messages) = list_concerns(&case);
+
+            let is_right = if fires { rules == [*rule] && messages.contains(message) } else { rules.is_empty() };
+            if !is_right || !case.plan.problems.is_empty() {
+                mistakes.push(format!("{rule:?} ({message}), {fires}: {rules:?} {messages}{:?}", case.plan.problems));
+            }
+        }
+    }
+    assert!(mistakes.is_empty(), "{}", mistakes.join("\n\n"));
+}
+
+#[test]
+fn each_check_has_a_row() {
+    let cases = Vec::from_iter(ROWS.iter().map(|(_, _, build_case)| build_case(true)));
+    for (position, check) in PLAN_CHECKS.iter().enumerate() {
+        assert!(cases.iter().any(|case| !check(&case.to_input()).is_empty()), "no row fires PLAN_CHECKS[{position}]");
+    }
+}
+
+#[test]
+fn each_rule_that_is_the_same_in_all_editions_has_a_row() {
+    let of_runs = [Rule::RotationDuringDeploy, Rule::SharedMachineOfCommand];
+    for rule in Rule::ALL.iter().filter(|rule| rule.difference().is_none() && !of_runs.contains(rule)) {
+        assert!(ROWS.iter().any(|row| row.0 == *rule), "{rule:?}");
+    }
+}
+
+#[test]
+fn a_second_name_is_found_before_there_is_a_plan() {
+    let mut case = write_file();
+    assert!(check_machine(&case.node_evidence).is_empty());
+
+    case.node_evidence.second_name = Some(Default::default());
+    assert_eq!(check_machine(&case.node_evidence)[0].rule, Rule::SharedMachine);
+}

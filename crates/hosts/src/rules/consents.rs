@@ -1,0 +1,54 @@
+//! The flags by which the user agrees beforehand to what a rule asks about.
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum ConsentFlag {
+    TakeBack,
+    /// For one service.
+    TakeOver,
+}
+
+/// The consents of the command line. Each field is a flag, and its comment is the help.
+#[derive(clap::Args, Clone, Debug, Default)]
+pub struct Consents {
+    /// Allow suil to replace the existing configuration of this running service; may be given several times
+    #[arg(long, value_name = "SERVICE")]
+    pub take_over: Vec<String>,
+    /// Allow the plan to take back work that was applied from commits which this checkout lacks
+    #[arg(long)]
+    pub take_back: bool,
+    /// The questions to which the user has said yes. Each applies to exactly its subject.
+    #[arg(skip)]
+    answers: Vec<(ConsentFlag, String)>,
+}
+
+impl Consents {
+    /// True if the user has agreed. `subject` is the value that the flag must have, if it takes one.
+    pub fn covers(&self, flag: ConsentFlag, subject: &str) -> bool {
+        let has_flag = match flag {
+            ConsentFlag::TakeBack => self.take_back,
+            ConsentFlag::TakeOver => self.take_over.iter().any(|name| is_name_of_service(name, subject)),
+        };
+        has_flag || self.answers.iter().any(|answer| answer.0 == flag && answer.1 == subject)
+    }
+
+    pub fn add_answer(&mut self, flag: ConsentFlag, subject: &str) {
+        self.answers.push((flag, subject.to_owned()));
+    }
+}
+
+/// The name of a template covers its instances.
+fn is_name_of_service(name: &str, service: &str) -> bool {
+    let name = name.trim_end_matches(".service");
+    name == service || service.split_once('@').is_some_and(|(template, _)| template == name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_name_of_a_template_gives_consent_for_its_instance() {
+        let names = ["db@main.service", "db", "db@other", "d"];
+        assert_eq!(names.map(|name| is_name_of_service(name, "db@main")), [true, true, false, false]);
+    }
+}

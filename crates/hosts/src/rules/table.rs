@@ -1,0 +1,236 @@
+//! One row for each rule: its level in editions 1, 2 and 3, its flag of consent, and how the editions differ.
+
+use super::{ConsentFlag, EditionDifference, Level, RuleRow};
+
+macro_rules! rules {
+    ($(
+        $(#[$comment:meta])*
+        $name:ident: [$($level:ident),+] $(, consent: $flag:ident)? $(, difference: $difference:tt)?;
+    )+) => {
+        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+        pub enum Rule {
+            $($(#[$comment])* $name,)+
+        }
+
+        impl Rule {
+            pub const ALL: &[Rule] = &[$(Rule::$name),+];
+
+            pub(super) fn row(self) -> RuleRow {
+                match self {
+                    $(Rule::$name => RuleRow {
+                        name: stringify!($name),
+                        levels: [$(Level::$level),+],
+                        consent: None $(.or(Some(ConsentFlag::$flag)))?,
+                        difference: None $(.or(Some(EditionDifference $difference)))?,
+                    },)+
+                }
+            }
+        }
+    };
+}
+
+rules! {
+    // The editions differ in these rules. A test compares the table in `docs/hosts/editions.md` with them.
+    DeclaredCheck: [Warn, Warn, Refuse], difference: {
+        subject: "a run after which a declared health check fails that is new, or that failed before",
+        effects: ["succeeds", "fails"],
+        remedy: "repair the service, or correct the check",
+    };
+    LostPort: [Warn, Warn, Refuse], difference: {
+        subject: "a run that restarts a service, which then stops or loses a port",
+        effects: ["succeeds", "is undone and fails"],
+        remedy: "`suil undo` takes the run back",
+    };
+    Takeover: [Warn, Ask, Ask], consent: TakeOver, difference: {
+        subject: "a takeover that changes more than the data says",
+        effects: ["goes ahead", "needs your consent"],
+        remedy: "write the values that you want into the data",
+    };
+    LostHealth: [Warn, Refuse, Refuse], difference: {
+        subject: "a run that breaks a health check, or a service that it does not change",
+        effects: ["succeeds", "is undone and fails"],
+        remedy: "`suil undo` takes the run back",
+    };
+    FailedPreview: [Warn, Warn, Ask], consent: TakeOver, difference: {
+        subject: "a takeover whose preview fails, and that replaces no file made by hand",
+        effects: ["goes ahead", "needs your consent"],
+        remedy: "look for a mistake in the plan",
+    };
+    MixedUndo: [Warn, Warn, Prevent], difference: {
+        subject: "an undo on nodes whose newest runs differ",
+        effects: ["takes back each of them", "takes back only the newest one"],
+        remedy: "to take back only one run, name it",
+    };
+    UnclearUndo: [Warn, Warn, Refuse], difference: {
+        subject: "an undo if the newest run has nothing to undo, or if a node cannot be read",
+        effects: ["goes ahead", "needs the id of a run"],
+        remedy: "make sure that the plan takes back the run that you mean",
+    };
+    NewerWork: [Warn, Warn, Ask], consent: TakeBack, difference: {
+        subject: "a run that takes back work which this checkout lacks",
+        effects: ["goes ahead", "needs your consent"],
+        remedy: "get that work, for example with `git pull`",
+    };
+    SharedMachine: [Warn, Warn, Refuse], difference: {
+        subject: "a run on a machine that has two names in the data",
+        effects: ["goes ahead", "is refused"],
+        remedy: "check `ssh_host` of both nodes; if this is intended, add `shares_machine: yes` to `deployment`",
+    };
+    LeftKey: [Warn, Warn, Prevent], difference: {
+        subject: "a run after an SSH key has left the data, if suil did not install it or its user has left too",
+        effects: ["leaves the key", "revokes the key"],
+        remedy: "remove it from authorized_keys, or set `only_ssh_keys` for the user",
+    };
+    NeededSetting: [Warn, Warn, Prevent], difference: {
+        subject: "a `--prune` of a `final` setting, or of a setting whose service has left the data but stays",
+        effects: ["removes the setting without a restart", "keeps the setting"],
+        remedy: "the removal takes effect at the service's next start, so check its settings before then",
+    };
+    NeedsCycle: [Warn, Warn, Refuse], difference: {
+        subject: "a run in which resources of several modules need each other",
+        effects: ["follows the order of the modules", "is refused"],
+        remedy: "remove one of these `needs`",
+    };
+    ModuleSecret: [Warn, Warn, Refuse], difference: {
+        subject: "a run in which an installed module reads a secret store",
+        effects: ["goes ahead", "is refused"],
+        remedy: "set this value in your own data",
+    };
+    FileAccess: [Warn, Prevent, Prevent], difference: {
+        subject: "the owner, group or mode of an existing file",
+        effects: ["becomes root or 0644", "stays"],
+        remedy: "give the file `owner`, `group` and `mode`",
+    };
+    TimeClient: [Warn, Prevent, Prevent], difference: {
+        subject: "the time client",
+        effects: ["becomes timesyncd on Debian 12", "stays"],
+        remedy: "set `time.client`",
+    };
+    TimeZone: [Warn, Prevent, Prevent], difference: {
+        subject: "the time zone",
+        effects: ["becomes UTC", "stays"],
+        remedy: "set `time.zone`",
+    };
+    LocalDatabaseRule: [Go, Prevent, Prevent], difference: {
+        subject: "a rule of PostgreSQL for localhost",
+        effects: ["is removed", "stays"],
+        remedy: "add it to `postgresql.access`",
+    };
+    NewPoolUser: [Warn, Refuse, Refuse], difference: {
+        subject: "a new user for the scripts of a PHP site",
+        effects: ["gives a warning", "is refused"],
+        remedy: "set `user` of the pool",
+    };
+    HiddenSite: [Warn, Refuse, Refuse], difference: {
+        subject: "a site of nginx that hides a site made by hand",
+        effects: ["gives a warning", "is refused"],
+        remedy: "list the old file in `nginx.absent_sites`",
+    };
+    AbsentSite: [Warn, Prevent, Prevent], difference: {
+        subject: "a file in `sites-enabled` that `nginx.absent_sites` names",
+        effects: ["stays", "is removed"],
+        remedy: "remove it by hand",
+    };
+    ImportedVariable: [Warn, Refuse, Refuse], difference: {
+        subject: "a template of Ansible that gets a default instead of an imported variable",
+        effects: ["gives a warning", "is refused"],
+        remedy: "set the field in the data, for example to `!VALUE vars.NAME`",
+    };
+    ClosedUfwPort: [Warn, Warn, Refuse], difference: {
+        subject: "a `firewall` that closes a port which ufw allows and a program uses",
+        effects: ["gives a warning", "is refused"],
+        remedy: "add the port to `firewall.allow`",
+    };
+    EarlyExit: [Go, Go, Prevent], difference: {
+        subject: "an application of `apps` that exits before `health` answers",
+        effects: ["fails after 60 seconds", "fails at once"],
+        remedy: "use `services.health_checks` instead of `health`",
+    };
+    BrokenByUpdates: [Warn, Warn, Refuse], difference: {
+        subject: "a `run --updates` that breaks a service or a health check",
+        effects: ["gives a warning", "fails"],
+        remedy: "repair the service",
+    };
+    UnreachablePerShard: [Warn, Warn, Prevent], difference: {
+        subject: "a number in `--max-unreachable`",
+        effects: ["applies to each shard", "applies to all shards together"],
+        remedy: "give a percentage",
+    };
+    StrippedNodes: [Warn, Warn, Ask], difference: {
+        subject: "a `nodes sync` that takes the roles or addresses of over a tenth of the nodes",
+        effects: ["goes ahead", "needs your consent"],
+        remedy: "check that the list is complete before you commit the file",
+    };
+    UnprovenExitCode: [Go, Go, Prevent], difference: {
+        subject: "`--detailed-exitcode` for an unproven node without operations",
+        effects: ["reports no change", "reports a change"],
+        remedy: "apply the node",
+    };
+    UfwJails: [Warn, Refuse, Refuse], difference: {
+        subject: "a `firewall` that stops ufw while fail2ban bans through it",
+        effects: ["gives a warning", "is refused"],
+        remedy: "set `banaction` of the jail",
+    };
+
+    // All editions agree on these rules.
+    /// An apply reaches a `todo` of a draft.
+    UnfinishedDraft: [Refuse, Refuse, Refuse];
+    /// The plan changes a resource that a failing check blocks.
+    BlockedChange: [Refuse, Refuse, Refuse];
+    /// The node differs from the data, and the plan has no operation that could remove the difference.
+    UncuredDifference: [Refuse, Refuse, Refuse];
+    /// Another shard could perform a step at the same time that must run on one node at a time.
+    SharedStepInShard: [Refuse, Refuse, Refuse];
+    /// A database gets a new password while the application that has the old one must still serve.
+    RotationDuringDeploy: [Refuse, Refuse, Refuse];
+    /// The node cannot isolate the preview of a takeover.
+    UnisolatedPreview: [Warn, Warn, Warn], consent: TakeOver;
+    /// The node differs from the data in a way that no operation is known to remove.
+    LastingDifference: [Warn, Warn, Warn];
+    /// The facts of a module are unknown, so the plan may lack operations.
+    FailedCollector: [Warn, Warn, Warn];
+    /// The old version of an application must serve for a while without its database password.
+    LoginLostBeforeSwitch: [Warn, Warn, Warn];
+    /// A resource, or the code of a module, has a warning of its own.
+    ModuleWarning: [Warn, Warn, Warn];
+    /// The node cannot record what the run creates.
+    MissingListTool: [Warn, Warn, Warn];
+    /// A removed resource has triggered a command that has left the data.
+    LostCommand: [Warn, Warn, Warn];
+    /// The configuration of a service changes, and nothing makes the service read it.
+    MissingReload: [Warn, Warn, Warn];
+    /// A secret goes into a file that all users may read.
+    ReadableSecret: [Warn, Warn, Warn];
+    /// A line has left the data, but stays in its file.
+    StayingLine: [Warn, Warn, Warn];
+    /// A checkout was edited on the node.
+    EditedCheckout: [Warn, Warn, Warn];
+    /// A layer cannot be planned yet.
+    WaitingLayer: [Warn, Warn, Warn];
+    /// The folder `facts/` cannot be written.
+    UnwrittenFacts: [Warn, Warn, Warn];
+    /// Another run has locked the node, or has left work that ended after it.
+    OtherRun: [Warn, Warn, Warn];
+    /// The machine was also configured under a name that suil cannot judge.
+    UnclearName: [Warn, Warn, Warn];
+    /// A command that leaves no resources reaches one machine by two addresses.
+    SharedMachineOfCommand: [Warn, Warn, Warn];
+    /// A part of the node's memory cannot be read.
+    DamagedMemory: [Warn, Warn, Warn];
+    /// Nothing is pruned, because the resources of a draft are not known.
+    UnknownDraft: [Warn, Warn, Warn];
+    /// An SSH key has left the data, but suil must not revoke it.
+    KeptKey: [Warn, Warn, Warn];
+    /// The next run could not log in.
+    MissingLoginUser: [Warn, Warn, Warn];
+    /// A firewall is enabled but not started, so no login tests it before the next boot.
+    UntestedFirewall: [Warn, Warn, Warn];
+    /// The checkout may lack work that the node has, although the plan takes back none for certain.
+    UnclearHistory: [Warn, Warn, Warn];
+    /// The plan changes what another node on the same machine manages.
+    ContestedResource: [Warn, Warn, Warn];
+    /// The last run on the node was cut off.
+    InterruptedRun: [Warn, Warn, Warn];
+    /// The node has no room for the journal of this run.
+    FullJournal: [Warn, Warn, Warn];
+}

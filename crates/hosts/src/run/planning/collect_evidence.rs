@@ -1,0 +1,93 @@
+//! Asks the node and git what the review needs to know about a plan. Nothing here decides, and a plan without operations
+//! needs no request, except with `--user`.
+
+use crate::node::{NodeFailure, NodeSession};
+use crate::plan::health::UnprovenRuns;
+use crate::plan::managed_list::ManagedList;
+use crate::plan::review::evidence::PlanEvidence;
+use crate::plan::{NodePlan, to_user_id};
+use crate::run::HostRunner;
+use crate::run::history::find_newer_work::find_newer_work;
+use crate::run::history::machine_names::read_neighbours;
+use crate::run::node::journal::journal_records::estimate_room;
+use crate::run::read::further_packages::add_further_packages;
+use crate::run::read::planned_node::PlannedNode;
+use crate::run::read::read_takeovers::read_takeovers;
+use std::time::Duration;
+use suil_base::core::shell;
+
+const LIMIT: Duration = Duration::from_secs(30);
+
+/// Adds to `plan` the answers that it shows, and returns the others.
+pub(super) async fn collect_evidence(
+    runner: &HostRunner,
+    planned_node: &mut PlannedNode,
+    plan: &mut NodePlan,
+) -> Result<PlanEvidence, NodeFailure> {
+    let HostRunner { context, options, .. } = runner;
+    let mut evidence = PlanEvidence::default();
+    if !plan.problems.is_empty() {
+        return Ok(evidence);
+    }
+
+    evidence.lock_holder = planned_node.session.changed_by();
+    evidence.missing_login_user = find_missing_login_user(planned_node).await?;
+    evidence.stopped_firewalls = list_stopped_firewalls(&mut planned_node.session, plan).await?;
+
+    if !options.only_reads_facts {
+        plan.newer_work = find_newer_work(runner, planned_node, plan);
+        if !plan.operations.is_empty() {
+            evidence.neighbours = read_neighbours(planned_node).await?;
+        }
+        plan.takeovers = read_takeovers(planned_node, plan, context.vault.mask()).await?;
+    }
+    add_further_packages(&mut planned_node.session, plan).await;
+
+    add_unproven_run(planned_node, plan);
+    let PlannedNode { session, facts, .. } = planned_node;
+    plan.lacks_journal = session.target().undo.is_none() || matches!(ManagedList::read(facts), Ok(None));
+
+    // A run without a question finds a full disk by itself.
+    if !plan.lacks_journal && !plan.operations.is_empty() && !options.is_confirmed {
+        let script = format!("journal_has_room {}\n", estimate_room(plan));
+        let answer = session.run("checking the room for the journal", &script, options.operation_limit).await?;
+        evidence.is_journal_full = answer.status != 0;
+        plan.lacks_journal = evidence.is_journal_full;
+    }
+    Ok(evidence)
+}
+
+async fn find_missing_login_user(planned_node: &mut PlannedNode) -> Result<Option<String>, NodeFailure> {
+    let Some(user) = planned_node.session.usual_user().map(str::to_owned) else { return Ok(None) };
+    let account = to_user_id(&user);
+    if planned_node.desired.resources().any(|resource| resource.id() == account && resource.is_wanted()) {
+        return Ok(None);
+    }
+
+    let script = format!("id -u {} >/dev/null 2>&1\n", shell::quote(&user));
+    let answer = planned_node.session.run("looking for the login user", &script, LIMIT).await?;
+    Ok((answer.status != 0).then_some(user))
+}
+
+async fn list_stopped_firewalls(session: &mut NodeSession, plan: &NodePlan) -> Result<Vec<String>, NodeFailure> {
+    let mut stopped = Vec::new();
+    for operation in &plan.operations {
+        let Some(unit) = operation.find_firewall_enabled_without_start() else { continue };
+
+        let script = format!("systemctl is-active -q -- {unit}\n");
+        if session.run("checking whether the firewall runs", &script, LIMIT).await?.status != 0 {
+            stopped.push(unit.to_owned());
+        }
+    }
+    Ok(stopped)
+}
+
+/// The review reports a record that cannot be read.
+fn add_unproven_run(PlannedNode { desired, facts, .. }: &PlannedNode, plan: &mut NodePlan) {
+    if let Some(Ok(unproven)) = desired.list_names().find_map(|name| UnprovenRuns::read(name, facts))
+        && unproven.needs_checks()
+    {
+        plan.resumes_run = !unproven.is_tolerated;
+        plan.unproven_run = Some(unproven.since);
+    }
+}
