@@ -1,6 +1,7 @@
 //! Tests of the rules that this repository sets for its own code.
 
 mod ci_scripts; // the selection of tests, the schedule and the lints of `.ci/`
+mod edition_comparisons; // only the table of rules tells the editions apart
 mod import_rules; // which module of suil may import which
 mod outside_references; // documents that pages and comments name are in the repository
 mod searched_messages; // no product code searches or edits a message of suil
