@@ -7,16 +7,20 @@ use crate::project::stacks::stack_tree::{self, StackTreeArgs};
 use crate::ui::{self, ExitKind, OutputFormat};
 use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problem, problem::ProblemKind};
-use suil_terraform::graph;
+use suil_terraform::graph::{self, WarningCode};
 
 /// Prints the problems of a tree, and the number of its stacks, modules and edges.
 pub fn validate_stack_tree(tree: &StackTreeArgs, context: &CliContext) -> CliResult {
     let (tree, _) = stack_tree::open(tree, None, context)?;
     let graph = &tree.graph;
     refuse_terragrunt_tree(graph)?;
-    let checked = graph::check(graph);
+
+    let mut checked = graph::check(graph);
     let mut warnings = graph.warnings.clone();
     warnings.extend(checked.warnings.iter().cloned());
+    // Other commands do not need the schedule, so they work without it.
+    checked.errors.extend(warnings.extract_if(.., |warning| warning.code == WarningCode::DriftSchedule));
+
     let stacks = graph.stacks.iter().filter(|stack| !stack.external).count();
     let counts = [
         ("stacks", PlainValue::from(stacks)),

@@ -243,6 +243,8 @@ class Play:
                     all(text in json.dumps(one["body"]) for text in wanted.get("has", []))]
             least, most = wanted.get("times", [1, 10 ** 9])
             wrong += [] if least <= len(some) <= most else [f"{len(some)} requests {wanted}"]
+        for text in expect.get("log", []):
+            wait_until(f"the log of the server has `{text}`", lambda text=text: any(text in line for line in self.process.log))
         for event, status in expect.get("deliveries", {}).items():
             some = [one["status_code"] for one in self.world.deliveries if one["event"] == event]
             wrong += [] if some and some[-1] == status else [f"{event} was answered {some}"]
@@ -270,7 +272,7 @@ class Play:
             print("--- server\n", *process.log[-40:], sep="", end="")
 
 
-FIELDS = {"checks", "comment", "replies", "reactions", "dispatches", "locks", "runs", "issues", "requests", "deliveries"}
+FIELDS = {"checks", "comment", "replies", "reactions", "dispatches", "locks", "runs", "issues", "requests", "log", "deliveries"}
 
 
 def read_story(name):

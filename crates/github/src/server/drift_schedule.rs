@@ -7,57 +7,65 @@ use crate::store::github_server::GithubServer;
 use crate::store::queue_job::{QueueJob, WorkScope};
 use crate::store::repositories;
 use chrono::{DateTime, TimeDelta, Utc};
-use croner::Cron;
-use std::str::FromStr;
-use suil_base::core::clock;
+use suil_base::core::{Problem, clock};
+use suil_terraform::graph::WarningCode;
 
 /// A missed time is made up for within this time.
 const LATE: TimeDelta = TimeDelta::hours(1);
 /// The checks of a repository begin within this many minutes.
 const SPREAD: usize = 60;
-
-/// The first time of a schedule after `after`. `CRON_TZ=Area/City` in front sets the time zone.
-fn find_next_time(schedule: &str, after: DateTime<Utc>) -> Option<DateTime<Utc>> {
-    let (zone, fields) = match schedule.trim().strip_prefix("CRON_TZ=") {
-        Some(rest) => rest.split_once(char::is_whitespace)?,
-        None => ("UTC", schedule),
-    };
-    let zone = chrono_tz::Tz::from_str(zone).ok()?;
-    let cron = Cron::from_str(&fields.trim().replace('?', "*")).ok()?;
-    let next = cron.find_next_occurrence(&after.with_timezone(&zone), false).ok()?;
-    Some(next.with_timezone(&Utc))
-}
+/// The log names a repository whose schedule fails at most once in this time.
+const REMINDER: TimeDelta = TimeDelta::hours(1);
 
 /// Starts the checks that are due in all repositories.
-///
-/// # Errors
-/// The store or git failed.
 pub fn start_due_checks(server: &GithubServer) -> Result<(), WorkError> {
     for repo in repositories::list_repositories(&server.database)?.iter().filter(|repo| repo.is_active) {
         // A repository whose tree cannot be read does not hold up the others.
         if let Err(error) = start_check(server, repo) {
-            server.log(&format!("the drift schedule of {} failed: {error}", repo.name));
+            report_failure(server, repo, &error)?;
         }
     }
     Ok(())
 }
 
+/// The schedules are read every minute, and most failures last until the next push.
+fn report_failure(server: &GithubServer, repo: &Repository, error: &WorkError) -> Result<(), Problem> {
+    let now = clock::now();
+    let name = format!("drift failure {}", repo.id);
+    if read_time(server, &name)?.is_some_and(|reported| now - reported < REMINDER) {
+        return Ok(());
+    }
+
+    server.log(&format!("the drift schedule of {} failed: {error}", repo.name));
+    server.database.set_value(&name, &now.timestamp_millis().to_string())
+}
+
+/// A damaged time counts as missing, so that it is replaced.
+fn read_time(server: &GithubServer, name: &str) -> Result<Option<DateTime<Utc>>, Problem> {
+    Ok(server.database.value(name)?.and_then(|millis| DateTime::from_timestamp_millis(millis.parse().ok()?)))
+}
+
 fn start_check(server: &GithubServer, repo: &Repository) -> Result<(), WorkError> {
     let now = clock::now();
     let name = format!("drift {}", repo.id);
-    let last = server.database.value(&name)?.and_then(|last| DateTime::from_timestamp_millis(last.parse().ok()?));
+    let last = read_time(server, &name)?;
     let after = last.unwrap_or(now).max(now - LATE);
     if last.is_none() {
         server.database.set_value(&name, &now.timestamp_millis().to_string())?;
     }
+
     let clone = server.open_clone(repo)?;
-    let Ok(graph) = (ChangeResolver { clones: &server.clones, clone: &clone, repo }).default_graph() else {
-        return Ok(());
-    };
-    let schedule = &graph.policy.drift_schedule;
-    if schedule.is_empty() || find_next_time(schedule, after).is_none_or(|next| next > now) {
+    let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;
+    if let Some(warning) = graph.warnings.iter().find(|warning| warning.code == WarningCode::DriftSchedule) {
+        let place = warning.at.as_ref().map(|at| format!("{at}: ")).unwrap_or_default();
+        return Err(Problem::new(format!("{place}{}", warning.message)).into());
+    }
+
+    let next = graph.policy.drift_schedule.find_next_time(after).map_err(Problem::new)?;
+    if next.is_none_or(|next| next > now) {
         return Ok(());
     }
+
     server.database.set_value(&name, &now.timestamp_millis().to_string())?;
     let keys: Vec<String> =
         graph.stacks.iter().filter(|stack| !stack.external).map(|stack| stack.key.clone()).collect();
@@ -66,19 +74,4 @@ fn start_check(server: &GithubServer, repo: &Repository) -> Result<(), WorkError
         server.queue.add_job(repo.id, WorkScope::DefaultBranch, &QueueJob::Drift(some.to_vec()), due)?;
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_schedule_is_in_utc_or_in_its_own_zone() {
-        let after = DateTime::from_timestamp(1_798_070_400, 0).expect("a time"); // 2026-12-24 00:00 UTC, a Thursday
-        let next = |schedule| find_next_time(schedule, after).map(|next| next.format("%d %H:%M").to_string());
-        assert_eq!(next("0 6 * * 1-5").as_deref(), Some("24 06:00"));
-        assert_eq!(next("CRON_TZ=Europe/Oslo 0 6 * * 1-5").as_deref(), Some("24 05:00"));
-        assert_eq!(next("30 5 ? * sun").as_deref(), Some("27 05:30"));
-        assert_eq!(next("CRON_TZ=Nowhere/Else 0 6 * * *"), None);
-    }
 }

@@ -73,6 +73,7 @@ pub fn scan_opened_tree(tree: ScannedTree, layers: &LayerTree) -> Result<Graph> 
     let TreeEdges { mut edges, mut module_paths, state_blocks, unordered_reads } =
         find_tree_edges(&tree, &stacks, &runs, &finder, &mut found);
     check_ignore_globs(&tree, &mut found);
+    found.warnings.extend(tree.root.warnings.iter().cloned());
     record_unread_files(&tree);
     problem::sort(&mut found.problems);
     if !found.problems.is_empty() {

@@ -62,7 +62,7 @@ pub use affected_set::{
     StackLockHolder,
 };
 pub use cached_graph::CachedGraph;
-pub use config::{ROOT_FILE, STACK_FILE, find_configured_environment};
+pub use config::{DriftSchedule, ROOT_FILE, STACK_FILE, ScheduleError, find_configured_environment};
 pub use find_affected::{AffectedQuery, OtherChanges, find_affected, find_affected_with};
 pub use git_cache::{GitAnswer, GitCache, list_new_files, write_git_cache};
 pub use graph_check::{GraphCheck, check};

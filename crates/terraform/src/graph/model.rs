@@ -333,7 +333,11 @@ pub enum WarningCode {
     BackendDynamic,
     BackendNotS3,
     BackendTwice,
+    /// `apply.branches` has an invalid pattern.
+    BranchGlob,
     DependencyCycle,
+    /// `drift.schedule` cannot be followed.
+    DriftSchedule,
     DuplicateKey,
     EnvFile,
     /// A stack reads a file with a computed path.
@@ -393,8 +397,8 @@ pub struct StackRunPolicy {
     pub require_codeowner_review: bool,
     /// `apply.four_eyes`.
     pub four_eyes: bool,
-    /// `drift.schedule`: five fields of cron, or empty.
-    pub drift_schedule: String,
+    /// `drift.schedule`. It has no times if the graph has the warning [`WarningCode::DriftSchedule`].
+    pub drift_schedule: super::DriftSchedule,
     /// `drift.open_issue`.
     pub opens_drift_issues: bool,
     /// `apply.require_current`: refuse plans that would undo later changes of the base branch.
@@ -437,7 +441,7 @@ impl Default for StackRunPolicy {
             require_approvals: 0,
             require_codeowner_review: false,
             four_eyes: false,
-            drift_schedule: String::new(),
+            drift_schedule: super::DriftSchedule::default(),
             opens_drift_issues: false,
             require_current: true,
             barrier: true,

@@ -3,11 +3,12 @@
 //! Input: the text of a file. Output: settings with their places and with templates not yet rendered, or all problems
 //! of the file.
 
-mod cron;
+mod drift_schedule;
 mod root_config;
 mod stack_config;
 mod text_reader;
 
+pub use drift_schedule::{DriftSchedule, ScheduleError};
 pub use root_config::RootConfig;
 pub use stack_config::{StackConfig, check_workspace_name};
 

@@ -1,9 +1,9 @@
 //! Reads `stackorder.yaml`.
 
 use super::super::path_glob::PathGlob;
-use super::super::{StackRunPolicy, stack_key};
+use super::super::{GraphWarning, StackRunPolicy, WarningCode, stack_key};
 use super::stack_config::{EnvVarConfig, read_env_vars};
-use super::{ConfigText, cron};
+use super::{ConfigText, DriftSchedule, ScheduleError};
 use crate::layer::settings_reader::{self, SettingsReader};
 use std::path::Path;
 use suil_base::core::{Place, Problem, Problems, Result};
@@ -39,6 +39,8 @@ pub struct RootConfig {
     pub allowed_teams: Vec<String>,
     pub plan_output: String,
     pub policy: StackRunPolicy,
+    /// The settings that have no effect. They do not stop a plan or an apply.
+    pub warnings: Vec<GraphWarning>,
 }
 
 /// An entry of `environments`.
@@ -105,6 +107,7 @@ impl Default for RootConfig {
             allowed_teams: Vec::new(),
             plan_output: "full".to_owned(),
             policy: StackRunPolicy::default(),
+            warnings: Vec::new(),
         }
     }
 }
@@ -162,17 +165,7 @@ impl RootConfig {
             root.policy.plans_other_repos =
                 reader.choice("cross_repo", &["off", "plan"]).is_some_and(|word| word == "plan");
         });
-        reader.within("drift", &["schedule", "open_issue"], |reader| {
-            root.policy.opens_drift_issues = reader.bool("open_issue", false);
-            if let Some(text) = reader.text("schedule").filter(|text| !text.text.is_empty()) {
-                if !cron::is_schedule(&text.text)
-                    && let Some(value) = reader.value("schedule")
-                {
-                    reader.reject_value("schedule", value, "expected the five fields of cron, such as `0 6 * * 1-5`");
-                }
-                root.policy.drift_schedule = text.text;
-            }
-        });
+        reader.within("drift", &["schedule", "open_issue"], |reader| root.read_drift(reader));
         if let Some(word) = reader.choice("plan_output", &["full", "summary"]) {
             root.plan_output = word;
         }
@@ -236,9 +229,33 @@ impl RootConfig {
         policy.only_shown = reader.bool("only_shown", false);
         policy.from_plan = reader.bool("from_plan", true);
         policy.max_parallel = reader.number("max_parallel", 1, policy.max_parallel);
-        policy.branches = reader.texts("branches").unwrap_or_default().into_iter().map(|t| t.text).collect();
         self.allowed_teams = reader.texts("allowed_teams").unwrap_or_default().into_iter().map(|t| t.text).collect();
         self.policy.allowed_teams.clone_from(&self.allowed_teams);
+
+        for ConfigText { text: pattern, at } in reader.texts("branches").unwrap_or_default() {
+            if let Err(reason) = PathGlob::new(&pattern) {
+                let message =
+                    format!("`apply.branches` has the invalid pattern `{pattern}`: {reason}; it matches no branch");
+                self.warnings.push(GraphWarning::new(WarningCode::BranchGlob, &pattern, message, Some(at)));
+            }
+            self.policy.branches.push(pattern);
+        }
+    }
+
+    fn read_drift(&mut self, reader: &mut SettingsReader) {
+        self.policy.opens_drift_issues = reader.bool("open_issue", false);
+        let (Some(schedule), Some(value)) = (reader.text("schedule"), reader.value("schedule")) else { return };
+
+        match DriftSchedule::parse(&schedule.text) {
+            Ok(parsed) => self.policy.drift_schedule = parsed,
+            Err(ScheduleError::Malformed) => reader.reject_value("schedule", value, ScheduleError::EXPECTED),
+            // Released versions plan and apply a tree with such a schedule, so only `suil infra validate` fails.
+            Err(error) => {
+                let message = format!("`drift.schedule` {error}, so no drift check is started");
+                let warning = GraphWarning::new(WarningCode::DriftSchedule, schedule.text, message, Some(schedule.at));
+                self.warnings.push(warning.help(error.advise()));
+            }
+        }
     }
 
     /// The best entry of `environments` for a path: one with an instance before one without, then the longest prefix.
