@@ -14,6 +14,7 @@ mod data_resources;
 mod declared_facts;
 mod editions;
 mod failed_runs;
+mod foreign_memory;
 mod fresh_lookups;
 mod health_checks;
 mod helpful_output;

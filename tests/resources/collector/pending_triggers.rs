@@ -5,12 +5,12 @@ use std::fs;
 use std::path::Path;
 use suil_hosts::resource::{
     Facts, fact,
-    trigger_list::{self, PendingTrigger, TriggerListUpdate, TriggersByModule},
+    node_memory::{MemoryUpdate, NodeMemory, PendingTrigger, TriggersByModule, request_pending_triggers},
 };
 
 /// Updates the triggers as a user other than root, whose home is `home`.
 fn run(shell: &Shell, home: &Path, text: &str) -> Facts {
-    let request = trigger_list::request_triggers();
+    let request = request_pending_triggers();
     let ask = fact::build_request_script(std::slice::from_ref(&request));
     let text = format!("set -eu\nsuil_own=1000 HOME={}\n{text}{ask}", home.display());
     let output = shell.run(&text, &[]);
@@ -19,16 +19,16 @@ fn run(shell: &Shell, home: &Path, text: &str) -> Facts {
 }
 
 fn debts(facts: &Facts) -> TriggersByModule {
-    trigger_list::read_triggers(facts).expect("known").expect("a place")
+    NodeMemory::read(facts).pending_triggers.clone().expect("known").expect("a place")
 }
 
 fn change(owe: &[(&str, &str, &str)], pay: &[(&str, &str)]) -> String {
-    let mut change = TriggerListUpdate::default();
+    let mut change = MemoryUpdate::default();
     owe.iter().for_each(|(module, id, why)| {
-        change.add(module, id, &PendingTrigger::from_stored((*why).to_owned(), Some("reload")))
+        change.add_trigger(module, id, &PendingTrigger::from_stored((*why).to_owned(), Some("reload")))
     });
-    pay.iter().for_each(|(module, id)| change.complete(module, id));
-    change.script()
+    pay.iter().for_each(|(module, id)| change.complete_trigger(module, id));
+    change.to_script("web")
 }
 
 #[test]
@@ -62,7 +62,7 @@ fn what_is_owed_is_there_until_it_is_paid_and_then_nothing_is_left() {
 fn a_user_without_a_home_keeps_nothing_and_says_so() {
     for shell in shells() {
         let facts = run(&shell, Path::new("/nowhere"), &change(&[("web", "service nginx", "a")], &[]));
-        assert_eq!(trigger_list::read_triggers(&facts), Ok(None), "{}", shell.name);
+        assert_eq!(NodeMemory::read(&facts).pending_triggers, Ok(None), "{}", shell.name);
     }
 }
 

@@ -6,7 +6,7 @@ mod read_values;
 pub use read_values::DesiredSnapshot;
 
 use super::drift_problems::{DriftEvidence, drift_problem};
-use super::{EarlierName, Edition, managed_list::ManagedList, remembered_triggers::RemovalTriggers};
+use super::{EarlierName, Edition, node_memory::NodeMemory, remembered_triggers::RemovalTriggers};
 use super::{
     Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput,
     operation_order,
@@ -17,9 +17,9 @@ use crate::module::{
     compare_facts,
 };
 use crate::resource::files::path::PATH_FACT;
+use crate::resource::node_memory::PendingTrigger;
 use crate::resource::node_text::redact::MADE_FROM_SECRET;
 use crate::resource::revocations::find_file_revocations;
-use crate::resource::trigger_list::PendingTrigger;
 use crate::resource::{
     FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,
     is_reported_file, node_tools, secret_content,
@@ -133,11 +133,11 @@ impl DesiredState {
     }
 
     /// Also looks up what the node remembers about the resources that this run removes.
-    pub fn set_leftovers(&mut self, leftovers: Leftovers, list: &ManagedList, facts: &Facts) {
+    pub fn set_leftovers(&mut self, leftovers: Leftovers, memory: &NodeMemory, facts: &Facts) {
         self.leftovers = leftovers;
-        self.removal_triggers = RemovalTriggers::find(self, list, facts);
+        self.removal_triggers = RemovalTriggers::find(self, memory, facts);
 
-        self.removal_requests = self.request_removed_contents(&list.memory);
+        self.removal_requests = self.request_removed_contents(memory);
         self.removal_requests.extend(self.removal_triggers.services.iter().flat_map(|service| service.requests()));
     }
 
@@ -204,7 +204,7 @@ impl DesiredState {
         let mut problems = Problems::new();
         let mut has_unknown_facts = false;
         let mut inputs = Vec::with_capacity(self.parts.len());
-        let memory = ManagedList::read_memory(facts);
+        let memory = NodeMemory::read(facts);
         let mut queued_texts = BTreeMap::new();
         for module_state in &self.parts {
             if let Err(problem) = module_state.check_facts(facts) {

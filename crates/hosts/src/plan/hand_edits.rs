@@ -4,7 +4,6 @@ use super::undo::JournalListing;
 use super::{DesiredState, NodePlan};
 use crate::resource::files::path::PATH_FACT;
 use crate::resource::files::shared_content::request_digest;
-use crate::resource::managed_list::ManagedList;
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
 use crate::resource::{FactRequest, Facts, FoundFile, ReplacedFile, ResourceId};
 use suil_base::core::PlainValue;
@@ -31,7 +30,7 @@ impl DesiredState {
 
     /// Marks the operations that overwrite an edit.
     pub(super) fn mark_hand_edits(&self, plan: &mut NodePlan, facts: &Facts) {
-        let memory = ManagedList::read_memory(facts);
+        let memory = NodeMemory::read(facts);
         let journal = JournalListing::read(&self.node, facts);
 
         for operation in &mut plan.operations {
@@ -63,7 +62,7 @@ impl DesiredState {
                 continue;
             }
 
-            let memory = ManagedList::read_memory(facts);
+            let memory = NodeMemory::read(facts);
             let description = describe_edit(resource.name(), &memory, &JournalListing::read(&self.node, facts));
             edited.push(EditedResource { id: resource.id(), description, files });
         }

@@ -1,6 +1,9 @@
 //! Decides which operations of a plan keep originals.
 
-use super::{Facts, NodePlan, managed_list::ManagedList};
+use super::{
+    Facts, NodePlan,
+    node_memory::{ListState, NodeMemory},
+};
 use crate::resource::{Effect, FoundFile, PlannedEffects, originals::list_written_files};
 
 /// Gives each operation the files that it is the first to change, and that suil did not make.
@@ -8,9 +11,14 @@ pub fn choose_originals(plan: &mut NodePlan, facts: &Facts) {
     if plan.operations.iter().all(|operation| operation.change.replaces.is_empty()) {
         return;
     }
+
     // A node that cannot store a list cannot store copies either.
-    let Some(list) = ManagedList::read(facts).unwrap_or_else(|_| Some(ManagedList::default())) else { return };
-    let mut written = list_written_files(&list);
+    let memory = NodeMemory::read(facts);
+    if memory.list_state == ListState::Unstorable {
+        return;
+    }
+
+    let mut written = list_written_files(&memory.managed);
     let mut earlier = PlannedEffects::default();
     for operation in &mut plan.operations {
         for file in &operation.change.replaces {

@@ -17,7 +17,7 @@ use crate::resource::files::{
 use crate::resource::storage::mounts_below::reject_mounts;
 use crate::resource::{
     FactRequest, Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
-    managed_list::{ManagedList, ManagedOrigin},
+    node_memory::{ManagedList, ManagedOrigin},
     node_tools::request_tools,
     removal::{Removal, build_removal, to_normal_entry},
 };

@@ -1,6 +1,9 @@
 use super::*;
 use crate::resource::accounts::key_removal;
-use crate::resource::{FactAnswer, FactFields, build_resource, managed_list::request_managed_list};
+use crate::resource::{
+    FactAnswer, FactFields, build_resource,
+    node_memory::{NodeMemory, request_managed_list},
+};
 use suil_base::core::PlainValue;
 
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
@@ -22,9 +25,9 @@ fn facts(list: &str, user: &[(&str, &str)], keys: &str) -> Facts {
 }
 
 fn find(list: &str, declared: &[Arc<dyn Resource>], parts_only: bool) -> Leftovers {
-    let list = ManagedList::read(&facts(list, &[], "")).expect("known").expect("a place");
+    let memory = NodeMemory::read(&facts(list, &[], ""));
     let modules: Vec<_> = declared.iter().map(|one| ("accounts", one)).collect();
-    Leftovers::find(&list, DeclaredResources::new(declared), &modules, parts_only, "deploy")
+    Leftovers::find(&memory.managed, DeclaredResources::new(declared), &modules, parts_only, "deploy")
 }
 
 fn ids(leftovers: &Leftovers) -> Vec<&str> {

@@ -40,7 +40,7 @@ pub use crate::resource::{
     FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts, OperationVerb, Probe,
     REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile, Resource, ResourceChange, ResourceDiff, ResourceId,
     Revocation, SavedLayerPlan, ScriptTurn, ServiceGuard, ServiceReadiness, ServiceStep, TriggerAction, Undo,
-    UndoLimit, is_access_unit, managed_list, node_memory, removal, secret_content, to_user_id, trigger_list,
+    UndoLimit, is_access_unit, node_memory, removal, secret_content, to_user_id,
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};

@@ -1,6 +1,9 @@
 //! The desired state of one module on one node.
 
-use crate::resource::{Resource, ResourceChange, node_memory::RememberedTrigger, trigger_list::PendingTrigger};
+use crate::resource::{
+    Resource, ResourceChange,
+    node_memory::{PendingTrigger, RememberedTrigger},
+};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 

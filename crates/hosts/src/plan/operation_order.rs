@@ -203,7 +203,7 @@ fn add_context(mut problem: Problem, node: &str, module: &str) -> Problem {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::{FactAnswer, FactFields, TriggerAction, build_resource, trigger_list::PendingTrigger};
+    use crate::resource::{FactAnswer, FactFields, TriggerAction, build_resource, node_memory::PendingTrigger};
     use suil_base::core::PlainValue;
 
     #[test]

@@ -4,9 +4,7 @@ use super::DesiredState;
 use super::leftovers::PRUNE_MODULE;
 use super::module_input::ModuleInput;
 use crate::resource::files::path::is_below;
-use crate::resource::managed_list::ManagedList;
-use crate::resource::node_memory::{NodeMemory, RememberedTrigger};
-use crate::resource::trigger_list::{PendingTrigger, read_triggers};
+use crate::resource::node_memory::{ManagedList, NodeMemory, PendingTrigger, RememberedTrigger};
 use crate::resource::{Facts, Resource, ResourceId, TriggerAction, build_resource, find_final_reason};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -23,21 +21,22 @@ pub struct RemovalTriggers {
     pub(super) services: Vec<Arc<dyn Resource>>,
 }
 
-/// The restarts that an earlier run still owes to such services.
+/// The restarts that an earlier run still owes to such services. If they cannot be read, the plan has a warning about that.
 fn read_pending_restarts(facts: &Facts) -> BTreeMap<String, PendingTrigger> {
-    read_triggers(facts).ok().flatten().and_then(|mut by_module| by_module.remove(PRUNE_MODULE)).unwrap_or_default()
+    let Ok(Some(by_module)) = &NodeMemory::read(facts).pending_triggers else { return BTreeMap::new() };
+    by_module.get(PRUNE_MODULE).cloned().unwrap_or_default()
 }
 
 impl RemovalTriggers {
-    pub fn find(desired: &DesiredState, list: &ManagedList, facts: &Facts) -> RemovalTriggers {
-        let has_triggers = |entry: ResourceId| list.memory.triggers.contains_key(&entry) && list.contains(&entry);
+    pub fn find(desired: &DesiredState, memory: &NodeMemory, facts: &Facts) -> RemovalTriggers {
+        let has_triggers = |entry: ResourceId| memory.triggers.contains_key(&entry) && memory.managed.contains(&entry);
         let absent = desired.resources().filter(|one| has_triggers(one.list_entry()) && !one.is_wanted());
         let removals = absent.map(|one| (one.list_entry(), one.id())).chain(desired.leftovers.list_removed_entries());
         let removals: Vec<(ResourceId, ResourceId)> = removals.collect();
 
         let mut triggers = Vec::new();
         for (entry, removal) in &removals {
-            let remembered = list.memory.triggers.get(entry).into_iter().flatten();
+            let remembered = memory.list_triggers_of(entry);
             triggers.extend(remembered.map(|trigger| RememberedTrigger { cause: removal.clone(), ..trigger.clone() }));
         }
 
@@ -133,11 +132,11 @@ impl DesiredState {
     /// Makes a command pending exactly while the data has the resource that caused it. So the migration of a failed release does
     /// not run for the release before, and does run when the failed one is deployed again.
     pub(super) fn match_pending_causes(&self, memory: &NodeMemory, input: &mut ModuleInput) {
-        let commands: BTreeSet<&ResourceId> = memory.pending.iter().map(|pending| &pending.command).collect();
+        let commands: BTreeSet<&ResourceId> = memory.pending_causes.iter().map(|pending| &pending.command).collect();
 
         for command in commands.into_iter().filter(|id| input.resources.iter().any(|one| one.id() == **id)) {
             let declared = self.list_causes(command);
-            let mut causes = memory.pending.iter().filter(|pending| pending.command == *command);
+            let mut causes = memory.pending_causes.iter().filter(|pending| pending.command == *command);
 
             if let Some(pending) = causes.clone().find(|pending| declared.contains(&pending.cause)) {
                 let trigger = PendingTrigger { action: TriggerAction::Run, why: pending.why.clone() };

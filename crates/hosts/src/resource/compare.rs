@@ -1,7 +1,7 @@
 //! Compares all resources of a module with the facts, in order.
 
 use super::files::path;
-use super::managed_list::ManagedList;
+use super::node_memory::NodeMemory;
 use super::node_text::private_lines::cover_private_lines;
 use super::node_tools::check_tools;
 use super::packages::package_source;
@@ -46,7 +46,7 @@ pub fn plan_changes(
             owners.entry(path.to_owned()).or_default().push(resource.clone());
         }
     }
-    let list = std::cell::LazyCell::new(|| ManagedList::read(found).ok().flatten().unwrap_or_default());
+    let memory = std::cell::LazyCell::new(|| NodeMemory::read(found));
 
     for index in order {
         let Some(resource) = resources.get(index) else { continue };
@@ -61,7 +61,7 @@ pub fn plan_changes(
             continue;
         }
         let owners = resource.claim().and_then(|(path, _)| owners.get(path));
-        let has_had_secret = || resource.claim().is_some_and(|(path, _)| list.memory.has_secret_in(path));
+        let has_had_secret = || resource.claim().is_some_and(|(path, _)| memory.has_secret_in(path));
         cover_private_lines(&mut changes, &**resource, found, owners.map_or(&[], Vec::as_slice), has_had_secret);
         effects.changed.insert(resource.id());
         effects.may_have_side_effects |= resource.id().footprint().reach != Reach::Paths;

@@ -61,7 +61,7 @@ pub struct Facts {
     pub ssh_user: String,
     /// The secrets of the run. An answer in the place of a secret may be another secret.
     pub secrets: suil_base::core::Mask,
-    pub managed_list: super::managed_list::ManagedListCache,
+    pub memory_cache: super::node_memory::MemoryCache,
 }
 
 impl Facts {

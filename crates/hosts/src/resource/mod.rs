@@ -23,7 +23,6 @@ pub mod files;
 mod kind;
 pub mod kinds;
 pub mod machine;
-pub mod managed_list;
 pub mod merge_declarations;
 pub mod node_memory;
 pub mod node_text;
@@ -38,7 +37,6 @@ pub mod secret_content;
 pub mod selinux;
 pub mod services;
 pub mod storage;
-pub mod trigger_list;
 mod undo;
 
 pub use accounts::authorized_key::parse_public_key;

@@ -4,7 +4,7 @@
 //! `collector/files/originals.sh` makes the copies.
 
 use super::files::path::{PathState, PathType};
-use super::managed_list::{ManagedList, ManagedOrigin};
+use super::node_memory::{ManagedList, ManagedOrigin};
 use super::{ResourceId, files::link};
 use std::collections::BTreeSet;
 use suil_base::core::shell;

@@ -3,11 +3,10 @@
 
 use super::{HealthReading, ServiceIntents};
 use crate::plan::undo::JournalListing;
-use crate::plan::undo::build_node_key;
-use crate::resource::{FactRequest, Facts};
+use crate::resource::Facts;
+use crate::resource::node_memory::{MemoryUpdate, NodeMemory};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use suil_base::core::shell;
 
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
 #[serde(default)]
@@ -27,7 +26,6 @@ pub struct UnprovenRuns {
     pub is_tolerated: bool,
 }
 
-/// The name of a node may be too long for a file.
 impl UnprovenRuns {
     /// True if the node may be broken. Otherwise, the runs have only left files that no service has read yet.
     pub fn needs_checks(&self) -> bool {
@@ -38,28 +36,22 @@ impl UnprovenRuns {
         !self.needs_checks() && self.runs.is_empty()
     }
 
-    pub fn request(node: &str) -> FactRequest {
-        FactRequest::new("unproven", [build_node_key(node).as_str()])
-    }
-
     /// Returns `None` for a proven node. Runs that have left the journal are dropped.
-    pub fn read(node: &str, facts: &Facts) -> Option<Result<UnprovenRuns, serde_json::Error>> {
-        let text = facts.known_fields(&UnprovenRuns::request(node)).ok()?.text("runs")?;
-        if text.is_empty() {
-            return None;
-        }
+    pub fn read(node: &str, facts: &Facts) -> Option<Result<UnprovenRuns, String>> {
+        let mut stored = NodeMemory::read(facts).find_unproven_runs::<UnprovenRuns>(node)?;
 
-        let journal = JournalListing::read(node, facts).runs;
-        Some(serde_json::from_str(&text).map(|mut unproven: UnprovenRuns| {
+        if let Ok(unproven) = &mut stored {
+            let journal = JournalListing::read(node, facts).runs;
             unproven.runs.retain(|id| journal.iter().any(|run| run.id == *id));
-            unproven
-        }))
+        }
+        Some(stored)
     }
 
-    /// The script that replaces the node's record by this one.
-    pub fn to_script(&self, node: &str) -> String {
-        let json = if self.is_empty() { String::new() } else { serde_json::to_string(self).unwrap_or_default() };
-        format!("unproven_store {} {}", build_node_key(node), shell::quote(&json))
+    /// The update that replaces the node's record by this one.
+    pub fn to_update(&self) -> MemoryUpdate {
+        let mut update = MemoryUpdate::default();
+        update.set_unproven_runs((!self.is_empty()).then_some(self));
+        update
     }
 }
 

@@ -4,7 +4,7 @@ use super::{Leftover, Leftovers, PRUNE_MODULE};
 use crate::edition::Edition;
 use crate::resource::accounts::authorized_key::{find_key_user, parse_public_key};
 use crate::resource::accounts::key_removal::list_keys;
-use crate::resource::managed_list::ManagedOrigin;
+use crate::resource::node_memory::ManagedOrigin;
 use crate::resource::removal::build_removal;
 use crate::resource::{Facts, Reach, Resource, ResourceId};
 use crate::rules::Rule;

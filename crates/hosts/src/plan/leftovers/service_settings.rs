@@ -2,8 +2,7 @@
 //! next boot.
 
 use super::{Leftover, Leftovers, exists};
-use crate::resource::managed_list::ManagedOrigin;
-use crate::resource::node_memory::{NodeMemory, RememberedTrigger};
+use crate::resource::node_memory::{ManagedOrigin, NodeMemory, RememberedTrigger};
 use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId};
 use std::collections::BTreeSet;
 use suil_base::core::shell;
@@ -51,7 +50,7 @@ impl Leftovers {
         };
 
         for leftover in self.found.iter_mut().filter(|leftover| leftover.is_prunable()) {
-            if memory.triggers.get(&leftover.id).into_iter().flatten().any(is_needed) {
+            if memory.list_triggers_of(&leftover.id).any(is_needed) {
                 leftover.kept = Some(SETTING_REASON);
             }
         }

@@ -1,8 +1,7 @@
 //! Adds the operations that changes trigger. Each comes after the last change that triggers it.
 
 use super::{ModuleInput, OperationDraft, OperationPosition};
-use crate::resource::managed_list::ManagedList;
-use crate::resource::node_memory::RememberedTrigger;
+use crate::resource::node_memory::{NodeMemory, RememberedTrigger};
 use crate::resource::{
     CommandGuard, Effect, Facts, OperationVerb, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction,
 };
@@ -157,7 +156,7 @@ pub(super) fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: 
     let mut stirred: BTreeSet<ResourceId> = changed.keys().cloned().collect();
     let owned = OwnedPaths::new(inputs);
     let mut idle = find_reactions(inputs, facts, &owned);
-    let memory = ManagedList::read_memory(facts);
+    let memory = NodeMemory::read(facts);
     let is_pruned = |step: &&OperationDraft| inputs.get(step.module).is_some_and(ModuleInput::is_prune);
     let is_forgotten = |step: &&OperationDraft| step.subjects.iter().all(|subject| memory.find_note(subject).is_none());
     let removed: Vec<ResourceId> =

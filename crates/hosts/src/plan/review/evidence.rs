@@ -1,7 +1,8 @@
 //! The inputs of the checks. The run fills them from nodes and git, and tests fill them by hand.
 
-use crate::plan::managed_list::ManagedList;
+use crate::plan::node_memory::NodeMemory;
 use crate::plan::{CollectedFacts, DesiredState, Facts, NodePlan};
+use std::sync::Arc;
 use suil_base::core::{Place, Problem, Problems};
 
 /// The plan of one node, with all that is known about the node.
@@ -68,11 +69,11 @@ pub struct MachineAddress {
     pub place: Option<Place>,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub struct Neighbour {
     pub name: String,
     pub workspace: Option<String>,
-    pub list: ManagedList,
+    pub memory: Arc<NodeMemory>,
 }
 
 /// The plans of all nodes that a run has planned so far.

@@ -2,7 +2,7 @@
 
 use super::Takeover;
 use crate::plan::{DesiredState, NodePlan, Operation};
-use crate::resource::managed_list::ManagedList;
+use crate::resource::node_memory::{ManagedList, NodeMemory};
 use crate::resource::originals::list_written_files;
 use crate::resource::{Facts, OperationVerb, PathClaim, Resource, ResourceId, ServiceSettings};
 use std::cell::LazyCell;
@@ -14,9 +14,14 @@ impl DesiredState {
     pub fn find_takeovers(&self, plan: &NodePlan, facts: &Facts) -> Vec<Takeover> {
         let is_reaction = |one: &&Operation| one.change.service.is_some() && !one.triggered_by.is_empty();
         let mut reactions = plan.operations.iter().filter(is_reaction).peekable();
+
         // On a node without a list, no service would ever count as managed.
-        let Some(list) = reactions.peek().and_then(|_| ManagedList::read(facts).ok()?) else { return Vec::new() };
-        let known = KnownFiles { written: list_written_files(&list), list };
+        let memory = NodeMemory::read(facts);
+        if reactions.peek().is_none() || !memory.has_readable_list() {
+            return Vec::new();
+        }
+
+        let known = KnownFiles { written: list_written_files(&memory.managed), list: &memory.managed };
         reactions.filter_map(|reaction| self.find_takeover(reaction, plan, facts, &known)).collect()
     }
 
@@ -25,7 +30,7 @@ impl DesiredState {
         reaction: &Operation,
         plan: &NodePlan,
         facts: &Facts,
-        known: &KnownFiles,
+        known: &KnownFiles<'_>,
     ) -> Option<Takeover> {
         let mut declarations: Vec<_> = self.resources().filter(|one| reaction.resources.contains(&one.id())).collect();
         // The module that knows the settings has the main files. Others only add a file of their own.
@@ -75,12 +80,12 @@ impl DesiredState {
 }
 
 /// The files that suil manages on a node.
-struct KnownFiles {
-    list: ManagedList,
+struct KnownFiles<'a> {
+    list: &'a ManagedList,
     written: BTreeSet<String>,
 }
 
-impl KnownFiles {
+impl KnownFiles<'_> {
     fn contains(&self, id: &ResourceId) -> bool {
         self.list.contains(id) || id.footprint().paths.iter().any(|path| self.written.contains(path))
     }

@@ -2,7 +2,7 @@
 
 use super::path_facts::{PathAttributes, PathFacts, PathKind};
 use crate::plan::health::HealthReading;
-use crate::resource::trigger_list::unescape_word;
+use crate::resource::node_memory::unescape_word;
 use crate::resource::{ResourceId, Revocation, ScriptTurn};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

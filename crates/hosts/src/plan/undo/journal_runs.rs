@@ -1,10 +1,8 @@
 //! The runs in the journal of a node, and the markers of the runs that it lacks. `collector/undo/facts/journal.sh` lists them.
 
-use crate::resource::node_memory::{AppliedRun, NodeMemory};
-use crate::resource::trigger_list::{escape_word, unescape_word};
+use crate::resource::node_memory::{AppliedRun, NodeMemory, build_node_key, escape_word, unescape_word};
 use crate::resource::{FactRequest, Facts};
 use std::cmp::Reverse;
-use suil_base::core::digest;
 
 /// The version of the journal's format. It changes only if readers must change.
 pub const JOURNAL_VERSION: &str = "1";
@@ -62,11 +60,6 @@ pub struct JournalListing {
     pub other_runs: Vec<JournalRun>,
     /// The numbers of the folders without a readable log.
     pub damaged: Vec<u64>,
-}
-
-/// The part of a file name that identifies a node.
-pub fn build_node_key(node: &str) -> String {
-    digest::sha256(node.as_bytes()).chars().take(16).collect()
 }
 
 impl JournalRun {

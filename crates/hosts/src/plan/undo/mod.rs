@@ -18,7 +18,7 @@ mod run_steps;
 mod staying_mounts;
 
 pub use journal_report::JournalReport;
-pub use journal_runs::{JOURNAL_VERSION, JournalListing, JournalRun, MarkerReason, RunMarker, build_node_key};
+pub use journal_runs::{JOURNAL_VERSION, JournalListing, JournalRun, MarkerReason, RunMarker};
 pub use newest_run::{NewestRun, NodeDecision, RunChoice};
 pub use partial_undo::{PartialUndo, UndoRequest};
 pub use path_operations::TextRequest;
@@ -26,7 +26,7 @@ pub use run_steps::{RunStep, StepId};
 
 use super::Operation;
 use super::health::HealthReading;
-use crate::resource::trigger_list::TriggerListUpdate;
+use crate::resource::node_memory::{MemoryUpdate, build_node_key};
 use crate::resource::{NodeState, PackageTool, ResourceChange, ResourceId, UndoLimit, is_part_of_login};
 use chrono::DateTime;
 use expected_state::ExpectedState;
@@ -53,7 +53,7 @@ pub struct UndoPlan {
     /// The files of the journal that are not as they were sealed. Then the plan has nothing else.
     pub damaged_files: Vec<String>,
     /// The commands that the next apply must run, because the undo takes their causes back.
-    pending_commands: TriggerListUpdate,
+    pending_commands: MemoryUpdate,
     /// For each step that has no operation of its own, the first step of its series.
     joined_steps: BTreeMap<usize, usize>,
     /// The health of the node before the run, if its journal says so.
@@ -355,21 +355,24 @@ impl<'a> UndoPlanner<'a> {
 
         let finish = self.call_with_run(["journal_finish"].into_iter().chain(undone.iter().map(String::as_str)));
         let markers = self.call_with_run(["journal_clear_markers", &build_node_key(&self.run.node)]);
-        self.report.build_trigger_script(stays) + &self.plan.pending_commands.script() + &markers + &finish
+
+        let mut triggers = self.report.complete_triggers(stays);
+        triggers.join(self.plan.pending_commands.clone());
+        triggers.to_script(&self.run.node) + &markers + &finish
     }
 }
 
 impl JournalReport {
     /// Removes the pending triggers of the run, except those that an operation which `stays` has requested.
-    fn build_trigger_script(&self, stays: impl Fn(usize) -> bool) -> String {
+    fn complete_triggers(&self, stays: impl Fn(usize) -> bool) -> MemoryUpdate {
         let staying = self.steps.iter().filter(|(id, step)| stays(**id) && !step.is_undone);
         let needed: BTreeSet<&usize> = staying.flat_map(|(_, step)| &step.readers).collect();
 
-        let mut triggers = TriggerListUpdate::default();
+        let mut triggers = MemoryUpdate::default();
         let needless = self.steps.iter().filter(|(id, _)| !needed.contains(id));
         for (module, id) in needless.filter_map(|(_, step)| step.trigger.as_ref()) {
-            triggers.complete(module, id);
+            triggers.complete_trigger(module, id);
         }
-        triggers.script()
+        triggers
     }
 }

@@ -150,9 +150,9 @@ impl PartialUndo {
                 return format!("{}journal_mark reverted\n", run.undo.last_script);
             }
             let undone = run.list_undone(failed);
-            run.report.build_trigger_script(|id| !undone.contains(&id))
-                + &run.undo.pending_commands.script()
-                + &run.call("journal_mark_reverted", &undone)
+            let mut triggers = run.report.complete_triggers(|id| !undone.contains(&id));
+            triggers.join(run.undo.pending_commands.clone());
+            triggers.to_script(&self.plan.node) + &run.call("journal_mark_reverted", &undone)
         };
         self.runs.iter().map(build).collect()
     }

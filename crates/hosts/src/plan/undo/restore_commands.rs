@@ -2,7 +2,7 @@
 
 use super::journal_report::{JournalRecord, JournalStep, SavedThing};
 use super::{UndoPlanner, UndoTurn};
-use crate::resource::trigger_list::PendingTrigger;
+use crate::resource::node_memory::PendingTrigger;
 use crate::resource::{OperationAction, OperationVerb, ResourceChange, ScriptTurn, UndoLimit};
 use std::collections::BTreeMap;
 
@@ -86,7 +86,7 @@ impl<'a> UndoPlanner<'a> {
                 continue;
             }
 
-            self.plan.pending_commands.add(
+            self.plan.pending_commands.add_trigger(
                 &command.module,
                 resource.as_str(),
                 &PendingTrigger::after_undo(&cause.title),

@@ -5,7 +5,7 @@ use crate::resource::AttributeType::{Flag, Text, Texts};
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
 use crate::resource::files::path;
-use crate::resource::managed_list::ManagedList;
+use crate::resource::node_memory::{ListState, NodeMemory};
 use crate::resource::*;
 use crate::{file_content_methods, file_methods};
 
@@ -141,7 +141,11 @@ impl Resource for SudoerResource {
 impl SudoerResource {
     /// If the list cannot be read, the file counts as suil's: rights that left the data must not stay unnoticed.
     fn is_of_others(&self, facts: &Facts) -> bool {
-        self.only_managed && ManagedList::read(facts).is_ok_and(|list| !list.unwrap_or_default().contains(&self.id()))
+        if !self.only_managed {
+            return false;
+        }
+        let memory = NodeMemory::read(facts);
+        !matches!(memory.list_state, ListState::Unreadable(_)) && !memory.managed.contains(&self.id())
     }
 
     fn request_later_rules(&self) -> FactRequest {

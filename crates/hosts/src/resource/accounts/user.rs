@@ -10,7 +10,7 @@ use crate::common_methods;
 use crate::resource::AttributeType::{Flag, Number, Text, Texts};
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
-use crate::resource::managed_list::{MEMBERSHIP, ManagedList};
+use crate::resource::node_memory::{MEMBERSHIP, NodeMemory};
 use crate::resource::storage::mounts_below;
 use crate::resource::*;
 use suil_base::core::digest;
@@ -430,7 +430,7 @@ impl UserResource {
     /// An account that others created may be locked on purpose.
     fn accept_keys(&self, fields: &FactFields, facts: &Facts) -> Option<ResourceChange> {
         let is_refused = self.password.is_none() && fields.text("keys_refused").as_deref() == Some("yes");
-        (is_refused && ManagedList::read(facts).ok()??.is_made(&self.id())).then(|| ResourceChange {
+        (is_refused && NodeMemory::read(facts).managed.is_made(&self.id())).then(|| ResourceChange {
             title: format!("let {} log in with keys", self.name()),
             diff: ResourceDiff::default().attribute("login", Some("locked".into()), Some("with keys only".into())),
             ..self.set_password("*", true)
@@ -460,7 +460,7 @@ impl UserResource {
     /// The same resource with the groups to remove the user from: also those to which suil had added the user, and
     /// which are no longer in the data. If the node's list does not know who created the path, `not_groups_if` decides.
     fn with_left_groups(&self, facts: &Facts) -> Result<UserResource, Problem> {
-        let list = ManagedList::read(facts).ok().flatten().unwrap_or_default();
+        let list = &NodeMemory::read(facts).managed;
         let mut not_groups = match &self.not_groups_if {
             Some(condition) => {
                 let found = PathState::read(facts, &path::request_path(condition, ContentDetail::Nothing))
@@ -658,7 +658,7 @@ impl UserResource {
         if self.remove_home {
             diff = diff.attribute("home", fields.text("home"), None);
         }
-        let list = ManagedList::read(facts).ok().flatten().unwrap_or_default();
+        let list = &NodeMemory::read(facts).managed;
         let is_own = |id: &&ResourceId| {
             [authorized_key::KIND.name, MEMBERSHIP].contains(&id.kind()) && find_key_user(id.name()) == self.name()
         };

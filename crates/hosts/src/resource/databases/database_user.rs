@@ -8,7 +8,7 @@ use crate::common_methods;
 use crate::resource::AttributeType::{Text, Texts};
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
-use crate::resource::managed_list::ManagedList;
+use crate::resource::node_memory::NodeMemory;
 use crate::resource::revocations::OLD_PASSWORD;
 use crate::resource::*;
 use std::collections::BTreeSet;
@@ -252,7 +252,7 @@ impl DatabaseUserResource {
 
     /// Refuses to take options away by default from a role that suil has not managed yet.
     fn check_takeover(&self, found: &BTreeSet<String>, facts: &Facts) -> Result<(), Problem> {
-        let is_managed = ManagedList::read(facts).ok().flatten().is_some_and(|list| list.contains(&self.id()));
+        let is_managed = NodeMemory::read(facts).managed.contains(&self.id());
         if self.is_options_given || is_managed || found.is_empty() {
             return Ok(());
         }

@@ -3,7 +3,7 @@
 //!
 //! The node's list has an entry `address SHA256 PATH URL`, with the starts of the digests of the file and of the address.
 
-use crate::resource::managed_list::ManagedList;
+use crate::resource::node_memory::NodeMemory;
 use crate::resource::{Facts, Resource, ResourceId};
 use suil_base::core::{Problem, digest};
 
@@ -20,7 +20,7 @@ pub fn to_address_entry(resource: &dyn Resource, url: &str, sha256: &str) -> Res
 pub fn warn_of_new_address(resource: &dyn Resource, facts: &Facts) -> Option<Problem> {
     let entry = resource.scope_entry()?;
     let (start, _) = entry.as_str().rsplit_once(' ')?;
-    let list = ManagedList::read(facts).ok()??;
+    let list = &NodeMemory::read(facts).managed;
     let is_other = |id: &ResourceId| id.as_str().rsplit_once(' ').is_some_and(|(known, _)| known == start);
     if list.contains(&entry) || !list.iter().any(|(id, _)| is_other(id)) {
         return None;

@@ -4,7 +4,7 @@ use super::path::{self, ContentDetail, PathState, PathType};
 use crate::common_methods;
 use crate::resource::AttributeType::{Flag, Text};
 use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::managed_list::ManagedList;
+use crate::resource::node_memory::NodeMemory;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -142,7 +142,7 @@ impl Resource for AclResource {
         let is_first_default = !self.list.is_empty() && verb == OperationVerb::Create && !entries.contains(self.list);
         let tidies = match self.list.is_empty() {
             true => !effects.has_declared_mode(&self.path),
-            false => ManagedList::read(facts).ok().flatten().is_some_and(|list| list.is_made(&self.to_default_entry())),
+            false => NodeMemory::read(facts).managed.is_made(&self.to_default_entry()),
         };
         let guards_access = found.is_access_path(&self.path);
         Ok(vec![ResourceChange {

@@ -4,7 +4,7 @@
 //! The node's list has an entry `content SHA256 PATH` for each content that suil alone gave the file.
 
 use super::path::{self, ContentDetail};
-use crate::resource::managed_list::{ManagedList, ManagedListUpdate};
+use crate::resource::node_memory::{ManagedList, MemoryUpdate};
 use crate::resource::{FactAnswer, FactRequest, Facts, PathClaim, Resource, ResourceId};
 use std::sync::Arc;
 
@@ -45,12 +45,7 @@ pub fn request_digest(path: &str) -> FactRequest {
 }
 
 /// Adds the contents that `resources` give their shared files, and removes the entries that are no longer needed.
-pub fn update_contents(
-    update: &mut ManagedListUpdate,
-    list: &ManagedList,
-    resources: &[&Arc<dyn Resource>],
-    facts: &Facts,
-) {
+pub fn update_contents(update: &mut MemoryUpdate, list: &ManagedList, resources: &[&Arc<dyn Resource>], facts: &Facts) {
     let entries: Vec<_> = list_entries(list).collect();
     for (id, _, path) in &entries {
         let is_listed = ["file", "download"].iter().any(|kind| list.is_made(&ResourceId::new(kind, path)));

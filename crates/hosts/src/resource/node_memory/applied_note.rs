@@ -1,7 +1,8 @@
 //! The run that has last changed a resource or its declaration, and the content that it gave a file.
 
+use super::MemoryEntry;
 use crate::resource::files::path::PATH_FACT;
-use crate::resource::{Facts, Resource, ResourceId};
+use crate::resource::{Facts, Resource};
 use suil_base::core::secret_digest::{self, DigestForm};
 use suil_base::core::{Mask, digest};
 
@@ -68,21 +69,26 @@ pub fn digest_declaration(resource: &dyn Resource, has_secret: bool) -> String {
     }
 }
 
-impl AppliedNote {
-    pub fn to_entry(&self) -> ResourceId {
+/// `RUN DIGEST DECLARED SUBJECT`
+impl MemoryEntry for AppliedNote {
+    const KIND: &str = KIND;
+
+    fn encode(&self) -> String {
         let [digest, declared] = [&self.digest, &self.declared].map(|one| one.as_deref().unwrap_or(NO_DIGEST));
-        ResourceId::new(KIND, &format!("{} {digest} {declared} {}", self.run, self.subject))
+        format!("{} {digest} {declared} {}", self.run, self.subject)
     }
 
-    pub(super) fn from_entry(entry: &ResourceId) -> Option<AppliedNote> {
-        let (run, rest) = entry.name().split_once(' ').filter(|_| entry.kind() == KIND)?;
+    fn decode(text: &str) -> Option<AppliedNote> {
+        let (run, rest) = text.split_once(' ')?;
         let (digest, rest) = rest.split_once(' ')?;
         let (declared, subject) = rest.split_once(' ')?;
 
         let [digest, declared] = [digest, declared].map(|one| (one != NO_DIGEST).then(|| one.to_owned()));
         Some(AppliedNote { run: run.to_owned(), digest, declared, subject: subject.to_owned() })
     }
+}
 
+impl AppliedNote {
     /// True if the run has put a secret into the subject, since only then it has a keyed digest.
     pub(super) fn has_secret(&self) -> bool {
         self.digest.iter().chain(&self.declared).any(|digest| digest.contains(':'))

@@ -1,7 +1,6 @@
 //! An apply as its node remembers it. Readers ignore keys that they do not know.
 
-use super::{MemoryEntry, UNDONE};
-use crate::resource::ResourceId;
+use super::{JsonEntry, MemoryEntry};
 use chrono::DateTime;
 use serde::{Deserialize, Serialize};
 use suil_base::core::clock;
@@ -59,19 +58,33 @@ pub struct WorkspaceIdentity {
     pub mark: Option<String>,
 }
 
-impl MemoryEntry for AppliedRun {
-    const KIND: &str = "run";
+/// The mark of a run that `suil undo` has taken back.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct UndoMark {
+    pub key: String,
 }
 
-impl MemoryEntry for WorkspaceIdentity {
-    const KIND: &str = "workspace";
+impl JsonEntry for AppliedRun {
+    const JSON_KIND: &str = "run";
+}
+
+impl JsonEntry for WorkspaceIdentity {
+    const JSON_KIND: &str = "workspace";
+}
+
+impl MemoryEntry for UndoMark {
+    const KIND: &str = "undone";
+
+    fn encode(&self) -> String {
+        self.key.clone()
+    }
+
+    fn decode(text: &str) -> Option<UndoMark> {
+        Some(UndoMark { key: text.to_owned() })
+    }
 }
 
 impl AppliedRun {
-    pub fn to_undone_entry(&self) -> ResourceId {
-        ResourceId::new(UNDONE, &self.key)
-    }
-
     /// `anna@desk`
     pub fn user(&self) -> &str {
         self.purpose.split_once(": ").map_or(&self.purpose, |(user, _)| user)

@@ -2,7 +2,7 @@
 //!
 //! It is an entry of the node's list, with the name `KIND NAME: BEFORE AFTER`.
 
-use crate::resource::managed_list::ManagedList;
+use crate::resource::node_memory::NodeMemory;
 use crate::resource::{Facts, ResourceChange, ResourceId};
 
 const ENTRY_KIND: &str = "selinux_change";
@@ -17,7 +17,7 @@ pub(super) struct ValueHistory {
 impl ValueHistory {
     pub fn read(id: &ResourceId, facts: &Facts) -> ValueHistory {
         let start = format!("{id}: ");
-        let list = ManagedList::read(facts).ok().flatten().unwrap_or_default();
+        let list = &NodeMemory::read(facts).managed;
         let is_own = |entry: &&ResourceId| {
             entry.kind() == ENTRY_KIND && entry.name().strip_prefix(&start).is_some_and(|rest| !rest.contains(':'))
         };
@@ -47,7 +47,7 @@ impl ValueHistory {
 
 #[cfg(test)]
 mod tests {
-    use crate::resource::managed_list::request_managed_list;
+    use crate::resource::node_memory::request_managed_list;
     use crate::resource::removal::build_removal;
     use crate::resource::*;
 

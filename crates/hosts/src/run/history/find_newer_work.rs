@@ -1,7 +1,6 @@
 //! Finds the operations of a plan that take back work which this checkout lacks.
 
 use super::workspace_checkout::WorkspaceCheckout;
-use crate::plan::managed_list::ManagedList;
 use crate::plan::node_memory::{AppliedNote, AppliedRun, NodeMemory, name_subject};
 use crate::plan::{NewerRun, NewerWork, NodePlan, Operation};
 use crate::run::HostRunner;
@@ -10,7 +9,7 @@ use std::collections::{HashMap, HashSet};
 use suil_base::git::WorkPresence;
 
 pub(crate) fn find_newer_work(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan) -> NewerWork {
-    let memory = ManagedList::read_memory(&planned_node.facts);
+    let memory = NodeMemory::read(&planned_node.facts);
     let checkout = &runner.context.checkout;
     let leftovers: HashSet<_> = planned_node.desired.leftovers.removals().iter().map(|one| one.id()).collect();
 

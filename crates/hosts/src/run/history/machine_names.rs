@@ -3,14 +3,14 @@
 
 use crate::catalogue::{Catalogue, NodeSelection};
 use crate::node::{NodeFailure, NodeSession, NodeTarget};
-use crate::plan::managed_list::{ManagedList, request_managed_list};
+use crate::plan::node_memory::{ManagedList, NodeMemory, build_node_key, escape_word, request_managed_list};
 use crate::plan::review::evidence::{MachineAddress, Neighbour, UnclearName};
-use crate::plan::trigger_list::escape_word;
-use crate::plan::undo::{JournalListing, build_node_key};
+use crate::plan::undo::JournalListing;
 use crate::plan::{DeclaredResources, DesiredState, EarlierName, Facts, NameChange, ResourceId};
 use crate::run::read::fact_requests::request_history;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::{HostRunner, build_target};
+use std::sync::Arc;
 use suil_base::core::{Problem, shell};
 use suil_base::git::WorkPresence;
 
@@ -80,10 +80,10 @@ pub(crate) async fn read_machine_names(
     desired: Option<&DesiredState>,
 ) -> Result<MachineNames, NodeFailure> {
     let mut names = MachineNames::default();
-    let Ok(Some(list)) = ManagedList::read(facts) else { return Ok(names) };
-    let mut search = NameSearch { runner, session, desired, is_new_name: list.iter().next().is_none() };
+    let memory = NodeMemory::read(facts);
+    let mut search = NameSearch { runner, session, desired, is_new_name: memory.has_empty_list() };
 
-    for (name, workspace) in list.others.iter() {
+    for (name, workspace) in &memory.other_names {
         let is_in_data = runner.context.workspace.has_node(name);
         let is_own_workspace = || runner.context.checkout.is_same_workspace(workspace.as_ref()?);
         let target = search.session.target();
@@ -126,7 +126,7 @@ impl NameSearch<'_> {
         }
 
         let list = read_list(self.session, name).await?;
-        if list.memory.list_runs().any(|run| context.checkout.is_same_workspace(&run.workspace) == Some(false)) {
+        if list.list_runs().any(|run| context.checkout.is_same_workspace(&run.workspace) == Some(false)) {
             return Ok(if shares_machine {
                 NameRelation::Unrelated
             } else {
@@ -135,7 +135,7 @@ impl NameSearch<'_> {
         }
 
         // A name from newer work has not left the data. Beside a name with a history of its own, it is a second name.
-        let presence = list.memory.list_runs().next().and_then(|run| context.checkout.find_work_of(run));
+        let presence = list.list_runs().next().and_then(|run| context.checkout.find_work_of(run));
         if presence.is_some_and(|presence| presence != WorkPresence::Present) && !self.is_new_name {
             return Ok(NameRelation::Unrelated);
         }
@@ -151,7 +151,7 @@ impl NameSearch<'_> {
         };
 
         let declared = DeclaredResources::new(desired.resources());
-        Ok(if has_most_resources(&list, |id| declared.contains(id)) {
+        Ok(if has_most_resources(&list.managed, |id| declared.contains(id)) {
             NameRelation::Earlier(change)
         } else if shares_machine {
             NameRelation::Unrelated
@@ -182,7 +182,7 @@ impl NameSearch<'_> {
             return Ok(NameRelation::Unclear("that node cannot be reached"));
         };
         let is_same_machine = other_session.machine().zip(self.session.machine()).map(|(one, two)| one == two);
-        let other_list = read_list(&mut other_session, name).await.unwrap_or_default();
+        let other_list = read_list(&mut other_session, name).await.ok();
         other_session.close().await;
 
         match is_same_machine {
@@ -191,7 +191,9 @@ impl NameSearch<'_> {
             Some(false) if is_own_workspace => Ok(NameRelation::Earlier(NameChange::Cloned)),
             // Another workspace may use the same name for this machine.
             Some(false) => {
-                let is_copy = has_most_resources(&read_list(self.session, name).await?, |id| other_list.contains(id));
+                let is_in_other_list =
+                    |id: &ResourceId| other_list.as_ref().is_some_and(|list| list.managed.contains(id));
+                let is_copy = has_most_resources(&read_list(self.session, name).await?.managed, is_in_other_list);
                 Ok(if is_copy { NameRelation::Earlier(NameChange::Cloned) } else { NameRelation::Unrelated })
             }
         }
@@ -204,9 +206,9 @@ impl NameSearch<'_> {
     }
 }
 
-async fn read_list(session: &mut NodeSession, name: &str) -> Result<ManagedList, NodeFailure> {
+async fn read_list(session: &mut NodeSession, name: &str) -> Result<Arc<NodeMemory>, NodeFailure> {
     let answer = session.read_facts(&[request_managed_list(name)], &[]).await?;
-    Ok(ManagedList::read(&answer.facts).ok().flatten().unwrap_or_default())
+    Ok(NodeMemory::read(&answer.facts))
 }
 
 /// True if at least half of the resources in the list are known.
@@ -221,13 +223,12 @@ pub(crate) fn describe_address(target: &NodeTarget) -> MachineAddress {
 
 /// Reads the lists of the other nodes on the same machine.
 pub(crate) async fn read_neighbours(planned_node: &mut PlannedNode) -> Result<Vec<Neighbour>, NodeFailure> {
-    // The review reports a list that cannot be read.
-    let Ok(Some(own_list)) = ManagedList::read(&planned_node.facts) else { return Ok(Vec::new()) };
+    let own_memory = NodeMemory::read(&planned_node.facts);
 
     let mut neighbours = Vec::new();
-    for (name, workspace) in own_list.others.iter() {
-        let list = read_list(&mut planned_node.session, name).await?;
-        neighbours.push(Neighbour { name: name.clone(), workspace: workspace.as_ref().map(|one| one.name()), list });
+    for (name, workspace) in &own_memory.other_names {
+        let memory = read_list(&mut planned_node.session, name).await?;
+        neighbours.push(Neighbour { name: name.clone(), workspace: workspace.as_ref().map(|one| one.name()), memory });
     }
     Ok(neighbours)
 }

@@ -1,18 +1,18 @@
-//! Builds the changes of a node's memory: when a run begins, with each operation, and when the run ends.
+//! Decides what a node remembers of a run: when the run begins, with each operation, and when the run ends.
 
 use super::workspace_checkout::WorkspaceCheckout;
-use crate::plan::managed_list::{ManagedList, ManagedListUpdate};
 use crate::plan::node_memory::{
-    AppliedNote, AppliedRun, ApplyResult, MemoryEntry, PendingCause, WantedContent, WorkspaceIdentity,
-    digest_declaration, name_path_subject, name_secret_edit_subject, name_subject,
+    AppliedNote, AppliedRun, ApplyResult, MemoryEntry, MemoryUpdate, NodeMemory, PendingCause, PendingTrigger,
+    StoredEntry, UndoMark, WantedContent, WorkspaceIdentity, digest_declaration, name_path_subject,
+    name_secret_edit_subject, name_subject,
 };
-use crate::plan::trigger_list::PendingTrigger;
 use crate::plan::undo::JournalListing;
 use crate::plan::{NodePlan, Operation, Resource, ResourceId, TriggerAction};
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::{HostRunner, RunMode};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
 use suil_base::core::{Mask, clock};
 use suil_base::git::WorkPresence;
 
@@ -22,33 +22,33 @@ const KEPT_RUNS: usize = 5;
 const KEPT_REMOVALS: usize = 1000;
 
 pub(crate) struct MemoryWriter {
-    list: ManagedList,
+    memory: Arc<NodeMemory>,
     mask: Mask,
     run: AppliedRun,
     /// The digests of the declarations in the data, by subject.
     declarations: BTreeMap<String, String>,
     /// The changes that belong to no operation.
-    upkeep: ManagedListUpdate,
+    upkeep: MemoryUpdate,
     /// By the id of the operation.
-    by_operation: HashMap<usize, ManagedListUpdate>,
+    by_operation: HashMap<usize, MemoryUpdate>,
     /// The entries for the causes of each command, by the id of its operation.
-    causes: HashMap<usize, Vec<ResourceId>>,
+    causes: HashMap<usize, Vec<StoredEntry<PendingCause>>>,
 }
 
 impl MemoryWriter {
-    /// Returns `None` if the run is no apply, the node cannot store a list, or there is nothing new to remember.
+    /// Returns `None` if the run is no apply, the node has no readable list, or there is nothing new to remember.
     pub fn new(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan) -> Option<MemoryWriter> {
-        if runner.options.mode != RunMode::Apply {
+        let memory = NodeMemory::read(&planned_node.facts);
+        if runner.options.mode != RunMode::Apply || !memory.has_readable_list() {
             return None;
         }
-        let list = ManagedList::read(&planned_node.facts).ok()??;
 
         let mut writer = MemoryWriter {
-            run: describe_run(runner, planned_node, plan, &list),
-            list,
+            run: describe_run(runner, planned_node, plan, &memory),
+            memory,
             mask: runner.context.vault.mask().clone(),
             declarations: digest_declarations(planned_node),
-            upkeep: ManagedListUpdate::default(),
+            upkeep: MemoryUpdate::default(),
             by_operation: HashMap::new(),
             causes: HashMap::new(),
         };
@@ -72,7 +72,7 @@ impl MemoryWriter {
         let describe_source = |run: &AppliedRun| run.git.clone().map(|git| (git.commit, git.uncommitted));
         let is_repeated = |last: &AppliedRun| {
             last.result == ApplyResult::Done
-                && !self.list.memory.is_undone(last)
+                && !self.memory.is_undone(last)
                 && last.node == self.run.node
                 && (last.modules.is_empty() || last.modules == self.run.modules)
                 && describe_source(last) == describe_source(&self.run)
@@ -80,53 +80,54 @@ impl MemoryWriter {
 
         !plan.operations.is_empty()
             || !self.upkeep.is_empty()
-            || !self.list.memory.list_runs().next().is_some_and(is_repeated)
+            || !self.memory.list_runs().next().is_some_and(is_repeated)
     }
 
-    pub fn build_opening(&self) -> ManagedListUpdate {
+    pub fn build_opening(&self) -> MemoryUpdate {
         let mut update = self.upkeep.clone();
-        update.add_made(self.run.to_entry(), None);
+        update.remember(&self.run);
         update
     }
 
-    pub fn find_update(&self, operation: &Operation) -> ManagedListUpdate {
+    pub fn find_update(&self, operation: &Operation) -> MemoryUpdate {
         self.by_operation.get(&operation.id).cloned().unwrap_or_default()
     }
 
     /// `skipped` are the operations that turned out not to be needed, and so have not updated the list.
-    pub fn build_closing(&self, has_failed: bool, skipped: impl IntoIterator<Item = usize>) -> ManagedListUpdate {
-        let mut update = ManagedListUpdate::default();
+    pub fn build_closing(&self, has_failed: bool, skipped: impl IntoIterator<Item = usize>) -> MemoryUpdate {
+        let mut update = MemoryUpdate::default();
         let result = if has_failed { ApplyResult::Failed } else { ApplyResult::Done };
-        update.remove(self.run.to_entry());
-        update.add_made(AppliedRun { result, ..self.run.clone() }.to_entry(), None);
+        update.forget(&StoredEntry::new(self.run.clone()));
+        update.remember(&AppliedRun { result, ..self.run.clone() });
 
         for entry in skipped.into_iter().filter_map(|id| self.causes.get(&id)).flatten() {
-            update.remove(entry.clone());
+            update.forget(entry);
         }
         update
     }
 
     /// The entries that `suil undo` adds to the list: a mark for this run, and what the run has dropped.
     pub fn list_entries_after_undo(&self) -> Vec<ResourceId> {
-        let changed = self.upkeep.list_earlier_entries(&self.list).map(|(entry, _)| entry);
-        let dropped = changed.filter(|entry| self.list.contains(entry) && entry.kind() != WorkspaceIdentity::KIND);
-        dropped.cloned().chain([self.run.to_undone_entry()]).collect()
+        let changed = self.upkeep.list_earlier_lines(&self.memory).map(|(line, _)| line);
+        let dropped =
+            changed.filter(|line| self.memory.find_origin(line).is_some() && line.kind() != WorkspaceIdentity::KIND);
+        dropped.cloned().chain([UndoMark { key: self.run.key.clone() }.to_line()]).collect()
     }
 
     fn is_public(&self, text: &str) -> bool {
         self.mask.apply(text) == text
     }
 
-    fn replace_note(&self, subject: String, digest: Option<String>) -> ManagedListUpdate {
+    fn replace_note(&self, subject: String, digest: Option<String>) -> MemoryUpdate {
         let declared = self.declarations.get(&subject).cloned();
         let note = AppliedNote { run: self.run.key.clone(), digest, declared, subject };
 
-        let mut update = ManagedListUpdate::default();
-        for old in self.list.memory.notes.get(&note.subject).into_iter().flatten() {
-            update.remove(old.to_entry());
+        let mut update = MemoryUpdate::default();
+        for old in self.memory.notes.get(&note.subject).into_iter().flatten() {
+            update.forget(old);
         }
         if self.is_public(&note.subject) {
-            update.add_made(note.to_entry(), None);
+            update.remember(&note);
         }
         update
     }
@@ -145,7 +146,7 @@ impl MemoryWriter {
             let paths = operation.change.replaces.iter().map(|file| name_path_subject(&file.path));
             let noted_paths = paths.filter(|path| digests.contains_key(path) || self.has_digest(path));
 
-            let mut update = ManagedListUpdate::default();
+            let mut update = MemoryUpdate::default();
             for subject in operation.subjects.iter().cloned().chain(noted_paths) {
                 let digest = digests.get(&subject).cloned().flatten();
                 update.join(self.replace_note(subject, digest));
@@ -155,7 +156,7 @@ impl MemoryWriter {
     }
 
     fn has_digest(&self, subject: &str) -> bool {
-        self.list.memory.find_note(subject).is_some_and(|note| note.digest.is_some())
+        self.memory.find_note(subject).is_some_and(|note| note.digest.is_some())
     }
 
     /// The data may have caught up with the node, as after a hotfix, or after an account was removed by hand.
@@ -164,7 +165,7 @@ impl MemoryWriter {
             plan.operations.iter().filter(|one| !one.subjects.is_empty()).flat_map(|one| &one.resources).collect();
         let changed_subjects: HashSet<&String> = plan.operations.iter().flat_map(|one| &one.subjects).collect();
 
-        let memory = &self.list.memory;
+        let memory = &self.memory;
         let is_newer_work = |note: &AppliedNote| {
             let run = memory.find_run(&note.run).filter(|run| !memory.is_undone(run));
             run.and_then(|run| checkout.find_work_of(run)).is_some_and(WorkPresence::is_lacking)
@@ -188,7 +189,7 @@ impl MemoryWriter {
 
     /// The subjects that have entered the data, changed in it, or left both the data and the node.
     fn list_redeclared_subjects(&self, planned_node: &PlannedNode, plan: &NodePlan) -> BTreeSet<&String> {
-        let memory = &self.list.memory;
+        let memory = &self.memory;
         let is_redeclared = |subject: &&String| {
             memory.find_note(subject).and_then(|note| note.declared.as_ref()) != self.declarations.get(*subject)
         };
@@ -214,7 +215,7 @@ impl MemoryWriter {
         let mut adopted = Vec::new();
         for content in WantedContent::list(resource, &planned_node.facts).iter().filter(|one| one.is_in_place) {
             let subject = name_path_subject(&content.path);
-            let note = self.list.memory.find_note(&subject);
+            let note = self.memory.find_note(&subject);
 
             let is_noted = note.is_some_and(|note| note.has_content(&content.sha256) == Some(true));
             if !is_noted && let Some(digest) = content.build_digest(resource, &self.mask) {
@@ -229,23 +230,23 @@ impl MemoryWriter {
         for command in plan.operations.iter().filter(|one| one.is_pending || !one.triggered_by.is_empty()) {
             let Some(id) = command.resources.first() else { continue };
             let declared = planned_node.desired.list_causes(id);
-            let is_earlier_cause = |one: &&PendingCause| one.command == *id && declared.contains(&one.cause);
-            let mut entries =
-                Vec::from_iter(self.list.memory.pending.iter().filter(is_earlier_cause).map(PendingCause::to_entry));
+            let is_earlier_cause =
+                |one: &&StoredEntry<PendingCause>| one.command == *id && declared.contains(&one.cause);
+            let mut entries = Vec::from_iter(self.memory.pending_causes.iter().filter(is_earlier_cause).cloned());
 
             for operation in plan.operations.iter().take(command.id - 1) {
                 let Some(cause) = operation.resources.iter().find(|one| declared.contains(one)) else { continue };
                 let trigger = PendingTrigger::between(&operation.change, &command.change).masked(&self.mask);
 
                 if trigger.action == TriggerAction::Run && self.is_public(&format!("{cause} {id}")) {
-                    let entry = PendingCause { cause: cause.clone(), command: id.clone(), why: trigger.why }.to_entry();
-                    self.by_operation.entry(operation.id).or_default().add_made(entry.clone(), None);
-                    entries.push(entry);
+                    let entry = PendingCause { cause: cause.clone(), command: id.clone(), why: trigger.why };
+                    self.by_operation.entry(operation.id).or_default().remember(&entry);
+                    entries.push(StoredEntry::new(entry));
                 }
             }
 
             let update = self.by_operation.entry(command.id).or_default();
-            entries.iter().for_each(|entry| update.remove(entry.clone()));
+            entries.iter().for_each(|entry| update.forget(entry));
             self.causes.insert(command.id, entries);
         }
     }
@@ -254,10 +255,10 @@ impl MemoryWriter {
     fn update_triggers(&mut self, planned_node: &PlannedNode) {
         let declared = planned_node.desired.list_lasting_triggers();
         for trigger in &declared {
-            let is_known = self.list.memory.triggers.get(&trigger.cause).is_some_and(|all| all.contains(trigger));
+            let is_known = self.memory.list_triggers_of(&trigger.cause).any(|known| known == trigger);
             let reason = trigger.final_reason.as_deref().unwrap_or_default();
             if !is_known && self.is_public(&format!("{} {} {reason}", trigger.cause, trigger.target)) {
-                self.upkeep.add_made(trigger.to_entry(), None);
+                self.upkeep.remember(trigger);
             }
         }
 
@@ -265,22 +266,22 @@ impl MemoryWriter {
         if !self.run.modules.is_empty() {
             return;
         }
-        for trigger in self.list.memory.triggers.values().flatten().filter(|trigger| !declared.contains(trigger)) {
-            if !planned_node.desired.may_remove(&trigger.cause, &self.list) {
-                self.upkeep.remove(trigger.to_entry());
+        for trigger in self.memory.triggers.values().flatten().filter(|trigger| !declared.contains(&***trigger)) {
+            if !planned_node.desired.may_remove(&trigger.cause, &self.memory.managed) {
+                self.upkeep.forget(trigger);
             }
         }
     }
 
     fn update_workspace(&mut self) {
-        for (entry, _) in self.list.iter().filter(|(entry, _)| entry.kind() == WorkspaceIdentity::KIND) {
-            self.upkeep.remove(entry.clone());
+        for workspace in &self.memory.workspaces {
+            self.upkeep.forget(workspace);
         }
-        self.upkeep.add_made(self.run.workspace.to_entry(), None);
+        self.upkeep.remember(&self.run.workspace);
     }
 
     fn forget_old_notes(&mut self, planned_node: &PlannedNode) {
-        let memory = &self.list.memory;
+        let memory = &self.memory;
         if !self.run.modules.is_empty() || memory.notes.len() <= KEPT_REMOVALS {
             return;
         }
@@ -288,22 +289,22 @@ impl MemoryWriter {
         let leftovers = planned_node.desired.leftovers.removals();
         let present: HashSet<String> =
             planned_node.desired.resources().chain(&leftovers).map(|one| name_subject(&**one)).collect();
-        let is_removed = |note: &&AppliedNote| note.digest.is_none() && !present.contains(&note.subject);
+        let is_removed = |note: &&StoredEntry<AppliedNote>| note.digest.is_none() && !present.contains(&note.subject);
 
-        let mut removals: Vec<&AppliedNote> = memory.notes.values().flatten().filter(is_removed).collect();
+        let mut removals: Vec<_> = memory.notes.values().flatten().filter(is_removed).collect();
         removals.sort_by_cached_key(|note| Reverse(memory.find_run(&note.run).map(|run| run.number)));
-        removals.iter().skip(KEPT_REMOVALS).for_each(|note| self.upkeep.remove(note.to_entry()));
+        removals.iter().skip(KEPT_REMOVALS).for_each(|note| self.upkeep.forget(note));
     }
 
     fn forget_old_runs(&mut self, planned_node: &PlannedNode) {
-        let memory = &self.list.memory;
-        let noted: HashSet<&String> = memory.notes.values().flatten().map(|note| &note.run).collect();
+        let memory = &self.memory;
+        let noted: HashSet<&String> = memory.list_notes().map(|note| &note.run).collect();
         let journal = JournalListing::read(&planned_node.node, &planned_node.facts).runs;
 
-        for (run, entry) in memory.runs.iter().rev().skip(KEPT_RUNS) {
+        for run in memory.runs.iter().rev().skip(KEPT_RUNS) {
             if !noted.contains(&run.key) && journal.iter().all(|kept| kept.id != run.id) {
-                self.upkeep.remove(entry.clone());
-                self.upkeep.remove(run.to_undone_entry());
+                self.upkeep.forget(run);
+                self.upkeep.forget(&StoredEntry::new(UndoMark { key: run.key.clone() }));
             }
         }
     }
@@ -325,7 +326,7 @@ fn digest_declarations(planned_node: &PlannedNode) -> BTreeMap<String, String> {
     digests
 }
 
-fn describe_run(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan, list: &ManagedList) -> AppliedRun {
+fn describe_run(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan, memory: &NodeMemory) -> AppliedRun {
     let context = &runner.context;
     let mut git = context.checkout.describe_for(&planned_node.entry, &context.workspace);
     if let Some(git) = &mut git {
@@ -333,7 +334,7 @@ fn describe_run(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan
     }
 
     AppliedRun {
-        number: list.memory.list_runs().next().map_or(1, |last| last.number.saturating_add(1)),
+        number: memory.list_runs().next().map_or(1, |last| last.number.saturating_add(1)),
         key: planned_node.session.name().chars().take(8).collect(),
         id: runner.run_id.to_string(),
         started: clock::now().timestamp(),

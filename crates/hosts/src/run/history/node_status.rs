@@ -4,8 +4,7 @@ use super::find_newer_work::find_lacking_run;
 use super::machine_names::read_machine_names;
 use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget};
 use crate::plan::health::UnprovenRuns;
-use crate::plan::managed_list::ManagedList;
-use crate::plan::node_memory::AppliedRun;
+use crate::plan::node_memory::{AppliedRun, NodeMemory};
 use crate::plan::undo::{JournalListing, JournalRun};
 use crate::plan::{FactRequest, NewerRun};
 use crate::run::HostRunner;
@@ -61,11 +60,11 @@ async fn read_status(runner: &HostRunner, session: &mut NodeSession) -> Result<N
         return Err(NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) });
     }
 
-    let others = ManagedList::read(&facts).ok().flatten().unwrap_or_default().others;
+    let others = NodeMemory::read(&facts).other_names.clone();
     let earlier = read_machine_names(runner, session, &mut facts, None).await?.earlier;
     let names = Vec::from_iter([&node].into_iter().chain(earlier.iter().map(|earlier| &earlier.name)));
 
-    let memory = ManagedList::read_memory(&facts);
+    let memory = NodeMemory::read(&facts);
     let last_apply = memory.list_runs().find(|run| !memory.is_undone(run));
     let find_unproven = |name: &&String| match UnprovenRuns::read(name, &facts)? {
         Ok(unproven) => unproven.needs_checks().then_some(unproven.since),
@@ -77,7 +76,7 @@ async fn read_status(runner: &HostRunner, session: &mut NodeSession) -> Result<N
     let checkout = &runner.context.checkout;
     Ok(NodeStatus {
         last_apply: last_apply.cloned(),
-        lacking_run: find_lacking_run(memory.notes.values().flatten(), &memory, checkout)
+        lacking_run: find_lacking_run(memory.list_notes(), &memory, checkout)
             .filter(|lacking| Some(&lacking.run) != last_apply),
         presence: last_apply.and_then(|run| checkout.find_work_of(run)),
         distance: last_apply.and_then(|run| checkout.count_distance(run)),

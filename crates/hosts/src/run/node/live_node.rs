@@ -156,7 +156,7 @@ impl<'a> NodeActions<'a> for LiveNode<'a> {
         let has_record = is_unproven(run.planned_node) || run.state.describe_unproven_start().is_some();
         let unproven = run.state.describe_unproven_end(!progress.pending.is_empty());
         let script = match unproven {
-            Some(unproven) if has_record => unproven.to_script(&run.plan.node),
+            Some(unproven) if has_record => unproven.to_update().to_script(&run.plan.node),
             _ => String::new(),
         };
 

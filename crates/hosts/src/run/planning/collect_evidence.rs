@@ -3,7 +3,7 @@
 
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::health::UnprovenRuns;
-use crate::plan::managed_list::ManagedList;
+use crate::plan::node_memory::{ListState, NodeMemory};
 use crate::plan::review::evidence::PlanEvidence;
 use crate::plan::{NodePlan, to_user_id};
 use crate::run::HostRunner;
@@ -45,7 +45,7 @@ pub(super) async fn collect_evidence(
 
     add_unproven_run(planned_node, plan);
     let PlannedNode { session, facts, .. } = planned_node;
-    plan.lacks_journal = session.target().undo.is_none() || matches!(ManagedList::read(facts), Ok(None));
+    plan.lacks_journal = session.target().undo.is_none() || NodeMemory::read(facts).list_state == ListState::Unstorable;
 
     // A run without a question finds a full disk by itself.
     if !plan.lacks_journal && !plan.operations.is_empty() && !options.is_confirmed {

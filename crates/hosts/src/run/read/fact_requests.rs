@@ -3,9 +3,10 @@
 use super::planned_node::PlannedNode;
 use crate::node::{CollectorJob, NodeFacts};
 use crate::plan::NodePlan;
+use crate::plan::node_memory::{request_managed_list, request_pending_triggers, request_unproven_runs};
 use crate::plan::secret_content;
-use crate::plan::{CollectorKind, DesiredState, FactRequest, ModuleState, trigger_list};
-use crate::plan::{health::UnprovenRuns, managed_list::request_managed_list, undo::JournalListing};
+use crate::plan::undo::JournalListing;
+use crate::plan::{CollectorKind, DesiredState, FactRequest, ModuleState};
 use crate::run::HostRunner;
 use crate::run::layer_runner;
 use suil_base::core::Problems;
@@ -29,14 +30,14 @@ pub fn build_collector_jobs<'a>(parts: impl IntoIterator<Item = &'a ModuleState>
 /// resources, the runs in its journal, and what they have left unproven.
 pub fn build_fact_requests(desired: &DesiredState) -> Vec<FactRequest> {
     let mut requests = desired.requests();
-    requests.push(trigger_list::request_triggers());
+    requests.push(request_pending_triggers());
     requests.extend(desired.list_names().flat_map(request_history));
     requests
 }
 
 /// The requests for all that a machine stores under one name.
 pub(crate) fn request_history(node: &str) -> [FactRequest; 3] {
-    [request_managed_list(node), JournalListing::request(node), UnprovenRuns::request(node)]
+    [request_managed_list(node), JournalListing::request(node), request_unproven_runs(node)]
 }
 
 /// Adds to the facts what only the catalogue knows. If it has no login user, the session's is used.

@@ -4,7 +4,7 @@ use super::planned_node::PlannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{
     DeclaredResources, DesiredState, FactRequest, Facts, Leftovers, ModuleFilter,
-    managed_list::{ManagedList, request_managed_list},
+    node_memory::{NodeMemory, request_managed_list},
     removal,
 };
 use crate::rules::Rule;
@@ -18,7 +18,8 @@ use crate::run::HostRunner;
 pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
     let HostRunner { context, options, .. } = runner;
     let PlannedNode { session, entry, desired, facts, evidence, .. } = planned_node;
-    let list = ManagedList::read(facts).ok().flatten().unwrap_or_default();
+    let memory = NodeMemory::read(facts);
+    let list = &memory.managed;
 
     let mut parts_only = !options.modules.is_empty();
     let declared = DeclaredResources::new(desired.resources());
@@ -40,7 +41,13 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     }
 
     // A role may have gone back to Ansible. An unfinished draft must not delay the removal of a key, though.
-    let may_remove = || if parts_only { may_remove_parts() } else { list.iter().any(|(id, _)| !declared.has(id)) };
+    let may_remove = || {
+        if parts_only {
+            may_remove_parts()
+        } else {
+            memory.has_entries() || list.iter().any(|(id, _)| !declared.has(id))
+        }
+    };
     let drafts: Vec<&String> =
         entry.modules.iter().filter(|name| context.modules.stays_with_ansible(name) && may_remove()).collect();
     for name in drafts {
@@ -59,21 +66,21 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     };
     let modules = desired.parts.iter().flat_map(|part| part.resources.iter().map(|one| (part.name.as_str(), one)));
     let modules: Vec<_> = modules.collect();
-    let mut leftovers = Leftovers::find(&list, declared, &modules, parts_only, &desired.ssh_user);
+    let mut leftovers = Leftovers::find(list, declared, &modules, parts_only, &desired.ssh_user);
     leftovers.prune = options.prune;
     leftovers.revoke_unlisted_keys(&modules, facts);
 
-    let other_names = list.others.keys().filter(|_| !leftovers.removals().is_empty());
+    let other_names = memory.other_names.keys().filter(|_| !leftovers.removals().is_empty());
     let other_lists: Vec<FactRequest> = other_names.map(|name| request_managed_list(name)).collect();
     read_missing_facts(session, facts, [leftovers.requests(), other_lists.clone()].concat()).await?;
 
     // Among the node's facts, these lists would count as its own.
     let mut other_facts = Facts::default();
     other_facts.answers.extend(other_lists.iter().filter_map(|request| facts.answers.remove_entry(request)));
-    leftovers.keep_shared(&ManagedList::read(&other_facts).ok().flatten().unwrap_or_default());
+    leftovers.keep_shared(&NodeMemory::read(&other_facts).managed);
 
     if Rule::NeededSetting.is_enforced(desired.edition) {
-        let mentions = leftovers.keep_service_settings(&list.memory, facts);
+        let mentions = leftovers.keep_service_settings(&memory, facts);
         read_missing_facts(session, facts, mentions).await?;
         leftovers.keep_mentioned(facts);
     }
@@ -81,7 +88,7 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     leftovers.keep_data_of_others(facts);
     leftovers.revoke_listed_keys(desired.edition, facts);
 
-    desired.set_leftovers(leftovers, &list, facts);
+    desired.set_leftovers(leftovers, &memory, facts);
     read_missing_facts(session, facts, desired.removal_requests.clone()).await?;
     Ok(())
 }

@@ -2,7 +2,7 @@
 //! but their triggers must not be lost.
 
 use super::planned_node::PlannedNode;
-use crate::plan::{DesiredState, ModuleFilter, Operation, ResourceId, TriggerAction, trigger_list::PendingTrigger};
+use crate::plan::{DesiredState, ModuleFilter, Operation, ResourceId, TriggerAction, node_memory::PendingTrigger};
 use crate::run::HostRunner;
 
 /// A resource of a module that was not selected, and the resources that trigger it.

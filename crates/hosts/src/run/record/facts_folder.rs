@@ -1,6 +1,6 @@
 //! `facts/<node>/`: the last facts of a node, one file per module, and the probe.
 
-use crate::plan::{ModuleState, trigger_list::PendingTrigger};
+use crate::plan::{ModuleState, node_memory::PendingTrigger};
 use chrono::{DateTime, Utc};
 use std::collections::BTreeMap;
 use std::fs;

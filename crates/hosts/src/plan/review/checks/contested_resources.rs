@@ -1,7 +1,7 @@
 //! Finds the operations that change what another node on the same machine manages.
 
 use crate::plan::Operation;
-use crate::plan::managed_list::ManagedList;
+use crate::plan::node_memory::NodeMemory;
 use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::rules::Rule;
 use suil_base::core::Problem;
@@ -11,7 +11,7 @@ const NAMED_OPERATIONS: usize = 10;
 pub(super) fn check_neighbours(input: &ReviewInput<'_>) -> Vec<Concern> {
     let mut concerns = Vec::new();
     for neighbour in &input.plan_evidence.neighbours {
-        let contested = input.plan.operations.iter().filter(|operation| is_managed_in(&neighbour.list, operation));
+        let contested = input.plan.operations.iter().filter(|operation| is_managed_in(&neighbour.memory, operation));
         let titles = Vec::from_iter(contested.take(NAMED_OPERATIONS).map(|operation| &operation.change.title));
         if titles.is_empty() {
             continue;
@@ -29,9 +29,9 @@ pub(super) fn check_neighbours(input: &ReviewInput<'_>) -> Vec<Concern> {
 }
 
 /// The list of an older version has no notes. A triggered operation has no subjects.
-fn is_managed_in(list: &ManagedList, operation: &Operation) -> bool {
-    operation.subjects.iter().any(|subject| match list.memory.find_note(subject) {
+fn is_managed_in(memory: &NodeMemory, operation: &Operation) -> bool {
+    operation.subjects.iter().any(|subject| match memory.find_note(subject) {
         Some(note) => note.declared.is_some(),
-        None => operation.resources.iter().any(|id| list.contains(id)),
+        None => operation.resources.iter().any(|id| memory.managed.contains(id)),
     })
 }

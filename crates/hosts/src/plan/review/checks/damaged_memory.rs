@@ -1,9 +1,8 @@
 //! Finds the parts of a node's memory that cannot be read.
 
 use crate::plan::health::UnprovenRuns;
-use crate::plan::managed_list::ManagedList;
+use crate::plan::node_memory::{ListState, NodeMemory};
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::plan::trigger_list::read_triggers;
 use crate::rules::Rule;
 use suil_base::core::Problem;
 
@@ -11,7 +10,8 @@ use suil_base::core::Problem;
 const LIST_FILE: &str = "/var/lib/suil/managed";
 
 pub(super) fn check_triggers(input: &ReviewInput<'_>) -> Vec<Concern> {
-    let Err(reason) = read_triggers(input.facts) else { return Vec::new() };
+    let memory = NodeMemory::read(input.facts);
+    let Err(reason) = &memory.pending_triggers else { return Vec::new() };
 
     let problem =
         Problem::new("its pending triggers cannot be read").note(reason).note("suil uses those recorded in facts/");
@@ -19,9 +19,10 @@ pub(super) fn check_triggers(input: &ReviewInput<'_>) -> Vec<Concern> {
 }
 
 pub(super) fn check_list(input: &ReviewInput<'_>) -> Vec<Concern> {
-    let problem = match ManagedList::read(input.facts) {
-        Ok(list) => list.and_then(|list| explain_broken_lines(&list.broken)),
-        Err(reason) => Some(
+    let memory = NodeMemory::read(input.facts);
+    let problem = match &memory.list_state {
+        ListState::Readable | ListState::Unstorable => explain_broken_lines(&memory.broken_lines),
+        ListState::Unreadable(reason) => Some(
             Problem::new("the list of what suil manages there cannot be read")
                 .note(reason)
                 .help(format!("check {LIST_FILE} on the node; if you remove it, suil creates a new one")),
@@ -46,7 +47,7 @@ pub(super) fn check_unproven_runs(input: &ReviewInput<'_>) -> Vec<Concern> {
     let Some(Err(error)) = record else { return Vec::new() };
 
     let problem = Problem::new("the checks of an earlier run have not passed, and their record is damaged")
-        .note(error.to_string())
+        .note(error)
         .help("check the services of the node by hand");
     vec![Concern::new(Rule::DamagedMemory, input.name_node(problem))]
 }

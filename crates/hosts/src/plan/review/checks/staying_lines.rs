@@ -1,7 +1,7 @@
 //! Finds each `line` without `match` whose text the user has changed: the file then has both the old line and the new one.
 
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::plan::{ResourceId, managed_list::ManagedList};
+use crate::plan::{ResourceId, node_memory::NodeMemory};
 use crate::rules::Rule;
 use std::collections::BTreeMap;
 use suil_base::core::Problem;
@@ -17,7 +17,7 @@ pub(super) fn check_lines(input: &ReviewInput<'_>) -> Vec<Concern> {
         return Vec::new();
     }
 
-    let memory = ManagedList::read_memory(input.facts);
+    let memory = NodeMemory::read(input.facts);
     let lines =
         last_edits.iter().flat_map(|(path, text)| text.after.lines().map(move |line| format!("{path}: {line}")));
 

@@ -4,8 +4,11 @@ use super::review_case::{NODE, ReviewCase};
 use crate::plan::review::checks::PLAN_CHECKS;
 use crate::plan::review::evidence::{Neighbour, PlanPurpose, UnclearName};
 use crate::plan::review::{check_machine, check_plan};
-use crate::plan::undo::{JournalListing, build_node_key};
-use crate::plan::{FactAnswer, FactRequest, MissingPreview, NewerRun, Revocation, Takeover, managed_list::ManagedList};
+use crate::plan::undo::JournalListing;
+use crate::plan::{
+    FactAnswer, FactRequest, MissingPreview, NewerRun, Revocation, Takeover,
+    node_memory::{NodeMemory, request_unproven_runs},
+};
 use crate::resource::accounts::key_removal::request_keys;
 use crate::resource::{AttributeDiff, SwitchPreparation, build_resource};
 use crate::rules::Rule;
@@ -156,8 +159,7 @@ const ROWS: &[CheckRow] = &[
         write_file().edit(|case| case.facts.answers.extend(fires.then_some(failure)))
     }),
     (Rule::DamagedMemory, "their record is damaged", |fires| {
-        let request = FactRequest::new("unproven", [build_node_key(NODE).as_str()]);
-        write_file().answer(request, &[("runs", choose(fires, "{\"since", "{}"))])
+        write_file().answer(request_unproven_runs(NODE), &[("runs", choose(fires, "{\"since", "{}"))])
     }),
     (Rule::UnwrittenFacts, "cannot write", |fires| {
         write_file().edit(|case| case.plan_evidence.unwritten_facts.extend(fires.then(|| Problem::new("cannot write"))))
@@ -211,8 +213,7 @@ const ROWS: &[CheckRow] = &[
     }),
     (Rule::ContestedResource, "changes what `other` manages", |fires| {
         let other = ReviewCase::new("").remember(choose(fires, "file\t/srv/a\tmade\n", "file\t/srv/b\tmade\n"));
-        let list = ManagedList::read(&other.facts).expect("a readable list").expect("a list");
-        let neighbour = Neighbour { name: "other".to_owned(), workspace: None, list };
+        let neighbour = Neighbour { name: "other".to_owned(), workspace: None, memory: NodeMemory::read(&other.facts) };
         write_file().edit(|case| case.plan_evidence.neighbours.push(neighbour))
     }),
     (Rule::Takeover, "replace files that were made by hand", |fires| {

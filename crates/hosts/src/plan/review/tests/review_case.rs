@@ -5,7 +5,7 @@ use crate::module_test::add_absent_facts;
 use crate::plan::review::evidence::{NodeEvidence, PlanEvidence, PlanPurpose, ReviewInput};
 use crate::plan::{
     CollectedFacts, DeclaredResources, DesiredState, FactAnswer, FactFields, FactRequest, Facts, ForceReason,
-    Leftovers, ModuleFilter, ModuleHistory, ModuleSet, NodePlan, Vault, managed_list::ManagedList,
+    Leftovers, ModuleFilter, ModuleHistory, ModuleSet, NodePlan, Vault, node_memory::NodeMemory,
 };
 use std::fs;
 use suil_base::core::Mask;
@@ -109,16 +109,17 @@ impl ReviewCase {
     /// Gives the node this list of managed resources, and prunes what the data lacks.
     pub fn remember(mut self, list: &str) -> ReviewCase {
         self = self.answer(FactRequest::new("managed", [NODE]), &[("state", "something"), ("managed", list)]);
-        let list = ManagedList::read(&self.facts).expect("a readable list").expect("a list");
+        let memory = NodeMemory::read(&self.facts);
 
         let resources = Vec::from_iter(self.desired.resources().cloned());
         let modules = Vec::from_iter(resources.iter().map(|resource| ("m0", resource)));
-        let mut leftovers = Leftovers::find(&list, DeclaredResources::new(&resources), &modules, false, "deploy");
+        let mut leftovers =
+            Leftovers::find(&memory.managed, DeclaredResources::new(&resources), &modules, false, "deploy");
         leftovers.prune = true;
         add_absent_facts(&mut self.facts, &leftovers.removals());
         leftovers.revoke_listed_keys(self.desired.edition, &self.facts);
 
-        self.desired.set_leftovers(leftovers, &list, &self.facts);
+        self.desired.set_leftovers(leftovers, &memory, &self.facts);
         self.plan_again()
     }
 

@@ -1,7 +1,7 @@
 //! Compares a node with its data after the last operation, and records its facts.
 
 use crate::plan::ServiceReports;
-use crate::plan::trigger_list::escape_word;
+use crate::plan::node_memory::escape_word;
 use crate::run::HostRunEvent;
 use crate::run::node::NodeRun;
 use crate::run::node::journal::read_runs;

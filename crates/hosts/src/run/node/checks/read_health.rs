@@ -5,6 +5,7 @@ use crate::plan::health::{
     CheckOrigin, HealthCheck, HealthChecks, HealthLoss, HealthReading, LossSubject, LossWeight, UnprovenRuns,
     list_numbers,
 };
+use crate::plan::node_memory::request_unproven_runs;
 use crate::plan::undo::JournalListing;
 use crate::plan::{DesiredState, ModuleFilter, Takeover};
 use crate::rules::ConsentFlag;
@@ -55,7 +56,7 @@ impl NodeRun<'_> {
     pub(crate) async fn read_baseline(&mut self) -> Result<(), Problem> {
         let node = &self.plan.node;
         if self.plan.undo.is_some() || self.state.policy.mode == RunMode::Command && self.state.needs_health() {
-            let requests = [JournalListing::request(node), UnprovenRuns::request(node)];
+            let requests = [JournalListing::request(node), request_unproven_runs(node)];
             self.planned_node.facts = self.planned_node.session.read_facts(&requests, &[]).await?.facts;
         }
         self.state.inherited =

@@ -1,7 +1,7 @@
 //! Writes the journal of a run: the scripts with which a node saves the earlier state before each operation.
 //! `collector/undo/journal.sh` describes the records.
 
-use crate::plan::trigger_list::escape_word;
+use crate::plan::node_memory::escape_word;
 use crate::plan::undo::{JournalListing, JournalRun};
 use crate::plan::{
     FailedChange, FileContent, FileCopy, FoundFile, NodePlan, NodeState, Operation, ScriptTurn, UndoLimit,
@@ -46,7 +46,7 @@ impl NodeRun<'_> {
         let mut script = self.build_opening_script();
 
         if let Some(unproven) = self.state.describe_unproven_start() {
-            script += &format!("\n{}", unproven.to_script(&self.plan.node));
+            script += &format!("\n{}", unproven.to_update().to_script(&self.plan.node));
         }
         if self.keeps_journal()
             && let Some(health) = &self.state.health

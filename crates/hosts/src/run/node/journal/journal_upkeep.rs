@@ -1,7 +1,6 @@
 //! Ends the journal of a run, and keeps the journal of a node within its limits.
 
-use crate::plan::managed_list::ManagedListUpdate;
-use crate::plan::trigger_list::escape_word;
+use crate::plan::node_memory::{MemoryUpdate, escape_word};
 use crate::plan::undo::{JournalListing, explain_full_journal};
 use crate::run::node::NodeRun;
 use crate::run::node::lock;
@@ -27,9 +26,9 @@ impl NodeRun<'_> {
     /// Records what the run has left, and waits until all changes are on the disks, so that a power cut does not take them back.
     /// `unproven_script` replaces the record of the unproven runs.
     pub(crate) async fn close_journal(&mut self, unproven_script: &str) -> Result<(), Problem> {
-        let mut script = managed_updates::build_closing_script(self) + ManagedListUpdate::FLUSH;
+        let mut script = managed_updates::build_closing_script(self) + MemoryUpdate::FLUSH;
         if !unproven_script.is_empty() {
-            script += &format!("{unproven_script} || echo forgotten\n");
+            script += &format!("{{\n{unproven_script}}} || echo forgotten\n");
         }
         if self.planned_node.session.has_journal() {
             let is_unchanged = self.state.ledger.list_in_force().is_empty();

@@ -1,7 +1,7 @@
 //! Performs an operation that runs Terraform on the control machine.
 
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{Operation, SavedLayerPlan, trigger_list::TriggerListUpdate};
+use crate::plan::{Operation, SavedLayerPlan, node_memory::MemoryUpdate};
 use crate::run::layer_runner::run_blocking;
 use crate::run::node::NodeRun;
 use std::sync::Arc;
@@ -11,14 +11,17 @@ pub(super) async fn apply_layer(
     node_run: &mut NodeRun<'_>,
     operation: &Operation,
     layer: &SavedLayerPlan,
-    triggers: &[TriggerListUpdate; 2],
+    triggers: &[MemoryUpdate; 2],
 ) -> Result<ScriptOutput, NodeFailure> {
     let [records, _] = node_run.build_journal_scripts(operation);
     let NodeRun { runner, planned_node, .. } = node_run;
     let (context, limit) = (&runner.context, runner.options.operation_limit);
     let [before, after] = triggers;
     if !before.is_empty() || !records.is_empty() {
-        planned_node.session.run("recording the operation", &(before.script() + &records), limit).await?;
+        planned_node
+            .session
+            .run("recording the operation", &(before.to_script(&planned_node.node) + &records), limit)
+            .await?;
     }
     let (layers, node, layer) = (Arc::clone(&context.layers), planned_node.node.clone(), layer.clone());
     let work = move |node: &str, tell: &dyn Fn(&str)| layers.apply(node, &layer, tell);
@@ -26,7 +29,7 @@ pub(super) async fn apply_layer(
     let output =
         applied.map_err(|problem| NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) })?;
     if !after.is_empty() {
-        planned_node.session.run("recording the completed triggers", &after.script(), limit).await?;
+        planned_node.session.run("recording the completed triggers", &after.to_script(&node), limit).await?;
     }
     Ok(ScriptOutput { status: 0, stdout: context.vault.mask().apply(&output), ..ScriptOutput::default() })
 }

@@ -1,7 +1,7 @@
 //! Updates the node's list of managed resources with each operation.
 
 use crate::node::NodeFailureReason;
-use crate::plan::managed_list::{ManagedList, ManagedListUpdate, ManagedOrigin};
+use crate::plan::node_memory::{ManagedList, ManagedOrigin, MemoryUpdate, NodeMemory};
 use crate::plan::{Operation, OperationVerb, ReplacedFile, Resource, ResourceId, removal, shared_content};
 use crate::run::HostRunner;
 use crate::run::history::memory_writer::MemoryWriter;
@@ -16,17 +16,17 @@ use suil_base::core::{Mask, Problems};
 
 /// The change of the list for `operation`. The first operation of a run also adds resources in the data that the list
 /// does not have yet.
-pub(crate) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> ManagedListUpdate {
+pub(crate) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> MemoryUpdate {
     let update = if operation.id == 1 { build_first_update(node_run) } else { Default::default() };
     build_own_update(node_run, operation, update)
 }
 
-fn build_first_update(node_run: &NodeRun<'_>) -> ManagedListUpdate {
+fn build_first_update(node_run: &NodeRun<'_>) -> MemoryUpdate {
     let created = node_run.plan.operations.iter().flat_map(|operation| &operation.created).collect();
     build_missing_entries(node_run.planned_node, node_run.runner.context.vault.mask(), &created)
 }
 
-fn build_own_update(node_run: &NodeRun<'_>, operation: &Operation, mut update: ManagedListUpdate) -> ManagedListUpdate {
+fn build_own_update(node_run: &NodeRun<'_>, operation: &Operation, mut update: MemoryUpdate) -> MemoryUpdate {
     let mask = node_run.runner.context.vault.mask();
     let originals = operation.originals.iter().filter_map(ReplacedFile::list_entry);
     originals.filter(|id| is_public(id, mask)).for_each(|id| update.add_made(id, None));
@@ -66,20 +66,24 @@ pub(crate) fn build_closing_script(node_run: &NodeRun<'_>) -> String {
 /// The records of the journal with the entries that the run changes, as they are now. Each belongs to the first operation that
 /// changes the entry, or else to the run as a whole, which has the id 0.
 pub(crate) fn build_list_records(node_run: &NodeRun<'_>) -> String {
-    let Ok(Some(list)) = ManagedList::read(&node_run.planned_node.facts) else { return String::new() };
+    let memory = NodeMemory::read(&node_run.planned_node.facts);
+    if !memory.has_readable_list() {
+        return String::new();
+    }
+
     let missing = build_first_update(node_run);
     let operations = node_run.plan.operations.iter().filter(|operation| node_run.needs_records(operation));
     let updates =
-        operations.map(|operation| (operation.id, build_own_update(node_run, operation, ManagedListUpdate::default())));
+        operations.map(|operation| (operation.id, build_own_update(node_run, operation, MemoryUpdate::default())));
     let (mut seen, mut records) = (HashSet::new(), String::new());
     for (step, update) in updates.chain(node_run.keeps_journal().then_some((0, missing))) {
-        for (id, origin) in update.list_earlier_entries(&list).filter(|(id, _)| seen.insert((*id).clone())) {
+        for (id, origin) in update.list_earlier_lines(&memory).filter(|(id, _)| seen.insert((*id).clone())) {
             records += &format_record(step, ["list", id.kind(), id.name(), origin]);
         }
     }
 
-    let memory = node_run.memory.iter().filter(|_| node_run.keeps_journal());
-    for entry in memory.flat_map(MemoryWriter::list_entries_after_undo) {
+    let writer = node_run.memory.iter().filter(|_| node_run.keeps_journal());
+    for entry in writer.flat_map(MemoryWriter::list_entries_after_undo) {
         records += &format_record(0, ["list", entry.kind(), entry.name(), ManagedOrigin::Made.word()]);
     }
     records
@@ -89,7 +93,7 @@ fn is_public(id: &ResourceId, mask: &Mask) -> bool {
     mask.apply(id.as_str()) == id.as_str()
 }
 
-fn add_resource(update: &mut ManagedListUpdate, operation: &Operation, resource: &dyn Resource) {
+fn add_resource(update: &mut MemoryUpdate, operation: &Operation, resource: &dyn Resource) {
     let Some(id) = removal::find_managed_id(resource) else { return };
     let change = &operation.change;
     change.made_parts.iter().for_each(|part| update.add_made(part.clone(), None));
@@ -113,9 +117,14 @@ fn add_resource(update: &mut ManagedListUpdate, operation: &Operation, resource:
 
 /// Entries for resources in the data that the list lacks, and the removal of entries that are no longer needed. A resource that
 /// is still to be `created` gets its entry from its own operation.
-fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask, created: &HashSet<&ResourceId>) -> ManagedListUpdate {
-    let mut update = build_content_entries(planned_node, mask);
-    let Ok(Some(list)) = ManagedList::read(&planned_node.facts) else { return update };
+fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask, created: &HashSet<&ResourceId>) -> MemoryUpdate {
+    let memory = NodeMemory::read(&planned_node.facts);
+    if !memory.has_readable_list() {
+        return MemoryUpdate::default();
+    }
+
+    let list = &memory.managed;
+    let mut update = build_content_entries(planned_node, list, mask);
     let wanted =
         planned_node.desired.resources().filter(|resource| resource.is_wanted() && !created.contains(&resource.id()));
     let ids =
@@ -126,12 +135,11 @@ fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask, created: &Hash
 }
 
 /// Entries for the contents of files that others may write, too.
-fn build_content_entries(planned_node: &PlannedNode, mask: &Mask) -> ManagedListUpdate {
-    let mut update = ManagedListUpdate::default();
-    let Ok(Some(list)) = ManagedList::read(&planned_node.facts) else { return update };
+fn build_content_entries(planned_node: &PlannedNode, list: &ManagedList, mask: &Mask) -> MemoryUpdate {
+    let mut update = MemoryUpdate::default();
     let is_public = |resource: &&Arc<dyn Resource>| resource.claim().is_some_and(|(path, _)| mask.apply(path) == path);
     let resources: Vec<_> = planned_node.desired.resources().filter(is_public).collect();
-    shared_content::update_contents(&mut update, &list, &resources, &planned_node.facts);
+    shared_content::update_contents(&mut update, list, &resources, &planned_node.facts);
     update
 }
 
@@ -148,7 +156,7 @@ pub(crate) fn build_idle_update(
         update.join(memory.build_opening());
         update.join(memory.build_closing(has_failed, []));
     }
-    (!update.is_empty()).then(|| update.scripts(&planned_node.node).concat())
+    (!update.is_empty()).then(|| update.to_script(&planned_node.node))
 }
 
 pub(crate) async fn update_idle_node(node_run: &mut NodeRun<'_>, has_failed: bool) -> Problems {

@@ -4,7 +4,7 @@
 use crate::node::NodeFailureReason;
 use crate::plan::{
     Facts, NodePlan, Operation, ResourceId, TriggerAction, UndoLimit,
-    trigger_list::{self, PendingTrigger, TriggerListUpdate, TriggersByModule},
+    node_memory::{MemoryUpdate, NodeMemory, PendingTrigger, TriggersByModule},
 };
 use crate::run::node::NodeRun;
 use crate::run::node::lock;
@@ -21,7 +21,7 @@ pub(crate) fn update_from_node(
     facts: &Facts,
     recorded: &mut BTreeMap<String, ModuleRecord>,
 ) -> Option<Problem> {
-    match trigger_list::read_triggers(facts) {
+    match NodeMemory::read(facts).pending_triggers.clone() {
         Ok(Some(mut debts)) => {
             for (module, recorded) in recorded {
                 recorded.owed = debts.remove(module).unwrap_or_default();
@@ -81,18 +81,18 @@ impl PendingTriggers {
     }
 
     /// Adds the triggers that `operation` requests. Returns the update with which the node records them before it.
-    pub fn add(&mut self, node_run: &NodeRun<'_>, operation: &Operation) -> TriggerListUpdate {
+    pub fn add(&mut self, node_run: &NodeRun<'_>, operation: &Operation) -> MemoryUpdate {
         let mask = node_run.runner.context.vault.mask();
-        let mut update = TriggerListUpdate::default();
+        let mut update = MemoryUpdate::default();
         self.unselected_before = self.unselected.len();
         for listener in self.find_unselected(node_run, operation) {
-            update.add(&listener.module, &listener.id, &listener.trigger.masked(mask));
+            update.add_trigger(&listener.module, &listener.id, &listener.trigger.masked(mask));
             self.unselected.push(listener);
         }
         self.added.clear();
         for later in node_run.index.list_reactions(operation) {
             let Some(trigger) = self.find_new_trigger(operation, later).map(|new| new.masked(mask)) else { continue };
-            update.add(&later.module, &later.resource(), &trigger);
+            update.add_trigger(&later.module, &later.resource(), &trigger);
             if self.debts.entry(later.module.clone()).or_default().insert(later.resource(), trigger).is_none() {
                 self.added.push((later.module.clone(), later.resource()));
             }
@@ -118,8 +118,8 @@ impl PendingTriggers {
         let mut all = unselected_listener::list_triggers(&node_run.planned_node.bystanders, operation);
         for new in all.iter_mut().filter(|new| new.trigger.action == TriggerAction::Reload) {
             // The entry replaces the node's entry, which may be a restart that an earlier run left.
-            let earlier = match trigger_list::read_triggers(&node_run.planned_node.facts) {
-                Ok(list) => list.and_then(|list| Some(list.get(&new.module)?.get(&new.id)?.action)),
+            let earlier = match &NodeMemory::read(&node_run.planned_node.facts).pending_triggers {
+                Ok(list) => list.as_ref().and_then(|list| Some(list.get(&new.module)?.get(&new.id)?.action)),
                 Err(_) => Some(TriggerAction::Restart),
             };
             new.trigger.action = earlier.unwrap_or(TriggerAction::Reload);
@@ -133,16 +133,16 @@ impl PendingTriggers {
     }
 
     /// The update with which the node removes the trigger of `operation` after its success.
-    pub fn build_completion(&self, operation: &Operation) -> TriggerListUpdate {
-        let mut update = TriggerListUpdate::default();
+    pub fn build_completion(&self, operation: &Operation) -> MemoryUpdate {
+        let mut update = MemoryUpdate::default();
         if self.has(operation) {
-            update.complete(&operation.module, &operation.resource());
+            update.complete_trigger(&operation.module, &operation.resource());
         }
         update
     }
 
     /// The updates before and after an operation that is no step on the node.
-    pub fn build_updates(&self, node_run: &NodeRun<'_>, operation: &Operation) -> [TriggerListUpdate; 2] {
+    pub fn build_updates(&self, node_run: &NodeRun<'_>, operation: &Operation) -> [MemoryUpdate; 2] {
         [self.clone().add(node_run, operation), self.build_completion(operation)]
     }
 
@@ -190,10 +190,10 @@ impl PendingTriggers {
         let failed = node_run.state.find_stop().unwrap_or(last + 1);
         let undone = &Vec::from_iter(node_run.state.ledger.list_undone());
 
-        let mut update = TriggerListUpdate::default();
+        let mut update = MemoryUpdate::default();
         for (module, id) in find_undone_triggers(node_run.plan, failed, last, undone) {
             if self.debts.get_mut(&module).and_then(|debts| debts.remove(&id)).is_some() {
-                update.complete(&module, &id);
+                update.complete_trigger(&module, &id);
             }
         }
 
@@ -205,7 +205,7 @@ impl PendingTriggers {
                 {
                     let trigger =
                         PendingTrigger::after_undo(&cause.change.title).masked(node_run.runner.context.vault.mask());
-                    update.add(&command.module, &command.resource(), &trigger);
+                    update.add_trigger(&command.module, &command.resource(), &trigger);
                     self.debts.entry(command.module.clone()).or_default().insert(command.resource(), trigger);
                 }
             }
@@ -215,7 +215,7 @@ impl PendingTriggers {
             // If this fails, the next run reloads a service unnecessarily.
             let title = "removing the triggers of undone changes";
             let limit = node_run.runner.options.operation_limit;
-            let _ = node_run.planned_node.session.run(title, &update.script(), limit).await;
+            let _ = node_run.planned_node.session.run(title, &update.to_script(&node_run.plan.node), limit).await;
         }
     }
 
@@ -231,9 +231,9 @@ impl PendingTriggers {
     /// node is only contacted if its list is not empty.
     pub async fn clear(&mut self, node_run: &mut NodeRun<'_>) -> Problems {
         let NodeRun { runner, plan, planned_node, .. } = node_run;
-        let mut rest = TriggerListUpdate::default();
+        let mut rest = MemoryUpdate::default();
         for (module, debts) in &std::mem::take(&mut self.debts) {
-            debts.keys().for_each(|id| rest.complete(module, id));
+            debts.keys().for_each(|id| rest.complete_trigger(module, id));
         }
         if rest.is_empty() {
             return Problems::new();
@@ -247,7 +247,7 @@ impl PendingTriggers {
             }
         }
         let limit = runner.options.operation_limit;
-        match planned_node.session.run("clearing the pending triggers", &rest.script(), limit).await {
+        match planned_node.session.run("clearing the pending triggers", &rest.to_script(&plan.node), limit).await {
             Ok(_) => Problems::new(),
             Err(failure) => vec![*failure.problem],
         }

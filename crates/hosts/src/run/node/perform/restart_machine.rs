@@ -2,7 +2,7 @@
 
 use super::managed_updates;
 use crate::node::{NodeFailure, NodeFailureReason, NodeSession, ScriptOutput};
-use crate::plan::{MachineRestart, Operation, managed_list::ManagedListUpdate, trigger_list::TriggerListUpdate};
+use crate::plan::{MachineRestart, Operation, node_memory::MemoryUpdate};
 use crate::run::node::NodeRun;
 use crate::run::node::lock;
 use std::time::{Duration, Instant};
@@ -37,7 +37,7 @@ pub(crate) async fn restart_machine(
     node_run: &mut NodeRun<'_>,
     operation: &Operation,
     restart: &MachineRestart,
-    triggers: &[TriggerListUpdate; 2],
+    triggers: &[MemoryUpdate; 2],
 ) -> Result<ScriptOutput, NodeFailure> {
     let queue = node_run.runner.restarts.clone();
     if !node_run.planned_node.session.is_remote() {
@@ -61,7 +61,8 @@ pub(crate) async fn restart_machine(
     let session = &mut node_run.planned_node.session;
     let questions = operation.change.guard.as_ref().map_or("", |guard| guard.questions.as_str());
     // The restart deletes the session's folder, with the changes of the list that wait there.
-    let before = format!("{questions}{}{records}{}boot_mark\n", triggers[0].script(), ManagedListUpdate::FLUSH);
+    let before =
+        format!("{questions}{}{records}{}boot_mark\n", triggers[0].to_script(&node_run.plan.node), MemoryUpdate::FLUSH);
     let mark = session.run(&operation.change.title, &format!("set -eu\n{before}"), QUESTION).await?;
     if mark.status != 0 {
         return Ok(mark);
@@ -86,8 +87,8 @@ pub(crate) async fn restart_machine(
     let left = until.saturating_duration_since(clock::instant()).as_secs().max(1);
     let tests = ["has_booted"].into_iter().chain(restart.test.as_deref());
     let tests: String = tests.map(|test| format!("wait_for {left} {}\n", shell::quote(test))).collect();
-    let list_update = managed_updates::build_update(node_run, operation).scripts(&node_run.plan.node).concat();
-    let script = format!("set -eu\n{tests}{}{list_update}", triggers[1].script());
+    let list_update = managed_updates::build_update(node_run, operation).to_script(&node_run.plan.node);
+    let script = format!("set -eu\n{tests}{}{list_update}", triggers[1].to_script(&node_run.plan.node));
     node_run.planned_node.session.run(&operation.change.title, &script, Duration::from_secs(left * 2) + QUESTION).await
 }
 

@@ -4,10 +4,7 @@ use super::managed_updates;
 use super::pending_triggers::PendingTriggers;
 use super::service_scripts;
 use crate::node::SessionStep;
-use crate::plan::{
-    ActionCode, Operation, OperationAction, Reach, ReplacedFile, managed_list::ManagedListUpdate,
-    trigger_list::TriggerListUpdate,
-};
+use crate::plan::{ActionCode, Operation, OperationAction, Reach, ReplacedFile, node_memory::MemoryUpdate};
 use crate::run::node::NodeRun;
 use crate::run::node::checks::access;
 use crate::run::node::journal::journal_records;
@@ -20,7 +17,7 @@ impl<'a> NodeRun<'a> {
     pub(crate) fn build_operation_step(
         &self,
         operation: &'a Operation,
-        triggers: &TriggerListUpdate,
+        triggers: &MemoryUpdate,
         pending: &PendingTriggers,
     ) -> SessionStep<'a> {
         let (change, id) = (&operation.change, operation.id);
@@ -32,9 +29,9 @@ impl<'a> NodeRun<'a> {
                 step.action.to_mut().code = ActionCode::Script(run.clone());
             }
         }
-        step.before.push_str(&triggers.script());
+        step.before.push_str(&triggers.to_script(&self.planned_node.node));
         if may_take_long(operation) {
-            step.before.push_str(ManagedListUpdate::FLUSH);
+            step.before.push_str(MemoryUpdate::FLUSH);
         }
         let [save, release] = self.build_journal_scripts(operation);
         step.before.push_str(&save);
@@ -76,9 +73,12 @@ impl<'a> NodeRun<'a> {
 
     /// Adds the changes of the node's lists after a success: its own trigger has run, and suil manages its resources.
     fn add_records(&self, step: &mut SessionStep<'_>, operation: &Operation, pending: &PendingTriggers) {
-        let [before, after] = managed_updates::build_update(self, operation).deferred_scripts(&self.planned_node.node);
+        let mut update = managed_updates::build_update(self, operation);
+        update.join(pending.build_completion(operation));
+
+        let [before, after] = update.deferred_scripts(&self.planned_node.node);
         step.before.push_str(&before);
-        step.after.push_str(&(pending.build_completion(operation).script() + &after));
+        step.after.push_str(&after);
     }
 
     /// True if the node compares its network before and after the operation.

@@ -5,7 +5,7 @@ use super::node_progress::{NodeProgress, StartedService};
 use super::pending_triggers::PendingTriggers;
 use super::write_files;
 use crate::node::SessionStep;
-use crate::plan::{Operation, managed_list::ManagedListUpdate};
+use crate::plan::{Operation, node_memory::MemoryUpdate};
 use crate::run::node::NodeRun;
 use crate::run::node::ledger::OperationState;
 
@@ -65,7 +65,7 @@ impl<'a> StepSequence<'a> {
         // In a step, so that its output says if the list cannot be written. The next sequence follows a full one at once.
         let is_last = !sequence.is_full() || sequence.ahead.rest(node_run.plan).is_empty();
         if let Some((_, last)) = sequence.steps.last_mut().filter(|(_, last)| is_last && !last.after.is_empty()) {
-            last.after.push_str(ManagedListUpdate::FLUSH);
+            last.after.push_str(MemoryUpdate::FLUSH);
         }
         sequence
     }

@@ -3,8 +3,7 @@
 
 use super::{managed_updates, write_files};
 use crate::node::SessionStep;
-use crate::plan::managed_list::ManagedListUpdate;
-use crate::plan::trigger_list::{TriggerListUpdate, escape_word};
+use crate::plan::node_memory::{MemoryUpdate, escape_word};
 use crate::plan::written_file::{NewEntry, build_staging_line, is_plain_folder};
 use crate::plan::{FileContent, Operation, OperationAction};
 use crate::run::node::NodeRun;
@@ -49,9 +48,9 @@ impl<'a> NodeRun<'a> {
 
     /// The step for operations of [`NodeRun::find_archived_operations`]. If it fails, it has created nothing, and the
     /// operations run without an archive. `triggers` are those that the first one requests.
-    pub(crate) fn build_archive_step(&self, operations: &[Operation], triggers: &TriggerListUpdate) -> SessionStep<'a> {
+    pub(crate) fn build_archive_step(&self, operations: &[Operation], triggers: &MemoryUpdate) -> SessionStep<'a> {
         let entries: Vec<NewEntry<'_>> = operations.iter().filter_map(read_new_entry).collect();
-        let (mut records, mut managed) = (String::new(), ManagedListUpdate::default());
+        let (mut records, mut managed) = (String::new(), MemoryUpdate::default());
         for (operation, entry) in operations.iter().zip(&entries) {
             managed.join(managed_updates::build_update(self, operation));
             if self.needs_records(operation) {
@@ -70,9 +69,9 @@ impl<'a> NodeRun<'a> {
             .with_upload(FileContent::Bytes(archive.into()), entries.first().map(|first| first.path));
         SessionStep {
             title: format!("write {} paths in {top}", entries.len()).into(),
-            before: triggers.script(),
+            before: triggers.to_script(&self.planned_node.node),
             action: Cow::Owned(action),
-            after: ManagedListUpdate::FLUSH.to_owned(),
+            after: MemoryUpdate::FLUSH.to_owned(),
             has_contents: false,
         }
     }

@@ -2,11 +2,9 @@
 
 use super::{managed_updates, step_sequence};
 use crate::node::SessionStep;
-use crate::plan::managed_list::ManagedListUpdate;
+use crate::plan::node_memory::MemoryUpdate;
 use crate::plan::written_file::{WrittenFile, build_writing_script};
-use crate::plan::{
-    FileCopy, NodeState, Operation, OperationAction, OperationVerb, ReplacedFile, trigger_list::TriggerListUpdate,
-};
+use crate::plan::{FileCopy, NodeState, Operation, OperationAction, OperationVerb, ReplacedFile};
 use crate::run::node::NodeRun;
 use std::borrow::Cow;
 use suil_base::core::shell;
@@ -21,9 +19,9 @@ pub(crate) const PARTLY_WRITTEN: i32 = 3;
 impl<'a> NodeRun<'a> {
     /// The step for operations of [`find_written_files`]. If it fails, each of them runs by itself and reports its own
     /// problem. `triggers` are those that the first one requests.
-    pub(crate) fn build_files_step(&self, operations: &[Operation], triggers: &TriggerListUpdate) -> SessionStep<'a> {
-        let mut managed = ManagedListUpdate::default();
-        let mut before = triggers.script() + &self.build_saving_script(operations);
+    pub(crate) fn build_files_step(&self, operations: &[Operation], triggers: &MemoryUpdate) -> SessionStep<'a> {
+        let mut managed = MemoryUpdate::default();
+        let mut before = triggers.to_script(&self.planned_node.node) + &self.build_saving_script(operations);
         for operation in operations {
             managed.join(managed_updates::build_update(self, operation));
             before.extend(operation.originals.iter().map(ReplacedFile::to_script));

@@ -1,6 +1,6 @@
 //! Undoes chosen steps from the journals of the node. The undo is a plan of its own, so it has the same guards as any other change.
 
-use crate::plan::trigger_list::escape_word;
+use crate::plan::node_memory::escape_word;
 use crate::plan::undo::{PartialUndo, RunStep, UndoRequest};
 use crate::plan::{NodePlan, Operation};
 use crate::run::node::finding::{Finding, UndoAttempt, UndoResult};

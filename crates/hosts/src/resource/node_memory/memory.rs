@@ -1,0 +1,147 @@
+//! The memory of a node as one value, with a field for each kind of entry.
+
+use super::memory_entry::EntryLines;
+use super::{
+    AppliedNote, AppliedRun, ManagedList, ManagedOrigin, PendingCause, RememberedTrigger, StoredEntry,
+    TriggersByModule, UndoMark, WorkspaceIdentity, build_node_key, name_path_subject, name_secret_edit_subject,
+};
+use crate::resource::ResourceId;
+use std::collections::BTreeMap;
+
+#[derive(Debug)]
+pub struct NodeMemory {
+    /// Unless the list is readable, `managed` and all entries are empty.
+    pub list_state: ListState,
+    pub managed: ManagedList,
+    /// The invalid lines of the list. Their resources count as found.
+    pub broken_lines: Vec<String>,
+    pub other_names: OtherNames,
+
+    /// One, unless the node has had another name.
+    pub workspaces: Vec<StoredEntry<WorkspaceIdentity>>,
+    /// The oldest first.
+    pub runs: Vec<StoredEntry<AppliedRun>>,
+    pub undone_runs: Vec<StoredEntry<UndoMark>>,
+    /// By subject, the oldest first. An undo or a new name of the node may leave several.
+    pub notes: BTreeMap<String, Vec<StoredEntry<AppliedNote>>>,
+    /// By cause.
+    pub triggers: BTreeMap<ResourceId, Vec<StoredEntry<RememberedTrigger>>>,
+    pub pending_causes: Vec<StoredEntry<PendingCause>>,
+
+    /// `None` if the node cannot store them. Then, and after an error, a run uses their copy in `facts/`.
+    pub pending_triggers: Result<Option<TriggersByModule>, String>,
+    /// The JSON of the unproven runs, by the key of each name that has any.
+    pub(super) unproven_runs: BTreeMap<String, Result<String, String>>,
+    entry_lines: EntryLines,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum ListState {
+    /// A node that has no list yet counts as having an empty one.
+    Readable,
+    /// The user has no folder for it.
+    Unstorable,
+    /// With the node's message.
+    Unreadable(String),
+}
+
+/// The other names in the machine's list, each with its workspace. Older versions of suil do not record that.
+pub type OtherNames = BTreeMap<String, Option<WorkspaceIdentity>>;
+
+impl NodeMemory {
+    /// Sorts the lines of the list into their fields. The lines that no field takes are `managed`.
+    pub(super) fn from_lines(mut list: ManagedList) -> NodeMemory {
+        let mut lines = EntryLines::default();
+
+        let mut memory = NodeMemory {
+            workspaces: lines.take(&mut list),
+            runs: lines.take(&mut list),
+            undone_runs: lines.take(&mut list),
+            notes: group_entries(lines.take(&mut list), |note: &AppliedNote| note.subject.clone()),
+            triggers: group_entries(lines.take(&mut list), |trigger: &RememberedTrigger| trigger.cause.clone()),
+            pending_causes: lines.take(&mut list),
+
+            managed: list,
+            entry_lines: lines,
+            list_state: ListState::Readable,
+            broken_lines: Vec::new(),
+            other_names: OtherNames::new(),
+            pending_triggers: Ok(None),
+            unproven_runs: BTreeMap::new(),
+        };
+
+        memory.runs.sort_by_key(|run| (run.number, run.started));
+        for notes in memory.notes.values_mut() {
+            notes.sort_by_key(|note| memory.runs.iter().position(|run| run.key == note.run));
+        }
+        memory
+    }
+
+    pub fn has_readable_list(&self) -> bool {
+        self.list_state == ListState::Readable
+    }
+
+    /// True if the list has neither resources nor entries.
+    pub fn has_empty_list(&self) -> bool {
+        self.managed.iter().next().is_none() && !self.has_entries()
+    }
+
+    pub fn has_entries(&self) -> bool {
+        !self.entry_lines.is_empty()
+    }
+
+    /// The origin of any line of the list, whether it is a resource or an entry.
+    pub fn find_origin(&self, line: &ResourceId) -> Option<ManagedOrigin> {
+        self.managed.find_origin(line).or_else(|| self.entry_lines.find_origin(line))
+    }
+
+    /// The newest first.
+    pub fn list_runs(&self) -> impl Iterator<Item = &AppliedRun> {
+        self.runs.iter().rev().map(|run| &**run)
+    }
+
+    pub fn find_run(&self, key: &str) -> Option<&AppliedRun> {
+        self.list_runs().find(|run| run.key == key)
+    }
+
+    pub fn is_undone(&self, run: &AppliedRun) -> bool {
+        self.undone_runs.iter().any(|undone| undone.key == run.key)
+    }
+
+    pub fn list_notes(&self) -> impl Iterator<Item = &AppliedNote> {
+        self.notes.values().flatten().map(|note| &**note)
+    }
+
+    pub fn find_note(&self, subject: &str) -> Option<&AppliedNote> {
+        self.notes.get(subject)?.last().map(|note| &**note)
+    }
+
+    /// True if the file may still have a secret that suil has put there.
+    pub fn has_secret_in(&self, path: &str) -> bool {
+        self.find_note(&name_path_subject(path)).is_some_and(AppliedNote::has_secret)
+            || self.find_note(&name_secret_edit_subject(path)).is_some()
+    }
+
+    pub fn list_triggers_of(&self, cause: &ResourceId) -> impl Iterator<Item = &RememberedTrigger> + use<'_> {
+        self.triggers.get(cause).into_iter().flatten().map(|trigger| &**trigger)
+    }
+
+    /// Returns `None` for a proven node. The caller names the type, because it belongs to the health checks of `plan`.
+    pub fn find_unproven_runs<T: serde::de::DeserializeOwned>(&self, node: &str) -> Option<Result<T, String>> {
+        match self.unproven_runs.get(&build_node_key(node))? {
+            Ok(json) => Some(serde_json::from_str(json).map_err(|error| error.to_string())),
+            Err(reason) => Some(Err(reason.clone())),
+        }
+    }
+}
+
+fn group_entries<Key: Ord, Entry>(
+    entries: Vec<StoredEntry<Entry>>,
+    find_key: impl Fn(&Entry) -> Key,
+) -> BTreeMap<Key, Vec<StoredEntry<Entry>>> {
+    let mut groups: BTreeMap<Key, Vec<StoredEntry<Entry>>> = BTreeMap::new();
+    for entry in entries {
+        groups.entry(find_key(&entry)).or_default().push(entry);
+    }
+    groups
+}

@@ -1,0 +1,60 @@
+//! A node's memory that a later version of suil has written.
+
+use crate::common::fleet::NEWEST_EDITION;
+use crate::common::node_sandbox::{NODE, NodeSandbox};
+use std::fs;
+
+fn declare(sandbox: &NodeSandbox, resources: &str) {
+    sandbox.module("demo", "", &format!("def resources(config):\n    return [{resources}]\n"));
+}
+
+fn create_applied_node(resources: &str) -> NodeSandbox {
+    let sandbox = NodeSandbox::new(&["demo"]);
+    let common = sandbox.read("data/common.yaml");
+    let settings: String = common.split_inclusive('\n').filter(|line| !line.starts_with("edition:")).collect();
+    sandbox.write("data/common.yaml", &format!("edition: {}\n{settings}", NEWEST_EDITION.number()));
+
+    declare(&sandbox, resources);
+    sandbox.apply(&["--confirm"]).expect(0);
+    sandbox
+}
+
+fn read_list(sandbox: &NodeSandbox) -> String {
+    fs::read_to_string(sandbox.managed_list_path()).expect("a list")
+}
+
+#[test]
+fn unknown_entries_survive_an_apply_a_prune_and_their_undos() {
+    let sandbox = create_applied_node("file('@/a', content = '1'), file('@/b', content = '1')");
+    let unknown = ["later_kind\t{\"a\":\"b\\\\tc\"}", "workspace\tof a later form", "trigger\tof a later form"]
+        .map(|entry| format!("{entry}\tmade\t{NODE}\n"));
+    fs::write(sandbox.managed_list_path(), read_list(&sandbox) + &unknown.concat()).expect("a list");
+
+    declare(&sandbox, "file('@/a', content = '2')");
+    let (apply, undo) = (["apply", "--node", NODE, "--confirm"], ["undo", "--node", NODE, "--confirm"]);
+    for command in [&apply[..], &[&apply[..], &["--prune"]].concat(), &undo, &undo] {
+        let output = sandbox.suil(command).expect(0);
+
+        let list = read_list(&sandbox);
+        assert!(unknown.iter().all(|line| list.matches(line).count() == 1), "{command:?}: {list}");
+        assert!(!output.stderr.contains("warning"), "{output:?}");
+    }
+    assert_eq!(["a", "b"].map(|name| sandbox.read_node_file(name)), ["1", "1"]);
+}
+
+#[test]
+fn an_entry_with_a_later_key_is_removed_when_it_is_no_longer_needed() {
+    let file = "file('@/a', content = '1')";
+    let sandbox = create_applied_node(&format!("{file}, command('c', run = 'true', triggered_by = ['file @/a'])"));
+    let list = read_list(&sandbox).replace("trigger\t{", "trigger\t{\"later_key\":1,");
+    assert!(list.contains("later_key"), "{list}");
+    fs::write(sandbox.managed_list_path(), list).expect("a list");
+
+    declare(&sandbox, file);
+    sandbox.apply(&["--confirm"]).expect(0);
+    let list = read_list(&sandbox);
+    assert!(!list.contains("later_key"), "{list}");
+
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert_eq!(read_list(&sandbox), list);
+}
