@@ -102,9 +102,7 @@ async fn recheck_plan(runner: &HostRunner, plan: &NodePlan, planned_node: &mut P
         Err(problems) => return Err(problems.into_iter().next().unwrap_or_default()),
     }
     // Another run may have performed the pending triggers.
-    if let Some(problem) = pending_triggers::update_from_node(&planned_node.node, &facts, &mut planned_node.recorded) {
-        return Err(problem);
-    }
+    pending_triggers::update_from_node(&facts, &mut planned_node.recorded);
     (planned_node.facts, planned_node.collected) = (facts, collected);
     let now = planned_node.plan(options);
     secret_content::cover_found(&planned_node.facts);

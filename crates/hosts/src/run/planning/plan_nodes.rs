@@ -114,8 +114,7 @@ async fn plan_node(runner: &HostRunner, pass: PlanningPass) -> Result<(PlannedNo
 }
 
 fn plan_from_facts(runner: &HostRunner, planned_node: &mut PlannedNode) -> NodePlan {
-    // The review reports triggers that cannot be read.
-    pending_triggers::update_from_node(&planned_node.node, &planned_node.facts, &mut planned_node.recorded);
+    pending_triggers::update_from_node(&planned_node.facts, &mut planned_node.recorded);
     secret_content::cover_found(&planned_node.facts);
 
     let plan = planned_node.plan(&runner.options);

@@ -15,24 +15,12 @@ use crate::run::record::facts_folder::{FactsFolder, ModuleRecord};
 use std::collections::{BTreeMap, HashSet};
 use suil_base::core::{Problem, Problems};
 
-/// Replaces the recorded triggers by those that the node reports. Returns a warning if they cannot be read.
-pub(crate) fn update_from_node(
-    node: &str,
-    facts: &Facts,
-    recorded: &mut BTreeMap<String, ModuleRecord>,
-) -> Option<Problem> {
-    match NodeMemory::read(facts).pending_triggers.clone() {
-        Ok(Some(mut debts)) => {
-            for (module, recorded) in recorded {
-                recorded.owed = debts.remove(module).unwrap_or_default();
-            }
-            None
-        }
-        Ok(None) => None,
-        Err(words) => {
-            let what = format!("node `{node}`: its pending triggers cannot be read");
-            Some(Problem::warning(what).note(words).note("suil uses those recorded in facts/"))
-        }
+/// Replaces the recorded triggers by those that the node reports. If they cannot be read, the review warns, and the copy in
+/// `facts/` applies.
+pub(crate) fn update_from_node(facts: &Facts, recorded: &mut BTreeMap<String, ModuleRecord>) {
+    let Ok(Some(mut pending)) = NodeMemory::read(facts).pending_triggers.clone() else { return };
+    for (module, record) in recorded {
+        record.owed = pending.remove(module).unwrap_or_default();
     }
 }
 
