@@ -33,6 +33,7 @@ const CRATES: &[(&str, &[Room])] = &[
     (
         "crates/hosts/src/run",
         &[
+            ("apply_flags", &[]),
             ("node_outcome", &[]),
             ("observer", &["node_outcome"]),
             ("rounds", &["node_outcome"]),

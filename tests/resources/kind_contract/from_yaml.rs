@@ -30,7 +30,7 @@ fn describe(modules: &ModuleSet, module: &str, data: &str) -> String {
     let resources = module.resources(&Arc::new(config)).expect(data);
 
     let mut facts = Facts { family: "debian".to_owned(), ..Facts::default() };
-    suil_hosts::module_test::add_absent_facts(&mut facts, &resources);
+    suil_hosts::resource::add_absent_facts(&mut facts, &resources);
     let resource = resources[0].clone();
     let plan = plan_node("node", &[ModuleInput { resources, ..ModuleInput::default() }], &facts);
 

@@ -5,7 +5,11 @@ use crate::common::node_sandbox::{NODE, NodeSandbox};
 #[test]
 fn the_advice_repeats_every_flag_that_shapes_the_run() {
     let sandbox = NodeSandbox::new(&["demo"]);
-    sandbox.module("demo", "", "def resources(config):\n    return [command('fail', run = 'false')]\n");
+    sandbox.module(
+        "demo",
+        "",
+        "def resources(config):\n    return [command('fail', run = 'false', unless = 'false')]\n",
+    );
 
     let kept = "--module demo --plan-timeout 1m --force --take-over a --take-over b --take-back \
                 --batch 1,2 --parallel 3 --undo-on-failure --accept site";

@@ -1,9 +1,9 @@
 //! Runs one test: config, resources, plan, second plan.
 
-use super::absent_facts;
 use super::test_case::{ModuleTestCase, ModuleTestResource};
 use crate::module::{Module, ModuleConfig};
 use crate::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
+use crate::resource::add_absent_facts;
 use crate::resource::{self, FactAnswer, Facts, FileContent, Resource};
 use std::sync::Arc;
 use std::time::Duration;
@@ -144,7 +144,7 @@ fn build_facts(
         ssh_user: case.header.ssh_user.clone(),
         ..Facts::default()
     };
-    absent_facts::add_absent_facts(&mut facts, resources);
+    add_absent_facts(&mut facts, resources);
     let mut problems = Problems::new();
     for thing in described {
         if thing.unknown {
@@ -156,7 +156,7 @@ fn build_facts(
         }
         match build_resource(thing) {
             Ok(there) => {
-                absent_facts::add_absent_facts(&mut facts, std::slice::from_ref(&there));
+                add_absent_facts(&mut facts, std::slice::from_ref(&there));
                 there.simulate(&mut facts);
             }
             Err(problem) => problems.push(problem),

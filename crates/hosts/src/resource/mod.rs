@@ -4,6 +4,7 @@
 //! Input: attributes from module code, facts from a node. Output: requests for facts, changes. Without side effects:
 //! nothing here connects, reads a clock or starts a process.
 
+mod absent_facts;
 pub mod accounts;
 mod action;
 mod attribute_types;
@@ -39,6 +40,7 @@ pub mod services;
 pub mod storage;
 mod undo;
 
+pub use absent_facts::add_absent_facts;
 pub use accounts::authorized_key::parse_public_key;
 pub use accounts::user::to_user_id;
 pub use action::{ActionCode, FileUpload, OperationAction, ServiceStep};

@@ -75,11 +75,16 @@ const ROWS: &[CheckRow] = &[
         ReviewCase::with_modules(3, &["file('/a', needs = ['file /b'])", second])
     }),
     (Rule::LoginLostBeforeSwitch, "must serve without the old password", |fires| {
-        ReviewCase::new("command('a', run = 'true'), command('b', run = 'true')").edit(|case| {
-            let (rotation, build) = choose(fires, (0, 1), (1, 0));
-            case.plan.operations[rotation].change.revokes.push(Revocation::of_database_user("the old password", "app"));
-            case.plan.operations[build].change.traits.before_switch = Some(SwitchPreparation::Isolated);
-        })
+        ReviewCase::new("command('a', run = 'true', creates = '/a'), command('b', run = 'true', creates = '/b')").edit(
+            |case| {
+                let (rotation, build) = choose(fires, (0, 1), (1, 0));
+                case.plan.operations[rotation]
+                    .change
+                    .revokes
+                    .push(Revocation::of_database_user("the old password", "app"));
+                case.plan.operations[build].change.traits.before_switch = Some(SwitchPreparation::Isolated);
+            },
+        )
     }),
     (Rule::ModuleWarning, "root may log in", |fires| {
         fail_check("in_force('logins', read = 'x', warning = 'root may log in')", fires)

@@ -1,12 +1,12 @@
 //! A node for the checks: a real module and its real plan, with facts and evidence that a test writes by hand.
 
 use crate::catalogue::{Catalogue, NodeSelection, Workspace};
-use crate::module_test::add_absent_facts;
 use crate::plan::review::evidence::{NodeEvidence, PlanEvidence, PlanPurpose, ReviewInput};
 use crate::plan::{
     CollectedFacts, DeclaredResources, DesiredState, FactAnswer, FactFields, FactRequest, Facts, ForceReason,
     Leftovers, ModuleFilter, ModuleHistory, ModuleSet, NodePlan, Vault, node_memory::NodeMemory,
 };
+use crate::resource::add_absent_facts;
 use std::fs;
 use suil_base::core::Mask;
 use suil_base::data::{SecretKeys, secret::encrypt};

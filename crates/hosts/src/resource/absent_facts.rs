@@ -1,4 +1,4 @@
-//! Facts of a node on which nothing exists yet.
+//! Facts of a node on which nothing exists yet, for tests that have no node.
 
 use crate::resource::files::path::parent_folder;
 use crate::resource::{FactAnswer, FactFields, FactRequest, Facts, PackageTool, Resource};
