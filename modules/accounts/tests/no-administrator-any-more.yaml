@@ -1,4 +1,5 @@
 about: who is no administrator any more leaves the group into which `admin` had put them, and nobody else does
+node: {edition: 3}
 config:
   users:
     - {name: erika, groups: [adm], admin: no}

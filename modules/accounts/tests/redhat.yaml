@@ -1,4 +1,4 @@
-node: {family: redhat, release: 8}
+node: {family: redhat, release: 8, edition: 3}
 config:
   users:
     - {name: deploy, admin: yes}

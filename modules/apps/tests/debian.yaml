@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   items:
     - name: wiki
@@ -32,7 +33,7 @@ resources:
         User=wiki
         WorkingDirectory=/opt/wiki/current
         ExecStart=/bin/sh -c 'exec ./wiki --port 80 --greeting \"it\'s 100%%\"'
-        ExecStartPost=/bin/sh -c 'until curl -fs -o /dev/null "http://127.0.0.1:80/status?of=web&all=%%241"; do sleep 1; done'
+        ExecStartPost=/bin/sh -c 'until curl -fs -o /dev/null "http://127.0.0.1:80/status?of=web&all=%%241"; do sleep 1; kill -0 $$MAINPID 2>/dev/null || test -e /proc/$$MAINPID/status || exit; done'
         TimeoutStartSec=60
         Environment="WIKI_NAME=a \"b\" $c"
         EnvironmentFile=/etc/suil-apps/wiki.env

@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {email: "a@example.com\npre-hook = id"}
 fails: does not match its pattern

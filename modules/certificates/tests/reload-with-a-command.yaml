@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {items: [{names: [example.com], reload: ["postfix\nid"]}]}
 fails: does not match its pattern

@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {items: [{names: ["*.example.com"]}]}
 fails: "`example.com` has a wildcard name (`*`), expected `by: dns`"

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   jobs:
     backup: {schedule: "30 3 * * *", command: /usr/local/bin/backup, user: backup, environment: {MAILTO: root}}

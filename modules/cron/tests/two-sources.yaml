@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   jobs: {backup: {schedule: "@daily", command: backup}}
   files: {backup: ["@weekly root backup"]}

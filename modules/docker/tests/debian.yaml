@@ -1,4 +1,5 @@
 about: Debian's packages go in the transaction that installs Docker's
+node: {edition: 3}
 config:
   users: [deploy, deploy]
   daemon:

@@ -1,2 +1,2 @@
-node: {family: arch, release: rolling}
+node: {family: arch, release: rolling, edition: 3}
 fails: "`arch` is not supported"

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9}
+node: {family: redhat, release: 9, edition: 3}
 resources:
   - package nftables
   - package fail2ban-server

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   files: {/etc/app.conf: {content: a, secret: abcdefgh}}
 fails: has `content` and `secret`

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   folders:
     /srv/app/log: {owner: www-data}

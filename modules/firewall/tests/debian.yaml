@@ -1,4 +1,4 @@
-node: {ssh_port: 2222}
+node: {ssh_port: 2222, edition: 3}
 config:
   allow:
     - {port: 443}
@@ -76,5 +76,6 @@ resources:
   - command stop of firewalld
   - in_force the rules of the earlier firewall
   - in_force the jails of fail2ban that need ufw
+  - in_force the ports that ufw has opened
   - in_force the limits of the earlier firewall
   - in_force the open ports of the firewall

@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {skip: [telnet]}
 fails: "`telnet` in `skip` is not a rule"

@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {settings: {unix_socket: "OFF"}}
 fails: turns off socket authentication

@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {users: [{name: shop}]}
 fails: the user `shop` has neither `password` nor `socket`

@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {users: [{name: root, password: one, tls: yes}]}
 fails: suil logs in as this user

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config: {textfiles: /var/lib/my metrics}
 resources:
   - directory /var/lib/my metrics

@@ -1,4 +1,4 @@
-node: {name: web-01.example.com, role: web}
+node: {name: web-01.example.com, role: web, edition: 3}
 config:
   text: |
     Handle with care.

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, name: db-01.example.com, role: db}
+node: {family: redhat, release: 9, name: db-01.example.com, role: db, edition: 3}
 config:
   own_files: [/etc/motd.d/cockpit]
 facts:

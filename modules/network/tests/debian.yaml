@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   search: [example.com]
   hosts: {db.example.com: 192.0.2.9}

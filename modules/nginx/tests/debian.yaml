@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   sites:
     - name: www.example.com
@@ -38,6 +39,8 @@ resources:
         }
   - file /etc/nginx/conf.d/api.example.com.conf
   - file /etc/nginx/conf.d/old.example.com.conf: {ensure: absent}
+  - file /etc/nginx/sites-enabled/old.example.com: {ensure: absent}
+  - file /etc/nginx/sites-enabled/old.example.com.conf: {ensure: absent}
   - link /etc/nginx/sites-enabled/default: {ensure: absent}
   - file /etc/nginx/nginx.conf
   - service nginx: {enabled: true, running: true}
@@ -47,5 +50,4 @@ resources:
   - in_force servers in /etc/nginx/nginx.conf
   - in_force settings of nginx in other files
   - in_force sites that were made by hand
-  - in_force absent sites in sites-enabled
   - health_check nginx

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   sites:
     - {name: _, root: /srv/none, default_site: yes}
@@ -48,6 +49,8 @@ resources:
         }
   - file /etc/nginx/conf.d/_any.example.net.conf
   - file /etc/nginx/conf.d/old_site.conf: {ensure: absent}
+  - file /etc/nginx/sites-enabled/old_site: {ensure: absent}
+  - file /etc/nginx/sites-enabled/old_site.conf: {ensure: absent}
   - link /etc/nginx/sites-enabled/default: {ensure: absent}
   - file /etc/nginx/nginx.conf
   - service nginx
@@ -57,5 +60,4 @@ resources:
   - in_force servers in /etc/nginx/nginx.conf
   - in_force settings of nginx in other files
   - in_force sites that were made by hand
-  - in_force absent sites in sites-enabled
   - health_check nginx

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   sites: [{name: www.example.com, root: /srv/www, users: [{name: anna, password: not a real password}]}]
 resources:

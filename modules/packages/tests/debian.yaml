@@ -1,4 +1,5 @@
 about: a common name becomes the one this release uses; two layers that want one package want it once
+node: {edition: 3}
 config:
   install: [curl, dnsutils, curl]
   remove: [telnetd]

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   install: [tool]
   repositories:

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   version: "8.2"
   extensions: [mysql, mysql]

@@ -1,4 +1,5 @@
 about: a pool may run as a person
+node: {edition: 3}
 config: {version: "8.2", pools: [{name: shop, user: web}]}
 others: {accounts: {users: [{name: web}]}}
 resources:

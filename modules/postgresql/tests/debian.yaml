@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   listen: [localhost, 10.20.0.5]
   settings: {shared_buffers: 512MB, work_mem: 16MB}
@@ -25,6 +26,7 @@ resources:
         # Written by suil.
         # type   database     user  address  method
         local    all          postgres  peer
+        # Kept from the earlier file:
         local    all          all       peer
         local    replication  all       peer
         host     shop  shop,report  10.20.0.0/24  scram-sha-256

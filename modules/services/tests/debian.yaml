@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   units: {rsync: enabled, nginx: disabled, apt-daily.timer: masked}
 facts:

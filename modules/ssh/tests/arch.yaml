@@ -1,4 +1,4 @@
-node: {family: arch, release: rolling}
+node: {family: arch, release: rolling, edition: 3}
 config: {}
 facts:
   - package openssh

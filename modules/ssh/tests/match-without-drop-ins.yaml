@@ -1,4 +1,5 @@
 about: what follows the block holds for everybody
+node: {edition: 3}
 config:
   drop_in: no
   password_login: yes

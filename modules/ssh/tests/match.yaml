@@ -1,4 +1,5 @@
 about: options for some stand last
+node: {edition: 3}
 config:
   password_login: yes
   options: {X11Forwarding: "yes"}

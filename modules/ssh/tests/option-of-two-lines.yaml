@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   options: {X11Forwarding: "no\nMatch Group sftponly"}
 fails: has several lines

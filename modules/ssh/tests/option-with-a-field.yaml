@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   options: {allowUsers: alice}
 fails: expected it in the field `allow_users`

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, ssh_user: root}
+node: {family: redhat, release: 9, ssh_user: root, edition: 3}
 config:
   password_login: yes
 facts:

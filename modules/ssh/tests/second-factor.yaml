@@ -1,4 +1,5 @@
 about: a second factor is asked for in the way that would take a password
+node: {edition: 3}
 config:
   options: {AuthenticationMethods: "publickey,keyboard-interactive"}
   match:

@@ -1,4 +1,5 @@
 about: the group gets the devices of all its volumes, and the one that takes the rest comes last
+node: {edition: 3}
 config:
   volumes:
     - {name: rest, group: vg0, size: 100%FREE, devices: [/dev/sdb]}

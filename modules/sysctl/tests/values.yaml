@@ -1,3 +1,4 @@
+node: {edition: 3}
 config:
   parameters:
     net.ipv4.ip_forward: 1

@@ -1,5 +1,5 @@
-node: {family: alpine, release: 3}
-config: {}
+node: {family: alpine, release: 3, edition: 3}
+config: {zone: Etc/UTC}
 resources:
   - package tzdata
   - timezone Etc/UTC

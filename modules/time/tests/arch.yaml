@@ -1,6 +1,5 @@
-node: {family: arch, release: rolling}
+node: {family: arch, release: rolling, edition: 3}
 config: {}
 resources:
-  - timezone Etc/UTC
   - command start of a time client
   - command removal of the earlier time servers

@@ -1,8 +1,7 @@
 about: chrony can run in a container, if the data asks for it
-node: {container: true}
+node: {container: true, edition: 3}
 config: {client: chrony}
 resources:
-  - timezone Etc/UTC
   - package chrony
   - package systemd-timesyncd: {ensure: absent}
   - service chrony

@@ -1,4 +1,3 @@
-node: {family: redhat, release: 9, container: true}
+node: {family: redhat, release: 9, container: true, edition: 3}
 config: {}
-resources:
-  - timezone Etc/UTC
+resources: []

@@ -1,5 +1,4 @@
 about: timesyncd does not start in a container
-node: {container: true}
+node: {container: true, edition: 3}
 config: {client: timesyncd}
-resources:
-  - timezone Etc/UTC
+resources: []

@@ -1,10 +1,9 @@
-node: {family: debian, release: 13}
+node: {family: debian, release: 13, edition: 3}
 config:
   client: chrony
 facts:
   - package systemd-timesyncd
 resources:
-  - timezone Etc/UTC
   - package chrony
   - package systemd-timesyncd: {ensure: absent}
   - service chrony

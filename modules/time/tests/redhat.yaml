@@ -1,8 +1,7 @@
-node: {family: redhat, release: 8}
+node: {family: redhat, release: 8, edition: 3}
 config:
   servers: [ntp.example.com]
 resources:
-  - timezone Etc/UTC
   - package chrony
   - file /etc/chrony.conf:
       content: |

@@ -1,7 +1,6 @@
-node: {family: suse, release: 15}
+node: {family: suse, release: 15, edition: 3}
 config: {servers: [ntp.example.com]}
 resources:
-  - timezone Etc/UTC
   - package chrony
   - file /etc/chrony.conf
   - service chronyd: {enabled: true, running: true}

@@ -1,8 +1,7 @@
 about: the preferred pools of Ubuntu in sources.d do not win against the servers of the data
-node: {id: ubuntu, release: 26}
+node: {id: ubuntu, release: 26, edition: 3}
 config: {servers: [ntp.example.com]}
 resources:
-  - timezone Etc/UTC
   - package chrony
   - package systemd-timesyncd: {ensure: absent}
   - file /etc/chrony/chrony.conf:

@@ -1,3 +1,4 @@
+node: {edition: 3}
 config: {enabled: no}
 resources:
   - file /etc/apt/apt.conf.d/20auto-upgrades:

@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {listen: ["*"]}
 fails: without a `password`

@@ -1,4 +1,4 @@
-node: {family: debian, release: 12}
+node: {family: debian, release: 12, edition: 3}
 config:
   settings: {dir: /srv/redis/}
 resources:

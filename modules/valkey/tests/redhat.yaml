@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9}
+node: {family: redhat, release: 9, edition: 3}
 resources:
   - package redis
   - command save the keys of redis for its new settings

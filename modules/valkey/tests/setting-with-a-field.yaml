@@ -1,2 +1,3 @@
+node: {edition: 3}
 config: {settings: {port: "6380"}}
 fails: "`settings.port` cannot be set directly"
