@@ -233,7 +233,7 @@ impl Bench {
         self.write(
             "data/common.yaml",
             &format!(
-                "deployment:\n  ssh_user: deploy\n  ssh_key: {}\n  ssh_persist: {time}\n  ssh_options: [UserKnownHostsFile={}, {option}]\nhierarchy: [\"roles/{{role}}.yaml\", \"nodes/{{node}}.yaml\"]\n",
+                "edition: 3\ndeployment:\n  ssh_user: deploy\n  ssh_key: {}\n  ssh_persist: {time}\n  ssh_options: [UserKnownHostsFile={}, {option}]\nhierarchy: [\"roles/{{role}}.yaml\", \"nodes/{{node}}.yaml\"]\n",
                 self.fleet.join("key").display(),
                 self.fleet.join("known_hosts").display()
             ),

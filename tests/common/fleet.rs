@@ -24,9 +24,6 @@ pub fn run_on_node(node: &str, command: &str) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// The edition of a new workspace.
-pub const NEWEST_EDITION: Edition = Edition::ALL[Edition::ALL.len() - 1];
-
 /// The tests log in thousands of times. `ssh_logins` and `fleet_sessions` use the default key exchange.
 pub const QUICK_EXCHANGE: &str = "KexAlgorithms=curve25519-sha256";
 
@@ -92,7 +89,7 @@ pub struct FleetWorkspace {
 }
 
 impl FleetWorkspace {
-    /// Creates a workspace with the role `web` for `nodes`. suil logs in as `deploy`.
+    /// Creates a workspace of the newest edition with the role `web` for `nodes`. suil logs in as `deploy`.
     pub fn new(nodes: &[&str]) -> FleetWorkspace {
         let workspace = FleetWorkspace { folder: tempfile::tempdir().expect("a folder") };
         let fleet = fleet_dir();
@@ -127,9 +124,7 @@ impl FleetWorkspace {
     }
 
     pub fn set_edition(&self, edition: Edition) {
-        let common = self.read("data/common.yaml");
-        let rest: String = common.split_inclusive('\n').filter(|line| !line.starts_with("edition:")).collect();
-        self.write("data/common.yaml", &format!("edition: {}\n{rest}", edition.number()));
+        super::editions::set_edition(self.path(), edition);
     }
 
     pub fn write(&self, path: &str, text: &str) {

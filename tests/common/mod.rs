@@ -3,6 +3,7 @@
 
 mod borrowed_nodes;
 pub mod clock;
+pub mod editions;
 pub mod expected_digests;
 pub mod files;
 pub mod fleet;

@@ -1,6 +1,6 @@
 //! Tests `build` and `migrate` of the module `apps`.
 
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, run_on_node, wait_for_success};
+use crate::common::fleet::{FleetWorkspace, run_on_node, wait_for_success};
 use std::process::Stdio;
 
 const NODES: [&str; 2] = ["debian1", "debian2"];
@@ -32,7 +32,6 @@ fn read_site(node: &str) -> String {
 #[ignore = "needs the fleet"]
 fn nodes_migrate_one_at_a_time_and_a_failure_leaves_the_old_release() {
     let workspace = FleetWorkspace::new(&NODES);
-    workspace.set_edition(NEWEST_EDITION);
     let apply = |exit| workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(exit);
     let take_log = || {
         let logs = NODES.map(|node| run_on_node(node, "cat /var/lib/shop/log; : >/var/lib/shop/log")).concat();
@@ -71,7 +70,6 @@ fn nodes_migrate_one_at_a_time_and_a_failure_leaves_the_old_release() {
 fn only_the_user_goes_back_behind_a_migration() {
     let [node, _] = NODES;
     let workspace = FleetWorkspace::new(&[node]);
-    workspace.set_edition(NEWEST_EDITION);
     let deploy = |version, start, exit| {
         publish(&workspace, &[node], version, ["true", "true", start]);
         workspace.apply(node, exit);
@@ -99,7 +97,6 @@ fn only_the_user_goes_back_behind_a_migration() {
 fn the_last_healthy_commit_of_a_branch_stays_and_needs_no_migration() {
     let [node, _] = NODES;
     let workspace = FleetWorkspace::new(&[node]);
-    workspace.set_edition(NEWEST_EDITION);
     let commit = |start: &str| {
         let script = format!(
             "git init -q -b main /srv/shop && cd /srv/shop && echo '{start}' >start && git add start
@@ -138,7 +135,6 @@ fn the_last_healthy_commit_of_a_branch_stays_and_needs_no_migration() {
 fn a_pruned_application_returns_if_a_site_still_needs_it() {
     let [node, _] = NODES;
     let workspace = FleetWorkspace::new(&[node]);
-    workspace.set_edition(NEWEST_EDITION);
     publish(&workspace, &[node], "v1", ["true", "true", SERVE]);
     workspace.apply(node, 0);
 
@@ -185,7 +181,6 @@ fn a_migration_outlives_suil_but_not_its_timeout() {
 fn the_old_service_and_its_password_work_during_a_build() {
     let [node, _] = NODES;
     let workspace = FleetWorkspace::new(&[node]);
-    workspace.set_edition(NEWEST_EDITION);
     workspace.suil(&["keygen"]).expect(0);
 
     let deploy = |name: &str, scripts| {
@@ -208,7 +203,6 @@ fn the_old_service_and_its_password_work_during_a_build() {
 #[ignore = "needs the fleet"]
 fn a_password_that_the_old_release_needs_is_rotated_in_a_run_of_its_own() {
     let workspace = FleetWorkspace::new(&NODES);
-    workspace.set_edition(NEWEST_EDITION);
     workspace.suil(&["keygen"]).expect(0);
 
     // The first node has the database for both.

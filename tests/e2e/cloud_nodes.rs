@@ -1,12 +1,11 @@
 //! Tests sshd on a node with cloud-init and `ssh.socket`.
 
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 
 const NODE: &str = "cloud1";
 
 fn create_workspace() -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
-    workspace.set_edition(NEWEST_EDITION);
     run_on_node(NODE, "cloud-init status --wait | grep 'status: done'");
     workspace
 }

@@ -1,8 +1,10 @@
 //! Tests the differences of the editions that need accounts, packages or a time zone.
 
+use crate::common::editions::{NEWEST_EDITION, remove_edition};
 use crate::common::fleet::{FleetWorkspace, install_package, node_address, run_on_node};
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
+use suil_hosts::edition::Edition;
 
 const NODE: &str = "debian1";
 
@@ -12,24 +14,23 @@ fn create_workspace() -> FleetWorkspace {
     workspace
 }
 
-fn choose_edition_2(workspace: &FleetWorkspace) {
-    let common = workspace.read("data/common.yaml");
-    workspace.write("data/common.yaml", &format!("edition: 2\nrecipients: [{RECIPIENT}]\n{common}"));
-}
-
 #[test]
 #[ignore = "needs the fleet"]
 fn the_time_zone_stays_and_adopt_writes_it_down() {
     run_on_node(NODE, "ln -sf /usr/share/zoneinfo/Europe/Berlin /etc/localtime; echo Europe/Berlin >/etc/timezone");
     let workspace = create_workspace();
+    remove_edition(workspace.path());
     workspace.role("modules: [time]\n");
     let warnings = workspace.suil(&["plan", "--node", NODE]).expect(0).stderr;
     assert!(warnings.contains("the time zone becomes UTC, because the data does not set it"), "{warnings}");
     let adopted = workspace.suil(&["adopt", NODE, "--dry-run"]).expect(0).stdout;
     assert!(adopted.contains("zone: Europe/Berlin") && adopted.contains("password_login: "), "{adopted}");
-    choose_edition_2(&workspace);
-    assert_eq!(workspace.apply(NODE, 0).stderr, "");
-    assert_eq!(run_on_node(NODE, "readlink /etc/localtime"), "/usr/share/zoneinfo/Europe/Berlin\n");
+
+    for edition in [Edition::Second, NEWEST_EDITION] {
+        workspace.set_edition(edition);
+        assert_eq!(workspace.apply(NODE, 0).stderr, "");
+        assert_eq!(run_on_node(NODE, "readlink /etc/localtime"), "/usr/share/zoneinfo/Europe/Berlin\n");
+    }
 }
 
 #[test]
@@ -38,6 +39,7 @@ fn the_time_client_stays() {
     // Without its mark, suil takes the container for a machine.
     run_on_node(NODE, "rm /run/systemd/container");
     let workspace = create_workspace();
+    remove_edition(workspace.path());
     workspace.role("modules: [time]\n");
     let plan = || workspace.suil(&["plan", "--node", NODE]).expect(0);
     let ran = plan();
@@ -46,9 +48,12 @@ fn the_time_client_stays() {
     let ran = plan();
     assert!(ran.stdout.contains("remove chrony"), "{}", ran.stdout);
     assert!(ran.stderr.contains("the time client becomes timesyncd"), "{}", ran.stderr);
-    choose_edition_2(&workspace);
-    let ran = plan();
-    assert!(!ran.stdout.contains("timesyncd") && ran.stderr.is_empty(), "{}{}", ran.stdout, ran.stderr);
+
+    for edition in [Edition::Second, NEWEST_EDITION] {
+        workspace.set_edition(edition);
+        let ran = plan();
+        assert!(!ran.stdout.contains("timesyncd") && ran.stderr.is_empty(), "{}{}", ran.stdout, ran.stderr);
+    }
 }
 
 #[test]
@@ -60,7 +65,7 @@ fn a_file_keeps_its_owner_also_if_a_package_brings_it_but_not_with_a_secret() {
         dpkg-statoverride --add daemon adm 640 /etc/fleet-tool.conf",
     );
     let workspace = create_workspace();
-    choose_edition_2(&workspace);
+    workspace.write("data/common.yaml", &format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml")));
     let run_with_key = |args: &[&str]| {
         CommandOutput::from(workspace.command(args).env("SUIL_AGE_KEY_FILE", KEY_FILE).output().expect("suil runs"))
             .expect(0)

@@ -5,7 +5,6 @@ use super::undone_runs::{create_workspace, declare};
 use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
 use suil_base::core::shell;
-use suil_hosts::edition::Edition;
 
 fn undo(workspace: &FleetWorkspace, exit: i32) -> CommandOutput {
     workspace.suil(&["undo", "--node", NODE, "--confirm"]).expect(exit)
@@ -100,7 +99,6 @@ fn a_linked_unit_gets_its_earlier_definition() {
         r"cd /opt; mkdir v1 v2; for n in 1 2; do printf '[Service]\nExecStart=/bin/sleep %sd\n' $n >v$n/a.service; done
         touch -d yesterday v1/a.service; ln -s v1 current; ln -s /opt/current/a.service /etc/systemd/system; systemctl start a",
     );
-    workspace.set_edition(Edition::First);
     let running = "ps -o args= -p $(systemctl show --value -p MainPID a)";
     let file = r"file('/opt/v1/a.service', content = '[Service]\nExecStart=/bin/sleep 3d\n')";
 

@@ -8,14 +8,14 @@ const CLOSE_PAGE: &str = "file('/srv/web/index.html', mode = '0600')";
 #[test]
 #[ignore = "needs the fleet"]
 fn a_check_of_the_data_undoes_the_run_and_an_idle_run_reads_none() {
-    let workspace = start_web_service(2);
+    let workspace = start_web_service();
     let checks =
         "{page: {url: 'http://127.0.0.1:8099/index.html'}, down: {port: 1}, count: {run: 'echo >>/root/count'}}";
     workspace.role(&format!("modules: [web, services]\nservices:\n  health_checks: {checks}\n"));
     write_module(&workspace, CLOSE_PAGE);
     let undone = workspace.apply(NODE, 1).stderr;
     assert_has(&undone, &["`page` answered 200 before the run, and answers 404 now", "the whole run was undone"]);
-    assert_has(&undone, &["warning: node `debian1`: the health check `down` fails"]);
+    assert_has(&undone, &["note: the health check `down` fails", "`--accept down --accept page`"]);
     assert_eq!(run_on_node(NODE, "stat -c %a /srv/web/index.html"), "644\n");
     assert_eq!(apply_with(&workspace, &["--accept", "page", "--accept", "down"], 0).stderr, "");
     run_on_node(NODE, "rm /root/count");
@@ -26,7 +26,7 @@ fn a_check_of_the_data_undoes_the_run_and_an_idle_run_reads_none() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_node_without_curl_is_checked_too() {
-    let workspace = start_web_service(2);
+    let workspace = start_web_service();
     run_on_node(NODE, "rm /usr/bin/curl");
     write_module(
         &workspace,
@@ -41,7 +41,7 @@ fn a_node_without_curl_is_checked_too() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_service_may_stop_only_if_the_plan_means_it() {
-    let workspace = start_web_service(2);
+    let workspace = start_web_service();
     let kill = "command('tidy', run = 'pkill -9 -u nobody; touch /root/done', creates = '/root/done', undo = 'systemctl start web')";
     write_module(&workspace, kill);
     assert_has(&workspace.apply(NODE, 1).stderr, &["web no longer runs", "the whole run was undone"]);

@@ -2,6 +2,7 @@
 
 use super::takeovers::{NODE, apply_with, assert_has, manage_web, start_web_service, write_module};
 use crate::common::fleet::{FleetWorkspace, run_on_node};
+use suil_hosts::edition::Edition;
 
 const PRINT_SETTINGS: &str = "tr = ' ' </etc/web/web.conf";
 
@@ -17,7 +18,7 @@ fn plan(workspace: &FleetWorkspace) -> String {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_command_that_writes_everywhere_changes_nothing() {
-    let workspace = start_web_service(3);
+    let workspace = start_web_service();
     run_on_node(
         NODE,
         "mkdir '/mnt/a, b'; mount -t tmpfs own '/mnt/a, b'; echo old >/mnt/file; echo old >/mnt/source; mount --bind /mnt/source /mnt/file",
@@ -46,7 +47,7 @@ fn a_command_that_writes_everywhere_changes_nothing() {
 #[test]
 #[ignore = "needs the fleet"]
 fn without_isolation_the_command_does_not_run() {
-    let workspace = start_web_service(2);
+    let workspace = start_web_service();
     run_on_node(NODE, "ln -s /bin/false /usr/local/sbin/unshare");
     manage_with_settings(&workspace, "port=8099", &format!("touch /written; {PRINT_SETTINGS}"));
 
@@ -57,12 +58,12 @@ fn without_isolation_the_command_does_not_run() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_failed_preview_needs_consent() {
-    let workspace = start_web_service(3);
+    let workspace = start_web_service();
     let service = "service('web', restart_on = ['file /etc/web/new'], settings = '! test -e /etc/web/new')";
     write_module(&workspace, &format!("file('/etc/web/new', content = 'new'), {service}"));
     assert_has(&apply_with(&workspace, &[], 3).stderr, &["without a preview", "fails with the new files"]);
 
-    workspace.write("data/common.yaml", &workspace.read("data/common.yaml").replace("edition: 3", "edition: 2"));
+    workspace.set_edition(Edition::Second);
     assert_has(&plan(&workspace), &["cannot show which settings of web", "needs your consent"]);
 
     let service = "service('web', restart_on = ['file /etc/web/web.conf'], settings = 'cat /etc/web/web.conf')";
@@ -73,7 +74,7 @@ fn a_failed_preview_needs_consent() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_content_is_no_format_and_a_process_id_is_no_setting() {
-    let workspace = start_web_service(3);
+    let workspace = start_web_service();
     let command = format!("sh -c 'echo process_id $$'; {PRINT_SETTINGS}");
     manage_with_settings(&workspace, r"-----BEGIN\nport=8099\nworkers=-n %s 100%\\c\\n", &command);
     assert_has(&plan(&workspace), &[r"workers  8 → -n %s 100%\c\n"]);
@@ -85,7 +86,7 @@ fn a_content_is_no_format_and_a_process_id_is_no_setting() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_site_of_nginx_without_a_name_is_compared() {
-    let workspace = start_web_service(3);
+    let workspace = start_web_service();
     run_on_node(NODE, "systemctl start nginx");
     let plan_site = |name: &str| {
         let site = format!("{{name: '{name}', default_site: yes, root: /srv/web, aliases: ['~^w\\.test$']}}");
@@ -105,7 +106,7 @@ fn a_site_of_nginx_without_a_name_is_compared() {
 #[test]
 #[ignore = "needs the fleet"]
 fn the_preview_has_the_effect_of_a_command() {
-    let workspace = start_web_service(3);
+    let workspace = start_web_service();
     workspace.role("modules: [ssh]\n");
 
     for file in ["sshd_config.d/00-a.conf", "sshd_config"] {

@@ -1,7 +1,7 @@
 //! Runs the recipe of `docs/stacks/new-servers.md`. The servers are nodes of the fleet, not of a real cloud.
 
 use crate::common::files::read_repository_file;
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, node_address, run_on_console, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node};
 use crate::common::processes::{CommandOutput, wait_until};
 use crate::common::terraform_tree::{assert_says, local_backend};
 use crate::manual::readme_commands::fences;
@@ -30,7 +30,6 @@ chmod +x /usr/bin/cloud-init";
 
 fn clone_recipe() -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[]);
-    workspace.set_edition(NEWEST_EDITION);
     for fence in fences(&read_repository_file("docs/stacks/new-servers.md")) {
         if let Some((_, path)) = fence.info.split_once(' ') {
             workspace.write(path, &(fence.body.join("\n") + "\n"));

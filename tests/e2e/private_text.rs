@@ -19,7 +19,7 @@ fn run_without_leak(workspace: &FleetWorkspace, words: &str, exit: i32) -> Strin
 #[test]
 #[ignore = "needs the fleet"]
 fn a_takeover_shows_only_public_settings() {
-    let workspace = start_web_service(3);
+    let workspace = start_web_service();
     run_on_node(
         NODE,
         r#"cd /etc/nginx; echo 'server { server_name a.test; expires 7d; include private; }' >conf.d/a.test.conf
@@ -45,7 +45,7 @@ fn a_takeover_shows_only_public_settings() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_log_does_not_show_an_old_secret() {
-    let workspace = start_web_service(1);
+    let workspace = start_web_service();
     run_on_node(
         NODE,
         r#"echo login=canary-7f3a >>/etc/web/web.conf; chmod 600 /etc/web/web.conf; cp /etc/web/web.conf /run/earlier
@@ -60,11 +60,13 @@ fn a_log_does_not_show_an_old_secret() {
         write_module(&workspace, &format!("{file}, service('app', restart_on = ['file /etc/web/web.conf']), {check}"));
 
         run_on_node(NODE, "touch /run/down");
-        assert_has(&run_without_leak(&workspace, "apply --confirm", 1), &["debian1: refused"]);
+        assert_has(&run_without_leak(&workspace, "apply --confirm --take-over app", 1), &["debian1: refused"]);
         run_on_node(NODE, "rm /run/down; systemctl reset-failed; systemctl start app");
     }
 
-    run_without_leak(&workspace, "apply --confirm", 0);
+    // The new health check fails the run, but is no reason to undo it.
+    let error = run_without_leak(&workspace, "apply --confirm --take-over app", 1);
+    assert_has(&error, &["the health check `app` fails"]);
     run_on_node(NODE, "touch /run/down");
     assert_has(&run_without_leak(&workspace, "undo --confirm", 1), &["output not shown"]);
 }
@@ -72,7 +74,7 @@ fn a_log_does_not_show_an_old_secret() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_log_does_not_show_the_private_files_that_suil_does_not_manage() {
-    let workspace = start_web_service(1);
+    let workspace = start_web_service();
     run_on_node(
         NODE,
         r#"echo 'echo refused $API $(cut -d" " -f2 $1); journalctl --sync; test ! -e /srv/down' >/opt/app

@@ -1,13 +1,10 @@
 //! Tests the verdict of a run with programs that fail in their own ways.
 
 use super::takeovers::{NODE, assert_has};
-use crate::common::fleet::{
-    FleetWorkspace, NEWEST_EDITION, install_package, node_address, run_on_node, wait_for_success,
-};
+use crate::common::fleet::{FleetWorkspace, install_package, node_address, run_on_node, wait_for_success};
 
 fn create_workspace() -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
-    workspace.set_edition(NEWEST_EDITION);
     workspace.node(NODE, &node_address(NODE), "");
     workspace
 }

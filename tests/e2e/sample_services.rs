@@ -1,6 +1,6 @@
 //! Small web services that can start slowly, fail in several ways, and need migrations, and a client for them that is not suil.
 
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, file_exists, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, file_exists, node_address, run_on_node};
 use crate::common::processes::wait_until;
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -99,10 +99,9 @@ pub fn declare(workspace: &FleetWorkspace, services: &[&SampleService], more: &s
     );
 }
 
-/// Returns a workspace of the newest edition, whose nodes run these services.
+/// Returns a workspace whose nodes run these services.
 pub fn start_services(nodes: &[&str], services: &[&SampleService]) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(nodes);
-    workspace.set_edition(NEWEST_EDITION);
     workspace.role("modules: [sample]\n");
     for node in nodes {
         run_on_node(node, &format!("cat >/opt/sample.py <<'END'\n{PROGRAM}\nEND"));

@@ -1,13 +1,14 @@
 //! Tests the rule for takeovers with a service and a module of the user's own.
 
-use crate::common::fleet::NEWEST_EDITION;
+use crate::common::editions::remove_edition;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 use crate::common::processes::CommandOutput;
+use suil_hosts::edition::Edition;
 
 pub const NODE: &str = "debian1";
 
 /// Starts `web`, which serves /srv/web on the port that /etc/web/web.conf names.
-pub fn start_web_service(edition: u8) -> FleetWorkspace {
+pub fn start_web_service() -> FleetWorkspace {
     run_on_node(
         NODE,
         r#"mkdir /etc/web /srv/web; echo page >/srv/web/index.html; printf 'port=8099\nworkers=8\n' >/etc/web/web.conf
@@ -18,7 +19,6 @@ pub fn start_web_service(edition: u8) -> FleetWorkspace {
     );
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.node(NODE, &node_address(NODE), "");
-    workspace.write("data/common.yaml", &format!("edition: {edition}\n{}", workspace.read("data/common.yaml")));
     workspace.role("modules: [web]\n");
     workspace
 }
@@ -52,7 +52,7 @@ fn assert_untouched() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_file_made_by_hand_needs_consent_and_a_lost_port_is_undone() {
-    let workspace = start_web_service(2);
+    let workspace = start_web_service();
     manage_web(&workspace, "port=8098", "");
     let plan = workspace.suil(&["plan", "--node", NODE, "--output", "json"]).expect(0).stdout;
     let plan: serde_json::Value = serde_json::from_str(&plan).expect("JSON");
@@ -76,7 +76,7 @@ fn a_file_made_by_hand_needs_consent_and_a_lost_port_is_undone() {
 #[test]
 #[ignore = "needs the fleet"]
 fn settings_are_compared_before_the_change_or_else_after_it() {
-    let workspace = start_web_service(2);
+    let workspace = start_web_service();
     manage_web(&workspace, "port=8099\\nworkers=2", "settings = 'tr = \" \" </etc/web/web.conf'");
     assert_has(&apply_with(&workspace, &[], 3).stdout, &["takeover on debian1", "workers  8 → 2  · a default"]);
     let plan = workspace.suil(&["plan", "--node", NODE, "--output", "json"]).expect(0).stdout;
@@ -99,7 +99,8 @@ fn settings_are_compared_before_the_change_or_else_after_it() {
 #[test]
 #[ignore = "needs the fleet"]
 fn edition_1_only_warns() {
-    let workspace = start_web_service(1);
+    let workspace = start_web_service();
+    remove_edition(workspace.path());
     manage_web(&workspace, "port=8098", "");
     let ran = workspace.apply(NODE, 0);
     assert_has(&ran.stderr, &["such a run needs your consent", "such a run is undone and fails"]);
@@ -108,8 +109,24 @@ fn edition_1_only_warns() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn edition_2_asks_for_consent_but_only_warns_of_a_new_check() {
+    let workspace = start_web_service();
+    workspace.set_edition(Edition::Second);
+    workspace.role("modules: [web, services]\nservices: {health_checks: {new: {run: 'false', timeout: 1s}}}\n");
+    manage_web(&workspace, "port=8099", "");
+
+    assert_has(&workspace.apply(NODE, 3).stderr, &["`--take-over web`"]);
+    assert_untouched();
+
+    let warning = apply_with(&workspace, &["--take-over", "web"], 0).stderr;
+    assert_has(&warning, &["the health check `new` fails", "With `edition: 3`"]);
+    assert_eq!(run_on_node(NODE, "cat /etc/web/web.conf"), "port=8099\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_file_of_a_package_needs_no_consent() {
-    let workspace = start_web_service(2);
+    let workspace = start_web_service();
     let write = |path: &str| {
         let service = format!("service('web', restart_on = ['file {path}'])");
         write_module(&workspace, &format!("file('{path}', content = '# new\\n'), {service}"));
@@ -126,7 +143,6 @@ fn rpm_tells_a_file_of_a_package_from_a_file_made_by_hand() {
     let node = "redhat1";
     run_on_node(node, "! command -v dpkg-query && dnf -qy install fleet-svc && systemctl start fleet-svc");
     let workspace = FleetWorkspace::new(&[node]);
-    workspace.set_edition(NEWEST_EDITION);
     workspace.role("modules: [web]\n");
     let manage_file = |path: &str| {
         let service = format!("service('fleet-svc', restart_on = ['file {path}'])");

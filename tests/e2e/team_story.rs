@@ -6,7 +6,7 @@ mod machine_names;
 mod node_changes;
 
 use super::takeovers::{NODE, assert_has};
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, QUICK_EXCHANGE, fleet_dir, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, QUICK_EXCHANGE, fleet_dir, node_address, run_on_node};
 use crate::common::git::{build_git_command, git};
 use crate::common::processes::CommandOutput;
 use serde_json::Value;
@@ -41,7 +41,6 @@ impl Team {
         let origin = format!("file://{}/infra.git", folder.path().display());
 
         let first = FleetWorkspace::new(&[]);
-        first.set_edition(NEWEST_EDITION);
         first.node("web", &node_address(NODE), "  service_watch_time: 0\n");
         first.role("modules: []\n");
         first.write(".gitignore", ".runs/\nfacts/\n");

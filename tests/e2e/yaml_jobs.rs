@@ -2,7 +2,7 @@
 //! `$VALUE` and `$PASSWORD`: after the first apply, after a change, and after its undo.
 
 use crate::common::files::copy_from_repository;
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, node_address, run_on_node, wait_for_success};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node, wait_for_success};
 use crate::common::terraform_tree::assert_says;
 use crate::common::test_key::{IDENTITY, RECIPIENT};
 
@@ -10,7 +10,6 @@ const NODE: &str = "debian1";
 
 fn run_job(job: &str) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
-    workspace.set_edition(NEWEST_EDITION);
     copy_from_repository(&format!("tests/e2e/yaml_jobs/{job}"), workspace.path());
     workspace.role(&workspace.read("role.yaml"));
     workspace.write(".env", &format!("SUIL_AGE_KEY={IDENTITY}\nSUIL_AGE_RECIPIENT={RECIPIENT}\n"));
@@ -69,7 +68,6 @@ fn monit_with_a_typo_and_without_a_restart() {
 #[ignore = "needs the fleet"]
 fn a_rollback_and_an_undo_reach_through_a_command_that_compiles_a_file() {
     let workspace = FleetWorkspace::new(&[NODE]);
-    workspace.set_edition(NEWEST_EDITION);
     workspace.role(include_str!("yaml_jobs/compiled_file.yaml"));
     workspace.write(".env", &format!("SUIL_AGE_KEY={IDENTITY}\nSUIL_AGE_RECIPIENT={RECIPIENT}\n"));
     let encrypt = |text| workspace.suil(&["encrypt", text]).expect(0).stdout;

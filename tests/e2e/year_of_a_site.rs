@@ -1,6 +1,6 @@
 //! Takes a web node and a database node through five deploys, a patch day, a restore and the upgrade to Debian 13.
 
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, fleet_dir, install_package, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, fleet_dir, install_package, node_address, run_on_node};
 use crate::common::processes::CommandOutput;
 use std::process::Command;
 
@@ -35,7 +35,6 @@ impl Site {
     fn new() -> Site {
         let site = Site(FleetWorkspace::new(&[WEB, DB]));
         let (workspace, web, db) = (&site.0, node_address(WEB), node_address(DB));
-        workspace.set_edition(NEWEST_EDITION);
 
         let wheels = std::env::var("PYTHON_WHEELS").expect("`.ci/long` sets it");
         let mut scp = Command::new("scp");

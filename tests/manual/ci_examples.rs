@@ -2,6 +2,7 @@
 //! repository and with nodes that are this machine. Only the functions of the forge itself are imitated: checkouts,
 //! artifacts, comments.
 
+use crate::common::files::write_file;
 use crate::common::{
     files::write_program,
     node_sandbox::{give_to_nobody, suil_binary},
@@ -79,7 +80,7 @@ impl Site {
     }
 
     fn desk(&self, path: &str, text: &str) {
-        fs::write(self.at("desk").join(path), text).expect("a file of the desk");
+        write_file(&self.at("desk"), path, text);
     }
 
     fn tool(&self, name: &str, body: &str) {

@@ -4,7 +4,7 @@ mod quoted_values;
 
 mod harmless_plans;
 
-use crate::common::fleet::NEWEST_EDITION;
+use crate::common::editions::NEWEST_EDITION;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_sshd};
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};

@@ -1,6 +1,7 @@
 //! Checks the stock modules and the example workspace as far as possible without a node.
 
-use crate::common::files::read_repository_file;
+use crate::common::editions::NEWEST_EDITION;
+use crate::common::files::{read_repository_file, write_file};
 use std::path::Path;
 use std::sync::Arc;
 use suil_base::core::PlainValue;
@@ -149,10 +150,7 @@ const SYSTEMS: [&[&str]; 8] = [
 #[test]
 fn modules_refuse_exactly_the_systems_that_the_manual_names() {
     let room = tempfile::tempdir().expect("a folder");
-    let write = |path: &str, text: &str| {
-        std::fs::create_dir_all(room.path().join(path).parent().expect("a parent")).expect("a folder");
-        std::fs::write(room.path().join(path), text).expect("a file");
-    };
+    let write = |path: &str, text: &str| write_file(room.path(), path, text);
     write("data/common.yaml", "hierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n");
     crate::common::files::copy_from_repository("modules", &room.path().join("modules"));
     let page = read_repository_file("docs/reference/systems.md");
@@ -169,6 +167,7 @@ fn modules_refuse_exactly_the_systems_that_the_manual_names() {
                 };
                 let fails = if cells[column + 1].starts_with("refused") { "fails: expected\n" } else { "" };
                 for (at, node) in nodes.iter().enumerate() {
+                    let node = format!("{node}, edition: {}", NEWEST_EDITION.number());
                     let case = format!("node: {{{node}}}\nconfig: {config}\nfacts: [file /etc/login.defs]\n{fails}");
                     write(&format!("modules/{module}/tests/system-{column}-{at}.yaml"), &case);
                 }

@@ -7,5 +7,6 @@ mod outside_references; // documents that pages and comments name are in the rep
 mod searched_messages; // no product code searches or edits a message of suil
 mod shell_formats; // code for nodes uses no data as a format
 mod sleeping_tests; // no test sleeps or reads the clock
+mod test_editions; // tests and benches use the newest edition
 mod test_files; // every file below tests/ belongs to this program
 mod test_parts; // every ignored test belongs to the core or to a part of `.ci/long`

@@ -2,6 +2,7 @@
 
 use super::super::takeovers::write_module;
 use super::*;
+use suil_hosts::edition::Edition;
 
 #[test]
 #[ignore = "needs the fleet"]
@@ -39,8 +40,7 @@ fn an_outdated_clone_takes_nothing_back_without_consent() {
     assert_has(&anna.suil("status", 0).stdout, &["same commit", "was undone"]);
     assert_shop_says("v2 one added");
 
-    let older_edition = ben.workspace.read("data/common.yaml").replace("edition: 3", "edition: 2");
-    ben.workspace.write("data/common.yaml", &older_edition);
+    ben.workspace.set_edition(Edition::Second);
     assert_has(&ben.try_apply("", 0).stderr, &["takes back newer work", "needs your consent"]);
 }
 

@@ -1,6 +1,7 @@
 //! Keys that leave the data.
 
 use super::*;
+use suil_hosts::edition::Edition;
 
 fn declare_users(colleague: &Colleague, users: &str) {
     colleague.workspace.role(&format!("modules: [accounts]\naccounts: {{users: [{users}]}}\n"));
@@ -12,7 +13,7 @@ fn create_with_init() -> FleetWorkspace {
     std::fs::remove_file(workspace.path().join("data/common.yaml")).expect("it is no workspace yet");
 
     workspace.suil(&["init", "."]).expect(0);
-    workspace.write("data/common.yaml", &format!("edition: 3\n{common}"));
+    workspace.write("data/common.yaml", &common);
     workspace
 }
 
@@ -40,8 +41,7 @@ fn a_key_that_was_listed_is_revoked_whoever_installed_it() {
     ben.git("pull");
 
     declare_users(anna, &format!("{{name: cloud, ssh_keys: [{stays}]}}"));
-    anna.workspace
-        .write("data/common.yaml", &anna.workspace.read("data/common.yaml").replace("edition: 3", "edition: 2"));
+    anna.workspace.set_edition(Edition::Second);
     assert_has(&anna.try_apply("", 0).stderr, &["the key `leaves` of cloud", "revokes the key"]);
     assert!(team.can_log_in("leaves", "cloud"));
 

@@ -68,7 +68,6 @@ fn two_workspaces_leave_each_other_alone() {
     anna.apply("");
 
     let other = Colleague { name: "other", workspace: FleetWorkspace::new(&[NODE]) };
-    other.workspace.set_edition(NEWEST_EDITION);
     other.configure("b=x");
     other.apply("--prune");
     other.git("init; add data; commit -m Other");

@@ -1,7 +1,7 @@
 //! Tests that a plan changes nothing on a server in use.
 
 use super::{DEBIAN_12, RECIPIENT, encrypt_secrets, run_script, run_suil};
-use crate::common::fleet::{FleetWorkspace, NEWEST_EDITION, node_address, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 use std::collections::BTreeSet;
 use std::fs;
 use suil_base::core::PlainValue;
@@ -39,7 +39,6 @@ fn read_case(name: &str) -> Option<PlainValue> {
 fn no_stock_module_writes_during_a_plan() {
     let workspace = FleetWorkspace::new(&[DEBIAN_12]);
     workspace.write("data/common.yaml", &format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml")));
-    workspace.set_edition(NEWEST_EDITION);
     for name in ["nginx", "postgresql", "ssh"] {
         run_script(DEBIAN_12, name, &read_case(name).expect("a case"), "before");
     }

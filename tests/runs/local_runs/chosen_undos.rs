@@ -2,8 +2,10 @@
 
 use super::local_fleet::LocalFleet;
 use super::undone_runs::{declare, find_journal, journal_has, list_runs, undo, write_version};
+use crate::common::editions::NEWEST_EDITION;
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use std::fs;
+use suil_hosts::edition::Edition;
 
 #[test]
 fn after_a_stopped_rollout_only_its_run_is_undone() {
@@ -12,12 +14,11 @@ fn after_a_stopped_rollout_only_its_run_is_undone() {
     fleet.set_data("text: two");
     fleet.suil("apply --node n01 --confirm").expect(0);
 
+    fleet.sandbox.set_edition(Edition::Second);
     let warning = fleet.suil("undo --role demo --dry-run").expect(0).stderr;
     assert!(warning.contains("takes back 2 different runs") && warning.contains("on n00, n02"), "{warning}");
 
-    fleet
-        .sandbox
-        .write("data/common.yaml", &fleet.sandbox.read("data/common.yaml").replace("edition: 2", "edition: 3"));
+    fleet.sandbox.set_edition(NEWEST_EDITION);
     fleet.stop_node("n01");
     let refusal = fleet.suil("undo --role demo --confirm").stderr;
     assert!(refusal.contains("cannot tell which run is the newest"), "{refusal}");
@@ -31,7 +32,6 @@ fn after_a_stopped_rollout_only_its_run_is_undone() {
 #[test]
 fn a_run_that_was_undone_at_once_does_not_expose_the_good_one() {
     let sandbox = NodeSandbox::new(&["demo"]);
-    sandbox.write("data/common.yaml", &format!("edition: 3\n{}", sandbox.read("data/common.yaml")));
     write_version(&sandbox, "one");
 
     for resources in [

@@ -1,15 +1,19 @@
 //! Tests `edition` in `data/common.yaml`, and the access of existing files in both editions.
 
+use crate::common::editions::remove_edition;
 use crate::common::files::read_repository_file;
 use crate::common::node_sandbox::NodeSandbox;
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
+use suil_hosts::edition::Edition;
 use suil_hosts::rules::{EditionDifference, Rule};
 
 fn create_sandbox(edition: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
-    sandbox.write("data/common.yaml", &format!("{edition}\n{}", sandbox.read("data/common.yaml")));
+    remove_edition(&sandbox.path());
+    let common = format!("{edition}\n{}", sandbox.read("data/common.yaml"));
+    fs::write(sandbox.path().join("data/common.yaml"), common).expect("a file");
     sandbox
 }
 
@@ -33,9 +37,11 @@ const FILES: &str = "file('@/a', content = 'new'), file('@/b', content = 'by han
                      file('@/d', content = 'new', mode = '0600'), tree('@', source = 'site')";
 
 #[test]
-fn an_existing_file_keeps_its_mode_in_edition_2() {
-    let (warnings, modes) = apply_to_existing_files(&create_sandbox("edition: 2"), FILES);
-    assert_eq!((warnings.as_str(), modes), ("", vec![0o640, 0o640, 0o640, 0o600, 0o640]));
+fn an_existing_file_keeps_its_mode_from_edition_2() {
+    for edition in ["edition: 2", "edition: 3"] {
+        let (warnings, modes) = apply_to_existing_files(&create_sandbox(edition), FILES);
+        assert_eq!((warnings.as_str(), modes), ("", vec![0o640, 0o640, 0o640, 0o600, 0o640]));
+    }
 }
 
 #[test]
@@ -62,7 +68,7 @@ fn a_saved_plan_is_stale_if_another_edition_changes_it() {
     write_closed_file(&sandbox.node().join("a"));
     sandbox.module("demo", "", "def resources(config):\n    return [file('@/a', content = 'a')]\n");
     sandbox.suil(&["plan", "--role", "demo", "--out", "plan.json"]).expect(0);
-    sandbox.write("data/common.yaml", &format!("edition: 2\n{}", sandbox.read("data/common.yaml")));
+    sandbox.set_edition(Edition::Second);
     sandbox.suil(&["apply", "--plan", "plan.json", "--confirm"]).expect(3);
 }
 

@@ -1,6 +1,7 @@
 //! Tests health checks and advice after runs that fail halfway or leave modules out.
 
 use crate::common::node_sandbox::{NODE, NodeSandbox};
+use suil_hosts::edition::Edition;
 
 const MAIN: &str = r#"
 def resources(config):
@@ -10,9 +11,8 @@ def resources(config):
 const CHECK: &str =
     "def resources(config):\n    return [health_check('app', run = 'grep -q good @/app.conf', timeout = '1s')]\n";
 
-fn create_workspace(edition: u8) -> NodeSandbox {
+fn create_workspace() -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo", "checks"]);
-    sandbox.write("data/common.yaml", &format!("edition: {edition}\n{}", sandbox.read("data/common.yaml")));
     sandbox.module("demo", "text = t.string(default = \"bad\")", MAIN);
     sandbox.module("checks", "", CHECK);
     sandbox.write_node_file("app.conf", "good");
@@ -21,7 +21,7 @@ fn create_workspace(edition: u8) -> NodeSandbox {
 
 #[test]
 fn a_failed_command_does_not_hide_a_broken_check() {
-    let sandbox = create_workspace(2);
+    let sandbox = create_workspace();
     let failed = sandbox.apply(&["--confirm"]).expect(1);
     assert!(
         failed.stderr.contains("the health check `app` fails") && failed.stdout.contains("; recovered"),
@@ -37,7 +37,8 @@ fn a_failed_command_does_not_hide_a_broken_check() {
 
 #[test]
 fn edition_1_repeats_its_warning_until_it_is_accepted() {
-    let sandbox = create_workspace(1);
+    let sandbox = create_workspace();
+    sandbox.set_edition(Edition::First);
     sandbox.write_node_file("open", "");
     for _ in 0..2 {
         let ran = sandbox.apply(&["--confirm"]).expect(0);
@@ -56,7 +57,7 @@ fn edition_1_repeats_its_warning_until_it_is_accepted() {
 #[test]
 fn advice_keeps_the_options_of_the_run() {
     let flags = ["--module", "demo", "--max-failures", "0", "--undo-on-failure", "--accept", "app"];
-    let failed = create_workspace(3).apply(&[&["--confirm"], &flags[..]].concat()).expect(1);
+    let failed = create_workspace().apply(&[&["--confirm"], &flags[..]].concat()).expect(1);
 
     let command = format!("`suil apply --node {NODE} {}`", flags.join(" "));
     assert!(failed.stderr.contains(&command), "{}", failed.stderr);
@@ -64,7 +65,7 @@ fn advice_keeps_the_options_of_the_run() {
 
 #[test]
 fn a_repaired_node_gets_the_hooks_that_put_it_back_into_service() {
-    let sandbox = create_workspace(3);
+    let sandbox = create_workspace();
     let hook = "after_batch: [sh, -c, 'echo $SUIL_OUTCOME $SUIL_HEALTH >>outcomes']\n";
     sandbox.write("data/roles/demo.yaml", &format!("modules: [demo, checks]\n{hook}"));
     sandbox.module("demo", "", "def resources(config):\n    return [file('@/new')]\n");
@@ -81,7 +82,7 @@ fn a_repaired_node_gets_the_hooks_that_put_it_back_into_service() {
 
 #[test]
 fn a_check_leaves_no_process_and_no_flood() {
-    let sandbox = create_workspace(3);
+    let sandbox = create_workspace();
     sandbox.write_node_file("open", "");
     let hangs = "grep -q good @/app.conf || { trap : TERM; (setsid tail -f @/open &); tail -f @/open | cat; }";
     let floods = "yes | tr -d [:space:] | head -c 30000000; false";

@@ -23,9 +23,7 @@ impl LocalFleet {
         };
         fs::remove_dir_all(fleet.sandbox.path().join("data/nodes")).expect("no nodes");
         let hierarchy = r#"["sites/{site}.yaml", "roles/{role}.yaml", "nodes/{node}.yaml"]"#;
-        fleet
-            .sandbox
-            .write("data/common.yaml", &format!("edition: 2\ndeployment: {{sudo: false}}\nhierarchy: {hierarchy}\n"));
+        fleet.sandbox.write("data/common.yaml", &format!("deployment: {{sudo: false}}\nhierarchy: {hierarchy}\n"));
         fleet.sandbox.module("app", "text = t.string(), peers = t.list(t.string(), default = [])", APP);
         fleet.set_data("text: one");
         for (number, node) in fleet.nodes.iter().enumerate() {

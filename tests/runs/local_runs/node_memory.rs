@@ -3,11 +3,11 @@
 use crate::common::node_sandbox::NodeSandbox;
 use std::fs;
 use suil_base::core::digest::sha256;
+use suil_hosts::edition::Edition;
 
 /// Declares files, written `NAME` or `NAME<NEEDED`, in the modules `one` and `two`.
-fn declare_files(edition: u8, modules: [&str; 2]) -> NodeSandbox {
+fn declare_files(modules: [&str; 2]) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["one", "two"]);
-    sandbox.write("data/common.yaml", &format!("edition: {edition}\n{}", sandbox.read("data/common.yaml")));
 
     for (module, files) in ["one", "two"].into_iter().zip(modules) {
         let declare = |file: &str| match file.split_once('<') {
@@ -28,7 +28,7 @@ fn a_module_waits_for_what_it_needs_of_a_later_one() {
         (["a b c", "x b<x"], "axbc"),
         (["a<y b", "x<b y"], "yabx"),
     ] {
-        let sandbox = declare_files(3, modules);
+        let sandbox = declare_files(modules);
         sandbox.apply(&["--confirm"]).expect(0);
         assert_eq!(sandbox.performed().concat().replace("write @/", ""), order, "{modules:?}");
     }
@@ -36,8 +36,9 @@ fn a_module_waits_for_what_it_needs_of_a_later_one() {
 
 #[test]
 fn a_cycle_between_modules_names_its_places() {
-    for (edition, exit, file) in [(3, 1, "none"), (2, 0, "")] {
-        let sandbox = declare_files(edition, ["a<x", "x<a"]);
+    for (edition, exit, file) in [(Edition::Third, 1, "none"), (Edition::Second, 0, "")] {
+        let sandbox = declare_files(["a<x", "x<a"]);
+        sandbox.set_edition(edition);
         let message = sandbox.apply(&["--confirm"]).expect(exit).stderr;
 
         for part in ["resources need each other", "modules/one/code/main.star:2:", "modules/two/code/main.star:2:"] {

@@ -7,7 +7,6 @@
 #![allow(clippy::print_stderr, reason = "a test that fails shows its steps and their plans")]
 
 use super::Machine;
-use crate::common::fleet::NEWEST_EDITION;
 use crate::virtual_machines::ALL_DISKS;
 use suil_base::core::PlainValue;
 
@@ -35,7 +34,6 @@ fn run_case(name: &str) {
     let path = format!("{}/tests/virtual_machines/storage/{name}.yaml", env!("CARGO_MANIFEST_DIR"));
     let case = PlainValue::from_yaml(&std::fs::read_to_string(path).expect("a case")).expect("YAML");
     let machine = Machine::fresh();
-    machine.workspace.set_edition(NEWEST_EDITION);
     machine.run(&build_script(read_text(&case, "before").expect("before")));
     let mut disks = ALL_DISKS;
     for (number, step) in case.get("steps").and_then(PlainValue::as_list).expect("steps").iter().enumerate() {

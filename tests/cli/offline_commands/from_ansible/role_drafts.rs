@@ -1,6 +1,7 @@
 //! `--roles`: the drafts, applied to a folder of this machine, and the layers that give them to the nodes.
 
 use super::{config, convert, file, list_section};
+use crate::common::editions::remove_edition;
 use crate::common::{files::read_repository_file, processes::CommandOutput, sandbox::Sandbox};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -274,7 +275,7 @@ fn a_template_of_a_handwritten_module_gets_the_imported_variables_and_the_header
     sandbox.write("new/modules/own/code/config.star", "Config = schema(workers = t.int(default = 2))\n");
     let refused = apply(&sandbox).expect(1);
     assert!(refused.stderr.contains("`own: {workers: !VALUE vars.workers}`"), "{refused:?}");
-    sandbox.write("new/data/common.yaml", &file(&sandbox, "data/common.yaml").replace("edition: 3", ""));
+    remove_edition(&sandbox.path().join("new"));
     assert!(apply(&sandbox).expect(0).stderr.contains("but the node has `vars.workers`"));
     sandbox.write("new/data/roles/web.yaml", "modules: [vars, own]\nown: {workers: 2}\n");
     assert!(!apply(&sandbox).expect(0).stderr.contains("vars.workers"));
