@@ -180,7 +180,11 @@ fn forty_nodes_behind_a_jump_host_with_default_limits_are_all_reached() {
         let host = node_address(if n % 2 == 0 { "debian2" } else { "debian3" });
         let hosts = fleet_dir().join("known_hosts").display().to_string();
         let options = format!("  ssh_options:\n    - \"{hop}\"\n    - UserKnownHostsFile={hosts}\n");
-        workspace.node(&format!("far-{n:02}"), &host, &format!("  ssh_persist: false\n{options}"));
+        workspace.node(
+            &format!("far-{n:02}"),
+            &host,
+            &format!("  ssh_persist: false\n  shares_machine: yes\n{options}"),
+        );
     }
     workspace.suil(&["facts", "--role", "web", "--output", "json"]).expect(0);
     workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(0);

@@ -35,7 +35,9 @@ fn a_run_that_forbids_root_leaves_no_refused_login() {
     workspace.write("data/common.yaml", &common);
     let key = fs::read_to_string(fleet_dir().join("key.pub")).expect("a key");
     let user = format!("{{name: {USER}, ssh_keys: ['{}'], admin: true}}", key.trim());
-    workspace.role(&format!("modules: [accounts, ssh]\naccounts: {{users: [{user}]}}\nssh: {{root_login: 'no'}}\n"));
+    workspace.role(&format!(
+        "modules: [accounts, ssh]\naccounts: {{users: [{user}]}}\nssh: {{password_login: no, root_login: 'no'}}\n"
+    ));
     workspace.suil(&["apply", "--node", NODE, "--user", "root", "--confirm"]).expect(0);
     let log = run_on_console(NODE, "journalctl --sync; journalctl -q -o cat -t sshd").expect("a log");
     assert!(log.contains(&format!("Accepted publickey for {USER}")), "{log}");
@@ -51,14 +53,15 @@ fn a_new_administrator_replaces_the_old_one_without_a_refused_login() {
     // On the second node, the old user loses its key before sshd admits the new one.
     for (node, modules) in [("debian1", "accounts, ssh"), ("debian2", "accounts, retire, ssh")] {
         let workspace = FleetWorkspace::new(&[node]);
-        workspace.role("modules: [ssh]\nssh: {allow_users: [deploy]}\n");
+        workspace.role("modules: [ssh]\nssh: {password_login: no, allow_users: [deploy]}\n");
         workspace.apply(node, 0);
         let common = workspace.read("data/common.yaml").replace("ssh_user: deploy", &format!("ssh_user: {USER}"));
         workspace.write("data/common.yaml", &common);
         let remove = "command('retire', run = 'rm /home/deploy/.ssh/authorized_keys', only_if = 'test -e /home/deploy/.ssh/authorized_keys', guards_access = True)";
         workspace.write("modules/retire/code/main.star", &format!("def resources(config):\n    return [{remove}]\n"));
-        workspace
-            .role(&format!("modules: [{modules}]\naccounts: {{users: [{new}]}}\nssh: {{allow_users: [{USER}]}}\n"));
+        workspace.role(&format!(
+            "modules: [{modules}]\naccounts: {{users: [{new}]}}\nssh: {{password_login: no, allow_users: [{USER}]}}\n"
+        ));
         workspace.suil(&["apply", "--node", node, "--user", "deploy", "--confirm"]).expect(0);
         let log = run_on_console(node, "journalctl --sync; journalctl -q -o cat -t sshd").expect("a log");
         assert!(log.contains(&format!("Accepted publickey for {USER}")), "{log}");

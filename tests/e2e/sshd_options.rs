@@ -6,7 +6,7 @@ const NODE: &str = "debian5";
 
 fn workspace(options: &str) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
-    workspace.role(&format!("modules: [ssh]\nssh:\n{options}"));
+    workspace.role(&format!("modules: [ssh]\nssh:\n  password_login: no\n{options}"));
     workspace
 }
 
@@ -117,7 +117,7 @@ fn a_drop_in_of_the_socket_takes_effect_in_the_same_run() {
     let workspace = FleetWorkspace::new(&[NODE]);
     let unit = r#"unit("ssh.socket.d/listen.conf", content = "[Socket]\nListenStream=\nListenStream=22\nListenStream=2222\n")"#;
     workspace.write("modules/ports/code/main.star", &format!("def resources(config):\n    return [{unit}]\n"));
-    workspace.role("modules: [ports, ssh]\nssh: {port: [22, 2222]}\n");
+    workspace.role("modules: [ports, ssh]\nssh: {password_login: no, port: [22, 2222]}\n");
     workspace.apply(NODE, 0);
     assert!(run_on_node(NODE, "ss -Hltn").contains(":2222 "));
 }

@@ -22,7 +22,8 @@ fn workspace(users: &[&str]) -> FleetWorkspace {
         "def resources(config):\n    return [file(\"/etc/who-\" + config.suil.ssh_user, content = \"root\\n\")]\n",
     );
     for user in users {
-        workspace.node(&format!("n-{user}"), &node_address("debian1"), &format!("  ssh_user: {user}\n"));
+        let settings = format!("  ssh_user: {user}\n  shares_machine: yes\n");
+        workspace.node(&format!("n-{user}"), &node_address("debian1"), &settings);
     }
     workspace
 }
@@ -121,7 +122,8 @@ fn expect_unseen() {
 fn without_a_password_and_a_terminal_the_nodes_that_need_one_are_named_at_once() {
     add_five_users();
     let workspace = workspace(&["one", "free"]);
-    workspace.node("n-one", &node_address("debian1"), &format!("  ssh_user: one\n  ssh_persist: 60s\n{ENDLESS_LOGIN}"));
+    let settings = format!("  ssh_user: one\n  shares_machine: yes\n  ssh_persist: 60s\n{ENDLESS_LOGIN}");
+    workspace.node("n-one", &node_address("debian1"), &settings);
     // The second run uses the connection that the first one keeps.
     for free in ["done", "nothing to do"] {
         let before = missing_passwords();

@@ -1,5 +1,6 @@
 //! Tests the rollbacks and the undo of runs with services and accounts.
 
+use super::takeovers::apply_with;
 use super::watched_services::APP;
 use crate::common::fleet::{
     FleetWorkspace, extend_watches_for_failing_services, file_exists, install_package, node_address, run_on_node,
@@ -122,7 +123,7 @@ fn an_undo_that_would_shut_suil_out_is_rolled_back() {
         &workspace,
         &format!("[file('{conf}', content = ''), service('ssh', running = True, reload_on = ['file {conf}'])]"),
     );
-    workspace.suil(&["apply", "--node", NODE, "--confirm", "--user", "root"]).expect(0);
+    workspace.suil(&["apply", "--node", NODE, "--confirm", "--user", "root", "--take-over", "ssh"]).expect(0);
     let ran = workspace.suil(&["undo", "--node", NODE, "--confirm"]);
     assert!(ran.status != 0 && ran.stderr.contains("shut suil out"), "{}", ran.stderr);
     wait_until("the lock is free", || !file_exists(NODE, "/run/suil.lock"));
@@ -208,7 +209,7 @@ fn a_rollback_without_a_journal_keeps_attributes_that_run_cannot_store() {
          directory('/srv/tree', ensure = 'absent', purge = True), \
          service('cron', restart_on = ['file /srv/a', 'file /srv/b', 'directory /srv/tree'], check = 'false')]",
     );
-    let error = workspace.apply(NODE, 1).stderr;
+    let error = apply_with(&workspace, &["--take-over", "cron"], 1).stderr;
     assert!(error.contains("were undone"), "{error}");
     assert_eq!(read_files(), before);
     wait_for_success(NODE, "! ls -d /var/lib/suil-*");

@@ -63,7 +63,7 @@ fn stock_modules_work_before_and_after_a_reboot() {
         key.trim()
     );
     let role = format!(
-        "modules: [accounts, ssh, php, nginx]\nssh: {{port: [22, 2222]}}\nphp: {{pools: [{{name: shop}}]}}\n\
+        "modules: [accounts, ssh, php, nginx]\nssh: {{password_login: no, port: [22, 2222]}}\nphp: {{pools: [{{name: shop}}]}}\n\
          accounts: {{users: {users}}}\n{}",
         NGINX_SITES
     );
@@ -141,7 +141,7 @@ fn a_failed_service_shows_its_denials_and_new_paths_have_their_labels() {
 fn the_port_of_sshd_is_checked_and_keeps_its_type() {
     let machine = Machine::enforcing();
     machine.run("systemd-run -q busybox httpd -f -p 2223");
-    let error = machine.apply("modules: [ssh]\nssh: {port: [22, 2223]}\n", 1).stderr;
+    let error = machine.apply("modules: [ssh]\nssh: {password_login: no, port: [22, 2223]}\n", 1).stderr;
     assert!(error.contains("another program listens on port 2223"), "{error}");
     let output = machine.apply_resources("", &["--prune"], 0);
     assert!(output.contains("sshd needs it"), "{output}");

@@ -3,7 +3,7 @@
 use super::Machine;
 
 const ROLE: &str = "modules: [ssh, firewall, accounts, machine]
-ssh: {options: {MaxAuthTries: '4'}}
+ssh: {password_login: no, options: {MaxAuthTries: '4'}}
 accounts: {users: [{name: kim, groups: [adm]}]}
 ";
 
