@@ -21,7 +21,8 @@ fn every_command_works_on_more_nodes_than_files_may_be_open() {
     fleet.take_logins();
     run_limited(&fleet, "apply --role demo --confirm").expect(0);
     assert_eq!(fleet.take_logins(), fleet.nodes, "an idle node has one login");
-    for words in ["run --role demo --lock -- true", "unlock --role demo --confirm", "undo --role demo --confirm"] {
+    // After `suil run`, an undo would need the id of the apply.
+    for words in ["undo --role demo --confirm", "run --role demo --lock -- true", "unlock --role demo --confirm"] {
         run_limited(&fleet, words).expect(0);
     }
     assert_eq!(fleet.list_nodes_with("one"), fleet.nodes);

@@ -40,6 +40,7 @@ fn single_differences_are_found_and_shown() {
 #[test]
 fn a_symlink_among_many_files_is_not_taken_for_its_target() {
     let sandbox = build_sandbox();
+    sandbox.module("demo", "", "def resources(config):\n    return tree('@/site', source = 'site', mode = '0644')\n");
     sandbox.apply(&["--confirm"]).expect(0);
     let site = sandbox.node().join("site");
     for (path, elsewhere) in [("0/300", "file"), ("1", "folder")] {

@@ -22,9 +22,12 @@ fn an_older_commit_that_would_undo_a_newer_apply_is_named() {
     }
     git(&sandbox.path(), &["checkout", "--quiet", "HEAD~1"]);
     let dry = sandbox.apply(&["--dry-run"]).expect(0);
-    assert!(dry.stderr.contains(&format!("node `{NODE}`: this checkout is outdated")), "{}", dry.stderr);
-    sandbox.apply(&["--confirm"]).expect(0);
+    assert!(dry.stdout.contains(&format!("this checkout lacks newer work on {NODE}")), "{}", dry.stdout);
+    let refusal = sandbox.apply(&["--confirm"]).expect(3).stderr;
+    assert!(refusal.contains(&format!("node `{NODE}`: this checkout is outdated")), "{refusal}");
+
+    sandbox.apply(&["--confirm", "--take-back"]).expect(0);
     sandbox.write_node_file("one", "by hand");
-    let again = sandbox.apply(&["--dry-run"]).expect(0);
+    let again = sandbox.apply(&["--confirm"]).expect(0);
     assert!(!again.stderr.contains("is outdated"), "{}", again.stderr);
 }
