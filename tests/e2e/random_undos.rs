@@ -85,6 +85,8 @@ struct Sequence<'a> {
     choices: SeededChoices,
     /// The state before each run that has changed the node.
     snapshots: Vec<Vec<String>>,
+    /// True if the newest run was undone at once. suil then asks for the id of the run to undo.
+    needs_run_id: bool,
     story: String,
 }
 
@@ -95,8 +97,8 @@ fn take_snapshot() -> Vec<String> {
 }
 
 impl Sequence<'_> {
-    /// Declares some things, with `extra` at a random place among them.
-    fn declare(&mut self, extra: &str) {
+    /// Declares some things, with `extra` at a random place among them. Returns the consent that a user needs to apply them.
+    fn declare(&mut self, extra: &str) -> &'static [&'static str] {
         let mut things = Vec::new();
         for forms in THINGS {
             if self.choices.pick(3) == 0 {
@@ -113,6 +115,11 @@ impl Sequence<'_> {
             "Config = schema()\n",
             &format!("{HELPERS}\ndef resources(config):\n    return {}\n", lists.join(" + ")),
         );
+
+        // Only the version of `/etc/old` that was made by hand has no comment.
+        let writes_old_service = things.iter().any(|thing| thing.starts_with("*restart"));
+        let is_takeover = writes_old_service && !run_on_node(NODE, "cat /etc/old").contains('#');
+        if is_takeover { &["--take-over", "old"] } else { &[] }
     }
 
     #[track_caller]
@@ -139,27 +146,30 @@ impl Sequence<'_> {
         let failure = format!("{mark}, command('fail', run = 'false', unless = 'false', undo = 'true')");
         match self.choices.pick(7) {
             0 => {
-                self.declare(&failure);
-                self.run("apply", &["--undo-on-failure"], 1);
+                let consent = self.declare(&failure);
+                self.run("apply", &[consent, &["--undo-on-failure"]].concat(), 1);
+                self.needs_run_id = true;
                 return self.expect_state(&before);
             }
             1 => {
-                self.declare(&failure);
-                self.run("apply", &[], 1);
+                let consent = self.declare(&failure);
+                self.run("apply", consent, 1);
             }
             2 => self.kill(&mark),
             choice => {
-                self.declare(&mark);
-                self.run("apply", if choice == 3 { &["--prune"] } else { &[] }, 0);
+                let consent = self.declare(&mark);
+                self.run("apply", &[consent, if choice == 3 { &["--prune"] } else { &[] }].concat(), 0);
             }
         }
+        self.needs_run_id = false;
         self.snapshots.push(before);
     }
 
     fn kill(&mut self, mark: &str) {
         let wait = "touch /run/held; while [ -e /run/held ]; do sleep 0.1; done";
-        self.declare(&format!("{mark}, command('wait', run = '{wait}', unless = 'false', undo = 'true')"));
-        let mut suil = self.workspace.start(&["apply", "--node", NODE, "--confirm"]);
+        let consent =
+            self.declare(&format!("{mark}, command('wait', run = '{wait}', unless = 'false', undo = 'true')"));
+        let mut suil = self.workspace.start(&[&["apply", "--node", NODE, "--confirm"], consent].concat());
         wait_for_success(NODE, "test -e /run/held");
         suil.kill().and_then(|()| suil.wait()).expect("suil ends");
         self.story += "killed\n";
@@ -168,7 +178,7 @@ impl Sequence<'_> {
     }
 
     /// Damages one file of the newest journal, tries the undo, and repairs the file.
-    fn refuse_damaged_journal(&mut self) {
+    fn refuse_damaged_journal(&mut self, forced: &[&str]) {
         let damage = ["truncate -s -1", "truncate -s 0", "rm"][self.choices.pick(3)];
         let choose = format!("awk '{{ all[NR] = $0 }} END {{ print all[{} % NR + 1] }}'", self.choices.pick(1000));
         let list = "find $(ls -d /var/lib/suil/undo/1* | tail -n 1) -type f -size +0 ! -name digests | sort";
@@ -179,25 +189,38 @@ impl Sequence<'_> {
         self.story += &format!("{damage} {file}");
 
         let unchanged = take_snapshot();
-        assert!(self.run("undo", &["--force"], 3).contains("is damaged"), "{}", self.story);
+        assert!(self.run("undo", forced, 3).contains("is damaged"), "{}", self.story);
         self.expect_state(&unchanged);
         run_on_node(NODE, &format!("mv /root/intact {file}"));
     }
 
+    /// Tries an undo without an id, and returns the id that suil suggests instead.
+    fn ask_for_run_id(&mut self) -> String {
+        let refusal = self.run("undo", &[], 3);
+        assert!(refusal.contains("has left nothing to undo"), "{}", self.story);
+
+        let (_, advice) = refusal.split_once("use `suil undo ").expect("advice");
+        advice.split([' ', '`']).next().expect("an id").to_owned()
+    }
+
     fn undo(&mut self) {
         let Some(before) = self.snapshots.pop() else { return };
+        let run_id = if std::mem::take(&mut self.needs_run_id) { Some(self.ask_for_run_id()) } else { None };
+        let plain = Vec::from_iter(run_id.as_deref());
+        let forced = [&plain[..], &["--force"]].concat();
+
         if self.choices.pick(5) == 0 {
-            self.refuse_damaged_journal();
+            self.refuse_damaged_journal(&forced);
         }
 
         if self.choices.pick(4) == 0 {
             run_on_node(NODE, "echo edited >>/etc/app/run");
             let edited = take_snapshot();
-            assert!(self.run("undo", &[], 3).contains("/etc/app/run"), "{}", self.story);
+            assert!(self.run("undo", &plain, 3).contains("/etc/app/run"), "{}", self.story);
             self.expect_state(&edited);
-            self.run("undo", &["--force"], 0);
+            self.run("undo", &forced, 0);
         } else {
-            self.run("undo", &[], 0);
+            self.run("undo", &plain, 0);
         }
         self.expect_state(&before);
     }
@@ -213,6 +236,7 @@ fn run_sequences(seeds: Range<u64>) {
             workspace: &workspace,
             choices: SeededChoices(seed),
             snapshots: Vec::new(),
+            needs_run_id: false,
             story: format!("SEED={seed}\n"),
         };
         sequence.change();
