@@ -55,7 +55,6 @@ fn assert_answers(workspace: &FleetWorkspace, message: &str, rows: &[(&str, &str
 
 fn create_workspace(resources: &str) -> FleetWorkspace {
     let workspace = FleetWorkspace::new(&[NODE]);
-    workspace.set_edition(Edition::Third);
     workspace.role("modules: [web]\n");
     write_module(&workspace, resources);
     workspace
@@ -69,7 +68,7 @@ fn declare_file(path: &str, more: &str) -> String {
 #[test]
 #[ignore = "needs the fleet"]
 fn takeovers() {
-    let workspace = start_web_service(3);
+    let workspace = start_web_service();
     let with_consent =
         |answers| [("", answers), ("--take-over other --take-back", answers), ("--take-over web", "go go go")];
 
@@ -150,7 +149,7 @@ fn rules_without_consent() {
 #[test]
 #[ignore = "needs the fleet"]
 fn things_that_have_left_the_data() {
-    let workspace = start_web_service(3);
+    let workspace = start_web_service();
     run_on_node(
         NODE,
         &format!("useradd -m kim; mkdir ~kim/.ssh; echo {KEY} >~kim/.ssh/authorized_keys; chown -R kim ~kim"),
