@@ -172,6 +172,8 @@ facts_owed() {
             fact "$1" state=nowhere
         elif [ ! -e "$owed_file" ]; then
             fact "$1" state=nothing
+        elif [ ! -r "$owed_file" ]; then
+            fact_unknown "$1" "cannot read $owed_file"
         else
             fact_open "$1"
             fact_field state=something

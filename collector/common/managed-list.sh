@@ -190,6 +190,8 @@ facts_managed() {
             managed_above=$managed_file
             while [ ! -e "$managed_above/" ] && [ ! -f "$managed_above" ]; do managed_above=${managed_above%/*}; done
             if [ -d "$managed_above/" ] && [ -w "$managed_above/" ]; then fact "$1" state=nothing; else fact "$1" state=nowhere; fi
+        elif [ ! -f "$managed_file" ] || [ ! -r "$managed_file" ]; then
+            fact_unknown "$1" "cannot read $managed_file"
         else
             fact_open "$1"
             fact_field state=something

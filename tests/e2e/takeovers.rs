@@ -160,3 +160,15 @@ fn rpm_tells_a_file_of_a_package_from_a_file_made_by_hand() {
         assert_has(&run_on_node(node, &format!("cat {path}")), &["# by hand"]);
     }
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_list_that_cannot_be_read_hides_no_takeover() {
+    let workspace = start_web_service(NEWEST_EDITION.number().try_into().expect("an edition"));
+    run_on_node(NODE, "mkdir -p /var/lib/suil/managed");
+    manage_web(&workspace, "port=8098", "");
+
+    let refused = apply_with(&workspace, &[], 3);
+    assert_has(&refused.stderr, &["cannot read /var/lib/suil/managed", "`--take-over web`"]);
+    assert_untouched();
+}

@@ -14,8 +14,11 @@ facts_unproven() {
         unproven_place "$2"
         fact_open "$1"
         printf 'runs='
-        [ ! -f "$unproven_file" ] || { tr -d '\000' <"$unproven_file" && echo; }
-        printf '\0'
+        if [ ! -f "$unproven_file" ] || { tr -d '\000' <"$unproven_file" && echo; } 2>/dev/null; then
+            printf '\0'
+        else
+            fact_field '' "error=cannot read $unproven_file"
+        fi
         fact_close
         shift 2
     done

@@ -1,8 +1,10 @@
-//! A node's memory that a later version of suil has written.
+//! A node's memory that a later version of suil has written, or that cannot be read.
 
 use crate::common::fleet::NEWEST_EDITION;
 use crate::common::node_sandbox::{NODE, NodeSandbox};
-use std::fs;
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt;
+use suil_hosts::plan::node_memory::build_node_key;
 
 fn declare(sandbox: &NodeSandbox, resources: &str) {
     sandbox.module("demo", "", &format!("def resources(config):\n    return [{resources}]\n"));
@@ -57,4 +59,23 @@ fn an_entry_with_a_later_key_is_removed_when_it_is_no_longer_needed() {
 
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!(read_list(&sandbox), list);
+}
+
+#[test]
+fn a_file_of_the_memory_that_cannot_be_read_is_not_taken_for_an_empty_one() {
+    for (name, warning) in [
+        ("managed".to_owned(), "the list of what suil manages there cannot be read"),
+        ("owed".to_owned(), "its pending triggers cannot be read"),
+        (format!("unproven-{}", build_node_key(NODE)), "the checks of an earlier run have not passed"),
+    ] {
+        let sandbox = create_applied_node("file('@/a', content = '1')");
+        let path = sandbox.managed_list_path().with_file_name(&name);
+        if !path.exists() {
+            fs::write(&path, "{}").expect("a file");
+        }
+        fs::set_permissions(&path, Permissions::from_mode(0o000)).expect("a mode");
+
+        let plan = sandbox.apply(&["--dry-run"]).expect(0);
+        assert!(plan.stderr.contains(warning), "{name}: {plan:?}");
+    }
 }

@@ -157,3 +157,22 @@ fn the_files_of_the_firewall_stay_with_its_service() {
     leftovers.prune = true;
     assert_eq!((leftovers.removals().len(), leftovers.inputs().iter().flatten().count()), (3, 0));
 }
+
+#[test]
+fn an_account_stays_if_the_node_does_not_say_whether_kept_settings_name_it() {
+    let trigger = r#"{"cause":"file /etc/pool.conf","action":"reload","target":"service php","final_reason":"keys"}"#;
+    let list = format!("file\t/etc/pool.conf\tmade\nuser\tkim\tmade\ntrigger\t{trigger}\tmade\n");
+
+    for (status, is_kept) in [(Some("0"), true), (Some("1"), false), (None, true)] {
+        let mut leftovers = find(&list, &[resource("service", "php", "running: true")], false);
+        let mut facts = facts(&list, KIM, "");
+        for request in leftovers.keep_service_settings(&NodeMemory::read(&facts), &facts) {
+            let answer = status.map(|status| FactAnswer::Known(FactFields::from_pairs([("status", status)])));
+            facts.insert(request, answer.unwrap_or_else(|| FactAnswer::Unknown("the answer was cut off".to_owned())));
+        }
+        leftovers.keep_mentioned(&facts);
+
+        let account = leftovers.found.iter().find(|leftover| leftover.id.as_str() == "user kim").expect("a leftover");
+        assert_eq!(account.kept.is_some(), is_kept, "{status:?}");
+    }
+}

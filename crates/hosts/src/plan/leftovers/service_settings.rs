@@ -64,10 +64,12 @@ impl Leftovers {
         let files = self.quote_kept_files();
 
         for leftover in &mut self.found {
-            let request = leftover.request_mention(&files);
-            let status = request.and_then(|request| facts.known_fields(&request).ok()?.text("status"));
-            if status.as_deref() == Some("0") {
-                leftover.kept = Some("the settings of a service that stays name it");
+            let Some(request) = leftover.request_mention(&files) else { continue };
+
+            match facts.known_fields(&request).map(|fields| fields.text("status")) {
+                Ok(status) if status.as_deref() != Some("0") => {}
+                Ok(_) => leftover.kept = Some("the settings of a service that stays name it"),
+                Err(_) => leftover.kept = Some("the settings of a service that stays may name it"),
             }
         }
     }

@@ -2,7 +2,7 @@
 
 use super::Takeover;
 use crate::plan::{DesiredState, NodePlan, Operation};
-use crate::resource::node_memory::{ManagedList, NodeMemory};
+use crate::resource::node_memory::{ListState, ManagedList, NodeMemory};
 use crate::resource::originals::list_written_files;
 use crate::resource::{Facts, OperationVerb, PathClaim, Resource, ResourceId, ServiceSettings};
 use std::cell::LazyCell;
@@ -15,9 +15,10 @@ impl DesiredState {
         let is_reaction = |one: &&Operation| one.change.service.is_some() && !one.triggered_by.is_empty();
         let mut reactions = plan.operations.iter().filter(is_reaction).peekable();
 
-        // On a node without a list, no service would ever count as managed.
+        // On a node without a list, no service would ever count as managed. If the list only cannot be read, any service may
+        // belong to others.
         let memory = NodeMemory::read(facts);
-        if reactions.peek().is_none() || !memory.has_readable_list() {
+        if reactions.peek().is_none() || memory.list_state == ListState::Unstorable {
             return Vec::new();
         }
 

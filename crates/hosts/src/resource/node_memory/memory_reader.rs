@@ -159,7 +159,7 @@ fn read_unproven_runs(facts: &Facts) -> BTreeMap<String, Result<String, String>>
     for (request, answer) in list_answers(facts, UNPROVEN_FACT) {
         let record = match answer {
             FactAnswer::Known(fields) => fields.text("runs").filter(|json| !json.is_empty()).map(Ok),
-            FactAnswer::Unknown(_) => None,
+            FactAnswer::Unknown(reason) => Some(Err(reason.clone())),
         };
         records.extend(request.args.first().cloned().zip(record));
     }
