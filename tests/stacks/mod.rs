@@ -3,6 +3,7 @@
 mod graph_corpus; // tests/conformance/infra-graph: stacks, their order, what a change affects
 mod hcl_values; // values of tfvars files as Terraform reads them
 mod ineffective_settings; // settings of stackorder.yaml that cannot take effect
+mod invalid_bases; // a change that is compared with an invalid revision
 mod layer_corpus; // tests/conformance/stacks: each layer rendered, byte for byte
 mod render_layers; // `suil infra render`
 mod run_store; // the store of stack runs, on SQLite and PostgreSQL

@@ -278,7 +278,19 @@ impl StackTree {
         let Ok(old) = revision.map(Arc::new) else { return Vec::new() };
         let render_context =
             Arc::new(graph::create_keyless_context(&self.root, &self.options).of_revision(old.clone()));
-        graph::find_removed_stacks(&*old, &render_context, &self.root, &self.graph, &changes.changes)
+
+        // This is no error, because the change may be the repair of that configuration.
+        graph::find_removed_stacks(&*old, &render_context, &self.root, &self.graph, &changes.changes).unwrap_or_else(
+            |problems| {
+                let what = format!(
+                    "suil cannot tell which stacks were removed, because the configuration in {base} is invalid"
+                );
+                let warning =
+                    problems.into_iter().fold(Problem::warning(what), |warning, problem| warning.note(problem.what));
+                ui::print_warnings(&[warning.help("check by hand whether this change removes a stack")], &Mask::new());
+                Vec::new()
+            },
+        )
     }
 }
 

@@ -12,6 +12,7 @@ use crate::layer::{RenderContext, TreeOptions};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
+use suil_base::core::Problems;
 use suil_base::core::file_tree::FileTree;
 use suil_base::git::GitChange;
 
@@ -41,22 +42,30 @@ fn is_config_file(path: &str) -> bool {
 
 /// The stacks of the old tree, which `context` reads from `old`, that `graph` does not have. A stack comes after those
 /// that depend on it, which is the order of destroying. Only the folders in `changes` are read, unless the tree has
-/// layers or the root configuration changed. Unreadable parts of the old tree are ignored.
+/// layers or the root configuration changed. Unreadable code of the old tree is ignored.
+///
+/// # Errors
+/// The configuration of the old tree is invalid, so its stacks are not known.
 pub fn find_removed_stacks(
     old: &dyn FileTree,
     context: &Arc<RenderContext>,
     root: &Path,
     graph: &Graph,
     changes: &[GitChange],
-) -> Vec<RemovedStack> {
+) -> Result<Vec<RemovedStack>, Problems> {
     let layered = context.sources.is_folder(&root.join(&context.options.environments));
-    let Some(listing) = list_changed_folders(old, changes, graph, layered) else { return Vec::new() };
+    let Some(listing) = list_changed_folders(old, changes, graph, layered) else { return Ok(Vec::new()) };
     let cache = ScanCache::default();
     let layers = LayerTree { context, root };
     let files = TreeReader::Tree(old);
-    let before =
-        graph_scan::scan_tree(files, &listing, &cache, &graph.repo, &layers, symlinks::find_symlinks(&files, &listing));
-    let Ok(before) = before else { return Vec::new() };
+    let before = graph_scan::scan_tree(
+        files,
+        &listing,
+        &cache,
+        &graph.repo,
+        &layers,
+        symlinks::find_symlinks(&files, &listing),
+    )?;
     let known: BTreeSet<&str> = graph.stacks.iter().map(|stack| stack.key.as_str()).collect();
     let gone: BTreeSet<String> = before
         .stacks
@@ -72,7 +81,7 @@ pub fn find_removed_stacks(
         own.filter(|edge| edge.kind != EdgeKind::UsesModule).map(|edge| edge.to.key.clone()).collect()
     };
     let told = waves.iter().rev().flatten().filter_map(|key| stacks.get(key.as_str()));
-    told.map(|stack| RemovedStack {
+    let removed = told.map(|stack| RemovedStack {
         key: stack.key.clone(),
         path: stack.path.clone(),
         instance: stack.instance.clone(),
@@ -85,8 +94,8 @@ pub fn find_removed_stacks(
         now: None,
         in_tree: false,
         read_by: Vec::new(),
-    })
-    .collect()
+    });
+    Ok(removed.collect())
 }
 
 /// Records for each removed stack what the tree at `root` still has of it: its code, its state, stacks that read that
