@@ -37,6 +37,7 @@ mod leftovers_on_nodes;
 mod links_of_users;
 mod login_shells;
 mod minimal_nodes;
+mod mixed_versions;
 mod mounts_on_nodes;
 mod new_hosts;
 mod new_servers;
