@@ -164,7 +164,7 @@ fn rpm_tells_a_file_of_a_package_from_a_file_made_by_hand() {
 #[test]
 #[ignore = "needs the fleet"]
 fn a_list_that_cannot_be_read_hides_no_takeover() {
-    let workspace = start_web_service(NEWEST_EDITION.number().try_into().expect("an edition"));
+    let workspace = start_web_service();
     run_on_node(NODE, "mkdir -p /var/lib/suil/managed");
     manage_web(&workspace, "port=8098", "");
 

@@ -1,6 +1,5 @@
 //! A node's memory that a later version of suil has written, or that cannot be read.
 
-use crate::common::fleet::NEWEST_EDITION;
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
@@ -12,10 +11,6 @@ fn declare(sandbox: &NodeSandbox, resources: &str) {
 
 fn create_applied_node(resources: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
-    let common = sandbox.read("data/common.yaml");
-    let settings: String = common.split_inclusive('\n').filter(|line| !line.starts_with("edition:")).collect();
-    sandbox.write("data/common.yaml", &format!("edition: {}\n{settings}", NEWEST_EDITION.number()));
-
     declare(&sandbox, resources);
     sandbox.apply(&["--confirm"]).expect(0);
     sandbox
