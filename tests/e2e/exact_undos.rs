@@ -1,6 +1,6 @@
 //! Tests that an undo restores the whole state of paths and units, and leaves programs that agree with their files.
 
-use super::takeovers::{NODE, assert_has};
+use super::takeovers::{NODE, apply_with, assert_has};
 use super::undone_runs::{create_workspace, declare};
 use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
@@ -13,9 +13,14 @@ fn undo(workspace: &FleetWorkspace, exit: i32) -> CommandOutput {
 /// The apply must change the output of `reader`, and the undo must restore it. Returns the plan of the undo.
 #[track_caller]
 fn apply_and_undo(workspace: &FleetWorkspace, resources: &str, reader: &str) -> String {
+    apply_with_flags_and_undo(workspace, &[], resources, reader)
+}
+
+#[track_caller]
+fn apply_with_flags_and_undo(workspace: &FleetWorkspace, flags: &[&str], resources: &str, reader: &str) -> String {
     let before = run_on_node(NODE, reader);
     declare(workspace, resources);
-    workspace.apply(NODE, 0);
+    apply_with(workspace, flags, 0);
     assert_ne!(run_on_node(NODE, reader), before, "{resources}");
 
     let plan = undo(workspace, 0).stdout;
@@ -102,11 +107,12 @@ fn a_linked_unit_gets_its_earlier_definition() {
     let running = "ps -o args= -p $(systemctl show --value -p MainPID a)";
     let file = r"file('/opt/v1/a.service', content = '[Service]\nExecStart=/bin/sleep 3d\n')";
 
-    for (resource, id) in
-        [("link('/opt/current', target = 'v2')", "link /opt/current"), (file, "file /opt/v1/a.service")]
-    {
-        apply_and_undo(&workspace, &format!("[{resource}, service('a', restart_on = ['{id}'])]"), running);
-    }
+    let link = "[link('/opt/current', target = 'v2'), service('a', restart_on = ['link /opt/current'])]";
+    apply_and_undo(&workspace, link, running);
+
+    // This run replaces a file that was made by hand.
+    let restart = format!("[{file}, service('a', restart_on = ['file /opt/v1/a.service'])]");
+    apply_with_flags_and_undo(&workspace, &["--take-over", "a"], &restart, running);
 
     let reload =
         "command('load', run = 'systemctl daemon-reload', triggered_by = ['file /opt/v1/a.service'], undo = 'true')";

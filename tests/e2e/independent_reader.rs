@@ -31,6 +31,7 @@ def resources(config):
 
 const SERVERS: &str = "\
 ssh:
+  password_login: no
   port: [22, 2222]
   allow_users: [anna, root]
   options: {MaxAuthTries: '4'}

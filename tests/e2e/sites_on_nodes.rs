@@ -12,21 +12,22 @@ fn php_runs_a_site_as_its_own_user_until_the_pool_leaves_the_data() {
         NODE,
         "install -d /srv/shop; echo '<?php echo get_current_user(), posix_geteuid() ? \" \" : \"root\", ini_get(\"memory_limit\");' >/srv/shop/index.php",
     );
-    let apply = |pools: &str| {
+    let apply = |pools: &str, flags: &[&str]| {
         let sites = if pools.is_empty() { "" } else { "{name: shop.example.com, root: /srv/shop, php: shop}" };
         workspace.role(&format!(
             "modules: [nginx, php]\nnginx: {{sites: [{sites}]}}\n\
              php: {{pools: [{pools}], absent_pools: [www]}}\n"
         ));
-        workspace.apply(NODE, 0)
+        workspace.suil(&[&["apply", "--node", NODE, "--confirm"], flags].concat()).expect(0)
     };
     let ask = "chown shop /srv/shop/index.php; curl -s -H 'Host: shop.example.com' localhost/any/path";
-    apply("{name: shop, settings: {memory_limit: 96M}}");
+    apply("{name: shop, settings: {memory_limit: 96M}}", &[]);
     assert_eq!(run_on_node(NODE, ask), "shop 96M");
-    let again = apply("{name: shop, settings: {memory_limit: 96M}}");
+    let again = apply("{name: shop, settings: {memory_limit: 96M}}", &[]);
     assert!(again.stdout.contains("plan: nothing to do on "), "{}", again.stdout);
 
-    apply("");
+    // Without `--prune`, the site would stay without its pool, and suil would undo the run.
+    apply("", &["--prune"]);
     let left = run_on_node(NODE, "ls /etc/php/*/fpm/pool.d; systemctl is-active 'php*-fpm' || true");
     assert!(!left.contains("shop.conf") && !left.contains("\nactive"), "{left}");
 }

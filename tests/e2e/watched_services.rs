@@ -252,7 +252,7 @@ fn a_service_that_would_get_mixed_files_waits_for_the_verdict() {
         service("a", running = True, restart_on = ["file /etc/shared"]),
         service("b", running = True, restart_on = ["file /etc/shared", "file /etc/own"])]"#;
     write_module(&workspace, "apps", resources);
-    workspace.apply(NODE, 1);
+    workspace.suil(&["apply", "--node", NODE, "--confirm", "--take-over", "a", "--take-over", "b"]).expect(1);
     assert_eq!(read_order(&workspace, &["a", "b"]), ">a <a");
 }
 
@@ -314,7 +314,7 @@ fn services_that_ended_with_a_failed_one_run_again_after_its_rollback() {
     let resources = r#"[file("/etc/shared", content = "bad-db"), service("db", running = True, restart_on = ["file /etc/shared"]),
         file("/etc/web", content = ""), service("web", running = True, restart_on = ["file /etc/web"])]"#;
     write_module(&workspace, "apps", resources);
-    let ran = workspace.apply(NODE, 1);
+    let ran = workspace.suil(&["apply", "--node", NODE, "--confirm", "--take-over", "db"]).expect(1);
     assert!(!ran.stderr.contains("of this run failed"), "{}", ran.stderr);
     assert_eq!(run_on_node(NODE, "systemctl is-active db web idle; true"), "active\n".repeat(3), "{}", ran.stderr);
 }
