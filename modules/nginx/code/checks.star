@@ -145,12 +145,13 @@ def check_hidden_sites(config, own, files):
 
 # Edition 1 does not remove these files.
 def check_absent_sites(config):
+    since = edition_rule("AbsentSite").since
     paths = [path for path in list_enabled_paths(config, config.absent_sites) if path not in list_absent_paths(config)]
     return in_force(
         "absent sites in sites-enabled",
         read = "ls -d %s 2>/dev/null || :" % " ".join(paths),
         warning = "`absent_sites` does not remove these sites",
-        help = "remove them by hand. With `edition: %d` in data/common.yaml, suil removes them" % edition_rule("AbsentSite").since,
+        help = "remove them by hand. With `edition: %d` in data/common.yaml, suil removes them" % since,
     ) if paths else None
 
 # Without `default_server`, the first site of a port answers for all other names. A new file may come before it.

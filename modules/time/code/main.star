@@ -13,7 +13,8 @@ TIMESYNCD = "/etc/systemd/timesyncd.conf.d/suil.conf"
 CLIENTS = ["chrony", "ntp", "ntpsec", "openntpd", "systemd-timesyncd"]
 
 def resources(config):
-    keeps_client = config.client == "any" or edition_rule("TimeClient").is_enforced and not is_given("client", by_user = True)
+    ignores_default = edition_rule("TimeClient").is_enforced
+    keeps_client = config.client == "any" or ignores_default and not is_given("client", by_user = True)
     chosen = None if keeps_client else config.client
     client = chosen or find_usual_client(config)
     check_data(config, client, list(CHRONY))

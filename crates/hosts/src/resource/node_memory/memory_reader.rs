@@ -82,7 +82,7 @@ fn parse_memory(facts: &Facts) -> NodeMemory {
     memory
 }
 
-/// The part of the memory that is in the list, or the reason why there is none.
+/// The part of the memory that is in the list, or the reason why the node has no readable list.
 fn read_list(facts: &Facts) -> Result<NodeMemory, ListState> {
     let requests: Vec<&FactRequest> = list_answers(facts, LIST_FACT).map(|(request, _)| request).collect();
     let answers: Result<Vec<&FactFields>, String> =
