@@ -6,14 +6,15 @@ mod triggered_steps;
 use super::mount_order::move_mounts_first;
 use super::node_order::{move_removals_first, obey_needs};
 use super::{NodePlan, Operation, module_input::ModuleInput};
+use crate::resource::files::tree_places::list_tree_places;
 use crate::resource::node_memory::name_subject;
 use crate::resource::{
     Facts, OperationVerb, PackageTool, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, UndoLimit,
     complete_undo, find_coming_packages, plan_changes, sort_resources,
 };
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
-use suil_base::core::{Place, Problem, problem};
+use suil_base::core::{Problem, problem};
 use triggered_steps::{OwnedPaths, add_triggered_steps};
 
 /// The position of an operation: the index of the module, the index of the resource, then the order of creation.
@@ -96,14 +97,10 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     plan
 }
 
-/// Marks the operations of `tree`, the only call that declares both folders and files.
 fn mark_trees(plan: &mut NodePlan, resources: &[Arc<dyn Resource>]) {
-    let list_places = |kind: &str| -> HashSet<Place> {
-        resources.iter().filter(|resource| resource.kind() == kind).filter_map(|resource| resource.place()).collect()
-    };
-    let (folders, files) = (list_places("directory"), list_places("file"));
+    let trees = list_tree_places(resources);
     for operation in &mut plan.operations {
-        operation.is_of_tree = operation.place.is_some_and(|place| folders.contains(&place) && files.contains(&place));
+        operation.is_of_tree = operation.place.is_some_and(|place| trees.contains(&place));
     }
 }
 

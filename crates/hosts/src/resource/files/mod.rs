@@ -18,4 +18,5 @@ pub(super) mod replace;
 pub(super) mod setting;
 pub mod setting_separator;
 pub mod shared_content;
+pub mod tree_places;
 pub mod written_file;
