@@ -1,4 +1,4 @@
-# A check that keeps the resources in `blocks` from changing. An edition that does not enforce `rule` gives only the warning.
+# A check that keeps the resources in `blocks` from changing. It only warns if the edition does not enforce `rule`.
 def check_rule(rule, name, read, blocks, warning, help):
     if edition_rule(rule).is_enforced:
         return in_force(name, read = read, blocks = blocks, help = help)
