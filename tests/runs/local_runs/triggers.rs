@@ -287,3 +287,18 @@ fn a_guard_may_ask_whether_a_tool_is_there() {
     let ran = sandbox.apply(&["--confirm"]);
     assert_eq!(sandbox.read_node_file("log"), "created\nreacted\nagain\n", "{}", ran.stderr);
 }
+
+#[test]
+fn a_run_of_one_module_says_what_it_misses_if_another_one_has_an_error() {
+    let sandbox = NodeSandbox::new(&["first", "second"]);
+    sandbox.module("first", "", "def resources(config):\n    return [file('@/one', content = '1')]\n");
+    sandbox.module("second", "", "def resources(config):\n    fail('a slip')\n");
+
+    let warnings = sandbox.apply(&["--module", "first", "--confirm"]).expect(0).stderr;
+    assert!(warnings.contains("module `second` has an error, so it will not react"), "{warnings}");
+    assert_eq!(sandbox.apply(&["--module", "first", "--confirm"]).expect(0).stderr, "");
+
+    sandbox.module("first", "", "def resources(config):\n    return [user('kim', only_keys = True)]\n");
+    let warnings = sandbox.apply(&["--module", "first", "--dry-run"]).stderr;
+    assert!(warnings.contains("removes no SSH key"), "{warnings}");
+}

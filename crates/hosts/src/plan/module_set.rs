@@ -105,12 +105,18 @@ impl ModuleSet {
             data.is_some_and(|data| data.any(&|kind| matches!(kind, YamlKind::Secret(cipher) if cipher.needs_store())))
         };
         let Some(module) = self.get(name).filter(needs_store) else { return true };
+        self.declare_without_secrets(entry, module, ssh_user).map_or(true, |resources| is_wanted(&resources))
+    }
 
+    /// The resources of a module, with a placeholder for each secret. This needs neither a key nor a secret store.
+    pub fn declare_without_secrets(
+        &self,
+        entry: &NodeEntry,
+        module: &Module,
+        ssh_user: &str,
+    ) -> Result<Vec<Arc<dyn Resource>>> {
         let mut pretend = |_: &_, _, _: &str| Ok(RevealedSecret::Plaintext(NO_KEY.to_owned().into()));
-        let resources = self
-            .build_config(entry, module, ssh_user, &mut pretend)
-            .and_then(|config| module.resources(&Arc::new(config)));
-        resources.map_or(true, |resources| is_wanted(&resources))
+        module.resources(&Arc::new(self.build_config(entry, module, ssh_user, &mut pretend)?))
     }
 
     /// As [`Module::find_unused_code`], for a module of a node.

@@ -219,6 +219,8 @@ rules! {
     DamagedMemory: [Warn, Warn, Warn];
     /// Nothing is pruned, because the resources of a draft are not known.
     UnknownDraft: [Warn, Warn, Warn];
+    /// A module that `--module` leaves out cannot be evaluated, so a trigger or a removal may be missing.
+    UnknownModule: [Warn, Warn, Warn];
     /// An SSH key has left the data, but suil must not revoke it.
     KeptKey: [Warn, Warn, Warn];
     /// The next run could not log in.

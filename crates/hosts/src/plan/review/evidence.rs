@@ -36,6 +36,8 @@ pub struct NodeEvidence {
     pub second_name: Option<[MachineAddress; 2]>,
     /// The drafts whose resources are not known, although the run would prune.
     pub unknown_drafts: Vec<String>,
+    /// True if the run would remove parts of its resources, such as SSH keys, but cannot evaluate the unselected modules.
+    pub has_unjudged_parts: bool,
 }
 
 /// The answers to the questions that one plan raises. The plan itself has those that it shows, such as its takeovers.
@@ -49,6 +51,8 @@ pub struct PlanEvidence {
     pub stopped_firewalls: Vec<String>,
     /// The other nodes on the same machine. Only a plan with operations reads them.
     pub neighbours: Vec<Neighbour>,
+    /// The unselected modules that cannot be evaluated, and may react to the plan.
+    pub unknown_listeners: Vec<String>,
     pub is_journal_full: bool,
     /// The failures to write `facts/`.
     pub unwritten_facts: Problems,

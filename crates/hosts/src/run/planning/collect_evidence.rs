@@ -13,6 +13,7 @@ use crate::run::node::journal::journal_records::estimate_room;
 use crate::run::read::further_packages::add_further_packages;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::read_takeovers::read_takeovers;
+use crate::run::read::unselected_listener::find_unselected_listeners;
 use std::time::Duration;
 use suil_base::core::shell;
 
@@ -30,6 +31,9 @@ pub(super) async fn collect_evidence(
         return Ok(evidence);
     }
 
+    if !plan.operations.is_empty() {
+        (planned_node.bystanders, evidence.unknown_listeners) = find_unselected_listeners(runner, planned_node, plan);
+    }
     evidence.lock_holder = planned_node.session.changed_by();
     evidence.missing_login_user = find_missing_login_user(planned_node).await?;
     evidence.stopped_firewalls = list_stopped_firewalls(&mut planned_node.session, plan).await?;

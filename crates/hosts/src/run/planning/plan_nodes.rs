@@ -13,7 +13,6 @@ use crate::run::observer::HostRunEvent;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::prepare::PreparedNode;
 use crate::run::read::unplanned_node::UnplannedNode;
-use crate::run::read::unselected_listener::find_unselected_listeners;
 use crate::run::record::facts_folder::FactsFolder;
 use crate::run::{HostRunner, layer_runner};
 use std::collections::BTreeSet;
@@ -119,9 +118,6 @@ fn plan_from_facts(runner: &HostRunner, planned_node: &mut PlannedNode) -> NodeP
 
     let plan = planned_node.plan(&runner.options);
     plan.cover_digests(runner.context.vault.mask());
-    if !plan.operations.is_empty() {
-        planned_node.bystanders = find_unselected_listeners(runner, planned_node);
-    }
     plan
 }
 

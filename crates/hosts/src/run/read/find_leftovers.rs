@@ -36,7 +36,10 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     // Another module of the node may declare the resource. If one fails, it is not known whether there are leftovers.
     let mut unselected = Vec::new();
     if parts_only && may_remove_parts() {
-        let Some(whole) = evaluate(ModuleFilter::new()) else { return Ok(()) };
+        let Some(whole) = evaluate(ModuleFilter::new()) else {
+            evidence.has_unjudged_parts = true;
+            return Ok(());
+        };
         unselected.push(whole);
     }
 

@@ -2,7 +2,9 @@
 //! but their triggers must not be lost.
 
 use super::planned_node::PlannedNode;
-use crate::plan::{DesiredState, ModuleFilter, Operation, ResourceId, TriggerAction, node_memory::PendingTrigger};
+use crate::plan::{
+    DesiredState, ModuleFilter, NodePlan, Operation, ResourceId, TriggerAction, node_memory::PendingTrigger,
+};
 use crate::run::HostRunner;
 
 /// A resource of a module that was not selected, and the resources that trigger it.
@@ -12,13 +14,16 @@ pub struct UnselectedListener {
     on: Vec<(ResourceId, TriggerAction)>,
 }
 
-/// The unselected listeners of a node. A module with invalid data or code has none: its problems do not concern this
-/// run.
-pub fn find_unselected_listeners(runner: &HostRunner, planned_node: &PlannedNode) -> Vec<UnselectedListener> {
+/// Returns the unselected listeners of a node, and the modules that cannot be evaluated although they may react to the plan.
+pub fn find_unselected_listeners(
+    runner: &HostRunner,
+    planned_node: &PlannedNode,
+    plan: &NodePlan,
+) -> (Vec<UnselectedListener>, Vec<String>) {
     let HostRunner { context, options, .. } = runner;
     let (entry, user) = (&planned_node.entry, &planned_node.desired.ssh_user);
     if options.modules.is_empty() {
-        return Vec::new();
+        return Default::default();
     }
     let others = entry
         .modules
@@ -33,20 +38,42 @@ pub fn find_unselected_listeners(runner: &HostRunner, planned_node: &PlannedNode
             })
         })
     });
-    let intents = others.filter_map(|module| {
-        DesiredState::evaluate(entry, &context.modules, &context.vault, user, &ModuleFilter::from([module.to_string()]))
-            .ok()
-    });
-    let mut found = Vec::new();
-    for module_state in intents.flat_map(|desired| desired.parts) {
-        for resource in &module_state.resources {
-            let on: Vec<_> = resource.triggers().into_iter().map(|trigger| (trigger.on, trigger.action)).collect();
-            if !on.is_empty() {
-                found.push(UnselectedListener { module: module_state.name.clone(), id: resource.id().to_string(), on });
-            }
+
+    let (mut listeners, mut unknown_modules) = (Vec::new(), Vec::new());
+    for module in others {
+        let only = ModuleFilter::from([module.clone()]);
+        match DesiredState::evaluate(entry, &context.modules, &context.vault, user, &only) {
+            Ok(desired) => listeners.extend(list_listeners(module, &desired)),
+            Err(_) if may_react(runner, planned_node, module, plan) => unknown_modules.push(module.clone()),
+            Err(_) => {}
         }
     }
-    found
+    (listeners, unknown_modules)
+}
+
+fn list_listeners(module: &str, desired: &DesiredState) -> Vec<UnselectedListener> {
+    let mut listeners = Vec::new();
+    for resource in desired.parts.iter().flat_map(|part| &part.resources) {
+        let on: Vec<_> = resource.triggers().into_iter().map(|trigger| (trigger.on, trigger.action)).collect();
+        if !on.is_empty() {
+            listeners.push(UnselectedListener { module: module.to_owned(), id: resource.id().to_string(), on });
+        }
+    }
+    listeners
+}
+
+/// A module that only lacks the key for its secrets still shows its triggers.
+fn may_react(
+    runner: &HostRunner,
+    PlannedNode { entry, desired, .. }: &PlannedNode,
+    name: &str,
+    plan: &NodePlan,
+) -> bool {
+    let modules = &runner.context.modules;
+    let declared = modules.get(name).map(|module| modules.declare_without_secrets(entry, module, &desired.ssh_user));
+    let Some(Ok(resources)) = declared else { return true };
+
+    resources.iter().flat_map(|resource| resource.triggers()).any(|trigger| plan.changes(&trigger.on))
 }
 
 /// A trigger for an unselected listener.

@@ -20,6 +20,7 @@ mod shared_steps;
 mod staying_lines;
 mod takeovers;
 mod unknown_facts;
+mod unselected_modules;
 
 use super::Concern;
 use super::evidence::{NodeEvidence, ReviewInput, RunReviewInput};
@@ -48,6 +49,8 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     machine_names::check_names,
     damaged_memory::check_list,
     left_behind::check_drafts,
+    unselected_modules::check_removals,
+    unselected_modules::check_listeners,
     left_behind::check_keys,
     earlier_runs::check_finished_work,
     later_logins::check_login_user,

@@ -192,6 +192,12 @@ const ROWS: &[CheckRow] = &[
     (Rule::UnknownDraft, "nothing is pruned", |fires| {
         write_file().edit(|case| case.node_evidence.unknown_drafts.extend(fires.then(|| "draft".to_owned())))
     }),
+    (Rule::UnknownModule, "removes no SSH key", |fires| {
+        write_file().edit(|case| case.node_evidence.has_unjudged_parts = fires)
+    }),
+    (Rule::UnknownModule, "module `other` has an error", |fires| {
+        write_file().edit(|case| case.plan_evidence.unknown_listeners.extend(fires.then(|| "other".to_owned())))
+    }),
     (Rule::LeftKey, "can still log in", |fires| drop_key(choose(fires, 2, 3), "kim")),
     (Rule::KeptKey, "suil logs in as this user", |fires| drop_key(3, choose(fires, "deploy", "kim"))),
     (Rule::MissingLoginUser, "has no user `deploy`", |fires| {
