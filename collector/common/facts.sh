@@ -164,13 +164,22 @@ fact_keys_file() {
     printf '\0'
 }
 
+# is_behind_closed_folder PATH: true if this user cannot enter a folder above PATH, and so cannot tell whether PATH exists.
+is_behind_closed_folder() {
+    closed_folder=${1%/*}
+    while [ -n "$closed_folder" ] && [ ! -e "$closed_folder" ]; do
+        case $closed_folder in */*) closed_folder=${closed_folder%/*} ;; *) return 1 ;; esac
+    done
+    [ -d "$closed_folder" ] && [ ! -x "$closed_folder" ]
+}
+
 # facts_owed ID -: the pending triggers of this node, in the format of `owe`.
 facts_owed() {
     while [ $# -ge 2 ]; do
         owed_place
         if [ -z "$owed_file" ]; then
             fact "$1" state=nowhere
-        elif [ ! -e "$owed_file" ]; then
+        elif [ ! -e "$owed_file" ] && ! is_behind_closed_folder "$owed_file"; then
             fact "$1" state=nothing
         elif [ ! -r "$owed_file" ]; then
             fact_unknown "$1" "cannot read $owed_file"

@@ -186,6 +186,8 @@ facts_managed() {
         managed_place
         if [ -z "$managed_file" ]; then
             fact "$1" state=nowhere
+        elif [ -d "${managed_file%/*}" ] && [ ! -x "${managed_file%/*}" ]; then
+            fact_unknown "$1" "cannot enter ${managed_file%/*}"
         elif [ ! -e "$managed_file" ]; then
             managed_above=$managed_file
             while [ ! -e "$managed_above/" ] && [ ! -f "$managed_above" ]; do managed_above=${managed_above%/*}; done

@@ -74,3 +74,21 @@ fn a_file_of_the_memory_that_cannot_be_read_is_not_taken_for_an_empty_one() {
         assert!(plan.stderr.contains(warning), "{name}: {plan:?}");
     }
 }
+
+#[test]
+fn a_folder_that_cannot_be_entered_hides_no_pending_trigger() {
+    for levels_above_list in [1, 2] {
+        let sandbox = NodeSandbox::new(&["demo"]);
+        declare(&sandbox, "file('@/a', content = '1'), command('c', run = 'false', triggered_by = ['file @/a'])");
+        sandbox.apply(&["--confirm"]).expect(1);
+
+        let list = sandbox.managed_list_path();
+        let folder = list.ancestors().nth(levels_above_list).expect("a folder");
+        fs::set_permissions(folder, Permissions::from_mode(0o000)).expect("a mode");
+        let plan = sandbox.apply(&["--dry-run"]);
+        fs::set_permissions(folder, Permissions::from_mode(0o700)).expect("a mode");
+
+        assert!(plan.stdout.contains("run c") && plan.stderr.contains("pending triggers cannot be read"), "{plan:?}");
+        assert_eq!(plan.stderr.contains("manages there cannot be read"), levels_above_list == 1, "{plan:?}");
+    }
+}

@@ -13,8 +13,10 @@ pub(super) fn check_triggers(input: &ReviewInput<'_>) -> Vec<Concern> {
     let memory = NodeMemory::read(input.facts);
     let Err(reason) = &memory.pending_triggers else { return Vec::new() };
 
-    let problem =
-        Problem::new("its pending triggers cannot be read").note(reason).note("suil uses those recorded in facts/");
+    let problem = Problem::new("its pending triggers cannot be read")
+        .note(reason)
+        .note("suil uses those recorded in facts/")
+        .help("repair the file `owed` in suil's folder on the node; until then, suil may miss a pending restart");
     vec![Concern::new(Rule::DamagedMemory, input.name_node(problem))]
 }
 
