@@ -76,20 +76,25 @@ fn is_ever_due(cron: &Cron) -> bool {
 }
 
 impl ScheduleError {
-    pub const EXPECTED: &str = "expected the five fields of cron, such as `0 6 * * 1-5`";
+    pub const EXPECTED: &str = "expected the five fields of cron, such as `0 6 * * 1-5`, each in its range; a time zone comes first, as in `CRON_TZ=Europe/Dublin`";
 
     pub fn advise(&self) -> String {
         match self {
             ScheduleError::Malformed | ScheduleError::InvalidSteps => {
                 "write the five fields of cron, such as `0 */6 * * 1-5`".to_owned()
             }
-            ScheduleError::UnknownZone(zone) => match find_nearest(zone, TZ_VARIANTS.iter().map(|zone| zone.name())) {
+            ScheduleError::UnknownZone(zone) => match find_similar_zone(zone) {
                 Some(nearest) => format!("did you mean `{nearest}`?"),
                 None => "write the name of a time zone, such as `Europe/Dublin`".to_owned(),
             },
             ScheduleError::NeverDue => "choose a day that exists in one of its months".to_owned(),
         }
     }
+}
+
+/// Abbreviations that differ in one letter, such as `IST` and `EST`, are far apart.
+fn find_similar_zone(name: &str) -> Option<&'static str> {
+    find_nearest(name, TZ_VARIANTS.iter().map(|zone| zone.name()).filter(|zone| zone.contains('/')))
 }
 
 impl std::fmt::Display for ScheduleError {
@@ -139,6 +144,11 @@ mod tests {
             assert_eq!(next.format("%F %R").to_string(), expected, "{text}");
         }
         assert_eq!(DriftSchedule::default().find_next_time(after), Ok(None));
+    }
+
+    #[test]
+    fn only_a_full_name_is_suggested_for_an_unknown_zone() {
+        assert_eq!(["Europe/Dubln", "IST"].map(find_similar_zone), [Some("Europe/Dublin"), None]);
     }
 
     #[test]
