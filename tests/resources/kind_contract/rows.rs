@@ -198,6 +198,11 @@ fn check_failure(trial: &Trial<'_>, attributes: &PlainValue, case: &PlainValue) 
 fn remove_from_data(trial: &Trial<'_>) -> Verdict {
     let example = trial.example;
     let attributes = start(trial)?;
+    if example.fields.get("revoked").is_some() {
+        trial.apply(None, &[])?;
+        return trial.check("it was not revoked", example.text("gone"));
+    }
+
     if example.kind.removal.is_some() {
         let output = trial.apply(None, &[])?;
         ensure(output.contains("not in the data"), &format!("it is not listed:\n{output}"))?;

@@ -11,4 +11,5 @@ texts:
   key: {to: "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f {text}", holds: is "$TEXT" sh -c 'tail -n 1 /home/anna/.ssh/authorized_keys | cut -d " " -f 3-'}
 in_the_way: {path: /home/anna/.ssh/authorized_keys}
 failure: {before: read_only /home/anna/.ssh, with: {key: ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f two}, after: umount /home/anna/.ssh}
+revoked: a key that has left the data must not log in until somebody prunes
 gone: cmp /root/.ssh/authorized_keys /home/anna/.ssh/authorized_keys

@@ -13,7 +13,7 @@ changes:
   automatic: it is never an operation
 texts:
   name: {before: rm -f /srv/c/beside, holds: "[ -e /srv/c/beside ]"}
-  path: {to: "/srv/c/{text}", before: rm -f /srv/c/beside, holds: "[ -e /srv/c/beside ]"}
+  path: {to: "/srv/c/{text}", before: 'rm -f /srv/c/beside; touch "/srv/c/$TEXT"', holds: "[ -e /srv/c/beside ]"}
   run: it is code for sh
   urls: it is code for sh
 in_the_way: it changes nothing
