@@ -5,7 +5,6 @@ use chrono_tz::{TZ_VARIANTS, Tz};
 use croner::Cron;
 use croner::parser::CronParser;
 use serde::{Deserialize, Serialize};
-use suil_base::core::nearest::find_nearest;
 
 /// Any day of a month falls on any day of the week within this many years.
 const CALENDAR_CYCLE: i32 = 50;
@@ -92,9 +91,19 @@ impl ScheduleError {
     }
 }
 
-/// Abbreviations that differ in one letter, such as `IST` and `EST`, are far apart.
+/// Allows only another letter case, and one letter too few or too many. Names that are merely alike, such as Mumbai and Dubai, are
+/// hours apart.
 fn find_similar_zone(name: &str) -> Option<&'static str> {
-    find_nearest(name, TZ_VARIANTS.iter().map(|zone| zone.name()).filter(|zone| zone.contains('/')))
+    let name = name.to_lowercase();
+    TZ_VARIANTS.iter().map(|zone| zone.name()).filter(|zone| zone.contains('/')).find(|zone| {
+        let zone = zone.to_lowercase();
+        zone == name || has_one_more_letter(&zone, &name) || has_one_more_letter(&name, &zone)
+    })
+}
+
+fn has_one_more_letter(longer: &str, shorter: &str) -> bool {
+    let common_start = longer.chars().zip(shorter.chars()).take_while(|(one, other)| one == other).count();
+    longer != shorter && longer.chars().skip(common_start + 1).eq(shorter.chars().skip(common_start))
 }
 
 impl std::fmt::Display for ScheduleError {
@@ -147,8 +156,9 @@ mod tests {
     }
 
     #[test]
-    fn only_a_full_name_is_suggested_for_an_unknown_zone() {
-        assert_eq!(["Europe/Dubln", "IST"].map(find_similar_zone), [Some("Europe/Dublin"), None]);
+    fn only_a_slip_in_the_name_of_a_zone_gets_a_suggestion() {
+        assert_eq!(["Asia/Kolkatta", "Asia/Kolkta", "asia/kolkata"].map(find_similar_zone), [Some("Asia/Kolkata"); 3]);
+        assert_eq!(["IST", "Asia/Mumbai", "Asia/Delhi"].map(find_similar_zone), [None; 3]);
     }
 
     #[test]
