@@ -165,6 +165,8 @@ fn rpm_tells_a_file_of_a_package_from_a_file_made_by_hand() {
 #[ignore = "needs the fleet"]
 fn a_list_that_cannot_be_read_hides_no_takeover() {
     let workspace = start_web_service();
+    // Edition 3 refuses such a node anyway.
+    workspace.set_edition(Edition::Second);
     run_on_node(NODE, "mkdir -p /var/lib/suil/managed");
     manage_web(&workspace, "port=8098", "");
 

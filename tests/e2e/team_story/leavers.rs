@@ -118,3 +118,21 @@ fn a_new_workspace_without_git_revokes_no_key_of_another_but_a_copy_does() {
     copy.apply_users(NODE, "{name: cloud}", 0);
     assert!(!team.can_log_in("first", "cloud"));
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_run_of_one_module_is_not_done_while_a_mistake_elsewhere_keeps_a_key() {
+    let team = Team::start();
+    let anna = &team.anna;
+    declare_users(anna, &format!("{{name: cloud, ssh_keys: [{}]}}", team.generate_key("leaves")));
+    anna.apply("");
+
+    let role = "modules: [accounts, files, time]\naccounts: {users: [{name: cloud}]}\ntime: {zoen: Etc/UTC}\n";
+    anna.workspace.role(role);
+    assert_has(&anna.try_apply("--module accounts", 1).stderr, &["cannot revoke the SSH keys", "cloud"]);
+    assert_eq!(anna.try_apply("--module files", 0).stderr, "");
+
+    anna.workspace.role(&role.replace("zoen", "zone"));
+    anna.apply("--module accounts");
+    assert!(!team.can_log_in("leaves", "cloud"));
+}

@@ -3,6 +3,7 @@
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
+use suil_hosts::edition::Edition;
 use suil_hosts::plan::node_memory::build_node_key;
 
 fn declare(sandbox: &NodeSandbox, resources: &str) {
@@ -58,10 +59,10 @@ fn an_entry_with_a_later_key_is_removed_when_it_is_no_longer_needed() {
 
 #[test]
 fn a_file_of_the_memory_that_cannot_be_read_is_not_taken_for_an_empty_one() {
-    for (name, warning) in [
-        ("managed".to_owned(), "the list of what suil manages there cannot be read"),
-        ("owed".to_owned(), "its pending triggers cannot be read"),
-        (format!("unproven-{}", build_node_key(NODE)), "the checks of an earlier run have not passed"),
+    for (name, exit, message) in [
+        ("managed".to_owned(), 1, "the list of what suil manages there cannot be read"),
+        ("owed".to_owned(), 1, "its pending triggers cannot be read"),
+        (format!("unproven-{}", build_node_key(NODE)), 0, "the checks of an earlier run have not passed"),
     ] {
         let sandbox = create_applied_node("file('@/a', content = '1')");
         let path = sandbox.managed_list_path().with_file_name(&name);
@@ -70,8 +71,8 @@ fn a_file_of_the_memory_that_cannot_be_read_is_not_taken_for_an_empty_one() {
         }
         fs::set_permissions(&path, Permissions::from_mode(0o000)).expect("a mode");
 
-        let plan = sandbox.apply(&["--dry-run"]).expect(0);
-        assert!(plan.stderr.contains(warning), "{name}: {plan:?}");
+        let plan = sandbox.apply(&["--dry-run"]).expect(exit);
+        assert!(plan.stderr.contains(message), "{name}: {plan:?}");
     }
 }
 
@@ -85,9 +86,12 @@ fn a_folder_that_cannot_be_entered_hides_no_pending_trigger() {
         let list = sandbox.managed_list_path();
         let folder = list.ancestors().nth(levels_above_list).expect("a folder");
         fs::set_permissions(folder, Permissions::from_mode(0o000)).expect("a mode");
+        let refused = sandbox.apply(&["--confirm"]);
+        sandbox.set_edition(Edition::Second);
         let plan = sandbox.apply(&["--dry-run"]);
         fs::set_permissions(folder, Permissions::from_mode(0o700)).expect("a mode");
 
+        assert!(refused.status == 1 && !refused.stdout.contains("run c"), "{refused:?}");
         assert!(plan.stdout.contains("run c") && plan.stderr.contains("pending triggers cannot be read"), "{plan:?}");
         assert_eq!(plan.stderr.contains("manages there cannot be read"), levels_above_list == 1, "{plan:?}");
     }

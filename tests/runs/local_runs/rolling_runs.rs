@@ -553,8 +553,9 @@ fn batches_of_fresh_nodes_can_be_planned() {
 }
 
 #[test]
-fn a_node_of_a_later_batch_is_applied_although_its_pending_triggers_cannot_be_read() {
+fn in_edition_2_a_node_of_a_later_batch_is_applied_although_its_pending_triggers_cannot_be_read() {
     let fleet = super::local_fleet::LocalFleet::new(2);
+    fleet.sandbox.set_edition(suil_hosts::edition::Edition::Second);
     let home = fleet.sandbox.node().with_file_name("run-n01");
     crate::common::files::write_file(&home, ".local/state/suil/owed", "half a line\n");
 

@@ -295,10 +295,6 @@ fn a_run_of_one_module_says_what_it_misses_if_another_one_has_an_error() {
     sandbox.module("second", "", "def resources(config):\n    fail('a slip')\n");
 
     let warnings = sandbox.apply(&["--module", "first", "--confirm"]).expect(0).stderr;
-    assert!(warnings.contains("module `second` has an error, so it will not react"), "{warnings}");
+    assert!(warnings.contains("module `second` cannot be evaluated, so it will not react"), "{warnings}");
     assert_eq!(sandbox.apply(&["--module", "first", "--confirm"]).expect(0).stderr, "");
-
-    sandbox.module("first", "", "def resources(config):\n    return [user('kim', only_keys = True)]\n");
-    let warnings = sandbox.apply(&["--module", "first", "--dry-run"]).stderr;
-    assert!(warnings.contains("removes no SSH key"), "{warnings}");
 }

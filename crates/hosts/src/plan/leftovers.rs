@@ -280,6 +280,10 @@ impl Leftovers {
         self.found.iter().map(|leftover| leftover.removal.clone()).collect()
     }
 
+    pub fn list_ids(&self) -> Vec<ResourceId> {
+        self.found.iter().map(|leftover| leftover.id.clone()).collect()
+    }
+
     /// Entries of the list that are no longer needed: the node does not have the resource any more, or `--prune` has
     /// reported that it stays.
     pub fn list_settled(&self, facts: &Facts) -> Vec<ResourceId> {

@@ -171,6 +171,16 @@ rules! {
         effects: ["gives a warning", "is refused"],
         remedy: "set `banaction` of the jail",
     };
+    UnreadableMemory: [Warn, Warn, Refuse], difference: {
+        subject: "a run on a node whose pending triggers or list of resources cannot be read",
+        effects: ["goes ahead", "is refused"],
+        remedy: "repair that file on the node, and check the owner of its folder",
+    };
+    UnjudgedKey: [Warn, Warn, Refuse], difference: {
+        subject: "a run with `--module` that cannot revoke an SSH key, because another module cannot be evaluated",
+        effects: ["leaves the key", "is refused"],
+        remedy: "leave out `--module`, or repair the other module",
+    };
 
     // All editions agree on these rules.
     /// An apply reaches a `todo` of a draft.
@@ -215,11 +225,11 @@ rules! {
     UnclearName: [Warn, Warn, Warn];
     /// A command that leaves no resources reaches one machine by two addresses.
     SharedMachineOfCommand: [Warn, Warn, Warn];
-    /// A part of the node's memory cannot be read.
+    /// A part of the node's memory is damaged, but the run can do without it.
     DamagedMemory: [Warn, Warn, Warn];
     /// Nothing is pruned, because the resources of a draft are not known.
     UnknownDraft: [Warn, Warn, Warn];
-    /// A module that `--module` leaves out cannot be evaluated, so a trigger or a removal may be missing.
+    /// A module that `--module` leaves out cannot be evaluated, so its triggers are lost.
     UnknownModule: [Warn, Warn, Warn];
     /// An SSH key has left the data, but suil must not revoke it.
     KeptKey: [Warn, Warn, Warn];

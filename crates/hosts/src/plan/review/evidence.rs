@@ -1,7 +1,7 @@
 //! The inputs of the checks. The run fills them from nodes and git, and tests fill them by hand.
 
 use crate::plan::node_memory::NodeMemory;
-use crate::plan::{CollectedFacts, DesiredState, Facts, NodePlan};
+use crate::plan::{CollectedFacts, DesiredState, Facts, NodePlan, ResourceId};
 use std::sync::Arc;
 use suil_base::core::{Place, Problem, Problems};
 
@@ -36,8 +36,8 @@ pub struct NodeEvidence {
     pub second_name: Option<[MachineAddress; 2]>,
     /// The drafts whose resources are not known, although the run would prune.
     pub unknown_drafts: Vec<String>,
-    /// True if the run would remove parts of its resources, such as SSH keys, but cannot evaluate the unselected modules.
-    pub has_unjudged_parts: bool,
+    /// The SSH keys that the selected modules would revoke, if it were known that no other module declares them.
+    pub unjudged_keys: Vec<ResourceId>,
 }
 
 /// The answers to the questions that one plan raises. The plan itself has those that it shows, such as its takeovers.

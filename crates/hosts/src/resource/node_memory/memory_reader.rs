@@ -143,8 +143,14 @@ fn read_pending_triggers(facts: &Facts) -> Result<Option<TriggersByModule>, Stri
         return Ok(None);
     }
 
+    // The file exists only while there are pending triggers.
+    let text = fields.text("owed").unwrap_or_default();
+    if text.is_empty() && fields.text("state").as_deref() == Some("something") {
+        return Err("the list of pending triggers has lost its content".to_owned());
+    }
+
     let mut triggers = TriggersByModule::new();
-    for line in fields.text("owed").unwrap_or_default().lines() {
+    for line in text.lines() {
         let mut words = line.split('\t').map(unescape_word);
         let (Some(module), Some(id), Some(why)) = (words.next(), words.next(), words.next()) else {
             return Err(format!("the list of pending triggers contains an invalid line: `{line}`"));

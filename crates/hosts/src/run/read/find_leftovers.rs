@@ -33,11 +33,16 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
         state.ok().filter(DesiredState::is_complete)
     };
 
+    let modules = desired.parts.iter().flat_map(|part| part.resources.iter().map(|one| (part.name.as_str(), one)));
+    let modules: Vec<_> = modules.collect();
+
     // Another module of the node may declare the resource. If one fails, it is not known whether there are leftovers.
     let mut unselected = Vec::new();
     if parts_only && may_remove_parts() {
         let Some(whole) = evaluate(ModuleFilter::new()) else {
-            evidence.has_unjudged_parts = true;
+            let mut candidates = Leftovers::find(list, declared, &modules, true, &desired.ssh_user);
+            candidates.revoke_unlisted_keys(&modules, facts);
+            evidence.unjudged_keys = candidates.list_ids();
             return Ok(());
         };
         unselected.push(whole);
@@ -67,8 +72,6 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     } else {
         DeclaredResources::new(desired.resources().chain(unselected.iter().flat_map(DesiredState::resources)))
     };
-    let modules = desired.parts.iter().flat_map(|part| part.resources.iter().map(|one| (part.name.as_str(), one)));
-    let modules: Vec<_> = modules.collect();
     let mut leftovers = Leftovers::find(list, declared, &modules, parts_only, &desired.ssh_user);
     leftovers.prune = options.prune;
     leftovers.revoke_unlisted_keys(&modules, facts);

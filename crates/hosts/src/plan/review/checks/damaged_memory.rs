@@ -2,7 +2,8 @@
 
 use crate::plan::health::UnprovenRuns;
 use crate::plan::node_memory::{ListState, NodeMemory};
-use crate::plan::review::{Concern, evidence::ReviewInput};
+use crate::plan::review::Concern;
+use crate::plan::review::evidence::{PlanPurpose, ReviewInput};
 use crate::rules::Rule;
 use suil_base::core::Problem;
 
@@ -13,24 +14,29 @@ pub(super) fn check_triggers(input: &ReviewInput<'_>) -> Vec<Concern> {
     let memory = NodeMemory::read(input.facts);
     let Err(reason) = &memory.pending_triggers else { return Vec::new() };
 
-    let problem = Problem::new("its pending triggers cannot be read")
-        .note(reason)
-        .note("suil uses those recorded in facts/")
-        .help("repair the file `owed` in suil's folder on the node; until then, suil may miss a pending restart");
-    vec![Concern::new(Rule::DamagedMemory, input.name_node(problem))]
+    let problem = Problem::new("its pending triggers cannot be read").note(reason).help(
+        "check the owner of the file `owed` and of its folder. If the file is damaged, remove it, and then restart services and repeat commands by hand",
+    );
+    vec![report_unreadable(input, problem)]
 }
 
 pub(super) fn check_list(input: &ReviewInput<'_>) -> Vec<Concern> {
     let memory = NodeMemory::read(input.facts);
-    let problem = match &memory.list_state {
-        ListState::Readable | ListState::Unstorable => explain_broken_lines(&memory.broken_lines),
-        ListState::Unreadable(reason) => Some(
-            Problem::new("the list of what suil manages there cannot be read")
-                .note(reason)
-                .help(format!("check {LIST_FILE} on the node; if you remove it, suil creates a new one")),
-        ),
-    };
+    if let ListState::Unreadable(reason) = &memory.list_state {
+        let problem = Problem::new("the list of what suil manages there cannot be read")
+            .note(reason)
+            .help("check the owner of that path on the node; if you remove the list, suil creates a new one");
+        return vec![report_unreadable(input, problem)];
+    }
+
+    let problem = explain_broken_lines(&memory.broken_lines);
     Vec::from_iter(problem.map(|problem| Concern::new(Rule::DamagedMemory, input.name_node(problem))))
+}
+
+/// A plan without these files may lack a restart, and its run could not record what it has done. Reading facts needs neither.
+fn report_unreadable(input: &ReviewInput<'_>, problem: Problem) -> Concern {
+    let rule = if input.purpose == PlanPurpose::Command { Rule::DamagedMemory } else { Rule::UnreadableMemory };
+    Concern::new(rule, input.name_node(problem))
 }
 
 /// The resources of damaged lines are never removed, so the user must know about them.

@@ -152,14 +152,21 @@ const ROWS: &[CheckRow] = &[
             case.purpose = choose(fires, PlanPurpose::ApplyShard, PlanPurpose::Apply);
         })
     }),
-    (Rule::DamagedMemory, "its pending triggers cannot be read", |fires| {
+    (Rule::UnreadableMemory, "its pending triggers cannot be read", |fires| {
         let line = choose(fires, "half a line", "other\tservice db\tit has failed");
         write_file().answer(FactRequest::new("owed", ["-"]), &[("state", "something"), ("owed", line)])
+    }),
+    (Rule::UnreadableMemory, "has lost its content", |fires| {
+        write_file().answer(FactRequest::new("owed", ["-"]), &[("state", choose(fires, "something", "nothing"))])
+    }),
+    (Rule::DamagedMemory, "its pending triggers cannot be read", |fires| {
+        let case = write_file().answer(FactRequest::new("owed", ["-"]), &[("owed", choose(fires, "half a line", ""))]);
+        case.edit(|case| case.purpose = PlanPurpose::Command)
     }),
     (Rule::DamagedMemory, "an invalid line: `half a line`", |fires| {
         write_file().remember(choose(fires, "half a line\n", ""))
     }),
-    (Rule::DamagedMemory, "manages there cannot be read", |fires| {
+    (Rule::UnreadableMemory, "manages there cannot be read", |fires| {
         let failure = (FactRequest::new("managed", [NODE]), FactAnswer::Unknown("permission denied".to_owned()));
         write_file().edit(|case| case.facts.answers.extend(fires.then_some(failure)))
     }),
@@ -192,10 +199,10 @@ const ROWS: &[CheckRow] = &[
     (Rule::UnknownDraft, "nothing is pruned", |fires| {
         write_file().edit(|case| case.node_evidence.unknown_drafts.extend(fires.then(|| "draft".to_owned())))
     }),
-    (Rule::UnknownModule, "removes no SSH key", |fires| {
-        write_file().edit(|case| case.node_evidence.has_unjudged_parts = fires)
+    (Rule::UnjudgedKey, "cannot revoke the SSH keys", |fires| {
+        write_file().edit(|case| case.node_evidence.unjudged_keys.extend(fires.then(|| "authorized_key kim".into())))
     }),
-    (Rule::UnknownModule, "module `other` has an error", |fires| {
+    (Rule::UnknownModule, "module `other` cannot be evaluated", |fires| {
         write_file().edit(|case| case.plan_evidence.unknown_listeners.extend(fires.then(|| "other".to_owned())))
     }),
     (Rule::LeftKey, "can still log in", |fires| drop_key(choose(fires, 2, 3), "kim")),

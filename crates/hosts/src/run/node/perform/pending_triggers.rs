@@ -15,7 +15,7 @@ use crate::run::record::facts_folder::{FactsFolder, ModuleRecord};
 use std::collections::{BTreeMap, HashSet};
 use suil_base::core::{Problem, Problems};
 
-/// Replaces the recorded triggers by those that the node reports. If they cannot be read, the review warns, and the copy in
+/// Replaces the recorded triggers by those that the node reports. If they cannot be read, the review says so, and the copy in
 /// `facts/` applies.
 pub(crate) fn update_from_node(facts: &Facts, recorded: &mut BTreeMap<String, ModuleRecord>) {
     let Ok(Some(mut pending)) = NodeMemory::read(facts).pending_triggers.clone() else { return };
