@@ -33,7 +33,7 @@ says 'refused the new content'
 omits CANARY
 
 mkdir /var/lib/suil && mount -t tmpfs -o size=4k tmpfs /var/lib/suil
-touch /var/lib/suil/owed
+printf 'other\tcommand c\tit has failed\trun\n' >/var/lib/suil/owed
 cat /dev/zero >/var/lib/suil/full || :
 apply 1 "file('@/a', content = '3'), command('c', run = 'true', triggered_by = ['file @/a'])"
 says 'suil/owed.new: No space left on device'
