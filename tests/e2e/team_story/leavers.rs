@@ -79,6 +79,25 @@ fn an_exclusive_list_leaves_no_other_key_and_no_lockout() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn the_first_run_with_an_exclusive_list_keeps_the_key_of_a_draft() {
+    let team = Team::start();
+    let anna = &team.anna;
+    let [listed, drafted, unlisted] = ["listed", "drafted", "unlisted"].map(|name| team.generate_key(name));
+    install_keys("authorized_keys", &[&drafted, &unlisted]);
+
+    let code = format!("def resources(config):\n    return [authorized_key('cloud', key = '{drafted}')]\n");
+    anna.workspace.module("backup", "Config = schema()\n", &code);
+    anna.workspace.write("modules/backup/requires.yaml", "stays_with_ansible: yes\n");
+    anna.workspace.role(&format!(
+        "modules: [accounts, backup]\naccounts: {{users: [{{name: cloud, ssh_keys: [{listed}], only_ssh_keys: yes}}]}}\n"
+    ));
+    anna.apply("");
+
+    assert_eq!(["listed", "drafted", "unlisted"].map(|key| team.can_log_in(key, "cloud")), [true, true, false]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_leaver_who_was_first_removed_by_hand_does_not_return() {
     let team = Team::start();
     let Team { anna, ben, .. } = &team;

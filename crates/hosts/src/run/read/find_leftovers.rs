@@ -49,13 +49,8 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     }
 
     // A role may have gone back to Ansible. An unfinished draft must not delay the removal of a key, though.
-    let may_remove = || {
-        if parts_only {
-            may_remove_parts()
-        } else {
-            memory.has_entries() || list.iter().any(|(id, _)| !declared.has(id))
-        }
-    };
+    let may_have_leftovers = || memory.has_entries() || list.iter().any(|(id, _)| !declared.has(id));
+    let may_remove = || may_remove_parts() || (!parts_only && may_have_leftovers());
     let drafts: Vec<&String> =
         entry.modules.iter().filter(|name| context.modules.stays_with_ansible(name) && may_remove()).collect();
     for name in drafts {
