@@ -58,9 +58,9 @@ def write_file(path: Path, text: str) -> None:
 
 
 @contextlib.contextmanager
-def borrow_node(folder: Path) -> Iterator[FleetNode]:
-    command = [str(ROOT / "tests/fleet/fleet"), "lend", "debian", "bench"]
-    environment, pipe = os.environ | {"FLEET_SYNC": "yes"}, subprocess.PIPE
+def borrow_node(folder: Path, kind: str = "debian", syncs_disk: bool = True) -> Iterator[FleetNode]:
+    command = [str(ROOT / "tests/fleet/fleet"), "lend", kind, "bench"]
+    environment, pipe = os.environ | {"FLEET_SYNC": "yes" if syncs_disk else ""}, subprocess.PIPE
     with subprocess.Popen(command, env=environment, stdin=pipe, stdout=pipe, text=True) as fleet:
         _, address, key = (fleet.stdout.readline() if fleet.stdout else "").split(maxsplit=2)
         write_file(folder / "known_hosts", f"{address} {key}")
