@@ -10,7 +10,7 @@ managed_place() {
 
 # managed_before NODE LINES: stores the changes that managed_after makes to the list, one
 # `KIND<tab>NAME<tab>ORIGIN<tab>PATH` per line. The ORIGIN `gone` removes the entry. If PATH exists before the
-# operation, suil did not create it.
+# operation, suil did not create it. For an account, PATH is `passwd:NAME` or `group:NAME`: a package may have brought it.
 managed_before() {
     managed_tab='	'
     managed_end='
@@ -29,13 +29,22 @@ managed_claim_paths() {
     for managed_line in $1; do
         managed_path=${managed_line##*"$managed_tab"}
         managed_line=${managed_line%"$managed_tab"*}
-        if [ -e "$managed_path" ] || [ -L "$managed_path" ]; then
+        if managed_exists "$managed_path"; then
             managed_line=${managed_line%"$managed_tab"*}${managed_tab}found
         elif [ -n "$managed_path" ]; then
             printf '%s\t%s\n' "${managed_line%"$managed_tab"*}" "$managed_path" 2>/dev/null >>"$managed_claims" || :
         fi
         printf '%s\n' "$managed_line"
     done
+}
+
+managed_exists() {
+    case $1 in passwd:* | group:*)
+        while IFS=: read -r managed_account _; do [ "$managed_account" != "${1#*:}" ] || return 0; done <"/etc/${1%%:*}"
+        return 1
+        ;;
+    esac
+    [ -e "$1" ] || [ -L "$1" ]
 }
 
 # managed_content PATH ESCAPED: adds an entry with the digest of the file to the changes.
@@ -55,7 +64,7 @@ managed_recover() {
     if [ -s "$1/claims" ]; then
         while IFS= read -r managed_line; do
             managed_path=${managed_line##*"$fact_tab"}
-            if [ -e "$managed_path" ] || [ -L "$managed_path" ]; then printf '%smade\n' "${managed_line%"$managed_path"}"; fi
+            if managed_exists "$managed_path"; then printf '%smade\n' "${managed_line%"$managed_path"}"; fi
         done <"$1/claims" >>"$1/managed"
     fi
     [ ! -s "$1/managed" ] || managed_flush "$1"

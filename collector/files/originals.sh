@@ -69,6 +69,14 @@ store_original() (
     [ "$original_status" = 0 ] || fail "$1 was not changed: its original cannot be kept in $original_top"
 )
 
+# restore_original COPY PATH: gives the file the content, owner and mode of its original.
+restore_original() {
+    original_access=$(stat -c '%u %g 0%a' -- "$1")
+    stage_copy "$1" - "$2"
+    # shellcheck disable=SC2086 # three words
+    put_file "$staged" "$2" $original_access
+}
+
 # print_old_texts BYTES PATH…: prints the beginning of each file, and a NUL after it.
 print_old_texts() {
     original_bytes=$1

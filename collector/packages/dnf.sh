@@ -25,6 +25,20 @@ dnf_preview() {
     rm -f -- "$dnf_logs"/* && rmdir -- "$dnf_logs"
 }
 
+# dnf_query ARG…: asks the lists that the node has. It fetches nothing, and leaves no log.
+dnf_query() {
+    dnf_logs=$(mktemp -d) || return 1
+    "$(dnf_tool)" -q -C "--setopt=logdir=$dnf_logs" repoquery "$@" 2>/dev/null && dnf_status=0 || dnf_status=1
+    rm -f -- "$dnf_logs"/* && rmdir -- "$dnf_logs"
+    return "$dnf_status"
+}
+
+# dnf5 has the first word, and older versions the second.
+dnf_mark_dependency() {
+    dnf_wait
+    "$(dnf_tool)" -q -y mark dependency "$@" >/dev/null 2>&1 || "$(dnf_tool)" -q -y mark remove "$@" >/dev/null
+}
+
 dnf_wait() {
     lock_wait dnf /var/cache/dnf/metadata_lock.pid /var/cache/dnf/download_lock.pid /var/lib/dnf/rpmdb_lock.pid \
         /run/dnf/rpmdb_lock.pid /var/run/yum.pid /var/lib/rpm/.rpm.lock /usr/lib/sysimage/rpm/.rpm.lock

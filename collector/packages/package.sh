@@ -69,7 +69,7 @@ lock_wait() {
 # installed. ALLOW: `-`, or words separated by commas: removals, downgrades, held, repair, no-recommends.
 package_change() {
     protect_login_shell "$@"
-    outlive "$(package_title "$@")" package_transaction "$@"
+    outlive "$(package_title "$@")" installation_watch package_transaction "$@"
 }
 
 package_title() {
@@ -101,7 +101,7 @@ package_transaction() {
 # failed download changes nothing.
 package_together() {
     protect_login_shell "$@"
-    outlive "change packages: $(printf '%s ' "$@" | sed 's/^[a-z]* //; s/ -- /, /g; s/ $//')" package_exchange "$@"
+    outlive "change packages: $(printf '%s ' "$@" | sed 's/^[a-z]* //; s/ -- /, /g; s/ $//')" installation_watch package_exchange "$@"
 }
 
 # package_preview TOOL ALLOW SPEC…: prints the names of all packages that the installation would add, or nothing if the

@@ -9,9 +9,26 @@ list_handmade_files() {
     done
 }
 
+# is_own_service UNIT all|given PATH…: true if suil has installed the service, and these files are unedited. With `all`, so must be the
+# rest of its configuration.
+is_own_service() {
+    own_packages=$(installation_list_siblings "$1") || return 1
+    own_scope=$2
+    shift 2
+    [ -z "$(list_handmade_files "$@")" ] || return 1
+    [ "$own_scope" = all ] || return 0
+
+    # An upgrade may have replaced a file.
+    installation_list_changes "$own_packages" | while IFS= read -r own_path; do
+        [ -f "$own_path" ] && is_packaged_file "$own_path" || exit 1
+    done
+}
+
 # is_packaged_file PATH
 is_packaged_file() {
-    if need dpkg-query; then
+    if installation_has_content "$1"; then
+        return 0
+    elif need dpkg-query; then
         packaged_sum=$(md5sum <"$1")
         packaged_sum=${packaged_sum%% *}
         # shellcheck disable=SC2016 # dpkg-query replaces it

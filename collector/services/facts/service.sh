@@ -71,6 +71,9 @@ facts_service() {
         fi
         # `systemctl disable` removes the links of an init script, although its unit is generated.
         case "$facts_enabled $facts_source $facts_by " in "generated /etc/"*init.d/*".target "*) facts_enabled=enabled ;; esac
+        # Some packages mask their units when they are removed, and unmask them when they return.
+        facts_masker=''
+        [ "$facts_load" != masked ] || [ ! -e "/var/lib/systemd/deb-systemd-helper-masked/$facts_unit" ] || facts_masker=package
         facts_socket=''
         case "$facts_unit $facts_by " in 'ssh.service'*' ssh.socket '*)
             [ ! -L /etc/systemd/system/sockets.target.wants/ssh.socket ] || facts_socket=ssh.socket
@@ -83,7 +86,7 @@ facts_service() {
         fact "$facts_id" "unit=$facts_unit" "type=$facts_type" "remains=$facts_remains" "load=$facts_load" \
             "active=$facts_active" "sub=$facts_sub" "enabled=$facts_enabled" "need_reload=$facts_need" \
             "started_at=$facts_started" "changed_at=$facts_changed" "pulled_by=$facts_by" \
-            ${facts_restarts:+"restarts=$facts_restarts"} ${facts_socket:+"socket=$facts_socket"}
+            ${facts_restarts:+"restarts=$facts_restarts"} ${facts_socket:+"socket=$facts_socket"} ${facts_masker:+"masked_by=$facts_masker"}
     done
 }
 

@@ -5,17 +5,14 @@ use crate::ui::{Paint, terminal_text};
 use suil_base::core::Mask;
 use suil_hosts::plan::{LeftoverReport, Plan};
 
-/// The largest number of lines per node. The rest is counted.
+/// The largest number of lines per node in the short form. The rest is counted.
 const LINES: usize = 40;
 
 /// Renders one block for all nodes with the same resources.
 pub fn render(plan: &Plan, form: &PlanForm<'_>, mask: &Mask, paint: Paint) -> String {
-    // Such a package belongs to the system, and often only a module has named it.
-    let is_shown = |leftover: &&LeftoverReport| {
-        let was_installed_before =
-            !leftover.made && leftover.kept.is_none() && leftover.resource.starts_with("package ");
-        !was_installed_before || matches!(form, PlanForm::Full)
-    };
+    let is_full = matches!(form, PlanForm::Full);
+    let lines = if is_full { usize::MAX } else { LINES };
+    let is_shown = |leftover: &&LeftoverReport| is_full || !leftover.is_minor;
     let nodes =
         plan.nodes.iter().map(|node| (node.node.as_str(), Vec::from_iter(node.leftovers.iter().filter(is_shown))));
     let groups = group_nodes(nodes.filter(|(_, leftovers)| !leftovers.is_empty()));
@@ -23,16 +20,20 @@ pub fn render(plan: &Plan, form: &PlanForm<'_>, mask: &Mask, paint: Paint) -> St
     let mut out = String::new();
     for (leftovers, nodes) in &groups {
         out.push_str(&wrap_node_names("not in the data: ", nodes, paint));
-        for leftover in leftovers.iter().take(LINES) {
-            let why = match leftover.kept {
-                Some(reason) => format!("stays: {reason}"),
-                None if leftover.made => "created by suil, removed by --prune".to_owned(),
+        for leftover in leftovers.iter().take(lines) {
+            let why = match &leftover.kept {
+                Some(reason) => terminal_text::clean_line(&mask.apply(&format!("stays: {reason}"))),
+                None if leftover.made => leftover.fate.unwrap_or("created by suil, removed by --prune").to_owned(),
                 None => "not created by suil, stays".to_owned(),
             };
             let name = terminal_text::clean_line(&mask.apply(&describe(&leftover.resource)));
             out.push_str(&format!("    {name}  {}\n", paint.quiet(&format!("· {why}"))));
+            if let Some(entry) = &leftover.reversal {
+                let entry = terminal_text::clean_line(&mask.apply(entry));
+                out.push_str(&format!("      {} {entry}\n", paint.quiet("to take it back:")));
+            }
         }
-        if let Some(more) = leftovers.len().checked_sub(LINES).filter(|more| *more > 0) {
+        if let Some(more) = leftovers.len().checked_sub(lines).filter(|more| *more > 0) {
             out.push_str(&format!("    … and {more} more\n"));
         }
         out.push('\n');

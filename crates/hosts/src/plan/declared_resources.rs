@@ -1,7 +1,7 @@
 //! The resources that the data of a node declares, to find those that were removed from it.
 
 use crate::resource::{
-    Facts, PathClaim, Resource, ResourceId,
+    Facts, PathClaim, RemovalTurn, Resource, ResourceId,
     removal::{find_managed_id, to_normal_entry},
 };
 use std::collections::BTreeSet;
@@ -16,6 +16,8 @@ pub struct DeclaredResources {
     /// Their paths and units, whatever their kinds.
     paths: BTreeSet<String>,
     units: BTreeSet<String>,
+    /// The units whose state they decide. A timer only writes the file of its service.
+    controlled_units: BTreeSet<String>,
     /// The paths whose whole content the data decides.
     whole_paths: BTreeSet<String>,
     /// The resources that they belong to.
@@ -30,6 +32,8 @@ impl DeclaredResources {
         for resource in resources {
             let (id, managed_id) = (resource.id(), find_managed_id(&**resource));
             let footprint = id.footprint();
+            let is_job = |unit: &String| id.has_removal_turn(RemovalTurn::Timers) && unit.ends_with(".service");
+            declared.controlled_units.extend(footprint.units.iter().filter(|unit| !is_job(unit)).cloned());
             declared.resources.insert(id);
             declared.ids.extend(managed_id.is_some().then(|| to_normal_entry(&**resource)));
             declared.ids.extend(managed_id.into_iter().chain(resource.scope_entry()));
@@ -46,6 +50,14 @@ impl DeclaredResources {
 
     pub fn contains(&self, id: &ResourceId) -> bool {
         self.ids.contains(id)
+    }
+
+    pub(super) fn has_path(&self, path: &str) -> bool {
+        self.paths.contains(path)
+    }
+
+    pub(super) fn decides_state_of(&self, unit: &str) -> bool {
+        self.controlled_units.contains(unit)
     }
 
     /// True if `removal` would edit a file that the data writes as a whole. Then that content decides what stays.
@@ -65,6 +77,13 @@ impl DeclaredResources {
                 || self.paths.range(folder.clone()..).next().is_some_and(|next| next.starts_with(&folder))
         };
         let footprint = id.footprint();
-        footprint.paths.iter().any(is_used) || footprint.units.iter().any(|unit| self.units.contains(unit))
+        let units = if id.has_removal_turn(RemovalTurn::Services) { &self.controlled_units } else { &self.units };
+        footprint.paths.iter().any(is_used) || footprint.units.iter().any(|unit| units.contains(unit))
+    }
+
+    /// True if the data has something for the same unit, or another edit of the same file.
+    pub(super) fn overlaps(&self, id: &ResourceId) -> bool {
+        id.find_edited_file().is_some_and(|path| self.has_path(path))
+            || id.footprint().units.iter().any(|unit| self.units.contains(unit))
     }
 }

@@ -285,7 +285,7 @@ impl DesiredState {
             .iter()
             .filter(|p| changed.contains(&p.name))
             .map(|module_state| module_state.to_input(false))
-            .chain(self.leftovers.inputs().into_iter().flatten().filter(|input| changed.contains(&input.module)))
+            .chain(self.leftovers.list_lasting_inputs().filter(|input| changed.contains(&input.module)))
             .collect();
         operation_order::plan_node(&self.node, &inputs, facts)
     }

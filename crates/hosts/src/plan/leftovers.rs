@@ -2,9 +2,13 @@
 //! the node's list of managed resources with those that the data declares.
 
 mod leftover_keys;
+mod leftover_packages;
+mod leftover_report;
 mod service_settings;
 
 pub(super) use leftover_keys::StayingKey;
+pub use leftover_packages::PackageSurvey;
+pub use leftover_report::LeftoverReport;
 
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
@@ -45,6 +49,8 @@ struct Leftover {
     /// True if it is neither named nor removed, because another leftover includes it, a folder with `only` loses it, or
     /// the data replaces its file.
     is_covered: bool,
+    /// Set if `removal` does not remove the thing, but stops or restores it: the words of the plan for that.
+    fate: Option<&'static str>,
 }
 
 /// The leftovers of a node.
@@ -57,17 +63,20 @@ pub struct Leftovers {
     wholes: Vec<Arc<dyn Resource>>,
     declared: DeclaredResources,
     pub(super) staying_keys: Vec<StayingKey>,
-}
-
-/// One line at the end of a plan.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct LeftoverReport {
-    /// `kind name`
-    pub resource: String,
-    /// True if suil created it, so that `--prune` removes it.
-    pub made: bool,
-    /// Why it stays on the node although suil created it.
-    pub kept: Option<&'static str>,
+    /// The packages that a newer edition would remove with a pruned package.
+    pub(super) left_companions: Vec<String>,
+    /// The services that a newer edition would stop, because timers have replaced them.
+    pub(super) replaced_services: Vec<ResourceId>,
+    /// The units of the packages that `--prune` removes.
+    pub(super) ending_units: BTreeSet<String>,
+    /// True if a new package conflicts with one of those packages.
+    removes_packages_first: bool,
+    /// The packages that other nodes on the same machine list.
+    shared_packages: BTreeSet<String>,
+    /// The things that cannot go yet, such as a needed package. They remain in the list, so that a later prune can remove them.
+    postponed: BTreeSet<ResourceId>,
+    /// The staying things that are not in `found`, or are covered there.
+    further_reports: Vec<LeftoverReport>,
 }
 
 impl Leftovers {
@@ -124,20 +133,47 @@ impl Leftovers {
                 kept,
                 own_digests,
                 is_covered,
+                fate: None,
             });
         }
-        // The content of a folder is removed before the folder.
-        found.sort_by(|one, other| match (one.rank.0, other.rank.0) {
+        let wholes = modules.iter().filter(|(_, one)| !parts_only && !one.part_requests().is_empty());
+        let wholes = wholes.map(|(_, one)| Arc::clone(one)).collect();
+        let mut leftovers = Leftovers { found, wholes, declared, ..Leftovers::default() };
+        leftovers.sort();
+        leftovers
+    }
+
+    /// The content of a folder is removed before the folder.
+    fn sort(&mut self) {
+        self.found.sort_by(|one, other| match (one.rank.0, other.rank.0) {
             (RemovalTurn::Folders, RemovalTurn::Folders) => other.id.name().cmp(one.id.name()),
             _ => one.rank.cmp(&other.rank),
         });
-        let wholes = modules.iter().filter(|(_, one)| !parts_only && !one.part_requests().is_empty());
-        let wholes = wholes.map(|(_, one)| Arc::clone(one)).collect();
-        Leftovers { found, wholes, declared, ..Leftovers::default() }
+    }
+
+    /// Adds something that `--prune` stops or restores. It takes the place of the list's entry with the same id.
+    fn add(&mut self, removal: Arc<dyn Resource>, rank: (RemovalTurn, usize), fate: &'static str) {
+        let id = removal.id();
+        self.found.retain(|leftover| leftover.id != id);
+        self.found.push(Leftover {
+            id,
+            origin: ManagedOrigin::Made,
+            removal,
+            rank,
+            guard: RemovalGuard::Never,
+            part_of: None,
+            kept: None,
+            own_digests: Vec::new(),
+            is_covered: false,
+            fate: Some(fate),
+        });
     }
 
     /// Keeps what other nodes on the same machine list too. A right that suil has granted is still taken away.
     pub fn keep_shared(&mut self, other_lists: &ManagedList) {
+        let packages = other_lists.iter().filter(|(id, _)| id.has_removal_turn(RemovalTurn::Packages));
+        self.shared_packages = packages.map(|(id, _)| id.name().to_owned()).collect();
+
         for leftover in self.found.iter_mut().filter(|leftover| other_lists.contains(&leftover.id)) {
             if leftover.part_of.is_none() || leftover.origin == ManagedOrigin::Found {
                 leftover.kept = Some("another node on this machine lists it too");
@@ -192,7 +228,7 @@ impl Leftovers {
         let is_removed = |leftover: &&Leftover| {
             leftover.origin == ManagedOrigin::Made && leftover.part_of.is_none() && leftover.kept.is_none()
         };
-        let made = self.found.iter().filter(is_removed);
+        let made = self.found.iter().filter(is_removed).filter(|leftover| leftover.fate.is_none());
         made.filter_map(|leftover| leftover.removal.claim()).map(|(path, _)| path.to_owned()).collect()
     }
 
@@ -232,7 +268,8 @@ impl Leftovers {
         for leftover in &self.found {
             let Some(module) = self.removing_module(leftover) else { continue };
             let [before, after] = &mut inputs;
-            let group = if leftover.rank.0.is_early() { before } else { after };
+            let makes_room = self.removes_packages_first && leftover.rank.0 == RemovalTurn::Packages;
+            let group = if leftover.rank.0.is_early() || makes_room { before } else { after };
             match group.iter_mut().find(|input| input.module == module) {
                 Some(input) => input.resources.push(leftover.removal.clone()),
                 None => group.push(ModuleInput {
@@ -245,28 +282,12 @@ impl Leftovers {
         inputs
     }
 
-    /// The leftovers that still exist and that this run does not remove.
-    pub fn report(&self, facts: &Facts) -> Vec<LeftoverReport> {
-        let stays = self.found.iter().filter(|leftover| self.removing_module(leftover).is_none());
-        let mut lines: Vec<LeftoverReport> = stays
-            .filter(|leftover| !leftover.is_covered && exists(&*leftover.removal, facts))
-            .map(|leftover| LeftoverReport {
-                resource: leftover.id.to_string(),
-                made: leftover.origin == ManagedOrigin::Made && leftover.kept.is_none(),
-                kept: leftover.kept.filter(|_| leftover.origin == ManagedOrigin::Made),
-            })
-            .collect();
-        // Parts that are not in the data and that this run does not remove.
-        let is_known = |id: &ResourceId| {
-            self.declared.contains(id)
-                || self.found.iter().any(|leftover| leftover.id == *id)
-                || build_removal(id).is_some_and(|removal| self.declared.overwrites(&*removal.resource, facts))
-        };
-        let foreign = self.wholes.iter().flat_map(|whole| whole.list_parts(facts)).filter(|id| !is_known(id));
-        lines.extend(foreign.map(|id| LeftoverReport { resource: id.to_string(), made: false, kept: None }));
-        lines.sort();
-        lines.dedup();
-        lines
+    /// The removals that must still hold after the run. The data may have started the same unit again, or written the same line.
+    pub fn list_lasting_inputs(&self) -> impl Iterator<Item = ModuleInput> {
+        self.inputs().into_iter().flatten().map(|mut input| {
+            input.resources.retain(|removal| !self.declared.overlaps(&removal.id()));
+            input
+        })
     }
 
     /// The list entries of the leftovers that this run removes, each with the resource that does so.
@@ -289,7 +310,7 @@ impl Leftovers {
     pub fn list_settled(&self, facts: &Facts) -> Vec<ResourceId> {
         let stays = |leftover: &Leftover| self.prune && self.removing_module(leftover).is_none();
         let settled = self.found.iter().filter(|leftover| stays(leftover) || !exists(&*leftover.removal, facts));
-        settled.map(|leftover| leftover.id.clone()).collect()
+        settled.map(|leftover| leftover.id.clone()).filter(|id| !self.postponed.contains(id)).collect()
     }
 }
 

@@ -130,7 +130,12 @@ fn a_python_environment_is_named_and_stays() {
     let mut leftovers = find("python_environment\t/opt/a/venv\tmade\n", &[], false);
     leftovers.prune = true;
     let kept = Some("its program may keep data in it");
-    let named = LeftoverReport { resource: "python_environment /opt/a/venv".to_owned(), made: false, kept };
+    let named = LeftoverReport {
+        resource: "python_environment /opt/a/venv".to_owned(),
+        made: false,
+        kept: kept.map(str::to_owned),
+        ..Default::default()
+    };
     assert_eq!((leftovers.report(&Facts::default()), leftovers.inputs().iter().flatten().count()), (vec![named], 0));
 }
 

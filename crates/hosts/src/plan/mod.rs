@@ -35,6 +35,7 @@ pub use crate::edition::Edition;
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::files::{shared_content, written_file};
 pub use crate::resource::node_text::OutputFilter;
+pub use crate::resource::packages::package_contents::PackageContents;
 pub use crate::resource::{
     ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileContent, FileCopy,
     FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts, OperationVerb, Probe,
@@ -44,7 +45,7 @@ pub use crate::resource::{
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
-pub use leftovers::{LeftoverReport, Leftovers};
+pub use leftovers::{LeftoverReport, Leftovers, PackageSurvey};
 pub use module_set::{ModuleSet, find_schema_defaults};
 pub use newer_work::{NewerRun, NewerWork};
 pub use plan_json::PlanDocument;
@@ -138,6 +139,8 @@ pub struct Operation {
     pub originals: Vec<ReplacedFile>,
     /// The dependencies and recommended packages that this operation also installs. Saved plans do not cover them.
     pub further_packages: Vec<String>,
+    /// The running units of the packages that it removes. They are expected to stop.
+    pub ending_units: Vec<String>,
     /// The resources whose change triggered it.
     pub triggered_by: Vec<ResourceId>,
     /// Why it is pending from an earlier run although nothing in this plan triggers it.

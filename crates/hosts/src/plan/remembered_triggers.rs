@@ -41,7 +41,11 @@ impl RemovalTriggers {
         }
 
         // A service that is removed itself needs no restart.
-        let removed_units: HashSet<String> = removals.iter().flat_map(|(entry, _)| entry.footprint().units).collect();
+        let mut removed_units: HashSet<String> =
+            removals.iter().flat_map(|(entry, _)| entry.footprint().units).collect();
+        if desired.leftovers.prune {
+            removed_units.extend(desired.leftovers.ending_units.iter().cloned());
+        }
         let stays = |target: &ResourceId| target.footprint().units.iter().all(|unit| !removed_units.contains(unit));
         triggers.retain(|trigger| stays(&trigger.target));
 

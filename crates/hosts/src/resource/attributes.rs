@@ -14,6 +14,15 @@ pub struct CommonAttributes {
     pub declaration: Arc<ResourceDeclaration>,
 }
 
+impl CommonAttributes {
+    /// For a resource that only a prune builds.
+    pub fn without_declaration(kind: &'static str, name: &str) -> CommonAttributes {
+        let declaration =
+            ResourceDeclaration { kind, name: name.to_owned(), attributes: PlainValue::map(), content: None };
+        CommonAttributes { name: name.to_owned(), place: None, needs: Vec::new(), declaration: Arc::new(declaration) }
+    }
+}
+
 /// A resource as declared in module code, without defaults.
 #[derive(Debug)]
 pub struct ResourceDeclaration {

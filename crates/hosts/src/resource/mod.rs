@@ -295,6 +295,11 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
         Vec::new()
     }
 
+    /// For the account that suil logs in as: the parts that this login is known to need.
+    fn list_login_parts(&self, _facts: &Facts) -> Vec<ResourceId> {
+        Vec::new()
+    }
+
     /// For an account: true if only the keys in the data may log in.
     fn has_exclusive_keys(&self) -> bool {
         false

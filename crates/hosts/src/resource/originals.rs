@@ -88,6 +88,11 @@ impl ReplacedFile {
     }
 }
 
+/// The files that suil has written, but did not create as resources.
+pub fn list_replaced_files(list: &ManagedList) -> impl Iterator<Item = &str> {
+    list.iter().filter(|(id, _)| id.kind() == ENTRY).map(|(id, _)| id.name())
+}
+
 /// The files that suil has made or has written before.
 pub fn list_written_files(list: &ManagedList) -> BTreeSet<String> {
     let paths = |id: &ResourceId| match id.rules() {

@@ -8,6 +8,15 @@ pub fn find_managed_id(resource: &dyn Resource) -> Option<ResourceId> {
     find_kind(resource.kind())?.removal.map(|_| resource.list_entry())
 }
 
+/// The path or account by which the node sees that a resource exists already, because an earlier operation has brought it.
+pub fn find_trace(resource: &dyn Resource) -> Option<String> {
+    match find_kind(resource.kind())?.removal?.turn {
+        RemovalTurn::Users => Some(format!("passwd:{}", resource.name())),
+        RemovalTurn::Groups => Some(format!("group:{}", resource.name())),
+        _ => resource.claim().map(|(path, _)| path.to_owned()),
+    }
+}
+
 /// The entry of a resource with the normal form of its name.
 pub fn to_normal_entry(resource: &dyn Resource) -> ResourceId {
     let entry = resource.list_entry();

@@ -1,6 +1,6 @@
 //! The id of a resource.
 
-use super::kind::{Footprint, ResourceKind};
+use super::kind::{Footprint, RemovalTurn, ResourceKind};
 use super::kinds::find_kind;
 
 /// Identifies a resource on a node, in triggers, plans and messages. Its text is `kind name`.
@@ -27,6 +27,10 @@ impl ResourceId {
     /// The rules of its kind. `None` for the steps of `deploy()` and of `suil run`.
     pub fn rules(&self) -> Option<&'static ResourceKind> {
         find_kind(self.kind())
+    }
+
+    pub fn has_removal_turn(&self, turn: RemovalTurn) -> bool {
+        self.rules().and_then(|kind| kind.removal).is_some_and(|rule| rule.turn == turn)
     }
 
     /// The file of which the resource is a part, such as a line.

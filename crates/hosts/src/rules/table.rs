@@ -181,6 +181,21 @@ rules! {
         effects: ["leaves the key", "is refused"],
         remedy: "leave out `--module`, or repair the other module",
     };
+    LeftCompanion: [Warn, Warn, Prevent], difference: {
+        subject: "a `--prune` of a package that has brought other packages",
+        effects: ["leaves them", "removes them too"],
+        remedy: "to remove them, declare them with `ensure: absent`",
+    };
+    ReplacedService: [Warn, Warn, Prevent], difference: {
+        subject: "a `--prune` of a service that a timer of the same name replaces",
+        effects: ["leaves the service running", "stops the service"],
+        remedy: "stop and disable the service by hand",
+    };
+    OwnService: [Go, Go, Prevent], difference: {
+        subject: "the first configuration of an unedited service that suil has installed",
+        effects: ["is a takeover", "is an ordinary change"],
+        remedy: "configure the service in the run that installs it",
+    };
 
     // All editions agree on these rules.
     /// An apply reaches a `todo` of a draft.

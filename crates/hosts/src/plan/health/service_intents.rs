@@ -98,6 +98,8 @@ impl ServiceIntents {
             self.ended.extend(operation.list_services());
         }
 
+        self.ended.extend(operation.ending_units.iter().map(|unit| shorten_unit(unit).to_owned()));
+
         if operation.runs_program() {
             let names = baseline.units.values().flat_map(|unit| &unit.names);
             self.named_by_commands.extend(names.filter(|name| operation.change.action.has_word(name)).cloned());

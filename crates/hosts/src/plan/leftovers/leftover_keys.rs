@@ -88,6 +88,7 @@ impl Leftovers {
                     kept: None,
                     own_digests: Vec::new(),
                     is_covered: false,
+                    fate: None,
                 });
             }
         }

@@ -10,7 +10,7 @@ use suil_base::core::shell;
 const SETTING_REASON: &str = "a service that stays needs it";
 
 impl Leftover {
-    fn is_prunable(&self) -> bool {
+    pub(super) fn is_prunable(&self) -> bool {
         self.origin == ManagedOrigin::Made && self.kept.is_none() && self.part_of.is_none() && !self.is_covered
     }
 
@@ -30,7 +30,8 @@ impl Leftovers {
     /// The services that have left the data, and that still run or start at boot after `--prune`.
     pub fn list_staying_services(&self, facts: &Facts) -> BTreeSet<ResourceId> {
         let pruned = self.found.iter().filter(|leftover| leftover.is_prunable());
-        let pruned_units: BTreeSet<String> = pruned.flat_map(|leftover| leftover.id.footprint().units).collect();
+        let mut pruned_units = self.ending_units.clone();
+        pruned_units.extend(pruned.flat_map(|leftover| leftover.id.footprint().units));
 
         let stays = |leftover: &&Leftover| {
             leftover.rank.0 == RemovalTurn::Services
@@ -38,6 +39,17 @@ impl Leftovers {
                 && exists(&*leftover.removal, facts)
         };
         self.found.iter().filter(stays).map(|leftover| leftover.id.clone()).collect()
+    }
+
+    /// Keeps the services whose unit files now belong to timers, as older editions do.
+    pub fn keep_replaced_services(&mut self, facts: &Facts) {
+        for leftover in self.found.iter_mut().filter(|one| one.rank.0 == RemovalTurn::Services && one.is_prunable()) {
+            if self.declared.overlaps(&leftover.id) && exists(&*leftover.removal, facts) {
+                leftover.is_covered = true;
+                self.postponed.insert(leftover.id.clone());
+                self.replaced_services.push(leftover.id.clone());
+            }
+        }
     }
 
     /// Keeps what triggers such a service, and `final` changes of services that are still in the data. Returns the requests for

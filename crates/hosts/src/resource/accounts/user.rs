@@ -218,6 +218,19 @@ impl Resource for UserResource {
         keys.chain(self.list_foreign_groups(facts).iter().map(|group| self.to_membership(group))).collect()
     }
 
+    fn list_login_parts(&self, facts: &Facts) -> Vec<ResourceId> {
+        if self.name() != facts.ssh_user {
+            return Vec::new();
+        }
+
+        // One of several keys may belong to someone else.
+        let mut parts: Vec<_> = file_access::GROUPS.iter().map(|group| self.to_membership(group)).collect();
+        if let [(only_key, _)] = key_removal::list_keys(facts, self.name()).as_slice() {
+            parts.push(ResourceId::new(authorized_key::KIND.name, only_key));
+        }
+        parts
+    }
+
     fn requests(&self) -> Vec<FactRequest> {
         let condition = self.not_groups_if.as_ref().map(|path| path::request_path(path, ContentDetail::Nothing));
         let new_home = self.home.as_deref().filter(|_| self.present);

@@ -1,6 +1,7 @@
 //! The state of a package on a node.
 
-use crate::resource::{FactFields, PackageTool};
+use super::package::request_package;
+use crate::resource::{FactFields, Facts, PackageTool};
 
 /// The state of a package on a node.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -28,6 +29,11 @@ pub struct InstalledPackage {
 }
 
 impl InstalledPackage {
+    /// Fails with the node's message if the state is unknown.
+    pub fn find(name: &str, facts: &Facts) -> Result<InstalledPackage, String> {
+        InstalledPackage::read(facts.known_fields(&request_package(name))?, &facts.family)
+    }
+
     /// Reads an answer to `package NAME`.
     ///
     /// # Errors

@@ -2,13 +2,18 @@
 
 pub(super) mod alternative;
 pub mod installed_package;
+pub mod leaving_packages;
 pub(super) mod openpgp_key;
-pub(super) mod package;
+pub mod package;
+pub mod package_contents;
+pub mod package_graph;
 pub(super) mod package_source;
 pub(super) mod package_tool;
 pub(super) mod package_transaction;
+pub mod pruned_package;
 pub(super) mod python_environment;
 pub(super) mod repository;
 mod repository_key;
 mod repository_settings;
+pub mod restored_file;
 mod tools;

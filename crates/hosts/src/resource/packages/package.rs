@@ -2,7 +2,7 @@
 
 use super::installed_package::{InstalledPackage, PackageState, version_fits};
 use super::package_source::{PackageFile, PackageSource};
-use super::package_transaction::{PackageAction, PackageStep, PackageTransaction, STAYS, join_changes};
+use super::package_transaction::{PackageAction, PackageStep, PackageTransaction, RETURNS_AS_NEW, STAYS, join_changes};
 use crate::common_methods;
 use crate::resource::AttributeType::{Flag, Text, Texts};
 use crate::resource::fact_simulation::simulate_answer;
@@ -99,6 +99,14 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     Ok(Arc::new(PackageResource { common: from.common(from.name)?, ensure, version, source, allow, instead }))
 }
 
+pub fn request_package(name: &str) -> FactRequest {
+    FactRequest::new("package", [name])
+}
+
+pub fn to_package_id(name: &str) -> ResourceId {
+    ResourceId::new(KIND.name, name)
+}
+
 /// Names and versions are not quoted in scripts.
 fn check_word(from: &ResourceAttributes<'_>, what: &str, word: &str, wildcard: Option<char>) -> Result<(), Problem> {
     let good = |c: char| c.is_ascii_alphanumeric() || "+._:~^/-".contains(c) || Some(c) == wildcard;
@@ -149,12 +157,10 @@ impl Resource for PackageResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let read = |request: FactRequest| {
-            let found = facts.known_fields(&request).and_then(|fields| InstalledPackage::read(fields, &facts.family));
-            found.map_err(|words| self.unknown_state_problem(&words))
-        };
-        let found = read(self.request())?;
-        let others: Vec<InstalledPackage> = self.request_others().map(read).collect::<Result<_, _>>()?;
+        let read =
+            |name: &String| InstalledPackage::find(name, facts).map_err(|words| self.unknown_state_problem(&words));
+        let found = read(&self.common.name)?;
+        let others: Vec<InstalledPackage> = self.instead.iter().map(read).collect::<Result<_, _>>()?;
         let has_other = others.iter().any(|other| other.state == PackageState::Installed);
         match self.ensure {
             PackageEnsure::Present | PackageEnsure::Latest if has_other => Ok(Vec::new()),
@@ -213,11 +219,11 @@ struct VersionChoice {
 
 impl PackageResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new("package", [self.common.name.as_str()])
+        request_package(self.name())
     }
 
     fn request_others(&self) -> impl Iterator<Item = FactRequest> {
-        self.instead.iter().map(|name| FactRequest::new("package", [name.as_str()]))
+        self.instead.iter().map(|name| request_package(name))
     }
 
     fn candidate_request(&self) -> FactRequest {
@@ -390,9 +396,15 @@ impl PackageResource {
     fn change(&self, found: &InstalledPackage, change: PackageChange<'_>) -> ResourceChange {
         let PackageChange { verb, title, after, action, allow, spec } = change;
         let was_dependency = found.is_dependency && verb != OperationVerb::Create;
-        let step = PackageStep { action, allow: allow.to_vec(), spec: spec.to_owned(), title, was_dependency };
-        let title = format!("{} {}", step.title.0, step.title.1);
-        let transaction = PackageTransaction { tool: found.tool, steps: vec![step] };
+        let step = PackageStep {
+            action,
+            allow: allow.to_vec(),
+            spec: spec.to_owned(),
+            title: Some(title.clone()),
+            was_dependency,
+        };
+        let title = format!("{} {}", title.0, title.1);
+        let transaction = PackageTransaction::new(found.tool, vec![step]);
         let undo = match (action, verb) {
             _ if allow.iter().any(|word| word == "removals" || word == "downgrades") => {
                 Undo::never("other packages that it removes or downgrades do not return")
@@ -407,9 +419,8 @@ impl PackageResource {
             PackageAction::Install | PackageAction::Latest => Some(NodeState::Version(self.name().to_owned())),
             _ => None,
         };
-        let version = action.removes().then(|| {
-            (format!("the version and the services of {}", self.name()), "they are as after a new installation")
-        });
+        let version =
+            action.removes().then(|| (format!("the version and the services of {}", self.name()), RETURNS_AS_NEW));
         ResourceChange {
             verb,
             title,

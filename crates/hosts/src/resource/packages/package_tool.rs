@@ -75,6 +75,11 @@ impl PackageTool {
         }
     }
 
+    /// True if the node records what each installation adds. `collector/packages/installations.sh` has the same tools.
+    pub fn records_installations(self) -> bool {
+        matches!(self, PackageTool::Apt | PackageTool::Dnf)
+    }
+
     pub fn for_family(family: &str) -> Option<PackageTool> {
         PackageTool::ALL.into_iter().find(|tool| tool.rules().family == family)
     }

@@ -1,15 +1,30 @@
 //! The changes of several packages as one transaction.
 
 use crate::resource::{ActionCode, CommandGuard, OperationVerb, PackageTool, ResourceChange, ScriptTurn, UndoScript};
-use suil_base::core::shell;
+use std::collections::BTreeMap;
+use suil_base::core::{plural::format_count, shell};
 
 /// Why an undo leaves a new package.
 pub const STAYS: &str = "new packages are not removed";
+/// Why the undo of a removal without a [`PackageReturn`] is not exact.
+pub const RETURNS_AS_NEW: &str = "they are as after a new installation";
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PackageTransaction {
     pub tool: PackageTool,
     pub steps: Vec<PackageStep>,
+    /// Set for a prune, which knows every package that it removes.
+    pub way_back: Option<PackageReturn>,
+}
+
+/// The state in which an undo installs removed packages again.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct PackageReturn {
+    pub versions: BTreeMap<String, String>,
+    /// The units that did not run. An installation may start them.
+    pub idle_units: Vec<String>,
+    /// True if the run has installed a conflicting package, which must make room again.
+    pub was_replaced: bool,
 }
 
 /// The change of one package. Its texts consist of checked characters, and are not quoted.
@@ -19,8 +34,8 @@ pub struct PackageStep {
     pub allow: Vec<String>,
     /// The name, `NAME=VERSION` or `NAME@SOURCE`.
     pub spec: String,
-    /// The verb of its title, and the object.
-    pub title: (&'static str, String),
+    /// The verb of its title, and the object. `None` for a package that only goes along with another one.
+    pub title: Option<(&'static str, String)>,
     /// True if the package was installed only as a dependency before.
     pub was_dependency: bool,
 }
@@ -55,6 +70,10 @@ impl PackageAction {
 }
 
 impl PackageTransaction {
+    pub fn new(tool: PackageTool, steps: Vec<PackageStep>) -> PackageTransaction {
+        PackageTransaction { tool, steps, way_back: None }
+    }
+
     /// One call for each group of like steps, or one for all if some packages are removed and others installed: after a
     /// failed download, the node must not lack both.
     pub fn to_script(&self) -> String {
@@ -94,6 +113,10 @@ impl PackageTransaction {
         let removed = list(|step| matches!(step.action, PackageAction::Remove | PackageAction::Purge));
         let dependencies = list(|step| step.was_dependency && step.action != PackageAction::Avoid);
         let (mut lines, mut titles) = (Vec::new(), Vec::new());
+        if let Some(way_back) = &self.way_back {
+            let named = list(|step| step.title.is_some() && step.action == PackageAction::Remove);
+            return Some(way_back.build_script(tool, &named, &removed, &dependencies));
+        }
         if !removed.is_empty() {
             // They may conflict with the packages that took their place.
             let allow = if self.steps.iter().all(|step| step.action.removes()) { "-" } else { "removals" };
@@ -106,6 +129,16 @@ impl PackageTransaction {
         }
         let (code, title) = (lines.join(" &&\n"), Some(titles.join("; ")));
         (!lines.is_empty()).then_some(UndoScript { code, turn: ScriptTurn::OnlyInUndo, title })
+    }
+
+    /// The script that prints the units of the packages which it removes.
+    pub fn to_units_script(&self) -> Option<String> {
+        let removals =
+            self.steps.iter().filter(|step| matches!(step.action, PackageAction::Remove | PackageAction::Purge));
+        let names = shell::join(removals.map(|step| step.spec.as_str()));
+
+        let is_known = !names.is_empty() && self.tool.records_installations();
+        is_known.then(|| format!("list_package_units {} {names}\n", self.tool.rules().name))
     }
 
     /// The names of its packages.
@@ -132,6 +165,33 @@ impl PackageTransaction {
     }
 }
 
+impl PackageReturn {
+    fn build_script(&self, tool: &str, named: &[&str], removed: &[&str], dependencies: &[&str]) -> UndoScript {
+        let to_spec = |name: &&str| match self.versions.get(*name) {
+            Some(version) => shell::quote(&format!("{name}={version}")),
+            None => shell::quote(name),
+        };
+        let specs = Vec::from_iter(removed.iter().map(to_spec)).join(" ");
+        let allow = if self.was_replaced { "no-recommends,removals" } else { "no-recommends" };
+
+        let mut lines = vec![format!("package_change {tool} install {allow} {specs}")];
+        if !dependencies.is_empty() {
+            lines.push(format!("{tool}_mark_dependency {}", dependencies.join(" ")));
+        }
+        if !self.idle_units.is_empty() {
+            // Some of them may be masked, or not loaded.
+            let units = shell::join(self.idle_units.iter().map(String::as_str));
+            lines.push(format!("{{ systemctl stop -- {units} 2>/dev/null || :; }}"));
+        }
+
+        let mut title = format!("install {} again", named.join(", "));
+        if removed.len() > named.len() {
+            title += &format!(", with {}", format_count(removed.len() - named.len(), "further package"));
+        }
+        UndoScript { code: lines.join(" &&\n"), turn: ScriptTurn::OnlyInUndo, title: Some(title) }
+    }
+}
+
 /// The guard of a transaction that only keeps these packages away.
 pub fn build_avoid_guard<'a>(tool: PackageTool, names: impl IntoIterator<Item = &'a str>) -> CommandGuard {
     let words = shell::join([tool.rules().name].into_iter().chain(names));
@@ -148,27 +208,37 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
     let is_shown = |change: &&ResourceChange| list_steps(change).any(|(_, step)| step.action != PackageAction::Avoid);
     let shown: Vec<&ResourceChange> = changes.iter().filter(is_shown).collect();
     let shown = if shown.is_empty() { changes.iter().collect() } else { shown };
-    let titles = shown.iter().flat_map(|change| list_steps(change)).map(|(_, step)| &step.title);
+    let titles = shown.iter().flat_map(|change| list_steps(change)).flat_map(|(_, step)| &step.title);
     let verb = shown.first().map(|first| first.verb).filter(|verb| shown.iter().all(|change| change.verb == *verb));
     let all = || changes.iter().flat_map(list_steps);
     let tool = all().next().map(|(tool, _)| tool).unwrap_or_default();
     let guard = all()
         .all(|(_, step)| step.action == PackageAction::Avoid)
         .then(|| build_avoid_guard(tool, all().map(|(_, step)| step.spec.as_str())));
+    let way_back = changes.iter().find_map(|change| match &change.action.code {
+        ActionCode::Packages(own) => own.way_back.clone(),
+        _ => None,
+    });
     let mut joined = ResourceChange {
         guard,
         verb: verb.unwrap_or(OperationVerb::Change),
         title: join_groups(titles.map(|(word, object)| ((*word).to_owned(), object.as_str())), ", ").join("; "),
-        action: ActionCode::Packages(PackageTransaction { tool, steps: all().map(|(_, step)| step.clone()).collect() })
-            .into(),
+        action: ActionCode::Packages(PackageTransaction {
+            tool,
+            steps: all().map(|(_, step)| step.clone()).collect(),
+            way_back,
+        })
+        .into(),
         guards_access: shown.iter().any(|change| change.guards_access),
         judged_then: shown.iter().find_map(|change| change.judged_then.clone()),
+        remarks: shown.iter().flat_map(|change| change.remarks.clone()).collect(),
         brings: shown.iter().flat_map(|change| change.brings.clone()).collect(),
         ..ResourceChange::default()
     };
     changes.iter().for_each(|change| joined.undo.join(change.undo.clone()));
     if let ActionCode::Packages(transaction) = &joined.action.code {
         joined.undo.script = transaction.build_undo_script().or(joined.undo.script);
+        joined.undo.stays.retain(|(_, why)| transaction.way_back.is_none() || *why != RETURNS_AS_NEW);
     }
     joined.diff.attributes = shown.iter().flat_map(|change| change.diff.attributes.clone()).collect();
     joined
@@ -191,7 +261,7 @@ mod tests {
             action,
             allow: allow.iter().map(|word| (*word).to_owned()).collect(),
             spec: spec.to_owned(),
-            title: ("", String::new()),
+            title: None,
             was_dependency: false,
         };
         let steps = vec![
@@ -199,7 +269,7 @@ mod tests {
             step(PackageAction::Install, &["held"], "docker-ce=5"),
             step(PackageAction::Install, &["held"], "containerd.io"),
         ];
-        let both = PackageTransaction { tool: PackageTool::Apt, steps };
+        let both = PackageTransaction::new(PackageTool::Apt, steps);
         assert_eq!(
             both.to_script(),
             "package_together apt remove - docker.io -- install held docker-ce=5 containerd.io\n"

@@ -208,14 +208,14 @@ pub(super) fn add_tools(
         action: PackageAction::Install,
         allow: Vec::new(),
         spec: TOOLS_PACKAGE.to_owned(),
-        title: ("install", TOOLS_PACKAGE.to_owned()),
+        title: Some(("install", TOOLS_PACKAGE.to_owned())),
         was_dependency: false,
     };
     let install = ResourceChange {
         // With another verb, the rule of a removal would leave the node's list already here.
         verb: if subject.is_wanted() { OperationVerb::Create } else { OperationVerb::Run },
         title: format!("install {TOOLS_PACKAGE}, which has semanage"),
-        action: ActionCode::Packages(PackageTransaction { tool, steps: vec![step] }).into(),
+        action: ActionCode::Packages(PackageTransaction::new(tool, vec![step])).into(),
         brings: vec![installed],
         undo: Undo::leaves(format!("package {TOOLS_PACKAGE}"), package_transaction::STAYS),
         ..ResourceChange::default()

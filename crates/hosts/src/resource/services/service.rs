@@ -115,6 +115,22 @@ fn build_stopped(id: &ResourceId) -> BuiltResource {
     build_resource(KIND.name, id.name(), &off, None, None)
 }
 
+pub fn to_service_id(unit: &str) -> ResourceId {
+    ResourceId::new(KIND.name, unit.strip_suffix(".service").unwrap_or(unit))
+}
+
+/// Builds the resource that decides only one of `running`, `enabled` and `masked`.
+pub fn build_with_state(unit: &str, attribute: &str, value: bool) -> BuiltResource {
+    let attributes = PlainValue::from_iter([(attribute, PlainValue::Bool(value))]);
+    build_resource(KIND.name, to_service_id(unit).name(), &attributes, None, None)
+}
+
+/// The unit behind an alias, as far as the facts show it.
+pub fn find_real_unit(facts: &Facts, unit: &str) -> String {
+    let real = facts.known_fields(&request_unit(unit)).ok().and_then(|fields| fields.text("unit"));
+    real.filter(|real| !real.is_empty()).unwrap_or_else(|| unit.to_owned())
+}
+
 /// True for a unit that suil may need to log in.
 pub fn is_access_unit(unit: &str) -> bool {
     file_access::UNITS.contains(&unit.rsplit_once('.').map_or(unit, |(name, _)| name))
@@ -207,7 +223,7 @@ impl Resource for ServiceResource {
                 .problem("it cannot be masked: the node uses OpenRC, which has no such state")
                 .help("set `running = False` and `enabled = False` instead"));
         }
-        if found.load == "not-found" {
+        if found.load == "not-found" || found.is_masked_by_package && self.is_wanted() && effects.any_package() {
             return self.compare_missing(effects);
         }
         if !["loaded", "masked"].contains(&found.load.as_str()) && effects.has(&Effect::Unit(self.unit.clone())) {
@@ -585,6 +601,8 @@ pub struct UnitState {
     restarts: Option<String>,
     /// True if OpenRC manages the services of the node.
     pub is_openrc: bool,
+    /// True if its package has masked it when it was removed.
+    is_masked_by_package: bool,
 }
 
 impl UnitState {
@@ -608,6 +626,7 @@ impl UnitState {
             changed_at: FactTimestamp::parse(&text("changed_at")),
             restarts: fields.text("restarts").filter(|count| !count.is_empty()),
             is_openrc: text("manager") == "openrc",
+            is_masked_by_package: text("masked_by") == "package",
         })
     }
 

@@ -10,7 +10,7 @@ use crate::run::HostRunner;
 use crate::run::history::find_newer_work::find_newer_work;
 use crate::run::history::machine_names::read_neighbours;
 use crate::run::node::journal::journal_records::estimate_room;
-use crate::run::read::further_packages::add_further_packages;
+use crate::run::read::further_packages::{add_ending_units, add_further_packages};
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::read_takeovers::read_takeovers;
 use crate::run::read::unselected_listener::find_unselected_listeners;
@@ -46,6 +46,7 @@ pub(super) async fn collect_evidence(
         plan.takeovers = read_takeovers(planned_node, plan, context.vault.mask()).await?;
     }
     add_further_packages(&mut planned_node.session, plan).await;
+    add_ending_units(&mut planned_node.session, plan).await?;
 
     add_unproven_run(planned_node, plan);
     let PlannedNode { session, facts, .. } = planned_node;

@@ -1,21 +1,23 @@
 //! Finds the leftovers of a node. It needs another request to the node only if there are any.
 
 use super::planned_node::PlannedNode;
+use super::unplanned_node::UnplannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{
-    DeclaredResources, DesiredState, FactRequest, Facts, Leftovers, ModuleFilter,
+    DeclaredResources, DesiredState, Edition, FactRequest, Facts, Leftovers, ModuleFilter, PackageSurvey,
     node_memory::{NodeMemory, request_managed_list},
     removal,
 };
 use crate::rules::Rule;
 use crate::run::HostRunner;
+use std::time::Duration;
+use suil_base::core::Problem;
+
+const SURVEY_LIMIT: Duration = Duration::from_secs(120);
 
 /// Adds the leftovers to `desired` of the node, and their state to its `facts`. Resources that cannot be read from a
 /// damaged list do not count as leftovers; the review reports that list.
-///
-/// # Errors
-/// The connection was lost.
-pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut PlannedNode) -> Result<(), NodeFailure> {
+pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut PlannedNode) -> Result<(), UnplannedNode> {
     let HostRunner { context, options, .. } = runner;
     let PlannedNode { session, entry, desired, facts, evidence, .. } = planned_node;
     let memory = NodeMemory::read(facts);
@@ -62,11 +64,9 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
         unselected.extend(draft);
     }
 
-    let declared = if unselected.is_empty() {
-        declared
-    } else {
-        DeclaredResources::new(desired.resources().chain(unselected.iter().flat_map(DesiredState::resources)))
-    };
+    let resources =
+        Vec::from_iter(desired.resources().chain(unselected.iter().flat_map(DesiredState::resources)).cloned());
+    let declared = if unselected.is_empty() { declared } else { DeclaredResources::new(&resources) };
     let mut leftovers = Leftovers::find(list, declared, &modules, parts_only, &desired.ssh_user);
     leftovers.prune = options.prune;
     leftovers.revoke_unlisted_keys(&modules, facts);
@@ -80,6 +80,14 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     other_facts.answers.extend(other_lists.iter().filter_map(|request| facts.answers.remove_entry(request)));
     leftovers.keep_shared(&NodeMemory::read(&other_facts).managed);
 
+    if !Rule::ReplacedService.is_enforced(desired.edition) {
+        leftovers.keep_replaced_services(facts);
+    }
+    if let Some(survey) = PackageSurvey::new(&mut leftovers, &resources, facts) {
+        survey_packages(session, survey, desired.edition).await?;
+        read_missing_facts(session, facts, leftovers.requests()).await?;
+    }
+
     if Rule::NeededSetting.is_enforced(desired.edition) {
         let mentions = leftovers.keep_service_settings(&memory, facts);
         read_missing_facts(session, facts, mentions).await?;
@@ -92,6 +100,32 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     desired.set_leftovers(leftovers, &memory, facts);
     read_missing_facts(session, facts, desired.removal_requests.clone()).await?;
     Ok(())
+}
+
+async fn survey_packages(
+    session: &mut NodeSession,
+    survey: PackageSurvey<'_>,
+    edition: Edition,
+) -> Result<(), UnplannedNode> {
+    let packages = survey.read_graph(&ask_about_packages(session, &survey.build_graph_script()).await?);
+    if packages.dropped.is_empty() {
+        return Ok(());
+    }
+
+    let contents = ask_about_packages(session, &survey.build_contents_script(&packages)).await?;
+    survey.finish(packages, &contents, edition);
+    Ok(())
+}
+
+/// With only a part of the answer, a prune could remove a package that is needed.
+async fn ask_about_packages(session: &mut NodeSession, script: &str) -> Result<String, UnplannedNode> {
+    let output = session.run("looking for users of packages", script, SURVEY_LIMIT).await?;
+    if output.status != 0 {
+        let node = &session.target().node;
+        let what = format!("node `{node}`: cannot tell what depends on the packages that have left the data");
+        return Err(Problem::new(what).note(format!("the node reported: {}", output.stderr.trim())).into());
+    }
+    Ok(output.stdout)
 }
 
 async fn read_missing_facts(

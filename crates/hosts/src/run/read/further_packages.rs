@@ -1,7 +1,7 @@
-//! Asks the package tool of a node which other packages the installations of a plan bring.
+//! Asks the package tool of a node which other packages the installations of a plan bring, and which services its removals stop.
 
-use crate::node::NodeSession;
-use crate::plan::{ActionCode, Effect, NodePlan, Operation};
+use crate::node::{NodeFailure, NodeSession};
+use crate::plan::{ActionCode, Effect, NodePlan, Operation, PackageContents};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -26,4 +26,17 @@ pub(crate) async fn add_further_packages(session: &mut NodeSession, plan: &mut N
         }
         earlier.push(transaction);
     }
+}
+
+/// Sets `ending_units` of the operations.
+pub(crate) async fn add_ending_units(session: &mut NodeSession, plan: &mut NodePlan) -> Result<(), NodeFailure> {
+    for operation in &mut plan.operations {
+        let ActionCode::Packages(transaction) = &operation.change.action.code else { continue };
+        let Some(script) = transaction.to_units_script() else { continue };
+
+        let output = session.run("listing the services of packages", &script, LIMIT).await?;
+        let contents = PackageContents::parse(&output.stdout);
+        operation.ending_units = contents.list_running_units().into_iter().map(|(unit, _)| unit.clone()).collect();
+    }
+    Ok(())
 }

@@ -3,6 +3,7 @@
 use super::planned_node::PlannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{MissingPreview, NodePlan, SettingValues, SettingsPreview, Takeover};
+use crate::rules::Rule;
 use std::time::Duration;
 use suil_base::core::{Mask, shell};
 
@@ -16,11 +17,27 @@ pub(crate) async fn read_takeovers(
     plan: &NodePlan,
     mask: &Mask,
 ) -> Result<Vec<Takeover>, NodeFailure> {
-    let mut takeovers = planned_node.desired.find_takeovers(plan, &planned_node.facts);
-    for takeover in &mut takeovers {
-        takeover.missing_preview = read_losses(&mut planned_node.session, takeover, plan, mask).await?;
+    let PlannedNode { desired, facts, session, .. } = planned_node;
+
+    let mut takeovers = Vec::new();
+    for mut takeover in desired.find_takeovers(plan, facts) {
+        if Rule::OwnService.is_enforced(desired.edition) && is_own_service(session, &takeover).await? {
+            continue;
+        }
+        takeover.missing_preview = read_losses(session, &mut takeover, plan, mask).await?;
+        takeovers.push(takeover);
     }
     Ok(takeovers)
+}
+
+/// True if suil has installed the service, and nobody has edited it. The other files of the service matter only for a preview.
+async fn is_own_service(session: &mut NodeSession, takeover: &Takeover) -> Result<bool, NodeFailure> {
+    let scope = if takeover.settings.is_declared() { "all" } else { "given" };
+    let files = takeover.replaced_files.iter().chain(&takeover.removed_files).map(String::as_str);
+
+    let script =
+        format!("is_own_service {}\n", shell::join([takeover.service.as_str(), scope].into_iter().chain(files)));
+    Ok(session.run("looking for edits of a service", &script, LIMIT).await?.status == 0)
 }
 
 async fn read_losses(

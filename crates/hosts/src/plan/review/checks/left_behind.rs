@@ -70,3 +70,23 @@ pub(super) fn check_keys(input: &ReviewInput<'_>) -> Vec<Concern> {
     }
     concerns
 }
+
+/// Finds what a prune leaves only because of the edition.
+pub(super) fn check_older_prunes(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let leftovers = &input.desired.leftovers;
+    if !leftovers.prune {
+        return Vec::new();
+    }
+
+    let mut concerns = Vec::new();
+    if !leftovers.left_companions.is_empty() {
+        let problem = Problem::new("the packages that came with the removed ones stay installed")
+            .note(leftovers.left_companions.join(", "));
+        concerns.push(Concern::new(Rule::LeftCompanion, input.name_node(problem)));
+    }
+    for service in &leftovers.replaced_services {
+        let problem = Problem::new(format!("`{service}` has left the data but stays on, so its timer cannot start it"));
+        concerns.push(Concern::new(Rule::ReplacedService, input.name_node(problem)));
+    }
+    concerns
+}

@@ -52,6 +52,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     unselected_modules::check_removals,
     unselected_modules::check_listeners,
     left_behind::check_keys,
+    left_behind::check_older_prunes,
     earlier_runs::check_finished_work,
     later_logins::check_login_user,
     later_logins::check_firewalls,

@@ -125,6 +125,22 @@ const ROWS: &[CheckRow] = &[
             &format!("modules: [resources]\nresources:\n  file /srv/a:\n    content: SECRET{mode}\n"),
         )
     }),
+    (Rule::LeftCompanion, "stay installed", |fires| {
+        write_file().edit(|case| {
+            case.desired.leftovers.left_companions.push("server".to_owned());
+            case.desired.leftovers.prune = fires;
+        })
+    }),
+    (Rule::ReplacedService, "so its timer cannot start it", |fires| {
+        ReviewCase::with_modules(2, &["timer('job', command = 'true', every = '1h')"])
+            .remember("service\tjob\tmade\n")
+            .change(
+                "service",
+                Some("job.service"),
+                &[("load", "loaded"), ("active", choose(fires, "active", "inactive"))],
+            )
+            .edit(|case| case.desired.leftovers.keep_replaced_services(&case.facts))
+    }),
     (Rule::StayingLine, "has left the data, but stays in the file", |fires| {
         let declared = choose(fires, "0123", "-");
         ReviewCase::new("line('/srv/a', line = 'new')")

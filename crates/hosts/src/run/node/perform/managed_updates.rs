@@ -109,7 +109,7 @@ fn add_resource(update: &mut MemoryUpdate, operation: &Operation, resource: &dyn
     }
     for id in [id].into_iter().chain(resource.scope_entry()) {
         match operation.created.contains(&resource.id()) {
-            true => update.add_made(id, resource.claim().map(|(path, _)| path)),
+            true => update.add_made(id, removal::find_trace(resource).as_deref()),
             false => update.add_found(id),
         }
     }

@@ -1,0 +1,258 @@
+//! Decides which packages leave a node together with the packages that have left the data, and why each other one stays.
+
+use super::package_contents::PackageContents;
+use super::package_graph::{PackageDependency, PackageGraph};
+use crate::resource::files::file_access;
+use crate::resource::is_access_unit;
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Debug)]
+pub struct LeavingPackages {
+    pub graph: PackageGraph,
+    /// The packages that have left the data. All others are their companions.
+    pub dropped: BTreeSet<String>,
+    pub leaving: BTreeSet<String>,
+    pub staying: BTreeMap<String, StayReason>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum StayReason {
+    NeededBy(String),
+    WantedBy(String),
+    /// A process, a file or a resource.
+    UsedBy(String),
+    Manual,
+    Protected,
+    Login,
+    UnknownArrivals,
+    Unrecorded,
+    OlderEdition,
+}
+
+/// The things that a node keeps or loses in the same run, apart from packages.
+#[derive(Default)]
+pub struct PackageUsers {
+    /// The units that the data wants, each with its resource.
+    pub wanted_units: BTreeMap<String, String>,
+    /// The words in the commands of the data, each with its resource.
+    pub words: BTreeMap<String, String>,
+    pub pruned_units: BTreeSet<String>,
+    pub pruned_paths: BTreeSet<String>,
+}
+
+impl StayReason {
+    pub fn describe(&self) -> String {
+        match self {
+            StayReason::NeededBy(package) => format!("{package} needs it"),
+            StayReason::WantedBy(package) => format!("{package} can use it"),
+            StayReason::UsedBy(user) => format!("{user} may use it"),
+            StayReason::Manual => "it is marked as manually installed".to_owned(),
+            StayReason::Protected => "it is held or essential".to_owned(),
+            StayReason::Login => "suil may need it to log in".to_owned(),
+            StayReason::UnknownArrivals => "the new packages may need it".to_owned(),
+            StayReason::Unrecorded => "suil has no record of installing it".to_owned(),
+            StayReason::OlderEdition => "this edition removes no dependencies".to_owned(),
+        }
+    }
+
+    pub fn is_dependency(&self) -> bool {
+        matches!(self, StayReason::NeededBy(_) | StayReason::WantedBy(_))
+    }
+}
+
+impl LeavingPackages {
+    /// Decides as far as the graph alone allows. `declared` are the packages that the data still has.
+    pub fn new(graph: PackageGraph, mut dropped: BTreeSet<String>, declared: &BTreeSet<String>) -> LeavingPackages {
+        dropped.retain(|name| graph.versions.contains_key(name));
+        let companions = dropped.iter().flat_map(|name| graph.list_companions(name));
+        let leaving = companions.filter(|name| !declared.contains(name)).chain(dropped.clone()).collect();
+        let mut packages = LeavingPackages { graph, dropped, leaving, staying: BTreeMap::new() };
+
+        for name in packages.list_companions() {
+            if packages.graph.protected.contains(&name) {
+                packages.keep(&name, StayReason::Protected);
+            } else if !packages.graph.automatic.contains(&name) {
+                packages.keep(&name, StayReason::Manual);
+            }
+        }
+        packages.keep_dependencies();
+
+        // The others are ordinary parts of the system.
+        let LeavingPackages { graph, dropped, staying, .. } = &mut packages;
+        staying.retain(|name, _| dropped.contains(name) || graph.is_recorded(name));
+        packages
+    }
+
+    /// The leaving packages that the data has not named.
+    pub fn list_companions(&self) -> Vec<String> {
+        self.leaving.difference(&self.dropped).cloned().collect()
+    }
+
+    /// Keeps the companions that suil cannot or may not judge.
+    pub fn keep_unknown(&mut self, removes_companions: bool) {
+        for name in self.list_companions() {
+            let reason = match name.as_str() {
+                name if file_access::PACKAGES.contains(&name) => StayReason::Login,
+                name if self.graph.is_add_on(name, &self.dropped) => continue,
+                name if !self.graph.is_recorded(name) => StayReason::Unrecorded,
+                _ if !removes_companions => StayReason::OlderEdition,
+                _ if self.graph.has_unknown_arrivals => StayReason::UnknownArrivals,
+                _ => continue,
+            };
+            self.keep(&name, reason);
+        }
+        self.keep_dependencies();
+    }
+
+    /// Keeps the packages whose services are still wanted, and the companions that something seems to use.
+    pub fn keep_used(&mut self, contents: &PackageContents, users: &PackageUsers) {
+        for (unit, resource) in &users.wanted_units {
+            if let Some(package) = contents.find_package(unit) {
+                self.keep(package, StayReason::NeededBy(format!("`{resource}`")));
+            }
+        }
+        for (_, package) in contents.units.iter().filter(|(unit, _)| is_access_unit(unit)) {
+            self.keep_companion(package, StayReason::Login);
+        }
+
+        let in_files = contents.mentions.iter().filter(|(_, file)| !users.pruned_paths.contains(file)).cloned();
+        let in_data = users.words.iter().map(|(word, resource)| (word.clone(), format!("`{resource}`")));
+        for (name, user) in in_files.chain(in_data) {
+            if let Some(package) = contents.names.get(&name) {
+                self.keep_companion(package, StayReason::UsedBy(user));
+            }
+        }
+
+        // A package that stays keeps its processes, and these may use further packages.
+        loop {
+            self.keep_dependencies();
+
+            let stops = |unit: &str| users.pruned_units.contains(unit) || self.has_unit(contents, unit);
+            let is_companion = |name: &str| self.leaving.contains(name) && !self.dropped.contains(name);
+            let Some(process) = contents.processes.iter().find(|one| is_companion(&one.package) && !stops(&one.unit))
+            else {
+                return;
+            };
+            self.keep(&process.package, StayReason::UsedBy(format!("the process `{}`", process.program)));
+        }
+    }
+
+    /// True if the run cannot install its new packages until these packages are gone.
+    pub fn makes_room(&self) -> bool {
+        !self.graph.replaced.is_disjoint(&self.leaving)
+    }
+
+    /// True if the unit belongs to a leaving package.
+    pub fn has_unit(&self, contents: &PackageContents, unit: &str) -> bool {
+        contents.find_package(unit).is_some_and(|package| self.leaving.contains(package))
+    }
+
+    /// True if the last of these packages leaves.
+    pub fn has_all(&self, packages: &[String]) -> bool {
+        let mut installed = packages.iter().filter(|name| self.graph.versions.contains_key(*name)).peekable();
+        installed.peek().is_some() && installed.all(|name| self.leaving.contains(name))
+    }
+
+    fn keep(&mut self, name: &str, reason: StayReason) {
+        if self.leaving.remove(name) {
+            self.staying.insert(name.to_owned(), reason);
+        }
+    }
+
+    fn keep_companion(&mut self, name: &str, reason: StayReason) {
+        if !self.dropped.contains(name) {
+            self.keep(name, reason);
+        }
+    }
+
+    fn keep_dependencies(&mut self) {
+        loop {
+            let of_staying = self.graph.dependencies.iter().filter(|one| !self.leaving.contains(&one.package));
+            let kept: Vec<_> = of_staying.flat_map(|dependency| self.list_kept_providers(dependency)).collect();
+            if kept.is_empty() {
+                return;
+            }
+            kept.into_iter().for_each(|(name, reason)| self.keep(&name, reason));
+        }
+    }
+
+    /// A package that has done without a provider before does not hold it now. For example, cron recommends a mail server.
+    fn list_kept_providers(&self, dependency: &PackageDependency) -> Vec<(String, StayReason)> {
+        let PackageDependency { package, providers, is_optional } = dependency;
+        let stays = |name: &String| !self.leaving.contains(name) && self.graph.versions.contains_key(name);
+        let is_coming = !self.graph.versions.contains_key(package);
+
+        let mut kept = Vec::new();
+        for name in providers.intersection(&self.leaving) {
+            if is_coming && self.graph.replaced.contains(name) {
+                continue;
+            }
+
+            let is_recorded_companion = !self.dropped.contains(name) && self.graph.is_recorded(name);
+            if !is_optional && !providers.iter().any(stays) {
+                kept.push((name.clone(), StayReason::NeededBy(package.clone())));
+            } else if is_recorded_companion && !self.graph.came_before(package, name) {
+                kept.push((name.clone(), StayReason::WantedBy(package.clone())));
+            }
+        }
+        kept
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `meta` has brought `server` and `lib`. The node had `old` and `cron` before.
+    const NODE: &str = "installed meta 1;installed server 1;installed lib 1;installed old 1;installed cron 1;\
+        automatic server;automatic lib;automatic old;needs meta server;needs server lib;needs server old;recommends cron server";
+    const RECORD: &str = "earlier old 1;earlier cron 1;package meta 1;package server 1;package lib 1";
+    const CONTENTS: &str = "unit server.service server;name tool lib;process lib serverd server.service";
+
+    /// Returns the leaving packages, and after them each staying one with its reason.
+    fn prune_meta(lines: &str, removes_companions: bool) -> String {
+        let text = lines.replace(' ', "\t").replace(';', "\n").replace('|', " ");
+        let mut packages = LeavingPackages::new(PackageGraph::parse(&text), ["meta".into()].into(), &BTreeSet::new());
+        packages.keep_unknown(removes_companions);
+
+        let users = PackageUsers { pruned_paths: ["/pruned".into()].into(), ..PackageUsers::default() };
+        packages.keep_used(&PackageContents::parse(&text), &users);
+
+        let staying = packages.staying.iter().map(|(name, reason)| format!("; {name}: {}", reason.describe()));
+        Vec::from_iter(packages.leaving.clone()).join(" ") + &staying.collect::<String>()
+    }
+
+    #[test]
+    fn a_companion_leaves_unless_something_has_come_to_need_it() {
+        for (more, wanted) in [
+            ("", "lib meta server"),
+            ("installed new 1;needs new lib", "meta server; lib: new needs it"),
+            ("needs coming lib", "meta server; lib: coming needs it"),
+            ("installed new 1;recommends new lib", "meta server; lib: new can use it"),
+            ("installed new 1;recommends new meta", "lib meta server"),
+            ("installed new 1;needs new meta|cron", "lib meta server"),
+            ("needs cron lib|old", "lib meta server"),
+            ("needs cron meta", "; lib: server needs it; meta: cron needs it; server: meta needs it"),
+            ("essential lib", "meta server; lib: it is held or essential"),
+            ("mention tool /etc/cron.d/a", "meta server; lib: /etc/cron.d/a may use it"),
+            ("mention tool /pruned", "lib meta server"),
+            ("process lib app app.service", "meta server; lib: the process `app` may use it"),
+            ("unit dbus.service lib", "meta server; lib: suil may need it to log in"),
+            ("unknown", "meta; lib: the new packages may need it; server: the new packages may need it"),
+        ] {
+            assert_eq!(prune_meta(&format!("{NODE};{RECORD};{CONTENTS};{more}"), true), wanted, "{more}");
+        }
+
+        let marked = format!("{NODE};{RECORD}").replace("automatic server;", "");
+        assert_eq!(prune_meta(&marked, true), "meta; lib: server needs it; server: it is marked as manually installed");
+    }
+
+    #[test]
+    fn companions_are_only_listed_without_a_record_and_in_older_editions() {
+        let reason = "suil has no record of installing it";
+        assert_eq!(prune_meta(NODE, true), format!("meta; lib: {reason}; old: {reason}; server: {reason}"));
+
+        let reason = "this edition removes no dependencies";
+        assert_eq!(prune_meta(&format!("{NODE};{RECORD}"), false), format!("meta; lib: {reason}; server: {reason}"));
+    }
+}

@@ -1,0 +1,93 @@
+//! The things that belong to some packages or use them, from `survey_contents` in `collector/packages/survey.sh`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Default, Debug)]
+pub struct PackageContents {
+    /// The package of each unit and template.
+    pub units: BTreeMap<String, String>,
+    /// The substate of each active unit of the node.
+    pub active_units: BTreeMap<String, String>,
+    /// Each account, with the packages that have created it.
+    pub accounts: Vec<(String, Vec<String>)>,
+    /// The package of each program, library and service, by its file name.
+    pub names: BTreeMap<String, String>,
+    /// Each of these names, with a job, unit or script that contains it.
+    pub mentions: BTreeSet<(String, String)>,
+    pub processes: BTreeSet<PackageProcess>,
+    /// Each package, with a version that can be installed.
+    pub offers: BTreeSet<(String, String)>,
+    pub originals: Vec<PackagedOriginal>,
+}
+
+/// A running program that has loaded a file of a package.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct PackageProcess {
+    pub package: String,
+    pub program: String,
+    /// Empty if it is not part of a service.
+    pub unit: String,
+}
+
+/// A file of a package that suil has changed.
+#[derive(Debug)]
+pub struct PackagedOriginal {
+    pub path: String,
+    pub packages: Vec<String>,
+    /// True if the file still exists after its package is removed.
+    pub outlives_package: bool,
+    pub copy: String,
+    pub sha256: String,
+}
+
+impl PackageContents {
+    /// Ignores lines of another form.
+    pub fn parse(text: &str) -> PackageContents {
+        let split = |names: &str| Vec::from_iter(names.split_whitespace().map(str::to_owned));
+
+        let mut contents = PackageContents::default();
+        for line in text.lines() {
+            match line.split('\t').collect::<Vec<_>>()[..] {
+                ["unit", unit, package] => drop(contents.units.insert(unit.into(), package.into())),
+                ["state", unit, state] => drop(contents.active_units.insert(unit.into(), state.into())),
+                ["user", name, packages] => contents.accounts.push((name.into(), split(packages))),
+                ["name", name, package] => drop(contents.names.insert(name.into(), package.into())),
+                ["mention", name, file] => drop(contents.mentions.insert((name.into(), file.into()))),
+                ["offered", package, version] => drop(contents.offers.insert((package.into(), version.into()))),
+                ["process", package, program, unit] => {
+                    let process =
+                        PackageProcess { package: package.into(), program: program.into(), unit: unit.into() };
+                    contents.processes.insert(process);
+                }
+                ["original", path, packages, fate, copy, sha256] => contents.originals.push(PackagedOriginal {
+                    path: path.into(),
+                    packages: split(packages),
+                    outlives_package: fate == "stays",
+                    copy: copy.into(),
+                    sha256: sha256.into(),
+                }),
+                _ => {}
+            }
+        }
+        contents
+    }
+
+    /// The package of a unit, or of its template.
+    pub fn find_package(&self, unit: &str) -> Option<&String> {
+        self.units.get(unit).or_else(|| {
+            let (name, instance) = unit.split_once('@')?;
+            self.units.get(&format!("{name}@.{}", instance.rsplit_once('.')?.1))
+        })
+    }
+
+    /// The units that run, listen or wait for a time, each with its package. They are in the order in which they can be stopped:
+    /// nothing starts a stopped service again, and an instance comes before the unit that it is a part of.
+    ///
+    /// A unit that has only done some setup is left out. Stopping it may take down much more, such as all block devices.
+    pub fn list_running_units(&self) -> Vec<(&String, &String)> {
+        let running = self.active_units.iter().filter(|(_, state)| *state != "exited");
+        let mut units: Vec<_> = running.filter_map(|(unit, _)| Some((unit, self.find_package(unit)?))).collect();
+        units.sort_by_key(|(unit, _)| (unit.ends_with(".service"), !unit.contains('@')));
+        units
+    }
+}

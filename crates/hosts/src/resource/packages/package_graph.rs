@@ -1,0 +1,109 @@
+//! The installed packages of a node and their dependencies, from `survey_packages` in `collector/packages/survey.sh`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Default, Debug)]
+pub struct PackageGraph {
+    /// The version of each installed package.
+    pub versions: BTreeMap<String, String>,
+    pub automatic: BTreeSet<String>,
+    /// The packages that are essential or held.
+    pub protected: BTreeSet<String>,
+    /// The packages that conflict with a package which the run installs.
+    pub replaced: BTreeSet<String>,
+    /// True if the run installs packages whose dependencies are not known yet.
+    pub has_unknown_arrivals: bool,
+    /// Also has the dependencies of the packages that the run installs.
+    pub dependencies: BTreeSet<PackageDependency>,
+    arrivals: BTreeMap<String, PackageArrival>,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct PackageDependency {
+    pub is_optional: bool,
+    pub package: String,
+    /// Any one of them fulfils it.
+    pub providers: BTreeSet<String>,
+}
+
+/// The time at which a package came: before or with one of suil's installations.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct PackageArrival {
+    installation: u64,
+    is_by_suil: bool,
+}
+
+impl PackageGraph {
+    /// Ignores lines of another form.
+    pub fn parse(text: &str) -> PackageGraph {
+        let mut graph = PackageGraph::default();
+        for line in text.lines() {
+            match line.split('\t').collect::<Vec<_>>()[..] {
+                ["installed", name, version] => drop(graph.versions.insert(name.to_owned(), version.to_owned())),
+                ["automatic", name] => drop(graph.automatic.insert(name.to_owned())),
+                ["essential", name] => drop(graph.protected.insert(name.to_owned())),
+                ["replaced", name] => drop(graph.replaced.insert(name.to_owned())),
+                ["unknown"] => graph.has_unknown_arrivals = true,
+                [kind @ ("needs" | "recommends"), name, providers] => {
+                    graph.dependencies.insert(PackageDependency {
+                        is_optional: kind == "recommends",
+                        package: name.to_owned(),
+                        providers: providers.split_whitespace().map(str::to_owned).collect(),
+                    });
+                }
+                [kind @ ("earlier" | "package"), name, number] => {
+                    let Ok(installation) = number.parse() else { continue };
+                    let arrival = PackageArrival { installation, is_by_suil: kind == "package" };
+                    graph.arrivals.insert(name.to_owned(), arrival);
+                }
+                _ => {}
+            }
+        }
+        graph
+    }
+
+    /// Leaves out a package that the data itself removes.
+    pub fn remove(&mut self, name: &str) {
+        self.versions.remove(name);
+        self.dependencies.retain(|dependency| dependency.package != name);
+    }
+
+    /// True if one of suil's installations has brought the package.
+    pub fn is_recorded(&self, name: &str) -> bool {
+        self.arrivals.get(name).is_some_and(|arrival| arrival.is_by_suil)
+    }
+
+    /// True if the node is known to have had `name` before `other`.
+    pub fn came_before(&self, name: &str, other: &str) -> bool {
+        self.arrivals.get(name).zip(self.arrivals.get(other)).is_some_and(|(one, other)| one < other)
+    }
+
+    /// The packages that `name` needs or recommends, directly or not, and that may have been installed for it.
+    pub fn list_companions(&self, name: &str) -> BTreeSet<String> {
+        let may_have_come_along = |other: &&String| {
+            self.versions.contains_key(*other)
+                && (self.is_recorded(other) || self.automatic.contains(*other) && !self.came_before(other, name))
+        };
+
+        let mut companions = BTreeSet::new();
+        let mut waiting = vec![name];
+        while let Some(next) = waiting.pop() {
+            let dependencies = self.dependencies.iter().filter(|dependency| dependency.package == next);
+            for provider in dependencies.flat_map(|dependency| &dependency.providers).filter(may_have_come_along) {
+                if companions.insert(provider.clone()) {
+                    waiting.push(provider);
+                }
+            }
+        }
+        companions
+    }
+
+    /// True for a plugin that needs one of `servers`, and that only they recommend. apt removes it with them even without a record.
+    pub fn is_add_on(&self, name: &str, servers: &BTreeSet<String>) -> bool {
+        let mut wanting = self.dependencies.iter().filter(|one| one.package != name && one.providers.contains(name));
+        let mut needs = self.dependencies.iter().filter(|one| one.package == name && !one.is_optional);
+
+        wanting.all(|one| one.is_optional && servers.contains(&one.package))
+            && needs.any(|one| one.providers.is_subset(servers))
+    }
+}

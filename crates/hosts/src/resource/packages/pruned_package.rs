@@ -1,0 +1,118 @@
+//! The removal of a package that has left the data, together with the packages that came only for it.
+
+use super::installed_package::InstalledPackage;
+use super::leaving_packages::LeavingPackages;
+use super::package::{KIND, request_package};
+use super::package_contents::PackageContents;
+use super::package_transaction::{PackageAction, PackageReturn, PackageStep};
+use crate::common_methods;
+use crate::resource::*;
+
+#[derive(Debug)]
+struct PrunedPackage {
+    common: CommonAttributes,
+    /// The removal of the package alone.
+    removal: Arc<dyn Resource>,
+    companions: Vec<String>,
+    accounts: Vec<String>,
+    way_back: PackageReturn,
+    /// The names and versions that no repository offers.
+    lost_versions: Vec<String>,
+}
+
+/// Extends the removal of one of the dropped packages to all companions. The other dropped packages join its transaction.
+pub fn add_companions(
+    removal: Arc<dyn Resource>,
+    packages: &LeavingPackages,
+    contents: &PackageContents,
+) -> Arc<dyn Resource> {
+    let mut versions = packages.graph.versions.clone();
+    versions.retain(|name, _| packages.leaving.contains(name));
+
+    let lost = versions.clone().into_iter().filter(|version| !contents.offers.contains(version));
+    let lost_versions: Vec<String> = lost.map(|(name, version)| format!("{name} {version}")).collect();
+    if !lost_versions.is_empty() {
+        // The newest version of one package may not accept the old versions of the others.
+        versions.clear();
+    }
+
+    let is_idle = |unit: &&String| !contents.active_units.contains_key(*unit) && !unit.contains('@');
+    let idle_units = contents.units.keys().filter(is_idle).filter(|unit| packages.has_unit(contents, unit));
+    let accounts = contents.accounts.iter().filter(|(_, owners)| packages.has_all(owners));
+
+    Arc::new(PrunedPackage {
+        common: CommonAttributes::without_declaration(KIND.name, removal.name()),
+        removal,
+        companions: packages.list_companions(),
+        accounts: accounts.map(|(name, _)| name.clone()).collect(),
+        way_back: PackageReturn {
+            versions,
+            idle_units: idle_units.cloned().collect(),
+            was_replaced: packages.makes_room(),
+        },
+        lost_versions,
+    })
+}
+
+impl Resource for PrunedPackage {
+    common_methods!(KIND.name);
+
+    fn requests(&self) -> Vec<FactRequest> {
+        self.companions.iter().map(|name| request_package(name)).chain(self.removal.requests()).collect()
+    }
+
+    fn wanted(&self) -> PlainValue {
+        self.removal.wanted()
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let mut changes = self.removal.compare(facts, effects, force)?;
+        let Some(change) = changes.first_mut() else { return Ok(changes) };
+        let ActionCode::Packages(transaction) = &mut change.action.code else { return Ok(changes) };
+
+        for name in &self.companions {
+            let found =
+                InstalledPackage::find(name, facts).map_err(|words| path::unknown_state_problem(self, &words))?;
+
+            // It may have been marked by hand while the plan waited. The plan then differs, and is not applied.
+            if found.is_dependency || found.tool != PackageTool::Apt {
+                transaction.steps.push(PackageStep {
+                    action: PackageAction::Remove,
+                    allow: Vec::new(),
+                    spec: name.clone(),
+                    title: None,
+                    was_dependency: true,
+                });
+            }
+        }
+
+        transaction.way_back = Some(self.way_back.clone());
+        change.undo = Undo { script: transaction.build_undo_script(), ..Undo::default() };
+        if !self.lost_versions.is_empty() {
+            let lost = self.lost_versions.join(", ");
+            change
+                .undo
+                .join(Undo::never(&format!("{lost} can no longer be installed; an undo takes the newest versions")));
+        }
+
+        if !self.companions.is_empty() {
+            change.remarks.push(("also removes", self.companions.join(", ")));
+        }
+        change.remarks.push(("keeps", self.describe_remains()));
+        Ok(changes)
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        self.removal.simulate(facts);
+    }
+}
+
+impl PrunedPackage {
+    fn describe_remains(&self) -> String {
+        match self.accounts.as_slice() {
+            [] => "data and settings".to_owned(),
+            [account] => format!("data, settings and the account {account}"),
+            accounts => format!("data, settings and the accounts {}", accounts.join(", ")),
+        }
+    }
+}

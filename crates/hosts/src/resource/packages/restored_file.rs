@@ -1,0 +1,78 @@
+//! Gives a file of a removed package its original content back, so that the next installation does not start with suil's text.
+
+use super::package_contents::PackagedOriginal;
+use crate::common_methods;
+use crate::resource::files::path::{PathState, PathType};
+use crate::resource::files::{file, shared_content::request_digest};
+use crate::resource::node_memory::{NodeMemory, name_path_subject};
+use crate::resource::*;
+use suil_base::core::shell;
+
+#[derive(Debug)]
+pub struct RestoredFile {
+    common: CommonAttributes,
+    copy: String,
+    /// The original may contain a secret, so its digest is in no script and no diff.
+    sha256: String,
+}
+
+impl RestoredFile {
+    pub fn new(original: &PackagedOriginal) -> RestoredFile {
+        RestoredFile {
+            common: CommonAttributes::without_declaration(file::KIND.name, &original.path),
+            copy: original.copy.clone(),
+            sha256: original.sha256.clone(),
+        }
+    }
+}
+
+impl Resource for RestoredFile {
+    common_methods!(file::KIND.name);
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![request_digest(self.name())]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        PlainValue::from_iter([("path", PlainValue::from(self.name())), ("source", PlainValue::from(&self.copy))])
+    }
+
+    fn is_wanted(&self) -> bool {
+        false
+    }
+
+    fn compare(&self, facts: &Facts, _: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let path = self.name();
+        let found =
+            PathState::read(facts, &request_digest(path)).map_err(|words| path::unknown_state_problem(self, &words))?;
+        if found.kind != PathType::File || found.sha256.as_ref() == Some(&self.sha256) {
+            return Ok(Vec::new());
+        }
+
+        // If suil has written only some lines, it cannot tell whether the others were edited by hand.
+        let is_whole =
+            NodeMemory::read(facts).find_note(&name_path_subject(path)).is_some_and(|one| one.digest.is_some());
+        let preparation = if is_whole { String::new() } else { ReplacedFile::new(path, FoundFile::Edited).to_script() };
+
+        let replaced = ReplacedFile::with_state(path, &found);
+        Ok(vec![ResourceChange {
+            title: format!("restore the original of {path}"),
+            action: OperationAction::call("restore_original", [self.copy.as_str(), path]),
+            guard: Some(CommandGuard::only_if(&format!("[ -f {} ]", shell::quote(path)), "its package has removed it")),
+            preparation,
+            removed_parts: Vec::from_iter(replaced.list_entry()),
+            replaces: vec![replaced],
+            guards_access: found.is_access_path(path),
+            ..ResourceChange::default()
+        }])
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        Some((self.name(), PathClaim::Whole))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let request = request_digest(self.name());
+        path::simulate_path(facts, self.name(), &request, |fields| fields.set("sha256", self.sha256.as_str()));
+    }
+}
