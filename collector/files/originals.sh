@@ -69,6 +69,24 @@ store_original() (
     [ "$original_status" = 0 ] || fail "$1 was not changed: its original cannot be kept in $original_top"
 )
 
+# keep_before_edit NAME PATH: keeps the text of a file, so that its first edit can be taken back. Without a copy, that is only listed.
+keep_before_edit() (
+    managed_place
+    [ -n "$managed_file" ] || exit 0
+    umask 077
+    original_copy=${managed_file%/*}/before-edits/$1
+    rm -f -- "$original_copy" "$original_copy.created"
+    mkdir -p -- "${original_copy%/*}" || exit 0
+
+    if [ ! -e "$2" ]; then
+        true >|"$original_copy.created" || :
+    elif (go_beside "$(end_of_links "$2")" && open_entry && cat <"$entry_at") >|"$original_copy.new"; then
+        mv -f -- "$original_copy.new" "$original_copy"
+    else
+        rm -f -- "$original_copy.new"
+    fi
+)
+
 # restore_original COPY PATH: gives the file the content, owner and mode of its original.
 restore_original() {
     original_access=$(stat -c '%u %g 0%a' -- "$1")

@@ -1,9 +1,10 @@
 //! Lists resources that nodes have and that are not in the data, at the end of a plan.
 
-use super::{PlanForm, group_nodes, wrap_node_names};
+use super::{PlanForm, group_nodes, render_groups, wrap_node_names};
 use crate::ui::{Paint, terminal_text};
 use suil_base::core::Mask;
 use suil_hosts::plan::{LeftoverReport, Plan};
+use suil_hosts::rules::ConsentFlag;
 
 /// The largest number of lines per node in the short form. The rest is counted.
 const LINES: usize = 40;
@@ -41,6 +42,15 @@ pub fn render(plan: &Plan, form: &PlanForm<'_>, mask: &Mask, paint: Paint) -> St
     out
 }
 
+/// Names the roles and modules whose removal waits for the user's consent.
+pub fn render_lost_modules(plan: &Plan, paint: Paint) -> String {
+    render_groups(plan, "leaving ", paint, |node| {
+        let questions = node.review.list_questions().filter(|(flag, _)| *flag == ConsentFlag::Prune);
+        let hint = paint.quiet("this needs your consent, or `--prune`");
+        questions.map(|(_, losses)| format!("  {}\n  {hint}\n", terminal_text::clean_line(losses))).collect()
+    })
+}
+
 /// The name of a resource: `user kim in group docker`, `key of kim: ssh-ed25519 …`, or its kind and name.
 fn describe(resource: &str) -> String {
     match resource.split_once(' ') {
@@ -49,6 +59,7 @@ fn describe(resource: &str) -> String {
             None => name.to_owned(),
         },
         Some(("authorized_key", name)) => format!("key of {name}"),
+        Some(("mask", unit)) => format!("mask of {unit}"),
         _ => resource.to_owned(),
     }
 }

@@ -66,6 +66,7 @@ fn render_with_limit(lines: usize, plan: &Plan, form: &PlanForm<'_>, mask: &Mask
         PlanForm::Full => render_full(plan, mask, paint),
     };
     out.push_str(&leftovers::render(plan, form, mask, paint));
+    out.push_str(&leftovers::render_lost_modules(plan, paint));
     out.push_str(&node_history::render_newer_work(plan, mask, paint));
     out.push_str(&takeovers::render(plan, mask, paint));
     out.push_str(&undone_runs::render_remainders(plan, mask, paint));

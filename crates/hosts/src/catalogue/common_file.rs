@@ -12,6 +12,7 @@ use suil_base::core::{
     file_tree::{FileTree, LINKED_FOLDERS},
     nearest::find_nearest,
 };
+use suil_base::data::scalar_resolution::ResolvedScalar;
 use suil_base::data::{TaggedValue, YamlValue, load_data_file};
 
 /// The file that makes a folder a workspace.
@@ -55,6 +56,20 @@ impl CommonFile {
         let written = self.file.get(Edition::KEY).map(|member| member.value.resolve_tags()).transpose()?.flatten();
         let edition = written.as_ref().map(Edition::read).transpose()?.unwrap_or_default();
         Ok(WorkspaceEdition { edition, written: written.map(Arc::new) })
+    }
+
+    /// The value of `prune`.
+    pub fn always_prunes(&self) -> Result<bool> {
+        let written = self.file.get("prune").map(|member| member.value.resolve_tags()).transpose()?.flatten();
+        let Some(value) = written else { return Ok(false) };
+
+        match value.scalar().map(|scalar| scalar.resolved) {
+            Some(ResolvedScalar::Bool(prunes)) => Ok(prunes),
+            _ => Err(Problem::new(format!("`prune` is {}", value.type_name()))
+                .at(value.place)
+                .expected("expected `yes` or `no`")
+                .into()),
+        }
     }
 
     /// The value of `runs`, or the default.
@@ -128,10 +143,11 @@ impl CommonFile {
     }
 
     pub fn warnings(&self) -> Problems {
-        const KNOWN: [&str; 9] = [
+        const KNOWN: [&str; 10] = [
             Edition::KEY,
             "deployment",
             "hierarchy",
+            "prune",
             "recipients",
             "runs",
             "before_batch",

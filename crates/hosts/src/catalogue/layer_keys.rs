@@ -59,7 +59,7 @@ pub fn check(file: &TaggedValue, kind: YamlLayerKind, library: &ModuleLibrary, g
             (hook, _) if batch_hooks::KEYS.contains(&hook) => {
                 problem.expected("expected it in data/common.yaml and role files only")
             }
-            ("edition" | "hierarchy" | "recipients" | "runs" | "secret_stores", _) => {
+            ("edition" | "hierarchy" | "prune" | "recipients" | "runs" | "secret_stores", _) => {
                 problem.expected("expected it in data/common.yaml only")
             }
             (group, _) if groups.iter().any(|known| **known == *group) => {

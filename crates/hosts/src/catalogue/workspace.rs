@@ -38,6 +38,7 @@ pub struct Workspace {
     root: PathBuf,
     tree: Arc<dyn FileTree>,
     pub(super) edition: WorkspaceEdition,
+    always_prunes: bool,
     hierarchy: Hierarchy,
     library: ModuleLibrary,
     graph: ModuleGraph,
@@ -156,6 +157,7 @@ impl Workspace {
             layer_systems: OnceLock::new(),
             os_layers: OnceLock::new(),
             facts: beside.map_or_else(|| Arc::new(FactStore::new(root)), |other| other.facts.clone()),
+            always_prunes: common.always_prunes()?,
             deployment: common.deployment(),
             recipients: common.value("recipients"),
             secret_stores,
@@ -245,6 +247,11 @@ impl Workspace {
     /// `recipients` of `data/common.yaml`.
     pub fn recipients(&self) -> Option<&YamlValue> {
         self.recipients.as_ref()
+    }
+
+    /// True with `prune: yes`.
+    pub fn always_prunes(&self) -> bool {
+        self.always_prunes
     }
 
     pub fn secret_stores(&self) -> &SecretStores {

@@ -56,6 +56,10 @@ impl DeclaredResources {
         self.paths.contains(path)
     }
 
+    pub(super) fn has_whole_path(&self, path: &str) -> bool {
+        self.whole_paths.contains(path)
+    }
+
     pub(super) fn decides_state_of(&self, unit: &str) -> bool {
         self.controlled_units.contains(unit)
     }

@@ -17,7 +17,7 @@ use crate::module::{
     compare_facts,
 };
 use crate::resource::files::path::PATH_FACT;
-use crate::resource::node_memory::PendingTrigger;
+use crate::resource::node_memory::{NodeMakeup, PendingTrigger};
 use crate::resource::node_text::redact::MADE_FROM_SECRET;
 use crate::resource::revocations::find_file_revocations;
 use crate::resource::{
@@ -35,6 +35,7 @@ pub struct DesiredState {
     pub node: String,
     pub earlier_names: Vec<EarlierName>,
     pub edition: Edition,
+    pub makeup: NodeMakeup,
     pub family: Option<String>,
     pub ssh_user: String,
     /// In run order.
@@ -112,7 +113,11 @@ impl DesiredState {
             module_state.resources = want.resources;
             module_state.triggering = want.triggering;
         }
+
+        let stock_modules = entry.modules.iter().filter(|name| modules.is_stock(name));
+        let roles = entry.roles.iter().map(str::to_owned).collect();
         Ok(DesiredState {
+            makeup: NodeMakeup { roles, modules: stock_modules.cloned().collect() },
             node: entry.name.to_string(),
             family: entry.family().map(str::to_owned),
             ssh_user: choose_login_user(entry, ssh_user),

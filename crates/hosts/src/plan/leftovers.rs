@@ -1,11 +1,13 @@
 //! Leftovers: resources that are still on a node although they were removed from the data. They are found by comparing
 //! the node's list of managed resources with those that the data declares.
 
+mod lasting_changes;
 mod leftover_keys;
 mod leftover_packages;
 mod leftover_report;
 mod service_settings;
 
+pub use lasting_changes::LastingChanges;
 pub(super) use leftover_keys::StayingKey;
 pub use leftover_packages::PackageSurvey;
 pub use leftover_report::LeftoverReport;
@@ -57,8 +59,14 @@ struct Leftover {
 #[derive(Default)]
 pub struct Leftovers {
     found: Vec<Leftover>,
-    /// `--prune`: remove what suil created.
+    /// `--prune` or `prune: yes`: remove what suil created.
     pub prune: bool,
+    /// `prune: yes`: also take back edits and masks.
+    pub takes_changes_back: bool,
+    /// True if the run prunes only because of `prune: yes`.
+    pub lacks_prune_flag: bool,
+    /// False if the run is for some modules, or if a draft cannot be evaluated.
+    pub knows_all_data: bool,
     /// The resources whose additional parts the plan lists. Empty if the run does not know all of the data.
     wholes: Vec<Arc<dyn Resource>>,
     declared: DeclaredResources,
@@ -75,6 +83,8 @@ pub struct Leftovers {
     shared_packages: BTreeSet<String>,
     /// The things that cannot go yet, such as a needed package. They remain in the list, so that a later prune can remove them.
     postponed: BTreeSet<ResourceId>,
+    /// Further entries that the list no longer needs.
+    forgotten: Vec<ResourceId>,
     /// The staying things that are not in `found`, or are covered there.
     further_reports: Vec<LeftoverReport>,
 }
@@ -138,7 +148,7 @@ impl Leftovers {
         }
         let wholes = modules.iter().filter(|(_, one)| !parts_only && !one.part_requests().is_empty());
         let wholes = wholes.map(|(_, one)| Arc::clone(one)).collect();
-        let mut leftovers = Leftovers { found, wholes, declared, ..Leftovers::default() };
+        let mut leftovers = Leftovers { found, wholes, declared, knows_all_data: !parts_only, ..Leftovers::default() };
         leftovers.sort();
         leftovers
     }
@@ -296,6 +306,15 @@ impl Leftovers {
         removed.map(|leftover| (leftover.id.clone(), leftover.removal.id()))
     }
 
+    /// The removals that only a prune makes.
+    pub(super) fn list_pruned(&self) -> impl Iterator<Item = ResourceId> {
+        self.found.iter().filter(|leftover| self.prune && leftover.is_prunable()).map(|leftover| leftover.removal.id())
+    }
+
+    pub fn has_left_data(&self, resource: &ResourceId) -> bool {
+        self.knows_all_data && !self.declared.resources.contains(resource)
+    }
+
     /// The resources that remove the leftovers.
     pub fn removals(&self) -> Vec<Arc<dyn Resource>> {
         self.found.iter().map(|leftover| leftover.removal.clone()).collect()
@@ -310,7 +329,8 @@ impl Leftovers {
     pub fn list_settled(&self, facts: &Facts) -> Vec<ResourceId> {
         let stays = |leftover: &Leftover| self.prune && self.removing_module(leftover).is_none();
         let settled = self.found.iter().filter(|leftover| stays(leftover) || !exists(&*leftover.removal, facts));
-        settled.map(|leftover| leftover.id.clone()).filter(|id| !self.postponed.contains(id)).collect()
+        let settled = settled.map(|leftover| &leftover.id).filter(|id| !self.postponed.contains(id));
+        settled.chain(&self.forgotten).cloned().collect()
     }
 }
 

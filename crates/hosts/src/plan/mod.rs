@@ -45,7 +45,7 @@ pub use crate::resource::{
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
-pub use leftovers::{LeftoverReport, Leftovers, PackageSurvey};
+pub use leftovers::{LastingChanges, LeftoverReport, Leftovers, PackageSurvey};
 pub use module_set::{ModuleSet, find_schema_defaults};
 pub use newer_work::{NewerRun, NewerWork};
 pub use plan_json::PlanDocument;

@@ -17,6 +17,7 @@ pub struct ModuleSet {
     /// The modules whose facts are Terraform layers.
     with_layers: OnceLock<BTreeSet<String>>,
     with_ansible: BTreeSet<String>,
+    stock_names: BTreeSet<String>,
 }
 
 impl ModuleSet {
@@ -38,7 +39,18 @@ impl ModuleSet {
         // The catalogue reports a broken mark.
         let marked = library.iter().filter(|dir| stays_with_ansible(dir).unwrap_or(false));
         let with_ansible = marked.map(|dir| dir.name.clone()).collect();
-        ModuleSet { modules: modules.collect(), with_layers: OnceLock::new(), with_ansible }
+        let stock_names =
+            library.iter().filter(|dir| dir.origin == library::ModuleOrigin::Stock).map(|dir| dir.name.clone());
+        ModuleSet {
+            modules: modules.collect(),
+            with_layers: OnceLock::new(),
+            with_ansible,
+            stock_names: stock_names.collect(),
+        }
+    }
+
+    pub fn is_stock(&self, name: &str) -> bool {
+        self.stock_names.contains(name)
     }
 
     pub fn stays_with_ansible(&self, name: &str) -> bool {

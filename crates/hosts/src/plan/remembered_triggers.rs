@@ -99,7 +99,8 @@ impl DesiredState {
         let mut triggers = BTreeSet::new();
         for cause in self.resources() {
             let Some(reactions) = by_cause.remove(&cause.id()) else { continue };
-            let Some(entry) = super::removal::find_managed_id(&**cause) else { continue };
+            let edit = cause.as_edit().map(|_| cause.id());
+            let Some(entry) = super::removal::find_managed_id(&**cause).or(edit) else { continue };
 
             if cause.is_wanted() && !swept_folders.iter().any(|folder| is_below(cause.name(), folder)) {
                 let reason =
@@ -116,7 +117,7 @@ impl DesiredState {
         triggers
     }
 
-    /// True if the list has this entry, and the data no longer wants its resource.
+    /// True if the list has this entry or the run takes back this edit, and the data no longer wants its resource.
     pub fn may_remove(&self, entry: &ResourceId, list: &ManagedList) -> bool {
         let is_wanted = |one: &Arc<dyn Resource>| {
             one.kind() == entry.kind()
@@ -124,7 +125,8 @@ impl DesiredState {
                 && one.list_entry() == *entry
                 && one.is_wanted()
         };
-        list.contains(entry) && !self.resources().any(is_wanted)
+        let is_taken_back = entry.find_edited_file().is_some() && self.leftovers.list_pruned().any(|id| id == *entry);
+        (list.contains(entry) || is_taken_back) && !self.resources().any(is_wanted)
     }
 
     /// The resources whose changes trigger `target` in the present data.

@@ -79,3 +79,9 @@ const fn list_kind_names() -> [&'static str; TABLE.len()] {
 pub fn find_kind(name: &str) -> Option<&'static ResourceKind> {
     TABLE.iter().find(|kind| kind.name == name)
 }
+
+/// True for a setting of the machine that always has some value, unless one of the `declared` resources gives it another one.
+pub fn is_machine_setting(id: &ResourceId, declared: &[Arc<dyn Resource>]) -> bool {
+    let exists_once = [hostname::KIND.name, timezone::KIND.name, locale::KIND.name].contains(&id.kind());
+    id.kind() == alternative::KIND.name || exists_once && declared.iter().all(|resource| resource.kind() != id.kind())
+}

@@ -88,6 +88,7 @@ pub use undo::{
 use crate::edition::Edition;
 use accounts::{group, user};
 use fetch::archive;
+use files::file_edit::{ContentRewrite, FileEdit};
 use files::{directory, folder_content, path};
 use std::sync::Arc;
 use storage::mounts_below;
@@ -190,6 +191,11 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
 
     /// The path that the resource owns, and which part of it.
     fn claim(&self) -> Option<(&str, PathClaim)> {
+        None
+    }
+
+    /// For an edit of a file: the file, and the change of its text.
+    fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
         None
     }
 

@@ -5,6 +5,8 @@ pub enum ConsentFlag {
     TakeBack,
     /// For one service.
     TakeOver,
+    /// With `--prune`, no check asks for it.
+    Prune,
 }
 
 /// The consents of the command line. Each field is a flag, and its comment is the help.
@@ -26,6 +28,7 @@ impl Consents {
     pub fn covers(&self, flag: ConsentFlag, subject: &str) -> bool {
         let has_flag = match flag {
             ConsentFlag::TakeBack => self.take_back,
+            ConsentFlag::Prune => false,
             ConsentFlag::TakeOver => self.take_over.iter().any(|name| is_name_of_service(name, subject)),
         };
         has_flag || self.answers.iter().any(|answer| answer.0 == flag && answer.1 == subject)

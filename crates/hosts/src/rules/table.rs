@@ -208,6 +208,8 @@ rules! {
     SharedStepInShard: [Refuse, Refuse, Refuse];
     /// A database gets a new password while the application that has the old one must still serve.
     RotationDuringDeploy: [Refuse, Refuse, Refuse];
+    /// `prune: yes` would remove the resources of a whole role or stock module.
+    LostModule: [Ask, Ask, Ask], consent: Prune;
     /// The node cannot isolate the preview of a takeover.
     UnisolatedPreview: [Warn, Warn, Warn], consent: TakeOver;
     /// The node differs from the data in a way that no operation is known to remove.

@@ -216,6 +216,13 @@ fn build_common_schema() -> PlainValue {
         ),
         (Edition::KEY, editor_schema::with_description(editions, "the defaults that apply; without the key: 1")),
         ("hierarchy", strings("the layers below data/, lowest first: `roles/{role}.yaml`, `nodes/{node}.yaml`")),
+        (
+            "prune",
+            editor_schema::with_description(
+                editor_schema::boolean(),
+                "whether every run removes what has left the data",
+            ),
+        ),
         ("recipients", editor_schema::with_description(one_or_more, "who can decrypt the secrets: `age1…`")),
         ("runs", editor_schema::with_description(build_retention_schema(), "which records of runs are kept")),
         ("before_batch", build_hook_schema("before")),

@@ -7,7 +7,7 @@ use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId};
 use std::collections::BTreeSet;
 use suil_base::core::shell;
 
-const SETTING_REASON: &str = "a service that stays needs it";
+pub(super) const SETTING_REASON: &str = "a service that stays needs it";
 
 impl Leftover {
     pub(super) fn is_prunable(&self) -> bool {
@@ -69,6 +69,11 @@ impl Leftovers {
 
         let files = self.quote_kept_files();
         self.found.iter().filter_map(|leftover| leftover.request_mention(&files)).collect()
+    }
+
+    pub(super) fn is_setting_of_staying_service(&self, id: &ResourceId, facts: &Facts) -> bool {
+        let staying_services = self.list_staying_services(facts);
+        NodeMemory::read(facts).list_triggers_of(id).any(|trigger| staying_services.contains(&trigger.target))
     }
 
     /// Keeps the accounts and paths that the kept settings name, such as the user of a pool or a folder for logs.

@@ -106,6 +106,10 @@ impl Resource for BlockResource {
         self.edit.compare(self, facts, effects, force)
     }
 
+    fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
+        Some((&self.edit, self))
+    }
+
     fn claim(&self) -> Option<(&str, PathClaim)> {
         Some((&self.edit.path, PathClaim::Part))
     }
@@ -185,6 +189,12 @@ impl ContentRewrite for BlockResource {
 
     fn present(&self) -> bool {
         self.present
+    }
+
+    fn describe_reversal(&self, earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
+        let comment = self.declaration().attributes.get("comment").and_then(PlainValue::as_str);
+        let attributes = comment.map(|comment| ("comment", comment)).into_iter().chain([("ensure", "absent")]);
+        earlier.is_none().then(|| attributes.map(|(name, value)| (name, value.to_owned())).collect())
     }
 
     fn describe_search(&self) -> Vec<(&'static str, String)> {

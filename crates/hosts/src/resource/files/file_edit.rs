@@ -36,6 +36,16 @@ pub trait ContentRewrite {
 
     /// The text that the edit searches for, as labelled lines of a plan, since no diff can show it.
     fn describe_search(&self) -> Vec<(&'static str, String)>;
+
+    /// The attributes with which the same resource takes the edit back. `earlier` is the line that it has replaced.
+    fn describe_reversal(&self, _earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
+        None
+    }
+
+    /// True if it may add the header of a section above its own line.
+    fn adds_header(&self) -> bool {
+        false
+    }
 }
 
 impl FileEdit {

@@ -107,6 +107,10 @@ impl Resource for LineResource {
         self.edit.compare(self, facts, effects, force)
     }
 
+    fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
+        Some((&self.edit, self))
+    }
+
     fn claim(&self) -> Option<(&str, PathClaim)> {
         Some((&self.edit.path, PathClaim::Part))
     }
@@ -178,6 +182,14 @@ impl ContentRewrite for LineResource {
 
     fn present(&self) -> bool {
         self.present
+    }
+
+    fn describe_reversal(&self, earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
+        Some(match earlier {
+            Some(line) => vec![("match", format!("^{}$", regex::escape(&self.line))), ("line", line.to_owned())],
+            None if self.pattern.is_some() => vec![("line", self.line.clone()), ("ensure", "absent".to_owned())],
+            None => vec![("ensure", "absent".to_owned())],
+        })
     }
 
     fn describe_search(&self) -> Vec<(&'static str, String)> {

@@ -129,6 +129,10 @@ impl Resource for ReplaceResource {
         self.edit.compare(self, facts, effects, force)
     }
 
+    fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
+        Some((&self.edit, self))
+    }
+
     fn claim(&self) -> Option<(&str, PathClaim)> {
         Some((&self.edit.path, PathClaim::Part))
     }

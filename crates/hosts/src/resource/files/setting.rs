@@ -169,6 +169,10 @@ impl Resource for SettingResource {
         self.edit.compare(self, facts, effects, force)
     }
 
+    fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
+        Some((&self.edit, self))
+    }
+
     fn claim(&self) -> Option<(&str, PathClaim)> {
         Some((&self.edit.path, PathClaim::Part))
     }
@@ -325,6 +329,19 @@ impl ContentRewrite for SettingResource {
 
     fn present(&self) -> bool {
         self.present
+    }
+
+    fn describe_reversal(&self, earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
+        let line = earlier.unwrap_or_default().as_bytes();
+        let setting = if self.follows_file { &self.adapt_to(line) } else { self };
+        Some(match setting.find_value(line) {
+            Some(value) => vec![("value", String::from_utf8_lossy(value).into_owned())],
+            None => vec![("ensure", "absent".to_owned())],
+        })
+    }
+
+    fn adds_header(&self) -> bool {
+        self.section.is_some()
     }
 
     fn describe_search(&self) -> Vec<(&'static str, String)> {

@@ -16,6 +16,10 @@ const UNKNOWN: &str = "unknown";
 /// Users edit the files in these folders. Lists of earlier versions have no content for them.
 const CRONTABS: &[&str] = &["/var/spool/cron", "/etc/crontabs"];
 
+pub fn is_crontab(path: &str) -> bool {
+    CRONTABS.iter().any(|folder| path::is_below(path, folder))
+}
+
 /// True for a download whose content only the node can tell.
 pub fn is_open_download(resource: &dyn Resource) -> bool {
     resource.kind() == "download" && resource.wanted().get("sha256").is_some_and(|sha256| sha256.is_null())
@@ -36,7 +40,7 @@ fn list_entries(list: &ManagedList) -> impl Iterator<Item = (&ResourceId, &str, 
 /// The digests with which the file at `path` may be removed. Empty if suil owns its content.
 pub fn list_own_digests(list: &ManagedList, path: &str) -> Vec<String> {
     let own = list_entries(list).filter(|(_, _, known)| *known == path).map(|(_, sha256, _)| sha256);
-    let crontab = CRONTABS.iter().any(|folder| path::is_below(path, folder)).then_some(UNKNOWN);
+    let crontab = is_crontab(path).then_some(UNKNOWN);
     own.chain(crontab).map(str::to_owned).collect()
 }
 

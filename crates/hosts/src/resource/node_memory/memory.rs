@@ -2,8 +2,9 @@
 
 use super::memory_entry::EntryLines;
 use super::{
-    AppliedNote, AppliedRun, ManagedList, ManagedOrigin, PendingCause, RememberedTrigger, StoredEntry,
-    TriggersByModule, UndoMark, WorkspaceIdentity, build_node_key, name_path_subject, name_secret_edit_subject,
+    AppliedNote, AppliedRun, ManagedList, ManagedOrigin, NodeMakeup, PendingCause, RememberedEdit, RememberedTrigger,
+    StoredEntry, TriggersByModule, UndoMark, WorkspaceIdentity, build_node_key, name_path_subject,
+    name_secret_edit_subject,
 };
 use crate::resource::ResourceId;
 use std::collections::BTreeMap;
@@ -27,6 +28,9 @@ pub struct NodeMemory {
     /// By cause.
     pub triggers: BTreeMap<ResourceId, Vec<StoredEntry<RememberedTrigger>>>,
     pub pending_causes: Vec<StoredEntry<PendingCause>>,
+    pub edits: Vec<StoredEntry<RememberedEdit>>,
+    /// An undo or a new name of the node may leave several.
+    pub makeups: Vec<StoredEntry<NodeMakeup>>,
 
     /// `None` if the node cannot store them. Then, and after an error, a run uses their copy in `facts/`.
     pub pending_triggers: Result<Option<TriggersByModule>, String>,
@@ -60,6 +64,8 @@ impl NodeMemory {
             notes: group_entries(lines.take(&mut list), |note: &AppliedNote| note.subject.clone()),
             triggers: group_entries(lines.take(&mut list), |trigger: &RememberedTrigger| trigger.cause.clone()),
             pending_causes: lines.take(&mut list),
+            edits: lines.take(&mut list),
+            makeups: lines.take(&mut list),
 
             managed: list,
             entry_lines: lines,
@@ -106,6 +112,11 @@ impl NodeMemory {
 
     pub fn is_undone(&self, run: &AppliedRun) -> bool {
         self.undone_runs.iter().any(|undone| undone.key == run.key)
+    }
+
+    /// `None` if only older versions of suil have applied all of the node's data.
+    pub fn find_makeup(&self) -> Option<NodeMakeup> {
+        self.makeups.iter().map(|stored| NodeMakeup::clone(stored)).reduce(|all, other| all.join(&other))
     }
 
     pub fn list_notes(&self) -> impl Iterator<Item = &AppliedNote> {

@@ -1,6 +1,8 @@
 //! Builds the scripts that change the memory of a node. They name only what changes, so the node keeps what this version does not know.
 
-use super::{ManagedOrigin, MemoryEntry, NodeMemory, PendingTrigger, StoredEntry, build_node_key, escape_word};
+use super::{
+    ManagedOrigin, MemoryEntry, NodeMemory, PendingTrigger, RememberedEdit, StoredEntry, build_node_key, escape_word,
+};
 use crate::resource::ResourceId;
 use std::collections::BTreeMap;
 use suil_base::core::shell;
@@ -13,6 +15,8 @@ pub struct MemoryUpdate {
     changes: BTreeMap<ResourceId, (Option<ManagedOrigin>, Option<String>)>,
     /// The files whose digests the node adds after the operation.
     contents: Vec<String>,
+    /// The files that the node copies before the operation, each after the name of its copy.
+    copies: Vec<[String; 2]>,
     triggers: Vec<TriggerChange>,
     /// The new JSON of the unproven runs. An empty text removes their file.
     unproven_runs: Option<String>,
@@ -43,6 +47,11 @@ impl MemoryUpdate {
     /// Adds the content that the file at `path` has after the operation.
     pub fn add_content(&mut self, path: &str) {
         self.contents.push(path.to_owned());
+    }
+
+    /// Keeps the text that the file of an edit has before the operation.
+    pub fn copy_before_edit(&mut self, edit: &RememberedEdit) {
+        self.copies.push(edit.name_copy());
     }
 
     /// Removes a resource.
@@ -100,6 +109,7 @@ impl MemoryUpdate {
     pub fn join(&mut self, later: MemoryUpdate) {
         self.changes.extend(later.changes);
         self.contents.extend(later.contents);
+        self.copies.extend(later.copies);
         later.triggers.into_iter().for_each(|change| self.change_trigger(change));
         self.unproven_runs = later.unproven_runs.or(self.unproven_runs.take());
     }
@@ -147,6 +157,10 @@ impl MemoryUpdate {
 
     fn build_scripts(&self, node: &str, end: &str) -> [String; 2] {
         let [mut before, mut after] = self.build_trigger_scripts();
+
+        for [name, path] in &self.copies {
+            before += &format!("keep_before_edit {name} {}\n", shell::quote(path));
+        }
 
         if !self.changes.is_empty() {
             let lines: String =

@@ -11,6 +11,8 @@
 //!
 //! Tabs separate the words of a line. NODE is the machine's name in the data, because two workspaces may manage one machine.
 //!
+//! The record of installations is no part of it. `collector/packages/installations.sh` writes that, and only removals and takeovers read it.
+//!
 //! # Remembering something new
 //!
 //! Define a type that implements [`JsonEntry`], and give it a field in `memory.rs`. A run stores it with
@@ -27,7 +29,9 @@ mod memory;
 mod memory_entry;
 mod memory_reader;
 mod memory_update;
+mod node_makeup;
 mod pending_trigger;
+mod remembered_edit;
 mod remembered_trigger;
 mod stored_words;
 #[cfg(test)]
@@ -42,6 +46,8 @@ pub use memory::{ListState, NodeMemory, OtherNames};
 pub use memory_entry::{JsonEntry, MemoryEntry, StoredEntry};
 pub use memory_reader::{MemoryCache, request_managed_list, request_pending_triggers, request_unproven_runs};
 pub use memory_update::MemoryUpdate;
+pub use node_makeup::NodeMakeup;
 pub use pending_trigger::{PendingCause, PendingTrigger, TriggersByModule};
+pub use remembered_edit::RememberedEdit;
 pub use remembered_trigger::RememberedTrigger;
 pub use stored_words::{build_node_key, escape_word, unescape_word};

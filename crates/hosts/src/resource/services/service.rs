@@ -46,6 +46,8 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
+const MASK_ENTRY: &str = "mask";
+
 #[derive(Debug)]
 pub struct ServiceResource {
     common: CommonAttributes,
@@ -123,6 +125,20 @@ pub fn to_service_id(unit: &str) -> ResourceId {
 pub fn build_with_state(unit: &str, attribute: &str, value: bool) -> BuiltResource {
     let attributes = PlainValue::from_iter([(attribute, PlainValue::Bool(value))]);
     build_resource(KIND.name, to_service_id(unit).name(), &attributes, None, None)
+}
+
+/// The entry of the node's list for a unit that suil has masked.
+pub fn to_mask_entry(unit: &str) -> ResourceId {
+    ResourceId::new(MASK_ENTRY, unit)
+}
+
+pub fn list_masked_units(list: &node_memory::ManagedList) -> impl Iterator<Item = &str> {
+    list.iter().filter(|(id, _)| id.kind() == MASK_ENTRY).map(|(id, _)| id.name())
+}
+
+/// True if the resource says whether this unit is masked.
+pub fn decides_mask(resource: &dyn Resource, unit: &str) -> bool {
+    resource.kind() == KIND.name && add_suffix(resource.name()) == unit && resource.wanted().get("masked").is_some()
 }
 
 /// The unit behind an alias, as far as the facts show it.
@@ -512,6 +528,8 @@ impl ServiceResource {
             title: format!("{words} {}", self.name()),
             diff,
             action: ActionCode::Service { unit: self.unit.clone(), steps: verbs.to_vec() }.into(),
+            made_parts: Vec::from_iter(verbs.contains(&ServiceStep::Mask).then(|| to_mask_entry(&self.unit))),
+            removed_parts: Vec::from_iter(verbs.contains(&ServiceStep::Unmask).then(|| to_mask_entry(&self.unit))),
             undo: match verbs {
                 [ServiceStep::ReloadUnits] => Undo::needless(),
                 _ => Undo::saves([NodeState::Unit(self.unit.clone())]),
@@ -643,7 +661,7 @@ impl UnitState {
         }
     }
 
-    fn is_masked(&self) -> bool {
+    pub fn is_masked(&self) -> bool {
         self.load == "masked" || self.enabled.starts_with("masked")
     }
 

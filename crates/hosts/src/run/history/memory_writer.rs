@@ -1,5 +1,6 @@
 //! Decides what a node remembers of a run: when the run begins, with each operation, and when the run ends.
 
+use super::removal_memory::{update_edits, update_makeup};
 use super::workspace_checkout::WorkspaceCheckout;
 use crate::plan::node_memory::{
     AppliedNote, AppliedRun, ApplyResult, MemoryEntry, MemoryUpdate, NodeMemory, PendingCause, PendingTrigger,
@@ -56,6 +57,8 @@ impl MemoryWriter {
         writer.note_unchanged_resources(planned_node, plan, &runner.context.checkout);
         writer.note_causes(planned_node, plan);
         writer.update_triggers(planned_node);
+        writer.note_edits(planned_node, plan);
+        writer.upkeep.join(update_makeup(&planned_node.desired, plan, &writer.memory));
 
         if !writer.has_news(plan) {
             return None;
@@ -152,6 +155,15 @@ impl MemoryWriter {
                 update.join(self.replace_note(subject, digest));
             }
             self.by_operation.insert(operation.id, update);
+        }
+    }
+
+    fn note_edits(&mut self, planned_node: &PlannedNode, plan: &NodePlan) {
+        for (id, update) in update_edits(&planned_node.desired, plan, &self.memory, &self.mask) {
+            match plan.operations.iter().find(|operation| operation.resources.contains(&id)) {
+                Some(operation) => self.by_operation.entry(operation.id).or_default().join(update),
+                None => self.upkeep.join(update),
+            }
         }
     }
 

@@ -4,4 +4,5 @@ pub(crate) mod find_newer_work;
 pub(crate) mod machine_names;
 pub(crate) mod memory_writer;
 pub mod node_status;
+mod removal_memory;
 pub mod workspace_checkout;

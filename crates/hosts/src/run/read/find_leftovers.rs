@@ -4,7 +4,8 @@ use super::planned_node::PlannedNode;
 use super::unplanned_node::UnplannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{
-    DeclaredResources, DesiredState, Edition, FactRequest, Facts, Leftovers, ModuleFilter, PackageSurvey,
+    DeclaredResources, DesiredState, Edition, FactRequest, Facts, LastingChanges, Leftovers, ModuleFilter,
+    PackageSurvey,
     node_memory::{NodeMemory, request_managed_list},
     removal,
 };
@@ -24,6 +25,8 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     let list = &memory.managed;
 
     let mut parts_only = !options.modules.is_empty();
+    let has_setting = context.workspace.always_prunes() && !parts_only && !options.only_reads_facts;
+    let prunes = options.prune || has_setting;
     let declared = DeclaredResources::new(desired.resources());
     let is_part = |id| removal::build_removal(id).is_some_and(|removal| removal.resource.part_of().is_some());
     let may_remove_parts = || {
@@ -59,7 +62,7 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
         let draft = evaluate(ModuleFilter::from([name.clone()]));
         if draft.is_none() {
             parts_only = true;
-            evidence.unknown_drafts.extend(options.prune.then(|| name.clone()));
+            evidence.unknown_drafts.extend(prunes.then(|| name.clone()));
         }
         unselected.extend(draft);
     }
@@ -68,12 +71,17 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
         Vec::from_iter(desired.resources().chain(unselected.iter().flat_map(DesiredState::resources)).cloned());
     let declared = if unselected.is_empty() { declared } else { DeclaredResources::new(&resources) };
     let mut leftovers = Leftovers::find(list, declared, &modules, parts_only, &desired.ssh_user);
-    leftovers.prune = options.prune;
+    leftovers.prune = prunes;
+    leftovers.takes_changes_back = has_setting;
+    leftovers.lacks_prune_flag = has_setting && !options.prune;
     leftovers.revoke_unlisted_keys(&modules, facts);
 
     let other_names = memory.other_names.keys().filter(|_| !leftovers.removals().is_empty());
     let other_lists: Vec<FactRequest> = other_names.map(|name| request_managed_list(name)).collect();
-    read_missing_facts(session, facts, [leftovers.requests(), other_lists.clone()].concat()).await?;
+    let changes =
+        if parts_only { LastingChanges::default() } else { LastingChanges::find(&memory, &resources, &entry.modules) };
+    read_missing_facts(session, facts, [leftovers.requests(), changes.requests(), other_lists.clone()].concat())
+        .await?;
 
     // Among the node's facts, these lists would count as its own.
     let mut other_facts = Facts::default();
@@ -96,6 +104,7 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
 
     leftovers.keep_data_of_others(facts);
     leftovers.revoke_listed_keys(desired.edition, facts);
+    leftovers.add_lasting_changes(&changes, facts);
 
     desired.set_leftovers(leftovers, &memory, facts);
     read_missing_facts(session, facts, desired.removal_requests.clone()).await?;

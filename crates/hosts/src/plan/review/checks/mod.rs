@@ -7,6 +7,7 @@ mod edited_checkouts;
 mod lasting_differences;
 mod later_logins;
 mod left_behind;
+mod lost_modules;
 mod machine_names;
 mod missing_records;
 mod missing_reloads;
@@ -56,6 +57,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     earlier_runs::check_finished_work,
     later_logins::check_login_user,
     later_logins::check_firewalls,
+    lost_modules::check_makeup,
     newer_work::check_history,
     contested_resources::check_neighbours,
     takeovers::check_takeovers,

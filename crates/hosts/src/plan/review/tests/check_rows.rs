@@ -141,6 +141,13 @@ const ROWS: &[CheckRow] = &[
             )
             .edit(|case| case.desired.leftovers.keep_replaced_services(&case.facts))
     }),
+    (Rule::LostModule, "what is left of role `web`", |fires| {
+        let role = choose(fires, "web", "site");
+        ReviewCase::new("")
+            .remember(&format!("file\t/srv/old\tmade\nmakeup\t{{\"roles\":[\"{role}\"],\"modules\":[]}}\tmade\n"))
+            .with_file("/srv/old", "0644", "old")
+            .edit(|case| case.desired.leftovers.lacks_prune_flag = true)
+    }),
     (Rule::StayingLine, "has left the data, but stays in the file", |fires| {
         let declared = choose(fires, "0123", "-");
         ReviewCase::new("line('/srv/a', line = 'new')")

@@ -1,0 +1,181 @@
+//! The changes that have left the data, but are no things that could be removed: edits of files, masks, and settings of the machine.
+//! Each is listed once. With `prune: yes`, edits and masks are taken back instead.
+
+use super::service_settings::SETTING_REASON;
+use super::{LeftoverReport, Leftovers};
+use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_folder, request_path};
+use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
+use crate::resource::files::{file_access::is_access_path, shared_content::is_crontab};
+use crate::resource::kinds::is_machine_setting;
+use crate::resource::node_memory::{NodeMemory, RememberedEdit, name_secret_edit_subject, name_subject};
+use crate::resource::services::service::{self, UnitState};
+use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, find_final_reason, is_access_unit};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+/// This stock module removes its old lines from crontabs by itself.
+const CRON_MODULE: &str = "cron";
+
+const TAKEN_BACK: &str = "taken back by `prune: yes`";
+const NEEDS_SETTING: &str = "only `prune: yes` takes it back";
+const RISKY: &str = "taking it back could break a login or the next boot";
+
+#[derive(Default)]
+pub struct LastingChanges {
+    /// Edits with a secret, and the edits of older versions of suil, are not remembered.
+    edits: BTreeMap<ResourceId, Option<RememberedEdit>>,
+    /// The files that have lost their last edit with a secret. The name of such an edit may be secret too.
+    files_with_secrets: Vec<String>,
+    /// The units that may be masked, each with true if suil has masked it.
+    units: BTreeMap<String, bool>,
+    settings: Vec<ResourceId>,
+}
+
+impl LastingChanges {
+    /// `resources` and `modules` are all that the data has for the node.
+    pub fn find(memory: &NodeMemory, resources: &[Arc<dyn Resource>], modules: &[String]) -> LastingChanges {
+        let subjects: BTreeSet<String> = resources.iter().map(|resource| name_subject(&**resource)).collect();
+        let was_declared = |subject: &&String| memory.find_note(subject).is_some_and(|note| note.declared.is_some());
+        let has_path = |path: &str| resources.iter().any(|one| one.claim().is_some_and(|(own, _)| own == path));
+
+        let mut changes = LastingChanges::default();
+        for subject in memory.notes.keys().filter(|subject| !subjects.contains(*subject)).filter(was_declared) {
+            let id = ResourceId::from(subject.as_str());
+            if id.find_edited_file().is_some() && id.rules().is_some_and(|kind| kind.removal.is_none()) {
+                changes.edits.insert(id, None);
+            } else if *subject == name_secret_edit_subject(id.name()) && !has_path(id.name()) {
+                changes.files_with_secrets.push(id.name().to_owned());
+            } else if id.has_removal_turn(RemovalTurn::Services) && !memory.managed.contains(&id) {
+                changes.units.extend(id.footprint().units.into_iter().map(|unit| (unit, false)));
+            } else if is_machine_setting(&id, resources) {
+                changes.settings.push(id);
+            }
+        }
+
+        for edit in memory.edits.iter().filter(|edit| !subjects.contains(edit.id.as_str())) {
+            changes.edits.insert(edit.id.clone(), Some(RememberedEdit::clone(edit)));
+        }
+        if modules.iter().any(|name| name == CRON_MODULE) {
+            changes.edits.retain(|id, _| !id.find_edited_file().is_some_and(is_crontab));
+        }
+
+        for unit in service::list_masked_units(&memory.managed) {
+            if !resources.iter().any(|resource| service::decides_mask(&**resource, unit)) {
+                changes.units.insert(unit.to_owned(), true);
+            }
+        }
+        changes
+    }
+
+    pub fn requests(&self) -> Vec<FactRequest> {
+        let paths = self.edits.keys().filter_map(ResourceId::find_edited_file);
+        let paths = paths.chain(self.files_with_secrets.iter().map(String::as_str));
+
+        let files = paths.flat_map(|path| {
+            [request_path(path, ContentDetail::Content), request_path(parent_folder(path), ContentDetail::Nothing)]
+        });
+        let copies = self.edits.values().flatten().map(RememberedEdit::request_copy);
+        files.chain(copies).chain(self.units.keys().map(|unit| service::request_unit(unit))).collect()
+    }
+
+    fn has_created(&self, path: &str, facts: &Facts) -> bool {
+        let mut edits =
+            self.edits.values().flatten().filter(|one| one.has_copy && one.id.find_edited_file() == Some(path));
+        edits.any(|edit| {
+            facts.known_fields(&edit.request_copy()).is_ok_and(|copy| copy.bytes("state") == Some(b"created"))
+        })
+    }
+}
+
+impl Leftovers {
+    /// Comes after the other decisions, since a file that is removed or restored takes its edits along.
+    pub fn add_lasting_changes(&mut self, changes: &LastingChanges, facts: &Facts) {
+        for (id, remembered) in &changes.edits {
+            let Some(path) = id.find_edited_file() else { continue };
+            let Some(file) = self.read_staying_file(path, facts) else { continue };
+
+            match remembered {
+                Some(remembered) if !remembered.has_copy => {}
+                Some(remembered) => {
+                    let may_remove = changes.has_created(path, facts) && !self.declared.has_path(path);
+                    self.add_edit(id, build_reversal(remembered, may_remove, facts), &file, facts);
+                }
+                None => self.add_edit(id, None, &file, facts),
+            }
+        }
+
+        for path in &changes.files_with_secrets {
+            let is_listed =
+                changes.edits.iter().any(|(id, edit)| edit.is_none() && id.find_edited_file() == Some(path));
+            if !is_listed && self.read_staying_file(path, facts).is_some() {
+                let thing = ResourceId::new("edit", &format!("with a secret in {path}"));
+                self.further_reports.push(LeftoverReport::staying(&thing, "suil does not store secrets to find it by"));
+            }
+        }
+
+        for (unit, is_own) in &changes.units {
+            self.add_mask(unit, *is_own, facts);
+        }
+        for id in &changes.settings {
+            self.further_reports
+                .push(LeftoverReport::staying(id, "the node keeps it until the data sets another value"));
+        }
+        self.sort();
+    }
+
+    /// `None` if the file is missing, or if the data or `--prune` decides about all of it.
+    fn read_staying_file(&self, path: &str, facts: &Facts) -> Option<PathState> {
+        let is_pruned = self.found.iter().any(|one| one.is_prunable() && one.id.name() == path);
+        let file = PathState::read(facts, &request_path(path, ContentDetail::Content)).ok()?;
+
+        (!is_pruned && !self.declared.has_whole_path(path) && *file.follow_links().0 == PathType::File).then_some(file)
+    }
+
+    fn add_edit(&mut self, id: &ResourceId, reversal: Option<RevertedEdit>, file: &PathState, facts: &Facts) {
+        let Some((reversal, text)) = reversal.zip(file.content.as_deref()) else {
+            let reason = "suil does not know what it has replaced; `ensure: absent` removes it";
+            self.further_reports.push(LeftoverReport::staying(id, reason));
+            return;
+        };
+
+        let is_risky = |path: &str| is_access_path(path) || path == "/etc/fstab";
+        let reason = match reversal.judge(text) {
+            EditState::Gone => return,
+            EditState::ChangedOnNode => "it was changed on the node",
+            _ if id.find_edited_file().into_iter().chain(file.real.as_deref()).any(is_risky) => RISKY,
+            _ if find_final_reason(&reversal).is_some() => "it is `final`",
+            _ if !self.takes_changes_back => NEEDS_SETTING,
+            _ if self.is_setting_of_staying_service(id, facts) => SETTING_REASON,
+            // The data may have a new edit for the same line, so the old one goes first.
+            EditState::InForce(_) => return self.add(Arc::new(reversal), (RemovalTurn::Units, usize::MAX), TAKEN_BACK),
+        };
+
+        let reversal = reversal.describe_entry(facts);
+        self.further_reports.push(LeftoverReport { reversal, ..LeftoverReport::staying(id, reason) });
+    }
+
+    fn add_mask(&mut self, unit: &str, is_own: bool, facts: &Facts) {
+        let entry = service::to_mask_entry(unit);
+        if !UnitState::read(facts, unit).is_ok_and(|state| state.is_masked()) {
+            self.forgotten.extend(is_own.then_some(entry));
+            return;
+        }
+
+        let reason = match service::build_with_state(unit, "masked", false) {
+            _ if !is_own => "suil has no record of masking it",
+            _ if is_access_unit(unit) => RISKY,
+            Ok(removal) if self.takes_changes_back => return self.add(removal, (RemovalTurn::Units, 0), TAKEN_BACK),
+            _ => NEEDS_SETTING,
+        };
+
+        let reversal = Some(format_entry(&service::to_service_id(unit), &[("masked", "no".to_owned())]));
+        self.further_reports.push(LeftoverReport { reversal, ..LeftoverReport::staying(&entry, reason) });
+        self.forgotten.extend(is_own.then_some(entry));
+    }
+}
+
+/// `None` if the copy is lost, or if another version of suil has written the entry.
+fn build_reversal(edit: &RememberedEdit, removes_empty_file: bool, facts: &Facts) -> Option<RevertedEdit> {
+    let copy = facts.known_fields(&edit.request_copy()).ok().filter(|copy| copy.bytes("state") != Some(b"missing"))?;
+    RevertedEdit::new(edit.to_resource().ok()?, copy.bytes("content").unwrap_or_default(), removes_empty_file)
+}

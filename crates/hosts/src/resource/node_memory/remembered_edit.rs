@@ -1,0 +1,51 @@
+//! An edit of a file that the data has declared.
+
+use super::{JsonEntry, build_node_key};
+use crate::resource::{BuiltResource, FactRequest, FileContent, Resource, ResourceId, build_resource};
+use serde::{Deserialize, Serialize};
+use suil_base::core::{PlainValue, Problem};
+
+/// It is needed to take the edit back when it has left the data. An edit with a secret is not remembered.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RememberedEdit {
+    pub id: ResourceId,
+    path: String,
+    /// The attributes of its last declaration, as JSON.
+    attributes: String,
+    content: Option<String>,
+    /// True if the node has a copy of the file from before the edit. Otherwise suil has added nothing to the file.
+    pub has_copy: bool,
+}
+
+impl JsonEntry for RememberedEdit {
+    const JSON_KIND: &str = "edit";
+}
+
+impl RememberedEdit {
+    pub fn new(edit: &dyn Resource, has_copy: bool) -> RememberedEdit {
+        let declaration = edit.declaration();
+        let content = match &declaration.content {
+            Some(FileContent::Bytes(bytes)) => Some(String::from_utf8_lossy(bytes).into_owned()),
+            _ => None,
+        };
+
+        let (path, attributes) = (declaration.name.clone(), declaration.attributes.to_json_line());
+        RememberedEdit { id: edit.id(), path, attributes, content, has_copy }
+    }
+
+    pub fn to_resource(&self) -> BuiltResource {
+        let attributes = PlainValue::from_json(&self.attributes).map_err(|error| Problem::new(error.to_string()))?;
+        let content = self.content.as_ref().map(|text| FileContent::Bytes(text.as_bytes().into()));
+        build_resource(self.id.kind(), &self.path, &attributes, content, None)
+    }
+
+    /// The arguments of `keep_before_edit`: the name of the copy, and the file.
+    pub(super) fn name_copy(&self) -> [String; 2] {
+        [build_node_key(self.id.as_str()), self.path.clone()]
+    }
+
+    pub fn request_copy(&self) -> FactRequest {
+        let [name, _] = self.name_copy();
+        FactRequest::new("before_edit", [name.as_str()])
+    }
+}
