@@ -152,6 +152,28 @@ package_exchange() {
     [ -z "$package_avoid" ] || with_words "$package_avoid" package_transaction "$package_tool" avoid "$package_allow"
 }
 
+# end_removed_programs UNIT…: ends the processes of these units whose programs were removed. An init script may report a stop that
+# has not happened.
+end_removed_programs() {
+    for package_signal in TERM TERM TERM TERM TERM KILL KILL ''; do
+        package_pids=$(list_removed_programs "$@")
+        [ -n "$package_pids" ] || return 0
+        [ -n "$package_signal" ] || fail "the packages are removed, but these processes still run: $package_pids"
+
+        with_words "$package_pids" kill "-$package_signal" 2>/dev/null || :
+        sleep 2
+    done
+}
+
+list_removed_programs() {
+    find /proc/[0-9]*/exe -lname '* (deleted)' 2>/dev/null | while IFS=/ read -r _ _ package_pid _; do
+        package_program=$(readlink "/proc/$package_pid/exe") && [ ! -e "${package_program% *}" ] || continue
+        for package_unit; do
+            ! grep -qsF "/$package_unit" "/proc/$package_pid/cgroup" || printf '%s ' "$package_pid"
+        done
+    done
+}
+
 # package_is_there NAME: true if any version of it is installed.
 package_is_there() {
     case $package_tool in

@@ -9,6 +9,7 @@
 #   needs|recommends NAME PACKAGES         one of PACKAGES fulfils this dependency
 #   earlier|package NAME NUMBER            as in the record of installations
 survey_packages() {
+    set -e
     package_tool=$1
     shift
     if [ "$package_tool" = apt ]; then survey_apt "$@"; else survey_dnf "$@"; fi
@@ -53,8 +54,9 @@ survey_dnf() {
     fi
 
     survey_format='installed\t%{NAME}\t%{EVR}\n[provides\t%{=NAME}\t%{PROVIDENAME}\n][provides\t%{=NAME}\t%{FILENAMES}\n]'
-    rpm -qa --qf "$survey_format"'[needs\t%{=NAME}\t%{REQUIRENAME}\n][recommends\t%{=NAME}\t%{RECOMMENDNAME}\n]' |
-        sed "/$fact_tab(/ { s/$fact_tab(*/$fact_tab/g; s/)\$//; s/ if .*//; }" | survey_resolve ' [(]*'
+    survey_installed=$(rpm -qa --qf "$survey_format"'[needs\t%{=NAME}\t%{REQUIRENAME}\n][recommends\t%{=NAME}\t%{RECOMMENDNAME}\n]')
+    # Each name in a dependency such as `(a or b)` counts as an alternative.
+    printf '%s\n' "$survey_installed" | sed "/$fact_tab(/ { s/$fact_tab(*/$fact_tab/g; s/)\$//; s/ if .*//; }" | survey_resolve ' [(]*'
 }
 
 # survey_resolve SEPARATOR: replaces the alternatives of each dependency by the packages that provide them.
@@ -83,6 +85,7 @@ survey_resolve() {
 #   offered PACKAGE VERSION
 #   original PATH PACKAGES stays|goes COPY SHA256   `goes` if the tool removes the file with its package
 survey_contents() {
+    set -e
     package_tool=$1 survey_names=$2
     shift 2
     installation_place

@@ -212,7 +212,23 @@ impl NodeSession {
         self.ask(title, script, limit).await
     }
 
-    /// The same with only the functions that the script names.
+    /// The same for a script that prints names which suil sends back. A secret such as `redis` must not be masked in them.
+    pub async fn list_names(
+        &mut self,
+        title: &str,
+        script: &str,
+        limit: Duration,
+    ) -> Result<ScriptOutput, NodeFailure> {
+        self.check_ready(title)?;
+        self.load_functions(&[script]).await;
+        self.send_job("ask", |_| script.to_owned()).await;
+
+        let (mut raw, _) = self.read_response(title, limit, &[]).await?;
+        let stdout = String::from_utf8_lossy(&std::mem::take(&mut raw.stdout)).into_owned();
+        Ok(ScriptOutput { stdout, ..self.to_output(raw) })
+    }
+
+    /// As [`NodeSession::run`], with only the functions that the script names.
     pub(super) async fn ask(
         &mut self,
         title: &str,

@@ -6,7 +6,7 @@ use suil_base::core::{plural::format_count, shell};
 
 /// Why an undo leaves a new package.
 pub const STAYS: &str = "new packages are not removed";
-/// Why the undo of a removal without a [`PackageReturn`] is not exact.
+/// Why the undo of a removal without a [`PrunedState`] is not exact.
 pub const RETURNS_AS_NEW: &str = "they are as after a new installation";
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -14,13 +14,15 @@ pub struct PackageTransaction {
     pub tool: PackageTool,
     pub steps: Vec<PackageStep>,
     /// Set for a prune, which knows every package that it removes.
-    pub way_back: Option<PackageReturn>,
+    pub pruned: Option<PrunedState>,
 }
 
-/// The state in which an undo installs removed packages again.
+/// The state of the packages before a prune. An undo returns to it.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct PackageReturn {
+pub struct PrunedState {
     pub versions: BTreeMap<String, String>,
+    /// The services that were active, and whose processes must be gone afterwards.
+    pub active_services: Vec<String>,
     /// The units that did not run. An installation may start them.
     pub idle_units: Vec<String>,
     /// True if the run has installed a conflicting package, which must make room again.
@@ -71,12 +73,21 @@ impl PackageAction {
 
 impl PackageTransaction {
     pub fn new(tool: PackageTool, steps: Vec<PackageStep>) -> PackageTransaction {
-        PackageTransaction { tool, steps, way_back: None }
+        PackageTransaction { tool, steps, pruned: None }
+    }
+
+    pub fn to_script(&self) -> String {
+        let mut script = self.format_changes();
+        if let Some(pruned) = self.pruned.as_ref().filter(|pruned| !pruned.active_services.is_empty()) {
+            script +=
+                &format!("end_removed_programs {}\n", shell::join(pruned.active_services.iter().map(String::as_str)));
+        }
+        script
     }
 
     /// One call for each group of like steps, or one for all if some packages are removed and others installed: after a
     /// failed download, the node must not lack both.
-    pub fn to_script(&self) -> String {
+    fn format_changes(&self) -> String {
         let removes = |step: &PackageStep| step.action.removes();
         if !self.steps.iter().any(removes) || self.steps.iter().all(removes) {
             return self.format_calls(|_| true);
@@ -113,9 +124,9 @@ impl PackageTransaction {
         let removed = list(|step| matches!(step.action, PackageAction::Remove | PackageAction::Purge));
         let dependencies = list(|step| step.was_dependency && step.action != PackageAction::Avoid);
         let (mut lines, mut titles) = (Vec::new(), Vec::new());
-        if let Some(way_back) = &self.way_back {
+        if let Some(pruned) = &self.pruned {
             let named = list(|step| step.title.is_some() && step.action == PackageAction::Remove);
-            return Some(way_back.build_script(tool, &named, &removed, &dependencies));
+            return Some(pruned.build_script(tool, &named, &removed, &dependencies));
         }
         if !removed.is_empty() {
             // They may conflict with the packages that took their place.
@@ -165,7 +176,7 @@ impl PackageTransaction {
     }
 }
 
-impl PackageReturn {
+impl PrunedState {
     fn build_script(&self, tool: &str, named: &[&str], removed: &[&str], dependencies: &[&str]) -> UndoScript {
         let to_spec = |name: &&str| match self.versions.get(*name) {
             Some(version) => shell::quote(&format!("{name}={version}")),
@@ -215,8 +226,8 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
     let guard = all()
         .all(|(_, step)| step.action == PackageAction::Avoid)
         .then(|| build_avoid_guard(tool, all().map(|(_, step)| step.spec.as_str())));
-    let way_back = changes.iter().find_map(|change| match &change.action.code {
-        ActionCode::Packages(own) => own.way_back.clone(),
+    let pruned = changes.iter().find_map(|change| match &change.action.code {
+        ActionCode::Packages(own) => own.pruned.clone(),
         _ => None,
     });
     let mut joined = ResourceChange {
@@ -226,7 +237,7 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
         action: ActionCode::Packages(PackageTransaction {
             tool,
             steps: all().map(|(_, step)| step.clone()).collect(),
-            way_back,
+            pruned,
         })
         .into(),
         guards_access: shown.iter().any(|change| change.guards_access),
@@ -238,7 +249,7 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
     changes.iter().for_each(|change| joined.undo.join(change.undo.clone()));
     if let ActionCode::Packages(transaction) = &joined.action.code {
         joined.undo.script = transaction.build_undo_script().or(joined.undo.script);
-        joined.undo.stays.retain(|(_, why)| transaction.way_back.is_none() || *why != RETURNS_AS_NEW);
+        joined.undo.stays.retain(|(_, why)| transaction.pruned.is_none() || *why != RETURNS_AS_NEW);
     }
     joined.diff.attributes = shown.iter().flat_map(|change| change.diff.attributes.clone()).collect();
     joined

@@ -4,7 +4,7 @@ use super::installed_package::InstalledPackage;
 use super::leaving_packages::LeavingPackages;
 use super::package::{KIND, request_package};
 use super::package_contents::PackageContents;
-use super::package_transaction::{PackageAction, PackageReturn, PackageStep};
+use super::package_transaction::{PackageAction, PackageStep, PrunedState};
 use crate::common_methods;
 use crate::resource::*;
 
@@ -15,7 +15,7 @@ struct PrunedPackage {
     removal: Arc<dyn Resource>,
     companions: Vec<String>,
     accounts: Vec<String>,
-    way_back: PackageReturn,
+    pruned: PrunedState,
     /// The names and versions that no repository offers.
     lost_versions: Vec<String>,
 }
@@ -38,6 +38,8 @@ pub fn add_companions(
 
     let is_idle = |unit: &&String| !contents.active_units.contains_key(*unit) && !unit.contains('@');
     let idle_units = contents.units.keys().filter(is_idle).filter(|unit| packages.has_unit(contents, unit));
+    let services =
+        contents.active_units.keys().filter(|unit| unit.ends_with(".service") && packages.has_unit(contents, unit));
     let accounts = contents.accounts.iter().filter(|(_, owners)| packages.has_all(owners));
 
     Arc::new(PrunedPackage {
@@ -45,8 +47,9 @@ pub fn add_companions(
         removal,
         companions: packages.list_companions(),
         accounts: accounts.map(|(name, _)| name.clone()).collect(),
-        way_back: PackageReturn {
+        pruned: PrunedState {
             versions,
+            active_services: services.cloned().collect(),
             idle_units: idle_units.cloned().collect(),
             was_replaced: packages.makes_room(),
         },
@@ -86,7 +89,7 @@ impl Resource for PrunedPackage {
             }
         }
 
-        transaction.way_back = Some(self.way_back.clone());
+        transaction.pruned = Some(self.pruned.clone());
         change.undo = Undo { script: transaction.build_undo_script(), ..Undo::default() };
         if !self.lost_versions.is_empty() {
             let lost = self.lost_versions.join(", ");

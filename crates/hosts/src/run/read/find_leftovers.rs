@@ -128,7 +128,7 @@ async fn survey_packages(
 
 /// With only a part of the answer, a prune could remove a package that is needed.
 async fn ask_about_packages(session: &mut NodeSession, script: &str) -> Result<String, UnplannedNode> {
-    let output = session.run("looking for users of packages", script, SURVEY_LIMIT).await?;
+    let output = session.list_names("looking for users of packages", script, SURVEY_LIMIT).await?;
     if output.status != 0 {
         let node = &session.target().node;
         let what = format!("node `{node}`: cannot tell what depends on the packages that have left the data");
