@@ -392,7 +392,7 @@ make_directory() {
 
 # put_link TARGET PATH: replaces the old symlink by the new one in one step.
 put_link() {
-    if [ -e "$2" ] && [ ! -L "$2" ]; then fail "$2 is not a symlink"; fi
+    [ ! -e "$2" ] || [ -L "$2" ] || { [ -f "$2" ] && [ "${put_replaced_file:-}" = "$2" ]; } || fail "$2 is not a symlink"
     go_beside "$2" || exit 1
     put_staged=${PWD%/}/${entry#./}.suil-$$
     trap 'rm -f -- "$put_staged"' EXIT

@@ -80,6 +80,12 @@ apt_preview() {
     apt_get -s -o Dir::Log::Planner= install "$@" | sed -n 's/^Inst \([^ ]*\) (.*/\1/p'
 }
 
+# apt_answer FILE…: gives debconf the answers for the next installation. Its messages could quote a password.
+apt_answer() {
+    apt_wait
+    cat -- "$@" | debconf-set-selections >/dev/null 2>&1 || fail 'debconf has not taken the answers; another program may be using it'
+}
+
 apt_keep() {
     apt_wait
     apt-mark manual -- "$@" >/dev/null

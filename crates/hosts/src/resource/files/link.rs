@@ -85,7 +85,9 @@ impl Resource for LinkResource {
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let found =
             PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        if !matches!(found.kind, PathType::Missing | PathType::Link) {
+        // A file makes room only if the node can keep its original.
+        let replaces_file = found.kind == PathType::File && self.target.is_some() && found.size <= originals::LARGEST;
+        if !matches!(found.kind, PathType::Missing | PathType::Link) && !replaces_file {
             return Err(path::wrong_type_problem(self, &found.kind, &found.kind));
         }
         let Some(target) = &self.find_target(facts) else {
@@ -102,10 +104,24 @@ impl Resource for LinkResource {
         }
         // The facts about the paths below it are those of the old target, or of none.
         let moves = (found.target.as_ref() != Some(target)).then(|| Effect::Replaced(self.name().to_owned()));
+
+        let quoted = suil_base::core::shell::quote(self.name());
+        let may_get_file = effects.may_bring_skeleton(self.name()) || effects.may_bring_file(self.name());
+        let preparation = match found.kind {
+            PathType::File => format!("put_replaced_file={quoted}\n"),
+            PathType::Missing if may_get_file => {
+                format!("[ -L {quoted} ] || keep_original {quoted}\nput_replaced_file={quoted}\n")
+            }
+            _ => String::new(),
+        };
+
+        let before = if replaces_file { Some(found.kind.noun()) } else { found.target.clone() };
         Ok(vec![ResourceChange {
+            preparation,
+            replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &found))),
             verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("link {} to {target}", self.name()),
-            diff: ResourceDiff::default().attribute("target", found.target.clone(), Some(target.clone())),
+            diff: ResourceDiff::default().attribute("target", before, Some(target.clone())),
             action: OperationAction::call("put_link", [target.as_str(), self.name()]),
             judged_then: path::check_parent(self, self.name(), facts, effects)?,
             brings: [Effect::Path(self.name().to_owned())].into_iter().chain(moves).collect(),

@@ -1,6 +1,7 @@
 //! Packages, repositories, alternatives and Python environments.
 
 pub(super) mod alternative;
+mod debconf_answers;
 pub mod installed_package;
 pub mod leaving_packages;
 pub(super) mod openpgp_key;

@@ -1,12 +1,14 @@
 //! `package`: installed, removed, purged, the latest or a given version, with the node's own package tool.
 
+use super::debconf_answers::DebconfAnswers;
 use super::installed_package::{InstalledPackage, PackageState, version_fits};
 use super::package_source::{PackageFile, PackageSource};
 use super::package_transaction::{PackageAction, PackageStep, PackageTransaction, RETURNS_AS_NEW, STAYS, join_changes};
 use crate::common_methods;
-use crate::resource::AttributeType::{Flag, Text, Texts};
+use crate::resource::AttributeType::{Flag, Pairs, Text, Texts};
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{file_access, path};
+use crate::resource::node_memory::{NodeMemory, digest_declaration, name_subject};
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -18,6 +20,7 @@ pub const KIND: ResourceKind = ResourceKind {
         Flag.named("recommends"),
         Texts.named("allow"),
         Texts.named("instead"),
+        Pairs.named("debconf"),
     ],
     build,
     join: Some(join_changes),
@@ -59,6 +62,7 @@ struct PackageResource {
     allow: Vec<String>,
     /// Other packages that do the same job. If the node has one of them, this one is not installed.
     instead: Vec<String>,
+    answers: Option<DebconfAnswers>,
 }
 
 /// The word for the scripts that leaves out recommended packages.
@@ -96,7 +100,15 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     let source = PackageSource::read(from)?;
     let instead = from.list("instead")?.unwrap_or_default();
     instead.iter().try_for_each(|name| check_word(from, "the name", name, None))?;
-    Ok(Arc::new(PackageResource { common: from.common(from.name)?, ensure, version, source, allow, instead }))
+    Ok(Arc::new(PackageResource {
+        common: from.common(from.name)?,
+        ensure,
+        version,
+        source,
+        allow,
+        instead,
+        answers: DebconfAnswers::read(from)?,
+    }))
 }
 
 pub fn request_package(name: &str) -> FactRequest {
@@ -153,7 +165,31 @@ impl Resource for PackageResource {
         if !self.instead.is_empty() {
             wanted.set("instead", self.instead.iter().map(PlainValue::from).collect::<PlainValue>());
         }
+        if let Some(answers) = &self.answers {
+            wanted.set("debconf", suil_base::core::digest::sha256(answers.selections.as_bytes()));
+        }
         wanted
+    }
+
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        self.answers.iter().map(|answers| answers.selections.as_bytes()).collect()
+    }
+
+    /// Once a package is installed, its own files decide, and it may have erased a password.
+    fn warn(&self, facts: &Facts) -> Option<Problem> {
+        self.answers.as_ref()?;
+        let found = InstalledPackage::find(self.name(), facts).ok()?;
+        let applied = NodeMemory::read(facts).find_note(&name_subject(self)).and_then(|note| note.declared.clone());
+
+        let is_unchanged =
+            [false, true].iter().any(|has_secret| applied == Some(digest_declaration(self, *has_secret)));
+        (found.tool == PackageTool::Apt && found.state == PackageState::Installed && !is_unchanged).then(|| {
+            Problem::warning(format!(
+                "package `{}` is installed already, so new answers in `debconf` have no effect",
+                self.name()
+            ))
+            .help("change the files of the package instead")
+        })
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -297,7 +333,14 @@ impl PackageResource {
         };
         let judged_then = (file == Some(&PackageFile::Coming))
             .then(|| ChangeNote::Precondition("the version is known only then".to_owned()));
-        Ok(vec![ResourceChange { judged_then, ..self.change(found, change) }])
+
+        let mut change = ResourceChange { judged_then, ..self.change(found, change) };
+        if found.tool == PackageTool::Apt
+            && let Some(answers) = &self.answers
+        {
+            answers.add_to(&mut change);
+        }
+        Ok(vec![change])
     }
 
     /// Decides which version is wanted, and whether the installed one fits.

@@ -13,6 +13,8 @@ pub const RETURNS_AS_NEW: &str = "they are as after a new installation";
 pub struct PackageTransaction {
     pub tool: PackageTool,
     pub steps: Vec<PackageStep>,
+    /// True if the uploads of its operation are answers for debconf.
+    pub has_answers: bool,
     /// Set for a prune, which knows every package that it removes.
     pub pruned: Option<PrunedState>,
 }
@@ -73,11 +75,14 @@ impl PackageAction {
 
 impl PackageTransaction {
     pub fn new(tool: PackageTool, steps: Vec<PackageStep>) -> PackageTransaction {
-        PackageTransaction { tool, steps, pruned: None }
+        PackageTransaction { tool, steps, has_answers: false, pruned: None }
     }
 
     pub fn to_script(&self) -> String {
         let mut script = self.format_changes();
+        if self.has_answers {
+            script.insert_str(0, "apt_answer \"$@\"\n");
+        }
         if let Some(pruned) = self.pruned.as_ref().filter(|pruned| !pruned.active_services.is_empty()) {
             script +=
                 &format!("end_removed_programs {}\n", shell::join(pruned.active_services.iter().map(String::as_str)));
@@ -237,6 +242,7 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
         action: ActionCode::Packages(PackageTransaction {
             tool,
             steps: all().map(|(_, step)| step.clone()).collect(),
+            has_answers: changes.iter().any(|change| !change.action.uploads.is_empty()),
             pruned,
         })
         .into(),
@@ -246,6 +252,7 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
         brings: shown.iter().flat_map(|change| change.brings.clone()).collect(),
         ..ResourceChange::default()
     };
+    joined.action.uploads = changes.iter().flat_map(|change| change.action.uploads.clone()).collect();
     changes.iter().for_each(|change| joined.undo.join(change.undo.clone()));
     if let ActionCode::Packages(transaction) = &joined.action.code {
         joined.undo.script = transaction.build_undo_script().or(joined.undo.script);

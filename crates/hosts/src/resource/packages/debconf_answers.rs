@@ -1,0 +1,72 @@
+//! `debconf` of a package: the answers to the questions that its installation asks on Debian.
+
+use crate::resource::{ActionCode, FileContent, ResourceAttributes, ResourceChange};
+use suil_base::core::{PlainValue, Problem};
+
+const TYPES: [&str; 5] = ["string", "password", "boolean", "select", "multiselect"];
+const EXPECTED: &str =
+    "expected a question and its type for each answer, such as `postfix/mailname string: example.com`";
+
+#[derive(Debug)]
+pub struct DebconfAnswers {
+    pub questions: Vec<String>,
+    /// The input of `debconf-set-selections`. It may contain secrets, so it is uploaded and never shown.
+    pub selections: String,
+}
+
+impl DebconfAnswers {
+    pub fn read(from: &ResourceAttributes<'_>) -> Result<Option<DebconfAnswers>, Problem> {
+        let Some(value) = from.value("debconf") else { return Ok(None) };
+        let refuse = |fault: &str| from.attribute_problem("debconf", fault).expected(EXPECTED);
+        let pairs = value.as_map().ok_or_else(|| refuse(&format!("is {}", value.type_name())))?;
+
+        let mut answers = DebconfAnswers { questions: Vec::new(), selections: String::new() };
+        for (key, value) in pairs {
+            let [question, kind] = key.split_whitespace().collect::<Vec<_>>()[..] else {
+                return Err(refuse(&format!("has no type for `{}`", key.escape_debug())));
+            };
+            if !TYPES.contains(&kind) {
+                return Err(
+                    refuse(&format!("has the type `{kind}`")).expected(format!("expected one of {}", TYPES.join(", ")))
+                );
+            }
+
+            let answer = format_answer(kind, value).map_err(|expected| {
+                refuse(&format!("has an answer for `{question}` that debconf cannot take")).expected(expected)
+            })?;
+            answers.selections += &format!("{} {question} {kind} {answer}\n", from.name);
+            answers.questions.push(question.to_owned());
+        }
+        Ok((!answers.questions.is_empty()).then_some(answers))
+    }
+
+    pub fn add_to(&self, change: &mut ResourceChange) {
+        if let ActionCode::Packages(transaction) = &mut change.action.code {
+            transaction.has_answers = true;
+        }
+
+        let content = FileContent::Bytes(self.selections.as_bytes().into());
+        change.action = std::mem::take(&mut change.action).with_upload(content, None);
+        change.remarks.push(("answers", self.questions.join(", ")));
+    }
+}
+
+/// Fails with what was expected.
+fn format_answer(kind: &str, value: &PlainValue) -> Result<String, &'static str> {
+    let text = match value {
+        PlainValue::Str(text) => text.clone(),
+        PlainValue::Int(number) => number.to_string(),
+        PlainValue::Bool(flag) => flag.to_string(),
+        _ => return Err("expected a text"),
+    };
+
+    match (kind, text.to_lowercase().as_str()) {
+        ("boolean", "yes" | "true") => Ok("true".to_owned()),
+        ("boolean", "no" | "false") => Ok("false".to_owned()),
+        ("boolean", _) => Err("expected `yes` or `no`"),
+        _ if text.contains(char::is_control) || text.ends_with('\\') => {
+            Err("expected one line that does not end with a backslash")
+        }
+        _ => Ok(text),
+    }
+}
