@@ -39,7 +39,11 @@ pub struct Removal {
 pub fn build_removal(id: &ResourceId) -> Option<Removal> {
     let (position, kind) = TABLE.iter().enumerate().find(|(_, kind)| kind.name == id.kind())?;
     let rule = kind.removal?;
-    Some(Removal { resource: (rule.build)(id).ok()?, rule, rank: (rule.turn, position) })
+
+    // The removal of the account would rename this file, and so leave it behind.
+    let is_key_file = rule.turn == RemovalTurn::Files && id.name().ends_with("/.ssh/authorized_keys");
+    let turn = if is_key_file { RemovalTurn::Logins } else { rule.turn };
+    Some(Removal { resource: (rule.build)(id).ok()?, rule, rank: (turn, position) })
 }
 
 #[cfg(test)]

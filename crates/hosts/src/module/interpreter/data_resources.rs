@@ -80,7 +80,11 @@ impl<'a> DataEntry<'a> {
         let in_id = Vec::from_iter(list_attributes(kind).into_iter().filter(|attribute| attribute.is_in_id));
         if let Some((first, (whole, part))) = in_id.first().zip(name.split_once(": ")) {
             name = whole;
-            if in_id.iter().all(|attribute| given.get(attribute.name).is_none()) {
+
+            // A removal by `match` needs no line.
+            let is_absent = given.get("ensure").and_then(PlainValue::as_str) == Some("absent");
+            let is_given = |name: &str| given.get(name).is_some();
+            if !is_given(first.name) && !(is_absent && in_id.iter().any(|attribute| is_given(attribute.name))) {
                 attributes.set(first.name, part);
             }
         }

@@ -104,9 +104,11 @@ impl Resource for OldReleases {
         let problem =
             Problem::warning(format!("old releases in {} stay, because files were added or changed", self.name()));
         let problem = changed.take(5).fold(problem, |problem, line| problem.note(line.to_owned()));
-        Some(problem.help(
-            "delete them on the node. Folders that suil has built, as with `build` of `apps`, are deleted for you",
-        ))
+        Some(
+            problem.help(
+                "delete them on the node. What `build` of `apps` has added is no obstacle, but a later change is",
+            ),
+        )
     }
 
     fn simulate(&self, facts: &mut Facts) {

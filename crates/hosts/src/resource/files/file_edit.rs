@@ -42,6 +42,11 @@ pub trait ContentRewrite {
         None
     }
 
+    /// For a file that does not exist yet: a line whose form depends on the file, and how a plan shows it.
+    fn describe_open_line(&self) -> Option<(String, String)> {
+        None
+    }
+
     /// True if it may add the header of a section above its own line.
     fn adds_header(&self) -> bool {
         false
@@ -194,7 +199,8 @@ impl FileEdit {
             false => format!("[ -f {path} ] && {differs}"),
         };
         let added = resource.rewrite(&[]).ok().filter(|added| !added.is_empty()).and_then(|added| decode_text(&added));
-        let text = added.map(|after| TextDiff { after, shared: true, is_excerpt: true, ..TextDiff::default() });
+        let covers = resource.describe_open_line().into_iter().collect();
+        let text = added.map(|after| TextDiff { after, covers, shared: true, is_excerpt: true, ..TextDiff::default() });
         ResourceChange {
             verb: OperationVerb::Change,
             title: resource.title(),

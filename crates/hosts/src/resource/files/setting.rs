@@ -340,6 +340,10 @@ impl ContentRewrite for SettingResource {
         })
     }
 
+    fn describe_open_line(&self) -> Option<(String, String)> {
+        self.follows_file.then(|| (self.build_line(), format!("{} … {}", self.key, self.value)))
+    }
+
     fn adds_header(&self) -> bool {
         self.section.is_some()
     }

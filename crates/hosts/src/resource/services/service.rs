@@ -349,6 +349,8 @@ impl Resource for ServiceResource {
         let mut owed: Vec<(TriggerAction, String)> = self
             .triggers
             .iter()
+            // The time of a folder changes with each file in it, also with the files of other services.
+            .filter(|trigger| trigger.on.kind() != directory::KIND.name || trigger.on.name().ends_with("/*"))
             .filter_map(|trigger| match trigger.action {
                 TriggerAction::Reload => newer(trigger, found.changed_at).map(|path| {
                     (TriggerAction::Reload, format!("{} was last loaded before {path} was written", self.name()))

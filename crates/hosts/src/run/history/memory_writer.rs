@@ -139,7 +139,15 @@ impl MemoryWriter {
         let changed: HashSet<&ResourceId> = plan.operations.iter().flat_map(|one| &one.resources).collect();
         let mut digests = HashMap::new();
         for resource in planned_node.desired.resources().filter(|resource| changed.contains(&resource.id())) {
-            for content in WantedContent::list(&**resource, &planned_node.facts) {
+            // A resource may choose among several contents of one file. The content that it writes comes last.
+            let mut contents = WantedContent::list(&**resource, &planned_node.facts);
+            contents.sort_by_cached_key(|content| {
+                let own = plan.operations.iter().filter(|operation| operation.resources.contains(&resource.id()));
+                let mut uploads = own.flat_map(|operation| &operation.change.action.uploads);
+                (uploads.any(|upload| upload.content.sha256() == content.sha256), content.is_in_place)
+            });
+
+            for content in contents {
                 digests.insert(name_path_subject(&content.path), content.build_digest(&**resource, &self.mask));
             }
         }

@@ -1,7 +1,7 @@
 //! Finds changes of the user to the configuration of a service that nothing makes the service read.
 
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::resource::{Reach, ResourceId};
+use crate::resource::{Reach, RemovalTurn, ResourceId};
 use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::Problem;
@@ -29,7 +29,10 @@ pub(super) fn check_reloads(input: &ReviewInput<'_>) -> Vec<Concern> {
     let causes = of_user.flat_map(|resource| resource.triggers()).map(|trigger| trigger.on).chain(reactions);
     let handled: BTreeSet<String> = causes.filter_map(|id| Some(guess_reader(&id)?.0)).collect();
 
-    let units: BTreeSet<String> = desired.resources().flat_map(|resource| resource.id().footprint().units).collect();
+    // The job of a timer reads its files at each start.
+    let lasting =
+        desired.resources().map(|resource| resource.id()).filter(|id| !id.has_removal_turn(RemovalTurn::Timers));
+    let units: BTreeSet<String> = lasting.flat_map(|id| id.footprint().units).collect();
 
     let mut concerns = Vec::new();
     for (service, (path, place)) in unread {
