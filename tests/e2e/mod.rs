@@ -48,6 +48,7 @@ mod patch_day;
 mod plan_reviews;
 mod plans_elsewhere;
 mod private_text;
+mod pruned_packages;
 mod random_undos;
 mod random_verdicts;
 mod real_programs;

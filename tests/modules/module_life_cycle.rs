@@ -8,6 +8,7 @@ use crate::common::editions::NEWEST_EDITION;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_sshd};
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
+use std::collections::BTreeSet;
 use suil_base::core::PlainValue;
 use suil_hosts::edition::Edition;
 
@@ -31,6 +32,12 @@ own -type f ! -regex '/etc/\(passwd\|g?shadow\|group\|sub.id\|mailcap\|shells\)'
 cat /etc/passwd /etc/shadow; cut -d : -f 1-3 /etc/group
 systemctl list-units --plain --no-legend --state running,waiting,listening --type service,timer,socket | cut -d ' ' -f 1 | grep -v '^user@\|^systemd-.*d.service'
 ss -Hltn | awk '{ sub(/.*:/, "port ", $4); print $4 }'"#;
+
+/// Packages, units, ports, and the files with suil's name in their path or text.
+const LIST_NEW_SERVER: &str = r#"dpkg-query -W -f '${db:Status-Status} ${Package}\n' | sed -n 's/^installed/package/p'
+systemctl list-units --plain --no-legend --state running,waiting,listening --type service,timer,socket | awk '!/^(user@|systemd-)/ { print "unit", $1 }'
+ss -Hltn | awk '{ sub(/.*:/, "port ", $4); print $4 }'
+{ find /etc -path '*suil*' -type f; grep -rlsw suil /etc; } | sed 's/^/file /'"#;
 
 macro_rules! life_cycles_on {
     ($node:ident, $edition:path: $($case:ident)*) => {$(
@@ -64,7 +71,7 @@ macro_rules! life_cycles {
 life_cycles!(
     accounts apps base certificates cron fail2ban files firewall firewall_others hardening late_address mariadb metrics network
     network_networkd network_takeover nginx nginx_main_file packages php postgresql postgresql_upgrade services ssh time
-    updates valkey web_takeover
+    two_apps two_mariadb two_postgresql two_sites updates valkey web_takeover
 );
 
 /// Servers that were set up as popular roles and guides do it.
@@ -95,6 +102,7 @@ fn live_through(node: &str, edition: Edition, name: &str) {
     workspace.write("data/common.yaml", &common);
     workspace.set_edition(edition);
     run_script(node, "before", &case, "before");
+    let new_server = case.get("remains").map(|_| run_on_node(node, LIST_NEW_SERVER));
     let steps = case.get("steps").and_then(PlainValue::as_list).expect("steps");
     let first_undone = case.get("undone_step").and_then(PlainValue::as_int).unwrap_or(1);
     let mut is_taken_over = false;
@@ -113,7 +121,12 @@ fn live_through(node: &str, edition: Edition, name: &str) {
             is_taken_over = true;
             run_script(node, "after the undo", &case, "whole");
         }
+
+        let first_item = (index > 0).then(|| read_first_item(node, &case));
         take_step(node, &workspace, &name, step, args);
+        if let Some(before) = first_item {
+            assert_eq!(read_first_item(node, &case), before, "{name} has disturbed the first item");
+        }
         run_script(node, &name, &case, "whole");
     }
     assert!(is_taken_over, "no step was undone");
@@ -123,7 +136,11 @@ fn live_through(node: &str, edition: Edition, name: &str) {
     expect_empty_plan(node, &workspace, "after the restart");
 
     workspace.role("modules: []\n");
-    run_suil(&workspace, &["apply", "--node", node, "--confirm", "--prune"]).expect(0);
+    let removal = run_suil(&workspace, &["apply", "--node", node, "--confirm", "--prune", "--full"]).expect(0).stdout;
+    if let Some(new_server) = new_server {
+        expect_new_server(node, &new_server, &removal);
+        run_script(node, "after the removal", &case, "remains");
+    }
     run_script(node, "after the removal", &case, "whole");
 
     if edition == NEWEST_EDITION {
@@ -135,6 +152,22 @@ fn live_through(node: &str, edition: Edition, name: &str) {
         let failed = list_failed();
         assert!(failed.split_whitespace().all(|word| failed_before.contains(word)), "{failed}");
     }
+}
+
+fn read_first_item(node: &str, case: &PlainValue) -> Option<String> {
+    let reader = case.get("first")?.as_str()?;
+    Some(run_on_node(node, &format!("[ ! -f /root/functions ] || . /root/functions\n{reader}")))
+}
+
+/// The node must be as it was before the first step, except for the packages and files that the removal has named as staying.
+fn expect_new_server(node: &str, before: &str, removal: &str) {
+    let after = run_on_node(node, LIST_NEW_SERVER);
+    let [before, after] = [before, &after].map(|text| BTreeSet::from_iter(text.lines()));
+
+    let staying = removal.split_once("not in the data: ").unwrap_or_default().1;
+    let added = after.difference(&before).filter(|line| !staying.contains(&format!(" {line}  · ")));
+    let differences = Vec::from_iter(before.difference(&after).chain(added));
+    assert!(differences.is_empty(), "the removal has left or lost {differences:#?}\n{removal}");
 }
 
 /// Applies the data and undoes that. Everything that the node had must be as before, unless the undo has named it.

@@ -26,10 +26,11 @@ class FleetNode:
     address: str
     port: int
     known_hosts: Path
+    more_options: tuple[str, ...] = ()
 
     def ssh_options(self) -> list[str]:
         options = [f"Port={self.port}", "User=root", f"IdentityFile={KEY}", f"UserKnownHostsFile={self.known_hosts}"]
-        return [word for option in options for word in ("-o", option)]
+        return [word for option in [*options, *self.more_options] for word in ("-o", option)]
 
     def ssh(self, script: str) -> list[str]:
         """Returns the command that runs a script as root."""
@@ -46,7 +47,7 @@ class FleetNode:
             "ssh_port": self.port,
             "ssh_user": "root",
             "ssh_key": str(KEY),
-            "ssh_options": [f"UserKnownHostsFile={self.known_hosts}"],
+            "ssh_options": [f"UserKnownHostsFile={self.known_hosts}", *self.more_options],
         }
         write_file(folder / "data/common.yaml", 'edition: 3\nhierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\n')
         write_file(folder / "data/nodes/n.yaml", json.dumps({"deployment": deployment} | data))

@@ -11,6 +11,7 @@ mod chosen_undos;
 mod command_attempts;
 mod data_of_others;
 mod data_resources;
+mod declarative_runs;
 mod declared_facts;
 mod editions;
 mod failed_runs;

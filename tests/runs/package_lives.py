@@ -15,20 +15,23 @@ import subprocess
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from fleet_node import ROOT, FleetNode, borrow_node
 from node_snapshot import Snapshot, list_differences, read_ports, take_snapshot
 
+QUICK_EXCHANGE = "KexAlgorithms=curve25519-sha256"
 NEW_PORT = 18123
 COMMENT = "# This line is from the data.\n"
 OWN_FILE = "/etc/life-of-a-package.conf"
 # Debian's tools keep these up to date for all packages together. Accounts stay, because they own the data.
 SHARED_FILES = re.compile(
     r"/etc/(ld\.so\.cache|(passwd|group|g?shadow|sub[ug]id)-?|mailcap|inetd\.conf|(alternatives|rc.\.d|sgml|xml)/.*)$"
-    r"|.*(\.pyc|\.cache|/\.uuid)$|/usr/share/(info/dir|mime/)"
+    r"|.*(\.pyc|\.ucf-dist|\.cache|/\.uuid)$|/usr/share/(info/dir|mime/)"
 )
+# The package keeps generated files here, and its own script deletes the folder even without a purge.
+CACHES = {"/var/lib/rlinetd"}
 
 
 @dataclass(frozen=True)
@@ -99,7 +102,8 @@ class Life:
         if not path or self.service.old_port_text not in original:
             raise EndedLifeError("the table does not fit the package")
 
-        versions = [{}, {path: f"{original}\n{COMMENT}", OWN_FILE: COMMENT}]
+        comment = COMMENT.replace("#", ";") if original.startswith(";") else COMMENT
+        versions = [{}, {path: f"{original}\n{comment}", OWN_FILE: COMMENT}]
         if self.service.old_port_text:
             moved = versions[1][path].replace(self.service.old_port_text, self.service.new_port_text)
             versions.append(versions[1] | {path: moved})
@@ -123,9 +127,10 @@ class Life:
         self.expect_none("units differ", first.units ^ last.units)
         self.expect_none("ports differ", first.ports ^ last.ports)
 
-        # Without a purge, the settings of a package stay as it has installed them. Its scripts may mask its units.
+        # Without a purge, the settings of a package stay as it has installed them.
         settings = list_differences(first.settings, last.settings) & list_differences(installed.settings, last.settings)
-        settings = {path for path in settings if last.settings.get(path) != "/dev/null"}
+        # Its scripts may mask its units, and take the right to execute from its init script.
+        settings = {path for path in settings if last.settings.get(path) != "/dev/null" and "/init.d/" not in path}
         kept_programs = self.node.run(f"dpkg-query -L {' '.join(staying)}").splitlines() if staying else []
         programs = (first.programs ^ last.programs) - {*kept_programs, *(f"/usr{path}" for path in kept_programs)}
         self.expect_none("files differ", {path for path in settings | programs if not SHARED_FILES.match(path)})
@@ -147,7 +152,8 @@ class Life:
 
         files = self.configure()
         configured = take_snapshot(self.node)
-        data_files = {f"{folder}/.data-of-the-user" for folder in configured.data_folders - first.data_folders}
+        data_folders = configured.data_folders - first.data_folders - CACHES
+        data_files = {f"{folder}/.data-of-the-user" for folder in data_folders}
         self.node.run(f"touch {shlex.join(data_files)}")
 
         self.node.write_workspace(self.folder, {"modules": []})
@@ -164,7 +170,7 @@ class Life:
 def try_service(service: Service, args: argparse.Namespace) -> bool:
     began = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="life-") as name, borrow_node(Path(name), args.kind, False) as node:
-        life = Life(service, args.suil, Path(name), node)
+        life = Life(service, args.suil, Path(name), replace(node, more_options=(QUICK_EXCHANGE,)))
         try:
             life.live()
         except EndedLifeError as error:

@@ -12,7 +12,7 @@ use suil_base::core::{
     file_tree::{FileTree, LINKED_FOLDERS},
     nearest::find_nearest,
 };
-use suil_base::data::scalar_resolution::ResolvedScalar;
+use suil_base::data::yaml_value::ResolvedScalar;
 use suil_base::data::{TaggedValue, YamlValue, load_data_file};
 
 /// The file that makes a folder a workspace.

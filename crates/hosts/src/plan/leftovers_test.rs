@@ -148,9 +148,9 @@ fn the_owner_of_a_database_that_stays_is_not_removed() {
                 .insert(request, FactAnswer::Known(FactFields::from_pairs([("state", "present"), ("owns", "orders")])));
         }
         leftovers.keep_data_of_others(&facts);
-        leftovers.report(&facts).first().expect("a line").kept
+        leftovers.report(&facts).first().expect("a line").kept.clone()
     };
-    assert_eq!(kept(&[]), Some("a database that stays needs it"));
+    assert_eq!(kept(&[]).as_deref(), Some("a database that stays needs it"));
     // The run gives it to another user first.
     assert_eq!(kept(&[resource("database", "orders", "{server: postgresql, owner: other}")]), None);
 }

@@ -2,6 +2,7 @@
 
 use super::{Leftover, LeftoverReport, Leftovers, exists};
 use crate::edition::Edition;
+use crate::resource::databases::database_server::find_server_unit;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory};
 use crate::resource::originals::list_replaced_files;
 use crate::resource::packages::installed_package::InstalledPackage;
@@ -88,6 +89,7 @@ impl<'a> PackageSurvey<'a> {
         let mut dropped = packages.dropped.intersection(&packages.leaving);
         if is_enforced && let Some(first) = dropped.find(|name| packages.graph.is_recorded(name)) {
             self.remove_companions(first, &packages, &contents);
+            self.keep_database_contents();
             self.stop_services(&packages, &contents);
             self.restore_files(&packages, &contents);
             self.leftovers.sort();
@@ -104,7 +106,8 @@ impl<'a> PackageSurvey<'a> {
             // A package that takes the place of another one may bring a unit of the same name.
             let is_replaced =
                 |unit: &String| contents.find_package(unit).is_some_and(|name| packages.graph.replaced.contains(name));
-            let units = list_real_units(&id, self.facts).into_iter().filter(|unit| !is_replaced(unit));
+            let units = list_real_units(&id, self.facts).into_iter().chain(find_server_unit(&**resource));
+            let units = units.filter(|unit| !is_replaced(unit));
             users.wanted_units.extend(units.map(|unit| (unit, id.to_string())));
         }
 
@@ -173,11 +176,20 @@ impl<'a> PackageSurvey<'a> {
         self.leftovers.removes_packages_first = packages.makes_room();
     }
 
-    /// They free their ports before the operations of the data, unless rights in a database must be removed first.
+    /// The users and rights in a removed database server return with it.
+    fn keep_database_contents(&mut self) {
+        let Leftovers { found, ending_units, .. } = &mut *self.leftovers;
+        for leftover in found {
+            if find_server_unit(&*leftover.removal).is_some_and(|unit| ending_units.contains(&unit)) {
+                leftover.kept = Some("it is part of the server's data");
+            }
+        }
+    }
+
+    /// They free their ports before the operations of the data.
     fn stop_services(&mut self, packages: &LeavingPackages, contents: &PackageContents) {
-        let pruned = || self.leftovers.found.iter().filter(|leftover| leftover.is_prunable());
-        let may_be_needed = pruned().any(|one| matches!(one.rank.0, RemovalTurn::Rights | RemovalTurn::Logins));
-        let stopped: BTreeSet<String> = pruned().flat_map(|one| list_real_units(&one.id, self.facts)).collect();
+        let pruned = self.leftovers.found.iter().filter(|leftover| leftover.is_prunable());
+        let stopped: BTreeSet<String> = pruned.flat_map(|one| list_real_units(&one.id, self.facts)).collect();
 
         for (unit, package) in contents.list_running_units() {
             if !packages.leaving.contains(package)
@@ -189,8 +201,7 @@ impl<'a> PackageSurvey<'a> {
 
             // A name that suil cannot handle is left to the scripts of the package.
             let Ok(removal) = build_with_state(unit, "running", false) else { continue };
-            let turn = if may_be_needed { RemovalTurn::Packages } else { RemovalTurn::Services };
-            self.leftovers.add(removal, (turn, 0), "came with its package, stopped by --prune");
+            self.leftovers.add(removal, (RemovalTurn::Services, 0), "came with its package, stopped by --prune");
         }
     }
 

@@ -224,7 +224,7 @@ impl Resource for UserResource {
         }
 
         // One of several keys may belong to someone else.
-        let mut parts: Vec<_> = file_access::GROUPS.iter().map(|group| self.to_membership(group)).collect();
+        let mut parts: Vec<_> = files::file_access::GROUPS.iter().map(|group| self.to_membership(group)).collect();
         if let [(only_key, _)] = key_removal::list_keys(facts, self.name()).as_slice() {
             parts.push(ResourceId::new(authorized_key::KIND.name, only_key));
         }

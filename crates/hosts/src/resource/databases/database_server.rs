@@ -20,6 +20,12 @@ pub enum DatabaseServer {
     MariaDb,
 }
 
+/// The unit of the server that a database, a user or a grant is in. `None` for other resources.
+pub fn find_server_unit(resource: &dyn Resource) -> Option<String> {
+    let server = resource.declaration().attributes.get("server")?.as_str()?;
+    Some(format!("{server}.service"))
+}
+
 impl DatabaseServer {
     /// Reads the attribute `server`.
     ///

@@ -1,7 +1,7 @@
 //! Databases, their users and their rights.
 
 pub(super) mod database;
-mod database_server;
+pub mod database_server;
 pub(super) mod database_user;
 pub(super) mod grant;
 mod grant_entries;

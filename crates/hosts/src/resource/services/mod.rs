@@ -8,7 +8,7 @@ pub(super) mod cron;
 mod cron_schedule;
 mod crontab_job;
 pub(super) mod job_user;
-pub(super) mod service;
+pub mod service;
 pub(super) mod service_guard;
 pub(super) mod service_readiness;
 pub(super) mod service_settings;

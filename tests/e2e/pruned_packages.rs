@@ -1,0 +1,237 @@
+//! Packages and services that leave the data, on real nodes. `tests/runs/package_lives.py` has the usual life of a package.
+
+use crate::common::fleet::{FleetWorkspace, run_on_node, wait_for_success};
+use crate::common::processes::CommandOutput;
+use crate::common::test_key::{KEY_FILE, RECIPIENT};
+use std::process::Command;
+use suil_hosts::edition::Edition;
+
+const NODE: &str = "debian1";
+const MEMCACHED: &str = "package memcached: {}";
+
+struct PrunedNode {
+    name: &'static str,
+    workspace: FleetWorkspace,
+}
+
+impl PrunedNode {
+    fn new(name: &'static str) -> PrunedNode {
+        let workspace = FleetWorkspace::new(&[name]);
+        let common = workspace.read("data/common.yaml");
+        workspace.write("data/common.yaml", &format!("{common}prune: yes\nrecipients: [{RECIPIENT}]\n"));
+        PrunedNode { name, workspace }
+    }
+
+    fn suil(&self, args: &[&str]) -> CommandOutput {
+        CommandOutput::from(
+            self.workspace.command(args).env("SUIL_AGE_KEY_FILE", KEY_FILE).output().expect("suil runs"),
+        )
+    }
+
+    fn try_apply(&self, entries: &[&str]) -> CommandOutput {
+        let entries = [entries, &["file /etc/other: {}"]].concat().join("\n  ");
+        self.workspace.role(&format!("modules: [resources]\nresources:\n  {entries}\n"));
+        self.suil(&["apply", "--node", self.name, "--confirm"])
+    }
+
+    /// Applies these entries, and expects these texts in the output, which it returns.
+    #[track_caller]
+    fn apply(&self, entries: &[&str], texts: &[&str]) -> String {
+        let output = self.try_apply(entries).expect(0);
+        let output = output.stdout + &output.stderr;
+        assert!(texts.iter().all(|text| output.contains(text)), "no {texts:?} in\n{output}");
+
+        self.suil(&["plan", "--node", self.name, "--detailed-exitcode"]).expect(0);
+        output
+    }
+
+    fn undo(&self) {
+        self.suil(&["undo", "--node", self.name, "--confirm"]).expect(0);
+    }
+
+    fn run(&self, script: &str) -> String {
+        run_on_node(self.name, script).trim().replace('\n', " ")
+    }
+
+    fn list_fleet_packages(&self) -> String {
+        self.run("cd /usr/share; cat fleet-*/version 2>/dev/null | cut -d ' ' -f 1")
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn five_services_live_and_leave() {
+    let mut sweep = Command::new("python3");
+    sweep.args(["tests/runs/package_lives.py", "--first", "5", "--jobs", "2", "--suil", env!("CARGO_BIN_EXE_suil")]);
+    CommandOutput::from(sweep.output().expect("python3 runs")).expect(0);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn apt_and_dnf_remove_only_what_came_along() {
+    for (name, mark_manual, mark_automatic) in
+        [(NODE, "apt-mark manual", "apt-mark auto"), ("redhat1", "dnf -q mark install", "dnf -q mark remove")]
+    {
+        let node = PrunedNode::new(name);
+        let app = ["package fleet-app: {}", "file /etc/fleet-app.conf: {content: mine}"];
+        node.apply(&app, &[]);
+        node.apply(&[], &["also removes: fleet-lib", "restore the original of /etc/fleet-app.conf"]);
+        assert_eq!(node.list_fleet_packages(), "", "{name}");
+        assert_eq!(node.run("grep -ls mine /etc/fleet-app.conf* || :"), "", "{name}");
+
+        node.undo();
+        node.apply(&app, &["nothing to do"]);
+        node.apply(&[], &["also removes: fleet-lib"]);
+
+        node.apply(&app, &[]);
+        node.run(&format!("{mark_manual} fleet-lib"));
+        node.apply(&[], &["package fleet-lib  · stays: it is marked as manually installed"]);
+        assert_eq!(node.list_fleet_packages(), "fleet-lib", "{name}");
+
+        // Now the node has it before suil installs anything, and nothing needs it.
+        node.run(&format!("{mark_automatic} fleet-lib; rm /var/lib/suil/installations"));
+        node.apply(&app, &[]);
+        node.apply(&[], &["remove fleet-app"]);
+        assert_eq!(node.list_fleet_packages(), "fleet-lib", "{name}");
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_needed_package_waits_for_the_one_that_needs_it() {
+    let node = PrunedNode::new(NODE);
+    node.apply(&["package fleet-lib: {}"], &[]);
+    node.apply(&["package fleet-app: {}"], &["package fleet-lib  · stays: fleet-app needs it"]);
+
+    node.run("rm /etc/apt/sources.list.d/fleet.list");
+    node.apply(&[], &["fleet-app 1.0, fleet-lib 1.0 can no longer be installed"]);
+    assert_eq!(node.list_fleet_packages(), "");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_tool_stays_if_a_job_of_the_administrator_calls_it() {
+    let node = PrunedNode::new(NODE);
+    node.apply(&["package redis: {}"], &[]);
+    node.run("echo '@yearly root /opt/flush' >/etc/cron.d/own; echo 'redis-cli ping' >/opt/flush; chmod +x /opt/flush");
+
+    node.apply(&[], &["stop redis-server", "package redis-tools  · stays: /opt/flush may use it"]);
+    assert_eq!(node.run("redis-cli --version | cut -c 1-9; ss -Hltn sport 6379"), "redis-cli");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_server_that_stays_is_named_without_a_record_and_in_an_older_edition() {
+    const STILL_RUNS: &str = "service redis-server  · stays: it still runs";
+    let node = PrunedNode::new(NODE);
+    node.workspace.set_edition(Edition::Second);
+    node.apply(&["package redis: {}"], &[]);
+    node.apply(&[], &[STILL_RUNS, "With `edition: 3`"]);
+
+    // The unit of this package is made from an init script, which outlives the package.
+    node.workspace.set_edition(Edition::Third);
+    node.apply(&["package redis: {}", "package dictd: {recommends: no}", "service dictd: {running: yes}"], &[]);
+    node.run("rm /var/lib/suil/installations");
+    node.apply(&[], &[STILL_RUNS, "package redis-server  · stays: suil has no record"]);
+    assert_eq!(node.run("redis-cli ping; ss -Hltn sport 2628"), "PONG");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn only_an_edit_makes_an_installed_service_a_takeover_and_its_account_stays() {
+    let node = PrunedNode::new(NODE);
+    let failing = "command fail: {run: 'false', creates: /never}";
+    node.try_apply(&[MEMCACHED, "user memcache: {groups: [audio]}", failing]).expect(1);
+
+    let configured = [
+        MEMCACHED,
+        "file /etc/memcached.conf: {content: \"-u memcache\\n-l 127.0.0.1\\n-p 11311\\n\"}",
+        "service memcached: {running: yes, restart_on: [file /etc/memcached.conf]}",
+    ];
+    node.run("echo '-c 77' >>/etc/memcached.conf");
+    let refusal = node.try_apply(&configured).stderr;
+    assert!(refusal.contains("would replace files that were made by hand"), "{refusal}");
+
+    node.run("sed -i '$d' /etc/memcached.conf");
+    node.apply(&configured, &["user memcache  · not created by suil, stays"]);
+    wait_for_success(NODE, "ss -Hltn | grep -q :11311");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_daemon_that_becomes_a_timer_stops() {
+    let node = PrunedNode::new(NODE);
+    let unit = r#"unit mailer.service: {content: "[Service]\nExecStart=/bin/sleep 1000\n[Install]\nWantedBy=multi-user.target\n"}"#;
+    node.apply(&[unit, "service mailer: {running: yes, enabled: yes}"], &[]);
+
+    let timer = ["file /etc/mailer.env: {content: x}", "timer mailer: {command: touch /run/mailed, every: 1h}"];
+    let output = node.apply(&timer, &["disable and stop mailer"]);
+    assert!(!output.contains("nothing makes"), "{output}");
+    wait_for_success(NODE, "[ -e /run/mailed ] && [ ! -L /etc/systemd/system/multi-user.target.wants/mailer.service ]");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_mask_is_taken_back_and_an_edit_of_pam_is_only_listed() {
+    let node = PrunedNode::new(NODE);
+    node.apply(&["service nginx: {masked: yes}", "'line /etc/security/limits.conf: ops soft nofile 999': {}"], &[]);
+    node.apply(&[], &["unmask nginx", "nofile 999  · stays: taking it back could break a login"]);
+    assert_eq!(node.run("systemctl is-enabled nginx; grep -c 999 /etc/security/limits.conf"), "disabled 1");
+
+    node.undo();
+    node.workspace
+        .write("data/common.yaml", &node.workspace.read("data/common.yaml").replace("prune: yes", "prune: no"));
+    node.apply(&[], &["mask of nginx.service  · stays", "to take it back: service nginx: {masked: no}"]);
+    assert!(!node.apply(&[], &[]).contains("not in the data"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn an_admin_with_dotfiles_comes_and_goes_without_false_lines() {
+    let node = PrunedNode::new(NODE);
+    let entries = [
+        "user deploy: {groups: []}",
+        "user zoe: {}",
+        "sudoer zoe: {rule: 'zoe ALL=(ALL:ALL) NOPASSWD: ALL'}",
+        "link /home/zoe/.bashrc: {target: /etc/other}",
+        "directory /home/zoe/.ssh: {owner: zoe}",
+        "file /home/zoe/.ssh/authorized_keys: {owner: zoe, content: '# none'}",
+    ];
+    let output = node.apply(&entries, &[]);
+    assert!(!output.contains("not in the data"), "{output}");
+    node.run("[ -L /home/zoe/.bashrc ] && cmp /etc/skel/.bashrc /var/lib/suil/originals/home/zoe/.bashrc");
+
+    let output = node.apply(&[], &["remove /home/zoe/.ssh "]);
+    assert!(!output.contains("edited on the node"), "{output}");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn debconf_gets_a_secret_that_appears_nowhere() {
+    let node = PrunedNode::new(NODE);
+    let secret = node.suil(&["encrypt", "it's #1 CANARY"]).expect(0).stdout;
+    let passwords = format!("slapd/password1 password: {secret}      slapd/password2 password: {secret}");
+    let declare =
+        |domain: &str| format!("package slapd:\n    debconf:\n      {passwords}      slapd/domain string: {domain}");
+
+    let output = node.apply(&[&declare("example.org"), "package ldap-utils: {}"], &["answers: slapd/password1"]);
+    node.run("ldapwhoami -x -H ldap://localhost -D cn=admin,dc=example,dc=org -w \"it's #1 CANARY\"");
+    assert_eq!(node.run("grep -rls CANARY /var/lib/suil /var/cache/debconf/config.dat /var/log /run /tmp || :"), "");
+    let search = Command::new("grep").args(["-r", "CANARY"]).arg(node.workspace.path()).status().expect("grep runs");
+    assert!(search.code() == Some(1) && !output.contains("CANARY"), "{output}");
+
+    assert!(!node.apply(&[&declare("example.org"), "package ldap-utils: {}"], &[]).contains("no effect"));
+    node.apply(&[&declare("example.com"), "package ldap-utils: {}"], &["new answers in `debconf` have no effect"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_server_makes_room_for_one_that_conflicts_with_it() {
+    let node = PrunedNode::new(NODE);
+    node.apply(&["package nscd: {}"], &[]);
+    node.apply(&["package unscd: {}"], &["remove nscd", "install unscd"]);
+    assert_eq!(node.run("systemctl is-active nscd unscd || :"), "inactive active");
+
+    node.undo();
+    assert_eq!(node.run("systemctl is-active nscd unscd || :"), "active inactive");
+}

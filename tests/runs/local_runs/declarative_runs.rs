@@ -1,0 +1,165 @@
+//! Edits that leave the data, and workspaces with `prune: yes`.
+
+use crate::common::node_sandbox::NodeSandbox;
+use crate::common::terminal::TerminalSession;
+use std::os::unix::fs::PermissionsExt;
+
+const ORIGINAL: &str = "size = 1\nmode = slow\npassword = old-CANARY\n";
+const OTHER_FILE: &str = "file @/other: {content: x}";
+const SIZE: &str = "'setting @/conf: size': {value: 2}";
+
+fn open_workspace(setting: &str) -> NodeSandbox {
+    let sandbox = NodeSandbox::new(&[]);
+    sandbox.write("data/common.yaml", &(sandbox.read("data/common.yaml") + setting));
+    sandbox.write_node_file("conf", ORIGINAL);
+    sandbox
+}
+
+/// Applies these entries, and returns the output with `@` for the folder on the node.
+#[track_caller]
+fn apply(sandbox: &NodeSandbox, entries: &[&str]) -> String {
+    sandbox.resources(&[entries, &[OTHER_FILE]].concat());
+    let output = sandbox.apply(&["--confirm"]).expect(0);
+    sandbox.suil(&["plan", "--role", "demo", "--detailed-exitcode"]).expect(0);
+    (output.stdout + &output.stderr).replace(&sandbox.node().display().to_string(), "@")
+}
+
+#[test]
+fn an_edit_that_stays_is_listed_once_with_the_entry_that_takes_it_back() {
+    let sandbox = open_workspace("");
+    let mode = "'line @/conf: mode = fast': {match: ^mode}";
+    apply(&sandbox, &[SIZE, mode, "'line @/conf: more': {}", "'block @/conf: own': {content: x}"]);
+    let edited = sandbox.read_node_file("conf");
+    assert!(edited.starts_with("size = 2\nmode = fast\n"), "{edited}");
+
+    let output = apply(&sandbox, &[]);
+    assert!(output.contains("setting @/conf: size  · stays: only `prune: yes` takes it back"), "{output}");
+    assert_eq!(sandbox.read_node_file("conf"), edited);
+    assert!(!apply(&sandbox, &[]).contains("not in the data"));
+
+    let entries = Vec::from_iter(output.lines().filter_map(|line| line.trim().strip_prefix("to take it back: ")));
+    apply(&sandbox, &entries);
+    assert_eq!(sandbox.read_node_file("conf"), ORIGINAL, "{entries:?}");
+}
+
+#[test]
+fn the_setting_takes_edits_back_and_runs_their_triggers() {
+    let sandbox = open_workspace("prune: yes\n");
+    let reader = |on: &str| format!("command read: {{run: cp @/conf @/read, triggered_by: [file @/{on}]}}");
+    let created = ["'line @/new: a': {create: yes}", "'line @/new: b': {create: yes}"];
+    apply(&sandbox, &[SIZE, created[0], created[1], &reader("conf")]);
+    apply(&sandbox, &["'setting @/conf: size': {value: 3}", created[1], &reader("conf")]);
+    assert_eq!(sandbox.read_node_file("new"), "b\n");
+    sandbox.write_node_file("conf", &(sandbox.read_node_file("conf") + "by = hand\n"));
+
+    for _ in ["first", "after an undo"] {
+        apply(&sandbox, &[&reader("other")]);
+        assert_eq!(sandbox.read_node_file("read"), format!("{ORIGINAL}by = hand\n"));
+
+        sandbox.suil(&["undo", "--role", "demo", "--confirm"]).expect(0);
+        assert!(sandbox.read_node_file("conf").starts_with("size = 3\n"));
+    }
+}
+
+#[test]
+fn a_file_that_an_edit_has_created_goes_with_it() {
+    let sandbox = open_workspace("prune: yes\n");
+    apply(&sandbox, &["'line @/new: a': {create: yes}", "'line @/new: b': {create: yes}"]);
+    apply(&sandbox, &[]);
+    assert!(!sandbox.node().join("new").exists());
+}
+
+#[test]
+fn an_edit_stays_if_it_was_changed_on_the_node_or_if_suil_did_not_make_it() {
+    let sandbox = open_workspace("prune: yes\n");
+    apply(&sandbox, &[SIZE, "'line @/conf: mode = slow': {}", "'setting @/conf: password': {ensure: absent}"]);
+    sandbox.write_node_file("conf", "size = 9\nmode = slow\n");
+
+    let output = apply(&sandbox, &[]);
+    assert!(output.contains("setting @/conf: size  · stays: it was changed on the node"), "{output}");
+    assert_eq!(sandbox.read_node_file("conf"), "size = 9\nmode = slow\n");
+}
+
+#[test]
+fn an_edit_can_move_to_another_entry() {
+    let sandbox = open_workspace("prune: yes\n");
+    apply(&sandbox, &[SIZE]);
+    apply(&sandbox, &["'line @/conf: size = 2': {match: ^size}"]);
+    assert!(sandbox.read_node_file("conf").starts_with("size = 2\n"));
+
+    apply(&sandbox, &[]);
+    assert_eq!(sandbox.read_node_file("conf"), ORIGINAL);
+}
+
+#[test]
+fn the_text_that_returns_is_not_shown_if_it_is_private() {
+    for setting in ["", "prune: yes\n"] {
+        let sandbox = open_workspace(setting);
+        sandbox.write_node_file("closed", "word = CANARY\n");
+        std::fs::set_permissions(sandbox.node().join("closed"), PermissionsExt::from_mode(0o600)).expect("a mode");
+        apply(&sandbox, &["'setting @/conf: password': {value: new}", "'setting @/closed: word': {value: new}"]);
+
+        let output = apply(&sandbox, &[]);
+        assert!(output.contains("@/closed") && !output.contains("CANARY"), "{output}");
+        assert!(!sandbox.managed_list().contains("CANARY"));
+        assert_eq!(sandbox.read_node_file("conf") == ORIGINAL, !setting.is_empty());
+    }
+}
+
+#[test]
+fn the_setting_counts_and_removes_leftovers_except_with_a_module() {
+    let sandbox = open_workspace("prune: yes\n");
+    apply(&sandbox, &["file @/job: {content: x}", SIZE]);
+    sandbox.resources(&[OTHER_FILE]);
+
+    assert!(sandbox.apply(&["--module", "resources", "--confirm"]).expect(0).stdout.contains("nothing to do"));
+    assert_ne!(sandbox.suil(&["plan", "--role", "demo", "--detailed-exitcode"]).status, 0);
+
+    apply(&sandbox, &[]);
+    assert!(!sandbox.node().join("job").exists());
+    assert_eq!(sandbox.read_node_file("conf"), ORIGINAL);
+}
+
+#[test]
+fn the_loss_of_a_module_needs_consent_even_if_it_is_older_than_the_setting() {
+    let sandbox = open_workspace("");
+    apply(&sandbox, &[]);
+    sandbox.write("data/roles/demo.yaml", "modules: []\n");
+    sandbox.apply(&["--confirm"]).expect(0);
+    sandbox.write("data/common.yaml", &(sandbox.read("data/common.yaml") + "prune: yes\n"));
+
+    let expect_refusal = || {
+        let refused = sandbox.apply(&["--confirm"]);
+        assert!(refused.status != 0 && refused.stderr.contains("left of module `resources`"), "{}", refused.stderr);
+        assert!(sandbox.node().join("other").exists());
+    };
+    expect_refusal();
+    sandbox.apply(&["--prune", "--confirm"]).expect(0);
+    assert!(!sandbox.node().join("other").exists());
+
+    sandbox.suil(&["undo", "--role", "demo", "--confirm"]).expect(0);
+    expect_refusal();
+
+    let mut terminal = TerminalSession::start(&sandbox.command(&["apply", "--role", "demo"]));
+    terminal.answer("Remove what is left of module `resources`", "y");
+    terminal.answer("Apply", "y");
+    terminal.finish(0);
+    assert!(!sandbox.node().join("other").exists());
+}
+
+#[test]
+fn a_link_replaces_a_file_and_keeps_its_original() {
+    let sandbox = open_workspace("");
+    apply(&sandbox, &["link @/conf: {target: other}"]);
+    assert_eq!(sandbox.read_node_file("conf"), "x");
+
+    let original = format!("originals{}/conf", sandbox.node().display());
+    assert_eq!(
+        std::fs::read_to_string(sandbox.managed_list_path().with_file_name(original)).expect("a copy"),
+        ORIGINAL
+    );
+
+    sandbox.suil(&["undo", "--role", "demo", "--confirm"]).expect(0);
+    assert!(!sandbox.node().join("conf").is_symlink());
+    assert_eq!(sandbox.read_node_file("conf"), ORIGINAL);
+}
