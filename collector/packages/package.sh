@@ -155,6 +155,9 @@ package_exchange() {
 # end_removed_programs UNIT…: ends the processes of these units whose programs were removed. An init script may report a stop that
 # has not happened.
 end_removed_programs() {
+    # Not every package tells systemd that its files are gone.
+    systemctl daemon-reload
+
     for package_signal in TERM TERM TERM TERM TERM KILL KILL ''; do
         package_pids=$(list_removed_programs "$@")
         [ -n "$package_pids" ] || return 0
@@ -167,7 +170,8 @@ end_removed_programs() {
 
 list_removed_programs() {
     find /proc/[0-9]*/exe -lname '* (deleted)' 2>/dev/null | while IFS=/ read -r _ _ package_pid _; do
-        package_program=$(readlink "/proc/$package_pid/exe") && [ ! -e "${package_program% *}" ] || continue
+        package_program=$(readlink "/proc/$package_pid/exe") || continue
+        [ ! -e "${package_program% *}" ] || continue
         for package_unit; do
             ! grep -qsF "/$package_unit" "/proc/$package_pid/cgroup" || printf '%s ' "$package_pid"
         done

@@ -149,7 +149,9 @@ survey_list_scripts() {
 survey_processes() {
     {
         printf '%s\n' "$survey_paths"
-        cd /proc && printf '%s\n' [0-9]*/comm [0-9]*/cgroup [0-9]*/maps | xargs grep -saH -v '^[0-9a-f]*-[0-9a-f]* ..-' -- || :
+        cd /proc || exit 1
+        # Only code counts, and not a file that a process has mapped to read it.
+        printf '%s\n' [0-9]*/comm [0-9]*/cgroup [0-9]*/maps | xargs grep -saH -v '^[0-9a-f]*-[0-9a-f]* ..-' -- || :
     } | awk -F '\t' '
         $1 == "path" { sub("^/usr/", "/", $3); owner[$3] = $2; next }
         { pid = $0; sub("/.*", "", pid) }

@@ -201,7 +201,7 @@ fn an_admin_with_dotfiles_comes_and_goes_without_false_lines() {
     assert!(!output.contains("not in the data"), "{output}");
     node.run("[ -L /home/zoe/.bashrc ] && cmp /etc/skel/.bashrc /var/lib/suil/originals/home/zoe/.bashrc");
 
-    let output = node.apply(&[], &["remove /home/zoe/.ssh "]);
+    let output = node.apply(&[], &["remove directory /home/zoe/.ssh ", ".bashrc  · stays: it has replaced a file"]);
     assert!(!output.contains("edited on the node"), "{output}");
 }
 

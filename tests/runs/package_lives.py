@@ -122,7 +122,9 @@ class Life:
 
         self.expect_none("earlier packages are gone", first.packages.keys() - last.packages.keys())
         self.expect_none("packages stay unannounced", last.packages.keys() - first.packages.keys() - staying)
-        self.expect_none("packages are gone unannounced", removed - set(re.split(r"[\s,]+", output)) | removed & staying)
+        self.expect_none(
+            "packages are gone unannounced", removed - set(re.split(r"[\s,]+", output)) | removed & staying
+        )
         self.expect_none("the package stays", {self.service.package} - removed)
         self.expect_none("units differ", first.units ^ last.units)
         self.expect_none("ports differ", first.ports ^ last.ports)

@@ -25,6 +25,7 @@ use crate::resource::{
     FactRequest, Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
     node_memory::{ManagedList, ManagedOrigin},
     node_tools::request_tools,
+    originals::list_replaced_files,
     removal::{Removal, build_removal, to_normal_entry},
 };
 use std::collections::BTreeSet;
@@ -101,7 +102,7 @@ impl Leftovers {
     ) -> Leftovers {
         let mut found = Vec::new();
         let exclusive = Vec::from_iter(modules.iter().filter_map(|(_, resource)| resource.exclusive_folder()));
-        for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
+        for (id, mut origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
             let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
             let spared = removal.spare_declared(modules);
             let is_declared = removal.kind() == id.kind() && declared.contains(&to_normal_entry(&*removal));
@@ -124,6 +125,13 @@ impl Leftovers {
             match guard {
                 _ if id.footprint().paths.iter().any(|path| is_firewall_file(path)) => {
                     kept = Some("the firewall needs it")
+                }
+                _ if rank.0 == RemovalTurn::Links
+                    && origin == ManagedOrigin::Found
+                    && list_replaced_files(list).any(|path| path == id.name()) =>
+                {
+                    origin = ManagedOrigin::Made;
+                    kept = Some("it has replaced a file, which is in /var/lib/suil/originals")
                 }
                 RemovalGuard::Login(is_needed) if is_needed(id.name(), ssh_user) => {
                     kept = Some("suil may need it to log in")
@@ -295,7 +303,9 @@ impl Leftovers {
     /// The removals that must still hold after the run. The data may have started the same unit again, or written the same line.
     pub fn list_lasting_inputs(&self) -> impl Iterator<Item = ModuleInput> {
         self.inputs().into_iter().flatten().map(|mut input| {
-            input.resources.retain(|removal| !self.declared.overlaps(&removal.id()));
+            // The removal of a package checks by itself that its services have ended.
+            let has_ended = |id: ResourceId| id.footprint().units.iter().any(|unit| self.ending_units.contains(unit));
+            input.resources.retain(|removal| !self.declared.overlaps(&removal.id()) && !has_ended(removal.id()));
             input
         })
     }

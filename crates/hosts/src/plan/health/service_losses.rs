@@ -94,7 +94,10 @@ impl ServiceComparison<'_> {
         if is_of_child && !is_touched && !intents.runs_commands {
             return LossWeight::Harmless;
         }
-        if !is_of_child && (!is_touched || is_taken_over && !earlier.is_among(&intents.only_edited)) {
+        // An instance restarts with the service that it is a part of.
+        let has_followed =
+            !unit.stops_with.is_disjoint(&intents.changed) && unit.stops_with.is_disjoint(&intents.taken_over);
+        if !is_of_child && (!is_touched && !has_followed || is_taken_over && !earlier.is_among(&intents.only_edited)) {
             return LossWeight::Certain;
         }
 
@@ -115,7 +118,7 @@ impl ServiceComparison<'_> {
         let is_asked_for = is_deleted || opened.iter().any(is_replacement);
         if is_asked_for && !earlier.is_among(&self.failing_services) {
             LossWeight::Harmless
-        } else if is_taken_over && !is_of_child {
+        } else if (is_taken_over || !is_touched) && !is_of_child {
             LossWeight::Certain
         } else {
             LossWeight::Likely
@@ -204,6 +207,8 @@ mod tests {
             (UP, &takeover, Some(Certain)),
             (&listen_on("0100007F:0051"), &takeover, Some(Harmless)),
             (&listen_on("0100007F:0051"), &replaced, Some(Certain)),
+            (&listen_on("0100007F:0051"), &plan_step("all", ServiceStep::Restart), Some(Harmless)),
+            (&listen_on("0100007F:0052"), &plan_step("all", ServiceStep::Restart), Some(Certain)),
             (UP, &given, Some(Harmless)),
             (CRASHED, &given, Some(Certain)),
             (STOPPED, &other, Some(Certain)),

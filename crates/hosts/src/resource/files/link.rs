@@ -118,6 +118,9 @@ impl Resource for LinkResource {
         let before = if replaces_file { Some(found.kind.noun()) } else { found.target.clone() };
         Ok(vec![ResourceChange {
             preparation,
+            made_parts: Vec::from_iter(
+                ReplacedFile::unseen(self.name()).list_entry().filter(|_| effects.may_bring_skeleton(self.name())),
+            ),
             replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &found))),
             verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("link {} to {target}", self.name()),
