@@ -95,6 +95,14 @@ restore_original() {
     put_file "$staged" "$2" $original_access
 }
 
+# restore_linked_file PATH: the same for a file that a symlink has replaced.
+restore_linked_file() {
+    find_newest_original "$1" || fail "the original of $1 is gone"
+    # shellcheck disable=SC2034 # for put_file
+    put_replaced_link=$1
+    restore_original "$original_copy" "$1"
+}
+
 # print_old_texts BYTES PATH…: prints the beginning of each file, and a NUL after it.
 print_old_texts() {
     original_bytes=$1

@@ -201,7 +201,7 @@ fn an_admin_with_dotfiles_comes_and_goes_without_false_lines() {
     assert!(!output.contains("not in the data"), "{output}");
     node.run("[ -L /home/zoe/.bashrc ] && cmp /etc/skel/.bashrc /var/lib/suil/originals/home/zoe/.bashrc");
 
-    let output = node.apply(&[], &["remove directory /home/zoe/.ssh ", ".bashrc  · stays: it has replaced a file"]);
+    let output = node.apply(&[], &["remove directory /home/zoe/.ssh ", "restore the original of /home/zoe/.bashrc"]);
     assert!(!output.contains("edited on the node"), "{output}");
 }
 
@@ -234,4 +234,17 @@ fn a_server_makes_room_for_one_that_conflicts_with_it() {
 
     node.undo();
     assert_eq!(node.run("systemctl is-active nscd unscd || :"), "active inactive");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_old_server_returns_if_its_replacement_fails() {
+    let node = PrunedNode::new(NODE);
+    node.apply(&[MEMCACHED], &[]);
+
+    let failed = node.try_apply(&["package rediss: {}"]).expect(1);
+    assert!(failed.stdout.contains("stop memcached") && failed.stdout.contains("recovered"), "{}", failed.stdout);
+    assert_eq!(node.run("systemctl is-active memcached"), "active");
+
+    node.apply(&["package redis: {}"], &["remove memcached"]);
 }

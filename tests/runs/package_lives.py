@@ -25,10 +25,11 @@ QUICK_EXCHANGE = "KexAlgorithms=curve25519-sha256"
 NEW_PORT = 18123
 COMMENT = "# This line is from the data.\n"
 OWN_FILE = "/etc/life-of-a-package.conf"
+# A removed package may rename a file to disable it.
 # Debian's tools keep these up to date for all packages together. Accounts stay, because they own the data.
 SHARED_FILES = re.compile(
     r"/etc/(ld\.so\.cache|(passwd|group|g?shadow|sub[ug]id)-?|mailcap|inetd\.conf|(alternatives|rc.\.d|sgml|xml)/.*)$"
-    r"|.*(\.pyc|\.ucf-dist|\.cache|/\.uuid)$|/usr/share/(info/dir|mime/)"
+    r"|.*(\.pyc|\.ucf-dist|\.disabled|\.cache|/\.uuid)$|/usr/share/(info/dir|mime/)"
 )
 # The package keeps generated files here, and its own script deletes the folder even without a purge.
 CACHES = {"/var/lib/rlinetd"}

@@ -77,6 +77,7 @@ fn an_edit_stays_if_it_was_changed_on_the_node_or_if_suil_did_not_make_it() {
 
     let output = apply(&sandbox, &[]);
     assert!(output.contains("setting @/conf: size  · stays: it was changed on the node"), "{output}");
+    assert!(output.contains("password  · stays: the lines that it has removed do not return"), "{output}");
     assert_eq!(sandbox.read_node_file("conf"), "size = 9\nmode = slow\n");
 }
 
@@ -162,4 +163,22 @@ fn a_link_replaces_a_file_and_keeps_its_original() {
     sandbox.suil(&["undo", "--role", "demo", "--confirm"]).expect(0);
     assert!(!sandbox.node().join("conf").is_symlink());
     assert_eq!(sandbox.read_node_file("conf"), ORIGINAL);
+}
+
+#[test]
+fn a_prune_leaves_no_link_without_its_target() {
+    let sandbox = open_workspace("prune: yes\n");
+    std::os::unix::fs::symlink("other", sandbox.node().join("old")).expect("a link");
+    apply(
+        &sandbox,
+        &["file @/a: {content: a}", "file @/b: {content: b}", "link @/conf: {target: a}", "link @/old: {target: b}"],
+    );
+
+    let output = apply(&sandbox, &[]);
+    assert!(output.contains("file @/b  · stays: a link that stays points to it"), "{output}");
+    assert_eq!(["conf", "old"].map(|name| sandbox.read_node_file(name)), [ORIGINAL, "b"]);
+    assert!(!sandbox.node().join("a").exists());
+
+    sandbox.suil(&["undo", "--role", "demo", "--confirm"]).expect(0);
+    assert_eq!(sandbox.read_node_file("conf"), "a");
 }

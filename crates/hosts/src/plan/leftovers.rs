@@ -3,6 +3,7 @@
 
 mod lasting_changes;
 mod leftover_keys;
+mod leftover_links;
 mod leftover_packages;
 mod leftover_report;
 mod service_settings;
@@ -25,7 +26,6 @@ use crate::resource::{
     FactRequest, Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
     node_memory::{ManagedList, ManagedOrigin},
     node_tools::request_tools,
-    originals::list_replaced_files,
     removal::{Removal, build_removal, to_normal_entry},
 };
 use std::collections::BTreeSet;
@@ -34,6 +34,8 @@ use suil_base::core::shell;
 
 /// The module of the operations of `--prune`. No module can have this name, since the facts of the node itself use it.
 pub const PRUNE_MODULE: &str = "suil";
+
+const RESTORED: &str = "changed by suil, restored by --prune";
 
 /// A resource that was removed from the data.
 #[derive(Clone, Debug)]
@@ -102,7 +104,7 @@ impl Leftovers {
     ) -> Leftovers {
         let mut found = Vec::new();
         let exclusive = Vec::from_iter(modules.iter().filter_map(|(_, resource)| resource.exclusive_folder()));
-        for (id, mut origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
+        for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
             let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
             let spared = removal.spare_declared(modules);
             let is_declared = removal.kind() == id.kind() && declared.contains(&to_normal_entry(&*removal));
@@ -125,13 +127,6 @@ impl Leftovers {
             match guard {
                 _ if id.footprint().paths.iter().any(|path| is_firewall_file(path)) => {
                     kept = Some("the firewall needs it")
-                }
-                _ if rank.0 == RemovalTurn::Links
-                    && origin == ManagedOrigin::Found
-                    && list_replaced_files(list).any(|path| path == id.name()) =>
-                {
-                    origin = ManagedOrigin::Made;
-                    kept = Some("it has replaced a file, which is in /var/lib/suil/originals")
                 }
                 RemovalGuard::Login(is_needed) if is_needed(id.name(), ssh_user) => {
                     kept = Some("suil may need it to log in")
@@ -260,7 +255,7 @@ impl Leftovers {
         let own = self.found.iter().map(|leftover| &*leftover.removal).flat_map(|removal| {
             removal.requests().into_iter().chain(removal.request_owned_data()).chain(request_tools(removal))
         });
-        own.chain(content).chain(digests).collect()
+        own.chain(content).chain(digests).chain(self.request_linked_originals()).collect()
     }
 
     /// The same for the leftovers that modules of a run remove.

@@ -1,7 +1,7 @@
 //! The intended effects of a plan on the services of its node. A later run needs this to judge an unproven one, so the node stores it.
 
 use super::{CheckOrigin, HealthChecks, RunningServices, shorten_unit};
-use crate::plan::{NodePlan, Operation};
+use crate::plan::{NodePlan, Operation, leftovers::PRUNE_MODULE};
 use crate::resource::{ActionCode, OperationVerb, ResourceId, ServiceSettings, ServiceStep};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -95,7 +95,13 @@ impl ServiceIntents {
             let is_ended = |id: &ResourceId| operation.resources.contains(id);
             let ended_checks = checks.0.iter().filter(|check| check.needs.iter().any(is_ended));
             self.ended_checks.extend(ended_checks.map(|check| check.name.clone()));
-            self.ended.extend(operation.list_services());
+
+            // A server that stops for the removal of its package is still expected back if the run fails before that.
+            let later_units = plan.operations.iter().skip(operation.id).flat_map(|later| &later.ending_units);
+            let ends_later = |service: &String| later_units.clone().any(|unit| shorten_unit(unit) == service);
+            let is_pruned = operation.module == PRUNE_MODULE;
+            self.ended
+                .extend(operation.list_services().into_iter().filter(|service| !is_pruned || !ends_later(service)));
         }
 
         self.ended.extend(operation.ending_units.iter().map(|unit| shorten_unit(unit).to_owned()));

@@ -142,6 +142,8 @@ impl Leftovers {
         let reason = match reversal.judge(text) {
             EditState::Gone => return,
             EditState::ChangedOnNode => "it was changed on the node",
+            // Such an entry is often deleted once it has done its work.
+            _ if reversal.is_of_removal() => "the lines that it has removed do not return",
             _ if id.find_edited_file().into_iter().chain(file.real.as_deref()).any(is_risky) => RISKY,
             _ if find_final_reason(&reversal).is_some() => "it is `final`",
             _ if !self.takes_changes_back => NEEDS_SETTING,

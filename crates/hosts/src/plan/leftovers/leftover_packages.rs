@@ -1,6 +1,6 @@
 //! Adds to the leftovers what belongs to a package that has left the data: further packages, services and changed files.
 
-use super::{Leftover, LeftoverReport, Leftovers, exists};
+use super::{Leftover, LeftoverReport, Leftovers, RESTORED, exists};
 use crate::edition::Edition;
 use crate::resource::databases::database_server::find_server_unit;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory};
@@ -81,7 +81,7 @@ impl<'a> PackageSurvey<'a> {
         let contents = PackageContents::parse(answer);
         let is_enforced = Rule::LeftCompanion.is_enforced(edition);
         packages.keep_unknown(is_enforced);
-        packages.keep_used(&contents, &self.list_users(&packages, &contents));
+        packages.keep_used(&contents, &self.list_users(&packages, &contents), is_enforced);
 
         self.report_staying(&packages, &contents);
         self.cover_services(&packages, &contents);
@@ -216,7 +216,7 @@ impl<'a> PackageSurvey<'a> {
 
             self.cover(has_path);
             let rank = (RemovalTurn::Packages, if original.outlives_package { usize::MAX } else { 1 });
-            self.leftovers.add(Arc::new(RestoredFile::new(original)), rank, "changed by suil, restored by --prune");
+            self.leftovers.add(Arc::new(RestoredFile::new(original)), rank, RESTORED);
         }
     }
 }

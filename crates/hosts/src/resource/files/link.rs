@@ -95,7 +95,10 @@ impl Resource for LinkResource {
                 return Err(path::unknown_state_problem(self, "its `release` is not declared, or cannot be read"));
             }
             return Ok(match found.kind {
-                PathType::Link => vec![path::build_removal(self.name(), &found, "rm -f")],
+                PathType::Link => vec![ResourceChange {
+                    removed_parts: self.list_original_entry(),
+                    ..path::build_removal(self.name(), &found, "rm -f")
+                }],
                 _ => path::build_expected_removal(self.name(), effects, "rm -f"),
             });
         };
@@ -107,9 +110,10 @@ impl Resource for LinkResource {
 
         let quoted = suil_base::core::shell::quote(self.name());
         let may_get_file = effects.may_bring_skeleton(self.name()) || effects.may_bring_file(self.name());
+        let expects_file = found.kind == PathType::Missing && may_get_file;
         let preparation = match found.kind {
             PathType::File => format!("put_replaced_file={quoted}\n"),
-            PathType::Missing if may_get_file => {
+            _ if expects_file => {
                 format!("[ -L {quoted} ] || keep_original {quoted}\nput_replaced_file={quoted}\n")
             }
             _ => String::new(),
@@ -118,9 +122,7 @@ impl Resource for LinkResource {
         let before = if replaces_file { Some(found.kind.noun()) } else { found.target.clone() };
         Ok(vec![ResourceChange {
             preparation,
-            made_parts: Vec::from_iter(
-                ReplacedFile::unseen(self.name()).list_entry().filter(|_| effects.may_bring_skeleton(self.name())),
-            ),
+            made_parts: if expects_file { self.list_original_entry() } else { Vec::new() },
             replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &found))),
             verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("link {} to {target}", self.name()),
@@ -165,6 +167,10 @@ impl Resource for LinkResource {
 }
 
 impl LinkResource {
+    fn list_original_entry(&self) -> Vec<ResourceId> {
+        Vec::from_iter(ReplacedFile::unseen(self.name()).list_entry())
+    }
+
     fn find_target(&self, facts: &Facts) -> Option<String> {
         match self.target.as_ref()? {
             LinkTarget::Path(target) => Some(target.clone()),

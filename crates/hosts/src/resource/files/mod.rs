@@ -16,6 +16,7 @@ pub mod path;
 pub(super) mod path_conflict;
 pub(super) mod replace;
 pub mod reverted_edit;
+pub mod reverted_link;
 pub(super) mod setting;
 pub mod setting_separator;
 pub mod shared_content;

@@ -52,6 +52,11 @@ impl RevertedEdit {
         Some(RevertedEdit { edit, file, before: before.to_vec(), after, removes_empty_file })
     }
 
+    /// True if the edit has removed lines with `ensure: absent`.
+    pub fn is_of_removal(&self) -> bool {
+        !self.edit.is_wanted()
+    }
+
     pub fn judge(&self, now: &[u8]) -> EditState {
         let Some(Ok(edited_again)) = self.edit.as_edit().map(|(_, edit)| edit.rewrite(now)) else {
             return EditState::ChangedOnNode;
@@ -110,7 +115,9 @@ impl RevertedEdit {
         let replaced = list_replaced_lines(&self.before, &self.after);
         let earlier = match replaced.as_slice() {
             [] => None,
-            [line] if self.list_private_lines(facts).is_empty() => Some(str::from_utf8(trim_line_end(line)).ok()?),
+            [line] if !self.is_of_removal() && self.list_private_lines(facts).is_empty() => {
+                Some(str::from_utf8(trim_line_end(line)).ok()?)
+            }
             _ => return None,
         };
 

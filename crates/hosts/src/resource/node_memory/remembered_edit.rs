@@ -13,7 +13,7 @@ pub struct RememberedEdit {
     /// The attributes of its last declaration, as JSON.
     attributes: String,
     content: Option<String>,
-    /// True if the node has a copy of the file from before the edit. Otherwise suil has added nothing to the file.
+    /// True if the node has a copy of the file from before the edit. Otherwise suil has not changed the file.
     pub has_copy: bool,
 }
 

@@ -1,6 +1,6 @@
 //! Decides which packages leave a node together with the packages that have left the data, and why each other one stays.
 
-use super::package_contents::PackageContents;
+use super::package_contents::{PackageContents, PackageProcess};
 use super::package_graph::{PackageDependency, PackageGraph};
 use crate::resource::files::file_access;
 use crate::resource::is_access_unit;
@@ -104,8 +104,13 @@ impl LeavingPackages {
         self.keep_dependencies();
     }
 
-    /// Keeps the packages whose services are still wanted, and the companions that something seems to use.
-    pub fn keep_used(&mut self, contents: &PackageContents, users: &PackageUsers) {
+    /// Keeps the packages whose services are still wanted, and the companions that something seems to use. With `spares_tools`,
+    /// also such a dropped package, unless it is a server: that must stop even if a script names it.
+    pub fn keep_used(&mut self, contents: &PackageContents, users: &PackageUsers, spares_tools: bool) {
+        let servers = BTreeSet::from_iter(contents.list_running_units().into_iter().map(|(_, package)| package));
+        let mut tools = self.dropped.clone();
+        tools.retain(|name| spares_tools && self.graph.is_recorded(name) && !servers.contains(name));
+
         for (unit, resource) in &users.wanted_units {
             if let Some(package) = contents.find_package(unit) {
                 self.keep(package, StayReason::NeededBy(format!("`{resource}`")));
@@ -118,8 +123,10 @@ impl LeavingPackages {
         let in_files = contents.mentions.iter().filter(|(_, file)| !users.pruned_paths.contains(file)).cloned();
         let in_data = users.words.iter().map(|(word, resource)| (word.clone(), format!("`{resource}`")));
         for (name, user) in in_files.chain(in_data) {
-            if let Some(package) = contents.names.get(&name) {
-                self.keep_companion(package, StayReason::UsedBy(user));
+            match contents.names.get(&name) {
+                Some(package) if tools.contains(package) => self.keep(package, StayReason::UsedBy(user)),
+                Some(package) => self.keep_companion(package, StayReason::UsedBy(user)),
+                None => {}
             }
         }
 
@@ -128,9 +135,12 @@ impl LeavingPackages {
             self.keep_dependencies();
 
             let stops = |unit: &str| users.pruned_units.contains(unit) || self.has_unit(contents, unit);
-            let is_companion = |name: &str| self.leaving.contains(name) && !self.dropped.contains(name);
-            let Some(process) = contents.processes.iter().find(|one| is_companion(&one.package) && !stops(&one.unit))
-            else {
+            // A dropped plugin goes although its server has loaded it.
+            let holds_package = |PackageProcess { package, program, .. }: &PackageProcess| {
+                let runs_tool = tools.contains(package) && contents.names.get(program) == Some(package);
+                self.leaving.contains(package) && (runs_tool || !self.dropped.contains(package))
+            };
+            let Some(process) = contents.processes.iter().find(|one| holds_package(one) && !stops(&one.unit)) else {
                 return;
             };
             self.keep(&process.package, StayReason::UsedBy(format!("the process `{}`", process.program)));
@@ -216,7 +226,7 @@ mod tests {
         packages.keep_unknown(removes_companions);
 
         let users = PackageUsers { pruned_paths: ["/pruned".into()].into(), ..PackageUsers::default() };
-        packages.keep_used(&PackageContents::parse(&text), &users);
+        packages.keep_used(&PackageContents::parse(&text), &users, removes_companions);
 
         let staying = packages.staying.iter().map(|(name, reason)| format!("; {name}: {}", reason.describe()));
         Vec::from_iter(packages.leaving.clone()).join(" ") + &staying.collect::<String>()
@@ -235,6 +245,9 @@ mod tests {
             ("needs cron meta", "; lib: server needs it; meta: cron needs it; server: meta needs it"),
             ("essential lib", "meta server; lib: it is held or essential"),
             ("mention tool /etc/cron.d/a", "meta server; lib: /etc/cron.d/a may use it"),
+            ("name m meta;mention m /job", "; lib: server needs it; meta: /job may use it; server: meta needs it"),
+            ("name m meta;mention m /job;unit m.service meta;state m.service running", "lib meta server"),
+            ("process meta host host.service", "lib meta server"),
             ("mention tool /pruned", "lib meta server"),
             ("process lib app app.service", "meta server; lib: the process `app` may use it"),
             ("unit dbus.service lib", "meta server; lib: suil may need it to log in"),

@@ -179,6 +179,12 @@ impl Resource for PackageResource {
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         self.answers.as_ref()?;
         let found = InstalledPackage::find(self.name(), facts).ok()?;
+        if found.state == PackageState::Leftovers {
+            let what =
+                format!("package `{}` still has its earlier settings, which may override `debconf`", self.name());
+            return Some(Problem::warning(what).help("check its files after the run"));
+        }
+
         let applied = NodeMemory::read(facts).find_note(&name_subject(self)).and_then(|note| note.declared.clone());
 
         let is_unchanged =

@@ -113,9 +113,9 @@ impl Resource for PrunedPackage {
 impl PrunedPackage {
     fn describe_remains(&self) -> String {
         match self.accounts.as_slice() {
-            [] => "data and settings".to_owned(),
-            [account] => format!("data, settings and the account {account}"),
-            accounts => format!("data, settings and the accounts {}", accounts.join(", ")),
+            [] => "its data".to_owned(),
+            [account] => format!("its data, and the account {account}"),
+            accounts => format!("its data, and the accounts {}", accounts.join(", ")),
         }
     }
 }

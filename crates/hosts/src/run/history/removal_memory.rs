@@ -33,8 +33,7 @@ fn update_edit(edit: &dyn Resource, has_secret: bool, plan: &NodePlan, memory: &
     let known = Vec::from_iter(memory.edits.iter().filter(|known| known.id == id));
     let had_copy = known.iter().any(|known| known.has_copy);
 
-    // An absent line does not return when it leaves the data, just as an absent file does not.
-    let entry = RememberedEdit::new(edit, edit.is_wanted() && (had_copy || plan.changes(&id)));
+    let entry = RememberedEdit::new(edit, had_copy || plan.changes(&id));
     // Then the file has suil's text already, so a copy would not show what the edit has replaced.
     let was_unremembered =
         known.is_empty() && memory.find_note(id.as_str()).is_some_and(|note| note.declared.is_some());

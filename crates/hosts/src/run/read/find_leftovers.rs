@@ -87,14 +87,15 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     let mut other_facts = Facts::default();
     other_facts.answers.extend(other_lists.iter().filter_map(|request| facts.answers.remove_entry(request)));
     leftovers.keep_shared(&NodeMemory::read(&other_facts).managed);
+    leftovers.settle_links(&memory, facts);
 
     if !Rule::ReplacedService.is_enforced(desired.edition) {
         leftovers.keep_replaced_services(facts);
     }
     if let Some(survey) = PackageSurvey::new(&mut leftovers, &resources, facts) {
         survey_packages(session, survey, desired.edition).await?;
-        read_missing_facts(session, facts, leftovers.requests()).await?;
     }
+    read_missing_facts(session, facts, leftovers.requests()).await?;
 
     if Rule::NeededSetting.is_enforced(desired.edition) {
         let mentions = leftovers.keep_service_settings(&memory, facts);

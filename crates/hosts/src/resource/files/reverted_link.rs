@@ -1,0 +1,64 @@
+//! Puts back the file that a `link` has replaced.
+
+use super::link::KIND;
+use super::path::{self, ContentDetail, PathState, PathType};
+use crate::common_methods;
+use crate::resource::*;
+use suil_base::core::shell;
+
+#[derive(Debug)]
+pub struct RevertedLink {
+    common: CommonAttributes,
+}
+
+impl RevertedLink {
+    pub fn new(path: &str) -> RevertedLink {
+        RevertedLink { common: CommonAttributes::without_declaration(KIND.name, path) }
+    }
+
+    /// Asks whether the node has the original of a file that was at `path` itself.
+    pub fn request_original(path: &str) -> FactRequest {
+        FactRequest::new("test", [format!("find_newest_original {}", shell::quote(path)).as_str()])
+    }
+
+    fn request(&self) -> FactRequest {
+        path::request_path(self.name(), ContentDetail::Nothing)
+    }
+}
+
+impl Resource for RevertedLink {
+    common_methods!(KIND.name);
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![self.request()]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        PlainValue::from_iter([("path", PlainValue::from(self.name())), ("ensure", PlainValue::from("absent"))])
+    }
+
+    fn compare(&self, facts: &Facts, _: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let found =
+            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        if found.kind != PathType::Link {
+            return Ok(Vec::new());
+        }
+
+        Ok(vec![ResourceChange {
+            title: format!("restore the original of {}", self.name()),
+            diff: ResourceDiff::default().attribute("target", found.target.clone(), None),
+            action: OperationAction::call("restore_linked_file", [self.name()]),
+            removed_parts: Vec::from_iter(ReplacedFile::unseen(self.name()).list_entry()),
+            guards_access: found.is_access_path(self.name()),
+            ..ResourceChange::default()
+        }])
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        Some((self.name(), PathClaim::Whole))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        path::simulate_path(facts, self.name(), &self.request(), |fields| fields.set("type", "file"));
+    }
+}
