@@ -82,6 +82,8 @@ survey_resolve() {
 #   name NAME PACKAGE                        a program, library or unit
 #   mention NAME FILE                        a job, unit or script that is in no package has this name
 #   process PACKAGE PROGRAM UNIT             a running program has loaded a file of the package
+#   setting PACKAGE FILE OWNERS              a file in /etc/PACKAGE or /etc/PACKAGE.d, and the packages that it came with
+#   deletes PACKAGE FOLDER                   its own script seems to delete this folder even without a purge
 #   offered PACKAGE VERSION
 #   original PATH PACKAGES stays|goes COPY SHA256   `goes` if the tool removes the file with its package
 survey_contents() {
@@ -95,6 +97,8 @@ survey_contents() {
     awk '/^user\t/' "$installation_file"
     survey_mentions
     survey_processes
+    survey_settings
+    with_words "$survey_names" survey_deletions
     with_words "$survey_names" survey_versions
     for survey_path; do survey_original "$survey_path"; done
 }
@@ -147,12 +151,10 @@ survey_list_scripts() {
 
 # The processes of containers have files of the same names, but they are in scopes of their own.
 survey_processes() {
-    {
-        printf '%s\n' "$survey_paths"
-        cd /proc || exit 1
-        # Only code counts, and not a file that a process has mapped to read it.
-        printf '%s\n' [0-9]*/comm [0-9]*/cgroup [0-9]*/maps | xargs grep -saH -v '^[0-9a-f]*-[0-9a-f]* ..-' -- || :
-    } | awk -F '\t' '
+    # Only code counts, and not a file that a process has mapped to read it. The awk below must not find itself.
+    survey_maps=$(cd /proc && printf '%s\n' [0-9]*/comm [0-9]*/cgroup [0-9]*/maps | xargs grep -saH -v '^[0-9a-f]*-[0-9a-f]* ..-' --) || :
+
+    printf '%s\n' "$survey_paths" "$survey_maps" | awk -F '\t' '
         $1 == "path" { sub("^/usr/", "/", $3); owner[$3] = $2; next }
         { pid = $0; sub("/.*", "", pid) }
         sub("^[0-9]*/comm:", "") { program[pid] = $0; next }
@@ -167,6 +169,43 @@ survey_processes() {
             line = "process\t" owner[$0] "\t" program[pid] "\t" unit[pid]
             if (!seen[line]++) print line
         }'
+}
+
+survey_settings() {
+    {
+        printf '%s\n' "$survey_paths"
+        printf '%s\n' "$survey_paths" | awk -F '\t' '$3 == "/etc/" $2 || $3 == "/etc/" $2 ".d" { print $2, $3 }' |
+            while read -r survey_package survey_folder; do
+                find "$survey_folder" -type f ! -name '*.ucf-*' ! -name '*.dpkg-*' ! -name '*.rpm*' ! -name '*.disabled' \
+                    -printf "found\t$survey_package\t%p\n" || :
+            done
+    } 2>/dev/null | awk -F '\t' '
+        $1 == "file" { owner[$2] = $3 }
+        $1 == "path" { owner[$3] = $2 }
+        $1 == "found" && owner[$3] != $2 { print $2 "\t" $3 "\t" owner[$3] }
+    ' "$installation_file" - | while IFS=$fact_tab read -r survey_package survey_file survey_owners; do
+        printf 'setting\t%s\t%s\t%s\n' "$survey_package" "$survey_file" "${survey_owners:-$(survey_owner "$survey_file")}"
+    done
+}
+
+# survey_owner PATH: prints the package that has the file, if any.
+survey_owner() {
+    if [ "$package_tool" = apt ]; then
+        grep -lxF -e "$1" /var/lib/dpkg/info/*.list | sed 's|.*/||; s/\(:.*\)\{0,1\}\.list$//; q'
+    else
+        rpm -qf --qf '=%{NAME}\n' -- "$1" | sed -n 's/^=//p; q'
+    fi
+}
+
+# survey_deletions PACKAGE…: a command belongs to the action that the script has last tested for.
+survey_deletions() {
+    [ "$package_tool" = apt ] || return 0
+    installation_read_info 'prerm postrm' '
+        FNR == 1 || /purge.*(\)|\])/ { is_removal = 0 }
+        /remove.*(\)|\])/ { is_removal = 1 }
+        is_removal && $1 == "rm" && $2 ~ /^-.*[rR]/ {
+            for (n = 3; n <= NF; n++) if ($n ~ "^/(var/(lib|spool|www)|srv)/") print "deletes\t" package "\t" $n
+        }' "$@"
 }
 
 # survey_versions PACKAGE…

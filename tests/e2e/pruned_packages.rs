@@ -248,3 +248,14 @@ fn the_old_server_returns_if_its_replacement_fails() {
 
     node.apply(&["package redis: {}"], &["remove memcached"]);
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_dependency_stays_if_the_data_configures_it() {
+    let node = PrunedNode::new(NODE);
+    let rule = "file /etc/logrotate.d/shop: {content: '/var/log/shop.log {}'}";
+    node.apply(&["package tinyproxy: {}", rule], &["logrotate"]);
+
+    node.apply(&[rule], &["remove tinyproxy", "package logrotate  · stays: /etc/logrotate.d/shop may use it"]);
+    assert_eq!(node.run("systemctl is-active logrotate.timer"), "active");
+}

@@ -31,8 +31,6 @@ SHARED_FILES = re.compile(
     r"/etc/(ld\.so\.cache|(passwd|group|g?shadow|sub[ug]id)-?|mailcap|inetd\.conf|(alternatives|rc.\.d|sgml|xml)/.*)$"
     r"|.*(\.pyc|\.ucf-dist|\.disabled|\.cache|/\.uuid)$|/usr/share/(info/dir|mime/)"
 )
-# The package keeps generated files here, and its own script deletes the folder even without a purge.
-CACHES = {"/var/lib/rlinetd"}
 
 
 @dataclass(frozen=True)
@@ -155,12 +153,16 @@ class Life:
 
         files = self.configure()
         configured = take_snapshot(self.node)
-        data_folders = configured.data_folders - first.data_folders - CACHES
+        data_folders = configured.data_folders - first.data_folders
         data_files = {f"{folder}/.data-of-the-user" for folder in data_folders}
         self.node.run(f"touch {shlex.join(data_files)}")
 
         self.node.write_workspace(self.folder, {"modules": []})
-        self.judge_prune(first, installed, self.perform("prune", "apply", "--prune", "--full"))
+        output = self.perform("prune", "apply", "--prune", "--full")
+        self.judge_prune(first, installed, output)
+
+        announced = "".join(re.findall(r"script may delete .*", output))
+        data_files = {path for path in data_files if str(Path(path).parent) not in announced}
         self.expect_none("data is lost", data_files - set(self.node.run(f"ls {shlex.join(data_files)}").splitlines()))
         if self.faults:
             return

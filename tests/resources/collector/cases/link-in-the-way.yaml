@@ -1,5 +1,5 @@
 before: |
-  echo x >f
+  mkdir f
 resources:
   - {kind: link, name: ROOT/f, target: a}
-problems: ["the path is a file | expected a link, or nothing at this path"]
+problems: ["the path is a directory | expected a link, or nothing at this path"]

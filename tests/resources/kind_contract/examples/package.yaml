@@ -7,6 +7,7 @@ changes:
   allow: {to: [downgrades], with: {version: "1.0"}, shown: "1.0", holds: "is 1.0 dpkg-query -W -f '${Version}' fleet-tool"}
   source: {to: /srv/fleet-repo/fleet-tool_1.1_all.deb, with: {version: null}, shown: "1.1", holds: "is 1.1 dpkg-query -W -f '${Version}' fleet-tool"}
   ensure: {to: purged, with: {source: null}, shown: purge, holds: "[ ! -e /etc/fleet-tool.conf ]"}
+  debconf: it applies only to a new package, as in `e2e::pruned_packages`
   instead: it only counts for a new package
   recommends: it only counts for a new package
 texts: {}

@@ -1,6 +1,6 @@
 //! Decides which packages leave a node together with the packages that have left the data, and why each other one stays.
 
-use super::package_contents::{PackageContents, PackageProcess};
+use super::package_contents::{PackageContents, PackageProcess, PackageSetting};
 use super::package_graph::{PackageDependency, PackageGraph};
 use crate::resource::files::file_access;
 use crate::resource::is_access_unit;
@@ -130,6 +130,17 @@ impl LeavingPackages {
             }
         }
 
+        for PackageSetting { package, path, owners } in &contents.settings {
+            let has_come_to_stay = |owner: &String| {
+                self.graph.versions.contains_key(owner)
+                    && !self.leaving.contains(owner)
+                    && !self.graph.came_before(owner, package)
+            };
+            if !users.pruned_paths.contains(path) && owners.iter().all(has_come_to_stay) {
+                self.keep_companion(package, StayReason::UsedBy(path.clone()));
+            }
+        }
+
         // A package that stays keeps its processes, and these may use further packages.
         loop {
             self.keep_dependencies();
@@ -248,6 +259,9 @@ mod tests {
             ("name m meta;mention m /job", "; lib: server needs it; meta: /job may use it; server: meta needs it"),
             ("name m meta;mention m /job;unit m.service meta;state m.service running", "lib meta server"),
             ("process meta host host.service", "lib meta server"),
+            ("setting lib /etc/lib.d/a ", "meta server; lib: /etc/lib.d/a may use it"),
+            ("installed new 1;setting lib /etc/lib.d/a new", "meta server; lib: /etc/lib.d/a may use it"),
+            ("setting lib /a server;setting lib /b cron;setting lib /pruned ", "lib meta server"),
             ("mention tool /pruned", "lib meta server"),
             ("process lib app app.service", "meta server; lib: the process `app` may use it"),
             ("unit dbus.service lib", "meta server; lib: suil may need it to log in"),

@@ -15,6 +15,9 @@ pub struct PackageContents {
     /// Each of these names, with a job, unit or script that contains it.
     pub mentions: BTreeSet<(String, String)>,
     pub processes: BTreeSet<PackageProcess>,
+    pub settings: Vec<PackageSetting>,
+    /// Each package, with a folder of data that its own script may delete.
+    pub deletions: BTreeSet<(String, String)>,
     /// Each package, with a version that can be installed.
     pub offers: BTreeSet<(String, String)>,
     pub originals: Vec<PackagedOriginal>,
@@ -27,6 +30,15 @@ pub struct PackageProcess {
     pub program: String,
     /// Empty if it is not part of a service.
     pub unit: String,
+}
+
+/// A file that was added to the configuration folder of a package, such as a rule for rotating logs.
+#[derive(Debug)]
+pub struct PackageSetting {
+    pub package: String,
+    pub path: String,
+    /// The packages that have added it. Empty if suil or a person did.
+    pub owners: Vec<String>,
 }
 
 /// A file of a package that suil has changed.
@@ -54,6 +66,14 @@ impl PackageContents {
                 ["name", name, package] => drop(contents.names.insert(name.into(), package.into())),
                 ["mention", name, file] => drop(contents.mentions.insert((name.into(), file.into()))),
                 ["offered", package, version] => drop(contents.offers.insert((package.into(), version.into()))),
+                ["setting", package, path, owners] => {
+                    contents.settings.push(PackageSetting {
+                        package: package.into(),
+                        path: path.into(),
+                        owners: split(owners),
+                    });
+                }
+                ["deletes", package, folder] => drop(contents.deletions.insert((package.into(), folder.into()))),
                 ["process", package, program, unit] => {
                     let process =
                         PackageProcess { package: package.into(), program: program.into(), unit: unit.into() };

@@ -15,6 +15,8 @@ struct PrunedPackage {
     removal: Arc<dyn Resource>,
     companions: Vec<String>,
     accounts: Vec<String>,
+    /// The folders that the scripts of the packages may delete.
+    deleted_folders: Vec<String>,
     pruned: PrunedState,
     /// The names and versions that no repository offers.
     lost_versions: Vec<String>,
@@ -40,6 +42,7 @@ pub fn add_companions(
     let idle_units = contents.units.keys().filter(is_idle).filter(|unit| packages.has_unit(contents, unit));
     let services =
         contents.active_units.keys().filter(|unit| unit.ends_with(".service") && packages.has_unit(contents, unit));
+    let deletions = contents.deletions.iter().filter(|(package, _)| packages.leaving.contains(package));
     let accounts = contents.accounts.iter().filter(|(_, owners)| packages.has_all(owners));
 
     Arc::new(PrunedPackage {
@@ -54,6 +57,7 @@ pub fn add_companions(
             was_replaced: packages.makes_room(),
         },
         lost_versions,
+        deleted_folders: deletions.map(|(_, folder)| folder.clone()).collect(),
     })
 }
 
@@ -101,7 +105,10 @@ impl Resource for PrunedPackage {
         if !self.companions.is_empty() {
             change.remarks.push(("also removes", self.companions.join(", ")));
         }
-        change.remarks.push(("keeps", self.describe_remains()));
+        change.remarks.push(match self.deleted_folders.as_slice() {
+            [] => ("keeps", self.describe_remains()),
+            folders => ("warning", format!("the package's own script may delete {}", folders.join(", "))),
+        });
         Ok(changes)
     }
 

@@ -60,6 +60,7 @@ impl Resource for RestoredFile {
             action: OperationAction::call("restore_original", [self.copy.as_str(), path]),
             guard: Some(CommandGuard::only_if(&format!("[ -f {} ]", shell::quote(path)), "its package has removed it")),
             preparation,
+            remarks: Vec::from_iter((!is_whole).then(|| ("keeps", originals::EDITED_COPY.to_owned()))),
             removed_parts: Vec::from_iter(replaced.list_entry()),
             replaces: vec![replaced],
             guards_access: found.is_access_path(path),
