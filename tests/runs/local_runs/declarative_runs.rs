@@ -182,3 +182,12 @@ fn a_prune_leaves_no_link_without_its_target() {
     sandbox.suil(&["undo", "--role", "demo", "--confirm"]).expect(0);
     assert_eq!(sandbox.read_node_file("conf"), "a");
 }
+
+#[test]
+fn an_edit_that_leaves_the_data_twice_is_listed_twice() {
+    let sandbox = open_workspace("");
+    for _ in 0..2 {
+        apply(&sandbox, &[SIZE]);
+        assert!(apply(&sandbox, &[]).contains("setting @/conf: size  · stays"));
+    }
+}

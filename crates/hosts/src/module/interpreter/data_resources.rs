@@ -81,10 +81,10 @@ impl<'a> DataEntry<'a> {
         if let Some((first, (whole, part))) = in_id.first().zip(name.split_once(": ")) {
             name = whole;
 
-            // A removal by `match` needs no line.
             let is_absent = given.get("ensure").and_then(PlainValue::as_str) == Some("absent");
             let is_given = |name: &str| given.get(name).is_some();
-            if !is_given(first.name) && !(is_absent && in_id.iter().any(|attribute| is_given(attribute.name))) {
+            let removes_by_match = is_absent && in_id.iter().any(|attribute| is_given(attribute.name));
+            if !is_given(first.name) && !removes_by_match {
                 attributes.set(first.name, part);
             }
         }

@@ -125,7 +125,7 @@ impl RevertedEdit {
     }
 }
 
-/// An entry of `resources` in one line.
+/// An entry of `resources` in one line. Its values are quoted unless they are plain words.
 pub fn format_entry(id: &ResourceId, attributes: &[(&str, String)]) -> String {
     let quote = |text: &str| {
         let is_word =

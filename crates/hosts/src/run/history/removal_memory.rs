@@ -34,9 +34,10 @@ fn update_edit(edit: &dyn Resource, has_secret: bool, plan: &NodePlan, memory: &
     let had_copy = known.iter().any(|known| known.has_copy);
 
     let entry = RememberedEdit::new(edit, had_copy || plan.changes(&id));
-    // Then the file has suil's text already, so a copy would not show what the edit has replaced.
-    let was_unremembered =
-        known.is_empty() && memory.find_note(id.as_str()).is_some_and(|note| note.declared.is_some());
+
+    // The file may have the text of an earlier run, so a copy would not show what the edit has replaced.
+    let was_unremembered = known.is_empty()
+        && memory.find_note(id.as_str()).is_some_and(|note| note.declared.is_some() || !plan.changes(&id));
     let is_remembered = !(has_secret || was_unremembered && edit.is_wanted());
 
     let mut update = MemoryUpdate::default();
