@@ -177,7 +177,7 @@ survey_settings() {
         printf '%s\n' "$survey_paths" | awk -F '\t' '$3 == "/etc/" $2 || $3 == "/etc/" $2 ".d" { print $2, $3 }' |
             while read -r survey_package survey_folder; do
                 find "$survey_folder" -type f ! -name '*.ucf-*' ! -name '*.dpkg-*' ! -name '*.rpm*' ! -name '*.disabled' \
-                    -printf "found\t$survey_package\t%p\n" || :
+                    -print | awk -v package="$survey_package" '{ print "found\t" package "\t" $0 }'
             done
     } 2>/dev/null | awk -F '\t' '
         $1 == "file" { owner[$2] = $3 }
