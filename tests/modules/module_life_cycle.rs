@@ -133,7 +133,7 @@ fn live_through(node: &str, edition: Edition, name: &str) {
     restart_node(node);
     run_script(node, "after the restart", steps.last().expect("a step"), "holds");
     run_script(node, "after the restart", &case, "whole");
-    expect_empty_plan(node, &workspace, "after the restart");
+    expect_empty_plan(node, &workspace, "after the restart", None);
 
     workspace.role("modules: []\n");
     let removal = run_suil(&workspace, &["apply", "--node", node, "--confirm", "--prune", "--full"]).expect(0).stdout;
@@ -223,12 +223,14 @@ fn take_step(node: &str, workspace: &FleetWorkspace, name: &str, step: &PlainVal
     }
     run_script(node, name, step, "holds");
     if ran.status == 0 {
-        expect_empty_plan(node, workspace, name);
+        // With `prune: yes`, a module must not drop a resource only because the node has changed.
+        let has_leftovers = output.contains(" by --prune");
+        expect_empty_plan(node, workspace, name, (!has_leftovers).then_some("--prune"));
     }
 }
 
-fn expect_empty_plan(node: &str, workspace: &FleetWorkspace, name: &str) {
-    let plan = run_suil(workspace, &["plan", "--node", node]);
+fn expect_empty_plan(node: &str, workspace: &FleetWorkspace, name: &str, flag: Option<&str>) {
+    let plan = run_suil(workspace, &[&["plan", "--node", node], flag.as_slice()].concat());
     assert!(plan.status == 0 && plan.stdout.contains("plan: nothing to do"), "{name}:\n{}{}", plan.stderr, plan.stdout);
 }
 

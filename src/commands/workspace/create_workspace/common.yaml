@@ -3,6 +3,9 @@
 # In this edition, a server keeps what your data does not mention, such as its time zone.
 edition: 3
 
+# When you delete something from the data, the next apply removes it from the node. Databases and other data stay.
+prune: yes
+
 deployment:
   connect_timeout: 10
 
