@@ -41,6 +41,8 @@ fn a_new_workspace_is_sound_and_its_test_holds() {
     let sandbox = Sandbox::new();
     assert_eq!(sandbox.run(&["init", "ws"]).status, 0);
     sandbox.run(&["validate", "--workspace", "ws"]).is(0, "1 node, 1 role: no problem\n", "");
+    let common = std::fs::read_to_string(sandbox.path().join("ws/data/common.yaml")).expect("a file");
+    assert!(common.contains("\nprune: yes\n"));
     let want = "MODULE    TEST      OUTCOME\ngreeting  greeting  ok\n1 test, 0 failed\n";
     sandbox.run(&["test", "--workspace", "ws"]).is(0, want, "");
 }
