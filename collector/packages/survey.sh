@@ -84,6 +84,7 @@ survey_resolve() {
 #   process PACKAGE PROGRAM UNIT             a running program has loaded a file of the package
 #   setting PACKAGE FILE OWNERS              a file in /etc/PACKAGE or /etc/PACKAGE.d, and the packages that it came with
 #   deletes PACKAGE FOLDER                   its own script seems to delete this folder even without a purge
+#   deletes-user PACKAGE NAME                the same for an account. NAME may be a variable
 #   offered PACKAGE VERSION
 #   original PATH PACKAGES stays|goes COPY SHA256   `goes` if the tool removes the file with its package
 survey_contents() {
@@ -205,6 +206,11 @@ survey_deletions() {
         /remove.*(\)|\])/ { is_removal = 1 }
         is_removal && $1 == "rm" && $2 ~ /^-.*[rR]/ {
             for (n = 3; n <= NF; n++) if ($n ~ "^/(var/(lib|spool|www)|srv)/") print "deletes\t" package "\t" $n
+        }
+        is_removal && $1 ~ "(^|/)(userdel|deluser)$" {
+            for (n = 2; $n ~ /^-/; n++) continue
+            gsub(/[";]/, "", $n)
+            print "deletes-user\t" package "\t" $n
         }' "$@"
 }
 

@@ -222,6 +222,9 @@ fn debconf_gets_a_secret_that_appears_nowhere() {
 
     assert!(!node.apply(&[&declare("example.org"), "package ldap-utils: {}"], &[]).contains("no effect"));
     node.apply(&[&declare("example.com"), "package ldap-utils: {}"], &["new answers in `debconf` have no effect"]);
+
+    node.apply(&[], &["slapd"]);
+    node.apply(&[&declare("example.com")], &["still has its earlier settings, which may override `debconf`"]);
 }
 
 #[test]
@@ -258,4 +261,41 @@ fn a_dependency_stays_if_the_data_configures_it() {
 
     node.apply(&[rule], &["remove tinyproxy", "package logrotate  · stays: /etc/logrotate.d/shop may use it"]);
     assert_eq!(node.run("systemctl is-active logrotate.timer"), "active");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_server_that_has_made_room_returns_if_the_new_one_is_not_installed() {
+    let node = PrunedNode::new(NODE);
+    node.apply(&["package nscd: {}"], &[]);
+
+    let failed = node.try_apply(&["command fail: {run: 'false', creates: /never}", "package unscd: {}"]).expect(1);
+    assert!(failed.stdout.contains("remove nscd") && failed.stdout.contains("recovered"), "{}", failed.stdout);
+    assert_eq!(node.run("systemctl is-active nscd"), "active");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_service_stays_with_its_package() {
+    const STOPPED: &str = "service memcached: {running: no, enabled: no}";
+    let node = PrunedNode::new(NODE);
+    node.apply(&[MEMCACHED, "service memcached: {running: yes}"], &[]);
+
+    node.apply(&[MEMCACHED], &["service memcached  · stays: it came with a package that stays", STOPPED]);
+    node.apply(&[MEMCACHED, STOPPED], &["stop memcached"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_database_that_stays_is_listed_once() {
+    const SERVER: &str = "package postgresql: {recommends: no}";
+    let node = PrunedNode::new(NODE);
+    node.apply(
+        &[SERVER, "database shop: {server: postgresql}", "database old: {server: postgresql, ensure: absent}"],
+        &[],
+    );
+
+    let output = node.apply(&[SERVER], &["database shop  · stays: it may contain data"]);
+    assert!(!output.contains("database old"), "{output}");
+    assert!(!node.apply(&[SERVER], &[]).contains("not in the data"));
 }

@@ -11,9 +11,10 @@ READERS = [
     "systemctl list-units --plain --no-legend --type service,socket,timer --state running,listening,waiting",
     "ss -Hlntu",
     "find /etc -type f -exec md5sum {} + -o -type l -printf '%l  %p\\n'",
-    "find /etc -type f -printf '%u:%g:%m  %p\\n'",
+    "find /etc -type f -printf '%U:%G:%m  %p\\n'",
     "find /usr /opt ! -type d",
     "find /var/lib /var/spool /var/www /srv -mindepth 1 -maxdepth 1 -type d",
+    "cut -d : -f 1 /etc/passwd",
 ]
 # Logins and systemd itself start and stop these units.
 PASSING_UNITS = re.compile(r"user@|systemd-|ssh@|anacron\.service")
@@ -32,6 +33,7 @@ class Snapshot:
     programs: set[str]
     """The paths in /usr and /opt."""
     data_folders: set[str]
+    accounts: set[str]
 
 
 def read_ports(lines: list[str]) -> set[str]:
@@ -41,7 +43,7 @@ def read_ports(lines: list[str]) -> set[str]:
 
 def take_snapshot(node: FleetNode) -> Snapshot:
     answers = node.run("; echo ====; ".join(READERS)).split("====\n")
-    installed, automatic, units, ports, digests, owners, programs, folders = map(str.splitlines, answers)
+    installed, automatic, units, ports, digests, owners, programs, folders, accounts = map(str.splitlines, answers)
 
     packages = {}
     for state, name, version in map(str.split, installed):
@@ -53,7 +55,7 @@ def take_snapshot(node: FleetNode) -> Snapshot:
         settings[path] = settings.get(path, "") + value
 
     names = {line.split()[0] for line in units if not PASSING_UNITS.match(line)}
-    return Snapshot(packages, names, read_ports(ports), settings, set(programs), set(folders))
+    return Snapshot(packages, names, read_ports(ports), settings, set(programs), set(folders), set(accounts))
 
 
 def list_differences(one: dict[str, str], other: dict[str, str]) -> set[str]:

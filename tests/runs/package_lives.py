@@ -31,6 +31,14 @@ SHARED_FILES = re.compile(
     r"/etc/(ld\.so\.cache|(passwd|group|g?shadow|sub[ug]id)-?|mailcap|inetd\.conf|(alternatives|rc.\.d|sgml|xml)/.*)$"
     r"|.*(\.pyc|\.ucf-dist|\.disabled|\.cache|/\.uuid)$|/usr/share/(info/dir|mime/)"
 )
+# These lives are harmless but not exact, because of the package's own script. They count as wrong, and only another
+# result fails the sweep.
+INEXACT_LIVES = {
+    # A second installation makes the key read-only.
+    "munge": ["undo the prune: files differ: /etc/munge/munge.key"],
+    # Only a purge deletes this note about the format of its database.
+    "sasl2-bin": ["prune: files differ: /usr/lib/sasl2/berkeley_db.active"],
+}
 
 
 @dataclass(frozen=True)
@@ -44,6 +52,10 @@ class Service:
 
 class EndedLifeError(Exception):
     """A step has failed, so the later steps mean nothing."""
+
+
+def find_announced_deletions(output: str) -> str:
+    return " ".join(re.findall(r"script may delete .*", output))
 
 
 class Life:
@@ -125,6 +137,8 @@ class Life:
             "packages are gone unannounced", removed - set(re.split(r"[\s,]+", output)) | removed & staying
         )
         self.expect_none("the package stays", {self.service.package} - removed)
+        deleted_accounts = re.findall(r"the account ([\w.-]+)", find_announced_deletions(output))
+        self.expect_none("accounts are gone", installed.accounts - last.accounts - set(deleted_accounts))
         self.expect_none("units differ", first.units ^ last.units)
         self.expect_none("ports differ", first.ports ^ last.ports)
 
@@ -161,7 +175,7 @@ class Life:
         output = self.perform("prune", "apply", "--prune", "--full")
         self.judge_prune(first, installed, output)
 
-        announced = "".join(re.findall(r"script may delete .*", output))
+        announced = find_announced_deletions(output)
         data_files = {path for path in data_files if str(Path(path).parent) not in announced}
         self.expect_none("data is lost", data_files - set(self.node.run(f"ls {shlex.join(data_files)}").splitlines()))
         if self.faults:
@@ -172,7 +186,8 @@ class Life:
         self.judge_undo(configured)
 
 
-def try_service(service: Service, args: argparse.Namespace) -> bool:
+def try_service(service: Service, args: argparse.Namespace) -> list[str]:
+    """Returns the faults of its life."""
     began = time.monotonic()
     with tempfile.TemporaryDirectory(prefix="life-") as name, borrow_node(Path(name), args.kind, False) as node:
         life = Life(service, args.suil, Path(name), replace(node, more_options=(QUICK_EXCHANGE,)))
@@ -188,7 +203,7 @@ def try_service(service: Service, args: argparse.Namespace) -> bool:
 
     verdict = f"{service.package}: {'WRONG' if life.faults else 'right'} ({time.monotonic() - began:.0f} s)"
     print("\n    ".join([verdict, *life.faults]), flush=True)
-    return not life.faults
+    return life.faults
 
 
 def choose_services(args: argparse.Namespace) -> list[Service]:
@@ -214,10 +229,13 @@ def main() -> None:
     parser.add_argument("--logs", type=Path, help="a folder for the output of suil in each life")
     args = parser.parse_args()
 
+    services = choose_services(args)
     with ThreadPoolExecutor(args.jobs) as pool:
-        results = list(pool.map(lambda service: try_service(service, args), choose_services(args)))
-    print(f"package lives: {sum(results)} of {len(results)} are right")
-    raise SystemExit(0 if results and all(results) else 1)
+        faults = list(pool.map(lambda service: try_service(service, args), services))
+
+    print(f"package lives: {faults.count([])} of {len(faults)} are right")
+    expected_faults = [INEXACT_LIVES.get(service.package, []) for service in services]
+    raise SystemExit(0 if services and faults == expected_faults else 1)
 
 
 if __name__ == "__main__":

@@ -191,3 +191,20 @@ fn an_edit_that_leaves_the_data_twice_is_listed_twice() {
         assert!(apply(&sandbox, &[]).contains("setting @/conf: size  · stays"));
     }
 }
+
+#[test]
+fn an_unpacked_archive_and_a_full_folder_are_listed_once() {
+    let sandbox = open_workspace("prune: yes\n");
+    let mut tar = std::process::Command::new("tar");
+    assert!(tar.current_dir(sandbox.node()).args(["-cf", "a.tar", "conf"]).status().expect("tar runs").success());
+    let sha256 = suil_base::core::digest::sha256(sandbox.read_node_file("a.tar").as_bytes());
+    apply(
+        &sandbox,
+        &["directory @/opt: {}", &format!("archive @/opt/tool: {{source: '@/a.tar', sha256: '{sha256}'}}")],
+    );
+
+    let output = apply(&sandbox, &[]);
+    assert!(output.contains("directory @/opt/tool  · stays: it may contain data"), "{output}");
+    assert!(output.contains("directory @/opt  · stays: not empty"), "{output}");
+    assert!(!apply(&sandbox, &[]).contains("not in the data"));
+}

@@ -7,6 +7,7 @@ mod leftover_links;
 mod leftover_packages;
 mod leftover_report;
 mod service_settings;
+mod staying_data;
 
 pub use lasting_changes::LastingChanges;
 pub(super) use leftover_keys::StayingKey;
@@ -255,7 +256,8 @@ impl Leftovers {
         let own = self.found.iter().map(|leftover| &*leftover.removal).flat_map(|removal| {
             removal.requests().into_iter().chain(removal.request_owned_data()).chain(request_tools(removal))
         });
-        own.chain(content).chain(digests).chain(self.request_linked_originals()).collect()
+        let installations = self.found.iter().filter_map(Leftover::request_installation);
+        own.chain(content).chain(digests).chain(installations).chain(self.request_linked_originals()).collect()
     }
 
     /// The same for the leftovers that modules of a run remove.

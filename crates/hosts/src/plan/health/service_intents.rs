@@ -2,6 +2,7 @@
 
 use super::{CheckOrigin, HealthChecks, RunningServices, shorten_unit};
 use crate::plan::{NodePlan, Operation, leftovers::PRUNE_MODULE};
+use crate::resource::packages::package_transaction::PackageTransaction;
 use crate::resource::{ActionCode, OperationVerb, ResourceId, ServiceSettings, ServiceStep};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -22,6 +23,8 @@ pub struct ServiceIntents {
     /// The services that are stopped or removed, and the checks that need such a resource.
     pub ended: BTreeSet<String>,
     pub ended_checks: BTreeSet<String>,
+    /// The services that were removed to make room for a package which is not installed yet.
+    pub displaced: BTreeSet<String>,
     /// The services whose names occur in a command.
     pub named_by_commands: BTreeSet<String>,
     pub taken_over: BTreeSet<String>,
@@ -104,7 +107,9 @@ impl ServiceIntents {
                 .extend(operation.list_services().into_iter().filter(|service| !is_pruned || !ends_later(service)));
         }
 
-        self.ended.extend(operation.ending_units.iter().map(|unit| shorten_unit(unit).to_owned()));
+        if let ActionCode::Packages(transaction) = &operation.change.action.code {
+            self.add_removed_services(transaction, operation, plan);
+        }
 
         if operation.runs_program() {
             let names = baseline.units.values().flat_map(|unit| &unit.names);
@@ -115,6 +120,18 @@ impl ServiceIntents {
         self.add_deleted_ports(operation, baseline);
         for service in operation.list_services() {
             self.add_addresses(service, operation, plan);
+        }
+    }
+
+    fn add_removed_services(&mut self, transaction: &PackageTransaction, operation: &Operation, plan: &NodePlan) {
+        let makes_room = transaction.pruned.as_ref().is_some_and(|pruned| pruned.was_replaced);
+        let services = if makes_room { &mut self.displaced } else { &mut self.ended };
+        services.extend(operation.ending_units.iter().map(|unit| shorten_unit(unit).to_owned()));
+
+        let installs =
+            |later: &Operation| matches!(&later.change.action.code, ActionCode::Packages(own) if own.installs());
+        if !plan.operations.iter().skip(operation.id).any(installs) {
+            self.ended.append(&mut self.displaced);
         }
     }
 

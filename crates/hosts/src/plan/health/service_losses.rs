@@ -42,7 +42,7 @@ impl ServiceComparison<'_> {
     fn weigh_stop(&self, earlier: &UnitHealth, unit: &UnitHealth) -> Option<LossWeight> {
         let intents = self.intents;
         let is_changed = earlier.is_among(&intents.changed);
-        if earlier.is_among(&intents.taken_over) {
+        if earlier.is_among(&intents.taken_over) || earlier.is_among(&intents.displaced) {
             return Some(LossWeight::Certain);
         }
         if !matches!(unit.condition, UnitCondition::Finished | UnitCondition::Stopped) {

@@ -2,6 +2,7 @@
 //! Each is listed once. With `prune: yes`, edits and masks are taken back instead.
 
 use super::service_settings::SETTING_REASON;
+use super::staying_data::StayingData;
 use super::{LeftoverReport, Leftovers};
 use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_folder, request_path};
 use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
@@ -29,6 +30,7 @@ pub struct LastingChanges {
     /// The units that may be masked, each with true if suil has masked it.
     units: BTreeMap<String, bool>,
     settings: Vec<ResourceId>,
+    data: Vec<StayingData>,
 }
 
 impl LastingChanges {
@@ -49,6 +51,8 @@ impl LastingChanges {
                 changes.units.extend(id.footprint().units.into_iter().map(|unit| (unit, false)));
             } else if is_machine_setting(&id, resources) {
                 changes.settings.push(id);
+            } else {
+                changes.data.extend(StayingData::find(&id, memory, resources));
             }
         }
 
@@ -75,7 +79,8 @@ impl LastingChanges {
             [request_path(path, ContentDetail::Content), request_path(parent_folder(path), ContentDetail::Nothing)]
         });
         let copies = self.edits.values().flatten().map(RememberedEdit::request_copy);
-        files.chain(copies).chain(self.units.keys().map(|unit| service::request_unit(unit))).collect()
+        let units = self.units.keys().map(|unit| service::request_unit(unit));
+        files.chain(copies).chain(units).chain(self.data.iter().flat_map(StayingData::requests)).collect()
     }
 
     fn has_created(&self, path: &str, facts: &Facts) -> bool {
@@ -120,6 +125,7 @@ impl Leftovers {
             self.further_reports
                 .push(LeftoverReport::staying(id, "the node keeps it until the data sets another value"));
         }
+        self.further_reports.extend(changes.data.iter().filter_map(|data| data.report(facts)));
         self.sort();
     }
 

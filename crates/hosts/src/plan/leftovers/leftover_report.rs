@@ -1,8 +1,10 @@
 //! The lines at the end of a plan about the things that are not in the data.
 
 use super::{Leftover, Leftovers, exists};
+use crate::resource::files::reverted_edit::format_entry;
 use crate::resource::node_memory::ManagedOrigin;
-use crate::resource::{Facts, RemovalTurn, ResourceId, removal::build_removal};
+use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId, removal::build_removal};
+use suil_base::core::shell;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub struct LeftoverReport {
@@ -27,7 +29,27 @@ impl LeftoverReport {
 }
 
 impl Leftover {
-    fn to_report(&self) -> LeftoverReport {
+    /// Asks whether one of suil's installations has brought this service.
+    pub(super) fn request_installation(&self) -> Option<FactRequest> {
+        if self.origin != ManagedOrigin::Found || self.rank.0 != RemovalTurn::Services {
+            return None;
+        }
+
+        let line = shell::quote(&format!("unit\t{}\t", self.id.footprint().units.first()?));
+        let script = format!("managed_place; grep -qsF {line} \"${{managed_file%/*}}/installations\"");
+        Some(FactRequest::new("test", [script.as_str()]))
+    }
+
+    fn to_report(&self, facts: &Facts) -> LeftoverReport {
+        let answer = self.request_installation().and_then(|request| facts.known_fields(&request).ok()?.text("status"));
+        if answer.as_deref() == Some("0") {
+            let reversal = Some(format_entry(&self.id, &["running", "enabled"].map(|name| (name, "no".to_owned()))));
+            return LeftoverReport {
+                reversal,
+                ..LeftoverReport::staying(&self.id, "it came with a package that stays")
+            };
+        }
+
         let is_own = self.origin == ManagedOrigin::Made;
         LeftoverReport {
             resource: self.id.to_string(),
@@ -46,7 +68,8 @@ impl Leftovers {
     pub fn report(&self, facts: &Facts) -> Vec<LeftoverReport> {
         let staying = self.found.iter().filter(|leftover| self.removing_module(leftover).is_none());
         let existing = staying.filter(|leftover| !leftover.is_covered && exists(&*leftover.removal, facts));
-        let mut lines: Vec<_> = existing.map(Leftover::to_report).chain(self.further_reports.clone()).collect();
+        let mut lines: Vec<_> =
+            existing.map(|leftover| leftover.to_report(facts)).chain(self.further_reports.clone()).collect();
 
         // Parts that are not in the data and that this run does not remove.
         let is_known = |id: &ResourceId| {

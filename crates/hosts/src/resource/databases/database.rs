@@ -92,6 +92,16 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }))
 }
 
+/// Asks each kind of server for the `state` of a database, since its id does not name the server. `None` for another kind.
+pub fn request_in_all_servers(id: &ResourceId) -> Option<Vec<FactRequest>> {
+    let request_in = |server: DatabaseServer| {
+        let attributes = PlainValue::from_iter([("server", PlainValue::from(server.word()))]);
+        build_resource(KIND.name, id.name(), &attributes, None, None).ok()?.requests().into_iter().next()
+    };
+    let servers = [DatabaseServer::PostgreSql, DatabaseServer::MariaDb];
+    (id.kind() == KIND.name).then(|| servers.into_iter().filter_map(request_in).collect())
+}
+
 impl Resource for DatabaseResource {
     common_methods!("database");
 

@@ -1,6 +1,6 @@
 //! Databases, their users and their rights.
 
-pub(super) mod database;
+pub mod database;
 pub mod database_server;
 pub(super) mod database_user;
 pub(super) mod grant;

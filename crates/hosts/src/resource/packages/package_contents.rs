@@ -18,6 +18,8 @@ pub struct PackageContents {
     pub settings: Vec<PackageSetting>,
     /// Each package, with a folder of data that its own script may delete.
     pub deletions: BTreeSet<(String, String)>,
+    /// The same with an account, or with the variable that names it.
+    account_deletions: Vec<(String, String)>,
     /// Each package, with a version that can be installed.
     pub offers: BTreeSet<(String, String)>,
     pub originals: Vec<PackagedOriginal>,
@@ -74,6 +76,7 @@ impl PackageContents {
                     });
                 }
                 ["deletes", package, folder] => drop(contents.deletions.insert((package.into(), folder.into()))),
+                ["deletes-user", package, name] => contents.account_deletions.push((package.into(), name.into())),
                 ["process", package, program, unit] => {
                     let process =
                         PackageProcess { package: package.into(), program: program.into(), unit: unit.into() };
@@ -90,6 +93,12 @@ impl PackageContents {
             }
         }
         contents
+    }
+
+    /// True if the script of one of these packages seems to delete the account.
+    pub fn may_delete_account(&self, account: &str, packages: &[String]) -> bool {
+        let mut deletions = self.account_deletions.iter().filter(|(package, _)| packages.contains(package));
+        deletions.any(|(_, name)| name == account || name.starts_with('$'))
     }
 
     /// The package of a unit, or of its template.

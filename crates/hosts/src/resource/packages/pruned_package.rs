@@ -15,8 +15,8 @@ struct PrunedPackage {
     removal: Arc<dyn Resource>,
     companions: Vec<String>,
     accounts: Vec<String>,
-    /// The folders that the scripts of the packages may delete.
-    deleted_folders: Vec<String>,
+    /// The folders and accounts that the scripts of the packages may delete.
+    deletions: Vec<String>,
     pruned: PrunedState,
     /// The names and versions that no repository offers.
     lost_versions: Vec<String>,
@@ -44,12 +44,15 @@ pub fn add_companions(
         contents.active_units.keys().filter(|unit| unit.ends_with(".service") && packages.has_unit(contents, unit));
     let deletions = contents.deletions.iter().filter(|(package, _)| packages.leaving.contains(package));
     let accounts = contents.accounts.iter().filter(|(_, owners)| packages.has_all(owners));
+    let (deleted_accounts, accounts): (Vec<_>, Vec<_>) =
+        accounts.partition(|(name, owners)| contents.may_delete_account(name, owners));
+    let deleted_accounts = deleted_accounts.iter().map(|(name, _)| format!("the account {name}"));
 
     Arc::new(PrunedPackage {
         common: CommonAttributes::without_declaration(KIND.name, removal.name()),
         removal,
         companions: packages.list_companions(),
-        accounts: accounts.map(|(name, _)| name.clone()).collect(),
+        accounts: accounts.iter().map(|(name, _)| name.clone()).collect(),
         pruned: PrunedState {
             versions,
             active_services: services.cloned().collect(),
@@ -57,7 +60,7 @@ pub fn add_companions(
             was_replaced: packages.makes_room(),
         },
         lost_versions,
-        deleted_folders: deletions.map(|(_, folder)| folder.clone()).collect(),
+        deletions: deletions.map(|(_, folder)| folder.clone()).chain(deleted_accounts).collect(),
     })
 }
 
@@ -105,9 +108,9 @@ impl Resource for PrunedPackage {
         if !self.companions.is_empty() {
             change.remarks.push(("also removes", self.companions.join(", ")));
         }
-        change.remarks.push(match self.deleted_folders.as_slice() {
+        change.remarks.push(match self.deletions.as_slice() {
             [] => ("keeps", self.describe_remains()),
-            folders => ("warning", format!("the package's own script may delete {}", folders.join(", "))),
+            things => ("warning", format!("the package's own script may delete {}", things.join(", "))),
         });
         Ok(changes)
     }

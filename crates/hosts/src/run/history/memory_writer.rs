@@ -216,7 +216,12 @@ impl MemoryWriter {
         let mut subjects: BTreeSet<&String> = self.declarations.keys().filter(is_redeclared).collect();
 
         if self.run.modules.is_empty() {
-            let reported: HashSet<&str> = plan.leftovers.iter().map(|leftover| leftover.resource.as_str()).collect();
+            let mut reported: HashSet<&str> =
+                plan.leftovers.iter().map(|leftover| leftover.resource.as_str()).collect();
+            for forgotten in planned_node.desired.leftovers.list_settled(&planned_node.facts) {
+                reported.remove(forgotten.as_str());
+            }
+
             let removals = planned_node.desired.leftovers.removals();
             let staying = removals.iter().filter(|removal| reported.contains(removal.id().as_str()));
             let staying: HashSet<String> = staying.map(|removal| name_subject(&**removal)).collect();

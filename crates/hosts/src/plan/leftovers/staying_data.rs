@@ -1,0 +1,61 @@
+//! The databases, checkouts and unpacked archives that have left the data. No prune removes them, so each is listed once.
+
+use super::LeftoverReport;
+use crate::resource::databases::database;
+use crate::resource::files::path::{ContentDetail, PathState, PathType, is_below, request_path};
+use crate::resource::node_memory::{NodeMemory, name_path_subject};
+use crate::resource::{FactRequest, Facts, Resource, ResourceId};
+use std::sync::Arc;
+
+const REASON: &str = "it may contain data";
+
+pub(super) enum StayingData {
+    Folder(String),
+    /// With the question to each kind of server whether it has this database.
+    Database(ResourceId, Vec<FactRequest>),
+}
+
+impl StayingData {
+    /// `subject` is from a note about something that has left the data.
+    pub fn find(subject: &ResourceId, memory: &NodeMemory, resources: &[Arc<dyn Resource>]) -> Option<StayingData> {
+        if let Some(requests) = database::request_in_all_servers(subject) {
+            return Some(StayingData::Database(subject.clone(), requests));
+        }
+
+        let path = subject.name();
+        let is_removed_by = |resource: &Arc<dyn Resource>| {
+            let removes_content = !resource.is_wanted()
+                || resource.find_swept_folder().is_some()
+                || resource.exclusive_folder().is_some();
+            removes_content && is_below(path, resource.name())
+        };
+        let is_unlisted = subject.as_str() == name_path_subject(path)
+            && !memory.managed.iter().any(|(id, _)| id.name() == path)
+            && !resources.iter().any(is_removed_by);
+        is_unlisted.then(|| StayingData::Folder(path.to_owned()))
+    }
+
+    pub fn requests(&self) -> Vec<FactRequest> {
+        match self {
+            StayingData::Folder(path) => vec![request_path(path, ContentDetail::Nothing)],
+            StayingData::Database(_, requests) => requests.clone(),
+        }
+    }
+
+    /// `None` unless the node is known to have it.
+    pub fn report(&self, facts: &Facts) -> Option<LeftoverReport> {
+        match self {
+            StayingData::Folder(path) => {
+                let found = PathState::read(facts, &request_path(path, ContentDetail::Nothing)).ok()?;
+                (found.kind == PathType::Directory)
+                    .then(|| LeftoverReport::staying(&ResourceId::new("directory", path), REASON))
+            }
+            StayingData::Database(id, requests) => {
+                let mut answers = requests.iter().filter_map(|request| facts.known_fields(request).ok());
+                answers
+                    .any(|fields| fields.bytes("state") == Some(b"present"))
+                    .then(|| LeftoverReport::staying(id, REASON))
+            }
+        }
+    }
+}
