@@ -31,6 +31,7 @@ SHARED_FILES = re.compile(
     r"/etc/(ld\.so\.cache|(passwd|group|g?shadow|sub[ug]id)-?|mailcap|inetd\.conf|(alternatives|rc.\.d|sgml|xml)/.*)$"
     r"|.*(\.pyc|\.ucf-dist|\.disabled|\.cache|/\.uuid)$|/usr/share/(info/dir|mime/)"
 )
+DATABASE_FILES = re.compile(r"(/PG_VERSION|/pg_control|/ibdata1|\.(ibd|mdb|rdb|sqlite3?))$")
 # These lives are harmless but not exact, because of the package's own script. They count as wrong, and only another
 # result fails the sweep.
 INEXACT_LIVES = {
@@ -170,6 +171,7 @@ class Life:
         data_folders = configured.data_folders - first.data_folders
         data_files = {f"{folder}/.data-of-the-user" for folder in data_folders}
         self.node.run(f"touch {shlex.join(data_files)}")
+        data_files.update(filter(DATABASE_FILES.search, self.node.run("find /var/lib -type f").splitlines()))
 
         self.node.write_workspace(self.folder, {"modules": []})
         output = self.perform("prune", "apply", "--prune", "--full")
