@@ -5,6 +5,7 @@
 # survey_packages TOOL [SPEC…]: describes all installed packages, and the packages that an installation of the SPECS would add.
 #   installed NAME VERSION, coming NAME    `unknown` says that the coming packages are not known
 #   replaced NAME                          a coming package conflicts with it
+#   successor SPEC                         the first one that causes such a conflict
 #   automatic NAME, essential NAME
 #   needs|recommends NAME PACKAGES         one of PACKAGES fulfils this dependency
 #   earlier|package NAME NUMBER            as in the record of installations
@@ -22,6 +23,7 @@ survey_apt() {
     survey_steps='' survey_coming=''
     [ $# = 0 ] || survey_steps=$(apt_get -s -o Dir::Log::Planner= install -- "$@" 2>/dev/null) || echo unknown
     printf '%s\n' "$survey_steps" | awk '$1 == "Remv" { print "replaced\t" $2 }'
+    case $survey_steps in *"${lib_newline}Remv "*) survey_successor "$@" ;; esac
     survey_names=$(printf '%s\n' "$survey_steps" | awk '$1 == "Inst" { print $2 }')
     [ -z "$survey_names" ] || survey_coming=$(with_words "$survey_names" apt-cache show --no-all-versions --)
 
@@ -43,6 +45,11 @@ survey_apt() {
             list("recommends", field["Recommends:"])
         }
         !NF { split("", field) }' | survey_resolve '[|]'
+}
+
+survey_successor() {
+    while [ $# -gt 1 ] && apt_get -s -o Dir::Log::Planner= --no-remove install -- "$1" >/dev/null 2>&1; do shift; done
+    printf 'successor\t%s\n' "$1"
 }
 
 survey_dnf() {

@@ -175,7 +175,14 @@ fn a_daemon_that_becomes_a_timer_stops() {
 fn a_mask_is_taken_back_and_an_edit_of_pam_is_only_listed() {
     let node = PrunedNode::new(NODE);
     node.apply(&["service nginx: {masked: yes}", "'line /etc/security/limits.conf: ops soft nofile 999': {}"], &[]);
-    node.apply(&[], &["unmask nginx", "nofile 999  · stays: taking it back could break a login"]);
+    node.apply(
+        &[],
+        &[
+            "unmask nginx",
+            "service nginx  · stays: it is stopped",
+            "nofile 999  · stays: taking it back could break a login",
+        ],
+    );
     assert_eq!(node.run("systemctl is-enabled nginx; grep -c 999 /etc/security/limits.conf"), "disabled 1");
 
     node.undo();
@@ -261,11 +268,15 @@ fn a_dependency_stays_if_the_data_configures_it() {
 
     node.apply(&[rule], &["remove tinyproxy", "package logrotate  · stays: /etc/logrotate.d/shop may use it"]);
     assert_eq!(node.run("systemctl is-active logrotate.timer"), "active");
+
+    // The node had nginx before.
+    node.apply(&["package tinyproxy: {}"], &[]);
+    node.apply(&["package nginx: {}"], &["package logrotate  · stays: /etc/logrotate.d/nginx may use it"]);
 }
 
 #[test]
 #[ignore = "needs the fleet"]
-fn a_server_that_has_made_room_returns_if_the_new_one_is_not_installed() {
+fn the_old_server_returns_if_the_run_fails_before_a_conflicting_one_is_installed() {
     let node = PrunedNode::new(NODE);
     node.apply(&["package nscd: {}"], &[]);
 
@@ -291,11 +302,65 @@ fn a_database_that_stays_is_listed_once() {
     const SERVER: &str = "package postgresql: {recommends: no}";
     let node = PrunedNode::new(NODE);
     node.apply(
-        &[SERVER, "database shop: {server: postgresql}", "database old: {server: postgresql, ensure: absent}"],
+        &[
+            SERVER,
+            "database_user shop: {server: postgresql}",
+            "database shop: {server: postgresql, owner: shop}",
+            "grant all: {server: postgresql, 'on': shop, to: shop, rights: all}",
+            "database old: {server: postgresql, ensure: absent}",
+        ],
         &[],
     );
 
-    let output = node.apply(&[SERVER], &["database shop  · stays: it may contain data"]);
-    assert!(!output.contains("database old"), "{output}");
+    let output = node.apply(&[SERVER], &["database shop  · stays: it may contain data", "keeps its login"]);
+    assert!(!output.contains("database old") && !output.contains("revoke"), "{output}");
     assert!(!node.apply(&[SERVER], &[]).contains("not in the data"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_package_that_needs_some_mail_server_survives_its_replacement() {
+    const READ_SERVER: &str = "dpkg -S /usr/sbin/sendmail | cut -d : -f 1; which bsd-mailx; ss -Hltn4 sport 25 | wc -l";
+    let node = PrunedNode::new(NODE);
+    node.apply(&["package exim4-daemon-light: {recommends: no}", "package bsd-mailx: {}"], &[]);
+
+    let other_packages = ["package fleet-lib: {}", "package bsd-mailx: {}", "file /etc/between: {}"];
+    node.apply(
+        &[&other_packages[..], &["package msmtp-mta: {recommends: no}"]].concat(),
+        &["remove exim4-daemon-light"],
+    );
+    assert_eq!(node.run(READ_SERVER), "msmtp-mta /usr/bin/bsd-mailx 0");
+
+    node.undo();
+    assert_eq!(node.run(READ_SERVER), "exim4-daemon-light /usr/bin/bsd-mailx 1");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_server_returns_to_its_packaged_port_when_the_edit_leaves() {
+    let node = PrunedNode::new(NODE);
+    let service = "service memcached: {running: yes, restart_on: [file /etc/memcached.conf]}";
+    node.apply(&[MEMCACHED, "'line /etc/memcached.conf: -p 11311': {match: ^-p}", service], &[]);
+
+    node.apply(&[MEMCACHED, "service memcached: {running: yes}"], &["take back an edit"]);
+    wait_for_success(NODE, "ss -Hltn | grep -q :11211");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_renamed_service_returns_if_it_does_not_start_under_its_new_name() {
+    let node = PrunedNode::new(NODE);
+    let declare = |name: &str, program: &str| {
+        let unit = format!(r#"unit {name}.service: {{content: "[Service]\nExecStart={program} 1000\n"}}"#);
+        format!("{unit}\n  service {name}: {{running: yes}}")
+    };
+    node.apply(&[&declare("worker", "/bin/sleep")], &[]);
+
+    for _ in ["first", "retry"] {
+        let failed = node.try_apply(&[&declare("queue", "/bin/slep")]).expect(1);
+        assert_eq!(node.run("systemctl is-active worker || :"), "active", "{}{}", failed.stdout, failed.stderr);
+    }
+
+    node.apply(&[&declare("queue", "/bin/sleep")], &[]);
+    assert_eq!(node.run("systemctl is-active worker queue || :"), "inactive active");
 }

@@ -208,3 +208,19 @@ fn an_unpacked_archive_and_a_full_folder_are_listed_once() {
     assert!(output.contains("directory @/opt  · stays: not empty"), "{output}");
     assert!(!apply(&sandbox, &[]).contains("not in the data"));
 }
+
+#[test]
+fn a_command_that_has_set_something_up_is_listed_once() {
+    let sandbox = open_workspace("prune: yes\n");
+    let commands = [
+        "command enable: {run: touch @/enabled, creates: '@/enabled'}",
+        "command needless: {run: 'false', creates: '@/conf'}",
+        "command reload: {run: 'true', triggered_by: [file @/other]}",
+    ];
+    apply(&sandbox, &commands);
+    assert!(!apply(&sandbox, &commands).contains("not in the data"));
+
+    let output = apply(&sandbox, &[]);
+    assert!(output.contains("command enable  · stays") && output.matches("· stays").count() == 1, "{output}");
+    assert!(!apply(&sandbox, &[]).contains("not in the data"));
+}

@@ -239,9 +239,8 @@ impl DesiredState {
             }
             inputs.push(want);
         }
-        let [before, after] = self.leftovers.inputs();
-        let inputs: Vec<ModuleInput> =
-            before.into_iter().chain(inputs).chain(after).chain([self.removal_triggers.to_input(facts)]).collect();
+        let mut inputs = self.leftovers.surround(inputs);
+        inputs.push(self.removal_triggers.to_input(facts));
         let mut plan = operation_order::plan_node(&self.node, &inputs, facts);
         plan.earlier_names.clone_from(&self.earlier_names);
         plan.leftovers = self.leftovers.report(facts);

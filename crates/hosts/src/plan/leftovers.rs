@@ -81,8 +81,8 @@ pub struct Leftovers {
     pub(super) replaced_services: Vec<ResourceId>,
     /// The units of the packages that `--prune` removes.
     pub(super) ending_units: BTreeSet<String>,
-    /// True if a new package conflicts with one of those packages.
-    removes_packages_first: bool,
+    /// The new package that conflicts with one of those packages.
+    successor: Option<ResourceId>,
     /// The packages that other nodes on the same machine list.
     shared_packages: BTreeSet<String>,
     /// The things that cannot go yet, such as a needed package. They remain in the list, so that a later prune can remove them.
@@ -283,8 +283,7 @@ impl Leftovers {
         for leftover in &self.found {
             let Some(module) = self.removing_module(leftover) else { continue };
             let [before, after] = &mut inputs;
-            let makes_room = self.removes_packages_first && leftover.rank.0 == RemovalTurn::Packages;
-            let group = if leftover.rank.0.is_early() || makes_room { before } else { after };
+            let group = if leftover.rank.0.is_early() { before } else { after };
             match group.iter_mut().find(|input| input.module == module) {
                 Some(input) => input.resources.push(leftover.removal.clone()),
                 None => group.push(ModuleInput {

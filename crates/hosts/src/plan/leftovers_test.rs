@@ -150,7 +150,7 @@ fn the_owner_of_a_database_that_stays_is_not_removed() {
         leftovers.keep_data_of_others(&facts);
         leftovers.report(&facts).first().expect("a line").kept.clone()
     };
-    assert_eq!(kept(&[]).as_deref(), Some("a database that stays needs it"));
+    assert_eq!(kept(&[]).as_deref(), Some("a database needs it, so it keeps its login"));
     // The run gives it to another user first.
     assert_eq!(kept(&[resource("database", "orders", "{server: postgresql, owner: other}")]), None);
 }

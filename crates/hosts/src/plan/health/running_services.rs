@@ -195,6 +195,15 @@ impl RunningServices {
         baseline
     }
 
+    /// Adds these services if they run, even if they cannot be enabled.
+    pub fn add_running(&mut self, now: &RunningServices, services: &BTreeSet<String>) {
+        for (id, unit) in now.units.iter().filter(|(id, _)| id.ends_with(".service")) {
+            if unit.condition == UnitCondition::Running && unit.is_among(services) {
+                self.units.insert(id.clone(), unit.clone());
+            }
+        }
+    }
+
     /// A wider address is no loss.
     pub(super) fn listens_on(&self, wanted: SocketAddr) -> bool {
         let covers = |ip: IpAddr| ip == wanted.ip() || ip.is_unspecified() && (ip.is_ipv6() || wanted.is_ipv4());

@@ -2,7 +2,6 @@
 
 use super::{CheckOrigin, HealthChecks, RunningServices, shorten_unit};
 use crate::plan::{NodePlan, Operation, leftovers::PRUNE_MODULE};
-use crate::resource::packages::package_transaction::PackageTransaction;
 use crate::resource::{ActionCode, OperationVerb, ResourceId, ServiceSettings, ServiceStep};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -23,7 +22,7 @@ pub struct ServiceIntents {
     /// The services that are stopped or removed, and the checks that need such a resource.
     pub ended: BTreeSet<String>,
     pub ended_checks: BTreeSet<String>,
-    /// The services that were removed to make room for a package which is not installed yet.
+    /// The services that have made room for new ones. They are lost if that exchange fails halfway.
     pub displaced: BTreeSet<String>,
     /// The services whose names occur in a command.
     pub named_by_commands: BTreeSet<String>,
@@ -63,7 +62,14 @@ impl Operation {
     /// True if a change of addresses after it can only come from the data.
     fn states_addresses(&self) -> bool {
         let is_generated = self.is_of_stock_module() && !PASS_THROUGH_MODULES.contains(&self.module.as_str());
-        is_generated || self.change.verb == OperationVerb::Remove
+        is_generated || self.module == PRUNE_MODULE || self.change.verb == OperationVerb::Remove
+    }
+}
+
+impl NodePlan {
+    pub fn list_pruned_services(&self) -> BTreeSet<String> {
+        let removals = self.operations.iter().filter(|one| one.module == PRUNE_MODULE && one.ends_resources());
+        removals.flat_map(Operation::list_services).collect()
     }
 }
 
@@ -107,9 +113,7 @@ impl ServiceIntents {
                 .extend(operation.list_services().into_iter().filter(|service| !is_pruned || !ends_later(service)));
         }
 
-        if let ActionCode::Packages(transaction) = &operation.change.action.code {
-            self.add_removed_services(transaction, operation, plan);
-        }
+        self.ended.extend(operation.ending_units.iter().map(|unit| shorten_unit(unit).to_owned()));
 
         if operation.runs_program() {
             let names = baseline.units.values().flat_map(|unit| &unit.names);
@@ -123,15 +127,19 @@ impl ServiceIntents {
         }
     }
 
-    fn add_removed_services(&mut self, transaction: &PackageTransaction, operation: &Operation, plan: &NodePlan) {
-        let makes_room = transaction.pruned.as_ref().is_some_and(|pruned| pruned.was_replaced);
-        let services = if makes_room { &mut self.displaced } else { &mut self.ended };
-        services.extend(operation.ending_units.iter().map(|unit| shorten_unit(unit).to_owned()));
+    /// A pruned service may only have got a new name, so it is expected back unless the run has started all of its new services.
+    pub fn await_successors(&mut self, plan: &NodePlan, has_succeeded: impl Fn(&Operation) -> bool) {
+        let starts = |operation: &&Operation| match &operation.change.action.code {
+            ActionCode::Packages(transaction) => transaction.pruned.as_ref().is_some_and(|pruned| pruned.was_replaced),
+            _ => operation.change.action.has_service_step(&[ServiceStep::Start, ServiceStep::StartAnew]),
+        };
+        if plan.operations.iter().filter(starts).all(has_succeeded) {
+            return;
+        }
 
-        let installs =
-            |later: &Operation| matches!(&later.change.action.code, ActionCode::Packages(own) if own.installs());
-        if !plan.operations.iter().skip(operation.id).any(installs) {
-            self.ended.append(&mut self.displaced);
+        for service in plan.list_pruned_services() {
+            self.ended.remove(&service);
+            self.displaced.insert(service);
         }
     }
 

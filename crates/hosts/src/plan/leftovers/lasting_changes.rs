@@ -1,5 +1,5 @@
-//! The changes that have left the data, but are no things that could be removed: edits of files, masks, and settings of the machine.
-//! Each is listed once. With `prune: yes`, edits and masks are taken back instead.
+//! The changes that have left the data, but are no things that could be removed: edits of files, masks, commands, and settings
+//! of the machine. Each is listed once. With `prune: yes`, edits and masks are taken back instead.
 
 use super::service_settings::SETTING_REASON;
 use super::staying_data::StayingData;
@@ -8,7 +8,9 @@ use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_fo
 use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
 use crate::resource::files::{file_access::is_access_path, shared_content::is_crontab};
 use crate::resource::kinds::is_machine_setting;
-use crate::resource::node_memory::{NodeMemory, RememberedEdit, name_secret_edit_subject, name_subject};
+use crate::resource::node_memory::{
+    NodeMemory, RememberedEdit, name_secret_edit_subject, name_setup_subject, name_subject,
+};
 use crate::resource::services::service::{self, UnitState};
 use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, find_final_reason, is_access_unit};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,9 +29,10 @@ pub struct LastingChanges {
     edits: BTreeMap<ResourceId, Option<RememberedEdit>>,
     /// The files that have lost their last edit with a secret. The name of such an edit may be secret too.
     files_with_secrets: Vec<String>,
-    /// The units that may be masked, each with true if suil has masked it.
+    /// The units that may be masked or stopped, each with true if suil has masked it.
     units: BTreeMap<String, bool>,
     settings: Vec<ResourceId>,
+    commands: Vec<ResourceId>,
     data: Vec<StayingData>,
 }
 
@@ -49,6 +52,9 @@ impl LastingChanges {
                 changes.files_with_secrets.push(id.name().to_owned());
             } else if id.has_removal_turn(RemovalTurn::Services) && !memory.managed.contains(&id) {
                 changes.units.extend(id.footprint().units.into_iter().map(|unit| (unit, false)));
+            } else if *subject == name_setup_subject(id.name()) {
+                let has_run = memory.find_note(id.name()).is_some();
+                changes.commands.extend((has_run && !subjects.contains(id.name())).then(|| id.name().into()));
             } else if is_machine_setting(&id, resources) {
                 changes.settings.push(id);
             } else {
@@ -120,6 +126,10 @@ impl Leftovers {
 
         for (unit, is_own) in &changes.units {
             self.add_mask(unit, *is_own, facts);
+            self.add_stopped_unit(unit, facts);
+        }
+        for id in &changes.commands {
+            self.further_reports.push(LeftoverReport::staying(id, "suil does not know what it has changed"));
         }
         for id in &changes.settings {
             self.further_reports
@@ -160,6 +170,23 @@ impl Leftovers {
 
         let reversal = reversal.describe_entry(facts);
         self.further_reports.push(LeftoverReport { reversal, ..LeftoverReport::staying(id, reason) });
+    }
+
+    /// suil does not start it, because the data may have stopped it to make room for another service.
+    fn add_stopped_unit(&mut self, unit: &str, facts: &Facts) {
+        let id = service::to_service_id(unit);
+        let Ok(state) = UnitState::read(facts, unit) else { return };
+
+        let is_unmasked = self.found.iter().any(|leftover| leftover.id == id && leftover.fate == Some(TAKEN_BACK));
+        let is_removed = self.ending_units.contains(unit)
+            || self.found.iter().any(|one| one.id != id && one.id.footprint().units == [unit]);
+        if state.is_up() || !state.is_loaded() && !is_unmasked || is_removed || self.declared.decides_state_of(unit) {
+            return;
+        }
+
+        let reversal = Some(format_entry(&id, &["running", "enabled"].map(|name| (name, "yes".to_owned()))));
+        let report = LeftoverReport::staying(&id, "it is stopped, and a prune starts no service");
+        self.further_reports.push(LeftoverReport { reversal, ..report });
     }
 
     fn add_mask(&mut self, unit: &str, is_own: bool, facts: &Facts) {

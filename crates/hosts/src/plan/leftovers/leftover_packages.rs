@@ -2,6 +2,7 @@
 
 use super::{Leftover, LeftoverReport, Leftovers, RESTORED, exists};
 use crate::edition::Edition;
+use crate::plan::module_input::ModuleInput;
 use crate::resource::databases::database_server::find_server_unit;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory};
 use crate::resource::originals::list_replaced_files;
@@ -12,7 +13,7 @@ use crate::resource::packages::package_graph::PackageGraph;
 use crate::resource::packages::{package::to_package_id, pruned_package::add_companions, restored_file::RestoredFile};
 use crate::resource::services::service::{build_with_state, find_real_unit, to_service_id};
 use crate::resource::{
-    AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages,
+    AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages, sort_resources,
 };
 use crate::rules::Rule;
 use std::collections::BTreeSet;
@@ -65,7 +66,7 @@ impl<'a> PackageSurvey<'a> {
                 declared.insert(name);
             }
         }
-        LeavingPackages::new(graph, self.dropped.clone(), &declared)
+        LeavingPackages::new(graph, self.dropped.clone(), declared)
     }
 
     pub fn build_contents_script(&self, packages: &LeavingPackages) -> String {
@@ -120,6 +121,9 @@ impl<'a> PackageSurvey<'a> {
     }
 
     fn report_staying(&mut self, packages: &LeavingPackages, contents: &PackageContents) {
+        // apt removes these if the data allows it, and otherwise the run fails.
+        let is_replaced = |name: &String| packages.graph.replaced.contains(name);
+
         for (name, reason) in &packages.staying {
             let id = to_package_id(name);
             if packages.dropped.contains(name) {
@@ -128,7 +132,12 @@ impl<'a> PackageSurvey<'a> {
             if *reason == StayReason::OlderEdition {
                 self.leftovers.left_companions.push(name.clone());
             }
-            self.keep(&id, reason.describe(), reason.is_dependency() && !packages.dropped.contains(name));
+
+            if is_replaced(name) {
+                self.cover(|leftover| leftover.id == id);
+            } else {
+                self.keep(&id, reason.describe(), reason.is_dependency() && !packages.dropped.contains(name));
+            }
         }
 
         for (unit, package) in contents.list_running_units() {
@@ -136,7 +145,7 @@ impl<'a> PackageSurvey<'a> {
             let is_stopped = self.leftovers.found.iter().any(|one| one.is_prunable() && has_unit(&one.id));
             let is_declared = self.resources.iter().any(|one| has_unit(&one.id()));
 
-            if packages.staying.contains_key(package) && !is_stopped && !is_declared {
+            if packages.staying.contains_key(package) && !is_replaced(package) && !is_stopped && !is_declared {
                 self.keep(&to_service_id(unit), format!("it still runs, because {package} stays"), false);
             }
         }
@@ -173,7 +182,9 @@ impl<'a> PackageSurvey<'a> {
             }
         }
 
-        self.leftovers.removes_packages_first = packages.makes_room();
+        if packages.makes_room() {
+            self.leftovers.successor = packages.graph.successor.as_deref().map(to_package_id);
+        }
     }
 
     /// The users and rights in a removed database server return with it.
@@ -215,9 +226,34 @@ impl<'a> PackageSurvey<'a> {
             }
 
             self.cover(has_path);
-            let rank = (RemovalTurn::Packages, if original.outlives_package { usize::MAX } else { 1 });
+            let rank = match &self.leftovers.successor {
+                _ if original.outlives_package => (RemovalTurn::Packages, usize::MAX),
+                Some(_) => (RemovalTurn::Units, usize::MAX),
+                None => (RemovalTurn::Packages, 1),
+            };
             self.leftovers.add(Arc::new(RestoredFile::new(original)), rank, RESTORED);
         }
+    }
+}
+
+impl Leftovers {
+    /// Puts the removals before and after the modules of the data. Packages that make room join the transaction of their
+    /// successor, since another package may need one of the two at all times.
+    pub fn surround(&self, mut modules: Vec<ModuleInput>) -> Vec<ModuleInput> {
+        let [before, mut after] = self.inputs();
+        let is_successor =
+            |resource: &Arc<dyn Resource>| self.successor.as_ref().is_some_and(|id| *id == resource.id());
+
+        if let Some(module) = modules.iter_mut().find(|module| module.resources.iter().any(is_successor))
+            && let Ok(mut resources) = sort_resources(&module.resources)
+            && let Some(position) = resources.iter().position(is_successor)
+        {
+            let is_package = |removal: &mut Arc<dyn Resource>| removal.id().has_removal_turn(RemovalTurn::Packages);
+            let removals = after.iter_mut().flat_map(|input| input.resources.extract_if(.., is_package));
+            resources.splice(position + 1..position + 1, removals);
+            module.resources = resources;
+        }
+        [before, modules, after].concat()
     }
 }
 

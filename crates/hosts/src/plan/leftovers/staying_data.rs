@@ -1,7 +1,7 @@
 //! The databases, checkouts and unpacked archives that have left the data. No prune removes them, so each is listed once.
 
-use super::LeftoverReport;
-use crate::resource::databases::database;
+use super::{LeftoverReport, Leftovers};
+use crate::resource::databases::{database, database_user::list_grants_of_owner};
 use crate::resource::files::path::{ContentDetail, PathState, PathType, is_below, request_path};
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
 use crate::resource::{FactRequest, Facts, Resource, ResourceId};
@@ -56,6 +56,18 @@ impl StayingData {
                     .any(|fields| fields.bytes("state") == Some(b"present"))
                     .then(|| LeftoverReport::staying(id, REASON))
             }
+        }
+    }
+}
+
+impl Leftovers {
+    /// An owner has all rights anyway, so a revocation would only pretend to shut it out.
+    pub fn keep_grants_of_owners(&mut self, facts: &Facts) {
+        let kept = self.found.iter().filter(|leftover| leftover.kept.is_some());
+        let grants = Vec::from_iter(kept.flat_map(|user| list_grants_of_owner(&*user.removal, facts)));
+
+        for grant in self.found.iter_mut().filter(|leftover| grants.contains(&leftover.id)) {
+            grant.kept = Some("its user owns the database");
         }
     }
 }

@@ -2,6 +2,7 @@
 //! [`super::mariadb_user`].
 
 use super::database_server::{DatabaseServer, SqlAnswer, check_sql_name, expect_creation, fill_query, read_sql_answer};
+use super::grant_entries::{to_grant_entry, to_scope_entry};
 use super::mariadb_user;
 use super::password_verifier::{build_new_scram_verifier, is_scram_password};
 use crate::common_methods;
@@ -33,7 +34,10 @@ pub const KIND: ResourceKind = ResourceKind {
     undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         build: build_removal,
-        ..RemovalRule::by_ensure(RemovalTurn::Logins, RemovalGuard::Refusal("a database that stays needs it"))
+        ..RemovalRule::by_ensure(
+            RemovalTurn::Logins,
+            RemovalGuard::Refusal("a database needs it, so it keeps its login"),
+        )
     }),
     mount_order: MountOrder::ByPath,
 };
@@ -92,6 +96,15 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }
     let (common, is_options_given) = (from.common(from.name)?, from.value("options").is_some());
     Ok(Arc::new(DatabaseUserResource { common, server, present, password, options, is_options_given }))
+}
+
+/// The list entries of a user's grants on the databases that it owns. Empty for a resource of another kind.
+pub fn list_grants_of_owner(user: &dyn Resource, facts: &Facts) -> Vec<ResourceId> {
+    let requests = if user.kind() == KIND.name { user.requests() } else { Vec::new() };
+    let owned = requests.iter().find_map(|request| facts.known_fields(request).ok()?.text("owns")).unwrap_or_default();
+
+    let to_entries = |database| [to_grant_entry(user.name(), database), to_scope_entry(user.name(), database)];
+    owned.split_whitespace().flat_map(to_entries).collect()
 }
 
 fn build_removal(id: &ResourceId) -> BuiltResource {

@@ -2,7 +2,7 @@
 
 pub mod database;
 pub mod database_server;
-pub(super) mod database_user;
+pub mod database_user;
 pub(super) mod grant;
 mod grant_entries;
 mod mariadb_grant;

@@ -11,6 +11,7 @@ pub struct LeavingPackages {
     pub graph: PackageGraph,
     /// The packages that have left the data. All others are their companions.
     pub dropped: BTreeSet<String>,
+    declared: BTreeSet<String>,
     pub leaving: BTreeSet<String>,
     pub staying: BTreeMap<String, StayReason>,
 }
@@ -62,11 +63,11 @@ impl StayReason {
 
 impl LeavingPackages {
     /// Decides as far as the graph alone allows. `declared` are the packages that the data still has.
-    pub fn new(graph: PackageGraph, mut dropped: BTreeSet<String>, declared: &BTreeSet<String>) -> LeavingPackages {
+    pub fn new(graph: PackageGraph, mut dropped: BTreeSet<String>, declared: BTreeSet<String>) -> LeavingPackages {
         dropped.retain(|name| graph.versions.contains_key(name));
         let companions = dropped.iter().flat_map(|name| graph.list_companions(name));
         let leaving = companions.filter(|name| !declared.contains(name)).chain(dropped.clone()).collect();
-        let mut packages = LeavingPackages { graph, dropped, leaving, staying: BTreeMap::new() };
+        let mut packages = LeavingPackages { graph, dropped, declared, leaving, staying: BTreeMap::new() };
 
         for name in packages.list_companions() {
             if packages.graph.protected.contains(&name) {
@@ -134,7 +135,7 @@ impl LeavingPackages {
             let has_come_to_stay = |owner: &String| {
                 self.graph.versions.contains_key(owner)
                     && !self.leaving.contains(owner)
-                    && !self.graph.came_before(owner, package)
+                    && (!self.graph.came_before(owner, package) || self.is_part_of_data(owner))
             };
             if !users.pruned_paths.contains(path) && owners.iter().all(has_come_to_stay) {
                 self.keep_companion(package, StayReason::UsedBy(path.clone()));
@@ -174,6 +175,14 @@ impl LeavingPackages {
         installed.peek().is_some() && installed.all(|name| self.leaving.contains(name))
     }
 
+    /// True if the data names the package, or a package that needs it directly, as a server needs its common files.
+    fn is_part_of_data(&self, name: &str) -> bool {
+        let mut needs =
+            self.graph.dependencies.iter().filter(|one| !one.is_optional && self.declared.contains(&one.package));
+        self.declared.contains(name)
+            || !self.graph.protected.contains(name) && needs.any(|one| one.providers.contains(name))
+    }
+
     fn keep(&mut self, name: &str, reason: StayReason) {
         if self.leaving.remove(name) {
             self.staying.insert(name.to_owned(), reason);
@@ -201,11 +210,11 @@ impl LeavingPackages {
     fn list_kept_providers(&self, dependency: &PackageDependency) -> Vec<(String, StayReason)> {
         let PackageDependency { package, providers, is_optional } = dependency;
         let stays = |name: &String| !self.leaving.contains(name) && self.graph.versions.contains_key(name);
-        let is_coming = !self.graph.versions.contains_key(package);
+        let is_coming = |name: &String| !self.graph.versions.contains_key(name);
 
         let mut kept = Vec::new();
         for name in providers.intersection(&self.leaving) {
-            if is_coming && self.graph.replaced.contains(name) {
+            if self.graph.replaced.contains(name) && (is_coming(package) || providers.iter().any(is_coming)) {
                 continue;
             }
 
@@ -233,7 +242,8 @@ mod tests {
     /// Returns the leaving packages, and after them each staying one with its reason.
     fn prune_meta(lines: &str, removes_companions: bool) -> String {
         let text = lines.replace(' ', "\t").replace(';', "\n").replace('|', " ");
-        let mut packages = LeavingPackages::new(PackageGraph::parse(&text), ["meta".into()].into(), &BTreeSet::new());
+        let mut packages =
+            LeavingPackages::new(PackageGraph::parse(&text), ["meta".into()].into(), ["web".into()].into());
         packages.keep_unknown(removes_companions);
 
         let users = PackageUsers { pruned_paths: ["/pruned".into()].into(), ..PackageUsers::default() };
@@ -254,6 +264,7 @@ mod tests {
             ("installed new 1;needs new meta|cron", "lib meta server"),
             ("needs cron lib|old", "lib meta server"),
             ("needs cron meta", "; lib: server needs it; meta: cron needs it; server: meta needs it"),
+            ("needs cron meta|coming;replaced meta", "lib meta server"),
             ("essential lib", "meta server; lib: it is held or essential"),
             ("mention tool /etc/cron.d/a", "meta server; lib: /etc/cron.d/a may use it"),
             ("name m meta;mention m /job", "; lib: server needs it; meta: /job may use it; server: meta needs it"),
@@ -262,6 +273,7 @@ mod tests {
             ("setting lib /etc/lib.d/a ", "meta server; lib: /etc/lib.d/a may use it"),
             ("installed new 1;setting lib /etc/lib.d/a new", "meta server; lib: /etc/lib.d/a may use it"),
             ("setting lib /a server;setting lib /b cron;setting lib /pruned ", "lib meta server"),
+            ("installed web 1;needs web old;setting lib /a old", "meta server; lib: /a may use it"),
             ("mention tool /pruned", "lib meta server"),
             ("process lib app app.service", "meta server; lib: the process `app` may use it"),
             ("unit dbus.service lib", "meta server; lib: suil may need it to log in"),

@@ -11,6 +11,8 @@ pub struct PackageGraph {
     pub protected: BTreeSet<String>,
     /// The packages that conflict with a package which the run installs.
     pub replaced: BTreeSet<String>,
+    /// The first package of the data that causes such a conflict.
+    pub successor: Option<String>,
     /// True if the run installs packages whose dependencies are not known yet.
     pub has_unknown_arrivals: bool,
     /// Also has the dependencies of the packages that the run installs.
@@ -43,6 +45,7 @@ impl PackageGraph {
                 ["automatic", name] => drop(graph.automatic.insert(name.to_owned())),
                 ["essential", name] => drop(graph.protected.insert(name.to_owned())),
                 ["replaced", name] => drop(graph.replaced.insert(name.to_owned())),
+                ["successor", name] => graph.successor = Some(name.to_owned()),
                 ["unknown"] => graph.has_unknown_arrivals = true,
                 [kind @ ("needs" | "recommends"), name, providers] => {
                     graph.dependencies.insert(PackageDependency {

@@ -78,10 +78,6 @@ impl PackageTransaction {
         PackageTransaction { tool, steps, has_answers: false, pruned: None }
     }
 
-    pub fn installs(&self) -> bool {
-        self.steps.iter().any(|step| matches!(step.action, PackageAction::Install | PackageAction::Latest))
-    }
-
     pub fn to_script(&self) -> String {
         let mut script = self.format_changes();
         if self.has_answers {

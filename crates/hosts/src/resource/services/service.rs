@@ -663,6 +663,10 @@ impl UnitState {
         }
     }
 
+    pub fn is_loaded(&self) -> bool {
+        self.load == "loaded"
+    }
+
     pub fn is_masked(&self) -> bool {
         self.load == "masked" || self.enabled.starts_with("masked")
     }

@@ -5,7 +5,7 @@ use super::workspace_checkout::WorkspaceCheckout;
 use crate::plan::node_memory::{
     AppliedNote, AppliedRun, ApplyResult, MemoryEntry, MemoryUpdate, NodeMemory, PendingCause, PendingTrigger,
     StoredEntry, UndoMark, WantedContent, WorkspaceIdentity, digest_declaration, name_path_subject,
-    name_secret_edit_subject, name_subject,
+    name_secret_edit_subject, name_setup_subject, name_subject,
 };
 use crate::plan::undo::JournalListing;
 use crate::plan::{NodePlan, Operation, Resource, ResourceId, TriggerAction};
@@ -345,6 +345,12 @@ fn digest_declarations(planned_node: &PlannedNode) -> BTreeMap<String, String> {
 
             if has_secret && let Some(path) = resource.id().find_edited_file() {
                 digests.insert(name_secret_edit_subject(path), true.to_string());
+            }
+        }
+
+        for command in module.resources.iter().filter(|one| one.id().is_program() && one.triggers().is_empty()) {
+            if !command.place().is_some_and(crate::module::is_stock_place) {
+                digests.insert(name_setup_subject(&name_subject(&**command)), true.to_string());
             }
         }
     }

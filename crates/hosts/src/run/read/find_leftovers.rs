@@ -104,6 +104,7 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     }
 
     leftovers.keep_data_of_others(facts);
+    leftovers.keep_grants_of_owners(facts);
     leftovers.revoke_listed_keys(desired.edition, facts);
     leftovers.add_lasting_changes(&changes, facts);
 

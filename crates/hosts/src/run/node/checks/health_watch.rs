@@ -5,6 +5,7 @@ use crate::plan::health::{
     CheckOrigin, HealthChecks, HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents,
 };
 use crate::plan::{ActionCode, Operation};
+use crate::rules::Rule;
 use crate::run::RunMode;
 use crate::run::node::finding::{Restore, RestoreScope};
 use crate::run::node::ledger::OperationState;
@@ -68,6 +69,7 @@ impl RunState<'_> {
         if let Some(earlier) = before_undone_run {
             baseline.return_to(earlier);
         }
+        baseline.services.add_running(&start.services, &self.plan.list_pruned_services());
         baseline.inherit(&self.inherited.baseline, &checks);
 
         let losses = baseline.find_losses(&start, &checks, &self.inherited.intents, &self.policy.flags.accept);
@@ -102,6 +104,13 @@ impl RunState<'_> {
         health.intents = self.build_intents(&health, |Operation { id, .. }| {
             ledger.has_begun(*id).then(|| ledger.state(*id) == OperationState::Done && !ledger.is_undone(*id))
         });
+        if Rule::ReplacedService.is_enforced(self.policy.edition) {
+            health.intents.await_successors(self.plan, |Operation { id, .. }| match ledger.state(*id) {
+                OperationState::Skipped => true,
+                state => state == OperationState::Done && !ledger.is_undone(*id),
+            });
+        }
+
         health.losses =
             health.baseline.find_losses(&reading, &health.checks, &health.intents, &self.policy.flags.accept);
         health.now = Some(reading);
