@@ -378,6 +378,12 @@ pub enum ForceReason {
 }
 
 impl ModuleState {
+    /// The user's own commands that do not merely react to another change.
+    pub fn list_setup_commands(&self) -> impl Iterator<Item = &Arc<dyn Resource>> {
+        let commands = self.resources.iter().filter(|one| one.id().is_program() && one.triggers().is_empty());
+        commands.filter(|command| !command.place().is_some_and(crate::module::is_stock_place))
+    }
+
     fn evaluate(
         entry: &NodeEntry,
         module: &Module,

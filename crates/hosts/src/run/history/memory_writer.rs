@@ -348,10 +348,8 @@ fn digest_declarations(planned_node: &PlannedNode) -> BTreeMap<String, String> {
             }
         }
 
-        for command in module.resources.iter().filter(|one| one.id().is_program() && one.triggers().is_empty()) {
-            if !command.place().is_some_and(crate::module::is_stock_place) {
-                digests.insert(name_setup_subject(&name_subject(&**command)), true.to_string());
-            }
+        for command in module.list_setup_commands() {
+            digests.insert(name_setup_subject(&name_subject(&**command)), true.to_string());
         }
     }
     digests
