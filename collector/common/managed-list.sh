@@ -8,6 +8,13 @@ managed_place() {
     managed_file=${owed_file:+${XDG_STATE_HOME:-${owed_file%/suil/owed}}/suil/managed}
 }
 
+# installation_place: sets installation_file to the record of packages/installations.sh, or to /dev/null if the node has none.
+installation_place() {
+    managed_place
+    installation_file=${managed_file%/*}/installations
+    { [ -n "$managed_file" ] && [ -f "$installation_file" ]; } || installation_file=/dev/null
+}
+
 # managed_before NODE LINES: stores the changes that managed_after makes to the list, one
 # `KIND<tab>NAME<tab>ORIGIN<tab>PATH` per line. The ORIGIN `gone` removes the entry. If PATH exists before the
 # operation, suil did not create it. For an account, PATH is `passwd:NAME` or `group:NAME`: a package may have brought it.

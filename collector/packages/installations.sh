@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2030,SC2031,SC2016
-# (common/managed-list.sh sets managed_file, and the session suil_folder. Subshells keep their own variables.)
+# (common/managed-list.sh sets installation_file and managed_file, and the session suil_folder. Subshells keep their own variables.)
 # Records what each installation with apt or dnf adds to the machine. The file `installations` lies beside the list of managed
 # resources. It is read only for a removal or a takeover, and its digests never leave the node. Tabs separate the words of a line:
 #
@@ -10,13 +10,6 @@
 #   file PATH PACKAGES SHA256      the same for a file in /etc. A symlink has no digest
 #
 # The line of a package is deleted with the package. The other lines stay, as its files and accounts do.
-
-# installation_place: sets installation_file to the record, or to /dev/null if the node has none.
-installation_place() {
-    managed_place
-    installation_file=${managed_file%/*}/installations
-    { [ -n "$managed_file" ] && [ -f "$installation_file" ]; } || installation_file=/dev/null
-}
 
 # installation_watch FUNCTION TOOL ARG…: runs a transaction, and records what it has added, even if it fails.
 installation_watch() {

@@ -36,7 +36,7 @@ impl Leftover {
         }
 
         let line = shell::quote(&format!("unit\t{}\t", self.id.footprint().units.first()?));
-        let script = format!("managed_place; grep -qsF {line} \"${{managed_file%/*}}/installations\"");
+        let script = format!("installation_place; grep -qsF {line} \"$installation_file\"");
         Some(FactRequest::new("test", [script.as_str()]))
     }
 
