@@ -224,3 +224,17 @@ fn a_command_that_has_set_something_up_is_listed_once() {
     assert!(output.contains("command enable  · stays") && output.matches("· stays").count() == 1, "{output}");
     assert!(!apply(&sandbox, &[]).contains("not in the data"));
 }
+
+#[test]
+fn a_command_is_still_listed_after_very_many_removals() {
+    let sandbox = open_workspace("prune: yes\n");
+    let command = "command enable: {run: touch @/enabled, creates: '@/enabled'}";
+    apply(&sandbox, &[command]);
+
+    let folders = Vec::from_iter((0..1005).map(|number| format!("directory @/{number}: {{ensure: absent}}")));
+    apply(&sandbox, &Vec::from_iter(folders.iter().map(String::as_str).chain([command])));
+    apply(&sandbox, &[command]);
+
+    let output = apply(&sandbox, &[]);
+    assert!(output.contains("command enable  · stays"), "{output}");
+}

@@ -312,8 +312,8 @@ impl MemoryWriter {
         }
 
         let leftovers = planned_node.desired.leftovers.removals();
-        let present: HashSet<String> =
-            planned_node.desired.resources().chain(&leftovers).map(|one| name_subject(&**one)).collect();
+        let subjects = planned_node.desired.resources().chain(&leftovers).map(|one| name_subject(&**one));
+        let present: HashSet<String> = subjects.chain(self.declarations.keys().cloned()).collect();
         let is_removed = |note: &&StoredEntry<AppliedNote>| note.digest.is_none() && !present.contains(&note.subject);
 
         let mut removals: Vec<_> = memory.notes.values().flatten().filter(is_removed).collect();
