@@ -339,28 +339,73 @@ fn a_package_that_needs_some_mail_server_survives_its_replacement() {
 #[ignore = "needs the fleet"]
 fn a_server_returns_to_its_packaged_port_when_the_edit_leaves() {
     let node = PrunedNode::new(NODE);
+    let edit = "'line /etc/memcached.conf: -p 11311': {match: ^-p}";
     let service = "service memcached: {running: yes, restart_on: [file /etc/memcached.conf]}";
-    node.apply(&[MEMCACHED, "'line /etc/memcached.conf: -p 11311': {match: ^-p}", service], &[]);
+    node.apply(&[MEMCACHED, edit, service], &[]);
 
     node.apply(&[MEMCACHED, "service memcached: {running: yes}"], &["take back an edit"]);
     wait_for_success(NODE, "ss -Hltn | grep -q :11211");
+
+    // The same run changes another file of the service.
+    node.apply(&[MEMCACHED, edit, service], &[]);
+    let other_file = "file /etc/default/memcached: {content: 'ENABLE_MEMCACHED=yes'}";
+    let service = "service memcached: {running: yes, restart_on: [file /etc/default/memcached]}";
+    node.apply(&[MEMCACHED, other_file, service], &["take back an edit"]);
+    wait_for_success(NODE, "ss -Hltn | grep -q :11211");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn an_edit_returns_if_its_server_listens_nowhere_without_it() {
+    let node = PrunedNode::new(NODE);
+    let program = "grep -q yes /etc/shop.conf || exec sleep 1000; exec python3 -m http.server 8100";
+    let unit = format!(
+        r#"unit shop.service: {{content: "[Service]\nExecStart=/bin/sh -c '{program}'\n[Install]\nWantedBy=multi-user.target\n"}}"#
+    );
+    let service = "service shop: {running: yes, restart_on: [file /etc/shop.conf]}";
+    node.run("echo 'ready = no' >/etc/shop.conf");
+    node.apply(&[&unit, "'setting /etc/shop.conf: ready': {value: 'yes'}", service], &[]);
+    wait_for_success(NODE, "ss -Hltn | grep -q :8100");
+
+    let failed = node.try_apply(&[&unit, "service shop: {running: yes}"]).expect(1);
+    assert!(
+        failed.stderr.contains("shop no longer listens") && failed.stdout.contains("recovered"),
+        "{}",
+        failed.stderr
+    );
+    assert_eq!(node.run("ss -Hltn sport 8100 | wc -l"), "1");
+}
+
+fn declare_sleeper(name: &str, program: &str) -> String {
+    let unit = format!(r#"unit {name}.service: {{content: "[Service]\nExecStart={program} 1000\n"}}"#);
+    format!("{unit}\n  service {name}: {{running: yes}}")
 }
 
 #[test]
 #[ignore = "needs the fleet"]
 fn a_renamed_service_returns_if_it_does_not_start_under_its_new_name() {
     let node = PrunedNode::new(NODE);
-    let declare = |name: &str, program: &str| {
-        let unit = format!(r#"unit {name}.service: {{content: "[Service]\nExecStart={program} 1000\n"}}"#);
-        format!("{unit}\n  service {name}: {{running: yes}}")
-    };
-    node.apply(&[&declare("worker", "/bin/sleep")], &[]);
+    node.apply(&[&declare_sleeper("worker", "/bin/sleep")], &[]);
 
     for _ in ["first", "retry"] {
-        let failed = node.try_apply(&[&declare("queue", "/bin/slep")]).expect(1);
+        let failed = node.try_apply(&[&declare_sleeper("queue", "/bin/slep")]).expect(1);
         assert_eq!(node.run("systemctl is-active worker || :"), "active", "{}{}", failed.stdout, failed.stderr);
     }
 
-    node.apply(&[&declare("queue", "/bin/sleep")], &[]);
+    node.apply(&[&declare_sleeper("queue", "/bin/sleep")], &[]);
     assert_eq!(node.run("systemctl is-active worker queue || :"), "inactive active");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn an_older_edition_warns_that_a_renamed_service_does_not_return() {
+    let node = PrunedNode::new(NODE);
+    node.workspace.set_edition(Edition::Second);
+    node.apply(&[&declare_sleeper("worker", "/bin/sleep")], &[]);
+
+    let failed = node.try_apply(&[&declare_sleeper("queue", "/bin/slep")]).expect(1);
+    for text in ["worker was stopped", "With `edition: 3`"] {
+        assert!(failed.stderr.contains(text), "no `{text}` in\n{}{}", failed.stdout, failed.stderr);
+    }
+    assert_eq!(node.run("systemctl is-active worker || :"), "inactive");
 }

@@ -191,6 +191,11 @@ rules! {
         effects: ["leaves the service running", "stops the service"],
         remedy: "stop and disable the service by hand",
     };
+    DisplacedService: [Warn, Warn, Prevent], difference: {
+        subject: "a `--prune` that stops a service, and fails before the new services have started",
+        effects: ["leaves the old service stopped", "starts the old service again"],
+        remedy: "`suil undo` takes the run back",
+    };
     OwnService: [Go, Go, Prevent], difference: {
         subject: "the first configuration of an unedited service that suil has installed",
         effects: ["is a takeover", "is an ordinary change"],

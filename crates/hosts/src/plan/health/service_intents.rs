@@ -31,9 +31,11 @@ pub struct ServiceIntents {
     pub only_edited: BTreeSet<String>,
     /// The services for which the data decides where they listen.
     pub with_given_ports: BTreeSet<String>,
+    /// The services that read a file in which a prune takes an edit back.
+    pub reverted: BTreeSet<String>,
     /// The ports whose numbers are deleted from a file.
     pub deleted_ports: BTreeSet<u16>,
-    /// Those of them that an application of `apps` gives up without getting another one.
+    /// Those of them that an application of `apps`, or an edit that is taken back, gives up without getting another one.
     pub retired_ports: BTreeSet<u16>,
     pub changes_packages: bool,
     /// True if a command of the user runs. It may restart or stop anything.
@@ -59,6 +61,10 @@ impl Operation {
         units.map(|unit| shorten_unit(&unit).to_owned()).collect()
     }
 
+    fn takes_edit_back(&self) -> bool {
+        self.module == PRUNE_MODULE && self.resources.iter().any(|id| id.find_edited_file().is_some())
+    }
+
     /// True if a change of addresses after it can only come from the data.
     fn states_addresses(&self) -> bool {
         let is_generated = self.is_of_stock_module() && !PASS_THROUGH_MODULES.contains(&self.module.as_str());
@@ -70,6 +76,17 @@ impl NodePlan {
     pub fn list_pruned_services(&self) -> BTreeSet<String> {
         let removals = self.operations.iter().filter(|one| one.module == PRUNE_MODULE && one.ends_resources());
         removals.flat_map(Operation::list_services).collect()
+    }
+
+    /// A pruned service may only have got a new name, so it is displaced until the run has started all of its new services.
+    pub fn list_displaced_services(&self, has_succeeded: impl Fn(&Operation) -> bool) -> BTreeSet<String> {
+        let starts = |operation: &&Operation| match &operation.change.action.code {
+            ActionCode::Packages(transaction) => transaction.pruned.as_ref().is_some_and(|pruned| pruned.was_replaced),
+            _ => operation.change.action.has_service_step(&[ServiceStep::Start, ServiceStep::StartAnew]),
+        };
+
+        let has_started_all = self.operations.iter().filter(starts).all(has_succeeded);
+        if has_started_all { BTreeSet::new() } else { self.list_pruned_services() }
     }
 }
 
@@ -127,20 +144,10 @@ impl ServiceIntents {
         }
     }
 
-    /// A pruned service may only have got a new name, so it is expected back unless the run has started all of its new services.
-    pub fn await_successors(&mut self, plan: &NodePlan, has_succeeded: impl Fn(&Operation) -> bool) {
-        let starts = |operation: &&Operation| match &operation.change.action.code {
-            ActionCode::Packages(transaction) => transaction.pruned.as_ref().is_some_and(|pruned| pruned.was_replaced),
-            _ => operation.change.action.has_service_step(&[ServiceStep::Start, ServiceStep::StartAnew]),
-        };
-        if plan.operations.iter().filter(starts).all(has_succeeded) {
-            return;
-        }
-
-        for service in plan.list_pruned_services() {
-            self.ended.remove(&service);
-            self.displaced.insert(service);
-        }
+    /// Expects these services back, although the plan has stopped them.
+    pub fn add_displaced(&mut self, services: BTreeSet<String>) {
+        self.ended.retain(|service| !services.contains(service));
+        self.displaced.extend(services);
     }
 
     fn add_deleted_ports(&mut self, operation: &Operation, baseline: &RunningServices) {
@@ -149,7 +156,7 @@ impl ServiceIntents {
 
         let ports = baseline.units.values().flat_map(|unit| &unit.addresses).map(|address| address.port());
         let deleted: Vec<u16> = ports.filter(|port| before.contains(port) && !after.contains(port)).collect();
-        if operation.module == APPS_MODULE && after.is_subset(&before) {
+        if (operation.module == APPS_MODULE || operation.takes_edit_back()) && after.is_subset(&before) {
             self.retired_ports.extend(&deleted);
         }
         self.deleted_ports.extend(deleted);
@@ -158,6 +165,9 @@ impl ServiceIntents {
     fn add_addresses(&mut self, service: String, operation: &Operation, plan: &NodePlan) {
         let triggers: BTreeSet<&ResourceId> = operation.triggered_by.iter().collect();
         let mut causes = plan.operations.iter().filter(|other| other.resources.iter().any(|id| triggers.contains(id)));
+        if causes.clone().any(Operation::takes_edit_back) {
+            self.reverted.insert(service.clone());
+        }
 
         let are_given = if let Some(takeover) = plan.takeovers.iter().find(|takeover| takeover.service == service) {
             self.taken_over.insert(service.clone());

@@ -79,7 +79,10 @@ impl ServiceComparison<'_> {
     fn weigh_closed_port(&self, closed: SocketAddr, earlier: &UnitHealth, unit: &UnitHealth) -> LossWeight {
         let intents = self.intents;
         let has_ended_job = unit.condition == UnitCondition::Idle && !earlier.is_among(&intents.changed);
-        if has_ended_job || earlier.is_among(&intents.with_given_ports) {
+        let is_reverted = earlier.is_among(&intents.reverted);
+        // A file without its edit may no longer fit the rest of the node.
+        let may_be_stuck = is_reverted && unit.addresses.is_empty();
+        if has_ended_job || earlier.is_among(&intents.with_given_ports) && !may_be_stuck {
             return LossWeight::Harmless;
         }
 
@@ -115,7 +118,10 @@ impl ServiceComparison<'_> {
             && opened.is_empty()
             && (is_retired || !unit.addresses.is_empty());
 
-        let is_asked_for = is_deleted || opened.iter().any(is_replacement);
+        // Without the edit that has moved it, a port has a number that the data need not name.
+        let has_moved_back = is_reverted && intents.deleted_ports.contains(&closed.port()) && !opened.is_empty();
+
+        let is_asked_for = is_deleted || has_moved_back || opened.iter().any(is_replacement);
         if is_asked_for && !earlier.is_among(&self.failing_services) {
             LossWeight::Harmless
         } else if (is_taken_over || !is_touched) && !is_of_child {

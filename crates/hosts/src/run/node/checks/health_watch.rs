@@ -104,11 +104,8 @@ impl RunState<'_> {
         health.intents = self.build_intents(&health, |Operation { id, .. }| {
             ledger.has_begun(*id).then(|| ledger.state(*id) == OperationState::Done && !ledger.is_undone(*id))
         });
-        if Rule::ReplacedService.is_enforced(self.policy.edition) {
-            health.intents.await_successors(self.plan, |Operation { id, .. }| match ledger.state(*id) {
-                OperationState::Skipped => true,
-                state => state == OperationState::Done && !ledger.is_undone(*id),
-            });
+        if Rule::DisplacedService.is_enforced(self.policy.edition) {
+            health.intents.add_displaced(self.list_displaced_services());
         }
 
         health.losses =
@@ -136,6 +133,13 @@ impl RunState<'_> {
             health.pending.retain(|subject, _| !(is_known(subject) && undo.attempt.damage.contains(&subject.widen())));
         }
         self.health = Some(health);
+    }
+
+    pub fn list_displaced_services(&self) -> BTreeSet<String> {
+        self.plan.list_displaced_services(|Operation { id, .. }| match self.ledger.state(*id) {
+            OperationState::Skipped => true,
+            state => state == OperationState::Done && !self.ledger.is_undone(*id),
+        })
     }
 
     /// Gives the checks their time again after the last restore.

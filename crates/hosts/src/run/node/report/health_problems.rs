@@ -120,7 +120,29 @@ pub(crate) fn list_warnings(state: &RunState<'_>) -> Problems {
 
     let settings = explained.iter().filter_map(|loss| loss.problem.clone());
     warnings.extend(settings.map(|problem| Rule::Takeover.to_warning(problem, state.policy.edition)));
+    warnings.extend(warn_of_displaced_services(state));
     warnings
+}
+
+/// Names the pruned services that a newer edition would have started again.
+fn warn_of_displaced_services(state: &RunState<'_>) -> Option<Problem> {
+    let edition = state.policy.edition;
+    let health = state.health.as_ref().filter(|_| !Rule::DisplacedService.is_enforced(edition))?;
+
+    let displaced = state.list_displaced_services();
+    let now = &health.now.as_ref()?.services;
+    let is_stopped = |id: &str| now.units.get(id).is_some_and(|unit| !unit.condition.is_available());
+    let stopped =
+        health.baseline.services.units.iter().filter(|(id, unit)| unit.is_among(&displaced) && is_stopped(id));
+    let names = Vec::from_iter(stopped.map(|(id, _)| shorten_unit(id)));
+
+    let subject = match names.as_slice() {
+        [] => return None,
+        [name] => format!("{name} was"),
+        names => format!("{} were", names.join(", ")),
+    };
+    let what = format!("node `{}`: {subject} stopped, but a new service has not started", state.plan.node);
+    Some(Rule::DisplacedService.to_warning(Problem::new(what), edition))
 }
 
 fn describe_losses(state: &RunState<'_>, losses: &[&HealthLoss]) -> Option<Problem> {
