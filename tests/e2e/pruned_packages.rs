@@ -398,6 +398,25 @@ fn a_renamed_service_returns_if_it_does_not_start_under_its_new_name() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_timer_and_a_socket_return_if_the_run_fails_before_their_successors_start() {
+    const READ_UNITS: &str = "systemctl is-active backup.timer gophernicus.socket nightly.timer || :";
+    let node = PrunedNode::new(NODE);
+    let declare_timer = |name: &str| format!("timer {name}: {{command: touch /run/saved, every: 1h}}");
+    node.apply(&[&declare_timer("backup"), "package gophernicus: {}"], &[]);
+
+    for _ in ["first", "retry"] {
+        let failed =
+            node.try_apply(&["command fail: {run: 'false', creates: /never}", &declare_timer("nightly")]).expect(1);
+        assert_eq!(node.run(READ_UNITS), "active active inactive", "{}{}", failed.stdout, failed.stderr);
+        assert!(failed.stdout.contains("recovered"), "{}{}", failed.stdout, failed.stderr);
+    }
+
+    node.apply(&[&declare_timer("nightly")], &[]);
+    assert_eq!(node.run(READ_UNITS), "inactive inactive active");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn an_older_edition_warns_that_a_renamed_service_does_not_return() {
     let node = PrunedNode::new(NODE);
     node.workspace.set_edition(Edition::Second);

@@ -195,10 +195,15 @@ impl RunningServices {
         baseline
     }
 
-    /// Adds these services if they run, even if they cannot be enabled.
+    /// Adds these services if they run, even if they cannot be enabled, and the active units that start them on demand.
     pub fn add_running(&mut self, now: &RunningServices, services: &BTreeSet<String>) {
-        for (id, unit) in now.units.iter().filter(|(id, _)| id.ends_with(".service")) {
-            if unit.condition == UnitCondition::Running && unit.is_among(services) {
+        for (id, unit) in now.units.iter().filter(|(_, unit)| unit.is_among(services)) {
+            let is_active = match id.rsplit_once('.') {
+                Some((_, "service")) => unit.condition == UnitCondition::Running,
+                Some((_, "timer" | "socket" | "path")) => unit.condition.is_available(),
+                _ => false,
+            };
+            if is_active {
                 self.units.insert(id.clone(), unit.clone());
             }
         }

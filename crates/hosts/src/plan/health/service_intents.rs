@@ -73,9 +73,14 @@ impl Operation {
 }
 
 impl NodePlan {
-    pub fn list_pruned_services(&self) -> BTreeSet<String> {
+    /// The full names of the units that a prune stops or removes.
+    pub fn list_pruned_units(&self) -> BTreeSet<String> {
         let removals = self.operations.iter().filter(|one| one.module == PRUNE_MODULE && one.ends_resources());
-        removals.flat_map(Operation::list_services).collect()
+        removals.flat_map(|removal| &removal.resources).flat_map(|id| id.footprint().units).collect()
+    }
+
+    pub fn list_pruned_services(&self) -> BTreeSet<String> {
+        self.list_pruned_units().iter().map(|unit| shorten_unit(unit).to_owned()).collect()
     }
 
     /// A pruned service may only have got a new name, so it is displaced until the run has started all of its new services.

@@ -124,7 +124,10 @@ impl NodeRun<'_> {
     fn build_health_script(&self, checks: &str, baseline: &HealthReading) -> String {
         let planned =
             self.plan.operations.iter().filter_map(|operation| Some(&operation.change.service.as_ref()?.unit));
-        let units: BTreeSet<&str> = baseline.services.units.keys().chain(planned).map(String::as_str).collect();
+        let pruned = self.plan.list_pruned_units();
+
+        let units = baseline.services.units.keys().chain(planned).chain(&pruned);
+        let units: BTreeSet<&str> = units.map(String::as_str).collect();
         HealthReading::build_script(checks, units)
     }
 
