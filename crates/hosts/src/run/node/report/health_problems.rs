@@ -134,9 +134,9 @@ fn warn_of_displaced_services(state: &RunState<'_>) -> Option<Problem> {
     let is_stopped = |id: &str| now.units.get(id).is_some_and(|unit| !unit.condition.is_available());
     let stopped =
         health.baseline.services.units.iter().filter(|(id, unit)| unit.is_among(&displaced) && is_stopped(id));
-    let names = Vec::from_iter(stopped.map(|(id, _)| shorten_unit(id)));
+    let names: BTreeSet<&str> = stopped.map(|(id, _)| shorten_unit(id)).collect();
 
-    let subject = match names.as_slice() {
+    let subject = match Vec::from_iter(names).as_slice() {
         [] => return None,
         [name] => format!("{name} was"),
         names => format!("{} were", names.join(", ")),
