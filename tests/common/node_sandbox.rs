@@ -243,7 +243,7 @@ pub fn suil_binary() -> &'static Path {
 /// Returns a node's list without its memory of runs, which has random keys and times.
 pub fn drop_memory(list: &str) -> String {
     let is_memory = |line: &str| {
-        ["workspace\t", "run\t", "undone\t", "applied\t", "trigger\t", "pending\t", "edit\t", "makeup\t"]
+        ["workspace\t", "run\t", "undone\t", "applied\t", "trigger\t", "pending\t", "edit\t", "makeup\t", "setup\t"]
             .iter()
             .any(|kind| line.starts_with(kind))
     };

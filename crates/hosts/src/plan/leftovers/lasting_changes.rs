@@ -8,9 +8,7 @@ use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_fo
 use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
 use crate::resource::files::{file_access::is_access_path, shared_content::is_crontab};
 use crate::resource::kinds::is_machine_setting;
-use crate::resource::node_memory::{
-    NodeMemory, RememberedEdit, name_secret_edit_subject, name_setup_subject, name_subject,
-};
+use crate::resource::node_memory::{NodeMemory, RememberedEdit, name_secret_edit_subject, name_subject};
 use crate::resource::services::service::{self, UnitState};
 use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, find_final_reason, is_access_unit};
 use std::collections::{BTreeMap, BTreeSet};
@@ -52,14 +50,16 @@ impl LastingChanges {
                 changes.files_with_secrets.push(id.name().to_owned());
             } else if id.has_removal_turn(RemovalTurn::Services) && !memory.managed.contains(&id) {
                 changes.units.extend(id.footprint().units.into_iter().map(|unit| (unit, false)));
-            } else if *subject == name_setup_subject(id.name()) {
-                let has_run = memory.find_note(id.name()).is_some();
-                changes.commands.extend((has_run && !subjects.contains(id.name())).then(|| id.name().into()));
             } else if is_machine_setting(&id, resources) {
                 changes.settings.push(id);
             } else {
                 changes.data.extend(StayingData::find(&id, memory, resources));
             }
+        }
+
+        for command in memory.setup_commands.iter().filter(|command| !subjects.contains(&command.subject)) {
+            let has_run = memory.find_note(&command.subject).is_some();
+            changes.commands.extend(has_run.then(|| command.subject.as_str().into()));
         }
 
         for edit in memory.edits.iter().filter(|edit| !subjects.contains(edit.id.as_str())) {

@@ -48,11 +48,6 @@ pub fn name_secret_edit_subject(path: &str) -> String {
     format!("secret-edit {path}")
 }
 
-/// The note that a command was in the data to set something up, and not as a reaction to another change.
-pub fn name_setup_subject(command: &str) -> String {
-    format!("setup {command}")
-}
-
 fn shorten_digest(digest: &str) -> String {
     digest.chars().take(DIGITS).collect()
 }

@@ -3,7 +3,7 @@
 use super::memory_entry::EntryLines;
 use super::{
     AppliedNote, AppliedRun, ManagedList, ManagedOrigin, NodeMakeup, PendingCause, RememberedEdit, RememberedTrigger,
-    StoredEntry, TriggersByModule, UndoMark, WorkspaceIdentity, build_node_key, name_path_subject,
+    SetupCommand, StoredEntry, TriggersByModule, UndoMark, WorkspaceIdentity, build_node_key, name_path_subject,
     name_secret_edit_subject,
 };
 use crate::resource::ResourceId;
@@ -29,6 +29,7 @@ pub struct NodeMemory {
     pub triggers: BTreeMap<ResourceId, Vec<StoredEntry<RememberedTrigger>>>,
     pub pending_causes: Vec<StoredEntry<PendingCause>>,
     pub edits: Vec<StoredEntry<RememberedEdit>>,
+    pub setup_commands: Vec<StoredEntry<SetupCommand>>,
     /// An undo or a new name of the node may leave several.
     pub makeups: Vec<StoredEntry<NodeMakeup>>,
 
@@ -65,6 +66,7 @@ impl NodeMemory {
             triggers: group_entries(lines.take(&mut list), |trigger: &RememberedTrigger| trigger.cause.clone()),
             pending_causes: lines.take(&mut list),
             edits: lines.take(&mut list),
+            setup_commands: lines.take(&mut list),
             makeups: lines.take(&mut list),
 
             managed: list,

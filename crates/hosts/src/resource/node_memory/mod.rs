@@ -19,8 +19,9 @@
 //! [`MemoryUpdate::remember`], and the journal takes it back with the operation that has stored it.
 //!
 //! Every version of suil keeps the lines of `managed` that it does not know. It does not keep new keys: it replaces the whole file of
-//! unproven runs, and released versions cannot remove an entry that has gained a key. So add a kind of entry, and not a key. An
-//! older suil changes the node without updating the new entries, so they may be out of date.
+//! unproven runs, and released versions cannot remove an entry that has gained a key. They also rewrite each note whose subject
+//! they do not find in the data. So add a kind of entry, and neither a key nor a new form of subject. An older suil changes the node
+//! without updating the new entries, so they may be out of date.
 
 mod applied_note;
 mod applied_run;
@@ -33,13 +34,13 @@ mod node_makeup;
 mod pending_trigger;
 mod remembered_edit;
 mod remembered_trigger;
+mod setup_command;
 mod stored_words;
 #[cfg(test)]
 mod tests;
 
 pub use applied_note::{
-    AppliedNote, WantedContent, digest_declaration, name_path_subject, name_secret_edit_subject, name_setup_subject,
-    name_subject,
+    AppliedNote, WantedContent, digest_declaration, name_path_subject, name_secret_edit_subject, name_subject,
 };
 pub use applied_run::{AppliedRun, ApplyResult, UndoMark, WorkspaceIdentity};
 pub use managed_list::{MEMBERSHIP, ManagedList, ManagedOrigin};
@@ -51,4 +52,5 @@ pub use node_makeup::NodeMakeup;
 pub use pending_trigger::{PendingCause, PendingTrigger, TriggersByModule};
 pub use remembered_edit::RememberedEdit;
 pub use remembered_trigger::RememberedTrigger;
+pub use setup_command::SetupCommand;
 pub use stored_words::{build_node_key, escape_word, unescape_word};

@@ -1,11 +1,11 @@
 //! Decides what a node remembers of a run: when the run begins, with each operation, and when the run ends.
 
-use super::removal_memory::{update_edits, update_makeup};
+use super::removal_memory::{update_edits, update_makeup, update_setup_commands};
 use super::workspace_checkout::WorkspaceCheckout;
 use crate::plan::node_memory::{
     AppliedNote, AppliedRun, ApplyResult, MemoryEntry, MemoryUpdate, NodeMemory, PendingCause, PendingTrigger,
     StoredEntry, UndoMark, WantedContent, WorkspaceIdentity, digest_declaration, name_path_subject,
-    name_secret_edit_subject, name_setup_subject, name_subject,
+    name_secret_edit_subject, name_subject,
 };
 use crate::plan::undo::JournalListing;
 use crate::plan::{NodePlan, Operation, Resource, ResourceId, TriggerAction};
@@ -58,6 +58,7 @@ impl MemoryWriter {
         writer.note_causes(planned_node, plan);
         writer.update_triggers(planned_node);
         writer.note_edits(planned_node, plan);
+        writer.upkeep.join(update_setup_commands(&planned_node.desired, &writer.memory, &writer.mask));
         writer.upkeep.join(update_makeup(&planned_node.desired, plan, &writer.memory));
 
         if !writer.has_news(plan) {
@@ -346,10 +347,6 @@ fn digest_declarations(planned_node: &PlannedNode) -> BTreeMap<String, String> {
             if has_secret && let Some(path) = resource.id().find_edited_file() {
                 digests.insert(name_secret_edit_subject(path), true.to_string());
             }
-        }
-
-        for command in module.list_setup_commands() {
-            digests.insert(name_setup_subject(&name_subject(&**command)), true.to_string());
         }
     }
     digests

@@ -1,9 +1,9 @@
-//! Decides what a node remembers so that a later run can tell what has left the data: its edits, roles and modules.
+//! Decides what a node remembers so that a later run can tell what has left the data: its edits, commands, roles and modules.
 
 use crate::plan::NodePlan;
-use crate::plan::node_memory::{MemoryEntry, MemoryUpdate, NodeMemory, RememberedEdit};
+use crate::plan::node_memory::{MemoryEntry, MemoryUpdate, NodeMemory, RememberedEdit, SetupCommand, name_subject};
 use crate::plan::{DesiredState, Resource, ResourceId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::Mask;
 
 /// The changes of the memory for each edit that is new, has changed, or has left the data.
@@ -50,6 +50,23 @@ fn update_edit(edit: &dyn Resource, has_secret: bool, plan: &NodePlan, memory: &
     if is_remembered && entry.has_copy && !had_copy {
         update.copy_before_edit(&entry);
     }
+    update
+}
+
+pub(super) fn update_setup_commands(desired: &DesiredState, memory: &NodeMemory, mask: &Mask) -> MemoryUpdate {
+    let commands = desired.parts.iter().flat_map(|module| module.list_setup_commands());
+    let subjects = commands.map(|command| name_subject(&**command)).filter(|subject| mask.apply(subject) == *subject);
+    let mut declared: BTreeSet<SetupCommand> = subjects.map(|subject| SetupCommand { subject }).collect();
+
+    let mut update = MemoryUpdate::default();
+    for stored in &memory.setup_commands {
+        let is_declared = declared.remove(&**stored);
+        if !is_declared && desired.leftovers.knows_all_data {
+            update.forget(stored);
+        }
+    }
+
+    declared.iter().for_each(|command| update.remember(command));
     update
 }
 

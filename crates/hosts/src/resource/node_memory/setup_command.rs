@@ -1,0 +1,15 @@
+//! A command that the data has declared to set something up, and not as a reaction to another change.
+
+use super::JsonEntry;
+use serde::{Deserialize, Serialize};
+
+/// It is needed to list the command when it has left the data.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct SetupCommand {
+    /// The subject of its notes.
+    pub subject: String,
+}
+
+impl JsonEntry for SetupCommand {
+    const JSON_KIND: &str = "setup";
+}
