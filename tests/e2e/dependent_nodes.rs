@@ -259,6 +259,24 @@ resources:
     assert_has(&failed, &["the page http://a.example:81/ answers 502", "the page http://b.example:83/ answers 503"]);
     assert_has(&failed, &["the page http://localhost:82/ ", "upstream one of backend shop accepts no", "; recovered"]);
 
+    // The page still answers if only one member of a balancer is wrong.
+    tiers.0.write("data/roles/store.yaml", &store);
+    let balancer = format!(
+        "ProxyPass / balancer://shop/\n        <Proxy balancer://shop>\n        BalancerMember http://BACKEND\n        \
+         BalancerMember http://{}:MEMBER\n        </Proxy>",
+        node_address(FRONT)
+    );
+    let modules = ["slotmem_shm", "proxy_balancer", "lbmethod_byrequests"]
+        .map(|name| format!("LoadModule {name}_module /usr/lib/apache2/modules/mod_{name}.so\n      "));
+    let balanced = front.replace("ProxyPass / http://BACKEND/ retry=0", &balancer);
+    let balanced = balanced.replace("Listen 83", &(modules.concat() + "Listen 83")).replace("BACKEND", &backend);
+
+    tiers.0.write("data/roles/front.yaml", &balanced.replace("MEMBER", "81"));
+    tiers.apply(&["--role", "front"], 0);
+    tiers.0.write("data/roles/front.yaml", &balanced.replace("MEMBER", "84"));
+    assert_has(&tiers.apply(&["--role", "front"], 1), &["upstream 2 of backend b.example accepts no", "; recovered"]);
+    tiers.0.write("data/roles/store.yaml", &store.replace("running: yes", "running: no"));
+
     tiers.0.write("data/roles/front.yaml", "modules: []\nafter: [store]\n");
     assert_has(&tiers.apply(&["--role", "store"], 0), &["no health check on: debian2"]);
 }
@@ -316,4 +334,49 @@ fn an_undone_batch_names_the_nodes_that_keep_the_change() {
 
     let failed = workspace.suil(&["apply", "--node", "*", "--confirm"]).expect(1).stderr;
     assert_has(&failed, &["the changes that failed on `debian2` remain on debian1", "takes back the rest of the run"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_redirect_must_end_at_a_site_that_is_served() {
+    let workspace = FleetWorkspace::new(&[STORE]);
+    run_on_node(STORE, "mkdir /srv/shop; echo shop >/srv/shop/index.html");
+    let apply = |target: &str, extra: &str, exit: i32| {
+        workspace.role(&format!(
+            "modules: [nginx]\nnginx:\n  sites:\n    - {{name: shop.test, root: /srv/shop, extra: '{extra}'}}\n    \
+             - {{name: www.shop.test, extra: 'return 301 {target}$request_uri;'}}\n"
+        ));
+        workspace.apply(STORE, exit).stderr
+    };
+    apply("http://shop.test", "", 0);
+
+    let unserved = "end at https://shop.test/, which this node does not serve";
+    assert_has(&apply("https://shop.test", "", 1), &[unserved, "redirects of http://www.shop.test/"]);
+    assert_has(&apply("http://shop.test", "return 301 https://$host$request_uri;", 1), &[unserved]);
+
+    let behind_proxy = "if ($http_x_forwarded_proto != https) { return 301 https://$host$request_uri; }";
+    assert!(!apply("http://shop.test", behind_proxy, 0).contains("redirects"));
+
+    assert_has(&apply("http://shpo.test", "", 0), &["now lead to http://shpo.test/, which suil cannot check"]);
+    assert!(!apply("http://other.test", "", 0).contains("redirects"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_fallback_page_is_not_the_static_file() {
+    let workspace = FleetWorkspace::new(&[STORE]);
+    run_on_node(STORE, "mkdir -p /srv/shop/static; echo shop >/srv/shop/page.txt; echo 'a{}' >/srv/shop/static/a.css");
+    let declare = |mode: &str| {
+        workspace.role(&format!(
+            "modules: [resources]\nresources:\n  package nginx: {{}}\n  directory /srv/shop/static: {{mode: '{mode}'}}\n  \
+             file /etc/nginx/conf.d/a.conf: {{content: 'server {{ listen 81; root /srv/shop; try_files $uri /page.txt; }}'}}\n  \
+             service nginx: {{running: yes, reload_on: [file /etc/nginx/conf.d/a.conf]}}\n"
+        ));
+    };
+    declare("0755");
+    workspace.apply(STORE, 0);
+
+    declare("0700");
+    assert_has(&workspace.apply(STORE, 1).stderr, &["www-data cannot read /srv/shop/static/a.css"]);
+    assert_eq!(run_on_node(STORE, "curl -s localhost:81/static/a.css"), "a{}\n");
 }

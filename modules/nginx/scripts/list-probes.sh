@@ -13,10 +13,17 @@ list_probes() {
             sub(/(^|:)[0-9]+$/, "", address)
             address = address == "[::]" ? "[::1]" : address ~ /^(0\.0\.0\.0|\*)?$/ ? "127.0.0.1" : address
             scheme = options ~ / ssl / ? "https" : "http"
+            port = port == (scheme == "http" ? 80 : 443) ? "" : ":" port
+            listens[server, ++listen_count[server]] = scheme "://NAME" port "/" OFS address
 
             if (server in schemes && (scheme == "http" || schemes[server] == "https")) return
-            schemes[server] = scheme; addresses[server] = address
-            ports[server] = port == (scheme == "http" ? 80 : 443) ? "" : ":" port
+            schemes[server] = scheme; addresses[server] = address; ports[server] = port
+        }
+        function add_site(server, name, at, line) {
+            for (at = 1; at <= listen_count[server]; at++) {
+                line = listens[server, at]; sub(/NAME/, name, line)
+                print "site", line
+            }
         }
         function find_url(server, name) { return schemes[server] "://" name ports[server] "/" }
         function add_probe(kind, server, name, words) {
@@ -72,7 +79,7 @@ list_probes() {
                     sub(/^[.]/, "", name)
                     if (name !~ /^[a-z0-9][a-z0-9.-]*$/) continue
 
-                    print "site", find_url(server, name), addresses[server]
+                    add_site(server, name)
                     if (schemes[server] == "https" && name != "localhost" && name !~ /^[0-9.]+$/)
                         add_probe("certificate", server, name, first == "" ? "fails" : "lacks")
                     if (first == "") first = name

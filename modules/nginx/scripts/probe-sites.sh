@@ -21,12 +21,12 @@ probe_certificate() { # URL ADDRESS RESULT_OF_A_FAULT
 }
 
 # Follows the redirects of a URL for as long as this nginx serves them.
-# Sets `url`, `status`, and `codes` to the statuses on the way.
-follow_redirects() { # URL ADDRESS
+# Sets `url`, `address` and `status` to the last request, `target` to where it leads, and `codes` to all statuses.
+follow_redirects() { # URL ADDRESS [HEADER]
     url=$1 address=$2 codes=' '
     for _ in 1 2 3 4 5 6 7 8 9 10; do
         answer=$(curl -sgk -m "$health_limit" -o /dev/null -w '%{http_code} %{redirect_url}' --noproxy '*' \
-            --connect-to "::$address:" "$url")
+            --connect-to "::$address:" ${3:+-H "$3"} "$url")
         status=${answer%% *} target=${answer#* } codes="$codes$status "
 
         host=${target#*://}
@@ -42,14 +42,38 @@ probe_redirects() { # URL ADDRESS
     command -v curl >/dev/null || return 0
     follow_redirects "$1" "$2"
 
+    # A proxy in front may serve HTTPS. It sends the visitor back here, with this header.
+    [ "$target" != "https://${url#http://}" ] || follow_redirects "$url" "$address" 'X-Forwarded-Proto: https'
+
     # The start page of each site has a check of its own.
     case $status:${url#*://*/} in
         endless:*) result='fails never end' ;;
-        *: | [23]??:* | 401:*) result=works ;;
+        3??:*) judge_last_redirect ;;
+        *: | 2??:* | 401:*) result=works ;;
         404:*) result="fails end at ${url%%\?*}, which answers 404" ;;
         *) result="lacks end at ${url%%\?*}, which answers $status" ;;
     esac
     printf 'the redirects of %s\t%s\n' "$1" "$result"
+}
+
+# Sets `result` for a `target` that this nginx does not serve.
+judge_last_redirect() {
+    result=works
+    [ -n "$target" ] || return 0
+
+    host=${target#*://} host=${host%%[/?]*}
+    origin=${target%%://*}://$host/
+    result="unknown now lead to $origin, which suil cannot check, because this nginx does not serve it"
+
+    # The name of one of its sites leads to this node, where another program may have that port.
+    case $probes in *"://${host%:*}"[:/]*) ;; *) return 0 ;; esac
+    answer=$(request_status "$origin" "$address")
+    case $origin in https:*) answer="$answer $(probe_certificate "$origin" "$address" fails)" ;; esac
+    case $answer in 000* | *'another name') ;; *) return 0 ;; esac
+
+    # A proxy in front could serve another site, but this one would redirect its requests for ever.
+    result="lacks end at $origin, which this node does not serve"
+    [ "$target" != "https://${url#http://}" ] || result="fails ${result#lacks }"
 }
 
 probe_status() { # URL ADDRESS STATUS
@@ -69,24 +93,33 @@ probe_files() { # URL ADDRESS PREFIX FOLDER
 
     for file in $(list_static_files "$4"); do
         case $3 in */) url=${1%/}$3$file ;; *) url=${1%/}$3/$file ;; esac
-        status=$(request_status "$url" "$2")
-        case $status in
-            '') return 0 ;;
-            [23]?? | 401) result=works && break ;;
-        esac
-
-        result="lacks are not served: $url answers $status"
-        # shellcheck disable=SC2016 # the shell of that user replaces it
-        if [ "$status" = 403 ] && [ "$(id -u)" = 0 ] && ! su -s /bin/sh "$user" -c 'test -r "$0"' "${4%/}/$file"; then
-            result="fails are not served: the user $user cannot read ${4%/}/$file"
+        path=${4%/}/$file
+        if curl -sgk -m "$health_limit" --noproxy '*' --connect-to "::$2:" "$url" | cmp -s - "$path"; then
+            result=works && break
         fi
+
+        # If nginx cannot read a file, `try_files` answers with an application's page instead.
+        status=$(request_status "$url" "$2")
+        result="lacks are not served: $url answers $status"
+        case $status in
+            2?? | 403) can_read "$path" || result="fails are not served: the user $user cannot read $path" ;;
+        esac
+        case $status:$result in
+            :*) return 0 ;;
+            2??:lacks* | 3??:* | 401:*) result=works && break ;;
+        esac
     done
     [ -z "$result" ] || printf 'the files of %s%s\t%s\n' "${1%/}" "$3" "$result"
 }
 
+can_read() { # PATH
+    # shellcheck disable=SC2016 # the shell of that user replaces it
+    [ "$(id -u)" != 0 ] || su -s /bin/sh "$user" -c 'test -r "$0"' "$1"
+}
+
 # These files are neither scripts nor hidden, and their names need no escapes.
 list_static_files() { # FOLDER
-    cd "$1" && timeout 3 find . -maxdepth 3 -name '.?*' -prune -o -type f -size -1000k -print |
+    cd "$1" && timeout 3 find . -maxdepth 3 -name '.?*' -prune -o -type f -size +0 -size -1000k -print |
         LC_ALL=C sed -nE 's/^\.\/([A-Za-z0-9._/-]+\.(css|html|svg|png|jpe?g|gif|webp|ico|woff2))$/\1/p' | head -n 3
 }
 

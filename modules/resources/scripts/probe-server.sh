@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Requests the start page at each port of `server`, which is Apache or HAProxy, and connects to the backends of HAProxy.
+# Requests the start page at each port of `server`, which is Apache or HAProxy, and connects to its backends.
 
 read_haproxy_files() {
     [ "$server" != haproxy ] || cat /etc/haproxy/*.cfg /etc/haproxy/conf.d/*.cfg
@@ -36,7 +36,7 @@ list_pages() {
 }
 
 # A database may ban a host that connects without logging in, so TCP backends are left out.
-list_backends() {
+list_haproxy_backends() {
     read_haproxy_files | awk '
         { sub(/#.*/, "") }
         $1 ~ /^(defaults|frontend|backend|listen|peers|ring)$/ { section = $1; name = $2; mode = default_mode }
@@ -45,6 +45,33 @@ list_backends() {
         section ~ /^(backend|listen)$/ && $1 == "server" && mode == "http" && !/[ \t](backup|disabled)([ \t]|$)/ {
             if ($3 ~ /^[][A-Za-z0-9._:-]+:[0-9]+$/) print "backend", name, $2, $3
         }'
+}
+
+read_apache_files() {
+    { apachectl -t -D DUMP_INCLUDES || "$server" -t -D DUMP_INCLUDES; } | sed -n 's/^ *([0-9*]*) //p' |
+        while IFS= read -r file; do cat "$file" && echo; done
+}
+
+# A member with a `status` is a spare or switched off.
+list_apache_backends() {
+    read_apache_files | tr -d '"\r' | awk '
+        { directive = tolower($1); url = $2 ~ /^[a-z]+:\/\// ? $2 : $3 }
+        directive == "<virtualhost" { site = "localhost" }
+        directive == "servername" { site = $2 }
+        directive !~ /^(balancermember|proxypass)$/ || /status=/ || url !~ /^(https?|wss?|ajp|fcgi):/ { next }
+
+        {
+            split(url, parts, "/")
+            address = parts[3]
+            if (address !~ /:[0-9]+$/ && url ~ /^(http|ws)/) address = address (parts[1] ~ /s:$/ ? ":443" : ":80")
+            name = site == "" ? "localhost" : site
+            if (address ~ /^[][A-Za-z0-9._:-]+:[0-9]+$/ && !seen[name, address]++)
+                print "backend", name, ++count[name], address
+        }'
+}
+
+list_backends() {
+    if [ "$server" = haproxy ]; then list_haproxy_backends; else list_apache_backends; fi
 }
 
 { list_pages; list_backends; } | {

@@ -15,6 +15,9 @@ use suil_base::core::{Mask, PlainValue};
 const USUAL_ANSWER: Duration = Duration::from_secs(5);
 const SLOW_ANSWER: Duration = Duration::from_secs(15);
 
+/// The result of a probe whose subject is out of the node's sight. It only gets a warning, if the subject has worked before.
+const UNKNOWN_RESULT: &str = "unknown";
+
 /// A slow site would lose its automatic check to the usual limit, and a longer limit for all sites would delay the undo of one that hangs.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 pub enum AnswerPace {
@@ -249,6 +252,10 @@ impl HealthChecks {
                 let better =
                     earlier.into_iter().flatten().find(|earlier| check.is_worse(earlier, answer, is_of_takeover));
                 let weight = match check.origin {
+                    _ if check.has_probes() && answer.starts_with(UNKNOWN_RESULT) => match better {
+                        Some(_) => LossWeight::Harmless,
+                        None => continue,
+                    },
                     _ if better.is_some() => LossWeight::Certain,
                     _ if check.rank(answer) == AnswerRank::Good => continue,
                     _ if check.has_probes() => match weigh_probe(baseline.answers.find(&check.name, url), answer) {
@@ -282,6 +289,7 @@ impl HealthChecks {
 fn weigh_probe(earlier: Option<&String>, answer: &str) -> Option<LossWeight> {
     let result = answer.split(' ').next()?;
     match (earlier, result.split('/').next()?) {
+        (Some(earlier), _) if earlier.starts_with(UNKNOWN_RESULT) => weigh_probe(None, answer),
         (Some(earlier), _) if earlier.split('/').nth(1) == result.split('/').nth(1) => None,
         (Some(_), _) | (None, "fails") => Some(LossWeight::Certain),
         // The application or the files of a new site may come later.
@@ -375,6 +383,10 @@ mod tests {
             ("", "fails are closed", Some(LossWeight::Certain)),
             ("", "lacks are missing", Some(LossWeight::Harmless)),
             ("", "closed by a firewall", None),
+            ("works", "unknown lead elsewhere", Some(LossWeight::Harmless)),
+            ("unknown lead elsewhere", "unknown lead further", None),
+            ("", "unknown lead elsewhere", None),
+            ("unknown lead elsewhere", "fails never end", Some(LossWeight::Certain)),
         ] {
             let intents = ServiceIntents { has_changes: true, ..ServiceIntents::default() };
             let losses = checks.find_losses(&read(old).to_baseline(), &read(new), &intents);

@@ -81,7 +81,7 @@ pub(super) fn explain_harm(state: &RunState<'_>) -> Problems {
         } else if state.policy.mode == RunMode::Command {
             advice.text("repair the service, and repeat the command")
         } else if plain.iter().any(|loss| loss.is_damage()) {
-            advice.text(format!("correct the data or the check. If you want this change, add `{flags}`"))
+            advice.text(format!("correct the data. If you want this change, add `{flags}`"))
         } else {
             advice.text(format!("repair the service, or correct the check. To go on without it, add `{flags}`"))
         })
