@@ -115,6 +115,10 @@ impl LossSubject {
         matches!(self, LossSubject::Witness { .. })
     }
 
+    pub fn is_service_of_witness(&self) -> bool {
+        matches!(self, LossSubject::Witness { subject, .. } if matches!(subject.widen(), LossSubject::Service(_)))
+    }
+
     /// The name of the site, for a check with several addresses.
     pub fn host(&self) -> Option<&str> {
         let LossSubject::Check { url, .. } = self else { return None };

@@ -216,10 +216,14 @@ fn choose_stopped_units(state: &RunState<'_>) -> Option<Vec<String>> {
 /// An automatic undo must help: it must break nothing, and a trial must cure something.
 fn judge_undo(state: &RunState<'_>, undo: &PastUndo<'_>) -> RestoreScope {
     let damage = || state.list_losses().iter().filter(|loss| loss.is_damage());
-    let is_caused =
-        |loss: &&HealthLoss| !state.is_pending(loss) && !undo.attempt.damage.contains(&loss.subject.widen());
-    let caused: Vec<HealthLoss> = damage().filter(is_caused).cloned().collect();
     let has_cured = undo.attempt.damage.iter().any(|subject| damage().all(|loss| loss.subject.widen() != *subject));
+
+    // A worker on another node may give up only after the undo has begun. Repeating the change would not bring it back.
+    let is_late_victim = |loss: &HealthLoss| has_cured && loss.subject.is_service_of_witness();
+    let is_caused = |loss: &&HealthLoss| {
+        !state.is_pending(loss) && !is_late_victim(loss) && !undo.attempt.damage.contains(&loss.subject.widen())
+    };
+    let caused: Vec<HealthLoss> = damage().filter(is_caused).cloned().collect();
 
     let has_helped = match undo.attempt.kind {
         AttemptKind::Unconditional => true,

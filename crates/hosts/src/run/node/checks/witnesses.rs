@@ -1,6 +1,7 @@
 //! A changed node is well only if the nodes that depend on it are. Their losses join its own, and get the same verdict.
 
 use super::batch_turns::NodeTurn;
+use super::waiting::AFTER_RESTART;
 use crate::plan::ChosenWitness;
 use crate::plan::health::{HealthLoss, HealthReading, Testimony, WitnessWatch};
 use crate::run::node::run_state::RunState;
@@ -61,7 +62,16 @@ impl RunState<'_> {
     pub fn compare_witnesses(&mut self, testimonies: &[Testimony], now: Duration) {
         let Some(mut health) = self.health.take() else { return };
         let is_settled = self.ledger.is_untouched() && self.inherited.has_waited;
-        let patience = if is_settled { Duration::ZERO } else { health.find_patience_for_witnesses() };
+        let is_undone = self.list_undos().last().is_some_and(|undo| !undo.is_redone());
+
+        // A client that has failed for a while tries less often, and an undo that seems useless is taken back.
+        let patience = if is_undone {
+            AFTER_RESTART
+        } else if is_settled {
+            Duration::ZERO
+        } else {
+            health.find_patience_for_witnesses()
+        };
 
         if let Some(witnesses) = &mut health.witnesses {
             witnesses.compare(testimonies, now, patience, &self.policy.flags.consents.accept);

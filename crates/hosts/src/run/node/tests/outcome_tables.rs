@@ -82,6 +82,8 @@ fn play_runs(runs: &'static str, edition: Edition) -> (String, String) {
             ("witness", "pending") => machine.witness = Some(ScriptedWitness::Pending),
             ("witness", "waiting") => machine.witness = Some(ScriptedWitness::Waiting),
             ("witness", "failing") => machine.witness = Some(ScriptedWitness::Failing),
+            ("witness", "backs-off") => machine.witness = Some(ScriptedWitness::BackingOff),
+            ("witness", "loses-worker") => machine.witness = Some(ScriptedWitness::LosingWorker),
             ("cut-off", _) => machine.is_cut_off_by_other = true,
             (other, _) => assert!(["", "idle"].contains(&other), "{other}"),
         }
@@ -444,8 +446,13 @@ fn a_node_works_only_if_its_witnesses_do() {
     > still revoked: the old key
 [witness] firewall: breaks front / [accept front] firewall: breaks front
     3: done works
+[witness backs-off] firewall: breaks front
+    3: failed recovered [1] 35s
+[witness loses-worker] firewall: breaks front
+    3: failed broken [1] 70s open
+    > on `front`, worker no longer runs
 [witness failing] motd
-    3: failed broken 20s open
+    3: failed broken 70s open
     > undoing `motd` did not help, so suil applied it again
 [witness failing] motd / [witness]
     3: done works

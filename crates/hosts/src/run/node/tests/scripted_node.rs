@@ -66,6 +66,10 @@ pub enum ScriptedWitness {
     Waiting,
     /// It fails during the run, for reasons of its own.
     Failing,
+    /// It tries again only 25 seconds after an undo.
+    BackingOff,
+    /// Its worker gives up during the undo.
+    LosingWorker,
 }
 
 pub struct ScriptedResult {
@@ -184,14 +188,21 @@ impl ScriptedMachine {
         self.services.get(service).is_some_and(|service| service.effects.contains(&effect))
     }
 
-    /// `front` has the same checks as this node, and only the proxy's answers.
+    /// `front` has the same checks as this node, and only the proxy's answers. It also has a worker.
     fn read_witness(&self, has_failed: bool) -> HealthReading {
         let age = self.seconds - self.services.get("app").map_or(0, |app| app.started);
         let is_reconnecting = self.has("app", "drops clients") && age < 20;
         let is_cut_off = self.has("", "breaks front") || self.has("app", "breaks front");
 
-        let status = if has_failed || is_reconnecting || is_cut_off { 500 } else { 200 };
-        HealthReading::parse(&format!("1\thttp://front/\t{status}\n"), &self.list_checks())
+        let since_undo = self.services.get("").map(|node| self.seconds - node.started);
+        let is_backing_off =
+            self.witness == Some(ScriptedWitness::BackingOff) && since_undo.is_some_and(|age| age < 25);
+        let has_lost_worker = self.witness == Some(ScriptedWitness::LosingWorker) && since_undo.is_some();
+
+        let status = if has_failed || is_reconnecting || is_cut_off || is_backing_off { 500 } else { 200 };
+        let state = if has_lost_worker { "failed" } else { "active\nSubState=running" };
+        let worker = format!("Id=worker.service\nUnitFileState=enabled\nActiveState={state}\n\n");
+        HealthReading::parse(&format!("1\thttp://front/\t{status}\nservices\n{worker}"), &self.list_checks())
     }
 
     /// Its unit has no `[Install]`. systemd starts it again at once after each exit.
