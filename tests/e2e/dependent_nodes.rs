@@ -363,6 +363,25 @@ fn a_redirect_must_end_at_a_site_that_is_served() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_site_without_a_name_may_redirect_to_https() {
+    let workspace = FleetWorkspace::new(&[STORE]);
+    run_on_node(STORE, "cd /srv; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=shop.test -keyout key -out pem");
+    workspace.role(
+        "modules: [resources]
+resources:
+  package nginx: {}
+  file /etc/nginx/conf.d/a.conf:
+    content: |
+      server { listen 81; return 301 https://$host$request_uri; }
+      server { listen 443 ssl; server_name shop.test; ssl_certificate /srv/pem; ssl_certificate_key /srv/key; return 204; }
+  service nginx: {running: yes, reload_on: [file /etc/nginx/conf.d/a.conf]}
+",
+    );
+    assert!(!workspace.apply(STORE, 0).stderr.contains("redirects"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_fallback_page_is_not_the_static_file() {
     let workspace = FleetWorkspace::new(&[STORE]);
     run_on_node(STORE, "mkdir -p /srv/shop/static; echo shop >/srv/shop/page.txt; echo 'a{}' >/srv/shop/static/a.css");

@@ -68,7 +68,11 @@ judge_last_redirect() {
     # The name of one of its sites leads to this node, where another program may have that port.
     case $probes in *"://${host%:*}"[:/]*) ;; *) return 0 ;; esac
     answer=$(request_status "$origin" "$address")
-    case $origin in https:*) answer="$answer $(probe_certificate "$origin" "$address" fails)" ;; esac
+    case $origin in
+        # A site without a name redirects each visitor to the name that the visitor has used.
+        *://localhost[:/]*) ;;
+        https:*) answer="$answer $(probe_certificate "$origin" "$address" fails)" ;;
+    esac
     case $answer in 000* | *'another name') ;; *) return 0 ;; esac
 
     # A proxy in front could serve another site, but this one would redirect its requests for ever.
