@@ -10,6 +10,7 @@ use crate::project::CliContext;
 #[derive(clap::Args, Debug)]
 #[command(after_help = "\
 No node is contacted. Without `--reveal-secrets`, a task that reads a secret fails.
+SUIL_REVEAL_GROUPS=dev,test limits the secrets to these groups.
 
 Example:
   suil inventory --host web-01")]

@@ -61,7 +61,7 @@ const FILES: [(&str, &str); 11] = [
     ("~/.ssh/config, ~/.ssh/known_hosts", "read by ssh as usual"),
 ];
 
-const VARIABLES: [(&str, &str); 15] = [
+const VARIABLES: [(&str, &str); 16] = [
     ("SUIL_AGE_KEY", "age identities that decrypt the secrets, one per line"),
     ("SUIL_AGE_KEY_FILE", "a file with such identities"),
     ("SUIL_AGE_RECIPIENT", "recipients to encrypt for, comma separated, if data/common.yaml lists none"),
@@ -76,6 +76,7 @@ const VARIABLES: [(&str, &str); 15] = [
     ("SUIL_STORE", "postgres://…, the database for runs and locks of stacks; default .suil/infra.db"),
     ("PGHOST, PGUSER, PGPASSWORD, PGPASSFILE, …", "connection settings that SUIL_STORE does not contain, as for psql"),
     ("SUIL_TOKEN", "the token that clients of suil serve must send; --token-file overrides it"),
+    ("SUIL_REVEAL_GROUPS", "the groups whose secrets suil inventory reveals, comma separated; by default all"),
     ("SUIL_LOG_COLOR", "yes or no; overrides NO_COLOR"),
     ("NO_COLOR", "if set to any value, no colours are printed"),
     ("VISUAL, EDITOR", "the editor of suil edit"),

@@ -27,6 +27,8 @@ pub struct Settings {
     pub store: Option<StoreServer>,
     /// The token for `suil serve`.
     pub token: Option<Zeroizing<String>>,
+    /// The groups whose secrets `suil inventory` reveals, separated by commas.
+    pub reveal_groups: Option<String>,
     pub colour: ColourChoice,
 }
 
@@ -87,6 +89,7 @@ impl Settings {
                 if read_secret_variable("SUIL_STORE").is_some() { server } else { server.from_tree() }
             }),
             token: get("SUIL_TOKEN"),
+            reveal_groups: get("SUIL_REVEAL_GROUPS").map(|groups| groups.to_string()),
             colour: choose_colour(get("SUIL_LOG_COLOR").as_deref().map(String::as_str), get("NO_COLOR").is_some()),
         }
     }

@@ -1,6 +1,7 @@
 //! Code that several tests share: folders in which suil runs without the settings of this machine, servers, and
 //! functions that start programs and read how they end.
 
+pub mod ansible_drafts;
 mod borrowed_nodes;
 pub mod clock;
 pub mod editions;

@@ -1,7 +1,9 @@
 //! The drafts of roles, compared with the real Ansible.
 
+mod guide_steps;
 mod random_roles;
 
+use crate::common::ansible_drafts::{LIST_DRAFTS, switch_finished_drafts_on};
 use crate::common::fleet::{FleetWorkspace, file_exists, fleet_dir, install_package, node_address, run_on_node};
 use crate::common::{files::read_repository_file, processes::CommandOutput, sandbox::Sandbox};
 use crate::manual::readme_commands::fences;
@@ -40,6 +42,7 @@ impl MovedRepository {
         ansible.write(&format!("host_vars/{host}.yml"), &login);
         std::fs::remove_dir_all(suil.path().join("data")).expect("the usual data is removed");
         suil.suil(&["init", "--from-ansible", &ansible.path().display().to_string(), "--roles", "."]).expect(0);
+        switch_finished_drafts_on(suil.path(), &suil.suil(&LIST_DRAFTS));
         MovedRepository { ansible, suil, host }
     }
 

@@ -1,7 +1,6 @@
 //! `suil init --from-ansible`: makes a workspace from an Ansible inventory.
 
 use super::create_workspace::{CreatedFile, create_files};
-use super::mark_drafts::mark_unfinished_drafts;
 use super::sync_nodes::parse_host_list;
 use crate::commands::CliResult;
 use crate::project::{CliContext, Settings, settings::find_default_key_file};
@@ -30,18 +29,14 @@ pub fn create_from_ansible(options: &ImportOptions, root: &Path, context: &CliCo
         let listed = parse_host_list(text, &SyncTarget::read(root)?)?;
         file::write(&root.join("data").join(SYNCED_NODES_FILE), listed.to_yaml().as_bytes(), 0o644)?;
     }
-    let marked_count = mark_unfinished_drafts(root, &drafts, context)?;
 
     let counts = format!("{} and {}", format_count(node_count, "node"), format_count(role_count, "role"));
     let text = || {
         let folder = shell::quote(&root.to_string_lossy());
         let mut text = format!("created a workspace in {} with {counts}\n", root.display());
         text.extend(options.drafts_roles.then(|| summarize_drafts(&drafts)));
-        if marked_count > 0 {
-            text.push_str(&format!(
-                "left to Ansible: {}; see `suil modules --drafts`\n",
-                format_count(marked_count, "module")
-            ));
+        if !drafts.is_empty() {
+            text.push_str("all drafts stay with Ansible; see `suil modules --drafts`\n");
         }
         text.push_str(&render_items(&untaken));
         if !fixed.is_empty() {

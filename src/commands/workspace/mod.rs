@@ -9,7 +9,6 @@ pub mod export_schemas;
 pub mod from_ansible;
 pub mod list_nodes;
 pub mod list_roles;
-mod mark_drafts;
 mod new_environments;
 pub mod print_configs;
 pub mod print_inventory;

@@ -125,8 +125,7 @@ pub fn read_host_list(source: &Path) -> Result<Zeroizing<String>, Problem> {
 
 pub(super) fn parse_host_list(text: &str, target: &SyncTarget) -> Result<ListedHosts, Problem> {
     let listed = ListedHosts::parse(text, target)?;
-    let warning = listed.describe_ignored_hosts().map(|problem| problem.kind(ProblemKind::Warning));
-    ui::print_warnings(warning.as_slice(), &Mask::new());
+    ui::print_warnings(&listed.list_warnings(), &Mask::new());
 
     // A file that suil cannot read would also block the next sync.
     if let Err(problems) = load_data_file(&Path::new("data").join(SYNCED_NODES_FILE), listed.to_yaml().as_bytes()) {

@@ -14,8 +14,6 @@ use suil_hosts::library::ModuleOrigin;
 use suil_hosts::plan::{module_conflicts, module_input::ModuleInput, unknown_references::find_unknown_references};
 use suil_hosts::run::{driver::find_schedule, layer_runner};
 
-/// The subject of a warning that would be an error with real facts.
-pub const EXAMPLE_FACTS: &str = "example facts";
 const FOUND_WITH_EXAMPLES: &str =
     "suil found this with example facts: the whole module is checked once `suil facts` has read the node";
 
@@ -203,8 +201,7 @@ fn keep_common_problems(mut own: Problems, with_examples: Option<Problems>) -> P
     let Some(found) = with_examples else { return own };
     own.retain(|problem| has_problem(&found, problem));
     let later = found.into_iter().filter(|problem| problem.kind != ProblemKind::Warning && !has_problem(&own, problem));
-    let warn =
-        |problem: Problem| problem.kind(ProblemKind::Warning).note(FOUND_WITH_EXAMPLES).about_value(EXAMPLE_FACTS);
+    let warn = |problem: Problem| problem.kind(ProblemKind::Warning).note(FOUND_WITH_EXAMPLES);
     let later: Problems = later.map(warn).collect();
     own.into_iter().chain(later).collect()
 }

@@ -4,7 +4,9 @@ mod ansible_vaults;
 mod beside_ansible;
 mod converted_values;
 mod inventory_layouts;
+mod inventory_values;
 mod later_changes;
+mod marked_drafts;
 mod role_drafts;
 mod role_todos;
 

@@ -148,3 +148,47 @@ fn a_list_that_suil_could_not_read_again_is_not_written() {
     assert!(sync(&sandbox, &list.to_string(), &[]).expect(1).stderr.contains("several workspaces"));
     assert!(!sandbox.path().join("data/synced-nodes.yaml").exists());
 }
+
+fn list_logins() -> String {
+    let hosts = json!({
+        "gate": {"ansible_host": "192.0.2.1", "ansible_connection": "ssh", "ansible_become_method": "doas"},
+        "w1": {
+            "ansible_host": "{{ network }}.7", "network": "10.0.0", "ansible_user": "{{ admin }}", "admin": "deploy",
+            "ansible_ssh_private_key_file": "{{ lookup('env', 'HOME') }}/.ssh/web",
+            "ansible_ssh_common_args": "-o ProxyJump={{ hostvars[groups['zone'][0]].ansible_host }}",
+        },
+        "w2": {"ansible_user": "{{ vault_user }}", "vault_user": "CANARY", "ansible_password": "CANARY"},
+        "w3": {"ansible_ssh_common_args": "-o 'ProxyCommand=sshpass -p CANARY ssh gate'"},
+        "here": {"ansible_connection": "local"},
+        "windows": {"ansible_connection": "winrm"},
+    });
+    json!({"zone": ["gate"], "web": ["w1", "w2", "w3", "here", "windows"], "_meta": {"hostvars": hosts}}).to_string()
+}
+
+#[test]
+fn with_the_setting_a_sync_takes_the_logins_but_no_secret() {
+    let sandbox = create_workspace();
+    sandbox.write("data/common.yaml", &format!("{COMMON}sync_logins: yes\n"));
+    let printed = sync(&sandbox, &list_logins(), &[]).expect(0);
+
+    let of_first = json!({"ssh_host": "10.0.0.7", "ssh_user": "deploy", "ssh_key": "~/.ssh/web", "ssh_options": ["ProxyJump=192.0.2.1"]});
+    assert_eq!(read_node(&sandbox, "w1")["deployment"], of_first);
+    assert_eq!(read_node(&sandbox, "gate")["deployment"]["sudo"], "doas");
+    assert_eq!(read_node(&sandbox, "here")["deployment"], json!({"transport": "local"}));
+
+    assert!(!format!("{printed:?}{}", read_synced(&sandbox)).contains("CANARY"), "{printed:?}");
+    assert!(!read_synced(&sandbox).contains("windows"));
+    for part in ["`ansible_user` of `w2`", "`ansible_password` of `w2`", "args` of `w3`", "left out `windows`"] {
+        assert!(printed.stderr.contains(part), "{part}: {printed:?}");
+    }
+}
+
+#[test]
+fn without_the_setting_a_sync_takes_only_the_address() {
+    let sandbox = create_workspace();
+    let printed = sync(&sandbox, &list_logins().replace("{{ network }}", "10.0.0"), &[]).expect(0);
+
+    assert_eq!(printed.stderr, "");
+    assert_eq!(read_node(&sandbox, "w1")["deployment"], json!({"ssh_host": "10.0.0.7"}));
+    assert!(read_synced(&sandbox).contains("windows: {roles: [web]}\n"));
+}

@@ -2,6 +2,7 @@
 //! folders are equal, or the import has left the role to Ansible. `SEED=N` gives other roles, and `--nocapture` prints their share.
 
 use super::run_playbook;
+use crate::common::ansible_drafts::{LIST_DRAFTS, switch_finished_drafts_on};
 use crate::common::{processes::CommandOutput, sandbox::Sandbox};
 use std::process::Command;
 use suil_base::core::digest::sha256;
@@ -141,6 +142,7 @@ fn a_draft_gives_the_result_of_its_role_or_stays_with_ansible() {
     sandbox.write("group_vars/all.yml", &format!("word: one\nout: {}/by-suil\n", sandbox.path().display()));
 
     sandbox.run(&["init", "--from-ansible", ".", "--roles", "new"]).expect(0);
+    switch_finished_drafts_on(&sandbox.path().join("new"), &sandbox.run_in("new", &[], &LIST_DRAFTS));
     let read = |path: &str| std::fs::read_to_string(sandbox.path().join(path)).unwrap_or_default();
     let converted: Vec<usize> =
         (0..ROLES).filter(|role| !read(&format!("new/modules/r{role}/requires.yaml")).contains("stays")).collect();

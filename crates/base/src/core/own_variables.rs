@@ -16,7 +16,7 @@ pub enum Inheritance {
 use Inheritance::{Inherited, Private};
 
 /// The settings that the environment and `.env` may contain.
-pub const SETTINGS: [(&str, Inheritance); 9] = [
+pub const SETTINGS: [(&str, Inheritance); 10] = [
     ("SUIL_AGE_KEY", Private),
     ("SUIL_AGE_KEY_FILE", Private),
     ("SUIL_AGE_RECIPIENT", Inherited),
@@ -24,6 +24,7 @@ pub const SETTINGS: [(&str, Inheritance); 9] = [
     ("SUIL_SUDO_PASSWORD", Private),
     ("SUIL_STORE", Private),
     ("SUIL_TOKEN", Private),
+    ("SUIL_REVEAL_GROUPS", Inherited),
     ("SUIL_LOG_COLOR", Inherited),
     ("NO_COLOR", Inherited),
 ];

@@ -20,6 +20,9 @@ use suil_base::data::{TaggedValue, YamlValue, load_data_file};
 /// The file that makes a folder a workspace.
 pub const COMMON: &str = "data/common.yaml";
 
+pub const PROTECT_DRAFTS: &str = "protect_drafts";
+pub const SYNC_LOGINS: &str = "sync_logins";
+
 /// The content of `data/common.yaml`.
 pub struct CommonFile {
     file: TaggedValue,
@@ -60,14 +63,14 @@ impl CommonFile {
         Ok(WorkspaceEdition { edition, written: written.map(Arc::new) })
     }
 
-    /// The value of `prune`.
-    pub fn always_prunes(&self) -> Result<bool> {
-        let written = self.file.get("prune").map(|member| member.value.resolve_tags()).transpose()?.flatten();
+    /// The value of a setting such as `prune`, which is off by default.
+    pub fn read_switch(&self, key: &str) -> Result<bool> {
+        let written = self.file.get(key).map(|member| member.value.resolve_tags()).transpose()?.flatten();
         let Some(value) = written else { return Ok(false) };
 
         match value.scalar().map(|scalar| scalar.resolved) {
-            Some(ResolvedScalar::Bool(prunes)) => Ok(prunes),
-            _ => Err(Problem::new(format!("`prune` is {}", value.type_name()))
+            Some(ResolvedScalar::Bool(is_on)) => Ok(is_on),
+            _ => Err(Problem::new(format!("`{key}` is {}", value.type_name()))
                 .at(value.place)
                 .expected("expected `yes` or `no`")
                 .into()),
@@ -155,7 +158,7 @@ impl CommonFile {
     }
 
     pub fn warnings(&self) -> Problems {
-        const KNOWN: [&str; 12] = [
+        const KNOWN: [&str; 14] = [
             Edition::KEY,
             "deployment",
             Environments::KEY,
@@ -168,6 +171,8 @@ impl CommonFile {
             "after_batch",
             LINKED_FOLDERS,
             SecretStores::KEY,
+            PROTECT_DRAFTS,
+            SYNC_LOGINS,
         ];
         let mut warnings = Problems::new();
         for (key, member) in self.file.members() {

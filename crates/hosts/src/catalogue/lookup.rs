@@ -90,6 +90,14 @@ impl NodeLookups {
         if values.problems.is_empty() { Ok(values.lookups) } else { Err(values.problems) }
     }
 
+    /// The same for a part of a node's data. A marker that cannot be answered has no value.
+    pub fn resolve_partly(workspace: &Workspace, node_file: &NodeFile, own: OwnData<'_>) -> NodeLookups {
+        let mut cache = LookupCache::default();
+        let mut values = NodeValues::new(workspace, node_file, Some(own), &mut cache);
+        values.resolve_all(own.data);
+        values.lookups
+    }
+
     /// True if a node that one of the markers reads has a problem.
     pub fn has_broken_answer(&self) -> bool {
         self.by_marker.values().any(|(_, answer)| !answer.is_good())

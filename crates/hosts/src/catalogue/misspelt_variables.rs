@@ -9,7 +9,7 @@ use suil_base::core::{Place, Problem, Problems, nearest::edit_distance};
 use suil_base::data::YamlValue;
 
 pub(super) fn warn_of_misspelt_variables(workspace: &Workspace, entries: &[NodeEntry]) -> Problems {
-    // A module named `vars` has a schema, which refuses unknown names.
+    // With a module named `vars`, its schema or the plays of Ansible read the variables.
     if workspace.library().get(VARS_KEY).is_some() {
         return Problems::new();
     }

@@ -4,6 +4,7 @@
 //! Input: a workspace and a selection. Output: [`Catalogue`], explanations and lists. Never connects or prints, and
 //! decrypts only with the keys of the caller.
 
+pub mod ansible_inventory;
 mod application_node;
 mod batch_hooks;
 mod batch_sizes;
@@ -20,7 +21,6 @@ pub mod fact_dependency;
 mod fact_store;
 mod group_layers;
 mod hierarchy;
-pub mod host_variables;
 mod inventory;
 mod jinja_in_data;
 mod layer_keys;
@@ -59,6 +59,7 @@ pub mod synced_nodes;
 mod unread_data;
 mod unread_files;
 mod validate;
+mod variable_names;
 mod workspace;
 mod workspace_lists;
 mod yaml_layer;
@@ -67,6 +68,7 @@ pub use application_node::find_application_node;
 pub use batch_hooks::{BatchHook, BatchHooks};
 pub use batch_sizes::NodeCount;
 pub use build_catalogue::{BrokenNode, Catalogue, SharedLookups};
+pub use common_file::{PROTECT_DRAFTS, SYNC_LOGINS};
 pub use data_files::{DataFile, is_digest_key_file, name_digest_key_file};
 pub use deployment::deployment_schema;
 pub use environment_effects::warn_of_environment_effects;

@@ -185,6 +185,24 @@ fn describe_found(value: &TaggedValue) -> String {
 }
 
 impl NodeFile {
+    /// A node that is not in the inventory. `layer` stands for its file.
+    pub(super) fn imagine(name: &str, roles: NodeRoles, groups: NodeGroups, layer: Arc<YamlLayer>) -> NodeFile {
+        let (role_place, (listed, view)) = (layer.whole.place, Default::default());
+        let role_places = roles.iter().map(|_| role_place).collect();
+        NodeFile {
+            name: name.into(),
+            number: u32::MAX,
+            roles,
+            role_place,
+            role_places,
+            groups,
+            environment: None,
+            layer,
+            listed,
+            view,
+        }
+    }
+
     /// The name of the node's group of this kind: that of `site`, for example.
     pub fn find_group(&self, key: &str) -> Option<&str> {
         self.groups.iter().find(|(own, _)| **own == *key).map(|(_, name)| &**name)

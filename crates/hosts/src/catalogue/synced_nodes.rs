@@ -1,8 +1,8 @@
 //! `data/synced-nodes.yaml`, which `suil nodes sync` writes. Each entry is a layer right below the file of its node, which then
 //! need not exist.
 
-use super::common_file::CommonFile;
-use super::host_variables::INVENTORY_SCRIPT_FILE;
+use super::ansible_inventory::INVENTORY_SCRIPT_FILE;
+use super::common_file::{CommonFile, SYNC_LOGINS};
 use super::inventory::{Inventory, check_name};
 use super::layer_keys::YamlLayerKind;
 use super::layer_pattern::LayerPattern;
@@ -28,6 +28,8 @@ pub struct SyncTarget {
     pub edition: Edition,
     /// True if Ansible reads this workspace.
     pub is_inventory: bool,
+    /// True if a sync takes all connection settings, and not only the address and the port.
+    pub syncs_logins: bool,
     role_pattern: LayerPattern,
     pub roles: BTreeSet<String>,
     /// The keys of node files that the hierarchy names, such as `site`.
@@ -48,6 +50,7 @@ impl SyncTarget {
         Ok(SyncTarget {
             edition: common.edition()?.edition,
             is_inventory: root.join(INVENTORY_SCRIPT_FILE).exists(),
+            syncs_logins: common.read_switch(SYNC_LOGINS)?,
             role_pattern: hierarchy.role().clone(),
             roles: Inventory::list(&tree, hierarchy.role())?.names,
             group_keys: hierarchy.groups(),

@@ -2,7 +2,7 @@
 
 use super::batch_hooks::BatchHooks;
 use super::batch_sizes::NodeCount;
-use super::common_file::{COMMON, CommonFile, WorkspaceEdition};
+use super::common_file::{COMMON, CommonFile, PROTECT_DRAFTS, SYNC_LOGINS, WorkspaceEdition};
 use super::data_files::is_digest_key_file;
 use super::environments::Environments;
 use super::fact_store::{FactStore, PROBE};
@@ -22,7 +22,7 @@ use super::secret_stores::SecretStores;
 use super::synced_nodes::{SyncedLayers, read_synced_layers};
 use super::yaml_layer::{YamlLayer, YamlLayerCache, collect_problems};
 use crate::library::{ModuleDir, ModuleLibrary};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{
@@ -41,6 +41,7 @@ pub struct Workspace {
     tree: Arc<dyn FileTree>,
     pub(super) edition: WorkspaceEdition,
     always_prunes: bool,
+    protects_drafts: bool,
     hierarchy: Hierarchy,
     library: ModuleLibrary,
     graph: ModuleGraph,
@@ -64,6 +65,8 @@ pub struct Workspace {
     pub(super) layer_systems: OnceLock<Vec<(String, Option<String>)>>,
     /// The OS layers of `data/` and of all modules.
     pub(super) os_layers: OnceLock<Vec<Arc<YamlLayer>>>,
+    /// The names below `vars` in all files.
+    pub(super) variable_names: OnceLock<BTreeSet<Arc<str>>>,
     facts: Arc<FactStore>,
     /// The keys of node files that the hierarchy names.
     groups: Vec<Arc<str>>,
@@ -154,6 +157,7 @@ impl Workspace {
         else {
             return Err(problems);
         };
+        common.read_switch(SYNC_LOGINS)?;
         let mut nodes = Inventory::list(&*tree, hierarchy.node())?;
         let groups = hierarchy.groups();
         let (synced, output_nodes) = read_synced_layers(&*tree, &library, &groups)?;
@@ -165,8 +169,10 @@ impl Workspace {
             defaults: OnceLock::new(),
             layer_systems: OnceLock::new(),
             os_layers: OnceLock::new(),
+            variable_names: OnceLock::new(),
             facts: beside.map_or_else(|| Arc::new(FactStore::new(root)), |other| other.facts.clone()),
-            always_prunes: common.always_prunes()?,
+            always_prunes: common.read_switch("prune")?,
+            protects_drafts: common.read_switch(PROTECT_DRAFTS)?,
             deployment: common.deployment(),
             recipients: common.value("recipients"),
             environments: common.environments()?,
@@ -268,6 +274,11 @@ impl Workspace {
     /// True with `prune: yes`.
     pub fn always_prunes(&self) -> bool {
         self.always_prunes
+    }
+
+    /// True if a plan needs consent to change what a module declares that stays with Ansible.
+    pub fn protects_drafts(&self) -> bool {
+        self.protects_drafts
     }
 
     pub fn secret_stores(&self) -> &SecretStores {

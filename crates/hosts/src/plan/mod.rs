@@ -5,6 +5,7 @@
 
 pub mod declared_resources;
 pub mod desired_state;
+pub mod draft_overlap;
 pub mod drift_problems;
 mod environment_rollout;
 mod hand_edits;

@@ -316,6 +316,16 @@ rules! {
         effects: ["leaves out the reading node", "counts the reading node as affected"],
         remedy: "run `suil facts --node '*'` first",
     };
+    HiddenOverride: [Warn, Warn, Prevent], difference: {
+        subject: "a value that overrides `for_ansible` of a lower layer in `suil inventory`",
+        effects: ["is ignored", "reaches Ansible"],
+        remedy: "set it under `for_ansible` too",
+    };
+    GroupVariables: [Go, Go, Prevent], difference: {
+        subject: "`localhost` and a host of `add_host`, with `suil inventory`",
+        effects: ["get no variables", "get the variables of their groups"],
+        remedy: "keep these variables in `group_vars`",
+    };
 
     // All editions agree on these rules.
     /// Another text of the data has `{{ name }}`, which may belong to another program.
@@ -390,6 +400,10 @@ rules! {
     UnclearHistory: [Warn, Warn, Warn];
     /// The plan changes what another node on the same machine manages.
     ContestedResource: [Warn, Warn, Warn];
+    /// The plan changes what a module declares that stays with Ansible.
+    ContestedDraft: [Warn, Warn, Warn];
+    /// The same in a workspace with `protect_drafts: yes`.
+    ProtectedDraft: [Ask, Ask, Ask], consent: TakeOver;
     /// The last run on the node was cut off.
     InterruptedRun: [Warn, Warn, Warn];
     /// The node has no room for the journal of this run.

@@ -1,19 +1,20 @@
 //! Writes `for_ansible`: the variables that suil's data cannot have exactly, as Ansible had them. So the playbooks get the same values
 //! from `suil inventory` as from their old inventory.
 
-use super::ansible_inventory::{AnsibleInventory, AnsibleVariable, AnsibleVariables};
+use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, AnsibleVariables};
 use super::ansible_value::{AnsibleValue, AnsibleValueKind};
 use super::connection_variables::{OPTION_VARIABLES, find_setting, is_shadowed};
 use super::expression::is_template;
 use super::value_converter::ConvertedVariable;
-use super::workspace_layers::is_data;
+use super::workspace_layers::{ROLE_PATTERN, is_data};
 use super::workspace_writer::mark_replaced;
 use crate::layer_text::{LayerValue, write_entry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use suil_hosts::catalogue::host_variables::{
-    CONNECTION_VARIABLES, INVENTORY_SCRIPT_FILE, NULL_EXPRESSION, OMIT_EXPRESSION, POSITIONS_KEY, UNSAFE_KEY,
-    format_failing_expression,
+use suil_base::core::PlainValue;
+use suil_hosts::catalogue::ansible_inventory::{
+    CHILDREN_KEY, CONNECTION_VARIABLES, INVENTORY_SCRIPT_FILE, NULL_EXPRESSION, OMIT_EXPRESSION, POSITIONS_KEY,
+    PRIORITY_KEY, UNSAFE_KEY, format_failing_expression,
 };
 use suil_hosts::library::FOR_ANSIBLE_KEY;
 
@@ -34,8 +35,11 @@ pub struct KeptVariables {
 impl KeptVariables {
     pub fn note_conversion(&mut self, variable: &AnsibleVariable, converted: &ConvertedVariable) {
         let is_noted = !converted.notes.untaken.is_empty() || !converted.notes.fixed.is_empty();
+        // A play may add hosts to a group, which a lookup of suil would not find.
+        let reads_groups = variable.value.list_texts().iter().any(|text| is_template(text) && text.contains("groups"));
+
         // A secret that was a number has a note, but a second copy would not help.
-        if is_noted && !matches!(variable.value.kind, AnsibleValueKind::Secret { .. }) {
+        if (is_noted || reads_groups) && !matches!(variable.value.kind, AnsibleValueKind::Secret { .. }) {
             self.inexact.insert((variable.name.clone(), variable.file.clone(), variable.value.line));
         }
     }
@@ -46,7 +50,7 @@ impl KeptVariables {
             self.layers.iter().map(|(path, layer)| (path, self.list_entries(layer))).collect();
         let kept_names: BTreeSet<&String> =
             entries.values().flatten().filter(|(_, value)| value.is_some()).map(|(name, _)| name).collect();
-        let mut positions = find_positions(inventory);
+        let (mut positions, mut relations) = (find_positions(inventory), find_relations(inventory));
 
         for (path, text) in files {
             let mut section = Vec::new();
@@ -56,9 +60,13 @@ impl KeptVariables {
                 section.push((name.clone(), value.clone().unwrap_or(overridden)));
             }
             section.extend(positions.remove(path).map(|groups| (POSITIONS_KEY.to_owned(), LayerValue::Map(groups))));
+            section.extend(relations.remove(path).unwrap_or_default());
 
             if !section.is_empty() {
                 *text = if text.is_empty() || text == "{}\n" { String::new() } else { format!("{text}\n") };
+                text.push_str(
+                    "# Only Ansible reads this section. It overrides `vars` of this file and of lower layers.\n",
+                );
                 write_entry(text, 0, FOR_ANSIBLE_KEY, &LayerValue::Map(section));
             }
         }
@@ -87,9 +95,7 @@ impl KeptVariables {
                 Some(printed) if variable.is_outside_inventory => {
                     drop(entries.insert(printed.to_owned(), to_text(OMIT_EXPRESSION)))
                 }
-                None if variable.is_outside_inventory
-                    || is_plain_password(variable)
-                    || name == "ansible_group_priority" => {}
+                None if variable.is_outside_inventory || is_plain_password(variable) || name == PRIORITY_KEY => {}
                 _ if self.is_inexact(variable)
                     || is_shadowed(name, layer)
                     || printed_name.is_none() && !is_data(name) =>
@@ -143,6 +149,26 @@ fn copy_value(value: &AnsibleValue) -> LayerValue {
         AnsibleValueKind::Secret { marker, .. } => LayerValue::Tagged(marker.clone()),
         _ => LayerValue::Plain(format_failing_expression("not taken over: see from-ansible.md").into()),
     }
+}
+
+/// By the path of a role's file: what decides the variables of a host that a play adds to its group.
+fn find_relations(inventory: &AnsibleInventory) -> BTreeMap<String, Vec<(String, LayerValue)>> {
+    let mut relations: BTreeMap<String, Vec<_>> = BTreeMap::new();
+    for (name, group) in inventory.groups.iter().filter(|(name, _)| *name != ALL) {
+        let entries = relations.entry(format!("data/{}", ROLE_PATTERN.replace("{role}", name))).or_default();
+
+        let children = BTreeSet::from_iter(&group.children);
+        if !children.is_empty() {
+            entries.push((
+                CHILDREN_KEY.to_owned(),
+                LayerValue::Plain(children.into_iter().map(PlainValue::from).collect()),
+            ));
+        }
+        entries.extend(
+            group.variables.get(PRIORITY_KEY).map(|priority| (PRIORITY_KEY.to_owned(), copy_value(&priority.value))),
+        );
+    }
+    relations
 }
 
 /// By the path of a node's file: its position in each group whose hosts are not sorted.

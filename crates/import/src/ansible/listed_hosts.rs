@@ -3,11 +3,12 @@
 use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariable, UNGROUPED};
 use super::ansible_value::AnsibleValue;
 use super::inventory_reader::VariableFiles;
+use super::listed_logins::{ListedHost, ListedLogin};
 use super::workspace_layers::is_data;
 use crate::layer_text::{quote, write_flow};
 use crate::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{PlainValue, Problem, plural::format_count};
+use suil_base::core::{PlainValue, Problem, plural::format_count, problem::ProblemKind};
 use suil_hosts::catalogue::synced_nodes::SyncTarget;
 
 const HEADER: &str =
@@ -26,6 +27,10 @@ pub struct ListedHosts {
     pub new_roles: BTreeSet<String>,
     /// The hosts whose names a node cannot have.
     pub ignored_hosts: Vec<String>,
+    /// The hosts that Ansible reaches neither by SSH nor locally.
+    unreachable_hosts: Vec<String>,
+    /// The hosts that lack a connection setting, by its variable and the reason.
+    incomplete_logins: BTreeMap<(String, &'static str), Vec<String>>,
 }
 
 impl ListedHosts {
@@ -44,12 +49,20 @@ impl ListedHosts {
             }
 
             let of_groups = groups.iter().rev().chain(&[ALL]).filter_map(|group| root.get_path(&[group, "vars"]));
-            let variables: Vec<&PlainValue> =
-                root.get_path(&["_meta", "hostvars", host]).into_iter().chain(of_groups).collect();
-            let entry = listed.build_entry(host, &groups, &variables, target)?;
-            listed.entries.insert(host.to_owned(), entry);
+            let variables = root.get_path(&["_meta", "hostvars", host]).into_iter().chain(of_groups).collect();
+            let host = ListedHost { name: host, variables, list: &root, inventory: &inventory };
+            let Some(deployment) = listed.build_deployment(&host, target)? else { continue };
+
+            let mut entry = listed.build_entry(&host, &groups, target)?;
+            if deployment != PlainValue::map() {
+                entry.set("deployment", deployment);
+            }
+            listed.entries.insert(host.name.to_owned(), entry);
         }
 
+        if listed.entries.is_empty() && !listed.unreachable_hosts.is_empty() {
+            return Err(Problem::new("the list of nodes has no host that Ansible reaches by SSH"));
+        }
         match listed.describe_ignored_hosts() {
             // Tags such as `Build Server` are usual, but other strange names suggest a broken list.
             Some(problem)
@@ -61,7 +74,25 @@ impl ListedHosts {
         }
     }
 
-    pub fn describe_ignored_hosts(&self) -> Option<Problem> {
+    pub fn list_warnings(&self) -> Vec<Problem> {
+        let name_hosts = |hosts: &[String]| match hosts {
+            [first, others @ ..] if !others.is_empty() => format!("`{first}` and {} more", others.len()),
+            _ => format!("`{}`", hosts.join("")),
+        };
+
+        let mut warnings = Vec::from_iter(self.describe_ignored_hosts());
+        if !self.unreachable_hosts.is_empty() {
+            let hosts = name_hosts(&self.unreachable_hosts);
+            warnings.push(Problem::new(format!("left out {hosts}, because Ansible does not connect by SSH there")));
+        }
+        for ((variable, reason), hosts) in &self.incomplete_logins {
+            let problem = Problem::new(format!("`{variable}` of {} is left out: {reason}", name_hosts(hosts)));
+            warnings.push(problem.help("if suil needs it to log in, write the setting under `deployment`"));
+        }
+        warnings.into_iter().map(|problem| problem.kind(ProblemKind::Warning)).collect()
+    }
+
+    fn describe_ignored_hosts(&self) -> Option<Problem> {
         let first = self.ignored_hosts.first()?;
         Some(
             Problem::new(format!("`{}` cannot be the name of a node", first.escape_debug()))
@@ -70,58 +101,59 @@ impl ListedHosts {
         )
     }
 
-    /// `variables` has the mappings of the host and of its groups, the strongest first.
-    fn build_entry(
-        &mut self,
-        host: &str,
-        groups: &[&str],
-        variables: &[&PlainValue],
-        target: &SyncTarget,
-    ) -> Result<PlainValue, Problem> {
+    /// `None` for a host that cannot be a node.
+    fn build_deployment(&mut self, host: &ListedHost, target: &SyncTarget) -> Result<Option<PlainValue>, Problem> {
+        let login = if target.syncs_logins { host.read_login() } else { ListedLogin::default() };
+        if login.has_other_connection {
+            self.unreachable_hosts.push(host.name.to_owned());
+            return Ok(None);
+        }
+
+        // The file of a node can say what its variable does not.
+        let has_own_file = target.syncs_logins && target.own_nodes.contains(host.name);
+        let read = |names: &[&str]| match read_name(host, names, target) {
+            Err(_) if has_own_file => Ok(None),
+            Err(problem) if target.syncs_logins => Err(problem
+                .help(format!("set `deployment.ssh_host` and `ssh_port` in a file for the node `{}`", host.name))),
+            read => read,
+        };
+
+        let mut deployment = PlainValue::map();
+        if let Some(address) = read(&["ansible_ssh_host", "ansible_host"])? {
+            deployment.set("ssh_host", address);
+        }
+        if let Some(port) = read(&["ansible_ssh_port", "ansible_port"])? {
+            let no_port = || Problem::new(format!("`ansible_port` of the host `{}` is not a port", host.name));
+            deployment
+                .set("ssh_port", i64::from(port.parse::<u16>().ok().filter(|port| *port > 0).ok_or_else(no_port)?));
+        }
+
+        login.settings.into_iter().for_each(|(key, value)| deployment.set(key, value));
+        for left_out in login.left_out {
+            self.incomplete_logins.entry(left_out).or_default().push(host.name.to_owned());
+        }
+        Ok(Some(deployment))
+    }
+
+    fn build_entry(&mut self, host: &ListedHost, groups: &[&str], target: &SyncTarget) -> Result<PlainValue, Problem> {
         let mut entry = PlainValue::from_iter([("roles", PlainValue::Null)]);
         let mut ignored: BTreeSet<&str> =
             groups.iter().copied().filter(|name| !target.roles.contains(*name) && *name != UNGROUPED).collect();
-        let read = |names: &[&str]| -> Result<Option<String>, Problem> {
-            let Some((name, value)) = names.iter().find_map(|name| {
-                Some((name, variables.iter().find_map(|mapping| mapping.get(name)).filter(|value| !value.is_null())?))
-            }) else {
-                return Ok(None);
-            };
-            let text =
-                read_text(value).or_else(|| Some(value.as_int()?.to_string())).filter(|text| is_plain_name(text));
-            text.map(Some)
-                .ok_or_else(|| Problem::new(format!("`{name}` of the host `{host}` is not a plain name or address")))
-        };
         for key in &target.group_keys {
             let members: Vec<(&str, &str)> =
                 groups.iter().filter_map(|name| Some((*name, name.strip_prefix(&**key)?.strip_prefix('_')?))).collect();
             ignored.retain(|name| members.iter().all(|(member, _)| member != name));
-            match (read(&[key])?, members.as_slice()) {
+            match (read_name(host, &[key], target)?, members.as_slice()) {
                 (Some(name), _) => entry.set(&**key, name),
                 (None, []) => {}
                 (None, [(_, name)]) if is_plain_name(name) => entry.set(&**key, *name),
                 (None, _) => {
                     return Err(Problem::new(format!(
-                        "the groups `{key}_…` of the host `{host}` do not give it one valid `{key}`"
+                        "the groups `{key}_…` of the host `{}` do not give it one valid `{key}`",
+                        host.name
                     )));
                 }
             }
-        }
-        let mut deployment = PlainValue::map();
-        read(&["ansible_ssh_host", "ansible_host"])?
-            .into_iter()
-            .for_each(|address| deployment.set("ssh_host", address));
-        if let Some(port) = read(&["ansible_ssh_port", "ansible_port"])? {
-            let port = port.parse::<u16>().ok().filter(|port| *port > 0);
-            deployment.set(
-                "ssh_port",
-                i64::from(
-                    port.ok_or_else(|| Problem::new(format!("`ansible_port` of the host `{host}` is not a port")))?,
-                ),
-            );
-        }
-        if deployment != PlainValue::map() {
-            entry.set("deployment", deployment);
         }
 
         // Plays and `group_names` can test any group, so the inventory of Ansible needs all of them.
@@ -139,6 +171,20 @@ impl ListedHosts {
         self.entries
             .iter()
             .fold(HEADER.to_owned(), |text, (name, entry)| text + &format!("{}: {}\n", quote(name), write_flow(entry)))
+    }
+}
+
+/// The first of these variables that the host has, which must be a name or an address.
+fn read_name(host: &ListedHost, names: &[&str], target: &SyncTarget) -> Result<Option<String>, Problem> {
+    let Some((name, value)) = names.iter().find_map(|name| Some((name, host.find_variable(name)?))) else {
+        return Ok(None);
+    };
+
+    let value = if target.syncs_logins { host.evaluate(value, 0) } else { Some(value.clone()) };
+    let text = value.and_then(|value| read_text(&value).or_else(|| Some(value.as_int()?.to_string())));
+    match text.filter(|text| is_plain_name(text)) {
+        Some(text) => Ok(Some(text)),
+        None => Err(Problem::new(format!("`{name}` of the host `{}` is not a plain name or address", host.name))),
     }
 }
 

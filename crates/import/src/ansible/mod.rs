@@ -18,6 +18,7 @@ mod inventory_reader;
 mod inventory_search;
 mod kept_variables;
 mod listed_hosts;
+mod listed_logins;
 mod looked_up_file;
 mod playbook_roles;
 mod python_literal;
@@ -154,16 +155,14 @@ pub fn import_inventory(
         drafts.extend(roles.all.iter().map(|role| DraftModule::write(&sources, role, &mut untaken)));
     }
 
-    for name in drafts.iter().flat_map(|draft| &draft.inherited_variables) {
-        written.fields.entry(name.clone()).or_default();
-    }
     if drafts_roles || !written.fields.is_empty() {
-        written.files.extend(variable_module::write_module(&written.fields));
+        written.files.push(variable_module::write_module());
     }
 
     written.stores.extend(drafts.iter().flat_map(|draft| draft.stores.clone()));
     let recipients = vault.map(|vault| vault.recipients.names()).unwrap_or_default();
-    let common = ("data/common.yaml".to_owned(), workspace_writer::write_common(&layers, &recipients, &written.stores));
+    let common = workspace_writer::write_common(&layers, &recipients, &written.stores, drafts_roles);
+    let common = ("data/common.yaml".to_owned(), common);
     let roles = playbook_roles::find_playbook_roles(&plays, &mut untaken);
     let (untaken, fixed) = (untaken.into_sorted(), written.fixed.into_sorted());
     let origin = if found.paths.is_empty() { source.display().to_string() } else { format_paths(&found.paths) };

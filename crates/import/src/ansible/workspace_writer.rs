@@ -17,6 +17,7 @@ use crate::untaken::UntakenItems;
 use std::collections::BTreeMap;
 use std::path::Path;
 use suil_base::core::PlainValue;
+use suil_hosts::catalogue::PROTECT_DRAFTS;
 
 /// The layer with the values of single hosts of a cloud.
 const CLOUD_PATTERN: &str = "cloud/{node}.yaml";
@@ -49,9 +50,7 @@ pub fn write_layers(
     let all = layers.plans.iter().flat_map(|plan| plan.groups.values()).chain(layers.hosts.values());
     for variable in all.flat_map(AnsibleVariables::iter) {
         if is_data(&variable.name) {
-            let field = fields.entry(variable.name.clone()).or_default();
-            field.files.insert(variable.file.clone());
-            field.layers += 1;
+            fields.entry(variable.name.clone()).or_default().layers += 1;
         } else if variable.name == "suil" {
             untaken.add(&variable.file, variable.value.line, "suil", "suil uses this name itself: rename the variable");
         }
@@ -181,7 +180,6 @@ impl<'a> WorkspaceWriter<'a> {
     fn write_node(&mut self, host: &mut ImportedHost) -> String {
         let layers = self.layers;
         let own = layers.hosts.get(host.name).cloned().unwrap_or_default();
-        self.kept.layers.insert(format!("data/nodes/{}.yaml", host.name), own.clone());
         let mut below = Vec::new();
         for plan in &layers.plans {
             below.extend(
@@ -226,6 +224,9 @@ impl<'a> WorkspaceWriter<'a> {
                 .filter_map(|name| all.get(name))
                 .for_each(|variable| variables.set(variable.clone()));
         }
+        // The results in this file would otherwise override the expressions of its groups for Ansible.
+        self.kept.layers.insert(format!("data/nodes/{}.yaml", host.name), variables.clone());
+
         let has_stale_options = highest.is_some() && options.is_none();
         let text = self.write_node_head(host) + &self.write_variables(&variables, &values, has_stale_options);
         let modules = self.modules.and_then(|modules| modules.hosts.get(host.name));
@@ -322,7 +323,12 @@ fn merge_values(lower: Option<LayerValue>, upper: &LayerValue) -> LayerValue {
     LayerValue::Map(entries)
 }
 
-pub fn write_common(layers: &WorkspaceLayers, recipients: &[String], stores: &StoreCommands) -> String {
+pub fn write_common(
+    layers: &WorkspaceLayers,
+    recipients: &[String],
+    stores: &StoreCommands,
+    has_drafts: bool,
+) -> String {
     let mut text = String::from(
         "edition: 3\n\n# The layers of a node's data, lowest first. A role that a node names later overrides an earlier one.\n\
          hierarchy:\n",
@@ -331,6 +337,10 @@ pub fn write_common(layers: &WorkspaceLayers, recipients: &[String], stores: &St
     text.push_str("  - nodes/{node}.yaml\n");
     if !layers.inventory.synced_hosts.is_empty() {
         text.push_str(&format!("  - {CLOUD_PATTERN}  # read only while the cloud lists the host\n"));
+    }
+    if has_drafts {
+        text.push_str("\n# A plan needs your consent to change what a role manages that stays with Ansible.\n");
+        text.push_str(&format!("{PROTECT_DRAFTS}: yes\n"));
     }
     if !recipients.is_empty() {
         text.push_str("\n# The public keys that can open the secrets.\nrecipients:\n");

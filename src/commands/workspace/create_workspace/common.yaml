@@ -9,6 +9,9 @@ prune: yes
 # A change goes to one node of each role first, and to the others once that node works.
 batch: [1, 100%]
 
+# `suil nodes sync` takes the users, keys and SSH options of an inventory, besides its addresses.
+sync_logins: yes
+
 deployment:
   connect_timeout: 10
 

@@ -3,7 +3,7 @@
 use crate::project::workspace::loaded_workspace::LoadedWorkspace;
 use suil_base::core::{PlainValue, Problems, file_tree::LINKED_FOLDERS};
 use suil_base::data::editor_schema;
-use suil_hosts::catalogue::{Environments, SecretStores, Workspace, deployment_schema};
+use suil_hosts::catalogue::{Environments, PROTECT_DRAFTS, SYNC_LOGINS, SecretStores, Workspace, deployment_schema};
 use suil_hosts::edition::Edition;
 use suil_hosts::library::{FOR_ANSIBLE_KEY, STAYS_WITH_ANSIBLE, VARS_KEY};
 
@@ -227,6 +227,20 @@ fn build_common_schema() -> PlainValue {
             editor_schema::with_description(
                 editor_schema::boolean(),
                 "whether every run removes what has left the data",
+            ),
+        ),
+        (
+            PROTECT_DRAFTS,
+            editor_schema::with_description(
+                editor_schema::boolean(),
+                "whether a plan needs consent to change what a draft declares that stays with Ansible",
+            ),
+        ),
+        (
+            SYNC_LOGINS,
+            editor_schema::with_description(
+                editor_schema::boolean(),
+                "whether `suil nodes sync` also takes users, keys and SSH options",
             ),
         ),
         (Environments::KEY, build_environments_schema()),

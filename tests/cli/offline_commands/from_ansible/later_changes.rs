@@ -139,8 +139,8 @@ fn a_job_that_suil_cannot_write_as_ansible_does_stays_with_ansible() {
         ("{title: a, job: date +%F}", Some("has a `%`")),
         ("{title: Копия, job: date}", Some("Latin")),
     ] {
-        let (sandbox, imported) = import_repository(&[(TASKS, tasks), ("group_vars/web.yml", variables)], &[]);
-        assert_eq!(imported.stdout.contains("left to Ansible"), error.is_some(), "{variables}");
+        let (sandbox, _) = import_repository(&[(TASKS, tasks), ("group_vars/web.yml", variables)], &[]);
+        assert_eq!(file(&sandbox, "modules/app/requires.yaml").contains("stays"), error.is_some(), "{variables}");
 
         if let Some(error) = error {
             assert!(sandbox.run_in("new", &[], &["modules", "--drafts", "app"]).expect(0).stdout.contains(error));

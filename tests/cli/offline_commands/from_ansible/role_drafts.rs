@@ -1,6 +1,7 @@
 //! `--roles`: the drafts, applied to a folder of this machine, and the layers that give them to the nodes.
 
 use super::{config, convert, file, list_section};
+use crate::common::ansible_drafts::{LIST_DRAFTS, switch_finished_drafts_on};
 use crate::common::editions::remove_edition;
 use crate::common::{files::read_repository_file, processes::CommandOutput, sandbox::Sandbox};
 use std::fs;
@@ -11,7 +12,7 @@ const HOSTS: &str = "[web]\nw1 ansible_connection=local ansible_become=no\n";
 /// Imports the files, and gives all drafts to suil.
 #[track_caller]
 pub fn import_roles(files: &[(&str, &str)], options: &[&str]) -> (Sandbox, CommandOutput) {
-    let (sandbox, imported) = import_repository(files, options);
+    let (sandbox, imported) = import_with_marks(files, options);
     for module in fs::read_dir(sandbox.path().join("new/modules")).into_iter().flatten().flatten() {
         let path = module.path().join("requires.yaml");
         if let Ok(text) = fs::read_to_string(&path) {
@@ -21,9 +22,17 @@ pub fn import_roles(files: &[(&str, &str)], options: &[&str]) -> (Sandbox, Comma
     (sandbox, imported)
 }
 
-/// Imports the files below `a/`. `OUT` in them is a folder of the sandbox.
+/// Imports the files, and gives suil the drafts for which nothing is left to do.
 #[track_caller]
 pub fn import_repository(files: &[(&str, &str)], options: &[&str]) -> (Sandbox, CommandOutput) {
+    let (sandbox, imported) = import_with_marks(files, options);
+    switch_finished_drafts_on(&sandbox.path().join("new"), &sandbox.run_in("new", &[], &LIST_DRAFTS));
+    (sandbox, imported)
+}
+
+/// Imports the files below `a/`. `OUT` in them is a folder of the sandbox.
+#[track_caller]
+pub fn import_with_marks(files: &[(&str, &str)], options: &[&str]) -> (Sandbox, CommandOutput) {
     let sandbox = Sandbox::with(&[
         ("a/hosts", HOSTS),
         ("a/site.yml", "- hosts: web\n  roles: [app]\n"),
@@ -45,7 +54,7 @@ pub fn apply(sandbox: &Sandbox) -> CommandOutput {
 }
 
 /// All these tests have this machine as their node, and suil waits only a short time for its lock.
-fn apply_with(sandbox: &Sandbox, options: &[&str]) -> CommandOutput {
+pub fn apply_with(sandbox: &Sandbox, options: &[&str]) -> CommandOutput {
     let turn = fs::File::open(std::env::current_exe().expect("the test program")).expect("a file");
     turn.lock().expect("its lock");
     sandbox.run(&[&["apply", "--workspace", "new", "--node", "*", "--confirm"], options].concat())

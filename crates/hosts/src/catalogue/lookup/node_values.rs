@@ -114,6 +114,7 @@ impl<'a> NodeValues<'a> {
             true => FoundValue::Empty,
             false if self.problems.len() > known => FoundValue::Empty,
             false if is_module && !has_module => FoundValue::NoModule,
+            false if module == VARS_KEY && self.workspace.may_lack_variable(rest, place) => FoundValue::Empty,
             false => FoundValue::NoKey,
         }
     }

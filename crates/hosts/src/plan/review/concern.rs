@@ -19,6 +19,8 @@ enum WarningText {
     /// The problem, as [`Rule::to_warning`] words it.
     Usual,
     Own(Box<Problem>),
+    /// It is also shown before a question, and after a consent.
+    Always(Box<Problem>),
     /// Another node has the warning.
     None,
 }
@@ -39,6 +41,16 @@ impl Concern {
         Concern { warning: WarningText::Own(Box::new(warning)), ..self }
     }
 
+    /// Sets the message for a concern that the plan itself does not show.
+    #[must_use]
+    pub fn with_notice(self, notice: Problem) -> Concern {
+        Concern { warning: WarningText::Always(Box::new(notice.kind(ProblemKind::Warning))), ..self }
+    }
+
+    pub(super) fn has_notice(&self) -> bool {
+        matches!(self.warning, WarningText::Always(_))
+    }
+
     #[must_use]
     pub fn without_warning(self) -> Concern {
         Concern { warning: WarningText::None, ..self }
@@ -47,7 +59,7 @@ impl Concern {
     pub(super) fn to_warning(&self, edition: Edition) -> Option<Problem> {
         match &self.warning {
             WarningText::Usual => Some(self.rule.to_warning(self.problem.clone(), edition)),
-            WarningText::Own(warning) => Some((**warning).clone()),
+            WarningText::Own(warning) | WarningText::Always(warning) => Some((**warning).clone()),
             WarningText::None => None,
         }
     }
@@ -62,7 +74,7 @@ impl Concern {
 
     pub(super) fn complete_advice(&mut self, original: &OriginalCommand) {
         self.problem.change_advice(|advice| advice.set_original(original));
-        if let WarningText::Own(warning) = &mut self.warning {
+        if let WarningText::Own(warning) | WarningText::Always(warning) = &mut self.warning {
             warning.change_advice(|advice| advice.set_original(original));
         }
     }

@@ -1,5 +1,6 @@
 //! The inputs of the checks. The run fills them from nodes and git, and tests fill them by hand.
 
+use crate::plan::draft_overlap::DraftOverlap;
 use crate::plan::node_memory::NodeMemory;
 use crate::plan::{CollectedFacts, DesiredState, Facts, NodePlan, ResourceId};
 use std::sync::Arc;
@@ -52,6 +53,10 @@ pub struct PlanEvidence {
     pub stopped_firewalls: Vec<String>,
     /// The other nodes on the same machine. Only a plan with operations reads them.
     pub neighbours: Vec<Neighbour>,
+    /// Those of one draft are next to each other.
+    pub draft_overlaps: Vec<DraftOverlap>,
+    /// The setting `protect_drafts`.
+    pub protects_drafts: bool,
     /// The unselected modules that cannot be evaluated, and may react to the plan.
     pub unknown_listeners: Vec<String>,
     /// The packages that the plan installs, and that the lists of the node lack.

@@ -62,7 +62,9 @@ impl PlanReview {
     }
 
     pub fn list_warnings(&self) -> Problems {
-        self.list_concerns(Decision::Warn).filter_map(|concern| concern.to_warning(self.edition)).collect()
+        let shown =
+            self.concerns.iter().filter(|concern| concern.has_notice() || self.decide(concern) == Decision::Warn);
+        shown.filter_map(|concern| concern.to_warning(self.edition)).collect()
     }
 
     /// The problems that stop the node, if its concerns with this decision are not overcome.

@@ -6,6 +6,7 @@ pub(crate) mod find_leftovers;
 pub(crate) mod fresh_facts;
 pub(crate) mod further_packages;
 pub(crate) mod group_rights;
+pub(crate) mod marked_drafts;
 pub(crate) mod packaged_defaults;
 pub mod planned_node;
 pub mod prepare;

@@ -13,6 +13,7 @@ use crate::layer_text::{LayerValue, quote, write_entry};
 use crate::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::PlainValue;
+use suil_hosts::library::STAYS_WITH_ANSIBLE;
 use suil_hosts::module::list_called_functions;
 
 pub struct DraftModule {
@@ -23,8 +24,6 @@ pub struct DraftModule {
     pub task_count: usize,
     pub converted_count: usize,
     pub todo_count: usize,
-    /// The variables that it takes from the inventory, if that has them.
-    pub(in crate::ansible) inherited_variables: Vec<String>,
     /// By their paths in the module.
     pub files: BTreeMap<String, Vec<u8>>,
     pub stores: StoreCommands,
@@ -55,10 +54,7 @@ impl DraftModule {
             ("code/main.star", write_main(&writer, &resources, todo_count)),
             ("code/variables.star", functions),
             ("data/variables.yaml", write_data(&writer.scope)),
-            (
-                "requires.yaml",
-                if requires.is_empty() { String::new() } else { format!("requires: [{}]\n", requires.join(", ")) },
-            ),
+            ("requires.yaml", write_requirements(&requires)),
         ]);
         texts.retain(|_, text| !text.is_empty());
         let files = texts
@@ -68,18 +64,7 @@ impl DraftModule {
             .collect();
         let name = role.module.clone();
         let source = role.play.as_ref().map_or(&role.shown, |section| &section.place).clone();
-        let inherited = writer.scope.fields.into_iter().filter(|(_, field)| field.is_inherited);
-        let inherited_variables = inherited.map(|(name, _)| name).collect();
-        DraftModule {
-            name,
-            source,
-            task_count,
-            converted_count,
-            todo_count,
-            inherited_variables,
-            files,
-            stores: writer.scope.stores,
-        }
+        DraftModule { name, source, task_count, converted_count, todo_count, files, stores: writer.scope.stores }
     }
 
     pub fn to_plain_value(&self) -> PlainValue {
@@ -129,6 +114,12 @@ fn list_requirements(writer: &TaskWriter) -> Vec<String> {
     let mut seen = BTreeSet::new();
     let names = found.map(|other| &other.module).chain(&writer.requires).filter(|name| seen.insert(*name));
     names.map(|name| quote(name)).collect()
+}
+
+/// Even a finished draft may take back the work of a later role, so only its owner can switch it on.
+fn write_requirements(requires: &[String]) -> String {
+    let list = if requires.is_empty() { String::new() } else { format!("requires: [{}]\n", requires.join(", ")) };
+    format!("{list}{STAYS_WITH_ANSIBLE}: yes\n")
 }
 
 fn write_resources(writer: &TaskWriter, todos: &BTreeSet<String>) -> String {

@@ -3,6 +3,7 @@
 mod accidental_groups;
 mod contested_resources;
 mod damaged_memory;
+mod draft_overlaps;
 mod earlier_runs;
 mod edited_checkouts;
 mod lasting_differences;
@@ -75,6 +76,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     newer_work::check_history,
     newer_work::check_undos,
     contested_resources::check_neighbours,
+    draft_overlaps::check_drafts,
     takeovers::check_takeovers,
     stopped_services::check_stops,
     earlier_runs::check_interruption,

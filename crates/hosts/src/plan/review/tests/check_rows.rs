@@ -1,6 +1,7 @@
 //! For each check of one node, a case that makes it fire, and a similar case that does not.
 
 use super::review_case::{NODE, ReviewCase};
+use crate::plan::draft_overlap::DraftOverlap;
 use crate::plan::health::{AnnouncedStop, Announcement, StopKind};
 use crate::plan::review::checks::PLAN_CHECKS;
 use crate::plan::review::evidence::{AccidentalGroup, Neighbour, PlanPurpose, UnclearName};
@@ -51,6 +52,19 @@ fn drop_key(edition: u8, user: &str) -> ReviewCase {
 
 fn take_over(takeover: Takeover) -> ReviewCase {
     write_file().edit(|case| case.plan.takeovers.push(Takeover { service: "web".to_owned(), ..takeover }))
+}
+
+fn overlap_draft(fires: bool, protects_drafts: bool) -> ReviewCase {
+    let [draft, module, resource] = ["office", "base", "file /srv/a"].map(str::to_owned);
+    write_file().edit(|case| {
+        case.plan_evidence.protects_drafts = protects_drafts;
+        case.plan_evidence.draft_overlaps.extend(fires.then(|| DraftOverlap {
+            draft,
+            module,
+            resource,
+            declaration: None,
+        }));
+    })
 }
 
 fn describe_newer_run() -> NewerRun {
@@ -312,6 +326,8 @@ const ROWS: &[CheckRow] = &[
         let neighbour = Neighbour { name: "other".to_owned(), workspace: None, memory: NodeMemory::read(&other.facts) };
         write_file().edit(|case| case.plan_evidence.neighbours.push(neighbour))
     }),
+    (Rule::ContestedDraft, "what Ansible still manages with `office`", |fires| overlap_draft(fires, false)),
+    (Rule::ProtectedDraft, "overwrite the work of the Ansible role `office`", |fires| overlap_draft(fires, true)),
     (Rule::Takeover, "replace files that were made by hand", |fires| {
         take_over(Takeover {
             handmade_files: Vec::from_iter(fires.then(|| "/srv/a".to_owned())),

@@ -1,33 +1,16 @@
-//! The variables that Ansible gets for a node: its connection settings, `vars`, and above them `for_ansible`.
-//!
-//! Ansible evaluates every text of an inventory as a template, unless it is marked as unsafe. Only texts that are written in
-//! `for_ansible` may be templates, so a secret or a value from another node never becomes code.
+//! Converts values of the data into the form that Ansible reads from an inventory script.
 
-use super::NodeEntry;
-use crate::library::{FOR_ANSIBLE_KEY, VARS_KEY};
+use super::{
+    CONNECTION_VARIABLES, InventoryVariables, NULL_EXPRESSION, SecretAccess, UNSAFE_KEY, format_failing_expression,
+};
+use crate::catalogue::NodeEntry;
+use crate::library::VARS_KEY;
 use indexmap::IndexMap;
-use suil_base::core::{PlainValue, Problem, shell};
+use std::sync::Arc;
+use suil_base::core::{FileId, PlainValue, Problem, shell};
 use suil_base::data::yaml::own_value_tags::{TextPiece, split_text};
 use suil_base::data::yaml_value::LookupSource;
-use suil_base::data::{LookupQuery, ResolvedScalar, Vault, YamlKind, YamlValue};
-
-/// In `for_ansible`, this text is null, which suil's data does not have.
-pub const NULL_EXPRESSION: &str = "{{ none }}";
-/// In `for_ansible`, this text leaves a variable out.
-pub const OMIT_EXPRESSION: &str = "{{ omit }}";
-/// In `for_ansible`: the position of the node in each group whose hosts are not in the order of their names.
-pub const POSITIONS_KEY: &str = "suil_positions";
-/// The script in a workspace that Ansible calls.
-pub const INVENTORY_SCRIPT_FILE: &str = "inventory.sh";
-pub const UNSAFE_KEY: &str = "__ansible_unsafe";
-
-/// The settings of `deployment` that Ansible has too. `sudo` is left out, because its variable would override each task's `become`.
-pub const CONNECTION_VARIABLES: [(&str, &str); 4] = [
-    ("ssh_host", "ansible_host"),
-    ("ssh_port", "ansible_port"),
-    ("ssh_user", "ansible_user"),
-    ("ssh_key", "ansible_ssh_private_key_file"),
-];
+use suil_base::data::{LookupQuery, ResolvedScalar, YamlKind, YamlValue};
 
 /// Ansible reads these facts itself, so they work on a node that suil has never seen.
 const FACT_VARIABLES: [(&str, &str); 8] = [
@@ -42,40 +25,19 @@ const FACT_VARIABLES: [(&str, &str); 8] = [
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum TextMeaning {
+pub(super) enum TextMeaning {
     Literal,
     Template,
 }
 
-struct VariableWriter<'a> {
-    entry: &'a NodeEntry,
-    vault: Option<&'a Vault>,
-}
-
-/// Without `vault`, each secret is an expression that fails, so that no play writes a placeholder to a host.
-pub fn build_host_variables(entry: &NodeEntry, vault: Option<&Vault>) -> Result<PlainValue, Problem> {
-    let writer = VariableWriter { entry, vault };
-    let mut variables = writer.convert_connection()?;
-
-    for (key, meaning) in [(VARS_KEY, TextMeaning::Literal), (FOR_ANSIBLE_KEY, TextMeaning::Template)] {
-        let Some(section) = entry.merged_slice(key) else { continue };
-        match writer.convert(&section, key, meaning)? {
-            Some(PlainValue::Map(converted)) => variables.extend(converted),
-            _ => {
-                return Err(Problem::new(format!("`{key}` is {}", section.type_name()))
-                    .at(section.place)
-                    .expected("expected a mapping"));
-            }
-        }
-    }
-
-    variables.retain(|name, value| name != POSITIONS_KEY && value.as_str() != Some(OMIT_EXPRESSION));
-    Ok(variables.into())
-}
-
-/// An expression that stops each task which reads it, even behind `default`.
-pub fn format_failing_expression(reason: &str) -> String {
-    format!("{{{{ undef() | mandatory('{reason}') }}}}")
+#[derive(Clone, Copy)]
+pub(super) struct VariableWriter<'a> {
+    pub entry: &'a NodeEntry,
+    pub secrets: SecretAccess<'a>,
+    /// True for the imagined member of a group. No node may need its values, so a failure must not stop the inventory.
+    pub is_group: bool,
+    /// The files whose texts are never templates.
+    pub literal_files: &'a [FileId],
 }
 
 fn mark_unsafe(text: &str) -> PlainValue {
@@ -87,7 +49,26 @@ fn to_literal(text: &str) -> PlainValue {
 }
 
 impl VariableWriter<'_> {
-    fn convert_connection(&self) -> Result<IndexMap<String, PlainValue>, Problem> {
+    pub fn convert_section(
+        &self,
+        key: &str,
+        meaning: TextMeaning,
+        is_wanted: &dyn Fn(&str) -> bool,
+    ) -> Result<InventoryVariables, Problem> {
+        let Some(mut section) = self.entry.merged_slice(key) else { return Ok(InventoryVariables::new()) };
+        if let YamlKind::Map(variables) = &mut section.kind {
+            Arc::make_mut(variables).retain(|name, _| is_wanted(name));
+        }
+
+        match self.convert(&section, key, meaning)? {
+            Some(PlainValue::Map(converted)) => Ok(converted),
+            _ => Err(Problem::new(format!("`{key}` is {}", section.type_name()))
+                .at(section.place)
+                .expected("expected a mapping")),
+        }
+    }
+
+    pub fn convert_connection(&self) -> Result<InventoryVariables, Problem> {
         let mut variables = IndexMap::new();
         let Some(deployment) = self.entry.deployment() else { return Ok(variables) };
 
@@ -114,10 +95,11 @@ impl VariableWriter<'_> {
     }
 
     /// Returns `None` for a tag without a value.
-    fn convert(&self, value: &YamlValue, name: &str, meaning: TextMeaning) -> Result<Option<PlainValue>, Problem> {
+    pub fn convert(&self, value: &YamlValue, name: &str, meaning: TextMeaning) -> Result<Option<PlainValue>, Problem> {
         Ok(Some(match &value.kind {
             YamlKind::Scalar(scalar) => match (scalar.to_plain_value(), meaning) {
                 (PlainValue::Str(text), TextMeaning::Literal) => to_literal(&text),
+                (PlainValue::Str(text), _) if self.literal_files.contains(&value.place.file) => to_literal(&text),
                 (PlainValue::Str(text), TextMeaning::Template) if text == NULL_EXPRESSION => PlainValue::Null,
                 (plain, _) => plain,
             },
@@ -134,10 +116,9 @@ impl VariableWriter<'_> {
                 converted.into()
             }
             YamlKind::Secret(cipher) => {
-                let Some(vault) = self.vault else {
-                    return Ok(Some(
-                        format_failing_expression("a secret: suil inventory needs --reveal-secrets").into(),
-                    ));
+                let vault = match self.secrets {
+                    SecretAccess::Open(vault) => vault,
+                    SecretAccess::Closed(reason) => return Ok(Some(format_failing_expression(reason).into())),
                 };
                 let plaintext = match vault.reveal(cipher, name, value.place) {
                     // Without an inventory, Ansible would only warn, skip every host and exit with 0.
@@ -146,6 +127,9 @@ impl VariableWriter<'_> {
                             format_failing_expression("its secret store has failed: suil plan shows why").into(),
                         ));
                     }
+                    Err(_) if self.is_group => {
+                        return Ok(Some(format_failing_expression("suil has no key for this secret").into()));
+                    }
                     revealed => revealed?,
                 };
                 let not_text = || Problem::new(format!("the secret `{name}` is not text")).at(value.place);
@@ -153,6 +137,9 @@ impl VariableWriter<'_> {
             }
             YamlKind::Lookup(lookup) => match (self.translate_tag(lookup), self.entry.expand(value)) {
                 (Some(expression), _) => expression.into(),
+                (None, None | Some(YamlValue { kind: YamlKind::Lookup(_), .. })) if self.is_group => {
+                    format_failing_expression("only a node of suil has this value").into()
+                }
                 (None, None) => return Ok(None),
                 (None, Some(YamlValue { kind: YamlKind::Lookup(_), .. })) => {
                     format_failing_expression("its facts were never read: run suil facts").into()
@@ -205,7 +192,9 @@ impl VariableWriter<'_> {
         let is_name = |step: &&str| {
             !step.starts_with(char::is_numeric) && step.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
         };
-        if !steps.iter().all(is_name) || !is_usable(&self.entry.get_path(&steps)?) {
+        // The hosts of a group may bring the variable themselves.
+        let can_be_read = self.entry.get_path(&steps).map_or(self.is_group, |value| is_usable(&value));
+        if !steps.iter().all(is_name) || !can_be_read {
             return None;
         }
 

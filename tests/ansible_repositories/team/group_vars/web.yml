@@ -1,0 +1,1 @@
+public_name: "{{ inventory_hostname }}.example.com"

@@ -1,0 +1,1 @@
+- template: src=app.conf.j2 dest=/etc/app.conf owner=app mode=0600

@@ -1,0 +1,1 @@
+- user: name=app system=yes

@@ -1,0 +1,2 @@
+- copy: src=/etc/app.conf dest=/srv/loaded.conf remote_src=yes
+- copy: dest=/srv/workers content={{ workers }}
