@@ -8,6 +8,10 @@ for file in /etc/fail2ban/jail.d/*.conf /etc/fail2ban/jail.local /etc/fail2ban/j
     case $file in */defaults-debian.conf | */00-firewalld.conf) ;; *) [ ! -f "$file" ] || set -- "$@" "$file" ;; esac
 done
 [ $# = 0 ] || awk -v jails=" $jails " -v given=" $given " -v own="$own" -v wanted="$wanted" '
+    function normal(text) {
+        return text ~ /^[0-9]+[smhdw]$/ ? sprintf("%.0f", text * seconds[substr(text, length(text))]) : text
+    }
+    BEGIN { seconds["s"] = 1; seconds["m"] = 60; seconds["h"] = 3600; seconds["d"] = 86400; seconds["w"] = 604800 }
     /^\[/ { section = substr($0, 2, index($0, "]") - 2) }
     /^[A-Za-z][^=:]*[=:]/ {
         name = value = $0
@@ -24,7 +28,7 @@ done
             if (!is_on[jail] || (jail == "sshd" || index(jails, " " jail " ") > 0) != own || (jail, pair[1]) in last)
                 continue
             if (index(given, " " jail "." pair[1] " ")) continue
-            if (("DEFAULT", pair[1]) in last && last["DEFAULT", pair[1]] != pair[2])
+            if (("DEFAULT", pair[1]) in last && normal(last["DEFAULT", pair[1]]) != normal(pair[2]))
                 print "`" jail "` would get " pair[1] " " pair[2] ", not " last["DEFAULT", pair[1]] \
                     " from " place["DEFAULT", pair[1]]
         }
