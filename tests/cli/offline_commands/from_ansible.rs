@@ -9,6 +9,7 @@ mod later_changes;
 mod marked_drafts;
 mod role_drafts;
 mod role_todos;
+mod undone_handlers;
 
 use crate::common::sandbox::Sandbox;
 use serde_json::Value;

@@ -54,9 +54,14 @@ pub fn apply(sandbox: &Sandbox) -> CommandOutput {
 }
 
 /// All these tests have this machine as their node, and suil waits only a short time for its lock.
-pub fn apply_with(sandbox: &Sandbox, options: &[&str]) -> CommandOutput {
+pub fn lock_this_machine() -> fs::File {
     let turn = fs::File::open(std::env::current_exe().expect("the test program")).expect("a file");
     turn.lock().expect("its lock");
+    turn
+}
+
+pub fn apply_with(sandbox: &Sandbox, options: &[&str]) -> CommandOutput {
+    let _turn = lock_this_machine();
     sandbox.run(&[&["apply", "--workspace", "new", "--node", "*", "--confirm"], options].concat())
 }
 

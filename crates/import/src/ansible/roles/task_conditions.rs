@@ -30,6 +30,8 @@ pub struct TaskGuards {
     /// The task runs only after a change of these resources.
     pub changes: Option<StarlarkCode>,
     has_certain_changes: bool,
+    /// True if `changes` are those that notify a handler.
+    pub is_handler: bool,
     /// `creates`, `unless` and `only_if` of a command.
     pub attributes: Vec<(&'static str, StarlarkCode)>,
     /// The names of the results that the guards replace.

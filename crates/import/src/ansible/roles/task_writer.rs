@@ -197,6 +197,7 @@ impl<'a> TaskWriter<'a> {
                 let mut guards = self.open_scope(task)?;
                 if let Some((list, is_certain)) = changes {
                     guards.add_changes(StarlarkCode::atom(list, CodeType::List), is_certain)?;
+                    guards.is_handler = true;
                 }
                 self.write_action(task, guards)
             }

@@ -10,6 +10,9 @@ use suil_base::core::shell;
 /// Characters that mean something to a shell, but not to Ansible's `command`.
 const SHELL_SYNTAX: [char; 15] = ['|', '&', ';', '<', '>', '(', ')', '`', '*', '?', '[', '{', '#', '!', '\n'];
 
+/// Programs that stop the machine, which would cut off an undo.
+const SHUTDOWN_PROGRAMS: [&str; 6] = ["halt", "kexec", "poweroff", "reboot", "shutdown", "telinit"];
+
 pub fn convert_command(task: &mut TaskArguments) -> Calls {
     let (run, folder) = (task.take_command()?, task.take("chdir")?.map(|path| clean_path(&path)).transpose()?);
     let in_folder = |path: StarlarkCode| match (&folder, path.to_outline().starts_with(['/', '{', '~'])) {
@@ -45,14 +48,23 @@ pub fn convert_command(task: &mut TaskArguments) -> Calls {
     let needs = task.list_earlier().filter(|_| guards.iter().any(|(name, _)| *name != "creates"));
     let environment = task.environment.take().map(|given| task.writer.scope.translate_value(given)).transpose()?;
     let folder = folder.unwrap_or_else(|| StarlarkCode::atom("login_home(config)", CodeType::Text));
+
+    // Ansible would also notify a handler if its files got their old content back. A guard marks work that is done only once.
+    let runs_again = task.guards.is_handler && guards.is_empty() && !stops_machine(&run);
     let mut call = ResourceCall::new("command", task.name_command()).with("run", run).with("cwd", folder);
     call.attributes.extend(guards);
     Ok(vec![
         call.with("user", task.user.take())
             .with("environment", environment)
             .with("triggered_by", changes)
+            .with("undo", runs_again.then(|| "again".into()))
             .with("needs", needs),
     ])
+}
+
+fn stops_machine(run: &StarlarkCode) -> bool {
+    let code = run.text.replace("\\n", " ");
+    code.split(|c: char| !c.is_alphanumeric() && !"_-.".contains(c)).any(|word| SHUTDOWN_PROGRAMS.contains(&word))
 }
 
 /// The line for sh of a command that only tests something.

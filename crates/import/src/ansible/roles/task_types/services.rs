@@ -17,7 +17,7 @@ pub fn convert_service(task: &mut TaskArguments) -> Calls {
         let call =
             ResourceCall::new("command", task.name_command()).with("run", Some("systemctl daemon-reload".into()));
         return changes
-            .map(|changes| vec![call.with("triggered_by", changes)])
+            .map(|changes| vec![call.with("triggered_by", changes).with("undo", Some("again".into()))])
             .ok_or_else(|| "it changes no service".to_owned());
     };
     let call = ResourceCall::new("service", name).with("enabled", enabled).with("masked", masked);
