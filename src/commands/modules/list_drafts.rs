@@ -6,7 +6,7 @@ use crate::project::workspace::loaded_workspace::{LoadedWorkspace, MissingKeyPol
 use crate::ui::{self, ExitKind, Paint, TextTable};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problems, parallel_map::parallel_map, plural::format_count};
+use suil_base::core::{PlainValue, Problem, Problems, parallel_map::parallel_map, plural::format_count};
 use suil_hosts::catalogue::{self, NodeEntry};
 use suil_hosts::library::{ModuleOrigin, STAYS_WITH_ANSIBLE};
 use suil_hosts::module::Module;
@@ -21,6 +21,17 @@ struct DraftStatus<'a> {
     unreached_count: usize,
     /// The first error on a node.
     error: Option<String>,
+    /// The command that reads the facts without which the draft cannot be tried on a node.
+    facts_command: Option<String>,
+}
+
+/// Why a draft gives no resources for a node.
+enum DraftObstacle {
+    /// The facts that suil reads of every node.
+    UnreadSystem,
+    /// The module's own `facts()`, which `suil facts` skips for a marked draft unless `--module` names it.
+    UnreadModuleFacts,
+    Error(Box<Problem>),
 }
 
 pub fn list_drafts(name: Option<&str>, context: &CliContext) -> CliResult {
@@ -58,13 +69,50 @@ fn render_table(drafts: &[DraftStatus]) -> String {
     for draft in drafts {
         let tool = if draft.stays_with_ansible { "Ansible" } else { "suil" };
         let left = match (draft.todos.len(), &draft.error) {
+            (0, None) if draft.facts_command.is_some() => "unread facts".to_owned(),
             (0, None) => "nothing".to_owned(),
             (0, Some(_)) => "an error".to_owned(),
             (count, _) => format_count(count, "todo"),
         };
         table.row([draft.name.to_owned(), tool.to_owned(), draft.node_count.to_string(), left]);
     }
-    table.render(ui::terminal_width(), Paint::ON)
+
+    let commands = BTreeSet::from_iter(drafts.iter().filter_map(|draft| draft.facts_command.as_deref()));
+    let advice: String = commands.into_iter().map(|command| advise_reading_facts(command) + "\n").collect();
+    table.render(ui::terminal_width(), Paint::ON) + &advice
+}
+
+fn advise_reading_facts(command: &str) -> String {
+    format!("some facts were never read: run `{command}`")
+}
+
+/// Adds the places of the todos that the node reaches to `reached`.
+fn find_obstacle(
+    loaded: &LoadedWorkspace,
+    entry: &NodeEntry,
+    draft: &Module,
+    reached: &mut BTreeSet<String>,
+) -> Option<DraftObstacle> {
+    let problem = try_draft(loaded, entry, draft, reached).err()?.into_iter().next()?;
+
+    let config = loaded.config(entry, draft, MissingKeyPolicy::Pretend);
+    if config.is_ok_and(|config| !config.is_complete && !config.lacks_secret_fact) {
+        return Some(if draft.takes_facts() { DraftObstacle::UnreadModuleFacts } else { DraftObstacle::UnreadSystem });
+    }
+
+    // An error that is caused by a missing fact goes away or changes with an example for that fact.
+    let is_caused_by_facts = |mut example: NodeEntry| {
+        if !example.system.is_known() {
+            (example.system.family, example.system.id) = (Some("debian".into()), Some("debian".into()));
+            example.system.release = Some(PlainValue::Int(12));
+        }
+        let found = try_draft(loaded, &example, draft, &mut BTreeSet::new()).err().unwrap_or_default();
+        !found.contains(&problem)
+    };
+    if entry.system.hardware.is_none() && entry.with_example_facts().is_some_and(is_caused_by_facts) {
+        return Some(DraftObstacle::UnreadSystem);
+    }
+    Some(DraftObstacle::Error(Box::new(problem)))
 }
 
 /// Runs the draft, and compares it with the modules that suil already applies there. Adds the places of its todos to `reached`.
@@ -95,9 +143,21 @@ impl<'a> DraftStatus<'a> {
         let nodes: Vec<&NodeEntry> =
             entries.iter().filter(|entry| entry.modules.iter().any(|other| other == name)).collect();
 
-        let mut reached = BTreeSet::new();
-        let problem =
-            nodes.iter().find_map(|entry| try_draft(loaded, entry, module, &mut reached).err()?.into_iter().next());
+        let (mut reached, mut problem, mut facts_command) = (BTreeSet::new(), None, None);
+        for obstacle in nodes.iter().filter_map(|entry| find_obstacle(loaded, entry, module, &mut reached)) {
+            match obstacle {
+                DraftObstacle::UnreadSystem => {
+                    facts_command.get_or_insert_with(|| "suil facts --node '*'".to_owned());
+                }
+                DraftObstacle::UnreadModuleFacts => {
+                    facts_command = Some(format!("suil facts --node '*' --module {name}"));
+                }
+                DraftObstacle::Error(found) => {
+                    problem = Some(*found);
+                    break;
+                }
+            }
+        }
         let error = problem.map(|problem| {
             let parts =
                 problem.place.map(|place| place.to_string()).into_iter().chain([problem.what]).chain(problem.help);
@@ -106,7 +166,8 @@ impl<'a> DraftStatus<'a> {
 
         let mut calls = module.list_todo_calls();
         let call_count = calls.len();
-        calls.retain(|call| error.is_some() || nodes.is_empty() || reached.contains(&call.place.to_string()));
+        let is_tried = error.is_none() && facts_command.is_none() && !nodes.is_empty();
+        calls.retain(|call| !is_tried || reached.contains(&call.place.to_string()));
 
         DraftStatus {
             name,
@@ -115,12 +176,14 @@ impl<'a> DraftStatus<'a> {
             todos: calls.iter().map(|call| format!("{}: {}", call.place, call.text)).collect(),
             unreached_count: call_count - calls.len(),
             error,
+            facts_command,
         }
     }
 
     fn render_details(&self) -> String {
         let mut lines = self.todos.clone();
         lines.extend(self.error.iter().map(|error| format!("error: {error}")));
+        lines.extend(self.facts_command.as_deref().map(advise_reading_facts));
         if lines.is_empty() {
             lines.push("nothing is left to do".to_owned());
         }
@@ -141,6 +204,7 @@ impl<'a> DraftStatus<'a> {
             ("todos", self.todos.iter().map(PlainValue::from).collect()),
             ("unreached", self.unreached_count.into()),
             ("error", self.error.as_ref().into()),
+            ("needs_facts", self.facts_command.is_some().into()),
         ])
     }
 }

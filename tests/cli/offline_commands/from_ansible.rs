@@ -3,6 +3,7 @@
 mod ansible_vaults;
 mod beside_ansible;
 mod converted_values;
+mod draft_facts;
 mod inventory_layouts;
 mod inventory_values;
 mod later_changes;
