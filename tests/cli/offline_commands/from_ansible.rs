@@ -2,8 +2,10 @@
 
 mod ansible_vaults;
 mod beside_ansible;
+mod collection_roles;
 mod converted_values;
 mod draft_facts;
+mod included_templates;
 mod inventory_layouts;
 mod inventory_values;
 mod later_changes;

@@ -9,8 +9,9 @@ use suil_base::core::file;
 const FILE: &str = "ansible.cfg";
 
 /// Settings with these words only change Ansible's output, its speed, or where it finds code.
-const IRRELEVANT: [&str; 20] = [
+const IRRELEVANT: [&str; 21] = [
     "callback",
+    "collections_path",
     "color",
     "cow",
     "control_path",
@@ -91,7 +92,16 @@ impl AnsibleConfig {
 
     /// The folders of `roles_path`. Those in a user's home are not found.
     pub fn list_role_folders(&self) -> Vec<PathBuf> {
-        let paths = self.get("roles_path").unwrap_or_default().split(':').map(str::trim);
+        self.split_folders(self.get("roles_path"))
+    }
+
+    /// The same for `collections_path`, which was also called `collections_paths`.
+    pub fn list_collection_folders(&self) -> Vec<PathBuf> {
+        self.split_folders(self.get("collections_path").or_else(|| self.get("collections_paths")))
+    }
+
+    fn split_folders(&self, setting: Option<&str>) -> Vec<PathBuf> {
+        let paths = setting.unwrap_or_default().split(':').map(str::trim);
         paths.filter(|path| !path.is_empty()).map(|path| self.folder.join(path.trim_start_matches("./"))).collect()
     }
 

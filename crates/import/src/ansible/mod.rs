@@ -116,7 +116,7 @@ pub fn import_inventory(
         is_dynamic: host_list.is_some(),
     };
     let mut layers = read_layers(&mut reader, &found, &plays, host_list)?;
-    let finder = RoleFinder { root: found.playbooks.clone(), configured: config.list_role_folders() };
+    let finder = RoleFinder::new(&found.playbooks, &config);
     let mut of_roles = RoleVariables::read(&finder, &plays);
     of_roles.lacks_inventory = reader.untaken.has_whole_file() || config.get("vars_plugins").is_some();
     let all_roles = drafts_roles.then(|| AnsibleRoles::read(finder.clone(), &plays, &mut reader));

@@ -35,7 +35,7 @@ pub struct RoleVariables {
 impl RoleVariables {
     /// Without plays, each role counts as used.
     pub fn read(finder: &RoleFinder, plays: &[AnsiblePlay]) -> RoleVariables {
-        let (RoleFinder { root, configured }, used) = (finder, UsedRoles::find(finder, plays));
+        let (RoleFinder { root, configured, .. }, used) = (finder, UsedRoles::find(finder, plays));
         let mut found = RoleVariables { lacks_role: !used.is_complete, ..RoleVariables::default() };
         plays.iter().for_each(|play| found.add_keys(&play.value));
         let all = FOLDERS.iter().map(|name| root.join(name)).chain(configured.iter().cloned());

@@ -1,5 +1,6 @@
 //! The roles that the plays use: directly, through tasks, or as dependencies of other roles.
 
+use super::ansible_config::AnsibleConfig;
 use super::ansible_value::AnsibleValue;
 use super::ansible_vault::VAULT_HEADER;
 use super::ansible_yaml::parse_yaml;
@@ -12,6 +13,9 @@ use std::path::{Path, PathBuf};
 use suil_base::core::file;
 
 const MAX_DEPTH: usize = 8;
+
+/// The folder that has a folder for each namespace of collections.
+const COLLECTIONS: &str = "ansible_collections";
 
 /// Folders whose files set no variables in a play, and those of other roles.
 const SKIPPED: [&str; 7] = ["files", "templates", "group_vars", "host_vars", "molecule", "tests", "roles"];
@@ -29,19 +33,60 @@ pub struct RoleFinder {
     pub root: PathBuf,
     /// The folders of `roles_path`.
     pub configured: Vec<PathBuf>,
+    /// The folders of `collections_path`.
+    collection_folders: Vec<PathBuf>,
 }
 
 impl RoleFinder {
+    pub fn new(root: &Path, config: &AnsibleConfig) -> RoleFinder {
+        let (configured, collection_folders) = (config.list_role_folders(), config.list_collection_folders());
+        RoleFinder { root: root.to_owned(), configured, collection_folders }
+    }
+
     pub fn list_folders(&self) -> Vec<PathBuf> {
         [self.configured.clone(), vec![self.root.join("roles"), self.root.join("playbooks/roles")]].concat()
     }
 
     /// The folder of a role that a file in the folder `beside` names.
     pub fn find(&self, name: &str, beside: &Path) -> Option<PathBuf> {
+        let sibling =
+            find_collection(beside).map(|_| beside.join(name)).filter(|path| !name.is_empty() && path.is_dir());
+        if let Some(folder) = self.find_in_collections(name, beside).or(sibling) {
+            return Some(folder);
+        }
+
         let last = [beside.to_owned(), self.root.join("roles"), self.root.join("playbooks/roles")];
         let searched = [beside.join("roles")].into_iter().chain(self.configured.iter().cloned()).chain(last);
         searched.map(|folder| folder.join(name)).find(|path| !name.is_empty() && path.is_dir())
     }
+
+    /// The folder of the role `NAMESPACE.COLLECTION.ROLE`.
+    fn find_in_collections(&self, name: &str, beside: &Path) -> Option<PathBuf> {
+        let [namespace, collection, role] = Vec::from_iter(name.splitn(3, '.'))[..] else { return None };
+        if [namespace, collection, role].iter().any(|part| part.is_empty() || part.contains('/')) {
+            return None;
+        }
+
+        let adjacent = [beside, &self.root, &self.root.join("playbooks")].map(|folder| folder.join("collections"));
+        let searched = adjacent.into_iter().chain(self.collection_folders.iter().cloned());
+        let namespaces = searched.map(|path| if path.ends_with(COLLECTIONS) { path } else { path.join(COLLECTIONS) });
+        let found = namespaces.map(|path| path.join(namespace).join(collection)).find(|path| path.is_dir())?;
+        Some(found.join("roles").join(role.replace('.', "/"))).filter(|path| path.is_dir())
+    }
+
+    /// The full name of a role, if one of the `collections` of the play has it. Otherwise, the name stays as it is.
+    pub fn qualify_name(&self, name: &str, play: &AnsiblePlay) -> String {
+        let collections = play.value.get("collections").map(AnsibleValue::list_texts).unwrap_or_default();
+        let mut full_names = collections.iter().map(|collection| format!("{collection}.{name}"));
+        let folder = play.find_folder(&self.root);
+        full_names.find(|full| self.find_in_collections(full, &folder).is_some()).unwrap_or_else(|| name.to_owned())
+    }
+}
+
+/// The folder of the collection whose roles are in `folder`.
+pub fn find_collection(folder: &Path) -> Option<&Path> {
+    let is_inside = folder.ends_with("roles") && folder.ancestors().nth(3)?.ends_with(COLLECTIONS);
+    folder.parent().filter(|_| is_inside)
 }
 
 impl UsedRoles {
@@ -52,7 +97,7 @@ impl UsedRoles {
         for play in plays {
             let folder = play.find_folder(root);
             let names = list_role_names(&play.value, "roles");
-            open.extend(names.into_iter().map(|name| (name, folder.clone())));
+            open.extend(names.iter().map(|name| (finder.qualify_name(name, play), folder.clone())));
         }
         for (_, tasks) in ["tasks", "handlers", "playbooks"].iter().flat_map(|name| read_yaml_files(&root.join(name))) {
             open.extend(list_role_names(&tasks, "dependencies").into_iter().map(|name| (name, root.to_owned())));

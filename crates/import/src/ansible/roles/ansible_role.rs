@@ -4,12 +4,13 @@ use super::ansible_task::{AnsibleTask, TaskFile};
 use super::play_sections::{PlaySection, read_play_sections};
 use super::read_names::{list_names_in_tasks, list_names_in_template, split_words};
 use super::role_uses::list_main_plays;
+use super::template_includes::{find_template, list_includes};
 use crate::ansible::ansible_inventory::{AnsibleVariable, AnsibleVariables};
 use crate::ansible::ansible_value::AnsibleValue;
 use crate::ansible::expression::list_names;
-use crate::ansible::inventory_reader::{InventoryReader, list_folder, read_source_text};
+use crate::ansible::inventory_reader::{InventoryReader, find_real_folder, list_folder, read_source_text};
 use crate::ansible::playbook_roles::AnsiblePlay;
-use crate::ansible::used_roles::{RoleFinder, UsedRoles, list_role_names};
+use crate::ansible::used_roles::{RoleFinder, UsedRoles, find_collection, list_role_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -50,6 +51,8 @@ pub struct AnsibleRole {
     pub fact_names: BTreeSet<String>,
     /// The indexes of the roles whose variables and handlers it sees, because they are in the same play.
     pub companions: BTreeSet<usize>,
+    /// The real folders of the playbooks that run it.
+    pub playbook_folders: BTreeSet<PathBuf>,
 }
 
 pub struct AnsibleRoles {
@@ -95,7 +98,7 @@ impl AnsibleRoles {
                 .filter(|(_, role)| role.play.as_ref().is_some_and(|section| section.place == play.place()));
             names
                 .iter()
-                .filter_map(|name| roles.find(name, &play.find_folder(&roles.finder.root)))
+                .filter_map(|name| roles.find_in_play(name, play))
                 .chain(sections.map(|(index, _)| index))
                 .collect()
         });
@@ -105,7 +108,32 @@ impl AnsibleRoles {
                 role.companions.extend(group.iter().filter(|other| **other != index));
             }
         }
+
+        roles.find_playbook_folders(plays);
+        for role in &mut roles.all {
+            role.read_outside_templates(&roles.finder.root);
+        }
         roles
+    }
+
+    fn find_playbook_folders(&mut self, plays: &[AnsiblePlay]) {
+        for play in list_main_plays(&self.finder.root, plays) {
+            let names = list_role_names(&play.value, "roles");
+            let listed = names.iter().filter_map(|name| self.all.get(self.find_in_play(name, play)?));
+            let is_section = |role: &&AnsibleRole| role.play.as_ref().is_some_and(|own| own.place == play.place());
+            let used = listed.chain(self.all.iter().filter(is_section)).flat_map(|role| self.list_used(role));
+            let modules: BTreeSet<String> = used.map(|role| role.module.clone()).collect();
+
+            let folder = find_real_folder(&play.find_folder(&self.finder.root));
+            for role in self.all.iter_mut().filter(|role| modules.contains(&role.module)) {
+                role.playbook_folders.insert(folder.clone());
+            }
+        }
+    }
+
+    /// The index of a role that a play names.
+    pub fn find_in_play(&self, name: &str, play: &AnsiblePlay) -> Option<usize> {
+        self.find(&self.finder.qualify_name(name, play), &play.find_folder(&self.finder.root))
     }
 
     /// The index of a role that a file in the folder `beside` names.
@@ -195,6 +223,46 @@ impl AnsibleRole {
         }
         role.collect_set_names();
         role
+    }
+
+    /// A role that no play runs is taken to belong to the playbooks in `root`.
+    pub fn list_playbook_folders<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
+        if self.playbook_folders.is_empty() {
+            return vec![root];
+        }
+        self.playbook_folders.iter().map(PathBuf::as_path).collect()
+    }
+
+    /// Adds the words of the templates that it uses from elsewhere, so that it gets the variables of plays that they read.
+    fn read_outside_templates(&mut self, root: &Path) {
+        let tasks = self.list_tasks("");
+        let sources = tasks.iter().filter(|task| task.action == "template").filter_map(|task| task.argument(&["src"]));
+        let own = list_files(&self.folder, "templates").into_iter().filter(|_| self.play.is_none());
+        let mut open: Vec<String> = sources.filter_map(AnsibleValue::to_text).chain(own).collect();
+
+        let mut folders = vec![self.folder.clone(), self.folder.join("tasks")];
+        folders.extend(self.list_playbook_folders(root).into_iter().map(Path::to_owned));
+
+        let mut seen = BTreeSet::new();
+        while let Some(name) = open.pop() {
+            let path = find_template(&Vec::from_iter(folders.iter().map(PathBuf::as_path)), &name);
+            let Some(path) = path.filter(|path| seen.insert(path.canonicalize().ok())) else { continue };
+            // The task that needs an unreadable template gets a todo.
+            let Ok(text) = read_source_text(&path, &name) else { continue };
+
+            self.words.extend(split_words(&text));
+            self.read_names.extend(list_names_in_template(&text));
+            open.extend(list_includes(&text).into_iter().flatten().flatten().map(str::to_owned));
+            folders.extend(path.parent().map(Path::to_owned).filter(|folder| !folders.contains(folder)));
+        }
+    }
+
+    /// True if the role is part of a collection that has its own module of this name.
+    pub fn has_collection_module(&self, name: &str) -> bool {
+        let has_plugin = |collection: &Path| {
+            ["action", "modules"].iter().any(|kind| collection.join(format!("plugins/{kind}/{name}.py")).is_file())
+        };
+        self.folder.parent().and_then(find_collection).is_some_and(has_plugin)
     }
 
     pub fn collect_set_names(&mut self) {

@@ -32,7 +32,7 @@ pub struct DraftModule {
 impl DraftModule {
     pub fn write(sources: &DraftSources, role: &AnsibleRole, untaken: &mut UntakenItems) -> DraftModule {
         let mut convert = |used_results| {
-            let files = RoleFiles::copy(role, &sources.roles.finder.root, untaken);
+            let files = RoleFiles::copy(role, sources.roles, untaken);
             let mut writer = TaskWriter::new(RoleScope::new(sources, role), files, used_results);
             writer.scope.declare_own_variables();
             writer.write_role();

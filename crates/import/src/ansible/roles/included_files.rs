@@ -74,7 +74,7 @@ impl TaskWriter<'_> {
         let (roles, caller) = (self.scope.roles(), self.scope.role);
         let name = task.argument(&["name"]).and_then(AnsibleValue::text).unwrap_or_default();
         let role = roles.find_beside(name, caller).and_then(|index| roles.all.get(index));
-        let role = role.ok_or_else(|| format!("the role `{name}` is not installed"))?;
+        let role = role.ok_or_else(|| format!("the role `{name}` was not found"))?;
         let is_plain = task.keywords.iter().all(|(key, _)| ["name", "tags"].contains(&key.as_str()));
         let reads_own_value = |name: &String| roles.list_used(role).any(|used| used.words.contains(name));
         let own_names = caller.variable_files.values().flat_map(|file| file.iter()).map(|variable| &variable.name);

@@ -20,6 +20,7 @@ mod task_conditions;
 mod task_keywords;
 mod task_types;
 mod task_writer;
+mod template_includes;
 
 pub use ansible_role::{AnsibleRoles, list_files};
 pub use draft_module::DraftModule;

@@ -20,7 +20,7 @@ pub fn list_module_todos(scope: &RoleScope) -> BTreeSet<String> {
     for entry in &role.dependencies {
         let name = read_role_name(entry).unwrap_or_default();
         let why = match scope.roles().find_beside(name, role) {
-            None => "is not installed",
+            None => "was not found",
             Some(_) if entry.get("when").is_some() => "has a condition: add its module to the nodes that need it",
             Some(_) if list_parameters(entry).next().is_some() => "has parameters: set them in the data",
             Some(_) => continue,

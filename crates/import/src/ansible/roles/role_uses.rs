@@ -129,7 +129,7 @@ impl RoleUses {
             roles.all.iter().find(is_meant).map(|role| (&no_keywords, Some(role)))
         };
         let folder = play.find_folder(&roles.finder.root);
-        let find_role = |entry| roles.all.get(roles.find(read_role_name(entry)?, &folder)?);
+        let find_role = |entry| roles.all.get(roles.find_in_play(read_role_name(entry)?, play)?);
         let listed = play
             .value
             .get("roles")
@@ -162,7 +162,7 @@ impl RoleUses {
                     &play.file,
                     entry.line,
                     name,
-                    "the role is not installed: install it, and import again",
+                    "the role was not found: install it into `roles/` or `collections/`, and import again",
                 );
                 continue;
             };

@@ -159,6 +159,10 @@ pub fn convert_task(writer: &mut TaskWriter, task: &AnsibleTask, guards: TaskGua
         let advice = ADVICE.iter().find(|(names, _)| is_listed(names)).map(|(_, advice)| format!(": {advice}"));
         return Err(format!("`{}` has no exact counterpart{}", task.action, advice.unwrap_or_default()));
     };
+    if writer.scope.role.has_collection_module(&task.action) {
+        return Err(format!("the collection of the role has its own module `{}`", task.action));
+    }
+
     let mut arguments = TaskArguments::new(writer, task, guards)?;
     let calls = convert(&mut arguments)?;
     match arguments.omittable.iter().find(|name| !calls.iter().any(|call| call.passes_on(name))) {
