@@ -13,29 +13,85 @@ pub enum LayerValue {
     Replace(Box<LayerValue>),
     /// A tag with its argument, as it is written: `!VALUE vars.root`.
     Tagged(String),
+    /// `!TEXT`, with its format.
+    Text(String),
     /// `!delete`, with a comment.
     Missing(String),
+    /// Comments are added just before a value is written, so that they are never compared.
+    Commented(Box<(ValueComments, LayerValue)>),
+}
+
+/// The comments of a value, each from its `#` on. An empty text is a blank line.
+#[derive(Clone, Default, PartialEq, Debug)]
+pub struct ValueComments {
+    pub above: Vec<String>,
+    /// At the end of the value's first line.
+    pub beside: Option<String>,
+    pub below: Vec<String>,
 }
 
 /// Appends `key: value`.
 pub fn write_entry(out: &mut String, indent: usize, key: &str, value: &LayerValue) {
-    out.push_str(&format!("{:indent$}{}:", "", quote(key)));
-    write_layer_value(out, indent, value);
+    write_with_comments(out, indent, value, |out, value| {
+        out.push_str(&format!("{:indent$}{}:", "", quote(key)));
+        write_layer_value(out, indent, value);
+    });
+}
+
+/// Appends `- value`.
+fn write_item(out: &mut String, indent: usize, item: &LayerValue) {
+    write_with_comments(out, indent, item, |out, item| {
+        let mut text = String::new();
+        write_layer_value(&mut text, indent, item);
+        out.push_str(&format!("{:indent$}- {}", "", text.trim_start()));
+    });
+}
+
+/// Calls `write` for the lines of a value, and adds its comments.
+fn write_with_comments(out: &mut String, indent: usize, value: &LayerValue, write: impl Fn(&mut String, &LayerValue)) {
+    let LayerValue::Commented(commented) = value else { return write(out, value) };
+    let (comments, value) = &**commented;
+    comments.above.iter().for_each(|comment| write_comment(out, indent, comment));
+
+    let mut text = String::new();
+    write(&mut text, value);
+    if let Some((comment, end)) = comments.beside.as_ref().zip(text.find('\n')) {
+        text.insert_str(end, &format!("  {}", format_comment(comment)));
+    }
+    out.push_str(&text);
+
+    comments.below.iter().for_each(|comment| write_comment(out, indent, comment));
+}
+
+/// Appends a comment on a line of its own, or a blank line for an empty text.
+pub fn write_comment(out: &mut String, indent: usize, comment: &str) {
+    if !comment.is_empty() {
+        out.push_str(&format!("{:indent$}{}", "", format_comment(comment)));
+    }
+    out.push('\n');
+}
+
+/// No character in the result ends the comment, for any reader of YAML.
+fn format_comment(comment: &str) -> String {
+    let text = comment.replace(needs_escape, " ");
+    format!("{}{}", if text.starts_with('#') { "" } else { "# " }, text.trim_end())
+}
+
+/// True for the characters that YAML forbids, ignores or may take as the end of a line.
+fn needs_escape(c: char) -> bool {
+    c.is_control() && c != '\t' || matches!(c, '\u{2028}' | '\u{2029}' | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 
 /// Appends a value after its key or dash, with the end of the line.
 fn write_layer_value(out: &mut String, indent: usize, value: &LayerValue) {
     match value {
+        LayerValue::Plain(PlainValue::Str(text)) => write_text(out, indent, text),
         LayerValue::Plain(value) => write_value(out, indent, value),
         LayerValue::List(items) if items.is_empty() => out.push_str(" []\n"),
         LayerValue::Map(entries) if entries.is_empty() => out.push_str(" {}\n"),
         LayerValue::List(items) => {
             out.push('\n');
-            for item in items {
-                let mut text = String::new();
-                write_layer_value(&mut text, indent + 2, item);
-                out.push_str(&format!("{:indent$}  - {}", "", text.trim_start()));
-            }
+            items.iter().for_each(|item| write_item(out, indent + 2, item));
         }
         LayerValue::Map(entries) => {
             out.push('\n');
@@ -46,9 +102,30 @@ fn write_layer_value(out: &mut String, indent: usize, value: &LayerValue) {
             write_layer_value(out, indent, value);
         }
         LayerValue::Tagged(text) => out.push_str(&format!(" {text}\n")),
-        LayerValue::Missing(comment) => {
-            out.push_str(&format!(" !delete # {}\n", comment.replace(char::is_control, " ")))
+        LayerValue::Text(format) => {
+            out.push_str(" !TEXT");
+            write_text(out, indent, format);
         }
+        LayerValue::Missing(comment) => out.push_str(&format!(" !delete {}\n", format_comment(comment))),
+        LayerValue::Commented(commented) => write_layer_value(out, indent, &commented.1),
+    }
+}
+
+/// Appends a text of several lines as a `|` block, and any other text in one line.
+fn write_text(out: &mut String, indent: usize, text: &str) {
+    let body = text.strip_suffix('\n').unwrap_or(text);
+    // `|+` could keep blank lines at the end, but it would also take those that follow the block in the file.
+    let has_last_line = body.rsplit('\n').next().is_some_and(|line| !line.trim().is_empty());
+    if !text.contains('\n') || !has_last_line || text.contains(|c| c != '\n' && needs_escape(c)) {
+        return out.push_str(&format!(" {}\n", quote(text)));
+    }
+
+    // Without the number, the first line would set the indentation.
+    let depth = if body.trim_start_matches('\n').starts_with([' ', '\t']) { "2" } else { "" };
+    out.push_str(&format!(" |{depth}{}\n", if text.ends_with('\n') { "" } else { "-" }));
+    for line in body.split('\n') {
+        let width = if line.is_empty() { 0 } else { indent + 2 };
+        out.push_str(&format!("{:width$}{line}\n", ""));
     }
 }
 
@@ -117,7 +194,7 @@ pub fn quote(text: &str) -> String {
             '"' | '\\' => out.extend(['\\', c]),
             '\n' => out.push_str("\\n"),
             '\t' => out.push_str("\\t"),
-            c if c.is_control() || matches!(c, '\u{2028}' | '\u{2029}' | '\u{feff}') => {
+            c if needs_escape(c) => {
                 out.push_str(&format!("\\U{:08x}", c as u32));
             }
             c => out.push(c),
@@ -143,5 +220,80 @@ mod tests {
         let read = load_data_file(Path::new("x.yaml"), out.as_bytes()).unwrap_or_else(|e| panic!("{e:?}\n{out}"));
         let read = read.and_then(|file| file.get("all")?.value.resolve_tags().ok()?).expect("a value");
         assert_eq!(read.to_plain_value(&mut |_, _| PlainValue::Null), value, "{out}");
+    }
+
+    #[track_caller]
+    fn read_again(value: &LayerValue) -> PlainValue {
+        let mut out = String::new();
+        write_entry(&mut out, 0, "all", value);
+        out.push_str("\n# The next section.\nnext: 1\n");
+        let read = load_data_file(Path::new("x.yaml"), out.as_bytes()).unwrap_or_else(|e| panic!("{e:?}\n{out}"));
+        let read = read.expect("a mapping");
+        assert_eq!(read.members().len(), 2, "{out}");
+        let all = read.get("all").and_then(|all| all.value.resolve_tags().ok()?).expect("a value");
+        all.to_plain_value(&mut |_, _| PlainValue::Null)
+    }
+
+    /// A value at each kind of place.
+    fn nest(value: &LayerValue) -> LayerValue {
+        let list = |inner: &LayerValue| LayerValue::List(vec![inner.clone(), inner.clone()]);
+        let map = |inner: &LayerValue| LayerValue::Map(vec![("a".into(), inner.clone()), ("b".into(), inner.clone())]);
+        let places = [value.clone(), list(value), list(&list(value)), list(&map(value)), map(&list(value))];
+        let replaced = [LayerValue::Replace(Box::new(list(value))), LayerValue::Replace(Box::new(map(value)))];
+        LayerValue::Map((0..).map(|number| format!("k{number}")).zip(places.into_iter().chain(replaced)).collect())
+    }
+
+    #[test]
+    fn any_text_is_read_again_from_a_block_or_from_quotes() {
+        let mut texts = vec![String::new()];
+        for _ in 0..5 {
+            let longer = texts.iter().flat_map(|text| ["a", " ", "\t", "\n", "#"].map(|part| format!("{text}{part}")));
+            texts = longer.chain([String::new()]).collect();
+        }
+        let odd =
+            ["\r", "\r\n", "\u{7}", "\u{85}", "\u{2028}", "\u{feff}", "\u{ffff}", "\u{a0}", "---", "- a: |", "\\"];
+        texts.extend(odd.iter().flat_map(|odd| [format!("{odd}\na{odd}\n"), format!("a\n{odd}")]));
+        texts.push("a\n!ENC[abcd]\n<<<<<<< a\n=======\n>>>>>>> b\n...\n".to_owned());
+
+        let comments = ValueComments {
+            above: vec!["# a".into()],
+            beside: Some("# b".into()),
+            below: vec!["".into(), "# c".into()],
+        };
+        let shape = read_again(&nest(&LayerValue::Plain("TEXT".into()))).to_json_line();
+        for text in texts.iter().filter(|text| text.contains('\n')) {
+            let wanted = shape.replace("\"TEXT\"", &PlainValue::from(text).to_json_line());
+            let plain = LayerValue::Plain(text.into());
+            let commented = LayerValue::Commented(Box::new((comments.clone(), plain.clone())));
+            for value in [plain, commented] {
+                assert_eq!(read_again(&nest(&value)).to_json_line(), wanted, "{text:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_text_of_several_lines_is_a_block_if_that_is_exact() {
+        for (text, wanted) in [
+            ("a\n\n# b \n", "k: |\n  a\n\n  # b \n"),
+            ("a\n\tb", "k: |-\n  a\n  \tb\n"),
+            (" a\nb\n", "k: |2\n   a\n  b\n"),
+            ("a\n\n", "k: \"a\\n\\n\"\n"),
+            ("a\r\n", "k: \"a\\U0000000d\\n\"\n"),
+        ] {
+            let mut out = String::new();
+            write_entry(&mut out, 0, "k", &LayerValue::Plain(text.into()));
+            assert_eq!(out, wanted);
+        }
+    }
+
+    #[test]
+    fn a_comment_cannot_add_data() {
+        let value = LayerValue::List(vec![LayerValue::Plain(1.into())]);
+        for end in ["\n", "\r", "\u{85}", "\u{2028}", "\u{2029}", "\u{c}", "\0", "\u{fffe}"] {
+            let text = format!("x: 1{end}y: 2");
+            let comments = ValueComments { above: vec![text.clone()], beside: Some(text.clone()), below: vec![text] };
+            let commented = LayerValue::Commented(Box::new((comments, value.clone())));
+            assert_eq!(read_again(&nest(&commented)), read_again(&nest(&value)), "{end:?}");
+        }
     }
 }

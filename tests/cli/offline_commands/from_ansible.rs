@@ -4,6 +4,7 @@ mod ansible_vaults;
 mod beside_ansible;
 mod collection_roles;
 mod converted_values;
+mod copied_comments;
 mod draft_facts;
 mod included_templates;
 mod inventory_layouts;

@@ -1,6 +1,6 @@
 //! Adds values to the text of a layer. Everything that it contains stays as it is, with its comments.
 
-use crate::layer_text::{LayerValue, write_entry, write_flow, write_items};
+use crate::layer_text::{write_flow, write_items, write_members};
 use std::path::Path;
 use suil_base::core::{Place, PlainValue, Problems};
 use suil_base::data::{TaggedValue, load_data_file};
@@ -67,8 +67,7 @@ fn write_plain_entry(out: &mut String, indent: usize, key: &str, value: &PlainVa
     if indent == 0 && !out.is_empty() {
         out.push('\n');
     }
-    let value = LayerValue::Plain(value.clone());
-    write_entry(out, indent, key, &value);
+    write_members(out, indent, &PlainValue::from_iter([(key, value.clone())]));
 }
 
 fn collect_insertions(lines: &[String], old: &TaggedValue, new: &PlainValue, depth: usize, out: &mut Vec<Insertion>) {
@@ -134,19 +133,36 @@ impl Collection {
     /// it.
     fn find_end(&self, lines: &[String], line: usize, indent: usize) -> usize {
         let mut end = line + 1;
+        // Inside a `|` block, a line that begins with `#` is text.
+        let mut text_indent = lines.get(line).and_then(|first| find_text_indent(first));
+
         for (at, text) in lines.iter().enumerate().skip(line + 1) {
-            let words = text.trim();
-            if words.is_empty() || words.starts_with('#') {
+            let (words, own) = (text.trim(), text.len() - text.trim_start_matches(' ').len());
+            let is_text = text_indent.is_some_and(|least| own >= least);
+            if words.is_empty() || words.starts_with('#') && !is_text {
                 continue;
             }
-            let own = text.len() - text.trim_start_matches(' ').len();
             if own < indent || own == indent && self.is_list && !words.starts_with('-') {
                 break;
+            }
+            if !is_text {
+                text_indent = find_text_indent(text);
             }
             end = at + 1;
         }
         end
     }
+}
+
+/// The least indentation of the text, if the line begins a `|` or `>` block.
+fn find_text_indent(line: &str) -> Option<usize> {
+    let header = line.split(" #").next()?.split_whitespace().next_back()?;
+    let is_header = header.strip_prefix(['|', '>'])?.chars().all(|c| c.is_ascii_digit() || "+-".contains(c));
+
+    // The text is deeper than its key, or than its dash if it is an item.
+    let rest = line.trim_start_matches([' ', '-']);
+    let start = line.len() - rest.len();
+    is_header.then_some(if rest.contains(": ") { start + 1 } else { start.saturating_sub(1) })
 }
 
 #[cfg(test)]
@@ -186,6 +202,8 @@ mod tests {
                 "a:\n  b: !replace\n    - name: y\n      z: 1\n    - x\n",
             ),
             ("a:\n  b: one\n", "a:\n  b: one\n"),
+            ("a:\n  c: |\n    # text\n  # comment\n", "a:\n  c: |\n    # text\n  b:\n    - x\n  # comment\n"),
+            ("a:\n  b:\n  - w\n  - |-\n    y\n    # text\n", "a:\n  b:\n  - w\n  - |-\n    y\n    # text\n  - x\n"),
         ] {
             assert_eq!(add(text, new), want, "{text}");
         }

@@ -1,6 +1,7 @@
 //! An Ansible inventory: hosts, groups and their variables, in Ansible's order of precedence.
 
 use super::ansible_value::AnsibleValue;
+use super::source_comments::SourceComments;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
@@ -92,6 +93,8 @@ pub struct AnsibleInventory {
     pub synced_hosts: BTreeSet<String>,
     /// The names of the variables that only the cloud gives these hosts.
     pub cloud_variables: BTreeSet<String>,
+    /// Also those of `group_vars` and `host_vars`.
+    pub comments: SourceComments,
 }
 
 pub const ALL: &str = "all";

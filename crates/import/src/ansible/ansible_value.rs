@@ -161,7 +161,7 @@ impl AnsibleValue {
     }
 
     /// The value itself and all values in it.
-    fn list_parts(&self) -> Vec<&AnsibleValue> {
+    pub fn list_parts(&self) -> Vec<&AnsibleValue> {
         let inner =
             self.list().unwrap_or_default().iter().chain(self.map().unwrap_or_default().iter().map(|(_, entry)| entry));
         [self].into_iter().chain(inner.flat_map(AnsibleValue::list_parts)).collect()

@@ -3,7 +3,7 @@
 //! No plaintext leaves this file, except the names of variables and the keys of mappings.
 
 use super::ansible_value::{AnsibleValue, AnsibleValueKind};
-use super::ansible_yaml::parse_yaml;
+use super::ansible_yaml::{find_comments, parse_yaml};
 use super::expression::is_template;
 use aws_lc_rs::cipher::{AES_256, DecryptingKey, DecryptionContext, UnboundCipherKey};
 use aws_lc_rs::{hmac, iv::FixedLength, pbkdf2};
@@ -53,15 +53,15 @@ impl AnsibleVault {
         self.converted.borrow().get(&sha256(text.as_bytes())).cloned()
     }
 
-    /// Reads an encrypted file of variables. Each of its values becomes a secret.
-    pub fn convert_file(&self, text: &str) -> Result<Option<AnsibleValue>, VaultFailure> {
+    /// Reads an encrypted file of variables. Each of its values becomes a secret. Also returns the lines that have a comment.
+    pub fn convert_file(&self, text: &str) -> Result<(Option<AnsibleValue>, Vec<usize>), VaultFailure> {
         let bytes = self.decrypt(text).map_err(|why| (0, why.to_owned()))?;
         let text = std::str::from_utf8(&bytes).map_err(|_| (0, "its content is not UTF-8".to_owned()))?;
         let text = Zeroizing::new(normalize_source_text(text).into_owned());
         // The words of the parser may quote the text.
         let mut root = parse_yaml(&text).map_err(|(line, _)| (line, "its content is not valid YAML".to_owned()))?;
         root.iter_mut().try_for_each(|root| self.convert_value(root, true))?;
-        Ok(root)
+        Ok((root, find_comments(&text).into_iter().map(|(line, _)| line).collect()))
     }
 
     /// Converts each `!vault` in a value. With `is_secret`, all other scalars become secrets too.

@@ -43,6 +43,15 @@ fn parse_first_document(text: &str) -> Result<Option<AnsibleValue>, (usize, Stri
     }
 }
 
+/// The line of each comment in a valid text, and the number of characters before its `#`.
+pub fn find_comments(text: &str) -> Vec<(usize, usize)> {
+    let mut options = granit_parser::Options::default();
+    options.max_buffered_comment_events = usize::MAX;
+    let events = Parser::new_from_str_with_options(text, options).map_while(Result::ok);
+    let comments = events.filter(|(event, _)| matches!(event, Event::Comment(..)));
+    comments.map(|(_, span)| (span.start.line(), span.start.col())).collect()
+}
+
 struct AnsibleYamlReader<'a> {
     parser: Parser<'a, StrInput<'a>>,
     /// The values of anchors, each with its size.

@@ -166,6 +166,7 @@ impl InventoryReader<'_> {
         let wrong =
             |line: usize, words: &str| Problem::new(format!("`{shown}` is not an inventory: line {line}: {words}"));
         let root = self.parse_yaml(text, shown).map_err(|(line, words)| wrong(line, &words))?;
+        self.inventory.comments.add_yaml(shown, text, root.as_ref());
         let Some(root) = root else { return Ok(()) };
         let Some(groups) = root.map() else {
             return Err(wrong(root.line, "expected groups, such as `web: {hosts: {…}}`"));
@@ -254,6 +255,7 @@ impl InventoryReader<'_> {
     }
 
     fn read_ini(&mut self, text: &str, shown: &Rc<str>) -> Result<(), Problem> {
+        self.inventory.comments.add_ini(shown, text);
         let (mut group, mut kind) = ("ungrouped".to_owned(), String::new());
         for (number, line) in (1..).zip(text.lines()) {
             let line = line.trim();
@@ -377,9 +379,15 @@ impl InventoryReader<'_> {
             }
         };
         let parsed = match (text.starts_with(VAULT_HEADER), self.vault) {
-            (false, _) => self.parse_yaml(&text, &shown),
+            (false, _) => {
+                let parsed = self.parse_yaml(&text, &shown);
+                parsed.inspect(|root| self.inventory.comments.add_yaml(&shown, &text, root.as_ref()))
+            }
             (true, Some(vault)) => match vault.convert_file(&text) {
-                Ok(root) => Ok(root),
+                Ok((root, comment_lines)) => {
+                    self.inventory.comments.add_unplaced(&shown, comment_lines);
+                    Ok(root)
+                }
                 Err(failure) => return self.report_vault(&shown, failure),
             },
             (true, None) => {

@@ -25,6 +25,7 @@ mod python_literal;
 mod role_variables;
 mod roles;
 mod secret_lookups;
+mod source_comments;
 mod used_roles;
 mod value_computer;
 mod value_converter;

@@ -371,11 +371,11 @@ impl<'a> ValueConverter<'a> {
             is_secret |= matches!(shape, ValueShape::Secret);
             text.push_str(&format!("{{{path}}}"));
         }
-        let tag = match lookup {
-            Some(options) => format!("!LOOKUP {{{options}, format: {}}}", quote(&text)),
-            None => format!("!TEXT {}", quote(&text)),
+        let value = match lookup {
+            Some(options) => LayerValue::Tagged(format!("!LOOKUP {{{options}, format: {}}}", quote(&text))),
+            None => LayerValue::Text(text),
         };
-        Ok((LayerValue::Tagged(tag), if is_secret { ValueShape::Secret } else { ValueShape::Text }))
+        Ok((value, if is_secret { ValueShape::Secret } else { ValueShape::Text }))
     }
 
     /// The dotted path of a variable or a fact.

@@ -9,10 +9,11 @@ use super::kept_variables::KeptVariables;
 use super::role_variables::RoleVariables;
 use super::roles::{LayerModules, ModuleLayers, RoleUses};
 use super::secret_lookups::StoreCommands;
+use super::source_comments::CommentCopier;
 use super::value_converter::{ConvertedVariable, ExpressionScope, ValueConverter};
 use super::variable_module::VariableField;
 use super::workspace_layers::{LayerPlan, MODULE, ROLE_PATTERN, WorkspaceLayers, is_data};
-use crate::layer_text::{LayerValue, quote, write_entry};
+use crate::layer_text::{LayerValue, quote, write_comment, write_entry};
 use crate::untaken::UntakenItems;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -57,8 +58,19 @@ pub fn write_layers(
     }
     let modules = uses.map(|uses| ModuleLayers::new(uses, &scope, untaken));
     let (fixed, written, copies, stores, kept) = Default::default();
-    let mut writer =
-        WorkspaceWriter { layers, modules: modules.as_ref(), fields, untaken, fixed, written, copies, stores, kept };
+    let comments = CommentCopier::new(&layers.inventory.comments);
+    let mut writer = WorkspaceWriter {
+        layers,
+        modules: modules.as_ref(),
+        fields,
+        untaken,
+        fixed,
+        written,
+        copies,
+        stores,
+        kept,
+        comments,
+    };
     modules.iter().flat_map(|modules| &modules.converted).for_each(|converted| writer.keep_notes(converted));
     let mut hosts: Vec<ImportedHost> = hosts
         .iter()
@@ -102,6 +114,7 @@ pub fn write_layers(
         }
     }
 
+    writer.comments.report_left_out(writer.untaken);
     let WorkspaceWriter { copies, fixed, fields, stores, .. } = writer;
     files.extend(copies);
     WrittenLayers { files, fixed, fields, stores, modules }
@@ -125,6 +138,7 @@ struct WorkspaceWriter<'a> {
     copies: BTreeMap<String, String>,
     stores: StoreCommands,
     kept: KeptVariables,
+    comments: CommentCopier<'a>,
 }
 
 impl<'a> WorkspaceWriter<'a> {
@@ -156,7 +170,7 @@ impl<'a> WorkspaceWriter<'a> {
         let mut text = if plan.pattern == ROLE_PATTERN { self.write_modules() } else { String::new() };
         let modules = self.find_group_modules(plan, group);
         text.extend(modules.map(LayerModules::write_list));
-        text.push_str(&self.write_variables(&variables, &values, false));
+        text.push_str(&self.write_variables(&variables, &variables, &values, false));
         text.extend(modules.map(LayerModules::write_data));
         self.written.insert((plan.pattern.clone(), group.to_owned()), values);
         text.trim_start().to_owned()
@@ -228,7 +242,7 @@ impl<'a> WorkspaceWriter<'a> {
         self.kept.layers.insert(format!("data/nodes/{}.yaml", host.name), variables.clone());
 
         let has_stale_options = highest.is_some() && options.is_none();
-        let text = self.write_node_head(host) + &self.write_variables(&variables, &values, has_stale_options);
+        let text = self.write_node_head(host) + &self.write_variables(&variables, &own, &values, has_stale_options);
         let modules = self.modules.and_then(|modules| modules.hosts.get(host.name));
         let text = text + &modules.map(LayerModules::write_data).unwrap_or_default();
         if text.is_empty() { "{}\n".to_owned() } else { text.trim_start().to_owned() }
@@ -261,8 +275,21 @@ impl<'a> WorkspaceWriter<'a> {
         format!("modules: [{}]\n", if self.fields.is_empty() { "" } else { MODULE })
     }
 
-    /// `deployment` and the data of the module, each with the file that it comes from.
-    fn write_variables(&mut self, variables: &AnsibleVariables, values: &LayerValues, deletes_options: bool) -> String {
+    /// `deployment` and the data of the module, each with the file that it comes from. Only the layer's `own` variables get
+    /// their comments, and not those that a node repeats from its groups.
+    fn write_variables(
+        &mut self,
+        variables: &AnsibleVariables,
+        own: &AnsibleVariables,
+        values: &LayerValues,
+        deletes_options: bool,
+    ) -> String {
+        self.comments.begin_layer();
+        let mut add_comments = |name: &str, value: LayerValue| match own.get(name) {
+            Some(variable) => self.comments.add_comments(variable, value),
+            None => value,
+        };
+
         let (mut deployment, mut data) = (String::new(), String::new());
         let connection = ConnectionSettings::read(variables, self.untaken);
         for (key, value) in connection.settings {
@@ -270,13 +297,20 @@ impl<'a> WorkspaceWriter<'a> {
                 PlainValue::List(_) => LayerValue::Replace(Box::new(LayerValue::Plain(value))),
                 value => LayerValue::Plain(value),
             };
+            let source = own.iter().find(|one| find_setting(&one.name) == Some(key) && !is_shadowed(&one.name, own));
+            let value = match source {
+                Some(source) => add_comments(&source.name, value),
+                None => value,
+            };
             write_entry(&mut deployment, 2, key, &value);
         }
         if deletes_options {
             write_entry(&mut deployment, 2, "ssh_options", &LayerValue::Missing("this host has none".to_owned()));
         }
         for (key, variable) in &connection.expressions {
-            values.get(&variable.name).into_iter().for_each(|value| write_entry(&mut deployment, 2, key, value));
+            if let Some(value) = values.get(&variable.name) {
+                write_entry(&mut deployment, 2, key, &add_comments(&variable.name, value.clone()));
+            }
         }
         let mut file = "";
         for variable in variables.iter() {
@@ -285,10 +319,10 @@ impl<'a> WorkspaceWriter<'a> {
             };
             if *variable.file != *file {
                 file = &variable.file;
-                data.push_str(&format!("  # {file}\n"));
+                write_comment(&mut data, 2, &format!("# {file}"));
             }
             let value = if field.layers > 1 { mark_replaced(value, variable.merges) } else { value.clone() };
-            write_entry(&mut data, 2, &variable.name, &value);
+            write_entry(&mut data, 2, &variable.name, &add_comments(&variable.name, value));
         }
         let sections = [("deployment", deployment), (MODULE, data)].into_iter().filter(|(_, text)| !text.is_empty());
         sections.map(|(name, text)| format!("\n{name}:\n{text}")).collect()

@@ -179,3 +179,14 @@ fn a_saved_inventory_gives_no_plain_copy_of_a_vault() {
         }
     }
 }
+
+#[test]
+fn the_comments_of_an_encrypted_file_are_counted_but_never_written() {
+    let sandbox = create_inventory();
+    sandbox.write("a/group_vars/web.yml", include_str!("vaults/comments.vault"));
+    sandbox.run(&["keygen"]).expect(0);
+
+    let passwords = ["--vault-password-file", "first", "--vault-password-file", "second"];
+    let imported = run_sealed(&sandbox, &[&["init", "--from-ansible", "a", "new"][..], &passwords].concat()).expect(0);
+    assert!(imported.stdout.contains("comments: 4 lines in 1 file"), "{}", imported.stdout);
+}
