@@ -9,7 +9,7 @@ use suil_base::core::{Mask, PlainValue, Problem, Problems, problem, problem::Pro
 use suil_base::data::Vault;
 use suil_hosts::catalogue::ansible_inventory::{
     AnsibleGroup, InventoryVariables, POSITIONS_KEY, SecretAccess, build_group_variables, build_host_variables,
-    hide_deleted_variables, list_children,
+    hide_deleted_variables, list_children, warn_of_missing_parents,
 };
 use suil_hosts::catalogue::{Catalogue, NodeEntry, NodeSelection, Workspace};
 use suil_hosts::library::{FOR_ANSIBLE_KEY, VARS_KEY};
@@ -76,6 +76,7 @@ pub fn print_inventory(host: Option<&str>, reveals_secrets: bool, context: &CliC
     };
     problem::sort(&mut warnings);
     warnings.dedup_by_key(|warning| warning.place);
+    warnings.extend(warn_of_missing_parents(workspace, &catalogue.entries));
     ui::print_warnings(&warnings, &Mask::new());
     ui::print_stdout_bytes(Zeroizing::new(document.to_json() + "\n").as_bytes())?;
     Ok(ExitKind::Done)

@@ -145,7 +145,9 @@ impl SyncDifference<'_> {
         let mut text = String::new();
         for (sign, names) in [('+', &self.added), ('~', &self.changed), ('-', &self.removed)] {
             for name in names {
-                let entries = [target.synced.get(*name), listed.entries.get(*name)].map(|entry| entry.map(write_flow));
+                let (old, new) = (target.synced.get(*name), listed.entries.get(*name));
+                let entries =
+                    [(old, new), (new, old)].map(|(own, other)| Some(write_flow(&drop_equal_parts(own?, other))));
                 let remark = if sign == '-' && target.own_nodes.contains(*name) {
                     "; it stays a node, because it has a file of its own"
                 } else {
@@ -168,6 +170,13 @@ impl SyncDifference<'_> {
         }
         text
     }
+}
+
+/// The parts of an entry in which the other one differs.
+fn drop_equal_parts(entry: &PlainValue, other: Option<&PlainValue>) -> PlainValue {
+    let (Some(parts), Some(other)) = (entry.as_map(), other) else { return entry.clone() };
+    let differing = parts.iter().filter(|(key, part)| other.get(key) != Some(part));
+    differing.map(|(key, part)| (key.as_str(), drop_equal_parts(part, other.get(key)))).collect()
 }
 
 fn read_input(source: &Path) -> Result<Zeroizing<Vec<u8>>, Problem> {

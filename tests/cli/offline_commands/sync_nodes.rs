@@ -186,9 +186,30 @@ fn with_the_setting_a_sync_takes_the_logins_but_no_secret() {
 #[test]
 fn without_the_setting_a_sync_takes_only_the_address() {
     let sandbox = create_workspace();
-    let printed = sync(&sandbox, &list_logins().replace("{{ network }}", "10.0.0"), &[]).expect(0);
+    let printed = sync(&sandbox, &list_logins(), &[]).expect(0);
 
     assert_eq!(printed.stderr, "");
     assert_eq!(read_node(&sandbox, "w1")["deployment"], json!({"ssh_host": "10.0.0.7"}));
     assert!(read_synced(&sandbox).contains("windows: {roles: [web]}\n"));
+}
+
+#[test]
+fn a_host_that_leaves_its_roles_is_one_short_line_and_no_warning() {
+    let sandbox = create_workspace();
+    sandbox.write("data/all.yaml", "{}\n");
+    sync(&sandbox, r#"{"web": ["w1"], "_meta": {"hostvars": {"w1": {"ansible_port": 22}}}}"#, &[]).expect(0);
+    let moved = r#"{"other": ["w1"], "_meta": {"hostvars": {"w1": {"ansible_port": 22}}}}"#;
+
+    assert!(sync(&sandbox, moved, &["--confirm"]).expect(0).stdout.contains("~ w1  {roles: [web]} -> {roles: []}\n"));
+    assert!(!sandbox.run(&["validate"]).expect(0).stderr.contains("has no role"));
+}
+
+#[test]
+fn an_address_that_needs_a_play_comes_from_the_file_of_its_node() {
+    let sandbox = create_workspace();
+    let list = r#"{"web": ["w1"], "_meta": {"hostvars": {"w1": {"ansible_host": "{{ lookup('env', 'A') }}"}}}}"#;
+    assert!(sync(&sandbox, list, &[]).expect(1).stderr.contains("in a file for the node `w1`"));
+
+    sandbox.write("data/nodes/w1.yaml", "deployment: {ssh_host: 192.0.2.1}\n");
+    assert!(sync(&sandbox, list, &[]).expect(0).stderr.contains("`ansible_host` of `w1` is left out"));
 }

@@ -18,7 +18,10 @@ pub fn warn_of_idle_nodes(workspace: &Workspace, entries: &[NodeEntry]) -> Probl
             .at(node.role_place)
             .help("add `role: NAME` or `modules: [NAME]`")
     };
-    nodes.filter(|node| node.layer.whole.get("modules").is_none()).map(warn).collect()
+    // An inventory lists all hosts, also those that suil is not meant to manage.
+    let is_only_synced =
+        |node: &NodeFile| workspace.synced_layer(&node.name).is_some_and(|layer| Arc::ptr_eq(layer, &node.layer));
+    nodes.filter(|node| node.layer.whole.get("modules").is_none() && !is_only_synced(node)).map(warn).collect()
 }
 
 /// Warns of each unread layer whose name resembles a missing layer of one of these nodes.

@@ -185,7 +185,7 @@ fn describe_found(value: &TaggedValue) -> String {
 }
 
 impl NodeFile {
-    /// A node that is not in the inventory. `layer` stands for its file.
+    /// A node that is not in the inventory. `layer` takes the place of its file.
     pub(super) fn imagine(name: &str, roles: NodeRoles, groups: NodeGroups, layer: Arc<YamlLayer>) -> NodeFile {
         let (role_place, (listed, view)) = (layer.whole.place, Default::default());
         let role_places = roles.iter().map(|_| role_place).collect();

@@ -7,7 +7,7 @@ use crate::library::VARS_KEY;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{Place, Problem, Problems};
-use suil_base::data::{LookupQuery, YamlKind};
+use suil_base::data::{LookupQuery, YamlKind, tagged_value::MergeStrategy};
 
 /// A layer is fine if any node that reads it has the module, or if other data reads its values.
 pub fn warn_of_unread_data(workspace: &Workspace, entries: &[NodeEntry]) -> Problems {
@@ -45,12 +45,27 @@ pub fn warn_of_unread_data(workspace: &Workspace, entries: &[NodeEntry]) -> Prob
         }
     }
 
-    let warn = |((_, module), place)| {
-        Problem::warning(format!("the data for `{module}` has no effect: no node that reads this file has that module"))
-            .at(place)
-            .help(format!("add `{module}` to `modules`, or remove this data"))
+    let warn = |((layer, module), place)| {
+        let what = format!("the data for `{module}` has no effect: no node that reads this file has that module");
+        let warning = Problem::warning(what).at(place);
+        match find_replacing_list(workspace, entries, layer) {
+            Some(list) => warning
+                .note_at("a node replaces the modules of its roles at", list)
+                .help(format!("add `{module}` to that list too")),
+            None => warning.help(format!("add `{module}` to `modules`, or remove this data")),
+        }
     };
     unread.into_iter().map(warn).collect()
+}
+
+/// The place of `modules: !replace` in the file of a node that reads the layer.
+fn find_replacing_list(workspace: &Workspace, entries: &[NodeEntry], layer_id: u32) -> Option<Place> {
+    entries.iter().find_map(|entry| {
+        let list = workspace.node_file(&entry.name).ok()?.layer.whole.get("modules")?;
+        let (_, layers) = read_node(workspace, &entry.name)?;
+        let is_replacing = list.value.tag?.strategy == MergeStrategy::Replace;
+        (is_replacing && layers.iter().any(|layer| layer.id == layer_id)).then_some(list.key)
+    })
 }
 
 type ModulesAndLayers = (Arc<[String]>, Vec<Arc<YamlLayer>>);

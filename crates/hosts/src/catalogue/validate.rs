@@ -1,5 +1,6 @@
 //! Checks a whole workspace offline, including files that no run reads at present.
 
+use super::ansible_inventory::{warn_of_missing_parents, warn_of_stale_results};
 use super::build_catalogue::Catalogue;
 use super::group_layers;
 use super::jinja_in_data::warn_of_copied_templates;
@@ -44,6 +45,8 @@ pub fn warn_of_node_data(workspace: &Workspace, entries: &[NodeEntry]) -> Proble
         warn_of_copied_templates,
         group_layers::warn_of_idle_nodes,
         group_layers::warn_of_misspelt_groups,
+        warn_of_missing_parents,
+        warn_of_stale_results,
     ];
     checks.iter().flat_map(|check| check(workspace, entries)).collect()
 }

@@ -25,6 +25,7 @@ use crate::resource::{
     FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,
     is_reported_file, node_tools, secret_content,
 };
+use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem, ProblemSubject, Problems, Result, problem::ProblemKind};
@@ -285,7 +286,14 @@ impl DesiredState {
     pub fn list_modules_to_check(&self, plan: &NodePlan) -> BTreeSet<String> {
         let followers =
             self.parts.iter().filter(|part| part.resources.iter().any(|resource| resource.has_source_on_node()));
-        plan.modules().into_iter().chain(followers.map(|part| part.name.clone())).collect()
+        let mut modules = BTreeSet::from_iter(followers.map(|part| part.name.clone()));
+
+        if Rule::OverwrittenCommand.is_enforced(self.edition) {
+            let writes = self.list_command_writes(plan);
+            modules.extend(writes.iter().flat_map(|write| [write.command.0, write.file.0]).map(str::to_owned));
+        }
+        modules.extend(plan.modules());
+        modules
     }
 
     /// Plans these modules again, with the facts after a run: the remaining operations are differences.

@@ -3,6 +3,7 @@
 //!
 //! Input: catalogue entries, module configs, facts. Output: [`Plan`]. Never connects or prints.
 
+mod command_writes;
 pub mod declared_resources;
 pub mod desired_state;
 pub mod draft_overlap;

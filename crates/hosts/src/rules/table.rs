@@ -316,6 +316,11 @@ rules! {
         effects: ["leaves out the reading node", "counts the reading node as affected"],
         remedy: "run `suil facts --node '*'` first",
     };
+    OverwrittenCommand: [Warn, Warn, Prevent], difference: {
+        subject: "a run in which a command and a `file` of another module undo each other",
+        effects: ["succeeds", "fails"],
+        remedy: "make the command's change in the file's content or template instead",
+    };
     HiddenOverride: [Warn, Warn, Prevent], difference: {
         subject: "a value that overrides `for_ansible` of a lower layer in `suil inventory`",
         effects: ["is ignored", "reaches Ansible"],

@@ -120,7 +120,12 @@ impl AnsibleInventory {
         self.add_parent_groups(direct.map(|(name, _)| name.as_str()).collect(), &self.find_parents())
     }
 
-    /// The same for all hosts, in one pass over the groups.
+    /// The groups of a host that is only in this one.
+    pub fn list_with_parents<'a>(&'a self, group: &'a str) -> Vec<&'a str> {
+        self.add_parent_groups(vec![group], &self.find_parents())
+    }
+
+    /// The groups of all hosts, in one pass over the groups.
     pub fn list_groups_by_host(&self) -> BTreeMap<&str, Vec<&str>> {
         let mut direct: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (name, group) in &self.groups {

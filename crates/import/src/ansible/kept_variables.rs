@@ -36,7 +36,11 @@ impl KeptVariables {
     pub fn note_conversion(&mut self, variable: &AnsibleVariable, converted: &ConvertedVariable) {
         let is_noted = !converted.notes.untaken.is_empty() || !converted.notes.fixed.is_empty();
         // A play may add hosts to a group, which a lookup of suil would not find.
-        let reads_groups = variable.value.list_texts().iter().any(|text| is_template(text) && text.contains("groups"));
+        let reads_groups = variable
+            .value
+            .list_texts()
+            .iter()
+            .any(|text| is_template(text) && (text.contains("groups[") || text.contains("groups.")));
 
         // A secret that was a number has a note, but a second copy would not help.
         if (is_noted || reads_groups) && !matches!(variable.value.kind, AnsibleValueKind::Secret { .. }) {

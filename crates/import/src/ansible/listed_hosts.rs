@@ -103,17 +103,20 @@ impl ListedHosts {
 
     /// `None` for a host that cannot be a node.
     fn build_deployment(&mut self, host: &ListedHost, target: &SyncTarget) -> Result<Option<PlainValue>, Problem> {
-        let login = if target.syncs_logins { host.read_login() } else { ListedLogin::default() };
+        let mut login = if target.syncs_logins { host.read_login() } else { ListedLogin::default() };
         if login.has_other_connection {
             self.unreachable_hosts.push(host.name.to_owned());
             return Ok(None);
         }
 
         // The file of a node can say what its variable does not.
-        let has_own_file = target.syncs_logins && target.own_nodes.contains(host.name);
-        let read = |names: &[&str]| match read_name(host, names, target) {
-            Err(_) if has_own_file => Ok(None),
-            Err(problem) if target.syncs_logins => Err(problem
+        let has_own_file = target.own_nodes.contains(host.name);
+        let mut read = |names: &[&str]| match read_name(host, names) {
+            Err(_) if has_own_file => {
+                login.left_out.extend(names.last().map(|name| ((*name).to_owned(), "it is no plain value")));
+                Ok(None)
+            }
+            Err(problem) => Err(problem
                 .help(format!("set `deployment.ssh_host` and `ssh_port` in a file for the node `{}`", host.name))),
             read => read,
         };
@@ -143,7 +146,7 @@ impl ListedHosts {
             let members: Vec<(&str, &str)> =
                 groups.iter().filter_map(|name| Some((*name, name.strip_prefix(&**key)?.strip_prefix('_')?))).collect();
             ignored.retain(|name| members.iter().all(|(member, _)| member != name));
-            match (read_name(host, &[key], target)?, members.as_slice()) {
+            match (read_name(host, &[key])?, members.as_slice()) {
                 (Some(name), _) => entry.set(&**key, name),
                 (None, []) => {}
                 (None, [(_, name)]) if is_plain_name(name) => entry.set(&**key, *name),
@@ -175,13 +178,13 @@ impl ListedHosts {
 }
 
 /// The first of these variables that the host has, which must be a name or an address.
-fn read_name(host: &ListedHost, names: &[&str], target: &SyncTarget) -> Result<Option<String>, Problem> {
+fn read_name(host: &ListedHost, names: &[&str]) -> Result<Option<String>, Problem> {
     let Some((name, value)) = names.iter().find_map(|name| Some((name, host.find_variable(name)?))) else {
         return Ok(None);
     };
 
-    let value = if target.syncs_logins { host.evaluate(value, 0) } else { Some(value.clone()) };
-    let text = value.and_then(|value| read_text(&value).or_else(|| Some(value.as_int()?.to_string())));
+    let text =
+        host.evaluate(value, 0).and_then(|value| read_text(&value).or_else(|| Some(value.as_int()?.to_string())));
     match text.filter(|text| is_plain_name(text)) {
         Some(text) => Ok(Some(text)),
         None => Err(Problem::new(format!("`{name}` of the host `{}` is not a plain name or address", host.name))),

@@ -13,6 +13,7 @@ mod connection_variables;
 mod copied_variables;
 mod embedded_lookups;
 mod expression;
+mod group_results;
 mod host_range;
 mod inventory_reader;
 mod inventory_search;

@@ -184,6 +184,11 @@ impl<'a> CommentCopier<'a> {
 
         let files = BTreeSet::from_iter(lines.iter().map(|(file, _)| file));
         let counts = format!("{} in {}", format_count(lines.len(), "line"), format_count(files.len(), "file"));
-        untaken.add(file, *line, "comments", &format!("{counts}, encrypted or not at a variable that was taken over"));
+        untaken.add(
+            file,
+            *line,
+            "comments",
+            &format!("{counts}; suil copies only the comments of variables outside vaults"),
+        );
     }
 }

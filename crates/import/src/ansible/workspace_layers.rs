@@ -151,7 +151,7 @@ fn build_exact_plans(variables: &GroupVariables) -> Vec<LayerPlan> {
 }
 
 /// The variables of a host with these groups, without its own.
-fn merge_plans(plans: &[LayerPlan], groups: &[&str]) -> AnsibleVariables {
+pub fn merge_plans(plans: &[LayerPlan], groups: &[&str]) -> AnsibleVariables {
     let mut merged = AnsibleVariables::default();
     plans.iter().flat_map(|plan| plan.select(groups)).for_each(|(_, more)| merged.extend(more));
     merged

@@ -5,6 +5,7 @@
 
 use super::ansible_inventory::{ALL, AnsibleVariable, AnsibleVariables};
 use super::connection_variables::{ConnectionSettings, OPTION_VARIABLES, find_setting, is_shadowed};
+use super::group_results::list_group_results;
 use super::kept_variables::KeptVariables;
 use super::role_variables::RoleVariables;
 use super::roles::{LayerModules, ModuleLayers, RoleUses};
@@ -89,7 +90,6 @@ pub fn write_layers(
         };
         for name in names {
             let path = format!("data/{}", plan.pattern.replace("{role}", name));
-            writer.kept.layers.insert(path.clone(), plan.groups.get(name).cloned().unwrap_or_default());
             files.push((path, writer.write_group(plan, name, &mut hosts, &scope)));
         }
     }
@@ -155,22 +155,34 @@ impl<'a> WorkspaceWriter<'a> {
         hosts: &mut [ImportedHost],
         scope: &ExpressionScope,
     ) -> String {
-        let variables = plan.groups.get(group).cloned().unwrap_or_default();
+        let own = plan.groups.get(group).cloned().unwrap_or_default();
         let is_member = |host: &&mut ImportedHost| plan.select(&host.groups).iter().any(|(name, _)| *name == group);
         let mut members: Vec<&mut ImportedHost> = hosts.iter_mut().filter(is_member).collect();
         let mut values = LayerValues::new();
-        for variable in list_converted(&variables) {
+        for variable in list_converted(&own) {
             let has_users = members.iter().any(|host| host.converter.is_final(variable));
             let users = members.iter_mut().filter(|host| !has_users || host.converter.is_final(variable));
             let converted = users.map(|host| host.converter.convert(variable));
             let best = converted.min_by_key(|one| (one.notes.untaken.len(), one.notes.fixed.len()));
-            let best = best.unwrap_or_else(|| ValueConverter::new(scope, None, &variables).convert(variable));
+            let best = best.unwrap_or_else(|| ValueConverter::new(scope, None, &own).convert(variable));
             values.insert(variable.name.clone(), self.record(variable, &best));
         }
+
+        // A member may have an input of its own, so its result is not that of the group.
+        let mut variables = own.clone();
+        for (variable, result) in list_group_results(self.layers, plan, group, scope) {
+            values.insert(variable.name.clone(), self.record(&variable, &result));
+            if own.get(&variable.name).is_none() {
+                self.fields.entry(variable.name.clone()).and_modify(|field| field.layers += 1);
+                variables.set(variable);
+            }
+        }
+        self.kept.layers.insert(format!("data/{}", plan.pattern.replace("{role}", group)), variables.clone());
+
         let mut text = if plan.pattern == ROLE_PATTERN { self.write_modules() } else { String::new() };
         let modules = self.find_group_modules(plan, group);
         text.extend(modules.map(LayerModules::write_list));
-        text.push_str(&self.write_variables(&variables, &variables, &values, false));
+        text.push_str(&self.write_variables(&variables, &own, &values, false));
         text.extend(modules.map(LayerModules::write_data));
         self.written.insert((plan.pattern.clone(), group.to_owned()), values);
         text.trim_start().to_owned()

@@ -1,6 +1,6 @@
 //! The values that `suil inventory` gives to groups, and to hosts after the data has changed.
 
-use super::{convert, file};
+use super::{convert, file, read_final_data};
 use crate::common::{processes::CommandOutput, sandbox::Sandbox};
 use serde_json::{Value, json};
 use suil_hosts::edition::Edition;
@@ -131,7 +131,7 @@ fn an_older_edition_keeps_its_values_and_warns() {
 #[test]
 fn a_new_variable_needs_no_schema_but_a_tag_for_its_braces() {
     let sandbox = import();
-    set_first_node(&sandbox, "vars: {api: !TEXT 'api.{vars.domain}', port: high}\n");
+    set_first_node(&sandbox, "vars: {api: !TEXT 'api.{vars.domain}', tier: 5}\n");
     assert_eq!(sandbox.run_in("new", &[], &["validate"]).expect(0).stderr, "");
     assert_eq!(read_host(&sandbox, "w1")["api"], "api.{{ domain }}");
 
@@ -177,4 +177,37 @@ fn only_the_secrets_of_the_named_groups_are_read() {
         assert!(printed.contains("CANARY-dev") && printed.contains("CANARY-prod") == groups.is_empty(), "{printed}");
     }
     assert!(run_inventory(&sandbox, &[("SUIL_REVEAL_GROUPS", "dve")]).expect(1).stderr.contains("unknown group `dve`"));
+}
+
+#[test]
+fn a_new_node_gets_the_results_of_its_group_and_a_stale_result_is_named() {
+    let sandbox = Sandbox::with(&[
+        ("a/hosts", "[web]\nw1 workers=5\nw2\n[db]\nd1\n"),
+        ("a/group_vars/all.yml", "workers: 2\nthreads: '{{ workers * 4 }}'\n"),
+        ("a/group_vars/web.yml", "workers: 3\n"),
+    ]);
+    convert(&sandbox, "a");
+    sandbox.write("new/data/nodes/w3.yaml", "role: web\n");
+
+    let threads = ["d1", "w1", "w2", "w3"].map(|node| read_final_data(&sandbox, node)["vars"]["threads"].clone());
+    assert_eq!(threads, [8, 20, 12, 12]);
+    assert!(!file(&sandbox, "data/nodes/w2.yaml").contains("threads"));
+    assert_eq!(read_host(&sandbox, "w3")["threads"], "{{ workers * 4 }}");
+
+    sandbox.write("new/data/nodes/w3.yaml", "role: web\nvars: {workers: 6}\n");
+    let warning = sandbox.run_in("new", &[], &["validate"]).expect(0).stderr;
+    assert!(warning.contains("another value of `threads` for node `w3`") && warning.contains("`24`"), "{warning}");
+
+    sandbox.write("new/data/nodes/w3.yaml", "role: web\nvars: {workers: 6, threads: 99}\n");
+    assert_eq!(sandbox.run_in("new", &[], &["validate"]).expect(0).stderr, "");
+}
+
+#[test]
+fn a_node_without_the_parent_of_its_group_is_named() {
+    let sandbox = import();
+    sandbox.write("new/data/nodes/w3.yaml", "role: web\n");
+
+    for printed in [run_inventory(&sandbox, &[]), sandbox.run_in("new", &[], &["validate"])] {
+        assert!(printed.stderr.contains("`w3` has the role `web`, but not its parent group `prod`"), "{printed:?}");
+    }
 }

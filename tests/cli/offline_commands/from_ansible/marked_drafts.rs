@@ -100,3 +100,23 @@ fn a_draft_that_is_tried_by_name_is_compared_with_the_others() {
 
     assert!(planned.contains(CONFLICT) && !planned.contains("manages with `base`"), "{planned}");
 }
+
+#[test]
+fn a_command_that_undoes_the_file_of_another_module_is_not_done() {
+    let sandbox = move_base(COPY, "- shell: echo more >>OUT/access && touch OUT/marker creates=OUT/marker");
+    switch_draft_on(&sandbox.path().join("new"), "office");
+    sandbox.write("out/access", "allow all\n");
+
+    let applied = apply(&sandbox).expect(1);
+    assert!(applied.stderr.contains("whose whole content module `base` manages"), "{applied:?}");
+}
+
+#[test]
+fn a_list_that_hides_the_modules_of_a_role_is_named() {
+    let sandbox = import_pair(COPY, EDIT);
+    sandbox.write("new/data/roles/web.yaml", "modules: [resources]\nresources: {package curl: }\n");
+    sandbox.write("new/data/nodes/w1.yaml", "role: web\nmodules: !replace [vars, office, base]\n");
+
+    let warning = sandbox.run_in("new", &[], &["validate"]).expect(0).stderr;
+    assert!(warning.contains("replaces the modules of its roles at data/nodes/w1.yaml:2:1"), "{warning}");
+}

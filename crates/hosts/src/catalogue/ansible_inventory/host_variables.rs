@@ -30,11 +30,8 @@ pub fn build_host_variables(
     secrets: SecretAccess<'_>,
     warnings: &mut Problems,
 ) -> Result<InventoryVariables> {
-    let layer_key = workspace.node_file(&entry.name)?.layer_key(workspace, &entry.system)?;
-    let layers = workspace.layer_sets().get(workspace, &layer_key).layers(workspace, &entry.name)?;
-
     let writer = VariableWriter { entry, secrets, is_group: false, literal_files: &[] };
-    let mut variables = VariableLayers::new(workspace, layers).convert(writer, &|_| true, warnings)?;
+    let mut variables = VariableLayers::of_node(workspace, entry)?.convert(writer, &|_| true, warnings)?;
     variables.shift_remove(PRIORITY_KEY);
     Ok(variables)
 }
@@ -61,6 +58,17 @@ fn find_source_comment(key: Place) -> Option<String> {
 impl VariableLayers {
     pub fn new(workspace: &Workspace, layers: Vec<Arc<YamlLayer>>) -> VariableLayers {
         VariableLayers { layers, has_unmarked_results: workspace.has_variable_schema() }
+    }
+
+    pub fn of_node(workspace: &Workspace, entry: &NodeEntry) -> Result<VariableLayers> {
+        let layer_key = workspace.node_file(&entry.name)?.layer_key(workspace, &entry.system)?;
+        let layers = workspace.layer_sets().get(workspace, &layer_key).layers(workspace, &entry.name)?;
+        Ok(VariableLayers::new(workspace, layers))
+    }
+
+    /// True if a higher layer overrides this value of `for_ansible`.
+    pub fn is_overridden(&self, name: &str, kept: &YamlValue) -> bool {
+        !self.list_overrides(name, kept).is_empty()
     }
 
     /// The highest layer that sets the variable in any section.

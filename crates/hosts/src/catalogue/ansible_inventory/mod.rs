@@ -3,10 +3,12 @@
 //! Ansible evaluates every text of an inventory as a template, unless it is marked as unsafe. Only texts that are written in
 //! `for_ansible` may be templates, so a secret or a value from another node never becomes code.
 
+mod differences;
 mod group_variables;
 mod host_variables;
 mod variable_writer;
 
+pub use differences::{warn_of_missing_parents, warn_of_stale_results};
 pub use group_variables::{AnsibleGroup, build_group_variables, hide_deleted_variables, list_children};
 pub use host_variables::build_host_variables;
 

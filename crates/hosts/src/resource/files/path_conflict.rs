@@ -77,6 +77,9 @@ fn is_file_mode(folder: &PlainValue, file: &PlainValue) -> bool {
 fn conflict_problem(whole: &dyn Resource, other: &dyn Resource) -> Problem {
     let mut problem = Problem::new(format!("`{}` and `{}` would undo each other", whole.id(), other.id()))
         .expected("expected one resource that owns the path");
+    if other.as_edit().is_some() {
+        problem = problem.help("make this edit in the content or the template of the file instead");
+    }
     if let Some(place) = whole.place() {
         problem = problem.note_at("the other one is declared at", place);
     }

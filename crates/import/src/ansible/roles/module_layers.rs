@@ -11,6 +11,9 @@ use crate::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+const REPLACING_LIST: &str =
+    "# The order of the plays. This node gets no modules from its roles, so add new ones here too.\n";
+
 type Parameters = Vec<(String, LayerValue)>;
 
 /// The modules that a layer lists, and their data.
@@ -147,10 +150,11 @@ impl LayerModules {
     pub fn write_list(&self) -> String {
         let (tag, names): (_, Vec<String>) =
             (if self.replaces { " !replace" } else { "" }, self.names.iter().map(|name| quote(name)).collect());
+        let remark = if self.replaces { REPLACING_LIST } else { "" };
         match names.len() {
             0 => String::new(),
-            1..=4 => format!("modules:{tag} [{}]\n", names.join(", ")),
-            _ => format!("modules:{tag}\n  - {}\n", names.join("\n  - ")),
+            1..=4 => format!("{remark}modules:{tag} [{}]\n", names.join(", ")),
+            _ => format!("{remark}modules:{tag}\n  - {}\n", names.join("\n  - ")),
         }
     }
 

@@ -41,7 +41,7 @@ pub fn list_includes(template: &str) -> Converted<Vec<Vec<&str>>> {
     for tag in list_tags(template).into_iter().filter(|tag| loading.is_match(tag)) {
         if !constant.is_match(tag) {
             return Err(
-                "computes the name of a template that it includes: copy all that it may mean into `templates/`"
+                "computes the name of a template that it includes: check that `templates/` has all that it may mean"
                     .to_owned(),
             );
         }

@@ -7,7 +7,7 @@ use suil_base::core::{Problem, problem::ProblemKind, shell};
 
 const NAMED_RESOURCES: usize = 5;
 
-const REMEDY: &str = "the two tools would keep overwriting each other, so move both roles together, or make them agree";
+const REMEDY: &str = "the two tools would keep overwriting each other, so make both changes in one place, and remove the other task from its role and its draft";
 
 pub(super) fn check_drafts(input: &ReviewInput<'_>) -> Vec<Concern> {
     let evidence = input.plan_evidence;
@@ -22,7 +22,7 @@ pub(super) fn check_drafts(input: &ReviewInput<'_>) -> Vec<Concern> {
         }
 
         let flag = format!("`--take-over {}`", shell::quote(draft));
-        let refusal = Problem::new(format!("this plan would overwrite the work of the Ansible role `{draft}`"))
+        let refusal = Problem::new(format!("this plan may overwrite the work of the Ansible role `{draft}`"))
             .kind(ProblemKind::Refused)
             .help(format!("if you want this, add {flag}"));
         let notice = notice.help(format!("{REMEDY}. To apply this plan anyway, suil needs your consent, or {flag}"));

@@ -39,6 +39,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     unreplaced_variables::check_texts,
     scripts::check_line_ends,
     scripts::check_hidden_failures,
+    scripts::check_written_files,
     unknown_packages::check_names,
     unknown_facts::check_collectors,
     needs_cycle::check_cycle,

@@ -42,6 +42,19 @@ pub(super) fn check_hidden_failures(input: &ReviewInput<'_>) -> Vec<Concern> {
     input.plan.operations.iter().filter_map(check).collect()
 }
 
+pub(super) fn check_written_files(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let mut concerns = Vec::new();
+    for write in input.desired.list_command_writes(input.plan) {
+        let ((_, command), (module, file)) = (write.command, write.file);
+        let what =
+            format!("`{}` writes to {}, whose whole content module `{module}` manages", command.id(), file.name());
+        let problem = Problem::new(what)
+            .help("they would undo each other: make the change in the file's content or template instead");
+        concerns.push(Concern::new(Rule::OverwrittenCommand, Problem { place: command.place(), ..problem }));
+    }
+    concerns
+}
+
 fn has_windows_script(operation: &Operation) -> bool {
     let has_script_name = operation.resources.iter().any(|id| id.name().ends_with(".sh"));
     let content = operation.change.diff.text.as_ref().map(|diff| &diff.after);

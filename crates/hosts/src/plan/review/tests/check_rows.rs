@@ -58,7 +58,7 @@ fn overlap_draft(fires: bool, protects_drafts: bool) -> ReviewCase {
     let [draft, module, resource] = ["office", "base", "file /srv/a"].map(str::to_owned);
     write_file().edit(|case| {
         case.plan_evidence.protects_drafts = protects_drafts;
-        case.plan_evidence.draft_overlaps.extend(fires.then(|| DraftOverlap {
+        case.plan_evidence.draft_overlaps.extend(fires.then_some(DraftOverlap {
             draft,
             module,
             resource,
@@ -326,8 +326,12 @@ const ROWS: &[CheckRow] = &[
         let neighbour = Neighbour { name: "other".to_owned(), workspace: None, memory: NodeMemory::read(&other.facts) };
         write_file().edit(|case| case.plan_evidence.neighbours.push(neighbour))
     }),
+    (Rule::OverwrittenCommand, "writes to /srv/a, whose whole content", |fires| {
+        let run = choose(fires, "echo b >>/srv/a", "cat /srv/a >>/srv/b");
+        ReviewCase::new(&format!("file('/srv/a', content = 'a'), command('add', run = '{run}', creates = '/srv/c')"))
+    }),
     (Rule::ContestedDraft, "what Ansible still manages with `office`", |fires| overlap_draft(fires, false)),
-    (Rule::ProtectedDraft, "overwrite the work of the Ansible role `office`", |fires| overlap_draft(fires, true)),
+    (Rule::ProtectedDraft, "may overwrite the work of the Ansible role `office`", |fires| overlap_draft(fires, true)),
     (Rule::Takeover, "replace files that were made by hand", |fires| {
         take_over(Takeover {
             handmade_files: Vec::from_iter(fires.then(|| "/srv/a".to_owned())),
