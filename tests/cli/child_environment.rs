@@ -111,7 +111,7 @@ fn no_child_process_has_a_private_setting() {
 fn settings_that_children_inherit_are_no_secrets() {
     let inherited = SETTINGS.into_iter().filter(|(_, inheritance)| *inheritance == Inheritance::Inherited);
     let names: Vec<&str> = inherited.map(|(name, _)| name).collect();
-    assert_eq!(names, ["SUIL_AGE_RECIPIENT", "SUIL_LOG_COLOR", "NO_COLOR"]);
+    assert_eq!(names, ["SUIL_AGE_RECIPIENT", "SUIL_REVEAL_GROUPS", "SUIL_LOG_COLOR", "NO_COLOR"]);
 }
 
 /// suil's own connections do not forward the SSH agent. An interactive session forwards it if the user's configuration

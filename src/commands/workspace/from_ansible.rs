@@ -10,6 +10,7 @@ use suil_base::core::plural::format_count;
 use suil_base::core::{PlainValue, Problem, file, shell};
 use suil_base::data::secret::Recipients;
 use suil_hosts::catalogue::synced_nodes::{SYNCED_NODES_FILE, SyncTarget};
+use suil_hosts::library::stock_modules;
 use suil_import::ansible::{DraftModule, ImportOptions, ImportedWorkspace, LIST, PlaybookRole, import_inventory};
 use suil_import::untaken::UntakenItem;
 
@@ -38,6 +39,7 @@ pub fn create_from_ansible(options: &ImportOptions, root: &Path, context: &CliCo
         if !drafts.is_empty() {
             text.push_str("all drafts stay with Ansible; see `suil modules --drafts`\n");
         }
+        text.push_str(&render_hidden_modules(&drafts));
         text.push_str(&render_items(&untaken));
         if !fixed.is_empty() {
             let count = format_count(fixed.len(), "expression");
@@ -80,6 +82,15 @@ fn summarize_drafts(drafts: &[DraftModule]) -> String {
         (format_count(drafts.len(), "draft module"), format_count(sum(|draft| draft.task_count), "task"));
     let todos = format_count(sum(|draft| draft.todo_count), "todo");
     format!("{modules}: {} of {tasks} converted, {todos} left\n", sum(|draft| draft.converted_count))
+}
+
+fn render_hidden_modules(drafts: &[DraftModule]) -> String {
+    let hidden =
+        stock_modules().map(|module| module.name).filter(|name| drafts.iter().any(|draft| draft.name == *name));
+    match Vec::from_iter(hidden).as_slice() {
+        [] => String::new(),
+        names => format!("these drafts hide a stock module until you delete them: {}\n", names.join(", ")),
+    }
 }
 
 fn render_items(untaken: &[UntakenItem]) -> String {

@@ -9,7 +9,7 @@ use suil_base::core::{Mask, PlainValue, Problem, Problems, problem, problem::Pro
 use suil_base::data::Vault;
 use suil_hosts::catalogue::ansible_inventory::{
     AnsibleGroup, InventoryVariables, POSITIONS_KEY, SecretAccess, build_group_variables, build_host_variables,
-    hide_deleted_variables, list_children, warn_of_missing_parents,
+    list_children, remove_deleted_variables, warn_of_missing_parents,
 };
 use suil_hosts::catalogue::{Catalogue, NodeEntry, NodeSelection, Workspace};
 use suil_hosts::library::{FOR_ANSIBLE_KEY, VARS_KEY};
@@ -70,13 +70,14 @@ pub fn print_inventory(host: Option<&str>, reveals_secrets: bool, context: &CliC
         warnings.extend(unreplaced.into_iter().map(|text| text.problem.kind(ProblemKind::Warning)));
     }
 
-    let document = match host {
-        Some(host) => hosts.remove(host).unwrap_or_default().into(),
-        None => build_document(workspace, &groups, hosts, &secrets)?,
-    };
     problem::sort(&mut warnings);
     warnings.dedup_by_key(|warning| warning.place);
     warnings.extend(warn_of_missing_parents(workspace, &catalogue.entries));
+
+    let document = match host {
+        Some(host) => hosts.remove(host).unwrap_or_default().into(),
+        None => build_document(workspace, &groups, hosts, &secrets, &mut warnings)?,
+    };
     ui::print_warnings(&warnings, &Mask::new());
     ui::print_stdout_bytes(Zeroizing::new(document.to_json() + "\n").as_bytes())?;
     Ok(ExitKind::Done)
@@ -124,6 +125,7 @@ fn build_document<'a>(
     groups: &BTreeMap<String, InventoryGroup<'a>>,
     mut hosts: BTreeMap<&'a str, InventoryVariables>,
     secrets: &RevealedSecrets,
+    warnings: &mut Problems,
 ) -> Result<PlainValue, Problems> {
     let mut document = PlainValue::map();
     for (name, group) in groups {
@@ -133,7 +135,8 @@ fn build_document<'a>(
         if Rule::GroupVariables.is_enforced(workspace.edition()) {
             let mut variables = build_group_variables(workspace, &group.source, secrets.for_group(name))?;
             for entry in &group.members {
-                hide_deleted_variables(hosts.entry(&entry.name).or_default(), &mut variables);
+                let deleted = remove_deleted_variables(hosts.entry(&entry.name).or_default(), &mut variables);
+                warnings.extend(deleted.iter().map(|variable| warn_of_deleted_variable(variable, name, entry)));
             }
             if !variables.is_empty() {
                 printed.set("vars", variables);
@@ -150,6 +153,12 @@ fn build_document<'a>(
     let hosts: PlainValue = hosts.into_iter().map(|(name, variables)| (name, PlainValue::from(variables))).collect();
     document.set("_meta", PlainValue::from_iter([("hostvars", hosts)]));
     Ok(document)
+}
+
+fn warn_of_deleted_variable(variable: &str, group: &str, entry: &NodeEntry) -> Problem {
+    Problem::warning(format!("the group `{group}` does not pass `{variable}` on to localhost or added hosts"))
+        .note(format!("it is deleted for node `{}`, which would inherit it too", entry.name))
+        .help("give that node another value instead, or move the variable to a group that the node is not in")
 }
 
 /// The roles of a node are its groups, so a child is left out if it would bring a node that lacks the role.

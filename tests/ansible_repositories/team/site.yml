@@ -16,4 +16,4 @@
     - debug:
         msg: >-
           result of {{ inventory_hostname }} in {{ group_names }}: {{ keep_days | default(7) }} {{ metrics_port | default(0) }}
-          {{ tier | default('none') }} {{ public_name | default('none') }}
+          {{ tier | default('none') }} {{ public_name | default('none') }} {{ banner | to_json }}

@@ -36,6 +36,8 @@ pub struct SyncTarget {
     pub group_keys: Vec<Arc<str>>,
     /// The nodes that have a file of their own.
     pub own_nodes: BTreeSet<String>,
+    /// In an imported workspace: the roles that these files name, which override a list.
+    pub own_roles: BTreeMap<String, BTreeSet<String>>,
     /// The entries of the last sync.
     pub synced: BTreeMap<String, PlainValue>,
 }
@@ -47,14 +49,20 @@ impl SyncTarget {
         let tree = DiskTree::new(root);
         let common = CommonFile::read(&tree)?;
         let hierarchy = common.hierarchy()?;
+        let is_inventory = root.join(INVENTORY_SCRIPT_FILE).exists();
+        let own_nodes = Inventory::list(&tree, hierarchy.node())?.names;
+        let read_roles =
+            |node: &String| Some((node.clone(), read_own_roles(&tree, &build_path(hierarchy.node(), node))?));
+
         Ok(SyncTarget {
             edition: common.edition()?.edition,
-            is_inventory: root.join(INVENTORY_SCRIPT_FILE).exists(),
+            is_inventory,
             syncs_logins: common.read_switch(SYNC_LOGINS)?,
             role_pattern: hierarchy.role().clone(),
             roles: Inventory::list(&tree, hierarchy.role())?.names,
             group_keys: hierarchy.groups(),
-            own_nodes: Inventory::list(&tree, hierarchy.node())?.names,
+            own_roles: own_nodes.iter().filter(|_| is_inventory).filter_map(read_roles).collect(),
+            own_nodes,
             synced: read_entries(&tree)?.into_iter().map(|(name, one)| (name, to_plain(&one))).collect(),
         })
     }
@@ -62,6 +70,15 @@ impl SyncTarget {
     pub fn format_role_path(&self, role: &str) -> String {
         format!("data/{}", build_path(&self.role_pattern, role))
     }
+}
+
+/// `None` if the file names no roles. A sync must also work while the file is broken.
+fn read_own_roles(tree: &dyn FileTree, path: &str) -> Option<BTreeSet<String>> {
+    let file = read_file(tree, path).ok()??;
+    let written = to_plain(&file.get("roles").or_else(|| file.get("role"))?.value);
+
+    let names = written.as_list().unwrap_or(std::slice::from_ref(&written));
+    Some(names.iter().filter_map(PlainValue::as_str).map(str::to_owned).collect())
 }
 
 /// The layers of all synced nodes, and the lists of those that come from outputs.

@@ -59,6 +59,11 @@ impl MarkedDraft {
         overlaps
     }
 
+    /// True if its role may do more than its resources say.
+    pub fn is_unfinished(&self) -> bool {
+        self.resources.is_none() || self.code.contains("todo(")
+    }
+
     /// The text of the tasks whose resources are not known. The import quotes each task below its `todo`.
     fn read_unknown_tasks(&self) -> String {
         if self.resources.is_none() {

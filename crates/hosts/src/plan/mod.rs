@@ -9,6 +9,7 @@ pub mod desired_state;
 pub mod draft_overlap;
 pub mod drift_problems;
 mod environment_rollout;
+pub mod foreign_state;
 mod hand_edits;
 pub mod health;
 mod kept_originals;

@@ -4,7 +4,7 @@
 pub enum ConsentFlag {
     /// The run removes the patterns that do not match a node before it reviews that node.
     TakeBack,
-    /// For one service, or one module that stays with Ansible.
+    /// For one service or module.
     TakeOver,
     /// With `--prune`, no check asks for it.
     Prune,
@@ -15,7 +15,7 @@ pub enum ConsentFlag {
 /// The consents of the command line. Each field is a flag, and its comment is the help.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub struct Consents {
-    /// Allow suil to replace the existing configuration of this running service, or of this draft that stays with Ansible; may be given several times
+    /// Allow suil to replace the existing configuration of this running service, or Ansible's work that the plan lists under this name; may be given several times
     #[arg(long, value_name = "SERVICE")]
     pub take_over: Vec<String>,
     /// Allow the plan to take back an undo, or work from commits which this checkout lacks; on all nodes, or only on these

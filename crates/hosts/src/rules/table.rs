@@ -407,7 +407,7 @@ rules! {
     ContestedResource: [Warn, Warn, Warn];
     /// The plan changes what a module declares that stays with Ansible.
     ContestedDraft: [Warn, Warn, Warn];
-    /// The same in a workspace with `protect_drafts: yes`.
+    /// With `protect_drafts: yes`, the plan does that, or overwrites a state that Ansible may have made.
     ProtectedDraft: [Ask, Ask, Ask], consent: TakeOver;
     /// The last run on the node was cut off.
     InterruptedRun: [Warn, Warn, Warn];

@@ -29,6 +29,8 @@ pub struct ListedHosts {
     pub ignored_hosts: Vec<String>,
     /// The hosts that Ansible reaches neither by SSH nor locally.
     unreachable_hosts: Vec<String>,
+    /// The hosts whose own files name other roles than the list.
+    overridden_hosts: Vec<String>,
     /// The hosts that lack a connection setting, by its variable and the reason.
     incomplete_logins: BTreeMap<(String, &'static str), Vec<String>>,
 }
@@ -84,6 +86,12 @@ impl ListedHosts {
         if !self.unreachable_hosts.is_empty() {
             let hosts = name_hosts(&self.unreachable_hosts);
             warnings.push(Problem::new(format!("left out {hosts}, because Ansible does not connect by SSH there")));
+        }
+        if !self.overridden_hosts.is_empty() {
+            let problem =
+                Problem::new(format!("the list does not change the roles of {}", name_hosts(&self.overridden_hosts)));
+            warnings
+                .push(problem.help("the file of a node overrides the list, so change its roles and its login there"));
         }
         for ((variable, reason), hosts) in &self.incomplete_logins {
             let problem = Problem::new(format!("`{variable}` of {} is left out: {reason}", name_hosts(hosts)));
@@ -163,7 +171,11 @@ impl ListedHosts {
         let new_roles = ignored.extract_if(.., |name| target.is_inventory && is_plain_name(name));
         self.new_roles.extend(new_roles.map(str::to_owned));
         let roles = groups.iter().filter(|name| target.roles.contains(**name) || self.new_roles.contains(**name));
-        entry.set("roles", roles.map(|name| PlainValue::from(*name)).collect::<PlainValue>());
+        let roles = Vec::from_iter(roles.map(|name| (*name).to_owned()));
+        entry.set("roles", roles.iter().map(PlainValue::from).collect::<PlainValue>());
+        if target.own_roles.get(host.name).is_some_and(|own| *own != BTreeSet::from_iter(roles)) {
+            self.overridden_hosts.push(host.name.to_owned());
+        }
 
         self.ignored_groups.extend(ignored.into_iter().map(str::to_owned));
         Ok(entry)

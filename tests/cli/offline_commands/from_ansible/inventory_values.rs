@@ -62,8 +62,7 @@ fn each_group_has_its_own_variables_and_children() {
 #[test]
 fn a_value_of_a_group_that_needs_a_node_fails_its_task() {
     let sandbox = import();
-    let tags =
-        "{peers: !LOOKUP {field: suil.node, role: web}, lines: !TEXT \"{suil.node}\\n\", memory: !VALUE suil.memory}";
+    let tags = "{peers: !LOOKUP {field: suil.node, role: web}, lines: !TEXT \"{suil.node}\\r\\n\", memory: !VALUE suil.memory}";
     sandbox.write("new/data/roles/spare.yaml", &format!("vars: {tags}\n"));
     let variables = list(&sandbox)["spare"]["vars"].clone();
 
@@ -80,7 +79,8 @@ fn a_group_brings_back_nothing_that_a_node_has_lost() {
     sandbox.write("new/data/nodes/w2.yaml", "roles: [web]\n");
     let listed = list(&sandbox);
 
-    assert_eq!(listed["_meta"]["hostvars"]["w1"]["tier"], "{{ undef() }}");
+    assert_eq!([listed["_meta"]["hostvars"]["w1"].get("tier"), listed["prod"]["vars"].get("tier")], [None, None]);
+    assert!(run_inventory(&sandbox, &[]).stderr.contains("the group `prod` does not pass `tier` on"));
     assert_eq!(listed["prod"].get("children"), None);
 }
 
@@ -210,4 +210,22 @@ fn a_node_without_the_parent_of_its_group_is_named() {
     for printed in [run_inventory(&sandbox, &[]), sandbox.run_in("new", &[], &["validate"])] {
         assert!(printed.stderr.contains("`w3` has the role `web`, but not its parent group `prod`"), "{printed:?}");
     }
+}
+
+#[test]
+fn a_text_with_lines_and_braces_is_still_an_expression() {
+    let sandbox =
+        Sandbox::with(&[("a/hosts", "w1\n"), ("a/group_vars/all.yml", "motd: |\n  { {{ inventory_hostname }}\n  }\n")]);
+    convert(&sandbox, "a");
+
+    assert_eq!(list(&sandbox)["all"]["vars"]["motd"], "{{ '{' }} {{ inventory_hostname }}\n}\n");
+}
+
+#[test]
+fn a_sync_says_that_an_imported_node_keeps_its_roles() {
+    let sandbox = import();
+    sandbox.write("list.json", r#"{"prod": ["w1"], "web": ["w1"], "spare": ["w2"]}"#);
+    let warning = sandbox.run(&["nodes", "sync", "list.json", "--workspace", "new"]).expect(0).stderr;
+
+    assert!(warning.contains("the list does not change the roles of `w2`\n"), "{warning}");
 }

@@ -3,6 +3,7 @@
 use super::file;
 use super::role_drafts::{apply, apply_with, import_with_marks, read_result};
 use crate::common::{ansible_drafts::switch_draft_on, processes::CommandOutput, sandbox::Sandbox};
+use std::os::unix::fs::PermissionsExt;
 
 const COPY: &str = "- copy: {dest: OUT/access, content: \"allow all\\n\"}";
 const EDIT: &str = "- lineinfile: {path: OUT/access, regexp: ^allow, line: allow office}";
@@ -119,4 +120,39 @@ fn a_list_that_hides_the_modules_of_a_role_is_named() {
 
     let warning = sandbox.run_in("new", &[], &["validate"]).expect(0).stderr;
     assert!(warning.contains("replaces the modules of its roles at data/nodes/w1.yaml:2:1"), "{warning}");
+}
+
+#[test]
+fn what_an_unfinished_task_may_have_set_needs_consent_once() {
+    let sandbox = move_base(COPY, "- shell: sed -i s/all/office/ access chdir=OUT");
+    assert!(apply(&sandbox).expect(3).stderr.contains("`base` overwrites what a role of Ansible may have set"));
+    assert_eq!(read_result(&sandbox, "access"), "allow office\n");
+    apply_with(&sandbox, &["--take-over", "base"]).expect(0);
+
+    let code = "modules/base/code/main.star";
+    sandbox.write(&format!("new/{code}"), &file(&sandbox, code).replace("allow all", "allow none"));
+    assert_eq!(apply(&sandbox).expect(0).stderr, "");
+}
+
+#[test]
+fn a_change_after_the_import_needs_consent_while_any_role_stays_with_ansible() {
+    let base = "- copy: {dest: OUT/access, content: \"allow office\\n\", mode: '0644'}";
+    let sandbox = move_base(base, "- copy: {dest: OUT/other, content: other}");
+    apply(&sandbox).expect(0);
+
+    sandbox.write("out/access", "allow office\nallow home\n");
+    apply(&sandbox).expect(3);
+
+    sandbox.write("out/access", "allow office\n");
+    std::fs::set_permissions(sandbox.path().join("out/access"), PermissionsExt::from_mode(0o600)).expect("its mode");
+    apply(&sandbox).expect(3);
+
+    switch_draft_on(&sandbox.path().join("new"), "office");
+    apply(&sandbox).expect(0);
+}
+
+#[test]
+fn the_import_names_the_stock_modules_that_it_hides() {
+    let files = [("site.yml", "- {hosts: web, roles: [nginx]}"), ("roles/nginx/tasks/main.yml", COPY)];
+    assert!(import_with_marks(&files, &[]).1.stdout.contains("hide a stock module until you delete them: nginx\n"));
 }

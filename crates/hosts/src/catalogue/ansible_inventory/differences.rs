@@ -53,7 +53,7 @@ pub fn warn_of_stale_results(workspace: &Workspace, entries: &[NodeEntry]) -> Pr
                     Problem::warning(what)
                         .at(result.place)
                         .note_at(format!("it gets `{:.80}` from the expression at", computed.to_json_line()), expression.place)
-                        .help("this is a fixed value, which does not follow what the expression reads: correct it for this node")
+                        .help("this value is fixed: correct it for the node, or delete the expression if Ansible should get it too")
                 }));
             }
         }

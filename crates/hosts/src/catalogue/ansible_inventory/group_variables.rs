@@ -16,8 +16,6 @@ use suil_base::data::YamlValue;
 /// The name of the imagined node that is in one group alone.
 const ANY_HOST: &str = "any-host.suil.invalid";
 
-const UNDEFINED_EXPRESSION: &str = "{{ undef() }}";
-
 #[derive(Clone, Debug)]
 pub enum AnsibleGroup {
     All,
@@ -105,12 +103,12 @@ pub fn list_children(workspace: &Workspace, role: &str) -> Result<Vec<String>> {
     Ok(names.map(str::to_owned).collect())
 }
 
-/// Keeps a host from inheriting the variables of a group that a higher layer has deleted for it.
-pub fn hide_deleted_variables(of_host: &mut InventoryVariables, of_group: &mut InventoryVariables) {
-    // Ansible cannot connect with an undefined setting, so the group loses such a variable instead.
-    of_group.retain(|name, _| !name.starts_with("ansible_") || name == PRIORITY_KEY || of_host.contains_key(name));
+/// Takes from a group the variables that a higher layer has deleted for its host, which would inherit them otherwise. An inventory
+/// cannot undefine a variable. Returns their names.
+pub fn remove_deleted_variables(of_host: &InventoryVariables, of_group: &mut InventoryVariables) -> Vec<String> {
+    let is_deleted = |name: &&String| *name != PRIORITY_KEY && !of_host.contains_key(*name);
+    let deleted = Vec::from_iter(of_group.keys().filter(is_deleted).cloned());
 
-    for name in of_group.keys().filter(|name| *name != PRIORITY_KEY) {
-        of_host.entry(name.clone()).or_insert_with(|| UNDEFINED_EXPRESSION.into());
-    }
+    of_group.retain(|name, _| !deleted.contains(name));
+    deleted
 }

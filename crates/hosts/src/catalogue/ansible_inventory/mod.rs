@@ -9,7 +9,7 @@ mod host_variables;
 mod variable_writer;
 
 pub use differences::{warn_of_missing_parents, warn_of_stale_results};
-pub use group_variables::{AnsibleGroup, build_group_variables, hide_deleted_variables, list_children};
+pub use group_variables::{AnsibleGroup, build_group_variables, list_children, remove_deleted_variables};
 pub use host_variables::build_host_variables;
 
 use indexmap::IndexMap;

@@ -44,6 +44,12 @@ fn mark_unsafe(text: &str) -> PlainValue {
     PlainValue::from_iter([(UNSAFE_KEY, PlainValue::from(text))])
 }
 
+/// A part of a template that prints the text. `None` if Jinja would change its line ends.
+fn escape_template_text(text: &str) -> Option<String> {
+    let escaped = text.replace('{', "{{ '{' }}").replace("#jinja2", "{{ '#' }}jinja2");
+    (!text.contains('\r')).then_some(escaped)
+}
+
 fn to_literal(text: &str) -> PlainValue {
     if text.contains('{') || text.starts_with("#jinja2") { mark_unsafe(text) } else { text.into() }
 }
@@ -165,18 +171,17 @@ impl VariableWriter<'_> {
     /// A tag that reads other variables becomes an expression, because a play or `--extra-vars` may override these.
     fn translate_tag(&self, tag: &LookupQuery) -> Option<String> {
         let translate_piece = |piece| match piece {
-            TextPiece::Literal(text) => {
-                (!text.contains(['{', '\n', '\r']) && !text.starts_with('#')).then(|| text.to_owned())
-            }
+            TextPiece::Literal(text) => escape_template_text(text),
             TextPiece::Path(path) => self.translate_path(path, is_printed_as_written),
         };
 
         match tag.from {
             LookupSource::OwnValue => self.translate_path(&tag.field, |_| true),
             LookupSource::Text => {
-                // Alone, an expression would keep its type.
-                let pieces = split_text(&tag.field).ok().filter(|pieces| pieces.len() > 1)?;
-                pieces.into_iter().map(translate_piece).collect()
+                // Alone, an expression would keep its type. Jinja does not count a last line end.
+                let pieces = split_text(&tag.field).ok()?;
+                let is_alone = matches!(pieces.as_slice(), [_] | [_, TextPiece::Literal("\n")]);
+                pieces.into_iter().map(translate_piece).collect::<Option<String>>().filter(|_| !is_alone)
             }
             _ => None,
         }

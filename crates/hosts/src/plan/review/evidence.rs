@@ -1,6 +1,7 @@
 //! The inputs of the checks. The run fills them from nodes and git, and tests fill them by hand.
 
 use crate::plan::draft_overlap::DraftOverlap;
+use crate::plan::foreign_state::ForeignState;
 use crate::plan::node_memory::NodeMemory;
 use crate::plan::{CollectedFacts, DesiredState, Facts, NodePlan, ResourceId};
 use std::sync::Arc;
@@ -53,10 +54,7 @@ pub struct PlanEvidence {
     pub stopped_firewalls: Vec<String>,
     /// The other nodes on the same machine. Only a plan with operations reads them.
     pub neighbours: Vec<Neighbour>,
-    /// Those of one draft are next to each other.
-    pub draft_overlaps: Vec<DraftOverlap>,
-    /// The setting `protect_drafts`.
-    pub protects_drafts: bool,
+    pub drafts: DraftEvidence,
     /// The unselected modules that cannot be evaluated, and may react to the plan.
     pub unknown_listeners: Vec<String>,
     /// The packages that the plan installs, and that the lists of the node lack.
@@ -64,6 +62,17 @@ pub struct PlanEvidence {
     pub is_journal_full: bool,
     /// The failures to write `facts/`.
     pub unwritten_facts: Problems,
+}
+
+/// The comparison of a plan with the modules of its node that stay with Ansible.
+#[derive(Clone, Debug, Default)]
+pub struct DraftEvidence {
+    /// Those of one draft are next to each other.
+    pub overlaps: Vec<DraftOverlap>,
+    /// The other states that the plan overwrites, and that Ansible may have made.
+    pub foreign_states: Vec<ForeignState>,
+    /// The setting `protect_drafts`.
+    pub is_protected: bool,
 }
 
 /// A group with rights, which a new user would join only because both have the same name.

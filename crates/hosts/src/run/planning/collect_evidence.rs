@@ -13,7 +13,7 @@ use crate::run::history::undone_changes::find_repeated_change;
 use crate::run::node::journal::journal_records::estimate_room;
 use crate::run::read::further_packages::{add_ending_units, add_further_packages};
 use crate::run::read::group_rights::find_accidental_groups;
-use crate::run::read::marked_drafts::find_draft_overlaps;
+use crate::run::read::marked_drafts::compare_with_drafts;
 use crate::run::read::packaged_defaults::mark_packaged_defaults;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::read_takeovers::read_takeovers;
@@ -47,8 +47,7 @@ pub(super) async fn collect_evidence(
         plan.newer_work.repeated_change = find_repeated_change(runner, planned_node, plan).map(Box::new);
         if !plan.operations.is_empty() {
             evidence.neighbours = read_neighbours(planned_node).await?;
-            evidence.draft_overlaps = find_draft_overlaps(runner, planned_node, plan);
-            evidence.protects_drafts = context.workspace.protects_drafts();
+            evidence.drafts = compare_with_drafts(runner, planned_node, plan);
         }
         evidence.accidental_groups = find_accidental_groups(&mut planned_node.session, plan).await?;
         plan.takeovers = read_takeovers(planned_node, plan, context.vault.mask()).await?;

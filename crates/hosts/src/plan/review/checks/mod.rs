@@ -78,6 +78,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     newer_work::check_undos,
     contested_resources::check_neighbours,
     draft_overlaps::check_drafts,
+    draft_overlaps::check_foreign_states,
     takeovers::check_takeovers,
     stopped_services::check_stops,
     earlier_runs::check_interruption,

@@ -2,9 +2,10 @@
 
 use super::review_case::{NODE, ReviewCase};
 use crate::plan::draft_overlap::DraftOverlap;
+use crate::plan::foreign_state::ForeignState;
 use crate::plan::health::{AnnouncedStop, Announcement, StopKind};
 use crate::plan::review::checks::PLAN_CHECKS;
-use crate::plan::review::evidence::{AccidentalGroup, Neighbour, PlanPurpose, UnclearName};
+use crate::plan::review::evidence::{AccidentalGroup, DraftEvidence, Neighbour, PlanPurpose, UnclearName};
 use crate::plan::review::{check_machine, check_plan};
 use crate::plan::undo::JournalListing;
 use crate::plan::{
@@ -57,8 +58,8 @@ fn take_over(takeover: Takeover) -> ReviewCase {
 fn overlap_draft(fires: bool, protects_drafts: bool) -> ReviewCase {
     let [draft, module, resource] = ["office", "base", "file /srv/a"].map(str::to_owned);
     write_file().edit(|case| {
-        case.plan_evidence.protects_drafts = protects_drafts;
-        case.plan_evidence.draft_overlaps.extend(fires.then_some(DraftOverlap {
+        case.plan_evidence.drafts.is_protected = protects_drafts;
+        case.plan_evidence.drafts.overlaps.extend(fires.then_some(DraftOverlap {
             draft,
             module,
             resource,
@@ -330,8 +331,13 @@ const ROWS: &[CheckRow] = &[
         let run = choose(fires, "echo b >>/srv/a", "cat /srv/a >>/srv/b");
         ReviewCase::new(&format!("file('/srv/a', content = 'a'), command('add', run = '{run}', creates = '/srv/c')"))
     }),
+    (Rule::ProtectedDraft, "may take back the work of Ansible", |is_protected| {
+        let state = ForeignState { module: "base".to_owned(), resource: "file /srv/a".to_owned(), is_drift: true };
+        let drafts = DraftEvidence { foreign_states: vec![state], is_protected, ..DraftEvidence::default() };
+        write_file().edit(|case| case.plan_evidence.drafts = drafts)
+    }),
     (Rule::ContestedDraft, "what Ansible still manages with `office`", |fires| overlap_draft(fires, false)),
-    (Rule::ProtectedDraft, "may overwrite the work of the Ansible role `office`", |fires| overlap_draft(fires, true)),
+    (Rule::ProtectedDraft, "may take back the work of Ansible", |fires| overlap_draft(fires, true)),
     (Rule::Takeover, "replace files that were made by hand", |fires| {
         take_over(Takeover {
             handmade_files: Vec::from_iter(fires.then(|| "/srv/a".to_owned())),
