@@ -5,7 +5,7 @@ use super::value_converter::{ConvertedVariable, ExpressionScope, ValueConverter}
 use super::workspace_layers::{LayerPlan, WorkspaceLayers, is_data, merge_plans};
 use std::rc::Rc;
 
-/// Returns the fixed values of a host that is only in this group: those of the layer's own variables, and the inherited ones
+/// Returns the fixed values of a host that is only in this group: the layer's own variables, and the inherited variables
 /// whose inputs the layer changes.
 pub fn list_group_results(
     layers: &WorkspaceLayers,

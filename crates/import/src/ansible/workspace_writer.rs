@@ -168,7 +168,7 @@ impl<'a> WorkspaceWriter<'a> {
             values.insert(variable.name.clone(), self.record(variable, &best));
         }
 
-        // A member may have an input of its own, so its result is not that of the group.
+        // A member may have an input of its own, so its result may not suit the whole group.
         let mut variables = own.clone();
         for (variable, result) in list_group_results(self.layers, plan, group, scope) {
             values.insert(variable.name.clone(), self.record(&variable, &result));
