@@ -26,9 +26,10 @@ pub fn find_foreign_states(plan: &NodePlan, desired: &[&Arc<dyn Resource>], fact
             continue;
         }
 
-        // The digest of a declaration does not cover the content of a file.
+        // The digest of a declaration does not cover the content of a file or a block.
         let declared = memory.find_note(&name_subject(&***resource)).and_then(|note| note.declared.as_ref());
-        let has_new_content = operation.change.diff.text.as_ref().is_some_and(|text| !text.shared);
+        let has_content = resource.declaration().content.is_some();
+        let has_new_content = operation.change.diff.text.as_ref().is_some_and(|text| has_content || !text.shared);
         let digests = [false, true].map(|has_secret| digest_declaration(&***resource, has_secret, facts));
         let has_same_data = declared.is_some_and(|declared| digests.contains(declared)) && !has_new_content;
 

@@ -156,3 +156,14 @@ fn the_import_names_the_stock_modules_that_it_hides() {
     let files = [("site.yml", "- {hosts: web, roles: [nginx]}"), ("roles/nginx/tasks/main.yml", COPY)];
     assert!(import_with_marks(&files, &[]).1.stdout.contains("hide a stock module until you delete them: nginx\n"));
 }
+
+#[test]
+fn a_new_text_for_a_block_that_suil_has_written_needs_no_consent() {
+    let sandbox = move_base("- blockinfile: {path: OUT/access, block: first}", "- command: a");
+    apply(&sandbox).expect(0);
+
+    let code = "modules/base/code/main.star";
+    sandbox.write(&format!("new/{code}"), &file(&sandbox, code).replace("first", "second"));
+    apply(&sandbox).expect(0);
+    assert!(read_result(&sandbox, "access").contains("second"));
+}
