@@ -148,7 +148,7 @@ impl SyncDifference<'_> {
                 let (old, new) = (target.synced.get(*name), listed.entries.get(*name));
                 let entries =
                     [(old, new), (new, old)].map(|(own, other)| Some(write_flow(&drop_equal_parts(own?, other))));
-                let remark = if sign == '-' && target.own_nodes.contains(*name) {
+                let remark = if sign == '-' && target.has_own_file(name) {
                     "; it stays a node, because it has a file of its own"
                 } else {
                     ""

@@ -213,3 +213,18 @@ fn an_address_that_needs_a_play_comes_from_the_file_of_its_node() {
     sandbox.write("data/nodes/w1.yaml", "deployment: {ssh_host: 192.0.2.1}\n");
     assert!(sync(&sandbox, list, &[]).expect(0).stderr.contains("`ansible_host` of `w1` is left out"));
 }
+
+#[test]
+fn a_change_that_the_file_of_its_node_overrides_is_named_once() {
+    let sandbox = create_workspace();
+    sandbox.write("data/nodes/a.yaml", "deployment: {ssh_host: a.internal}\n");
+    let sync_address = |address: &str| {
+        let list = json!({"web": ["a"], "_meta": {"hostvars": {"a": {"ansible_host": address}}}});
+        sync(&sandbox, &list.to_string(), &[]).expect(0).stderr
+    };
+    assert_eq!(sync_address("192.0.2.1"), "");
+
+    let warning = sync_address("192.0.2.9");
+    assert!(warning.contains("the list does not change `deployment.ssh_host` of `a`\n"), "{warning}");
+    assert_eq!(sync_address("192.0.2.9"), "");
+}

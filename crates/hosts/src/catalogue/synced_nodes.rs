@@ -34,10 +34,8 @@ pub struct SyncTarget {
     pub roles: BTreeSet<String>,
     /// The keys of node files that the hierarchy names, such as `site`.
     pub group_keys: Vec<Arc<str>>,
-    /// The nodes that have a file of their own.
-    pub own_nodes: BTreeSet<String>,
-    /// In an imported workspace: the roles that these files name, which override a list.
-    pub own_roles: BTreeMap<String, BTreeSet<String>>,
+    /// The nodes that have a file of their own, with its content unless it is empty or broken.
+    own_files: BTreeMap<String, Option<TaggedValue>>,
     /// The entries of the last sync.
     pub synced: BTreeMap<String, PlainValue>,
 }
@@ -49,20 +47,22 @@ impl SyncTarget {
         let tree = DiskTree::new(root);
         let common = CommonFile::read(&tree)?;
         let hierarchy = common.hierarchy()?;
-        let is_inventory = root.join(INVENTORY_SCRIPT_FILE).exists();
-        let own_nodes = Inventory::list(&tree, hierarchy.node())?.names;
-        let read_roles =
-            |node: &String| Some((node.clone(), read_own_roles(&tree, &build_path(hierarchy.node(), node))?));
+
+        // A sync must also work while the file of a node is broken.
+        let mut own_files = BTreeMap::new();
+        for node in Inventory::list(&tree, hierarchy.node())?.names {
+            let file = read_file(&tree, &build_path(hierarchy.node(), &node)).ok().flatten();
+            own_files.insert(node, file);
+        }
 
         Ok(SyncTarget {
             edition: common.edition()?.edition,
-            is_inventory,
+            is_inventory: root.join(INVENTORY_SCRIPT_FILE).exists(),
             syncs_logins: common.read_switch(SYNC_LOGINS)?,
             role_pattern: hierarchy.role().clone(),
             roles: Inventory::list(&tree, hierarchy.role())?.names,
             group_keys: hierarchy.groups(),
-            own_roles: own_nodes.iter().filter(|_| is_inventory).filter_map(read_roles).collect(),
-            own_nodes,
+            own_files,
             synced: read_entries(&tree)?.into_iter().map(|(name, one)| (name, to_plain(&one))).collect(),
         })
     }
@@ -70,15 +70,52 @@ impl SyncTarget {
     pub fn format_role_path(&self, role: &str) -> String {
         format!("data/{}", build_path(&self.role_pattern, role))
     }
+
+    pub fn has_own_file(&self, node: &str) -> bool {
+        self.own_files.contains_key(node)
+    }
+
+    pub fn list_own_nodes(&self) -> impl Iterator<Item = &str> {
+        self.own_files.keys().map(String::as_str)
+    }
+
+    /// The keys of `entry` that have no effect, because the file of the node gives them another value.
+    pub fn list_overridden_keys<'a>(&self, node: &str, entry: &'a PlainValue) -> Vec<Vec<&'a str>> {
+        let Some(Some(file)) = self.own_files.get(node) else { return Vec::new() };
+        let mut keys = Vec::new();
+
+        let own_roles = file.get("roles").or_else(|| file.get("role")).map(|roles| to_plain(&roles.value));
+        if own_roles.zip(entry.get("roles")).is_some_and(|(own, listed)| to_names(&own) != to_names(listed)) {
+            keys.push(vec!["roles"]);
+        }
+        collect_overridden_keys(entry, file, &[], &mut keys);
+        keys
+    }
 }
 
-/// `None` if the file names no roles. A sync must also work while the file is broken.
-fn read_own_roles(tree: &dyn FileTree, path: &str) -> Option<BTreeSet<String>> {
-    let file = read_file(tree, path).ok()??;
-    let written = to_plain(&file.get("roles").or_else(|| file.get("role"))?.value);
+fn to_names(roles: &PlainValue) -> BTreeSet<&str> {
+    roles.as_list().unwrap_or(std::slice::from_ref(roles)).iter().filter_map(PlainValue::as_str).collect()
+}
 
-    let names = written.as_list().unwrap_or(std::slice::from_ref(&written));
-    Some(names.iter().filter_map(PlainValue::as_str).map(str::to_owned).collect())
+/// Lists are left out, because layers add to them. So are values with a tag, whose result is not known here.
+fn collect_overridden_keys<'a>(
+    listed: &'a PlainValue,
+    own: &TaggedValue,
+    path: &[&'a str],
+    keys: &mut Vec<Vec<&'a str>>,
+) {
+    let Some(members) = listed.as_map() else {
+        if listed.as_list().is_none() && own.plain().is_some() && to_plain(own) != *listed {
+            keys.push(path.to_vec());
+        }
+        return;
+    };
+
+    for (key, value) in members {
+        if let Some(member) = own.get(key) {
+            collect_overridden_keys(value, &member.value, &[path, &[key.as_str()]].concat(), keys);
+        }
+    }
 }
 
 /// The layers of all synced nodes, and the lists of those that come from outputs.

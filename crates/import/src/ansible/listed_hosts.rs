@@ -29,8 +29,10 @@ pub struct ListedHosts {
     pub ignored_hosts: Vec<String>,
     /// The hosts that Ansible reaches neither by SSH nor locally.
     unreachable_hosts: Vec<String>,
-    /// The hosts whose own files name other roles than the list.
-    overridden_hosts: Vec<String>,
+    /// The hosts whose own files say something else than the list, by the key.
+    overridden_hosts: BTreeMap<String, Vec<String>>,
+    /// The imported hosts that the list no longer has.
+    former_hosts: Vec<String>,
     /// The hosts that lack a connection setting, by its variable and the reason.
     incomplete_logins: BTreeMap<(String, &'static str), Vec<String>>,
 }
@@ -59,8 +61,10 @@ impl ListedHosts {
             if deployment != PlainValue::map() {
                 entry.set("deployment", deployment);
             }
+            listed.note_overridden_keys(host.name, &entry, target);
             listed.entries.insert(host.name.to_owned(), entry);
         }
+        listed.former_hosts = list_former_hosts(&inventory, target);
 
         if listed.entries.is_empty() && !listed.unreachable_hosts.is_empty() {
             return Err(Problem::new("the list of nodes has no host that Ansible reaches by SSH"));
@@ -87,11 +91,14 @@ impl ListedHosts {
             let hosts = name_hosts(&self.unreachable_hosts);
             warnings.push(Problem::new(format!("left out {hosts}, because Ansible does not connect by SSH there")));
         }
-        if !self.overridden_hosts.is_empty() {
-            let problem =
-                Problem::new(format!("the list does not change the roles of {}", name_hosts(&self.overridden_hosts)));
-            warnings
-                .push(problem.help("the file of a node overrides the list, so change its roles and its login there"));
+        for (key, hosts) in &self.overridden_hosts {
+            let subject = if key == "roles" { "the roles".to_owned() } else { format!("`{key}`") };
+            let problem = Problem::new(format!("the list does not change {subject} of {}", name_hosts(hosts)));
+            warnings.push(problem.help("the file of a node overrides the list, so change or remove the value there"));
+        }
+        if !self.former_hosts.is_empty() {
+            let problem = Problem::new(format!("the list does not remove {}", name_hosts(&self.former_hosts)));
+            warnings.push(problem.help("a node with a file of its own stays, so delete the file if the host is gone"));
         }
         for ((variable, reason), hosts) in &self.incomplete_logins {
             let problem = Problem::new(format!("`{variable}` of {} is left out: {reason}", name_hosts(hosts)));
@@ -109,6 +116,16 @@ impl ListedHosts {
         )
     }
 
+    /// An import has copied the values into the files. Elsewhere they override on purpose, so only a change is news.
+    fn note_overridden_keys(&mut self, host: &str, entry: &PlainValue, target: &SyncTarget) {
+        for key in target.list_overridden_keys(host, entry) {
+            let has_changed = target.synced.get(host).is_some_and(|old| old.get_path(&key) != entry.get_path(&key));
+            if target.is_inventory || has_changed {
+                self.overridden_hosts.entry(key.join(".")).or_default().push(host.to_owned());
+            }
+        }
+    }
+
     /// `None` for a host that cannot be a node.
     fn build_deployment(&mut self, host: &ListedHost, target: &SyncTarget) -> Result<Option<PlainValue>, Problem> {
         let mut login = if target.syncs_logins { host.read_login() } else { ListedLogin::default() };
@@ -118,7 +135,7 @@ impl ListedHosts {
         }
 
         // The file of a node can say what its variable does not.
-        let has_own_file = target.own_nodes.contains(host.name);
+        let has_own_file = target.has_own_file(host.name);
         let mut read = |names: &[&str]| match read_name(host, names) {
             Err(_) if has_own_file => {
                 login.left_out.extend(names.last().map(|name| ((*name).to_owned(), "it is no plain value")));
@@ -171,11 +188,7 @@ impl ListedHosts {
         let new_roles = ignored.extract_if(.., |name| target.is_inventory && is_plain_name(name));
         self.new_roles.extend(new_roles.map(str::to_owned));
         let roles = groups.iter().filter(|name| target.roles.contains(**name) || self.new_roles.contains(**name));
-        let roles = Vec::from_iter(roles.map(|name| (*name).to_owned()));
-        entry.set("roles", roles.iter().map(PlainValue::from).collect::<PlainValue>());
-        if target.own_roles.get(host.name).is_some_and(|own| *own != BTreeSet::from_iter(roles)) {
-            self.overridden_hosts.push(host.name.to_owned());
-        }
+        entry.set("roles", roles.map(|name| PlainValue::from(*name)).collect::<PlainValue>());
 
         self.ignored_groups.extend(ignored.into_iter().map(str::to_owned));
         Ok(entry)
@@ -187,6 +200,16 @@ impl ListedHosts {
             .iter()
             .fold(HEADER.to_owned(), |text, (name, entry)| text + &format!("{}: {}\n", quote(name), write_flow(entry)))
     }
+}
+
+/// A list without any of the imported hosts comes from a cloud, and says nothing about them.
+fn list_former_hosts(inventory: &AnsibleInventory, target: &SyncTarget) -> Vec<String> {
+    let (listed, missing): (Vec<_>, Vec<_>) =
+        target.list_own_nodes().partition(|node| inventory.hosts.contains_key(*node));
+    if !target.is_inventory || listed.is_empty() {
+        return Vec::new();
+    }
+    missing.into_iter().map(str::to_owned).collect()
 }
 
 /// The first of these variables that the host has, which must be a name or an address.

@@ -229,3 +229,34 @@ fn a_sync_says_that_an_imported_node_keeps_its_roles() {
 
     assert!(warning.contains("the list does not change the roles of `w2`\n"), "{warning}");
 }
+
+#[test]
+fn a_sync_says_that_an_imported_node_keeps_its_address() {
+    let sandbox = Sandbox::with(&[("a/hosts", "[web]\nw1 ansible_host=192.0.2.1 ansible_port=2222\n")]);
+    convert(&sandbox, "a");
+    let sync = |address: &str| {
+        let variables = json!({"w1": {"ansible_host": address, "ansible_port": "2222"}});
+        sandbox.write("list.json", &json!({"web": ["w1"], "_meta": {"hostvars": variables}}).to_string());
+        sandbox.run(&["nodes", "sync", "list.json", "--workspace", "new"]).expect(0).stderr
+    };
+    assert_eq!(sync("192.0.2.1"), "");
+
+    // The second sync finds its own file up to date, but the node still has the old address.
+    for warning in [sync("192.0.2.9"), sync("192.0.2.9")] {
+        assert!(warning.contains("the list does not change `deployment.ssh_host` of `w1`\n"), "{warning}");
+        assert!(!warning.contains("ssh_port"), "{warning}");
+    }
+}
+
+#[test]
+fn a_sync_says_that_an_imported_node_stays_unless_the_list_is_a_clouds() {
+    let sandbox = import();
+    let sync = |list: &str| {
+        sandbox.write("list.json", list);
+        sandbox.run(&["nodes", "sync", "list.json", "--confirm", "--workspace", "new"]).expect(0).stderr
+    };
+
+    let warning = sync(r#"{"prod": ["w1"], "web": ["w1"]}"#);
+    assert!(warning.contains("the list does not remove `w2`\n"), "{warning}");
+    assert_eq!(sync(r#"{"web": ["cloud-1"]}"#), "");
+}
