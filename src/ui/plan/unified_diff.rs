@@ -7,14 +7,12 @@ use crate::ui::{
 };
 use similar::ChangeTag;
 use suil_base::core::Mask;
-use suil_base::core::differences;
+use suil_base::core::differences::{CONTEXT, LineDiff};
 use suil_base::core::plural::format_count;
 use suil_hosts::resource::{TextDiff, node_text::redact::HIDDEN};
 
 /// The largest number of lines of one diff on a terminal.
 pub const MAX_LINES: usize = 100;
-/// The number of unchanged lines around a change.
-const CONTEXT: usize = 3;
 
 /// Renders the diff, indented below its operation. The texts are masked before the comparison, so a secret is shown as
 /// its digest, and a changed one as two digests.
@@ -66,16 +64,15 @@ impl DiffLineKind {
 
 /// The same with the kind of each line. A new or removed file has no hunks.
 pub fn compare_texts(before: &str, after: &str) -> Vec<(DiffLineKind, String)> {
-    let compared = differences::diff_lines(before, after);
     let [returns, line_ends] = ["\r\n", "\n"].map(|end| before.matches(end).count() + after.matches(end).count());
     let marks_returns = returns < line_ends;
 
     let mut lines = Vec::new();
-    for hunk in compared.unified_diff().context_radius(CONTEXT).iter_hunks() {
+    for hunk in LineDiff::new(before, after).list_hunks() {
         if !before.is_empty() && !after.is_empty() {
-            lines.push((DiffLineKind::Hunk, hunk.header().to_string()));
+            lines.push((DiffLineKind::Hunk, hunk.header));
         }
-        for change in hunk.iter_changes() {
+        for change in hunk.lines {
             let kind = match change.tag() {
                 ChangeTag::Delete => DiffLineKind::Removed,
                 ChangeTag::Insert => DiffLineKind::Added,

@@ -7,7 +7,7 @@ use crate::resource::add_absent_facts;
 use crate::resource::{self, FactAnswer, Facts, FileContent, Resource};
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::differences::diff_lines_within;
+use suil_base::core::differences::LineDiff;
 use suil_base::core::{Place, PlainValue, Problem, Problems, digest};
 
 /// Runs a test, and returns every difference from its expected results. The warnings of the module's code are added to
@@ -216,8 +216,8 @@ fn compare_resources(case: &ModuleTestCase, wanted: &[ModuleTestResource], found
 }
 
 fn format_diff(expected: &str, found: &str) -> String {
-    let diff = diff_lines_within(expected, found, Duration::from_secs(1));
-    diff.unified_diff().header("expected", "found").to_string().trim_end_matches('\n').to_owned()
+    let diff = LineDiff::within(expected, found, Duration::from_secs(1)).format_unified();
+    format!("--- expected\n+++ found\n{}", diff.trim_end_matches('\n'))
 }
 
 /// Returns a value as text, so that `0644` and `"0644"` are equal in a test.

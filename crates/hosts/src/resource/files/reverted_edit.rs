@@ -4,7 +4,8 @@ use super::file_edit::{ContentRewrite, FileEdit, join_lines, split_lines, trim_l
 use super::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::*;
 use crate::resource::{node_memory::NodeMemory, node_text::redact::HIDDEN};
-use similar::{Algorithm, DiffTag, capture_diff_slices};
+use similar::DiffTag;
+use suil_base::core::differences::diff_items;
 use std::ops::Range;
 
 #[derive(Debug)]
@@ -34,7 +35,7 @@ fn split(text: &[u8]) -> Vec<&[u8]> {
 /// The ranges of lines in both texts that are equal, or else the ranges that differ. Line ends are ignored.
 fn align(old: &[&[u8]], new: &[&[u8]], are_equal: bool) -> Vec<(Range<usize>, Range<usize>)> {
     let [old, new] = [old, new].map(|lines| Vec::from_iter(lines.iter().map(|line| trim_line_end(line))));
-    let ranges = capture_diff_slices(Algorithm::Myers, &old, &new).into_iter().map(|step| step.as_tag_tuple());
+    let ranges = diff_items(&old, &new).into_iter().map(|step| step.as_tag_tuple());
     ranges.filter(|(tag, ..)| (*tag == DiffTag::Equal) == are_equal).map(|(_, old, new)| (old, new)).collect()
 }
 

@@ -5,7 +5,7 @@ use crate::resource::{AttributeDiff, ResourceDiff, TextDiff};
 use similar::ChangeTag;
 use std::collections::BTreeSet;
 use suil_base::core::Mask;
-use suil_base::core::differences::diff_lines;
+use suil_base::core::differences::LineDiff;
 use suil_base::core::secret_names::may_name_a_secret;
 
 /// Replaces a line of the node's own text.
@@ -32,8 +32,8 @@ impl TextDiff {
         if !secret && self.covers.is_empty() {
             return (mask.apply(&self.before), masked);
         }
-        let lines = diff_lines(&self.before, &self.after);
-        let with_tag = |tag| lines.iter_all_changes().filter(move |change| change.tag() == tag);
+        let lines = LineDiff::new(&self.before, &self.after).list_lines();
+        let with_tag = |tag| lines.iter().filter(move |change| change.tag() == tag);
         // The unchanged lines are wanted lines too, unless others also edit the file.
         let added = with_tag(ChangeTag::Insert).chain(with_tag(ChangeTag::Equal).filter(|_| !self.shared));
         let added = added.map(|change| change.value().trim_end_matches(['\n', '\r']));
@@ -42,7 +42,7 @@ impl TextDiff {
         let added: Vec<Vec<&str>> = added.iter().map(|line| split_words(line)).collect();
         let mut before = String::with_capacity(self.before.len());
         let mut after = String::with_capacity(self.after.len());
-        for change in lines.iter_all_changes() {
+        for change in &lines {
             let (line, tag) = (change.value(), change.tag());
             let text = line.trim_end_matches(['\n', '\r']);
             let own = tag == ChangeTag::Delete || tag == ChangeTag::Equal && self.shared;
