@@ -1,11 +1,16 @@
 //! Files that suil reads, and files that it writes: aside, flushed, renamed, so that a run that dies leaves old or new.
 
 use super::Problem;
+use rustix::fs::{Mode, OFlags};
 use std::fs;
 use std::io::Write;
-use std::os::unix::fs::{DirBuilderExt, PermissionsExt};
+use std::ops::Range;
+use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, PermissionsExt};
 use std::path::Path;
 use tempfile::{NamedTempFile, TempDir};
+
+/// The number of bytes that the kernel and a disk write as a whole.
+const SECTOR: usize = 512;
 
 /// Reads a regular file. A pipe or a device might never end.
 ///
@@ -114,6 +119,27 @@ pub fn write_unsynced(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Proble
     persist_temporary(write_temporary(path, bytes, mode)?, path)
 }
 
+/// Gives a file the content `bytes` by overwriting only `part`, which is much cheaper than a new file. Returns false, and changes
+/// nothing, if the file differs elsewhere, has another mode or a second name, or if a kill could leave half of the part.
+pub fn overwrite_part(path: &Path, bytes: &[u8], part: Range<usize>, mode: u32) -> bool {
+    let Some(new) = bytes.get(part.clone()).filter(|new| part.start % SECTOR + new.len() <= SECTOR) else {
+        return false;
+    };
+
+    let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
+    let Ok(file) = rustix::fs::open(path, flags, Mode::empty()).map(fs::File::from) else { return false };
+    let is_alike = |found: fs::Metadata| {
+        found.is_file() && found.nlink() == 1 && found.mode() & 0o7777 == mode && found.len() == bytes.len() as u64
+    };
+
+    let mut old = vec![0; bytes.len()];
+    file.metadata().is_ok_and(is_alike)
+        && file.read_exact_at(&mut old, 0).is_ok()
+        && old.get(..part.start) == bytes.get(..part.start)
+        && old.get(part.end..) == bytes.get(part.end..)
+        && file.write_all_at(new, part.start as u64).is_ok()
+}
+
 fn write_temporary(path: &Path, bytes: &[u8], mode: u32) -> Result<NamedTempFile, Problem> {
     let failed = |error: &std::io::Error| Problem::io("write", path, error);
     let mut aside = tempfile::Builder::new()
@@ -168,6 +194,26 @@ pub fn create_suil_folder(root: &Path) -> Result<std::path::PathBuf, Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_part_is_overwritten_only_in_a_file_that_is_otherwise_as_wanted() {
+        let room = tempfile::tempdir().expect("a folder");
+        let [path, link] = ["file", "link"].map(|name| room.path().join(name));
+        write(&path, b"a 1 z", 0o600).expect("a file");
+        assert!(overwrite_part(&path, b"a 2 z", 2..3, 0o600));
+
+        for (bytes, mode) in [("b 3 z", 0o600), ("a 3 y", 0o600), ("a 3 ", 0o600), ("a 3 z", 0o400)] {
+            assert!(!overwrite_part(&path, bytes.as_bytes(), 2..3, mode), "{bytes}");
+        }
+        std::os::unix::fs::symlink(&path, &link).expect("a link");
+        assert!(!overwrite_part(&link, b"a 3 z", 2..3, 0o600));
+        fs::hard_link(&path, room.path().join("backup")).expect("a link");
+        assert!(!overwrite_part(&path, b"a 3 z", 2..3, 0o600));
+        assert_eq!(read(&path).expect("the file"), b"a 2 z");
+
+        write(&path, &[0; 2 * SECTOR], 0o600).expect("a file");
+        assert!(!overwrite_part(&path, &[0; 2 * SECTOR], SECTOR - 1..SECTOR + 1, 0o600));
+    }
 
     #[test]
     fn a_link_in_the_place_of_the_own_folder_is_refused_and_what_it_leads_to_is_left_alone() {

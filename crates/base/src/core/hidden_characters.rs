@@ -14,10 +14,14 @@ pub fn is_hidden(c: char) -> bool {
         | '\u{feff}' | '\u{fffe}' | '\u{ffff}')
 }
 
+fn has_hidden(text: &str) -> bool {
+    // Most output is plain ASCII, which can be checked many bytes at a time.
+    if text.is_ascii() { text.contains('\u{7f}') } else { text.contains(is_hidden) }
+}
+
 /// Replaces each hidden character by the result of `write` for its code.
 pub fn replace_hidden(text: &str, write: impl Fn(u32) -> String) -> String {
-    // Most output is plain ASCII, which can be checked many bytes at a time.
-    if text.is_ascii() && !text.contains('\u{7f}') {
+    if !has_hidden(text) {
         return text.to_owned();
     }
     let mut out = String::with_capacity(text.len());
@@ -50,7 +54,7 @@ pub fn write_json_line(value: &PlainValue) -> String {
 /// YAML for output. Texts with hidden characters get double quotes, because only those allow `\u202e`.
 pub fn write_yaml(value: &PlainValue) -> String {
     let yaml = value.to_yaml();
-    if !yaml.contains(is_hidden) {
+    if !has_hidden(&yaml) {
         return yaml;
     }
     // Each such text is first written as a unique word, which is then replaced.

@@ -32,6 +32,7 @@ pub mod password_hash;
 pub mod place;
 mod plain_list;
 pub mod plain_value;
+mod plain_yaml;
 pub mod plural;
 pub mod private_folder;
 pub mod problem;

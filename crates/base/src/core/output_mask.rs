@@ -30,6 +30,10 @@ pub fn mask_output(text: &str) -> Cow<'_, str> {
 
 /// The same for each text in a document.
 pub fn mask_output_value(value: &mut PlainValue) {
+    if MASKS.read().unwrap_or_else(PoisonError::into_inner).iter().all(Mask::is_empty) {
+        return;
+    }
+
     value.visit_texts(&mut |text| {
         if let Cow::Owned(masked) = mask_output(text) {
             *text = masked;

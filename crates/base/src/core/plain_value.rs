@@ -139,7 +139,7 @@ impl PlainValue {
 
     /// Writes a YAML document that YAML 1.1 and 1.2 readers read alike.
     pub fn to_yaml(&self) -> String {
-        serde_saphyr::to_string(self).unwrap_or_default()
+        super::plain_yaml::write_document(self)
     }
 
     /// Reads one JSON document.

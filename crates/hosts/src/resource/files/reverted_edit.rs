@@ -5,8 +5,8 @@ use super::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::*;
 use crate::resource::{node_memory::NodeMemory, node_text::redact::HIDDEN};
 use similar::DiffTag;
-use suil_base::core::differences::diff_items;
 use std::ops::Range;
+use suil_base::core::differences::diff_items;
 
 #[derive(Debug)]
 pub struct RevertedEdit {

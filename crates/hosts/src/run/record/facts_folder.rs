@@ -6,6 +6,7 @@ use chrono::{DateTime, Utc};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{Read, Seek, SeekFrom};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::secret_digest::{self, DigestForm};
@@ -212,14 +213,25 @@ impl FactsFolder {
     }
 
     fn write(&self, name: &str, document: &PlainValue) -> Result<(), Problem> {
+        // On most nodes, only the timestamp has changed.
+        let (path, text) = (self.path.join(format!("{name}.yaml")), document.to_yaml());
+        if find_timestamp_line(&text).is_some_and(|line| file::overwrite_part(&path, text.as_bytes(), line, 0o600)) {
+            return Ok(());
+        }
+
         if !self.path.is_dir() {
             if let Some(facts) = self.path.parent() {
                 file::ensure_private_folder(facts)?;
             }
             file::ensure_private_folder(&self.path)?;
         }
-        file::write_unsynced(&self.path.join(format!("{name}.yaml")), document.to_yaml().as_bytes(), 0o600)
+        file::write_unsynced(&path, text.as_bytes(), 0o600)
     }
+}
+
+fn find_timestamp_line(text: &str) -> Option<Range<usize>> {
+    let start = text.rfind("\ntimestamp:")? + 1;
+    Some(start..start + text.get(start..)?.find('\n')?)
 }
 
 fn build_timestamp() -> (&'static str, PlainValue) {
@@ -248,6 +260,25 @@ mod tests {
             find_last_read(room.path(), "a").map(clock::format_timestamp).as_deref(),
             Some("2026-01-03T00:00:00Z")
         );
+    }
+
+    #[test]
+    fn unchanged_facts_keep_their_file_and_get_the_new_time() {
+        use std::os::unix::fs::MetadataExt;
+
+        let root = tempfile::tempdir().expect("a folder");
+        let write = |cpus: i64, time: &str| {
+            let document = PlainValue::from_iter([("facts", cpus.into()), ("timestamp", time.into())]);
+            FactsFolder::new(root.path(), "a").write("suil", &document).expect("written");
+
+            let path = root.path().join("facts/a/suil.yaml");
+            assert_eq!(PlainValue::from_yaml(&file::read_text(&path).expect("the file")), Ok(document));
+            path.metadata().expect("the file").ino()
+        };
+
+        let first = write(1, "2026-01-01T00:00:00Z");
+        assert_eq!(write(1, "2026-01-02T00:00:00Z"), first);
+        assert_ne!(write(2, "2026-01-03T00:00:00Z"), first);
     }
 
     #[test]
