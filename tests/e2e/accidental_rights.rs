@@ -26,6 +26,28 @@ fn on_resolute() {
     check_rights("resolute1");
 }
 
+/// One lookup would take longer than suil waits for all answers.
+#[test]
+#[ignore = "needs the fleet"]
+fn sudo_answers_on_a_node_whose_name_server_is_silent() {
+    let node = "debian1";
+    let workspace = FleetWorkspace::new(&[node]);
+    run_on_node(node, RULES);
+    run_on_node(
+        node,
+        r#"useradd -G helpers kim; hostname renamed
+        systemd-run -q python3 -c 'import signal, socket; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(("127.0.0.1", 53)); signal.pause()'
+        until ss -Hlun | grep -q 127.0.0.1:53; do sleep 0.1; done
+        rm -f /etc/resolv.conf; printf '%s\n' 'nameserver 127.0.0.1' 'options timeout:30 attempts:5' >/etc/resolv.conf"#,
+    );
+
+    let refusal = workspace.apply_users(node, "{name: plain}, {name: helpers}", 1).stderr;
+    assert!(refusal.contains("the new user `helpers` would") && !refusal.contains("user `plain`"), "{refusal}");
+
+    let failure = workspace.apply_users(node, "{name: kim, admin: no}", 1).stderr;
+    assert!(failure.contains("`kim` has full sudo rights"), "{failure}");
+}
+
 fn check_rights(node: &str) {
     let workspace = FleetWorkspace::new(&[node]);
     run_on_node(node, RULES);

@@ -1,6 +1,12 @@
 # shellcheck shell=sh
 # The rights that a new user would get from the group with the user's name.
 
+# skip_silent_dns: each call of sudo looks up the name of the node. If no name server answers, it would wait, and learn nothing.
+skip_silent_dns() {
+    need sudo || return 0
+    timeout 2 getent ahosts "$(uname -n)" >/dev/null 2>&1 || [ $? != 124 ] || export RES_OPTIONS=attempts:0
+}
+
 # print_group_rights NAME: prints `NAME REASON` if that group gives root, or any rule of sudo. The package of a program such as
 # Docker takes over an existing group, so that name is dangerous before the installation too.
 print_group_rights() {

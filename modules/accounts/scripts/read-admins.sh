@@ -7,6 +7,9 @@ for file in /etc/sudoers /etc/sudoers.d/*; do
     case ${file##*/} in *.* | *~) ;; *) [ ! -f "$file" ] || set -- "$@" "$file" ;; esac
 done
 
+# Each call of sudo looks up the name of the node. If no name server answers, it would wait, and learn nothing.
+timeout 2 getent ahosts "$(uname -n)" >/dev/null 2>&1 || [ $? != 124 ] || export RES_OPTIONS=attempts:0
+
 may_become_root() {
     sudo -n -l -U "$1" /bin/sh >/dev/null 2>&1 || sudo -n -l -U "$1" /usr/bin/env >/dev/null 2>&1 || return 1
 

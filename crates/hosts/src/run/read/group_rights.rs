@@ -17,7 +17,8 @@ pub(crate) async fn find_accidental_groups(
         return Ok(Vec::new());
     }
 
-    let script: String = users.iter().map(|user| format!("print_group_rights {}\n", shell::quote(user))).collect();
+    let questions: String = users.iter().map(|user| format!("print_group_rights {}\n", shell::quote(user))).collect();
+    let script = format!("skip_silent_dns\n{questions}");
     let output = session.run("asking sudo about the groups of new users", &script, LIMIT).await?;
 
     let answers = output.stdout.lines().filter_map(|line| line.split_once(' '));
