@@ -15,6 +15,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+use suil_base::core::OrderBy;
 
 const OWN: &str = env!("CARGO_BIN_EXE_suil");
 const ROUNDS: usize = 7;
@@ -171,7 +172,7 @@ fn ended(child: &mut Child) {
 
 fn median(times: &[f64]) -> f64 {
     let mut sorted = times.to_vec();
-    sorted.sort_by(f64::total_cmp);
+    sorted.order_by(f64::total_cmp);
     sorted.get(sorted.len() / 2).copied().unwrap_or(f64::NAN)
 }
 

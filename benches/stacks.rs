@@ -11,6 +11,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
+use suil_base::core::OrderBy;
 
 const STACKS: usize = 20;
 const PARALLEL: usize = 2;
@@ -106,6 +107,6 @@ fn read_child_time() -> Duration {
 }
 
 fn find_median(mut seconds: Vec<f64>) -> f64 {
-    seconds.sort_by(f64::total_cmp);
+    seconds.order_by(f64::total_cmp);
     *seconds.get(seconds.len() / 2).expect("a round")
 }

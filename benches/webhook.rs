@@ -9,6 +9,7 @@ use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::Instant;
+use suil_base::core::OrderBy;
 use suil_terraform::store::sql::{SqlDatabase, SqlValue, WriteMode};
 use suil_terraform::store::{DatabaseLocation, StoreServer, open_database};
 
@@ -57,7 +58,7 @@ fn main() {
     child.kill().expect("the server");
     child.wait().expect("the server");
     let [answer, insert] = times.map(|mut times| {
-        times.sort_by(f64::total_cmp);
+        times.order_by(f64::total_cmp);
         times[times.len() / 2] * 1e6
     });
     let kind = if server.is_some() { "PostgreSQL" } else { "SQLite" };

@@ -2,6 +2,7 @@
 
 use rust_embed::Embed;
 use std::borrow::Cow;
+use suil_base::core::CollectMap;
 use suil_hosts::built_in_files::{BuiltInFiles, FolderContent};
 
 #[derive(Embed)]
@@ -23,5 +24,5 @@ fn read_folder<Folder: Embed>() -> FolderContent {
         (Cow::Borrowed(content), Cow::Borrowed(path)) => Some((path, content)),
         _ => None,
     };
-    Folder::iter().filter_map(read_file).collect()
+    Folder::iter().filter_map(read_file).collect_map()
 }

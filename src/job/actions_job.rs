@@ -20,7 +20,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::{Mask, Problem, Problems, clock, file};
+use suil_base::core::{CollectMap, Mask, Problem, Problems, clock, file};
 use suil_base::git::GitRepository;
 use suil_github::actions::job_backend::{JobBackend, JobPart};
 use suil_github::actions::lock_refs::load_locks;
@@ -139,7 +139,7 @@ impl JobEnvironment {
         ]
         .into_iter()
         .map(|(name, value)| (name.to_owned(), Zeroizing::new(value)))
-        .collect();
+        .collect_map();
         environment.extend(settings::read_environment().into_iter().filter(|(name, _)| name.ends_with("_CHECKS")));
         ServerSettings::read(None, &environment, None)
     }
@@ -402,7 +402,7 @@ impl JobWork<'_> {
         let work = StackWork {
             mode: run.mode,
             tree: StackTreeArgs { repo_root: Some(root), repo: Some(self.repo.name.clone()) },
-            stacks: stacks.into_iter().collect(),
+            stacks: stacks.collect_map(),
             recipient,
             reason: run.reason.clone(),
             histories,

@@ -14,7 +14,7 @@ use crate::ui::ExitKind;
 use base64::Engine;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use suil_base::core::{Problem, Problems, file};
+use suil_base::core::{CollectMap, Problem, Problems, file};
 use suil_base::git::GitRepository;
 use suil_github::job::job_result::{JobInstructions, JobResult};
 use suil_terraform::stacks::{JobFacts, PlanHistory, StackStatus};
@@ -105,7 +105,7 @@ impl StackWork {
 
         let unsaved =
             ended.stacks.iter().filter_map(|status| Some((status.row.stack.clone(), status.unsaved.clone()?)));
-        let unsaved: BTreeMap<String, PathBuf> = unsaved.collect();
+        let unsaved: BTreeMap<String, PathBuf> = unsaved.collect_map();
         let record = offer_unsaved(&unsaved, recipient.as_deref())?;
         let mut results: Vec<StackResult> =
             ended.stacks.iter().map(|status| StackResult::from_status(status, mode)).collect();

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use suil_base::core::{Problem, Problems, file_tree::note_revision};
+use suil_base::core::{CollectMap, Problem, Problems, file_tree::note_revision};
 use suil_base::data;
 use suil_base::git::GitRepository;
 use suil_github::api::repository::Repository;
@@ -263,7 +263,7 @@ impl IndexedGraph {
             Err(cycles) => (Vec::new(), cycles),
         };
         let waves = waves.into_iter().enumerate().flat_map(|(n, keys)| keys.into_iter().map(move |key| (key, n)));
-        let waves = waves.collect();
+        let waves = waves.collect_map();
         let numbers = graph.stacks.iter().enumerate().map(|(n, stack)| (stack.key.clone(), n)).collect();
         IndexedGraph { numbers, waves, cycles, graph }
     }

@@ -4,13 +4,13 @@ use crate::commands::CliResult;
 use crate::project::{CliContext, settings};
 use crate::ui::{self, ExitKind};
 use std::path::Path;
-use suil_base::core::{PlainValue, Problem, Problems, clock};
+use suil_base::core::{CollectMap, PlainValue, Problem, Problems, clock};
 use suil_github::api::server_settings::{ServerSettings, open_store_database};
 use suil_github::store::server_database::ServerDatabase;
 use suil_github::store::server_keys::{Scope, create_key, list_keys, revoke_key};
 
 fn open(config: Option<&Path>) -> Result<ServerDatabase, Problems> {
-    let environment = settings::read_environment().into_iter().collect();
+    let environment = settings::read_environment().collect_map();
     let settings = ServerSettings::read(config, &environment, None)?;
     Ok(ServerDatabase::open(open_store_database(&settings.store)?)?)
 }

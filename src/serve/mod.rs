@@ -36,7 +36,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::hidden_characters;
 use suil_base::core::source_text::strip_byte_order_mark;
-use suil_base::core::{Cancellation, Problem, Problems, file, place};
+use suil_base::core::{Cancellation, CollectMap, Problem, Problems, file, place};
 use suil_github::api::server_settings::{self, ServerSettings};
 use suil_github::server::dispatch_backend::DispatchBackend;
 use suil_github::server::server_threads::ServerThreads;
@@ -68,7 +68,7 @@ const LOCAL: SocketAddr = SocketAddr::new(std::net::IpAddr::V4(std::net::Ipv4Add
 
 /// Serves until Ctrl-C: a GitHub server if it has settings for one, or else the workspace.
 pub fn serve(args: ServeOptions, context: &CliContext) -> CliResult {
-    let environment = crate::project::settings::read_environment().into_iter().collect();
+    let environment = crate::project::settings::read_environment().collect_map();
     if args.config.is_some() || server_settings::has_app_settings(&environment) {
         return serve_github(args, &environment, context);
     }

@@ -6,7 +6,7 @@ use super::server_state::ServerState;
 use axum::extract::State;
 use std::collections::HashMap;
 use std::sync::Arc;
-use suil_base::core::{PlainValue, clock};
+use suil_base::core::{OrderBy, PlainValue, clock};
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
 use suil_github::http::pagination::{PageRequest, PathParams, QueryParams};
 use suil_github::server::authentication::VisibleRepos;
@@ -60,7 +60,7 @@ pub async fn list_modules(
                     && kind.is_none_or(|kind| PlainValue::from_serialize(&module.kind).as_str() == Some(kind))
             };
             let mut found: Vec<&TerraformModule> = indexed_graph.graph.modules.iter().filter(fits).collect();
-            found.sort_by(|a, b| a.key.cmp(&b.key));
+            found.order_by(|a, b| a.key.cmp(&b.key));
             let used = |module: &&TerraformModule| uses.get(module.key.as_str()).copied().unwrap_or_default();
             let listed = page.paginate(
                 found,

@@ -5,7 +5,7 @@ use super::server_state::ServerState;
 use crate::commands::workspace::list_nodes::node_row_to_plain_value;
 use axum::extract::State;
 use std::sync::Arc;
-use suil_base::core::{PlainValue, clock};
+use suil_base::core::{OrderBy, PlainValue, clock};
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
 use suil_github::http::pagination::{PageRequest, PathParams, QueryParams, ResultPage};
 use suil_hosts::run::record::run_history::RecordedOutcome;
@@ -74,7 +74,7 @@ pub async fn list_nodes(State(server): State<Arc<ServerState>>, asked: QueryPara
                 })
             };
             let mut found: Vec<&NodeOverview> = seen.nodes.iter().filter(fits).collect();
-            found.sort_by(|a, b| a.row.name.cmp(&b.row.name));
+            found.order_by(|a, b| a.row.name.cmp(&b.row.name));
             page.paginate(found, |one| one.row.name.clone(), |one| node_to_plain_value(one, &seen))
                 .into_api_result("nodes")
         })

@@ -8,7 +8,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
-use suil_base::core::PlainValue;
+use suil_base::core::{OrderBy, PlainValue};
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult, SerializedResponse};
 use suil_github::http::pagination::{PageRequest, PathParams, QueryParams, check_fields};
 use suil_github::server::authentication::VisibleRepos;
@@ -221,7 +221,7 @@ pub async fn list_stacks(
                     gone.map(|seen| (seen.key.clone(), None)).collect()
                 }
             };
-            rows.sort_by(|a, b| a.0.cmp(&b.0));
+            rows.order_by(|a, b| a.0.cmp(&b.0));
             page.paginate(
                 rows,
                 |row| row.0.clone(),
@@ -331,7 +331,7 @@ pub async fn list_locks(
             let locks = server.store()?.map(|store| server.visible_locks(&*store, &visible)).transpose()?;
             let mut locks = locks.unwrap_or_default();
             let name = |lock: &StoreLock| format!("{}//{}", lock.repo, lock.stack);
-            locks.sort_by_key(name);
+            locks.order_by_key(name);
             let store = server.store()?;
             let runs: BTreeSet<&str> = locks.iter().map(|lock| lock.run.as_str()).collect();
             let mut pulls: HashMap<String, Option<i64>> = HashMap::new();
@@ -367,7 +367,7 @@ pub async fn list_drift(
                 Some(_) => format!("{}//{}", one.repo, one.stack),
                 None => one.stack.clone(),
             };
-            found.sort_by_key(name);
+            found.order_by_key(name);
             page.paginate(found, name, PlainValue::from_serialize).into_api_result("drift")
         })
         .await

@@ -3,7 +3,7 @@
 use super::terminal_text::{self};
 use super::{Paint, node_names};
 use suil_base::core::plural::format_count;
-use suil_base::core::{Mask, PlainValue};
+use suil_base::core::{Mask, OrderBy, PlainValue};
 use suil_hosts::run::CommandReply;
 
 /// The width of a heading without a terminal.
@@ -30,7 +30,7 @@ pub fn render(replies: &[CommandReply], terminal: Option<usize>, paint: Paint) -
             None => groups.push(ReplyGroup { nodes: vec![&reply.node], status, stdout, stderr }),
         }
     }
-    groups.sort_by_key(|group| std::cmp::Reverse(group.nodes.len()));
+    groups.order_by_key(|group| std::cmp::Reverse(group.nodes.len()));
     let mut out = String::new();
     for group in &groups {
         if !out.is_empty() {

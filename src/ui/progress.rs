@@ -9,7 +9,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use suil_base::core::plural::format_count;
-use suil_base::core::{Cancellation, clock};
+use suil_base::core::{Cancellation, OrderBy, clock};
 
 /// Ten updates per second are enough, and the connection to the terminal may be slow.
 const TICK: Duration = Duration::from_millis(100);
@@ -237,13 +237,13 @@ fn draw_frames(shared: &SharedProgress, bar: &ProgressBar, cancellation: &Cancel
 fn render_frame(state: &ProgressState, now: Instant, rows: usize, columns: usize) -> Vec<String> {
     let columns = columns.saturating_sub(1).max(20);
     let mut running: Vec<&RunningTask> = state.running.iter().collect();
-    running.sort_by(|a, b| (a.since, &a.node).cmp(&(b.since, &b.node)));
+    running.order_by(|a, b| (a.since, &a.node).cmp(&(b.since, &b.node)));
     let room = rows.saturating_sub(3 + usize::from(state.stopping)).max(1);
     let shown = if running.len() > room { room - 1 } else { running.len() };
     let first = running.first().copied();
     let more = running.len() - shown;
     running.truncate(shown);
-    running.sort_by(|a, b| a.node.cmp(&b.node));
+    running.order_by(|a, b| a.node.cmp(&b.node));
     let names = running.iter().map(|r| terminal_text::measure_width(&r.node)).max().unwrap_or(0).min(columns / 2);
     let mut lines: Vec<String> = running
         .iter()

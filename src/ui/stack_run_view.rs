@@ -2,7 +2,7 @@
 
 use super::{Paint, ProgressOutcome, ProgressView, TextTable, terminal_text};
 use std::sync::{Mutex, PoisonError};
-use suil_base::core::{Cancellation, Mask, PlainValue, Problem};
+use suil_base::core::{Cancellation, Mask, OrderBy, PlainValue, Problem};
 use suil_terraform::graph::stack_key;
 use suil_terraform::stacks::{PlanSummary, RunObserver, StackStatus};
 use suil_terraform::store::{StackRunMode, StackRunRow, StackState};
@@ -97,7 +97,7 @@ pub fn render_table(statuses: &[StackStatus], columns: Option<usize>, mask: &Mas
         return "no stacks\n".to_owned();
     }
     let mut sorted: Vec<&StackStatus> = statuses.iter().collect();
-    sorted.sort_by(|a, b| (a.row.wave, &a.row.stack).cmp(&(b.row.wave, &b.row.stack)));
+    sorted.order_by(|a, b| (a.row.wave, &a.row.stack).cmp(&(b.row.wave, &b.row.stack)));
     let mut table = TextTable::new(["WAVE", "STACK", "STATE", ""]);
     for status in &sorted {
         table.row([
@@ -125,7 +125,7 @@ pub fn render_table(statuses: &[StackStatus], columns: Option<usize>, mask: &Mas
 /// The texts of all plans, each below the key of its stack.
 pub fn render_plans(statuses: &[StackStatus], mask: &Mask, paint: Paint) -> String {
     let mut sorted: Vec<&StackStatus> = statuses.iter().collect();
-    sorted.sort_by(|a, b| (a.row.wave, &a.row.stack).cmp(&(b.row.wave, &b.row.stack)));
+    sorted.order_by(|a, b| (a.row.wave, &a.row.stack).cmp(&(b.row.wave, &b.row.stack)));
     let mut out = String::new();
     for status in sorted {
         let Some(words) = status.text.as_deref().filter(|text| !text.trim().is_empty()) else { continue };
@@ -158,7 +158,7 @@ fn render_plan(heading: &str, text: &str, mask: &Mask, paint: Paint) -> String {
 /// The addresses that the plans change, each list below the key of its stack.
 pub fn render_addresses<'a>(statuses: impl Iterator<Item = &'a StackStatus>, mask: &Mask, paint: Paint) -> String {
     let mut sorted: Vec<&StackStatus> = statuses.collect();
-    sorted.sort_by(|a, b| (a.row.wave, &a.row.stack).cmp(&(b.row.wave, &b.row.stack)));
+    sorted.order_by(|a, b| (a.row.wave, &a.row.stack).cmp(&(b.row.wave, &b.row.stack)));
     let mut out = String::new();
     for (status, summary) in sorted.iter().filter_map(|status| Some((status, status.summary.as_ref()?))) {
         let outputs = summary.outputs.iter().map(|name| format!("~ output.{name}"));

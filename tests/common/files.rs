@@ -5,6 +5,7 @@ use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use suil_base::core::OrderBy;
 
 /// Reads a file of this repository. Unlike with `include_str!`, an edit of the file does not recompile the tests.
 pub fn read_repository_file(path: impl AsRef<Path>) -> String {
@@ -86,7 +87,7 @@ pub fn read_node_library() -> String {
     let is_in = |path: &PathBuf, folder: &str| path.parent().is_some_and(|parent| parent.ends_with(folder));
     let mut parts = list_collector_files();
     parts.retain(|path| !is_in(path, "collector") && !is_in(path, "guards"));
-    parts.sort_by_key(|path| (!is_in(path, "common"), !is_in(path, "facts")));
+    parts.order_by_key(|path| (!is_in(path, "common"), !is_in(path, "facts")));
     parts.iter().map(|part| std::fs::read_to_string(part).expect("collector code")).collect()
 }
 

@@ -11,6 +11,7 @@ use std::process::{Child, Command, Output, Stdio};
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
+use suil_base::core::OrderBy;
 
 /// The server's superuser. It has a password, so that tests can check that the password is never shown.
 pub const USER: &str = "suil";
@@ -145,7 +146,7 @@ fn binaries() -> PathBuf {
         .map(|versions| versions.flatten().map(|version| version.path().join("bin")).collect())
         .unwrap_or_default();
     found.retain(|path| path.join("postgres").exists());
-    found.sort_by_key(|path| path.parent().and_then(Path::file_name)?.to_str()?.parse::<u32>().ok());
+    found.order_by_key(|path| path.parent().and_then(Path::file_name)?.to_str()?.parse::<u32>().ok());
     found.pop().expect("PostgreSQL is not installed: apt-get install postgresql")
 }
 

@@ -4,7 +4,7 @@ use crate::common::expected_digests::remove_keys;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use suil_base::core::{Mask, PlainValue, Problem, Problems};
+use suil_base::core::{Mask, OrderBy, PlainValue, Problem, Problems};
 use suil_base::data::secret::{SecretKeys, Vault};
 use suil_hosts::catalogue::{Catalogue, NodeSelection, Workspace};
 
@@ -32,7 +32,7 @@ impl Case {
                 Case { name, folder, about }
             })
             .collect();
-        cases.sort_by(|a, b| a.name.cmp(&b.name));
+        cases.order_by(|a, b| a.name.cmp(&b.name));
         cases
     }
 

@@ -6,6 +6,7 @@ use super::readme_commands::server_login::OwnServer;
 use super::readme_commands::{is_selected, run_page};
 use crate::common::files::read_repository_file;
 use std::path::Path;
+use suil_base::core::OrderBy;
 
 /// It closes root's login, and nothing resets that.
 const LAST_RECIPE: &str = "secure-server";
@@ -95,7 +96,7 @@ fn list_recipes() -> Vec<Recipe> {
         text: read_repository_file(&path),
     };
     let mut recipes: Vec<Recipe> = list_pages(Path::new("docs/recipes")).into_iter().map(read_recipe).collect();
-    recipes.sort_by_key(|recipe| recipe.name == LAST_RECIPE);
+    recipes.order_by_key(|recipe| recipe.name == LAST_RECIPE);
     recipes
 }
 

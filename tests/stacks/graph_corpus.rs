@@ -18,7 +18,7 @@ use crate::common::files::copy_folder;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use suil_base::core::PlainValue;
+use suil_base::core::{OrderBy, PlainValue};
 use suil_terraform::graph::{self, AffectedQuery, AffectedSet, EdgeKind, Graph, GraphWarning, WarningCode};
 
 fn corpus() -> PathBuf {
@@ -67,7 +67,7 @@ fn cases() -> Vec<Case> {
         let name = path.file_name().expect("a name").to_string_lossy().into_owned();
         found.push(Case { name, input: read("case.yaml"), expected: read("expected.yaml"), sandbox });
     }
-    found.sort_by(|a, b| a.name.cmp(&b.name));
+    found.order_by(|a, b| a.name.cmp(&b.name));
     found
 }
 
@@ -149,7 +149,7 @@ fn sorted(value: &PlainValue) -> PlainValue {
                 .filter(|(key, _)| *key != "warnings")
                 .map(|(key, item)| (key.clone(), sorted(item)))
                 .collect();
-            pairs.sort_by(|a, b| a.0.cmp(&b.0));
+            pairs.order_by(|a, b| a.0.cmp(&b.0));
             pairs.into_iter().collect()
         }
         PlainValue::List(items) => items.iter().map(sorted).collect(),

@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use suil_base::core::OrderBy;
 use tempfile::TempDir;
 
 /// A `case.yaml`. The README of the corpus explains each field.
@@ -318,7 +319,7 @@ fn sorted(bytes: &[u8]) -> Result<serde_json::Value, String> {
     let mut value: serde_json::Value = serde_json::from_slice(bytes).map_err(|e| e.to_string())?;
     if let Some(map) = value.get_mut("stacks_environments").and_then(|v| v.as_object_mut()) {
         let mut pairs: Vec<_> = std::mem::take(map).into_iter().collect();
-        pairs.sort_by(|(a, _), (b, _)| a.cmp(b));
+        pairs.order_by(|(a, _), (b, _)| a.cmp(b));
         map.extend(pairs);
     }
     // Compared as text, because the order of keys matters.

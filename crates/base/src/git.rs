@@ -27,7 +27,9 @@ pub use git_patch::GitPatch;
 pub use remote_refs::{GitRemoteRefs, list_remote_refs};
 pub use work_presence::WorkPresence;
 
-use crate::core::{Problem, file, file_tree::FileTree, nearest::find_nearest, own_variables::remove_private_variables};
+use crate::core::{
+    CollectMap, Problem, file, file_tree::FileTree, nearest::find_nearest, own_variables::remove_private_variables,
+};
 use bare_clone::BareAccess;
 use configured_programs::{ProgramOverrides, SAFE_OPTIONS};
 use objects::GitObjectStore;
@@ -153,7 +155,7 @@ impl GitRepository {
         let paths = GitTree::read(&listed, &mut |id| objects.get(id))
             .map_err(|error| Problem::new(format!("cannot read the files of `{name}`: {error}")))?;
         let submodules = paths.submodules().filter_map(|(path, id)| Some((path.to_owned(), self.submodule(path, id)?)));
-        let submodules = submodules.collect();
+        let submodules = submodules.collect_map();
         let unchanged = unchanged_files::find_unchanged_files(self, &paths);
         let root = self.root.clone();
         Ok(GitRevision {

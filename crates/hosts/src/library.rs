@@ -22,7 +22,7 @@ use std::fmt;
 use std::path::Path;
 use std::sync::Arc;
 use suil_base::core::{
-    Place, Problem, Problems, Result,
+    CollectMap, Place, Problem, Problems, Result,
     file_tree::{DiskTree, FileTree},
 };
 
@@ -126,7 +126,7 @@ impl ModuleLibrary {
     /// # Errors
     /// One of these files is invalid, or `modules.yaml` does not declare a folder in `modules/`.
     pub fn read(tree: &Arc<dyn FileTree>, root: &Path) -> Result<ModuleLibrary> {
-        let mut modules: BTreeMap<String, ModuleDir> = stock_modules().map(|dir| (dir.name.clone(), dir)).collect();
+        let mut modules: BTreeMap<String, ModuleDir> = stock_modules().map(|dir| (dir.name.clone(), dir)).collect_map();
         modules.entry(RESOURCES_MODULE.to_owned()).and_modify(|module| module.workspace = Some(tree.clone()));
 
         let folders = list_own_modules(&**tree)?;

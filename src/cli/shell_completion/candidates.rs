@@ -11,8 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
-use suil_base::core::PlainValue;
 use suil_base::core::plural::format_count;
+use suil_base::core::{OrderBy, PlainValue};
 use suil_base::data::{YamlValue, secret::NO_KEY};
 use suil_hosts::catalogue::{self, Catalogue, Workspace};
 use suil_hosts::module::{Module, RevealedSecret};
@@ -148,7 +148,7 @@ impl CandidateFinder {
         };
         let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
         let mut names: Vec<String> = names.filter(|name| !name.starts_with('.') && name.starts_with(start)).collect();
-        names.sort_by(|a, b| b.cmp(a));
+        names.order_by(|a, b| b.cmp(a));
         names.into_iter().map(CompletionCandidate::new).collect()
     }
 

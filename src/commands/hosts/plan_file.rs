@@ -6,7 +6,9 @@ use crate::project::invocation;
 use crate::ui;
 use std::collections::BTreeSet;
 use std::path::Path;
-use suil_base::core::{Mask, PlainValue, Problem, Problems, clock, file, problem::ProblemKind, secret_digest, shell};
+use suil_base::core::{
+    CollectMap, Mask, PlainValue, Problem, Problems, clock, file, problem::ProblemKind, secret_digest, shell,
+};
 
 use suil_hosts::plan::saved_plan::{OWN, PlanDigestKey, PlanOrigin, PlanSelection, SavedPlan};
 use suil_hosts::run::SavedForm;
@@ -110,7 +112,7 @@ pub fn write_plan(
             .unplanned_nodes()
             .into_iter()
             .chain(waiting.iter().map(|one| (one.node.clone(), one.why())))
-            .collect(),
+            .collect_map(),
     };
     write_plan_file(path, &saved.to_plain_value(&mask))
 }

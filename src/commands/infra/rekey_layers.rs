@@ -10,7 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use suil_base::core::plural::format_count;
 use suil_base::core::{
-    PlainValue, Problem, Problems,
+    OrderBy, PlainValue, Problem, Problems,
     atomic_update::FileUpdate,
     file,
     problem::{self, ProblemKind},
@@ -122,7 +122,7 @@ fn find_variable_files(folder: &Path, output: &str, paths: &mut Vec<PathBuf>, pr
             return;
         }
     };
-    entries.sort_by_key(fs::DirEntry::file_name);
+    entries.order_by_key(fs::DirEntry::file_name);
     for entry in entries {
         let (name, Ok(kind)) = (entry.file_name(), entry.file_type()) else { continue };
         let name = name.to_string_lossy();

@@ -6,7 +6,7 @@ use crate::project::workspace::loaded_workspace::{LoadedWorkspace, MissingKeyPol
 use crate::ui::{self, ExitKind, Paint, TextTable};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problem, Problems, parallel_map::parallel_map, plural::format_count};
+use suil_base::core::{OrderBy, PlainValue, Problem, Problems, parallel_map::parallel_map, plural::format_count};
 use suil_hosts::catalogue::{self, NodeEntry};
 use suil_hosts::library::{ModuleOrigin, STAYS_WITH_ANSIBLE};
 use suil_hosts::module::Module;
@@ -49,7 +49,7 @@ pub fn list_drafts(name: Option<&str>, context: &CliContext) -> CliResult {
         }
     };
     let mut drafts = parallel_map(&modules, |module| DraftStatus::new(&loaded, &catalogue.entries, module));
-    drafts.sort_by_key(|draft| {
+    drafts.order_by_key(|draft| {
         (draft.node_count == 0, draft.todos.len() + usize::from(draft.error.is_some()), draft.name)
     });
 

@@ -4,7 +4,7 @@ use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::ui::terminal_text::break_line;
 use crate::ui::{self, ExitKind, Paint};
-use suil_base::core::{PlainValue, Problems};
+use suil_base::core::{OrderBy, PlainValue, Problems};
 use suil_hosts::module::{AttributeGroup, KindDescription, ListedAttribute};
 use suil_hosts::resource::AttributeDefault;
 
@@ -31,7 +31,7 @@ pub(super) fn show_kind(kind: KindDescription, context: &CliContext) -> CliResul
 /// Returns each kind with its purpose, sorted by name.
 pub(super) fn format_kind_list() -> String {
     let mut kinds: Vec<KindDescription> = KindDescription::list_all().collect();
-    kinds.sort_by_key(|kind| kind.name);
+    kinds.order_by_key(|kind| kind.name);
     let width = kinds.iter().map(|kind| kind.name.len()).max().unwrap_or_default();
 
     let mut text = Paint::ON.heading(&format!("{:width$}  PURPOSE", "KIND")) + "\n";

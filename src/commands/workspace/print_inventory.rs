@@ -5,7 +5,7 @@ use crate::project::CliContext;
 use crate::ui::{self, ExitKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::IsTerminal;
-use suil_base::core::{Mask, PlainValue, Problem, Problems, problem, problem::ProblemKind};
+use suil_base::core::{CollectMap, Mask, PlainValue, Problem, Problems, problem, problem::ProblemKind};
 use suil_base::data::Vault;
 use suil_hosts::catalogue::ansible_inventory::{
     AnsibleGroup, InventoryVariables, POSITIONS_KEY, SecretAccess, build_group_variables, build_host_variables,
@@ -101,7 +101,7 @@ fn find_groups<'a>(
     let mut groups: BTreeMap<String, InventoryGroup> = roles
         .chain([(ALL.to_owned(), AnsibleGroup::All)])
         .map(|(name, source)| (name, InventoryGroup { source, members: Vec::new() }))
-        .collect();
+        .collect_map();
 
     for entry in entries {
         for (name, source) in list_groups(entry) {

@@ -7,7 +7,7 @@ use crate::project::stacks::{layer_options, stack_tree};
 use crate::project::workspace::workspace_comparison::{NodeLayer, find_node_layers};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use suil_base::core::{FileId, Place, Problem, Problems, digraph::find_cycles, file};
+use suil_base::core::{CollectMap, FileId, OrderBy, Place, Problem, Problems, digraph::find_cycles, file};
 use suil_hosts::catalogue::{Catalogue, FactDependency, NodeSelection, fact_dependency};
 use suil_hosts::run::rounds::{LayerDependency, LayerDependencyKind, NodeLayerId};
 use suil_hosts::run::{LayerDependencies, LayerSelection};
@@ -112,7 +112,7 @@ impl NodeLayerTree<'_> {
         holding: &NodeLayer,
         all: &[&NodeLayer],
     ) -> (Vec<LayerDependency>, Vec<(NodeLayerId, NodeLayerId)>) {
-        let held: BTreeMap<String, &NodeLayer> = all.iter().map(|other| (self.key(other), *other)).collect();
+        let held: BTreeMap<String, &NodeLayer> = all.iter().map(|other| (self.key(other), *other)).collect_map();
         let of = |holding: &NodeLayer| NodeLayerId { node: holding.node.clone(), name: holding.layer.clone() };
         let (mut holds, mut own) = (Vec::new(), Vec::new());
         let key = self.key(holding);
@@ -136,7 +136,7 @@ impl NodeLayerTree<'_> {
                 }
             }
         }
-        holds.sort_by(|a, b| (&a.provider, &a.what).cmp(&(&b.provider, &b.what)));
+        holds.order_by(|a, b| (&a.provider, &a.what).cmp(&(&b.provider, &b.what)));
         (holds, own)
     }
 

@@ -3,7 +3,7 @@
 use super::{envelope_keys, layer_options, stack_settings, workspace_lookup};
 use crate::project::{CliContext, settings};
 use std::path::Path;
-use suil_base::core::{Mask, Problems};
+use suil_base::core::{Mask, OrderBy, Problems};
 use suil_terraform::driver::{CommandInputs, check_cli_arguments, secret_names};
 use suil_terraform::graph;
 use suil_terraform::layer::{LayerSettings, LayerSettingsReader, RenderContext, TreeOptions};
@@ -65,7 +65,7 @@ pub fn begin_for_user(
 /// All refused arguments.
 pub fn check_terraform_variables() -> Result<(), Problems> {
     let mut variables = settings::read_environment();
-    variables.sort_by(|a, b| a.0.cmp(&b.0));
+    variables.order_by(|a, b| a.0.cmp(&b.0));
     let problems: Problems =
         variables.iter().filter_map(|(name, value)| check_cli_arguments(name, value).err()).collect();
     if problems.is_empty() { Ok(()) } else { Err(problems) }

@@ -6,6 +6,7 @@ use crate::ui::{
     Paint, host_runs::run_details::group_nodes, plan::OperationDetails, problem_view::render_all,
     terminal_text::format_duration,
 };
+use suil_base::core::OrderBy;
 use suil_base::core::hidden_characters::is_hidden;
 use suil_base::core::plural::format_count;
 use suil_hosts::run::node_outcome::OUTCOME_NAMES;
@@ -68,7 +69,7 @@ fn render_run(story: &RunReport, details: &OperationDetails) -> String {
     let mut blocks = group_nodes(&story.nodes, details, Paint::OFF);
     blocks.retain(|(nodes, _)| nodes.iter().any(|node| !node.steps.is_empty() || !node.end.problems.is_empty()));
     // Failed nodes come first, and are cut last.
-    blocks.sort_by_key(|(nodes, _)| !nodes.iter().any(|node| node.end.is_failure()));
+    blocks.order_by_key(|(nodes, _)| !nodes.iter().any(|node| node.end.is_failure()));
     let mut left = LIMIT.saturating_sub(out.len() + 200);
     let share = (left / blocks.len().max(1)).max(SHARE);
     let mut omitted = 0;

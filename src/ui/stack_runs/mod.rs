@@ -7,6 +7,7 @@ pub use stack_run_details::{StackWithOutcomes, render_log, render_run};
 use super::terminal_text::{clean_line, cut_line, format_age, format_duration};
 use super::{Paint, TextTable, terminal_width};
 use chrono::{DateTime, Utc};
+use suil_base::core::OrderBy;
 use suil_base::core::clock::format_timestamp;
 use suil_terraform::store::{AuditEntry, StackRunRow, StackStateCounts, StoreLock};
 
@@ -52,7 +53,7 @@ pub fn render_locks(locks: &[StoreLock], now: DateTime<Utc>, paint: Paint) -> St
         return "no locks\n".to_owned();
     }
     let mut locks: Vec<&StoreLock> = locks.iter().collect();
-    locks.sort_by(|a, b| (&a.run, &a.repo, &a.stack).cmp(&(&b.run, &b.repo, &b.stack)));
+    locks.order_by(|a, b| (&a.run, &a.repo, &a.stack).cmp(&(&b.run, &b.repo, &b.stack)));
     let mut table = TextTable::new(["RUN", "AGE", "PROCESS", "STACK"]);
     let several = locks.iter().any(|lock| Some(&lock.repo) != locks.first().map(|first| &first.repo));
     for lock in &locks {

@@ -10,6 +10,7 @@ use crate::common::fleet::{QUICK_EXCHANGE, fleet_dir, node_address};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use suil_base::core::OrderBy;
 
 /// The name of each server in the pages, and its address there.
 const SERVERS: [(&str, &str); 4] =
@@ -129,7 +130,7 @@ fn start_fleet_nodes(page: &str, tools: &Path, kind: &str) -> ServerAccess {
         addresses.push((shown.to_owned(), address));
     }
     // One real address may be the beginning of another.
-    addresses.sort_by_key(|(_, address)| std::cmp::Reverse(address.len()));
+    addresses.order_by_key(|(_, address)| std::cmp::Reverse(address.len()));
 
     let fleet = fleet_dir().display().to_string();
     config += &format!(

@@ -5,6 +5,7 @@ use crate::common::served_workspace;
 use serde_json::{Value, json};
 use std::process::Command;
 use suil::ui::page;
+use suil_base::core::OrderBy;
 use suil_terraform::graph::{Edge, EdgeKind, Graph, GraphHost, Stack, Vertex, VertexKind};
 
 const LEFT: &str = "\u{e012}";
@@ -186,7 +187,7 @@ fn large() -> Graph {
         at: None,
     };
     let mut stacks: Vec<Stack> = (0..1000).map(stack).collect();
-    stacks.sort_by(|a, b| a.key.cmp(&b.key));
+    stacks.order_by(|a, b| a.key.cmp(&b.key));
     let within = (12..1000)
         .flat_map(|n| [edge(n, n % 12), edge(n, n % 12 + 12 * (n / 12 / 3))])
         .filter(|edge| edge.from != edge.to);

@@ -10,6 +10,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::Path;
 use std::process::Command;
+use suil_base::core::OrderBy;
 
 /// Creates a tree with a store of a few days; returns the ids of its runs, the oldest first.
 fn filled() -> (Sandbox, Vec<String>) {
@@ -30,7 +31,7 @@ fn told(text: &str, ids: &[String]) -> String {
     let mut text = text.to_owned();
     // Longest first, because a whole id begins with its short form.
     let mut all: Vec<(&String, &String)> = names.iter().collect();
-    all.sort_by_key(|(found, _)| std::cmp::Reverse(found.len()));
+    all.order_by_key(|(found, _)| std::cmp::Reverse(found.len()));
     for (found, name) in all {
         text = text.replace(found.as_str(), name);
     }

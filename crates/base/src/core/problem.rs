@@ -1,7 +1,7 @@
 //! Problems: errors as data, so that they can be tested, counted and sorted. `ui` renders them.
 
 use super::Advice;
-use super::{Place, ProblemSubject, file_tree::OutsideLink, full_file_system::describe_full_file_system};
+use super::{OrderBy, Place, ProblemSubject, file_tree::OutsideLink, full_file_system::describe_full_file_system};
 
 /// An error or a warning: what went wrong, where, what was expected, and what helps.
 ///
@@ -149,7 +149,7 @@ impl From<Problem> for Problems {
 
 /// Sorts by place (problems with none last) and drops repeats.
 pub fn sort(problems: &mut Problems) {
-    problems.sort_by_key(|p| {
+    problems.order_by_key(|p| {
         let place = p.place.map(|at| (at.path(), at.line, at.column));
         (place.is_none(), place, p.what.clone())
     });

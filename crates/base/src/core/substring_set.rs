@@ -1,5 +1,6 @@
 //! Searches many texts for many words. Most texts contain none of them.
 
+use super::OrderBy;
 use super::unwrapped_text::UnwrappedText;
 use std::collections::HashMap;
 use std::ops::Range;
@@ -93,7 +94,7 @@ impl SubstringSet {
             }));
         }
         if found.len() > 1 {
-            found.sort_by_key(|found| (found.range.start, std::cmp::Reverse(found.range.end)));
+            found.order_by_key(|found| (found.range.start, std::cmp::Reverse(found.range.end)));
         }
         let mut joined: Vec<FoundWord> = Vec::new();
         let mut longest = 0;

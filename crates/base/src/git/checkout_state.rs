@@ -1,6 +1,7 @@
 //! Describes a checkout so that another clone can later tell whether it has the same work, even without the commit.
 
 use super::{GitRepository, WORKSPACE_PATHS, is_workspace_path, to_text};
+use crate::core::CollectMap;
 use crate::core::digest;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -165,7 +166,7 @@ impl GitRepository {
             let (object, path) = line.split_once('\t')?;
             Some((path.to_owned(), shorten_id(object.rsplit(' ').next()?)))
         };
-        Some(self.ask_git(&command)?.split_terminator('\0').filter_map(parse).collect())
+        Some(self.ask_git(&command)?.split_terminator('\0').filter_map(parse).collect_map())
     }
 
     /// Returns `None` if the main branch has the commit, or if there is no main branch.

@@ -3,6 +3,7 @@
 //! Such a configuration may come from someone else: with an archive, or in a folder that only looks like a repository.
 //! The user's own configuration (global, system, environment) stays in force.
 
+use crate::core::CollectMap;
 use std::collections::BTreeMap;
 use std::process::Command;
 
@@ -56,7 +57,7 @@ impl ProgramOverrides {
     }
 
     fn replace(users: &[(&str, &str)], own: &[(&str, &str)]) -> ProgramOverrides {
-        let last: BTreeMap<&str, &str> = users.iter().copied().collect();
+        let last: BTreeMap<&str, &str> = users.iter().copied().collect_map();
         let mut found = ProgramOverrides::default();
         let mut helpers = false;
         for (name, value) in own.iter().filter(|(name, value)| last.get(name) != Some(value)) {

@@ -3,7 +3,7 @@
 
 use super::jinja_tags::{JinjaTag, JinjaToken, JinjaTokenKind, WORDS, find_closing_bracket, visit_tags};
 use super::source_map::find_place;
-use crate::core::{FileId, Place};
+use crate::core::{FileId, OrderBy, Place};
 use minijinja::syntax::SyntaxConfig;
 use std::borrow::Cow;
 
@@ -42,7 +42,7 @@ impl<'a> RewrittenTemplate<'a> {
 
     /// The edits must not overlap.
     pub fn with_edits(text: &'a str, mut edits: Vec<TemplateEdit>) -> RewrittenTemplate<'a> {
-        edits.sort_by_key(|edit| (edit.at, edit.away));
+        edits.order_by_key(|edit| (edit.at, edit.away));
         if edits.is_empty() {
             return RewrittenTemplate { text: Cow::Borrowed(text), edits };
         }

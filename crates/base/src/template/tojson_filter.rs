@@ -1,7 +1,7 @@
 //! JSON as Python writes it, for `tojson` of Jinja2 and `to_json` of Ansible.
 
 use super::jinja_number;
-use crate::core::{PlainValue, python_json};
+use crate::core::{OrderBy, PlainValue, python_json};
 use minijinja::value::{Value, ValueKind};
 use minijinja::{Error, ErrorKind};
 
@@ -59,7 +59,7 @@ fn write_value(out: &mut String, value: &Value, style: &JsonStyle, depth: usize)
                 pairs.push((key.to_string(), value.get_item(&key)?));
             }
             if style.sorts_keys {
-                pairs.sort_by(|a, b| a.0.cmp(&b.0));
+                pairs.order_by(|a, b| a.0.cmp(&b.0));
             }
             write_items(out, ['{', '}'], pairs.len(), style, depth, |out, at| {
                 let Some((key, item)) = pairs.get(at) else { return Ok(()) };

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use suil_base::core::output_mask::mask_output;
-use suil_base::core::{Cancellation, Problem, clock};
+use suil_base::core::{Cancellation, CollectMap, Problem, clock};
 use suil_base::http::create_agent;
 use ureq::Agent;
 use ureq::http::{HeaderMap, Method, Request, header};
@@ -177,7 +177,7 @@ impl GithubClient {
     /// The number of requests that GitHub still allows in this hour, by installation.
     pub fn remaining_requests(&self) -> BTreeMap<i64, u64> {
         let installations = lock(&self.installations).clone();
-        installations.into_iter().filter_map(|(id, access)| Some((id, lock(&access.limit).remaining?))).collect()
+        installations.into_iter().filter_map(|(id, access)| Some((id, lock(&access.limit).remaining?))).collect_map()
     }
 
     fn access(&self, installation: i64) -> Arc<InstallationAccess> {

@@ -4,6 +4,7 @@ use super::resolve_change::ChangeResolver;
 use crate::api::work_error::WorkError;
 use crate::store::resolved_change::{ResolvedChange, ResolvedStack};
 use std::collections::BTreeSet;
+use suil_base::core::OrderBy;
 use suil_terraform::graph::{self, Graph, Stack, StackOrder};
 
 impl ChangeResolver<'_> {
@@ -46,6 +47,6 @@ fn order_backwards(graph: &Graph, stacks: Vec<&Stack>) -> Vec<ResolvedStack> {
         ..ResolvedStack::from(stack)
     };
     let mut resolved: Vec<ResolvedStack> = stacks.into_iter().map(resolve).collect();
-    resolved.sort_by_key(|stack| stack.wave);
+    resolved.order_by_key(|stack| stack.wave);
     resolved
 }

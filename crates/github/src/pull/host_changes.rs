@@ -12,7 +12,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 use suil_base::core::plural::format_count;
-use suil_base::core::{Problem, clock, file};
+use suil_base::core::{OrderBy, Problem, clock, file};
 use suil_base::git::{BareClone, is_workspace_path};
 
 /// The file that every workspace has.
@@ -169,7 +169,7 @@ fn describe_nodes(value: &Value) -> HostChanges {
         rows.entry(list_changes(node)).or_default().push(name);
     }
     let mut rows: Vec<HostRow> = rows.into_iter().map(|(changes, nodes)| HostRow { nodes, changes }).collect();
-    rows.sort_by(|a, b| a.nodes.cmp(&b.nodes));
+    rows.order_by(|a, b| a.nodes.cmp(&b.nodes));
     let title = match nodes.len() {
         0 => "no node changed".to_owned(),
         count => format!("{} changed", format_count(count, "node")),

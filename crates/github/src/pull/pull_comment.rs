@@ -4,6 +4,7 @@ use super::markdown::format_run_url;
 use super::markdown::{code_block, code_span, cut_lines, escape_html};
 use super::pull_view::{ApplyStatus, CommitView, PlanStatus, StackView};
 use crate::store::resolved_change::{HostChanges, ResolveFailure};
+use suil_base::core::OrderBy;
 use suil_base::core::plural::format_count;
 use suil_terraform::driver::terraform_errors::extract_warnings;
 use suil_terraform::store::ChangeCounts;
@@ -141,7 +142,7 @@ impl CommentWriter<'_> {
         }
         let left_out = stacks.len().saturating_sub(most);
         if left_out > 0 {
-            stacks.sort_by_key(|stack| (!stack.has_failed(), stack.counts == ChangeCounts::default()));
+            stacks.order_by_key(|stack| (!stack.has_failed(), stack.counts == ChangeCounts::default()));
             stacks.truncate(most);
         }
         let mut table = "| stack | wave | environment | plan | apply |\n| --- | --- | --- | --- | --- |\n".to_owned();

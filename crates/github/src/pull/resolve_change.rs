@@ -9,7 +9,7 @@ use crate::store::resolved_change::CheckAnnotation;
 use crate::store::resolved_change::{ResolveFailure, ResolvedChange, ResolvedStack};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::{Problem, Problems};
+use suil_base::core::{CollectMap, OrderBy, Problem, Problems};
 use suil_base::git::BareClone;
 use suil_terraform::graph::watch_changed_settings;
 use suil_terraform::graph::{self, AffectedQuery, AffectedSet, Graph, OtherChanges, ROOT_FILE, Stack, StackOrder};
@@ -97,7 +97,8 @@ impl ChangeResolver<'_> {
         let (default, config) = self.read_default_branch()?;
         change.applies_on_merge = default.policy.mode == "on_merge";
         change.is_only_planned = !default.policy.applies_into(base, &self.repo.branch);
-        let trusted: BTreeMap<&str, &Stack> = default.stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect();
+        let trusted: BTreeMap<&str, &Stack> =
+            default.stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect_map();
         let text = config.0.as_deref().unwrap_or_default();
         for stack in &mut change.stacks {
             let known = trusted.get(stack.former_key.as_ref().unwrap_or(&stack.key).as_str());
@@ -282,7 +283,7 @@ fn list_states(graph: &Graph) -> impl Iterator<Item = (&str, &str)> {
 fn join_graphs(graph: &mut Graph, other: &Graph) {
     let known: BTreeSet<String> = graph.stacks.iter().map(|stack| stack.key.clone()).collect();
     graph.stacks.extend(other.stacks.iter().filter(|stack| !known.contains(&stack.key)).cloned());
-    graph.stacks.sort_by(|a, b| a.key.cmp(&b.key));
+    graph.stacks.order_by(|a, b| a.key.cmp(&b.key));
     graph.edges.extend(other.edges.iter().cloned());
 }
 
@@ -301,11 +302,11 @@ fn order_stacks(graph: &Graph, default: &Graph, sets: [AffectedSet; 2], notes: V
     let mut needs = order.predecessors(&keys);
     let mut dependencies = order.predecessors(&graph.stacks.iter().map(|stack| stack.key.clone()).collect());
     let affected: BTreeMap<&str, &graph::AffectedStack> =
-        sets.iter().flat_map(|set| &set.affected).map(|stack| (stack.key.as_str(), stack)).collect();
+        sets.iter().flat_map(|set| &set.affected).map(|stack| (stack.key.as_str(), stack)).collect_map();
     let known: BTreeSet<(&str, &str)> = list_states(default).collect();
-    let former: BTreeMap<&str, &str> = known.iter().copied().collect();
+    let former: BTreeMap<&str, &str> = known.iter().copied().collect_map();
     let new = list_states(graph).filter(|pair| !known.contains(pair));
-    let moved: BTreeMap<&str, &str> = new.filter_map(|(state, key)| Some((key, *former.get(state)?))).collect();
+    let moved: BTreeMap<&str, &str> = new.filter_map(|(state, key)| Some((key, *former.get(state)?))).collect_map();
     let stacks = waves.iter().enumerate().flat_map(|(wave, keys)| keys.iter().map(move |key| (wave, key)));
     let stacks = stacks.filter_map(|(wave, key)| {
         let found = affected.get(key.as_str())?;

@@ -6,7 +6,7 @@ use crate::job::job_result::JobResult;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use suil_base::core::{Problem, clock};
+use suil_base::core::{CollectMap, Problem, clock};
 use suil_terraform::store::sql::{SqlRow, SqlValue, to_json_value};
 
 /// A workflow run for some stacks of a run.
@@ -277,7 +277,7 @@ pub fn list_jobs(database: &ServerDatabase, run: &str) -> Result<BTreeMap<String
             })
         };
         let jobs = session.query(sql, &[run.into()])?.iter().map(read).collect::<Result<Vec<StackJob>, Problem>>()?;
-        Ok(jobs.into_iter().map(|job| (job.stack.clone(), job)).collect())
+        Ok(jobs.into_iter().map(|job| (job.stack.clone(), job)).collect_map())
     })
 }
 

@@ -2,7 +2,7 @@
 
 use super::server_database::ServerDatabase;
 use crate::api::repository::Repository;
-use suil_base::core::{Problem, clock};
+use suil_base::core::{OrderBy, Problem, clock};
 use suil_terraform::store::sql::{SqlRow, SqlValue};
 
 const COLUMNS: &str = "id, name, installation, branch, state, config";
@@ -109,6 +109,6 @@ pub fn list_repositories(database: &ServerDatabase) -> Result<Vec<Repository>, P
     let mut found = database.read(|session| {
         Ok(session.query(&sql, &[])?.iter().map(read_repository).collect::<Result<Vec<_>, Problem>>()?)
     })?;
-    found.sort_by(|a, b| a.name.cmp(&b.name));
+    found.order_by(|a, b| a.name.cmp(&b.name));
     Ok(found)
 }

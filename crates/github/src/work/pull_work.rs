@@ -18,6 +18,7 @@ use crate::store::queue_job::{QueueJob, WorkScope};
 use crate::store::resolved_change::{ResolvedChange, ResolvedStack};
 use chrono::DateTime;
 use std::collections::BTreeSet;
+use suil_base::core::OrderBy;
 use suil_base::core::clock;
 use suil_base::git::BareClone;
 use suil_terraform::store::{
@@ -517,6 +518,6 @@ pub fn build_stack_rows(run: &str, change: &ResolvedChange, keys: &[&str]) -> Ve
         }
     };
     let mut rows: Vec<StackStatusRow> = keys.iter().map(row).collect();
-    rows.sort_by(|a, b| (a.wave, &a.stack).cmp(&(b.wave, &b.stack)));
+    rows.order_by(|a, b| (a.wave, &a.stack).cmp(&(b.wave, &b.stack)));
     rows
 }

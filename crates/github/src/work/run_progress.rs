@@ -12,6 +12,7 @@ use crate::store::resolved_change::ResolvedChange;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use suil_base::core::clock;
+use suil_base::core::{CollectMap, OrderBy};
 use suil_terraform::graph::stack_key;
 use suil_terraform::stacks::rules::{self, ApplyChoice, ApplyFacts, RunProgress, TaskOrder, TaskResult, TaskStatus};
 use suil_terraform::store::{self, StackOutcome, StackPhase, StackRunMode, StackRunState, StackState, StackStatusRow};
@@ -239,9 +240,9 @@ impl RunContext<'_> {
     /// The order of a run's stacks, also through affected stacks that it leaves out.
     fn build_order(&self, stacks: &[StackStatusRow]) -> TaskOrder {
         let numbers: BTreeMap<&str, usize> =
-            stacks.iter().enumerate().map(|(at, stack)| (stack.stack.as_str(), at)).collect();
+            stacks.iter().enumerate().map(|(at, stack)| (stack.stack.as_str(), at)).collect_map();
         let needs: BTreeMap<&str, &Vec<String>> =
-            self.change.list_all().map(|stack| (stack.key.as_str(), &stack.needs)).collect();
+            self.change.list_all().map(|stack| (stack.key.as_str(), &stack.needs)).collect_map();
         let list_before = |stack: &StackStatusRow| {
             let (mut open, mut seen, mut before) = (vec![stack.stack.as_str()], BTreeSet::new(), Vec::new());
             while let Some(key) = open.pop() {
@@ -339,7 +340,7 @@ impl RunContext<'_> {
                 last.stacks.push(entry);
             }
         }
-        found.iter_mut().for_each(|dispatch| dispatch.stacks.sort_by(|a, b| a.key.cmp(&b.key)));
+        found.iter_mut().for_each(|dispatch| dispatch.stacks.order_by(|a, b| a.key.cmp(&b.key)));
         found
     }
 

@@ -12,7 +12,7 @@ use super::workspace::Workspace;
 use super::yaml_layer::collect_problems;
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
-use suil_base::core::{Problems, Result, problem};
+use suil_base::core::{OrderBy, Problems, Result, problem};
 
 /// The entries of the selected nodes.
 #[derive(Debug, Default)]
@@ -96,7 +96,7 @@ impl Catalogue {
     /// Adds the entries of other nodes.
     pub fn join(&mut self, more: Catalogue) {
         self.entries.extend(more.entries);
-        self.entries.sort_by(|a, b| a.name.cmp(&b.name));
+        self.entries.order_by(|a, b| a.name.cmp(&b.name));
         self.warnings
             .extend(more.warnings.into_iter().filter(|warning| !self.warnings.contains(warning)).collect::<Vec<_>>());
         self.reads.extend(more.reads);

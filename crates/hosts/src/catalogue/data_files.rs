@@ -6,7 +6,7 @@ use crate::library::ModuleOrigin;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use suil_base::core::{Problem, Problems, Result, file, file_tree::TreeBounds};
+use suil_base::core::{OrderBy, Problem, Problems, Result, file, file_tree::TreeBounds};
 use suil_base::data::yaml::is_variable_file;
 
 /// The file in `data/` with the key for the digests of secrets. An environment with its own recipients has its own key.
@@ -84,7 +84,7 @@ impl Workspace {
                 }
             }
         }
-        files.sort_by(|a, b| a.shown.cmp(&b.shown));
+        files.order_by(|a, b| a.shown.cmp(&b.shown));
         files
     }
 
@@ -118,7 +118,7 @@ impl Workspace {
                 }
             }
         }
-        sources.sort_by(|a, b| a.shown.cmp(&b.shown));
+        sources.order_by(|a, b| a.shown.cmp(&b.shown));
         let mut seen = BTreeSet::new();
         sources.retain(|source| seen.insert(source.path.clone()));
         Ok(sources)

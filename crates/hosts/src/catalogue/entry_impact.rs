@@ -16,7 +16,7 @@ use crate::edition::Edition;
 use crate::library::{RESOURCES_MODULE, VARS_KEY};
 use lookup_comparison::{LookupComparison, UnreadFacts};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Problems, Result};
+use suil_base::core::{CollectMap, Problems, Result};
 use suil_base::data::Vault;
 
 /// Two revisions of a workspace and the entries of the same nodes in both.
@@ -171,7 +171,7 @@ fn find_changed_os_layers(before: &Workspace, after: &Workspace) -> Vec<String> 
             .into_iter()
             .map(|path| (workspace.data_file(&path), path))
             .map(|(text, path)| (path, text))
-            .collect()
+            .collect_map()
     };
     let (old, new): (BTreeMap<String, _>, BTreeMap<String, _>) = (read(before), read(after));
     let order =

@@ -5,7 +5,7 @@ use super::{NodeEntry, NodeRoles, Workspace};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
 use std::sync::Arc;
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 use suil_base::data::{ResolvedScalar, YamlKind, YamlValue};
 
 /// The number of witnesses with the same roles.
@@ -98,7 +98,7 @@ impl NodeDependents {
         // A role that is not selected may have an invalid `after`, which is no reason to stop this run.
         let roles: BTreeSet<&str> = entries.iter().flat_map(|entry| entry.roles.iter()).collect();
         let orders: BTreeMap<&str, _> =
-            roles.into_iter().filter_map(|role| Some((role, workspace.role_order([role]).ok()?))).collect();
+            roles.into_iter().filter_map(|role| Some((role, workspace.role_order([role]).ok()?))).collect_map();
 
         for (reader, entry) in entries.iter().enumerate() {
             let merged = entry.merged();

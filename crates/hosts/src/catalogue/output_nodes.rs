@@ -6,7 +6,7 @@ use super::synced_nodes::{read_file, to_entries, to_plain};
 use super::workspace::Workspace;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{
-    Place, PlainValue, Problem, Result, file,
+    CollectMap, Place, PlainValue, Problem, Result, file,
     file_tree::{DiskTree, FileTree},
 };
 use suil_base::data::TaggedValue;
@@ -40,7 +40,9 @@ impl OutputNodes {
                 let entries = to_entries(&nodes.value, "suil apply")?;
                 let plain = entries.iter().map(|(name, entry)| (name.clone(), to_plain(entry)));
 
-                lists.0.insert(NodeOutput { holder: holder.to_string(), field: field.to_string() }, plain.collect());
+                lists
+                    .0
+                    .insert(NodeOutput { holder: holder.to_string(), field: field.to_string() }, plain.collect_map());
                 all_entries.extend(entries);
             }
         }

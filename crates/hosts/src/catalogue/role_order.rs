@@ -5,7 +5,7 @@ use super::node_roles::NodeRoles;
 use super::workspace::Workspace;
 use super::yaml_layer::collect_problems;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Place, Problem, Problems, Result, nearest::find_nearest, problem};
+use suil_base::core::{CollectMap, Place, Problem, Problems, Result, nearest::find_nearest, problem};
 
 /// For each role, all roles that come before it, directly or indirectly.
 #[derive(Clone, Default, Debug)]
@@ -62,7 +62,7 @@ impl RoleOrder {
 impl FromIterator<(String, BTreeSet<String>)> for RoleOrder {
     /// Takes for each role all roles that come before it, directly or indirectly.
     fn from_iter<T: IntoIterator<Item = (String, BTreeSet<String>)>>(before: T) -> RoleOrder {
-        RoleOrder { before: before.into_iter().collect() }
+        RoleOrder { before: before.collect_map() }
     }
 }
 

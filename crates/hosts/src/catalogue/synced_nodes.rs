@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use suil_base::core::file_tree::{DiskTree, FileTree};
-use suil_base::core::{PlainValue, Problem, Result};
+use suil_base::core::{CollectMap, PlainValue, Problem, Result};
 use suil_base::data::{TaggedValue, load_data_file};
 
 /// Its name in `data/`.
@@ -63,7 +63,7 @@ impl SyncTarget {
             roles: Inventory::list(&tree, hierarchy.role())?.names,
             group_keys: hierarchy.groups(),
             own_files,
-            synced: read_entries(&tree)?.into_iter().map(|(name, one)| (name, to_plain(&one))).collect(),
+            synced: read_entries(&tree)?.into_iter().map(|(name, one)| (name, to_plain(&one))).collect_map(),
         })
     }
 

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::Path;
 use suil_base::core::{
-    Place, Problem, Problems, Result,
+    CollectMap, Place, Problem, Problems, Result,
     file_lock::{FileLock, LockMode},
     file_tree::DiskTree,
     nearest::find_nearest,
@@ -177,7 +177,7 @@ fn list_changes<'a>(
     new: &ModuleLock,
     copied: impl Iterator<Item = (&'a String, &'a ModuleSource)>,
 ) -> Vec<ModuleChange> {
-    let copied: BTreeMap<&String, &ModuleSource> = copied.collect();
+    let copied: BTreeMap<&String, &ModuleSource> = copied.collect_map();
     let names: BTreeSet<&String> = old.modules.keys().chain(new.modules.keys()).chain(copied.keys().copied()).collect();
     let change = |name: &String| {
         let (before, after) = (old.modules.get(name).cloned(), new.modules.get(name).cloned());

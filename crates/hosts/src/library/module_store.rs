@@ -13,7 +13,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use suil_base::core::{
-    Problem, digest, file,
+    CollectMap, OrderBy, Problem, digest, file,
     file_stamp::{FileStamp, ScanTime},
     file_tree::{DiskTree, FileTree},
 };
@@ -137,7 +137,7 @@ impl ModuleStore {
             let mut old: Vec<PathBuf> = versions.filter(|path| Some(path) != locked.as_ref()).collect();
             let written =
                 |path: &PathBuf| fs::metadata(path.with_extension("sha256")).and_then(|file| file.modified()).ok();
-            old.sort_by_key(|path| std::cmp::Reverse(written(path)));
+            old.order_by_key(|path| std::cmp::Reverse(written(path)));
             for path in old.iter().skip(1) {
                 let _ = fs::remove_dir_all(path);
                 let _ = fs::remove_file(path.with_extension("sha256"));
@@ -176,7 +176,7 @@ fn check_files(name: &str, paths: &StoredPaths, wanted: &str) -> Result<(), Prob
         return Err(Problem::new(what).help("`suil install` restores it"));
     }
     let mut listed: BTreeMap<&str, &str> =
-        list.lines().filter_map(|line| line.split_once("  ")).map(|(sha256, path)| (path, sha256)).collect();
+        list.lines().filter_map(|line| line.split_once("  ")).map(|(sha256, path)| (path, sha256)).collect_map();
     let mut stamps = Vec::new();
     let mut open = vec![String::new()];
     while let Some(path) = open.pop() {

@@ -3,6 +3,7 @@
 use super::resource_data::{NAME, list_attributes, list_data_kinds};
 use crate::resource::build_resource::SHARED;
 use crate::resource::{Attribute, AttributeDefault, AttributeType, ResourceNaming, find_kind};
+use suil_base::core::OrderBy;
 
 /// A kind that the data can declare.
 #[derive(Clone, Copy, Debug)]
@@ -57,7 +58,7 @@ impl KindDescription {
     /// Returns the attributes by group. Within a group, the required ones come first.
     pub fn list_attributes(&self) -> Vec<ListedAttribute> {
         let mut attributes = list_attributes(self.name);
-        attributes.sort_by_key(|attribute| {
+        attributes.order_by_key(|attribute| {
             let is_required =
                 matches!(attribute.default, AttributeDefault::Required | AttributeDefault::RequiredWhen(_));
             (find_group(attribute), !is_required)

@@ -53,7 +53,7 @@ use interpreter::{ModuleProgram, StarlarkCall, StarlarkReturnType, StarlarkRetur
 use schema::Schema;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
-use suil_base::core::{Place, PlainValue, Problem, ProblemSubject, Problems, Result};
+use suil_base::core::{CollectMap, Place, PlainValue, Problem, ProblemSubject, Problems, Result};
 use suil_base::data::{YamlKind, YamlValue};
 use suil_base::template::{ModuleFiles, ModuleFinder};
 
@@ -371,7 +371,7 @@ impl Module {
     /// A file of the module cannot be read.
     pub fn digests(&self) -> Result<BTreeMap<String, String>, Problem> {
         let contents = self.load_digests()?;
-        Ok(contents.iter().map(|(path, (_, sha256))| (path.clone(), sha256.clone())).collect())
+        Ok(contents.iter().map(|(path, (_, sha256))| (path.clone(), sha256.clone())).collect_map())
     }
 
     /// The module's own collector, if it has one.

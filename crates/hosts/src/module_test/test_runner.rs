@@ -8,7 +8,7 @@ use crate::resource::{self, FactAnswer, Facts, FileContent, Resource};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::differences::LineDiff;
-use suil_base::core::{Place, PlainValue, Problem, Problems, digest};
+use suil_base::core::{CollectMap, Place, PlainValue, Problem, Problems, digest};
 
 /// Runs a test, and returns every difference from its expected results. The warnings of the module's code are added to
 /// `warnings`.
@@ -38,7 +38,7 @@ fn has_text(problem: &Problem, words: &str) -> bool {
 fn build_config(module: &Module, case: &ModuleTestCase) -> Result<Arc<ModuleConfig>, Problems> {
     let mut config = module.test_config(case.config.as_ref(), &case.header)?;
     let read = |name: &String| (name.clone(), case.others.get(name).cloned().unwrap_or_default());
-    config.others = module.list_read_modules().iter().map(read).collect();
+    config.others = module.list_read_modules().iter().map(read).collect_map();
     if module.takes_facts() {
         let values = list_given_facts(module, case, &Arc::new(config.clone()))?;
         config = module.add_facts(config, Some(&values), &Default::default())?;

@@ -1,7 +1,7 @@
 //! Finds the operating system of a node from its os-release. The file is parsed, never run by a shell.
 
 use std::collections::BTreeMap;
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 
 /// The release of a system: its major version, or that it has none.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -93,7 +93,7 @@ fn parse_release(family: &str, id: &str, version: &str) -> SystemRelease {
 /// name wins.
 pub(super) fn parse_assignments(bytes: &[u8]) -> BTreeMap<String, String> {
     let text = String::from_utf8_lossy(bytes);
-    text.lines().filter_map(parse_assignment).collect()
+    text.lines().filter_map(parse_assignment).collect_map()
 }
 
 fn parse_assignment(line: &str) -> Option<(String, String)> {

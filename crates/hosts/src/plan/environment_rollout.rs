@@ -3,7 +3,7 @@
 use crate::catalogue::Workspace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use suil_base::core::Problem;
+use suil_base::core::{OrderBy, Problem};
 
 #[derive(Clone, Default, Debug)]
 pub struct EnvironmentRollout {
@@ -52,7 +52,7 @@ impl EnvironmentRollout {
                 ..EnvironmentRollout::default()
             });
         }
-        environments.sort_by_key(|environment| environment.after.len());
+        environments.order_by_key(|environment| environment.after.len());
         environments
     }
 

@@ -31,6 +31,7 @@ use crate::resource::{
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use suil_base::core::OrderBy;
 use suil_base::core::shell;
 
 /// The module of the operations of `--prune`. No module can have this name, since the facts of the node itself use it.
@@ -159,7 +160,7 @@ impl Leftovers {
 
     /// The content of a folder is removed before the folder.
     fn sort(&mut self) {
-        self.found.sort_by(|one, other| match (one.rank.0, other.rank.0) {
+        self.found.order_by(|one, other| match (one.rank.0, other.rank.0) {
             (RemovalTurn::Folders, RemovalTurn::Folders) => other.id.name().cmp(one.id.name()),
             _ => one.rank.cmp(&other.rank),
         });

@@ -7,7 +7,7 @@ use crate::module::{CollectorKind, Module, ModuleConfig, RevealedSecret, SecretR
 use crate::resource::Resource;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
-use suil_base::core::{Problem, Result, secret_digest::HIDDEN_SECRET};
+use suil_base::core::{CollectMap, Problem, Result, secret_digest::HIDDEN_SECRET};
 use suil_base::data::{YamlKind, YamlValue, secret::NO_KEY};
 use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder};
 
@@ -25,8 +25,8 @@ impl ModuleSet {
     pub fn open(library: &ModuleLibrary) -> ModuleSet {
         let by_name = |dir: ModuleDir| (dir.name.clone(), Arc::new(dir) as Arc<dyn ModuleFiles>);
         let stock: BTreeMap<String, Arc<dyn ModuleFiles>> =
-            library::stock_modules().chain([library::open_shared_code()]).map(by_name).collect();
-        let used: BTreeMap<String, Arc<dyn ModuleFiles>> = library.iter().cloned().map(by_name).collect();
+            library::stock_modules().chain([library::open_shared_code()]).map(by_name).collect_map();
+        let used: BTreeMap<String, Arc<dyn ModuleFiles>> = library.iter().cloned().map(by_name).collect_map();
         let others: ModuleFinder = Arc::new(move |scope, name| match scope {
             LoadScope::Stock => stock.get(name).cloned(),
             LoadScope::Workspace => used.get(name).cloned(),
@@ -42,7 +42,7 @@ impl ModuleSet {
         let stock_names =
             library.iter().filter(|dir| dir.origin == library::ModuleOrigin::Stock).map(|dir| dir.name.clone());
         ModuleSet {
-            modules: modules.collect(),
+            modules: modules.collect_map(),
             with_layers: OnceLock::new(),
             with_ansible,
             stock_names: stock_names.collect(),

@@ -10,7 +10,7 @@ use crate::resource::{OperationVerb, Resource, ResourceDiff, ResourceId, TextDif
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use suil_base::core::{Place, PlainValue, Problem, Problems, Result};
+use suil_base::core::{CollectMap, Place, PlainValue, Problem, Problems, Result};
 use suil_base::data::{Ciphertext, Vault, secret::NO_KEY};
 use zeroize::Zeroizing;
 
@@ -213,7 +213,7 @@ impl WantedResources {
 impl FromIterator<(ResourceId, Arc<dyn Resource>)> for WantedResources {
     fn from_iter<T: IntoIterator<Item = (ResourceId, Arc<dyn Resource>)>>(all: T) -> WantedResources {
         let list: Vec<_> = all.into_iter().collect();
-        let index = list.iter().enumerate().map(|(at, (id, _))| (id.clone(), at)).collect();
+        let index = list.iter().enumerate().map(|(at, (id, _))| (id.clone(), at)).collect_map();
         WantedResources(list, index)
     }
 }
@@ -265,7 +265,7 @@ fn compare_resource(
 ) -> Option<ResourceImpact> {
     let texts = |resource: Option<&dyn Resource>| -> BTreeMap<String, String> {
         let texts = resource.map(Resource::texts).unwrap_or_default();
-        texts.into_iter().map(|(name, text)| (name, vault.mask().apply(&text))).collect()
+        texts.into_iter().map(|(name, text)| (name, vault.mask().apply(&text))).collect_map()
     };
     let wanted = |resource: Option<&dyn Resource>| {
         let mut found = BTreeMap::new();

@@ -5,7 +5,7 @@ use crate::resource::compare::explain_cycle;
 use crate::resource::{RemovalTurn, Resource, ResourceId, TriggerAction};
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problem};
+use suil_base::core::{OrderBy, PlainValue, Problem};
 
 /// Returns the inputs in an order that obeys all `needs`, or `None` if theirs does. Each input must be sorted in itself.
 ///
@@ -143,7 +143,7 @@ pub fn move_removals_first(inputs: Vec<ModuleInput>) -> Vec<ModuleInput> {
     }
 
     let mut order: Vec<(usize, OrderEntry<'_>)> = entries.iter().copied().enumerate().collect();
-    order.sort_by_key(|(at, _)| new_positions.get(at).map_or((*at, true), |position| (*position, false)));
+    order.order_by_key(|(at, _)| new_positions.get(at).map_or((*at, true), |position| (*position, false)));
     split_inputs(&inputs, &Vec::from_iter(order.into_iter().map(|(_, entry)| entry)))
 }
 

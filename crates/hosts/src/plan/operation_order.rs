@@ -14,7 +14,7 @@ use crate::resource::{
 };
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use suil_base::core::{Problem, problem};
+use suil_base::core::{OrderBy, Problem, problem};
 use triggered_steps::{OwnedPaths, add_triggered_steps};
 
 /// The position of an operation: the index of the module, the index of the resource, then the order of creation.
@@ -81,7 +81,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
         }
     }
     add_triggered_steps(inputs, facts, &mut steps);
-    steps.sort_by_key(|step| step.turn);
+    steps.order_by_key(|step| step.turn);
     late_disruptions::move_behind_preparations(&mut steps, inputs);
 
     let mut plan = NodePlan { node: name.to_owned(), needs_cycle: cycle, ..NodePlan::default() };

@@ -8,7 +8,7 @@ use crate::resource::node_memory::{ManagedList, NodeMemory, PendingTrigger, Reme
 use crate::resource::{Facts, Resource, ResourceId, TriggerAction, build_resource, find_final_reason};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 
 /// The triggers of the resources that a run may remove.
 #[derive(Default)]
@@ -94,7 +94,7 @@ impl DesiredState {
         let swept_folders: Vec<&str> = self.resources().filter_map(|one| one.find_swept_folder()).collect();
 
         let final_reasons: BTreeMap<ResourceId, &str> =
-            self.resources().filter_map(|one| find_final_reason(&**one).map(|reason| (one.id(), reason))).collect();
+            self.resources().filter_map(|one| find_final_reason(&**one).map(|reason| (one.id(), reason))).collect_map();
 
         let mut triggers = BTreeSet::new();
         for cause in self.resources() {

@@ -3,7 +3,7 @@
 use super::{EnvironmentRollout, Plan};
 use crate::catalogue::{BatchHook, BatchHooks, NodeCount, NodeEntry, NodeRoles, RoleOrder, Workspace};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Mask, PlainValue, Problem, Problems, problem};
+use suil_base::core::{CollectMap, Mask, PlainValue, Problem, Problems, problem};
 
 /// The size of batches and the limit of failures, as the user gave them.
 #[derive(Clone, Default, Debug)]
@@ -316,7 +316,7 @@ impl BatchSplitter<'_> {
             }
         }
         let mut last = batches.pop().unwrap_or_default();
-        let mut parts: BTreeMap<&NodeRoles, Vec<&str>> = last.parts.into_iter().collect();
+        let mut parts: BTreeMap<&NodeRoles, Vec<&str>> = last.parts.collect_map();
         for (roles, nodes) in self.groups.iter().filter(|(roles, _)| level.contains(roles)) {
             nodes.iter().filter(|node| !takes_room(node)).for_each(|node| parts.entry(roles).or_default().push(node));
         }

@@ -15,7 +15,7 @@ pub use saved_operation::SavedOperation;
 
 use serde::Serialize;
 use std::collections::BTreeMap;
-use suil_base::core::{Mask, PlainValue, digest};
+use suil_base::core::{CollectMap, Mask, PlainValue, digest};
 
 /// The version of this format. It changes only if readers must change.
 pub const VERSION: i64 = 1;
@@ -138,7 +138,7 @@ fn sort_keys(value: &PlainValue) -> PlainValue {
         PlainValue::List(items) => items.iter().map(sort_keys).collect(),
         PlainValue::Map(map) => {
             let sorted: BTreeMap<&String, PlainValue> =
-                map.iter().map(|(key, value)| (key, sort_keys(value))).collect();
+                map.iter().map(|(key, value)| (key, sort_keys(value))).collect_map();
             sorted.into_iter().map(|(key, value)| (key.clone(), value)).collect()
         }
         other => other.clone(),

@@ -12,7 +12,7 @@ use super::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::{Problem, ProblemSubject, Problems, Result};
+use suil_base::core::{CollectMap, Problem, ProblemSubject, Problems, Result};
 
 /// A change and its resources: one, or all those of a transaction.
 #[derive(Clone, Debug)]
@@ -251,7 +251,7 @@ pub fn sort_resources(resources: &[Arc<dyn Resource>]) -> Result<Vec<Arc<dyn Res
 /// The order of the list, with the resources that another one needs before it.
 fn sort_indexes(resources: &[Arc<dyn Resource>]) -> Result<Vec<usize>> {
     let by_id: BTreeMap<ResourceId, usize> =
-        resources.iter().enumerate().map(|(i, resource)| (resource.id(), i)).collect();
+        resources.iter().enumerate().map(|(i, resource)| (resource.id(), i)).collect_map();
     let mut walk = ResourceSorter { resources, by_id, done: BTreeSet::new(), path: Vec::new(), order: Vec::new() };
     for index in 0..resources.len() {
         walk.visit(index)?;

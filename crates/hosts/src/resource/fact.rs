@@ -1,6 +1,7 @@
 //! Facts: the requests to a node, and its answers.
 
 use std::collections::BTreeMap;
+use suil_base::core::CollectMap;
 
 pub use super::fact_protocol::{build_request_script, parse_facts};
 
@@ -46,7 +47,7 @@ impl FactFields {
 
     /// Builds fields from pairs, for tests and for [`super::Resource::simulate`].
     pub fn from_pairs<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> FactFields {
-        FactFields(pairs.into_iter().map(|(k, v)| (k.to_owned(), v.as_bytes().to_vec())).collect())
+        FactFields(pairs.into_iter().map(|(k, v)| (k.to_owned(), v.as_bytes().to_vec())).collect_map())
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::layer_text::{write_flow, write_items, write_members};
 use std::path::Path;
-use suil_base::core::{Place, PlainValue, Problems};
+use suil_base::core::{OrderBy, Place, PlainValue, Problems};
 use suil_base::data::{TaggedValue, load_data_file};
 
 /// New text at a line and a column of the old one. A line ends before its column 0.
@@ -38,7 +38,7 @@ pub fn add_to_layer(path: &Path, text: &str, new: &PlainValue) -> Result<String,
     let mut insertions = Vec::new();
     collect_insertions(&lines, &file, new, 0, &mut insertions);
     // From the end, so that the other places stay right.
-    insertions.sort_by_key(|insertion| (insertion.line, insertion.column));
+    insertions.order_by_key(|insertion| (insertion.line, insertion.column));
     for Insertion { line, column, text } in insertions.into_iter().rev() {
         match lines.get_mut(line) {
             Some(old) if column > 0 => {

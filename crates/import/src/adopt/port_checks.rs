@@ -3,7 +3,7 @@
 use super::adopted_setup::AdoptedSetup;
 use super::node_answer::NodeAnswer;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 
 /// From here on, the kernel assigns the ports, so they change with each start.
 const FIRST_EPHEMERAL_PORT: u16 = 32768;
@@ -63,7 +63,7 @@ fn list_ports(answer: &NodeAnswer) -> BTreeMap<u16, &str> {
 
     let listeners = answer.lines("running").filter_map(parse_listener);
     let lasting = listeners.filter(|(port, unit)| *port < FIRST_EPHEMERAL_PORT && units.contains(unit));
-    lasting.map(|(port, unit)| (port, unit.trim_end_matches(".service"))).collect()
+    lasting.map(|(port, unit)| (port, unit.trim_end_matches(".service"))).collect_map()
 }
 
 /// Reads the port and the unit from a line of `list_services`: `Listener=ADDRESS:PORT PID UNIT`.

@@ -3,7 +3,7 @@
 use super::adopted_setup::AdoptedSetup;
 use super::node_answer::NodeAnswer;
 use std::collections::{BTreeMap, HashSet};
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 
 /// Services of OpenRC that every system has.
 const OPENRC_BASE: &[&str] = &["acpid", "bootmisc", "chronyd", "cloud-final", "crond", "local", "networking", "sshd"];
@@ -14,7 +14,7 @@ pub fn adopt_services(answer: &NodeAnswer, setup: &mut AdoptedSetup) {
     let helped: HashSet<&str> = answer.lines("helper").collect();
     let mut units = BTreeMap::new();
     for block in lines.split(|line| line.is_empty()) {
-        let unit: BTreeMap<&str, &str> = block.iter().filter_map(|line| line.split_once('=')).collect();
+        let unit: BTreeMap<&str, &str> = block.iter().filter_map(|line| line.split_once('=')).collect_map();
         let value = |name: &str| unit.get(name).copied().unwrap_or_default();
         let (id, state) = (value("Id"), value("UnitFileState"));
         if id.is_empty() || !is_chosen(&helped, id, state, value("UnitFilePreset"), value("FragmentPath")) {

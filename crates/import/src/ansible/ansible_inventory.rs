@@ -4,6 +4,7 @@ use super::ansible_value::AnsibleValue;
 use super::source_comments::SourceComments;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
+use suil_base::core::{CollectMap, OrderBy};
 
 /// A variable with the place where it was written.
 #[derive(Clone, Debug)]
@@ -133,7 +134,7 @@ impl AnsibleInventory {
         }
 
         let parents = self.find_parents();
-        direct.into_iter().map(|(host, groups)| (host, self.add_parent_groups(groups, &parents))).collect()
+        direct.into_iter().map(|(host, groups)| (host, self.add_parent_groups(groups, &parents))).collect_map()
     }
 
     fn add_parent_groups<'a>(&self, mut open: Vec<&'a str>, parents: &BTreeMap<&str, Vec<&'a str>>) -> Vec<&'a str> {
@@ -149,7 +150,7 @@ impl AnsibleInventory {
             found.insert(UNGROUPED);
         }
         let mut groups: Vec<&str> = found.into_iter().collect();
-        groups.sort_by_key(|name| (self.depth(name, parents, 0), self.priority(name), *name));
+        groups.order_by_key(|name| (self.depth(name, parents, 0), self.priority(name), *name));
         groups
     }
 
@@ -165,7 +166,7 @@ impl AnsibleInventory {
             let Some(group) = self.groups.get(name) else { continue };
             let mut own: Vec<(&String, &usize)> = group.hosts.iter().collect();
             own.retain(|(host, _)| name != UNGROUPED || self.groups_of(host) == [UNGROUPED]);
-            own.sort_by_key(|(_, position)| **position);
+            own.order_by_key(|(_, position)| **position);
             hosts.extend(own.into_iter().map(|(host, _)| host.as_str()).filter(|host| known.insert(*host)));
             open.extend(group.children.iter().map(String::as_str).filter(|child| seen.insert(*child)));
         }
@@ -176,7 +177,7 @@ impl AnsibleInventory {
     fn list_top_groups(&self) -> Vec<&str> {
         let parents = self.find_parents();
         let mut orphans = Vec::from_iter(self.groups.iter().filter(|(name, _)| !parents.contains_key(name.as_str())));
-        orphans.sort_by_key(|(_, group)| group.position);
+        orphans.order_by_key(|(_, group)| group.position);
 
         let written = self.groups.get(ALL).into_iter().flat_map(|all| &all.children);
         let names = written.chain(orphans.into_iter().map(|(name, _)| name)).map(String::as_str);

@@ -11,7 +11,7 @@ use super::workspace_writer::mark_replaced;
 use crate::layer_text::{LayerValue, write_entry};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 use suil_hosts::catalogue::ansible_inventory::{
     CHILDREN_KEY, CONNECTION_VARIABLES, INVENTORY_SCRIPT_FILE, NULL_EXPRESSION, OMIT_EXPRESSION, POSITIONS_KEY,
     PRIORITY_KEY, UNSAFE_KEY, format_failing_expression,
@@ -51,7 +51,7 @@ impl KeptVariables {
     /// Appends the section to each of `files` that needs one.
     pub fn append_sections(&self, inventory: &AnsibleInventory, files: &mut [(String, String)]) {
         let entries: BTreeMap<&String, _> =
-            self.layers.iter().map(|(path, layer)| (path, self.list_entries(layer))).collect();
+            self.layers.iter().map(|(path, layer)| (path, self.list_entries(layer))).collect_map();
         let kept_names: BTreeSet<&String> =
             entries.values().flatten().filter(|(_, value)| value.is_some()).map(|(name, _)| name).collect();
         let (mut positions, mut relations) = (find_positions(inventory), find_relations(inventory));

@@ -4,6 +4,7 @@ use super::ansible_inventory::{ALL, AnsibleInventory, AnsibleVariables, UNGROUPE
 use super::connection_variables::PREFIX;
 use super::inventory_reader::VariableFiles;
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::CollectMap;
 
 /// The module that has the variables.
 pub const MODULE: &str = "vars";
@@ -61,7 +62,7 @@ impl WorkspaceLayers {
         }
         let of_groups = inventory.groups.iter().map(|(name, group)| (name.clone(), group.variables.clone()));
         let files = files.into_iter().map(|files| files.groups).collect();
-        let variables = GroupVariables { inventory: of_groups.collect(), files };
+        let variables = GroupVariables { inventory: of_groups.collect_map(), files };
         let simple = build_simple_plans(&variables);
         let exact = build_exact_plans(&variables);
         let same = inventory.hosts.keys().all(|host| {
@@ -111,7 +112,7 @@ impl WorkspaceLayers {
             merged.extend(own);
             (host.clone(), merged)
         };
-        self.hosts.iter().map(merge).collect()
+        self.hosts.iter().map(merge).collect_map()
     }
 }
 
@@ -121,7 +122,7 @@ fn build_simple_plans(variables: &GroupVariables) -> Vec<LayerPlan> {
     for (group, more) in [&variables.inventory].into_iter().chain(&variables.files).flatten() {
         merged.entry(group.clone()).or_default().extend(more);
     }
-    let all = merged.remove_entry(ALL).into_iter().collect();
+    let all = merged.remove_entry(ALL).collect_map();
     vec![LayerPlan::new("all.yaml", all), LayerPlan::new(ROLE_PATTERN, merged)]
 }
 

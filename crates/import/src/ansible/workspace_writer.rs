@@ -18,7 +18,7 @@ use crate::layer_text::{LayerValue, quote, write_comment, write_entry};
 use crate::untaken::UntakenItems;
 use std::collections::BTreeMap;
 use std::path::Path;
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 use suil_hosts::catalogue::PROTECT_DRAFTS;
 
 /// The layer with the values of single hosts of a cloud.
@@ -106,7 +106,7 @@ pub fn write_layers(
         .map(|host| {
             (format!("data/nodes/{}.yaml", host.name), format!("data/{}", CLOUD_PATTERN.replace("{node}", host.name)))
         })
-        .collect();
+        .collect_map();
     files.retain(|(path, text)| text != "{}\n" || !cloud_paths.contains_key(path));
     for (path, _) in &mut files {
         if let Some(cloud_path) = cloud_paths.get(path) {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::OnceLock;
-use suil_base::core::Problem;
+use suil_base::core::{CollectMap, Problem};
 
 pub struct InstalledTools {
     /// The names of the programs whose path the user has set.
@@ -73,7 +73,7 @@ impl InstalledTools {
 impl InstalledProgram {
     fn find_versions(&self) -> BTreeMap<Version, TerraformTool> {
         let in_path = TerraformTool::new(self.name);
-        let mut versions = BTreeMap::from_iter(ask_version(&in_path).map(|version| (version, in_path)));
+        let mut versions = ask_version(&in_path).map(|version| (version, in_path)).collect_map();
 
         for entry in self.folders.iter().filter_map(|folder| folder.read_dir().ok()).flatten().flatten() {
             // mise also has links such as `1.9` and `latest`.

@@ -6,6 +6,7 @@ use super::symlinks::{PathAliases, list_below};
 use super::{Graph, ModulePath, Stack, StackRunPolicy, TerraformModuleOrigin, stack_key};
 use crate::hcl;
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::CollectMap;
 
 /// The stacks and modules of a graph, indexed by path.
 pub struct ChangedPathIndex<'a> {
@@ -78,7 +79,7 @@ impl<'a> ChangedPathIndex<'a> {
             folders,
             watched,
             globs: WatchGlobs::new(graph),
-            modules: locals.map(|module| (module.path.as_str(), module.key.as_str())).collect(),
+            modules: locals.map(|module| (module.path.as_str(), module.key.as_str())).collect_map(),
             module_paths,
             instance_files,
             aliases: PathAliases::new(&graph.links),

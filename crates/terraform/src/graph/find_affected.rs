@@ -7,6 +7,7 @@ use super::{
     IndirectDependency, ModulePath, Stack, VertexKind, WarningCode, stack_key,
 };
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use suil_base::core::OrderBy;
 use suil_base::core::digraph::Digraph;
 
 /// The input of the search.
@@ -294,7 +295,7 @@ impl<'a> AffectedSearch<'a> {
                 Some(self.to_affected_stack(stack, *number, levels.get(*number).copied().unwrap_or(0)))
             })
             .collect();
-        touched.sort_by(|a, b| (a.wave, &a.key).cmp(&(b.wave, &b.key)));
+        touched.order_by(|a, b| (a.wave, &a.key).cmp(&(b.wave, &b.key)));
         let loose = if cycles.is_empty() { find_indirect_dependencies(order, &digraph, &chosen) } else { Vec::new() };
         for number in &chosen {
             if let Some(stack) = graph.stacks.get(*number).filter(|stack| stack.unmapped) {

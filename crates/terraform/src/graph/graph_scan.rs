@@ -23,7 +23,7 @@ use super::{
 };
 use crate::hcl::{self, VariableValues};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use suil_base::core::{Result, parallel_map::parallel_map_in_chunks, problem};
+use suil_base::core::{CollectMap, OrderBy, Result, parallel_map::parallel_map_in_chunks, problem};
 
 /// The settings for rendering layers.
 const SETTINGS: &str = "stacks.yaml";
@@ -66,7 +66,7 @@ pub fn scan_opened_tree(tree: ScannedTree, layers: &LayerTree) -> Result<Graph> 
     let mut found = ScanFindings::default();
     let stacks = ScannedStacks::find(&tree, layers, &mut found)?;
     let runs = stacks.list_code();
-    let codes: BTreeMap<&str, &TerraformFolder> = runs.iter().copied().collect();
+    let codes: BTreeMap<&str, &TerraformFolder> = runs.iter().copied().collect_map();
     let variables = computed_sources::read_stack_variables(&tree, stacks.all.iter().zip(runs.iter().copied()));
     let modules = terraform_modules::find_modules(&tree, &codes, &variables, &mut found);
     let finder = StateReadFinder::new(&codes, &modules, tree.options);
@@ -200,8 +200,8 @@ fn build_graph(
     mut edges: Vec<Edge>,
     mut warnings: Vec<GraphWarning>,
 ) -> Graph {
-    stacks.sort_by(|a, b| a.key.cmp(&b.key));
-    edges.sort_by(|a, b| (&a.from, a.kind, &a.to).cmp(&(&b.from, b.kind, &b.to)));
+    stacks.order_by(|a, b| a.key.cmp(&b.key));
+    edges.order_by(|a, b| (&a.from, a.kind, &a.to).cmp(&(&b.from, b.kind, &b.to)));
     warnings.sort();
     warnings.dedup_by(|a, b| (a.code, &a.subject, &a.message) == (b.code, &b.subject, &b.message));
     Graph {

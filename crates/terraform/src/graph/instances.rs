@@ -13,7 +13,7 @@ use super::{GraphWarning, TerraformInputs, WarningCode, stack_key, stack_variabl
 use crate::hcl::{self, BackendSettings, HclLiteral, MODULE_FOLDER, VariableValues};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::Problem;
+use suil_base::core::{CollectMap, Problem};
 
 /// A stack with its settings, all templates rendered.
 #[derive(Clone, Debug, Default)]
@@ -89,8 +89,8 @@ fn fill_backend_settings(
     let workspace = if stack.workspace.is_empty() { "default" } else { &stack.workspace };
     let Some((kind, settings)) = &mut stack.backend else { return };
     let filled = settings.iter().filter_map(|(name, value)| Some((name.clone(), value.fill_variables(&values)?)));
-    let filled: BackendSettings = filled.collect();
-    *settings = filled.iter().map(|(name, value)| (name.clone(), value.fill_workspace(workspace))).collect();
+    let filled: BackendSettings = filled.collect_map();
+    *settings = filled.iter().map(|(name, value)| (name.clone(), value.fill_workspace(workspace))).collect_map();
     if let Err(StateLocationError::Computed(name)) = locate_state(kind, settings, &stack.workspace, &stack.path) {
         let key = &stack.key;
         let why = match filled.get(name).and_then(HclLiteral::find_unset_variable) {

@@ -14,7 +14,7 @@ use crate::layer::{self, LayerInspection, LayerName, OutputEntry, RenderContext,
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
-use suil_base::core::{FileId, JsonValue, Problem, Result, parallel_map::parallel_map_in_chunks};
+use suil_base::core::{FileId, JsonValue, OrderBy, Problem, Result, parallel_map::parallel_map_in_chunks};
 use suil_base::template::layer_template::NodeLookup;
 
 /// The input of a scan of layers.
@@ -205,7 +205,7 @@ impl LayerScan<'_> {
         let mut files: Vec<(&str, &OutputEntry)> =
             built.entries.iter().filter_map(|(name, piece)| Some((name.to_str()?, piece))).collect();
         files.retain(|(name, _)| hcl::is_code(name));
-        files.sort_by_key(|(name, _)| (super::terraform_folder::is_override(name), *name));
+        files.order_by_key(|(name, _)| (super::terraform_folder::is_override(name), *name));
         for (name, piece) in files {
             let over = super::terraform_folder::is_override(name);
             match piece {

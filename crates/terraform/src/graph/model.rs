@@ -3,7 +3,7 @@
 use crate::driver::secret_names;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
-use suil_base::core::Place;
+use suil_base::core::{OrderBy, Place};
 
 /// The stacks and modules of one tree, with their dependencies. All lists are sorted, so the same tree always gives the
 /// same graph.
@@ -78,7 +78,7 @@ impl Graph {
     pub fn with_nodes(mut self, nodes: Vec<GraphHost>, edges: impl IntoIterator<Item = Edge>) -> Graph {
         self.nodes = Some(nodes);
         self.edges.extend(edges);
-        self.edges.sort_by(|a, b| (&a.from, a.kind, &a.to).cmp(&(&b.from, b.kind, &b.to)));
+        self.edges.order_by(|a, b| (&a.from, a.kind, &a.to).cmp(&(&b.from, b.kind, &b.to)));
         self
     }
 }

@@ -9,6 +9,7 @@ use super::{Edge, EdgeKind, Graph, GraphWarning, WarningCode};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::digraph::Digraph;
+use suil_base::core::{CollectMap, OrderBy};
 
 /// How a block names a state, from the most certain to the least.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -68,7 +69,7 @@ pub fn break_cycles(edges: &mut Vec<Edge>, ranks: &ReadRanks, found: &mut ScanFi
             None => edges.push(edge),
         }
     }
-    unordered.sort_by(|a, b| (&a.from, &a.to).cmp(&(&b.from, &b.to)));
+    unordered.order_by(|a, b| (&a.from, &a.to).cmp(&(&b.from, &b.to)));
     unordered
 }
 
@@ -76,7 +77,7 @@ pub fn break_cycles(edges: &mut Vec<Edge>, ranks: &ReadRanks, found: &mut ScanFi
 fn list_cycle_edges(edges: &[Edge], ranks: &ReadRanks) -> (usize, Vec<CycleEdge>) {
     let ordering = || edges.iter().enumerate().filter(|(_, edge)| edge.kind.orders());
     let keys: BTreeSet<&String> = ordering().flat_map(|(_, edge)| [&edge.from.key, &edge.to.key]).collect();
-    let numbers: BTreeMap<&String, usize> = keys.into_iter().zip(0..).collect();
+    let numbers: BTreeMap<&String, usize> = keys.into_iter().zip(0..).collect_map();
     let ends = |edge: &Edge| Some((*numbers.get(&edge.from.key)?, *numbers.get(&edge.to.key)?));
     let groups = number_components(&Digraph::new(numbers.len(), ordering().filter_map(|(_, edge)| ends(edge))));
     let in_cycles = ordering().filter_map(|(index, edge)| {
@@ -92,7 +93,7 @@ fn list_cycle_edges(edges: &[Edge], ranks: &ReadRanks) -> (usize, Vec<CycleEdge>
 /// The number of the strongly connected component of each node.
 fn number_components(digraph: &Digraph) -> BTreeMap<usize, usize> {
     let groups = digraph.strong_components().into_iter().enumerate();
-    groups.flat_map(|(group, nodes)| nodes.into_iter().map(move |node| (node, group))).collect()
+    groups.flat_map(|(group, nodes)| nodes.into_iter().map(move |node| (node, group))).collect_map()
 }
 
 /// Adds the reads rank by rank, and returns the indexes of those that would close a cycle.

@@ -12,8 +12,8 @@ use crate::layer::{RenderContext, TreeOptions};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
-use suil_base::core::Problems;
 use suil_base::core::file_tree::FileTree;
+use suil_base::core::{CollectMap, Problems};
 use suil_base::git::GitChange;
 
 /// True if these changes may have removed stacks: a file was removed, the configuration changed, or code changed in a
@@ -75,7 +75,8 @@ pub fn find_removed_stacks(
         .collect();
     let order = super::StackOrder::new(&before);
     let waves = order.waves(&gone).unwrap_or_else(|_| vec![gone.iter().cloned().collect()]);
-    let stacks: BTreeMap<&str, &super::Stack> = before.stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect();
+    let stacks: BTreeMap<&str, &super::Stack> =
+        before.stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect_map();
     let needs = |key: &str| {
         let own = before.edges.iter().filter(|edge| edge.from.kind == VertexKind::Stack && edge.from.key == key);
         own.filter(|edge| edge.kind != EdgeKind::UsesModule).map(|edge| edge.to.key.clone()).collect()

@@ -4,6 +4,7 @@
 
 use super::{Graph, Stack, stack_key};
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::OrderBy;
 
 pub(super) fn has_stack(graph: &Graph, key: &str) -> bool {
     graph.stacks.binary_search_by(|stack| stack.key.as_str().cmp(key)).is_ok()
@@ -51,7 +52,7 @@ fn find_closest<'a>(stack: &Stack, candidates: &[&'a Stack]) -> Option<&'a Stack
     let words = list_words(&stack.key);
     let mut shared: Vec<_> =
         candidates.iter().map(|candidate| (&words & &list_words(&candidate.key), *candidate)).collect();
-    shared.sort_by_key(|(words, _)| words.len());
+    shared.order_by_key(|(words, _)| words.len());
 
     let (most, closest) = shared.pop()?;
     shared.iter().all(|(words, _)| words.is_subset(&most) && *words != most).then_some(closest)

@@ -3,6 +3,7 @@
 use super::changed_path_index::ChangedPathIndex;
 use super::{Graph, WarningCode, is_graph_file, stack_key};
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::CollectMap;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SkippedFolder {
@@ -14,7 +15,7 @@ pub struct SkippedFolder {
 /// Returns the folders, sorted; without `changed`, all of them. A folder that a stack calls as a module is planned with that stack.
 pub fn list_skipped_folders(graph: &Graph, changed: Option<&[String]>) -> Vec<SkippedFolder> {
     let mut folders: BTreeMap<&str, bool> =
-        graph.discovery.left_out.iter().map(|path| (path.as_str(), false)).collect();
+        graph.discovery.left_out.iter().map(|path| (path.as_str(), false)).collect_map();
     for warning in
         graph.warnings.iter().filter(|one| matches!(one.code, WarningCode::BackendNotS3 | WarningCode::RootStack))
     {

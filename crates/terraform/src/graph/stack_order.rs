@@ -2,6 +2,7 @@
 
 use super::{EdgeKind, Graph, VertexKind};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use suil_base::core::CollectMap;
 use suil_base::core::digraph::Digraph;
 
 /// The stacks of a graph with the edges that order them. Indexes are in the order of keys.
@@ -48,7 +49,7 @@ impl<'a> StackOrder<'a> {
         let named = |nodes: &Vec<usize>| nodes.iter().map(|node| self.key(*node).to_owned()).collect();
         keys.iter()
             .filter_map(|key| Some((key.clone(), near.get(self.number(key)?).map(named).unwrap_or_default())))
-            .collect()
+            .collect_map()
     }
 
     /// The keys in waves: each after its dependencies, also through stacks that are left out.

@@ -9,7 +9,7 @@ use crate::layer::LayerVariables;
 use crate::layer::envelope::{is_age_marker, is_envelope};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{FileId, JsonNumber, JsonValue};
+use suil_base::core::{CollectMap, FileId, JsonNumber, JsonValue};
 
 /// The help for a state that is unknown because of a variable. Trees with such variables often have partial backends,
 /// too.
@@ -27,7 +27,7 @@ pub fn describe_unset_variable(variable: &str) -> String {
 pub fn set_variables(tree: &ScannedTree, stack: &ResolvedStack, code: &TerraformFolder) -> VariableValues {
     let unset = |name: &String| (name.clone(), Some(HclLiteral::Template(vec![HclTextPart::Unset(name.clone())])));
     let values = merge_defaults(read_variables(tree, stack), &code.defaults);
-    merge_defaults(values, &code.required.iter().map(unset).collect())
+    merge_defaults(values, &code.required.iter().map(unset).collect_map())
 }
 
 /// The values from the configuration and the variable files of a stack. The last one wins, as in Terraform.

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use suil_base::core::CollectMap;
 
 const LOCAL: &str = "local://";
 
@@ -49,7 +50,7 @@ impl Stack {
         let (mut settings, mut uri) = (backend.settings, self.state.clone());
         if self.backend.is_none() || workspace != self.workspace || !outer.is_empty() {
             let texts = settings.into_iter().map(|(name, text)| (name, HclLiteral::Text(text)));
-            let all: BackendSettings = texts.chain(outer.iter().flat_map(|entry| read_entry(entry))).collect();
+            let all: BackendSettings = texts.chain(outer.iter().flat_map(|entry| read_entry(entry))).collect_map();
             let folder = if folder == stack_key::ROOT { "" } else { folder };
             uri = locate_state(&kind, &all, &workspace, folder).ok().map(|state| state.uri()).or(uri);
             settings = select_visible_settings(&kind, &all);
@@ -63,7 +64,7 @@ fn read_entry(entry: &str) -> BackendSettings {
     let (path, text) = match entry.split_once('=') {
         Some((name, value)) if value.trim().starts_with('{') => ("backend_config", format!("{name} = {value}")),
         Some((name, value)) => {
-            return [(name.trim().to_owned(), HclLiteral::Text(value.trim().to_owned()))].into_iter().collect();
+            return [(name.trim().to_owned(), HclLiteral::Text(value.trim().to_owned()))].collect_map();
         }
         None => (entry, std::fs::read_to_string(entry).unwrap_or_default()),
     };

@@ -2,6 +2,7 @@
 
 use crate::hcl::{HclLiteral, RemoteStateRef, VariableValues, find_value, first_name, unescape_key};
 use std::collections::BTreeSet;
+use suil_base::core::CollectMap;
 
 /// How many levels of local values that refer to others are resolved.
 const LOCAL_DEPTH: usize = 8;
@@ -99,7 +100,7 @@ fn fill_one(block: &RemoteStateRef, values: &VariableValues) -> RemoteStateRef {
     }
     let own = filled.config.take();
     let named = maps.into_iter().flatten().filter_map(|(name, value)| Some((name, value?)));
-    filled.config = own.map(|own| named.chain(own).collect());
+    filled.config = own.map(|own| named.chain(own).collect_map());
     filled
 }
 
@@ -107,5 +108,5 @@ fn fill_one(block: &RemoteStateRef, values: &VariableValues) -> RemoteStateRef {
 fn list_inner(name: &str, values: &VariableValues) -> VariableValues {
     let start = format!("{name}.");
     let inner = values.range(start.clone()..).take_while(|(name, _)| name.starts_with(&start));
-    inner.filter_map(|(name, value)| Some((name.strip_prefix(&start)?.to_owned(), value.clone()))).collect()
+    inner.filter_map(|(name, value)| Some((name.strip_prefix(&start)?.to_owned(), value.clone()))).collect_map()
 }

@@ -11,6 +11,7 @@ use super::{TreePlace, layer_scan, stack_key};
 use crate::hcl::{HclLiteral, MODULE_FOLDER, RemoteStateRef, VariableValues, merge_defaults};
 use crate::layer::TreeOptions;
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
+use suil_base::core::CollectMap;
 
 /// A block that reads a state. Only `terraform.workspace` is still unresolved in its settings.
 #[derive(Clone, Debug)]
@@ -90,7 +91,7 @@ impl<'a> StateReadFinder<'a> {
         options: &'a TreeOptions,
     ) -> StateReadFinder<'a> {
         let mut codes: BTreeMap<&str, &TerraformFolder> =
-            modules.codes.iter().map(|(path, code)| (path.as_str(), code)).collect();
+            modules.codes.iter().map(|(path, code)| (path.as_str(), code)).collect_map();
         codes.extend(stacks.iter().map(|(path, code)| (*path, *code)));
         let mut users: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (folder, uses) in &modules.uses {

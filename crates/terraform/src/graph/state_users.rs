@@ -11,7 +11,7 @@ use crate::layer::TreeOptions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
-use suil_base::core::{Result, file_tree::FileTree};
+use suil_base::core::{CollectMap, Result, file_tree::FileTree};
 
 /// The input of the search.
 pub struct StateUserQuery<'a> {
@@ -117,7 +117,7 @@ impl StateUsers {
         let removed = query.removed.iter().map(|(key, _)| key.clone()).filter(|key| !is_there(key)).collect();
         let folders = listing.folders.iter().filter(|(_, folder)| !folder.files.is_empty());
         let folders = folders.map(|(path, folder)| (path.clone(), terraform_folder::holds_code(folder)));
-        Ok(StateUsers { folders: folders.collect(), removed, graph })
+        Ok(StateUsers { folders: folders.collect_map(), removed, graph })
     }
 
     /// The stacks of the tree, and folders that would be stacks because of their backends.

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
+use suil_base::core::OrderBy;
 
 /// The parsed content of one file, cached by its digest.
 #[derive(Clone, PartialEq, Debug, Default, Serialize, Deserialize)]
@@ -125,7 +126,7 @@ pub fn list_code_files(folder: &ListedFolder, tofu: bool) -> Vec<&str> {
         true => all().filter(|name| is_tofu(name) || !all().any(|other| other == twin(name))).collect(),
         false => all().filter(|name| !is_tofu(name)).collect(),
     };
-    names.sort_by_key(|name| (is_override(name), *name));
+    names.order_by_key(|name| (is_override(name), *name));
     names
 }
 

@@ -11,6 +11,7 @@ use super::{
 };
 use crate::hcl::{HclLiteral, ModuleCall};
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::OrderBy;
 use suil_base::core::parallel_map::parallel_map_in_chunks;
 
 /// A use of a module by the code in a folder.
@@ -273,7 +274,7 @@ impl TerraformModules {
         let uses = self.uses.get(folder).into_iter().flatten();
         let own = uses.filter(|used| used.stack.as_ref().is_none_or(|stack| *stack == from.key));
         let mut edges: Vec<Edge> = own.map(edge).collect();
-        edges.sort_by(|a, b| a.to.cmp(&b.to));
+        edges.order_by(|a, b| a.to.cmp(&b.to));
         edges.dedup_by(|a, b| a.to == b.to);
         edges
     }

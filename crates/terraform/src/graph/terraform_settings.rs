@@ -5,7 +5,7 @@ use super::{EnvVarValues, Stack, TerraformInputs, TreePlace};
 use crate::driver::{CommandInputs, check_cli_arguments};
 use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
-use suil_base::core::Problem;
+use suil_base::core::{CollectMap, Problem};
 
 /// The levels of a stack's configuration, from general to specific.
 pub struct ConfigLevels<'a> {
@@ -44,13 +44,13 @@ impl ConfigLevels<'_> {
         var_files.extend(instance_file.clone().map(|text| ConfigText { text, at: TreePlace::default() }));
         var_files.extend(render_list("var_files", &[&instance.var_files]));
         let variables = [&root.env, &stack.env, &instance.env].into_iter().flatten();
-        let variables: BTreeMap<_, _> = variables.map(|variable| (&variable.name, variable)).collect();
+        let variables: BTreeMap<_, _> = variables.map(|variable| (&variable.name, variable)).collect_map();
         let env = variables.into_iter().map(|(name, variable)| {
             let [plan, apply, drift] =
                 [&variable.plan, &variable.apply, &variable.drift].map(|text| render("env", text.as_ref()?));
             (name.clone(), EnvVarValues { plan, apply, drift })
         });
-        MergedSettings { backend_config, var_files, env: env.collect() }
+        MergedSettings { backend_config, var_files, env: env.collect_map() }
     }
 }
 

@@ -9,7 +9,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Condvar, Mutex, PoisonError};
 use suil_base::core::parallel_map::{count_cores, parallel_map_in_chunks};
-use suil_base::core::{DirHandle, FileStamp, Problem, Problems, Result, ScanTime, file, file_tree::FileTree};
+use suil_base::core::{DirHandle, FileStamp, OrderBy, Problem, Problems, Result, ScanTime, file, file_tree::FileTree};
 
 const GIT: &str = ".git";
 
@@ -389,7 +389,7 @@ fn list_folder(
         let stamp = filter(&name).then(|| meta().ok().map(|meta| FileStamp::from_metadata(&meta))).flatten();
         folder.files.push(ListedFile { name, link, mark: stamp });
     }
-    folder.files.sort_by(|a, b| a.name.cmp(&b.name));
+    folder.files.order_by(|a, b| a.name.cmp(&b.name));
     Ok(folder)
 }
 

@@ -3,6 +3,7 @@
 use super::state_store::{describe_query, remove_credentials};
 use crate::hcl::{BackendSettings, HclLiteral};
 use std::collections::BTreeMap;
+use suil_base::core::CollectMap;
 use suil_base::core::mask::mask_url_passwords;
 
 /// The settings that determine the place of a state and are not secret.
@@ -60,5 +61,5 @@ pub fn select_visible_settings(kind: &str, settings: &BackendSettings) -> BTreeM
             HclLiteral::Text(text) => Some((name.clone(), mask_url_passwords(text).into_owned())),
             HclLiteral::Template(_) | HclLiteral::Computed => None,
         })
-        .collect()
+        .collect_map()
 }

@@ -6,7 +6,7 @@ use super::syntax_tree::{HclBlock, HclExpressionKind};
 use regex::Regex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
-use suil_base::core::FileId;
+use suil_base::core::{CollectMap, FileId};
 
 /// The parts of one code file that `init` depends on, and the states that it reads.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -161,7 +161,7 @@ pub fn read_init_inputs_json(file: FileId) -> InitInputs {
         |keyword| to_objects(&root).filter_map(move |body| body.get(keyword)).flat_map(to_objects).flatten();
     let is_on = |body, name| to_objects(body).filter_map(|body| body.get(name)).any(|value| *value != false);
     setup.has_ephemeral = list_blocks("variable").any(|(_, body)| is_on(body, "ephemeral"));
-    setup.outputs = list_blocks("output").map(|(name, body)| (name.clone(), is_on(body, "sensitive"))).collect();
+    setup.outputs = list_blocks("output").map(|(name, body)| (name.clone(), is_on(body, "sensitive"))).collect_map();
     for keyword in ["resource", "data", "ephemeral"] {
         for (kind, names) in list_blocks(keyword) {
             setup.providers.insert(kind.split('_').next().unwrap_or(kind).to_owned());

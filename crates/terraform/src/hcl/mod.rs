@@ -49,7 +49,7 @@ use eval::HclEvaluator;
 use hcl_source::HclSource;
 use std::collections::HashMap;
 use suil_base::core::json_reader::JsonNodeKind;
-use suil_base::core::{FileId, JsonValue, Place, Problems, Result};
+use suil_base::core::{FileId, JsonValue, OrderBy, Place, Problems, Result};
 
 /// The endings of code files.
 pub const CODE_ENDS: [&str; 4] = [".tf", ".tf.json", ".tofu", ".tofu.json"];
@@ -67,7 +67,7 @@ pub fn is_auto_loaded(name: &str) -> bool {
 
 /// Sorts such files in the order in which Terraform reads them: `terraform.tfvars` comes before all others.
 pub fn sort_auto_loaded(names: &mut [impl AsRef<str>]) {
-    names.sort_by_key(|name| (!name.as_ref().starts_with("terraform.tfvars"), name.as_ref().to_owned()));
+    names.order_by_key(|name| (!name.as_ref().starts_with("terraform.tfvars"), name.as_ref().to_owned()));
 }
 
 /// A variable in a variable file.

@@ -7,6 +7,7 @@ use super::syntax_tree::{HclBlock, HclBody, HclExpression, HclExpressionKind, Hc
 use super::value_calls::{HclCall, read_call};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::{CollectMap, OrderBy};
 
 /// A block `data "terraform_remote_state"` or `data "tfe_outputs"`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -151,7 +152,7 @@ impl RemoteStateRef {
     #[must_use]
     pub fn map_settings(&self, fill: impl Fn(&HclLiteral) -> Option<HclLiteral>) -> RemoteStateRef {
         let settings = |config: &BackendSettings| {
-            config.iter().filter_map(|(name, value)| Some((name.clone(), fill(value)?))).collect()
+            config.iter().filter_map(|(name, value)| Some((name.clone(), fill(value)?))).collect_map()
         };
         RemoteStateRef {
             name: self.name.clone(),
@@ -323,7 +324,7 @@ pub(super) fn build_tfe_reference(
         name: name.to_owned(),
         backend: Some(HclLiteral::Text("remote".to_owned())),
         workspace: None,
-        config: Some(settings.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect()),
+        config: Some(settings.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect_map()),
         config_maps: Vec::new(),
         for_each: VariableValues::new(),
         provider: Some(provider.to_owned()),
@@ -393,7 +394,7 @@ fn fill_optional_attributes(values: &mut VariableValues, defaults: &VariableValu
     });
     let mut typed: Vec<(&str, &str, &Option<HclLiteral>)> = typed.collect();
     // The default of an object comes before those of its attributes.
-    typed.sort_by_key(|(attribute, rest, _)| (*attribute, *rest));
+    typed.order_by_key(|(attribute, rest, _)| (*attribute, *rest));
     for default in typed.chunk_by(|one, other| one.0 == other.0) {
         let Some((object, attribute)) = default.first().and_then(|(name, ..)| Some((name.rsplit_once('.')?.0, *name)))
         else {

@@ -4,6 +4,7 @@ use super::hcl_source::HclSource;
 use super::references::{BackendSettings, HclLiteral, read_map_settings};
 use super::state_references::{HclTextPart, VariableValues, add_value, to_template};
 use super::syntax_tree::{HclExpression, HclExpressionKind};
+use suil_base::core::CollectMap;
 
 /// Reads `config`: a map, the name of one, or a `merge` of named maps followed by literal ones.
 pub(super) fn read_config(source: &HclSource, expression: &HclExpression) -> (Option<BackendSettings>, Vec<String>) {
@@ -44,7 +45,8 @@ pub(super) fn read_items(source: &HclSource, expression: &HclExpression) -> Vari
                 return VariableValues::new();
             }
             items.remove("");
-            items = items.into_iter().map(|(name, value)| (name.trim_start_matches('.').to_owned(), value)).collect();
+            items =
+                items.into_iter().map(|(name, value)| (name.trim_start_matches('.').to_owned(), value)).collect_map();
         }
         _ => {
             let map = read_map_name(source, expression);

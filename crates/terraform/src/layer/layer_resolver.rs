@@ -5,7 +5,7 @@ use super::stack_layer::{LayerName, has_layer};
 use super::{NodeLookupResult, RenderContext, StackLayer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use suil_base::core::{JsonValue, Problem, digest};
+use suil_base::core::{CollectMap, JsonValue, Problem, digest};
 use suil_base::template::layer_template::{JinjaAnswer, JinjaResolver, LayerReference, NodeLookup};
 
 /// The answer to a template if states must not be read.
@@ -45,7 +45,7 @@ pub struct StateRead {
 
 impl StateRead {
     pub fn list_digests(reads: &[StateRead]) -> BTreeMap<String, String> {
-        reads.iter().filter_map(|read| Some((read.label(), read.digest.clone()?))).collect()
+        reads.iter().filter_map(|read| Some((read.label(), read.digest.clone()?))).collect_map()
     }
 
     /// True if an earlier render, which has recorded these digests, has read another value.

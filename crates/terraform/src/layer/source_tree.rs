@@ -13,7 +13,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Component, Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use suil_base::core::{
-    FileId, Problem, Problems, Result, file,
+    FileId, OrderBy, Problem, Problems, Result, file,
     file_tree::{FileTree, TreeBounds},
 };
 
@@ -293,6 +293,6 @@ fn list_folder(path: &Path) -> std::io::Result<Vec<SourceEntry>> {
         };
         items.push(SourceEntry { name: entry.file_name(), kind });
     }
-    items.sort_by(|a, b| a.name.cmp(&b.name));
+    items.order_by(|a, b| a.name.cmp(&b.name));
     Ok(items)
 }

@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use suil_base::core::{Problem, file};
+use suil_base::core::{CollectMap, Problem, file};
 
 const MARKER: &str = "running";
 const RECORD: &str = "json";
@@ -107,9 +107,9 @@ impl TerraformSession<'_> {
     pub(super) fn watch_targets<T>(&self, metadata: &PlanMetadata, work: impl FnOnce() -> T) -> T {
         let root = self.stack.root(self.environment);
         let read = || metadata.targets.iter().map(|path| (path.clone(), digest_file(&root.join(path))));
-        let before: WriteRecord = read().collect();
+        let before: WriteRecord = read().collect_map();
         let result = work();
-        let written = read().filter(|(path, digest)| before.get(path) != Some(digest)).collect();
+        let written = read().filter(|(path, digest)| before.get(path) != Some(digest)).collect_map();
         // Without the record, the files count as edits.
         let _ = extend_record(&self.watch_folder().join(format!("{}.{TARGETS}", self.stack.slug())), written);
         result
@@ -135,7 +135,7 @@ fn end_watch(path: &Path, marker: WatchMarker) -> Result<WatchedFiles, Problem> 
     let record = || {
         let after = places.read()?;
         let written = list_differences(&before.files, &after.files).into_iter().filter(|path| !places.is_code(path));
-        let written = written.map(|path| (path.to_owned(), after.files.get(path).cloned())).collect();
+        let written = written.map(|path| (path.to_owned(), after.files.get(path).cloned())).collect_map();
         extend_record(&path.with_file_name(format!("{slug}.{RECORD}")), written)?;
         Ok::<_, Problem>(after)
     };

@@ -15,7 +15,7 @@ use crate::store::{StackPhase, StackRunMode, StackState};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
-use suil_base::core::{Problem, clock, problem::ProblemKind};
+use suil_base::core::{OrderBy, Problem, clock, problem::ProblemKind};
 
 /// The largest number of resources and of stacks in a message.
 const NAMES: usize = 5;
@@ -153,7 +153,7 @@ impl StackRun<'_> {
         let order = TaskOrder::new(vec![Vec::new(); stacks.len()]);
         run_tasks(&order, &BTreeSet::new(), self.concurrency, &stop, &work, &|_, _| {});
         let mut found = found.into_inner().unwrap_or_else(PoisonError::into_inner);
-        found.unread.sort_by(|a, b| a.stack.key.cmp(&b.stack.key));
+        found.unread.order_by(|a, b| a.stack.key.cmp(&b.stack.key));
         found
     }
 }

@@ -4,7 +4,7 @@ use super::rules::TaskOrder;
 use super::{StackEnvironment, TerraformStack};
 use crate::graph::{self, Graph};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use suil_base::core::{Problem, Problems, Result};
+use suil_base::core::{CollectMap, Problem, Problems, Result};
 
 /// A stack that was selected for a run, with the reasons.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -49,7 +49,8 @@ impl OrderedStacks {
         backwards: bool,
         unit: impl Fn(&graph::Stack) -> Result<TerraformStack, Problem>,
     ) -> Result<OrderedStacks> {
-        let chosen: BTreeMap<String, SelectedStack> = chosen.into_iter().map(|one| (one.key.clone(), one)).collect();
+        let chosen: BTreeMap<String, SelectedStack> =
+            chosen.into_iter().map(|one| (one.key.clone(), one)).collect_map();
         let keys: BTreeSet<String> = chosen.keys().cloned().collect();
         let order = graph::StackOrder::new(graph);
         order

@@ -18,7 +18,7 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use suil_base::core::{
-    Problem, Problems, Result,
+    OrderBy, Problem, Problems, Result,
     file_lock::FileLock,
     file_tree::{FileTree, note_revision},
     folder_lock,
@@ -175,7 +175,7 @@ pub fn restore_removed(
             problems.extend(more);
         }
     }
-    restored.graph.stacks.sort_by(|a, b| a.key.cmp(&b.key));
+    restored.graph.stacks.order_by(|a, b| a.key.cmp(&b.key));
     if problems.is_empty() { Ok(restored) } else { Err(problems) }
 }
 

@@ -12,7 +12,7 @@ use crate::store::{
 use std::collections::BTreeMap;
 use std::time::Duration;
 use suil_base::core::{
-    Problem, Problems, clock,
+    CollectMap, Problem, Problems, clock,
     problem::{self, ProblemKind},
 };
 
@@ -142,7 +142,7 @@ impl StackRun<'_> {
 
     fn outcomes(&self) -> Result<BTreeMap<(String, &'static str), StackOutcome>, Problem> {
         let all = self.store.outcomes(&self.run.id)?;
-        Ok(all.into_iter().map(|outcome| ((outcome.stack.clone(), outcome.phase.word()), outcome)).collect())
+        Ok(all.into_iter().map(|outcome| ((outcome.stack.clone(), outcome.phase.word()), outcome)).collect_map())
     }
 
     /// Waits for a Terraform that outlived its suil. Nothing is decided before it ends.

@@ -22,7 +22,7 @@ use chrono::{DateTime, Utc};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
-use suil_base::core::{Problem, Problems, Result, clock, problem::ProblemKind};
+use suil_base::core::{CollectMap, Problem, Problems, Result, clock, problem::ProblemKind};
 
 /// A run over a set of stacks.
 pub struct StackRun<'a> {
@@ -316,7 +316,7 @@ impl StackRun<'_> {
                 _ => (row.stack, PlannedDependency { summary: Some(PlanSummary::default()), outputs: None }),
             }
         });
-        dependencies.collect()
+        dependencies.collect_map()
     }
 
     /// The files of a stack's plan.

@@ -10,6 +10,7 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
 use std::path::Path;
+use suil_base::core::CollectMap;
 use suil_base::core::file;
 
 /// For each output of a state, whether it is sensitive.
@@ -104,5 +105,5 @@ fn is_sensitive(output: &Value) -> bool {
 }
 
 fn read_marks(outputs: &Map<String, Value>) -> OutputMarks {
-    outputs.iter().map(|(name, output)| (name.clone(), is_sensitive(output))).collect()
+    outputs.iter().map(|(name, output)| (name.clone(), is_sensitive(output))).collect_map()
 }

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use suil_base::core::{Problem, Result, shell};
+use suil_base::core::{CollectMap, Problem, Result, shell};
 use suil_base::git::GitRevision;
 
 /// A stack with all inputs for Terraform.
@@ -275,7 +275,7 @@ fn list_hidden_folders(root: &Path) -> Vec<PathBuf> {
 /// The folders of the local modules that a stack uses, directly or indirectly.
 fn list_local_modules(graph: &Graph, key: &str) -> BTreeSet<String> {
     let paths: BTreeMap<&str, &str> =
-        graph.modules.iter().map(|module| (module.key.as_str(), module.path.as_str())).collect();
+        graph.modules.iter().map(|module| (module.key.as_str(), module.path.as_str())).collect_map();
     let local = |key: &str| {
         graph
             .modules

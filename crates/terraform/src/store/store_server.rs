@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use suil_base::core::CollectMap;
 use zeroize::Zeroizing;
 
 /// The environment variables of libpq that are used for settings missing in the address.
@@ -51,7 +52,7 @@ impl StoreServer {
     pub fn with_environment(url: &str, read_variable: impl Fn(&str) -> Option<Zeroizing<String>>) -> StoreServer {
         let variables = VARIABLES.into_iter().filter_map(|name| Some((name, read_variable(name)?)));
         let passwords = read_variable("HOME").map(|home| PathBuf::from(home.as_str()).join(".pgpass"));
-        StoreServer { variables: variables.collect(), passwords, ..StoreServer::new(url) }
+        StoreServer { variables: variables.collect_map(), passwords, ..StoreServer::new(url) }
     }
 
     /// The same server with an address from a file of the tree, such as `.env`. If the address has no host, the missing

@@ -10,7 +10,7 @@ use std::fs;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 use suil_base::core::{
-    Problem, Result, clock, file,
+    OrderBy, Problem, Result, clock, file,
     file_lock::{self, FileLock, LockMode},
     problem::ProblemKind,
 };
@@ -327,7 +327,7 @@ pub fn list_records(root: &Path) -> Result<Vec<StateEditRecord>, Problem> {
             records.push(StateEditRecord { id, manifest, folder, lock: None });
         }
     }
-    records.sort_by(|a, b| (&a.manifest.started, &a.id).cmp(&(&b.manifest.started, &b.id)));
+    records.order_by(|a, b| (&a.manifest.started, &a.id).cmp(&(&b.manifest.started, &b.id)));
     Ok(records)
 }
 

@@ -5,7 +5,7 @@ use super::terraform_address::{
     self, AddressModule, AddressResource, TerraformAddress, TerraformInstanceKey, TerraformResourceMode,
 };
 use indexmap::IndexMap;
-use suil_base::core::{Problem, Result, digest::sha256};
+use suil_base::core::{OrderBy, Problem, Result, digest::sha256};
 
 /// A state. For a layer without one, [`TerraformState::empty`] is used.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -146,7 +146,7 @@ impl TerraformState {
         };
         let all = self.groups.iter().flat_map(|group| group.instances.iter().map(move |instance| of(group, instance)));
         let mut items: Vec<StateItem> = all.collect();
-        items.sort_by(|a, b| a.address.cmp(&b.address).then_with(|| a.deposed.cmp(&b.deposed)));
+        items.order_by(|a, b| a.address.cmp(&b.address).then_with(|| a.deposed.cmp(&b.deposed)));
         items
     }
 
@@ -240,7 +240,7 @@ fn sort_json(json: &StateJson) -> StateJson {
                     items.sort_by_cached_key(StateJson::line);
                 }
             }
-            pairs.sort_by(|(a, _), (b, _)| a.cmp(b));
+            pairs.order_by(|(a, _), (b, _)| a.cmp(b));
             StateJson::Map(pairs.into_iter().collect())
         }
         StateJson::List(items) => StateJson::List(items.iter().map(sort_json).collect()),

@@ -11,7 +11,7 @@ pub use registry_client::RegistryClient;
 use crate::graph::{EdgeKind, Graph, TerraformModule, TerraformModuleOrigin, VertexKind};
 use semver::{BuildMetadata, Version};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Problem, parallel_map::parallel_map};
+use suil_base::core::{CollectMap, OrderBy, Problem, parallel_map::parallel_map};
 use suil_base::git::GitRemoteRefs;
 
 /// A module in a version that some stacks use.
@@ -104,7 +104,7 @@ pub fn compare_module_versions(
 ) -> (Vec<TerraformModuleVersion>, Vec<Problem>) {
     let mut modules: Vec<&TerraformModule> =
         graph.modules.iter().filter(|module| module.kind != TerraformModuleOrigin::Local).collect();
-    modules.sort_by(|a, b| (&a.path, &a.pin).cmp(&(&b.path, &b.pin)));
+    modules.order_by(|a, b| (&a.path, &a.pin).cmp(&(&b.path, &b.pin)));
     modules.dedup_by(|a, b| a.path == b.path && a.pin == b.pin);
     // The folders of one repository share its tags, however its address is written.
     let is_opentofu = !graph.stacks.is_empty() && graph.stacks.iter().all(|stack| stack.tool == "tofu");
@@ -177,7 +177,7 @@ fn compare_with_tags(lag: TerraformModuleVersion, names: &GitRemoteRefs) -> Terr
     let (family, pin) = split_version_tag(&lag.pin);
     let own = tags.iter().filter_map(|tag| Some((tag.strip_prefix(family)?, tag)));
     let versions: BTreeMap<Version, &String> =
-        own.filter_map(|(version, tag)| Some((parse_version(version)?, tag))).collect();
+        own.filter_map(|(version, tag)| Some((parse_version(version)?, tag))).collect_map();
     let stable = versions.iter().rfind(|(version, _)| version.pre.is_empty());
     let latest = stable.or_else(|| versions.iter().next_back()).map(|(_, tag)| (*tag).clone());
     let Some(pin) = parse_version(pin) else {

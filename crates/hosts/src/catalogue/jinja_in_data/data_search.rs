@@ -11,7 +11,7 @@ use crate::library::{FOR_ANSIBLE_KEY, RESOURCES_MODULE, VARS_KEY};
 use crate::rules::Rule;
 use std::collections::HashSet;
 use std::sync::Arc;
-use suil_base::core::{Place, Problem};
+use suil_base::core::{OrderBy, Place, Problem};
 use suil_base::data::yaml::own_value_tags::{TextPiece, split_text};
 use suil_base::data::{YamlEntry, YamlKind, YamlValue, yaml_value::LookupSource};
 
@@ -56,7 +56,7 @@ pub fn find_unreplaced_variables(data: &YamlValue, modules: &[String]) -> Vec<Un
     // A variable may be used in several ways, and the strictest one decides.
     let mut found = search.found;
     let mut reported = HashSet::new();
-    found.sort_by_key(|text| text.rule != Rule::UnreplacedVariable);
+    found.order_by_key(|text| text.rule != Rule::UnreplacedVariable);
     found.retain(|text| reported.insert((text.module.clone(), text.problem.place)));
     found
 }

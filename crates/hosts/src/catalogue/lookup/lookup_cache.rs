@@ -11,7 +11,9 @@ use super::node_values::{FoundValue, NodeValues};
 use super::{LookupAnswer, LookupResult, NodeLookups, fact_path, to_address};
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
-use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest, problem::ProblemKind};
+use suil_base::core::{
+    OrderBy, Place, PlainValue, Problem, Problems, Result, nearest::find_nearest, problem::ProblemKind,
+};
 use suil_base::data::{
     LookupQuery, YamlEntry, YamlKind, YamlMap, YamlValue,
     yaml_value::{LookupSource, SelfInclusion},
@@ -149,7 +151,7 @@ impl LookupCache {
     pub fn results(&self) -> Vec<LookupResult> {
         let shared = self.answers.values().filter(|result| result.lookup.self_ != SelfInclusion::Only);
         let mut reads: Vec<LookupResult> = shared.cloned().collect();
-        reads.sort_by_key(|read| {
+        reads.order_by_key(|read| {
             (read.place.path(), read.place.line, read.place.column, read.answer.environment.clone(), read.group.clone())
         });
         reads

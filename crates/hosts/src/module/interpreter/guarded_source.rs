@@ -9,6 +9,7 @@ use starlark::syntax::AstModule;
 use starlark_syntax::syntax::ast::{
     ArgumentP, AssignOp, AstAssignTarget, AstExpr, AstStmt, BinOp, ClauseP, ExprP, ForClauseP, StmtP,
 };
+use suil_base::core::OrderBy;
 
 /// The operators that are replaced by function calls, each with its function.
 pub const OPERATORS: [(&str, &str); 4] =
@@ -142,7 +143,7 @@ impl GuardInsertions<'_> {
         let prefixes = self.prefixes.iter().map(|(at, added)| (*at, 1, added.as_str()));
         let suffixes = self.suffixes.iter().map(|(at, added)| (*at, 0, *added));
         let mut all: Vec<(usize, u8, &str)> = suffixes.chain(prefixes).collect();
-        all.sort_by_key(|(at, order, _)| (*at, *order));
+        all.order_by_key(|(at, order, _)| (*at, *order));
         let mut out = String::with_capacity(self.text.len() * 2);
         let mut columns = AddedColumns::default();
         let (mut done, mut line, mut line_start) = (0, 0, 0);

@@ -11,7 +11,7 @@ use crate::resource::files::path::BundledRequests;
 use crate::resource::{FactRequest, Facts, fact};
 use std::collections::BTreeMap;
 use std::time::Duration;
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 
 /// A module's own collector: a program with a shebang, or a `Facter` of the Python suil.
 #[derive(Clone, PartialEq, Debug)]
@@ -116,7 +116,7 @@ impl NodeSession {
         let answers = answers.iter().skip(1).zip(collectors);
         let collected =
             answers.map(|(raw, collector)| (collector.module.clone(), self.parse_collector_response(raw, collector)));
-        Ok(NodeFacts { facts, collected: collected.collect() })
+        Ok(NodeFacts { facts, collected: collected.collect_map() })
     }
 
     fn parse_collector_response(&self, raw: &SessionResponse, collector: &CollectorJob) -> Result<PlainValue, String> {

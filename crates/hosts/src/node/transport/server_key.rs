@@ -8,7 +8,7 @@ use ::russh::Preferred;
 use ::russh::keys::ssh_key::{Algorithm, PublicKey};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use suil_base::core::Problem;
+use suil_base::core::{OrderBy, Problem};
 
 /// The known keys of one server, and the result of checking its key. Shared with the handler of russh.
 #[derive(Clone)]
@@ -66,7 +66,7 @@ impl ServerKeyCheck {
             return Err("it cannot verify RSA host keys, and no other key of this host is known");
         }
         let mut order: Vec<Algorithm> = Preferred::DEFAULT.key.iter().filter(|one| !is_rsa(one)).cloned().collect();
-        order.sort_by_key(|algorithm| !known.contains(algorithm));
+        order.order_by_key(|algorithm| !known.contains(algorithm));
         Ok(Preferred { key: order.into(), ..Preferred::DEFAULT })
     }
 

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
+use suil_base::core::CollectMap;
 use suil_base::core::shell;
 
 /// From here on, Linux chooses ports by itself, and a program gets another one at each start.
@@ -270,7 +271,7 @@ impl RunningServices {
 
         let named = units.iter().filter(|unit| !unit.get("Id").is_empty());
         RunningServices {
-            units: named.map(|unit| (unit.get("Id").to_owned(), unit.to_health(&report))).collect(),
+            units: named.map(|unit| (unit.get("Id").to_owned(), unit.to_health(&report))).collect_map(),
             listeners: report.processes.iter().map(|process| process.address).collect(),
         }
     }

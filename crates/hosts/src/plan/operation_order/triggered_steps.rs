@@ -8,6 +8,7 @@ use crate::resource::{
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::shell;
+use suil_base::core::{CollectMap, OrderBy};
 
 /// A pending trigger: the index of the module, the action and the reason; `None` if the operation has no trigger.
 type PendingReaction = Option<(usize, TriggerAction, String)>;
@@ -59,7 +60,7 @@ impl ResourceReaction<'_> {
         let is_own = |folder: &String| folder.matches('/').count() > 1 && folder != "/etc/systemd/system";
         let reloads = self.triggers().filter(|(_, trigger)| trigger.action == TriggerAction::Reload);
         let folders: BTreeMap<String, usize> =
-            reloads.filter_map(|(m, trigger)| Some((find_folder(&trigger.on).filter(is_own)?, m))).collect();
+            reloads.filter_map(|(m, trigger)| Some((find_folder(&trigger.on).filter(is_own)?, m))).collect_map();
         let beside = removed.iter().filter_map(|id| Some((*folders.get(&find_folder(id)?)?, id.clone())));
         self.implied.extend(beside.map(|(m, on)| (m, ResourceTrigger { on, action: TriggerAction::Reload })));
     }
@@ -178,7 +179,7 @@ pub(super) fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: 
         stirred.extend(now.iter().map(|(_, reaction)| reaction.id.clone()));
         pending.extend(now.into_iter().map(|(owed, reaction)| (reaction, owed)));
     }
-    pending.sort_by_key(|(reaction, _)| reaction.turn);
+    pending.order_by_key(|(reaction, _)| reaction.turn);
     let mut waiting: BTreeSet<ResourceId> = pending.iter().map(|(reaction, _)| reaction.id.clone()).collect();
     let mut own_steps: BTreeMap<ResourceId, Vec<usize>> = BTreeMap::new();
     for (at, step) in steps.iter().enumerate() {

@@ -6,7 +6,7 @@
 
 use super::{ModuleCode, SavedModule, SavedNode, SavedOperation, SavedPlan};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Place, Problem, Problems, problem::ProblemKind};
+use suil_base::core::{CollectMap, Place, Problem, Problems, problem::ProblemKind};
 
 /// Finds the current place of a value by node, module (or `deployment`) and path.
 pub type PlaceFinder<'a> = dyn Fn(&str, &str, &[String]) -> Option<Place> + 'a;
@@ -103,7 +103,7 @@ pub fn list_changes_on_node(was: &SavedNode, is: &SavedNode) -> Vec<String> {
 }
 
 fn pair_nodes<'a>(saved: &'a SavedPlan, now: &'a [SavedNode]) -> impl Iterator<Item = (&'a SavedNode, &'a SavedNode)> {
-    let by_name: BTreeMap<&str, &SavedNode> = now.iter().map(|node| (node.name.as_str(), node)).collect();
+    let by_name: BTreeMap<&str, &SavedNode> = now.iter().map(|node| (node.name.as_str(), node)).collect_map();
     saved.nodes.iter().filter_map(move |was| Some((was, *by_name.get(was.name.as_str())?)))
 }
 

@@ -8,7 +8,7 @@ use crate::plan::{
 use crate::resource::{FactAnswer, Facts, Resource};
 use serde::Serialize;
 use std::collections::BTreeMap;
-use suil_base::core::{Mask, PlainValue, secret_digest};
+use suil_base::core::{CollectMap, Mask, PlainValue, secret_digest};
 
 /// One node, at the time of the plan or now.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -78,7 +78,7 @@ impl SavedNode {
             role: entry.roles.first().unwrap_or_default().to_owned(),
             roles: entry.roles.iter().filter(|_| entry.roles.iter().count() > 1).map(str::to_owned).collect(),
             system: system.into_iter().flatten().collect::<Vec<_>>().join(" "),
-            connection: view.connection.iter().map(|(key, value)| (key.clone(), mask.apply(value))).collect(),
+            connection: view.connection.iter().map(|(key, value)| (key.clone(), mask.apply(value))).collect_map(),
             modules: view.desired.parts.iter().map(|part| SavedModule::from_state(part, mask)).collect(),
             ..SavedNode::default()
         }
@@ -108,7 +108,7 @@ impl SavedNode {
         let resources = desired.parts.iter().flat_map(|module_state| &module_state.resources);
         let contents: BTreeMap<String, String> = resources
             .filter_map(|resource| Some((resource.id().to_string(), find_content_digest(&**resource, asked.facts)?)))
-            .collect();
+            .collect_map();
         let step = |operation: &Operation| {
             let replaces = operation
                 .resources
@@ -157,7 +157,9 @@ fn collect_values(path: &mut Vec<String>, value: &PlainValue, mask: &Mask, out: 
 
 fn digest_facts(facts: &PlainValue, mask: &Mask) -> BTreeMap<String, String> {
     let entries = facts.as_map().into_iter().flatten();
-    entries.map(|(key, value)| (key.clone(), digest_found(sort_keys(value).to_json_line().as_bytes(), mask))).collect()
+    entries
+        .map(|(key, value)| (key.clone(), digest_found(sort_keys(value).to_json_line().as_bytes(), mask)))
+        .collect_map()
 }
 
 /// Only the answers count, not the requests: a request may contain the desired state, for example that of a file.

@@ -5,6 +5,7 @@ use crate::plan::health::HealthReading;
 use crate::resource::node_memory::unescape_word;
 use crate::resource::{ResourceId, Revocation, ScriptTurn};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use suil_base::core::OrderBy;
 
 /// The log of a run, and the things that it has touched at three times.
 #[derive(Default)]
@@ -160,7 +161,7 @@ impl JournalReport {
         }
 
         report.records.retain(|record| report.steps.get(&record.step).is_none_or(|step| !step.is_reverted));
-        report.records.sort_by_key(|record| (record.step, record.line));
+        report.records.order_by_key(|record| (record.step, record.line));
         report
     }
 

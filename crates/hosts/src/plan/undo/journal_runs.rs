@@ -3,6 +3,7 @@
 use crate::resource::node_memory::{AppliedRun, NodeMemory, build_node_key, escape_word, unescape_word};
 use crate::resource::{FactRequest, Facts};
 use std::cmp::Reverse;
+use suil_base::core::OrderBy;
 
 /// The version of the journal's format. It changes only if readers must change.
 pub const JOURNAL_VERSION: &str = "1";
@@ -154,7 +155,7 @@ impl JournalListing {
         listing.markers.extend(
             markers.into_iter().filter(|(_, key)| [&own_key, ANY_NODE].contains(key)).map(|(marker, _)| marker),
         );
-        listing.markers.sort_by_key(|marker| Reverse(marker.number));
+        listing.markers.order_by_key(|marker| Reverse(marker.number));
         listing
     }
 

@@ -35,7 +35,7 @@ use journal_report::{JournalRecord, JournalStep, SavedThing};
 use path_facts::PathFacts;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Advice, NextCommand, PlainValue, Problem, clock, problem::ProblemKind, shell};
+use suil_base::core::{Advice, NextCommand, OrderBy, PlainValue, Problem, clock, problem::ProblemKind, shell};
 
 pub fn explain_full_journal(node: &str) -> Problem {
     Problem::warning(format!("node `{node}` has no room for its journal, so this run cannot be undone there"))
@@ -328,7 +328,7 @@ impl<'a> UndoPlanner<'a> {
     }
 
     fn finish(mut self) -> UndoPlan {
-        self.drafts.sort_by_key(|draft| draft.turn);
+        self.drafts.order_by_key(|draft| draft.turn);
         for (index, draft) in std::mem::take(&mut self.drafts).into_iter().enumerate() {
             self.plan.operations.push(Operation { id: index + 1, ..draft.operation });
             self.plan.sources.push(draft.source);

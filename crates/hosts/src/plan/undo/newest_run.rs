@@ -4,7 +4,7 @@ use super::{JournalRun, MarkerReason, RunMarker, add_first_notes};
 use crate::edition::Edition;
 use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Advice, NextCommand, Problem, Problems, problem::ProblemKind};
+use suil_base::core::{Advice, CollectMap, NextCommand, Problem, Problems, problem::ProblemKind};
 
 /// The end of one node's journal.
 #[derive(Clone, Debug, Default)]
@@ -81,7 +81,7 @@ impl RunChoice {
         let earlier_rounds: BTreeSet<&String> = runs().flat_map(|(_, run)| &run.earlier_rounds).collect();
 
         let waiting = runs().filter(|(_, run)| earlier_rounds.contains(&run.id));
-        let exceptions = waiting.map(|(node, _)| (node.clone(), NodeDecision::LeaveAlone)).collect();
+        let exceptions = waiting.map(|(node, _)| (node.clone(), NodeDecision::LeaveAlone)).collect_map();
         RunChoice { exceptions, warnings: Problems::new() }
     }
 

@@ -1,6 +1,7 @@
 //! The state of one path in a report of the journal, and the differences between two states.
 
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::CollectMap;
 
 /// Longer texts are not shown as a diff.
 const SHOWN: u64 = 64 * 1024;
@@ -38,7 +39,7 @@ pub(super) struct PathAttributes(BTreeMap<String, String>);
 impl PathAttributes {
     pub fn parse(list: &str) -> PathAttributes {
         let pairs = list.split(' ').filter_map(|word| word.split_once('='));
-        PathAttributes(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect())
+        PathAttributes(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect_map())
     }
 
     pub fn forget_label(&mut self) {

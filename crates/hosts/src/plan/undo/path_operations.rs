@@ -12,6 +12,7 @@ use crate::resource::{
     cover_named_secrets,
 };
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::CollectMap;
 use suil_base::core::shell;
 
 /// An operation of the run with more paths than this is undone by one operation.
@@ -45,7 +46,7 @@ impl TextRequest {
             let shown = cover_named_secrets(line, &|_| HIDDEN.to_owned());
             (shown != line).then(|| (line.to_owned(), shown.into_owned()))
         };
-        let covers = before.lines().chain(after.lines()).filter_map(cover).collect();
+        let covers = before.lines().chain(after.lines()).filter_map(cover).collect_map();
         (before != after).then_some(TextDiff { before, after, covers, ..TextDiff::default() })
     }
 }

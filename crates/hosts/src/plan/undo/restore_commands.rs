@@ -6,6 +6,7 @@ use crate::resource::node_memory::PendingTrigger;
 use crate::resource::packages::package_transaction;
 use crate::resource::{OperationAction, OperationVerb, ResourceChange, ScriptTurn, UndoLimit};
 use std::collections::BTreeMap;
+use suil_base::core::CollectMap;
 
 impl<'a> UndoPlanner<'a> {
     /// Comes after the paths and the states, since it needs to know what they restore.
@@ -71,7 +72,7 @@ impl<'a> UndoPlanner<'a> {
     fn add_pending_commands(&mut self) {
         let causes = self.restored.keys().filter_map(|id| self.find_step(*id));
         let triggered: BTreeMap<usize, &JournalStep> =
-            causes.flat_map(|cause| cause.readers.iter().map(move |id| (*id, cause))).collect();
+            causes.flat_map(|cause| cause.readers.iter().map(move |id| (*id, cause))).collect_map();
 
         for (id, cause) in triggered {
             let Some(

@@ -7,6 +7,7 @@ use crate::resource::files::path::{is_below, parent_folder};
 use crate::resource::{NodeState, ScriptTurn};
 use indexmap::IndexMap;
 use std::collections::{HashMap, HashSet};
+use suil_base::core::OrderBy;
 
 /// A path that differs from its state before the run.
 pub(super) struct PathRestore<'a> {
@@ -141,7 +142,7 @@ impl<'a> UndoPlanner<'a> {
     fn spare_filled_folders(&mut self, restores: &mut Vec<PathRestore<'a>>) {
         let mut removals: Vec<&PathRestore<'a>> =
             restores.iter().filter(|one| one.wanted.kind != PathKind::Folder).collect();
-        removals.sort_by_key(|removal| std::cmp::Reverse(removal.path));
+        removals.order_by_key(|removal| std::cmp::Reverse(removal.path));
         let mut removed: HashMap<&str, usize> = HashMap::new();
         let mut staying = Vec::new();
         for removal in removals {
@@ -165,7 +166,7 @@ impl<'a> UndoPlanner<'a> {
         let mut blocked = HashSet::new();
 
         let mut parents_first: Vec<&PathRestore<'a>> = restores.iter().collect();
-        parents_first.sort_by_key(|restore| restore.path);
+        parents_first.order_by_key(|restore| restore.path);
         for restore in parents_first.into_iter().filter(|restore| restore.wanted.kind != PathKind::Missing) {
             let folder = parent_folder(restore.path);
             let has_folder = returning_folders.contains(folder)

@@ -2,6 +2,7 @@
 
 use super::journal_report::{JournalRecord, SavedThing, ServiceReaction, StateLines};
 use super::{UndoPlanner, UndoTurn};
+use suil_base::core::CollectMap;
 
 use crate::resource::{
     ActionCode, NodeState, OperationVerb, ResourceChange, ResourceDiff, ResourceId, ServiceGuard, ServiceStep, Undo,
@@ -40,7 +41,7 @@ fn read_unit(lines: &StateLines) -> (&str, bool) {
 
 /// The lines of its symlinks. Older journals lack them.
 fn read_links(lines: &StateLines) -> Option<BTreeMap<&String, &String>> {
-    lines.contains_key("?links").then(|| lines.iter().filter(|(name, _)| name.starts_with(LINK)).collect())
+    lines.contains_key("?links").then(|| lines.iter().filter(|(name, _)| name.starts_with(LINK)).collect_map())
 }
 
 impl UnitSteps {
@@ -135,7 +136,7 @@ impl<'a> UndoPlanner<'a> {
             .chain(wanted.keys())
             .filter(is_restored)
             .map(|name| (name.clone(), wanted.get(name).cloned()))
-            .collect()
+            .collect_map()
     }
 
     /// `None` if the journal does not know the symlinks of the unit.

@@ -5,6 +5,7 @@ use super::file_access;
 use super::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::*;
 use std::borrow::Cow;
+use suil_base::core::CollectMap;
 use suil_base::core::shell;
 
 /// The common part of `line`, `block`, `setting` and `replace`.
@@ -199,7 +200,7 @@ impl FileEdit {
             false => format!("[ -f {path} ] && {differs}"),
         };
         let added = resource.rewrite(&[]).ok().filter(|added| !added.is_empty()).and_then(|added| decode_text(&added));
-        let covers = resource.describe_open_line().into_iter().collect();
+        let covers = resource.describe_open_line().collect_map();
         let text = added.map(|after| TextDiff { after, covers, shared: true, is_excerpt: true, ..TextDiff::default() });
         ResourceChange {
             verb: OperationVerb::Change,

@@ -7,6 +7,7 @@ use super::path::{self, ContentDetail};
 use crate::resource::node_memory::{ManagedList, MemoryUpdate};
 use crate::resource::{FactAnswer, FactRequest, Facts, PathClaim, Resource, ResourceId};
 use std::sync::Arc;
+use suil_base::core::CollectMap;
 
 const ENTRY: &str = "content";
 
@@ -90,7 +91,7 @@ impl<'a> SharedContent<'a> {
     fn new(path: &'a str, writers: Vec<&'a dyn Resource>, all: &Facts) -> SharedContent<'a> {
         let requests = writers.iter().flat_map(|writer| writer.requests());
         let answers = requests.filter_map(|request| all.get(&request).map(|answer| (request, answer.clone())));
-        let facts = Facts { answers: answers.collect(), ..Facts::default() };
+        let facts = Facts { answers: answers.collect_map(), ..Facts::default() };
         SharedContent { path, writers, facts }
     }
 

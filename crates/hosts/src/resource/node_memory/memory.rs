@@ -8,6 +8,7 @@ use super::{
 };
 use crate::resource::ResourceId;
 use std::collections::BTreeMap;
+use suil_base::core::OrderBy;
 
 #[derive(Debug)]
 pub struct NodeMemory {
@@ -85,9 +86,9 @@ impl NodeMemory {
             unproven_runs: BTreeMap::new(),
         };
 
-        memory.runs.sort_by_key(|run| (run.number, run.started));
+        memory.runs.order_by_key(|run| (run.number, run.started));
         for notes in memory.notes.values_mut() {
-            notes.sort_by_key(|note| memory.runs.iter().position(|run| run.key == note.run));
+            notes.order_by_key(|note| memory.runs.iter().position(|run| run.key == note.run));
         }
         memory
     }

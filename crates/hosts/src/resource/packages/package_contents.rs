@@ -1,6 +1,7 @@
 //! The things that belong to some packages or use them, from `survey_contents` in `collector/packages/survey.sh`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::OrderBy;
 
 #[derive(Default, Debug)]
 pub struct PackageContents {
@@ -116,7 +117,7 @@ impl PackageContents {
     pub fn list_running_units(&self) -> Vec<(&String, &String)> {
         let running = self.active_units.iter().filter(|(_, state)| *state != "exited");
         let mut units: Vec<_> = running.filter_map(|(unit, _)| Some((unit, self.find_package(unit)?))).collect();
-        units.sort_by_key(|(unit, _)| (unit.ends_with(".service"), !unit.contains('@')));
+        units.order_by_key(|(unit, _)| (unit.ends_with(".service"), !unit.contains('@')));
         units
     }
 }

@@ -10,6 +10,7 @@ use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{file_access, path};
 use crate::resource::*;
 use std::time::Duration;
+use suil_base::core::OrderBy;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -383,7 +384,7 @@ impl Resource for ServiceResource {
                     .map(|path| (action, format!("{} has run since before {path} was written", self.name()))),
             })
             .collect();
-        owed.sort_by_key(|(action, _)| std::cmp::Reverse(*action));
+        owed.order_by_key(|(action, _)| std::cmp::Reverse(*action));
         owed.into_iter().next()
     }
 

@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
-use suil_base::core::{Advice, Problem, Problems, clock, problem::ProblemKind};
+use suil_base::core::{Advice, CollectMap, OrderBy, Problem, Problems, clock, problem::ProblemKind};
 
 /// A node that waits for its batch.
 pub(crate) type QueuedNode = (WaitingNode, NodePlan);
@@ -100,7 +100,7 @@ impl HostRunner {
 
 fn map_nodes_to_roles(batches: &[Batch]) -> BTreeMap<String, Vec<String>> {
     let parts = batches.iter().flat_map(|batch| &batch.parts);
-    parts.flat_map(|part| part.nodes.iter().map(|node| (node.clone(), part.roles.clone()))).collect()
+    parts.flat_map(|part| part.nodes.iter().map(|node| (node.clone(), part.roles.clone()))).collect_map()
 }
 
 /// The state of the whole run.
@@ -175,7 +175,7 @@ impl ActiveRollout<'_> {
         let mut failed = Vec::from_iter(self.environment.nodes.iter().filter_map(|node| outcomes.get_key_value(node)));
 
         // A node that was only skipped is not the cause.
-        failed.sort_by_key(|(_, outcome)| matches!(outcome, NodeOutcome::NotReached { .. }));
+        failed.order_by_key(|(_, outcome)| matches!(outcome, NodeOutcome::NotReached { .. }));
         let of_node = failed.into_iter().find_map(|(node, outcome)| outcome.describe_failure(node));
         of_node.or_else(|| (problems.len() > known_problems).then(|| "a hook or a witness failed".to_owned()))
     }
@@ -274,7 +274,7 @@ impl ActiveRollout<'_> {
         let address =
             |node: &&str| Some(((*node).to_owned(), self.progress.waiting.get(*node)?.0.summary.target.host.clone()));
         let hosts: BTreeMap<String, String> =
-            groups.iter().flat_map(|group| &group.nodes).filter_map(address).collect();
+            groups.iter().flat_map(|group| &group.nodes).filter_map(address).collect_map();
         let call = |name, hook, group| HookCall {
             name,
             hook,

@@ -17,7 +17,7 @@ use crate::run::read::planned_node::PlannedUndo;
 use crate::run::{HostRunner, NodeOutcome, PlannedRun};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
-use suil_base::core::{Problem, Problems};
+use suil_base::core::{OrderBy, Problem, Problems};
 
 /// The run that an undo takes back.
 #[derive(Clone, Debug, Default)]
@@ -101,7 +101,7 @@ async fn plan_undo(
 
     let undoable = found.as_ref().map(|plan| plan.summary.run.clone());
     markers.retain(|marker| undoable.as_ref().is_none_or(|run| marker.number > run.number));
-    markers.sort_by_key(|marker| std::cmp::Reverse(marker.number));
+    markers.order_by_key(|marker| std::cmp::Reverse(marker.number));
     let node = session.node();
     newest_runs
         .lock()

@@ -13,7 +13,7 @@ use crate::run::{
     self, CommandReply, CommandSteps, HoldChange, HostRunner, LockStatus, PlannedRun, RemoteCommand, RunMode,
 };
 use std::sync::Arc;
-use suil_base::core::{Problems, Result, problem};
+use suil_base::core::{OrderBy, Problems, Result, problem};
 
 /// The selected nodes with only their connection settings.
 pub struct SelectedTargets {
@@ -60,7 +60,7 @@ impl HostDriver {
             |reply| reply.answer.as_ref().err(),
         )?;
         replies.extend(selected.broken.into_iter().map(CommandReply::from));
-        replies.sort_by(|a, b| a.node.cmp(&b.node));
+        replies.order_by(|a, b| a.node.cmp(&b.node));
         Ok(replies)
     }
 
@@ -111,7 +111,7 @@ impl HostDriver {
             |lock| lock.answer.as_ref().err(),
         )?;
         locks.extend(selected.broken.into_iter().map(LockStatus::from));
-        locks.sort_by(|a, b| a.node.cmp(&b.node));
+        locks.order_by(|a, b| a.node.cmp(&b.node));
         Ok(locks)
     }
 
@@ -125,7 +125,7 @@ impl HostDriver {
         )?;
 
         statuses.extend(selected.broken.into_iter().map(NodeResult::from));
-        statuses.sort_by(|a, b| a.node.cmp(&b.node));
+        statuses.order_by(|a, b| a.node.cmp(&b.node));
         Ok(statuses)
     }
 
@@ -143,7 +143,7 @@ impl HostDriver {
         )?;
 
         changes.extend(selected.broken.into_iter().map(NodeResult::from));
-        changes.sort_by(|a, b| a.node.cmp(&b.node));
+        changes.order_by(|a, b| a.node.cmp(&b.node));
         Ok(changes)
     }
 

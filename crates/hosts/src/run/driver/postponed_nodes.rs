@@ -5,6 +5,7 @@ use crate::plan::CHANGED_SINCE_PLAN;
 use crate::run::NodeOutcome;
 use crate::run::rounds::DeferredNode;
 use std::collections::BTreeSet;
+use suil_base::core::OrderBy;
 
 /// The last round after which nodes are planned again because another run has changed them.
 const LAST_REPEATED_ROUND: usize = 10;
@@ -31,7 +32,7 @@ impl HostDriver {
         // Their facts may come from nodes that are now postponed themselves.
         round.waiting.iter_mut().filter(|one| is_later(&one.node)).for_each(|one| one.needs.clear());
         round.waiting.extend(later.into_iter().map(|node| DeferredNode { node, needs: Vec::new() }));
-        round.waiting.sort_by(|a, b| a.node.cmp(&b.node));
+        round.waiting.order_by(|a, b| a.node.cmp(&b.node));
     }
 
     /// Waiting for a lock is of no use if the other run makes the plan stale. So with `--lock-timeout`, the untouched nodes get

@@ -7,9 +7,9 @@ use crate::rules::Rule;
 use crate::run::command::undo_nodes::{NewestRuns, UndoChoice};
 use crate::run::read::read_sources::SourceRequests;
 use crate::run::{HostRunResult, PlannedRun, RunRecorder};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{Problem, Problems, Result};
+use suil_base::core::{CollectMap, Problem, Problems, Result};
 
 /// The undo of one round of an apply.
 pub struct UndoRound {
@@ -66,7 +66,7 @@ impl HostDriver {
             Err(problems) => return result.problems.extend(problems),
         };
 
-        let mut verdicts = BTreeMap::from_iter(self.apply_plan(checks, recorder, None).outcomes);
+        let mut verdicts = self.apply_plan(checks, recorder, None).outcomes.collect_map();
         for (node, outcome) in result.outcomes.iter_mut().filter(|(_, outcome)| !outcome.is_failure()) {
             if let Some(verdict) = verdicts.remove(node) {
                 *outcome = verdict.with_earlier(outcome);

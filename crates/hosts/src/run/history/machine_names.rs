@@ -11,7 +11,7 @@ use crate::run::read::fact_requests::request_history;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::{HostRunner, build_target};
 use std::sync::Arc;
-use suil_base::core::{Problem, shell};
+use suil_base::core::{OrderBy, Problem, shell};
 use suil_base::git::WorkPresence;
 
 #[derive(Default)]
@@ -68,7 +68,7 @@ pub(crate) async fn add_earlier_runs(
         listing.runs.extend(inherited.runs);
         listing.markers.extend(inherited.markers);
     }
-    listing.runs.sort_by_key(|run| std::cmp::Reverse(run.number));
+    listing.runs.order_by_key(|run| std::cmp::Reverse(run.number));
     Ok(())
 }
 

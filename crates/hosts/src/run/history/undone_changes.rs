@@ -9,7 +9,7 @@ use crate::rules::Rule;
 use crate::run::HostRunner;
 use crate::run::read::planned_node::PlannedNode;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::Mask;
+use suil_base::core::{CollectMap, Mask};
 
 /// The value of a resource that is not in the data, such as one that a prune removes.
 const UNDECLARED: &str = "-";
@@ -105,7 +105,7 @@ pub(super) fn remember_rollbacks(
             Some((UndoneValues::name_subject(&note.subject), recall_value(planned_node, memory, note)?))
         });
 
-        update.remember(&UndoneValues { run: run.id.clone(), values: values.collect() });
+        update.remember(&UndoneValues { run: run.id.clone(), values: values.collect_map() });
         update.remember(&describe_author(runner, &run.id));
     }
     update
@@ -143,7 +143,7 @@ fn format_value(declaration: &str, content: Option<&str>, commit: Option<&str>) 
 
 fn digest_values(planned_node: &PlannedNode, subjects: BTreeSet<String>, mask: &Mask) -> BTreeMap<String, String> {
     let PlannedNode { desired, facts, .. } = planned_node;
-    let mut values: BTreeMap<_, _> = subjects.into_iter().map(|subject| (subject, UNDECLARED.to_owned())).collect();
+    let mut values: BTreeMap<_, _> = subjects.into_iter().map(|subject| (subject, UNDECLARED.to_owned())).collect_map();
 
     for module in &desired.parts {
         for resource in module.resources.iter().map(|one| &**one) {

@@ -11,7 +11,7 @@ use crate::run::read::unplanned_node::UnplannedNode;
 use crate::run::rounds::PlanResults;
 use crate::run::{NodeOutcome, layer_runner};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::Problems;
+use suil_base::core::{CollectMap, Problems};
 
 /// The planned nodes, in the order of the catalogue.
 #[derive(Default)]
@@ -52,7 +52,7 @@ impl PlannedRun {
     pub fn unplanned_nodes(&self) -> BTreeMap<String, String> {
         let missed = self.nodes.iter().filter_map(|(node, planned_node)| Some((node, planned_node.as_ref().err()?)));
         let why = |outcome: &crate::run::NodeOutcome| outcome.problems().first().map(|problem| problem.what.clone());
-        missed.map(|(node, outcome)| (node.clone(), why(outcome).unwrap_or_default())).collect()
+        missed.map(|(node, outcome)| (node.clone(), why(outcome).unwrap_or_default())).collect_map()
     }
 
     pub(crate) fn add(&mut self, node: String, found: Result<(WaitingNode, NodePlan), UnplannedNode>) {
@@ -97,7 +97,7 @@ impl PlannedRun {
         self.unreachable.extend(more.unreachable);
         let own = std::mem::take(&mut self.nodes).into_iter().zip(std::mem::take(&mut self.plan.nodes));
         let all = own.chain(more.nodes.into_iter().zip(more.plan.nodes));
-        let by_name: BTreeMap<String, _> = all.map(|((name, node), plan)| (name, (node, plan))).collect();
+        let by_name: BTreeMap<String, _> = all.map(|((name, node), plan)| (name, (node, plan))).collect_map();
         (self.nodes, self.plan.nodes) = by_name.into_iter().map(|(name, (node, plan))| ((name, node), plan)).unzip();
     }
 

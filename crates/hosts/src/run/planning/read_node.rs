@@ -13,7 +13,7 @@ use crate::run::read::unplanned_node::UnplannedNode;
 use crate::run::read::{fact_requests, remote_revisions};
 use crate::run::record::facts_folder::FactsFolder;
 use crate::run::{HostRunner, layer_runner};
-use suil_base::core::{Problem, Problems, clock};
+use suil_base::core::{CollectMap, Problem, Problems, clock};
 use suil_base::data::{YamlValue, yaml_value::YamlKind};
 
 pub(super) async fn read_node(runner: &HostRunner, prepared: PreparedNode) -> Result<PlannedNode, UnplannedNode> {
@@ -102,7 +102,7 @@ async fn read_facts(runner: &HostRunner, prepared: PreparedNode) -> Result<Plann
         .iter()
         .map(|module_state| (module_state.name.clone(), folder.read_record(&module_state.name)))
         .chain([(PRUNE_MODULE.to_owned(), Default::default())])
-        .collect();
+        .collect_map();
     let bystanders = Vec::new();
     Ok(PlannedNode {
         node,

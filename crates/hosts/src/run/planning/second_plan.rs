@@ -5,6 +5,7 @@ use crate::catalogue::{Catalogue, NodeSelection};
 use crate::plan::{DesiredState, desired_state::DesiredSnapshot};
 use crate::run::{HostRunContext, HostRunOptions, NodeOutcome};
 use std::collections::BTreeMap;
+use suil_base::core::CollectMap;
 use suil_base::core::parallel_map::parallel_map;
 
 /// The desired states that a plan was made from, by node.
@@ -14,7 +15,7 @@ impl PlannedStates {
     pub fn new(planned_run: &PlannedRun) -> PlannedStates {
         let states =
             planned_run.summaries().filter_map(|node| Some((node.entry.name.to_string(), node.snapshot.clone()?)));
-        PlannedStates(states.collect())
+        PlannedStates(states.collect_map())
     }
 
     /// The nodes that ended well, and whose desired state is another one with the facts after the run.

@@ -8,7 +8,7 @@ use crate::plan::{ModuleState, NodePlan};
 use crate::run::{HostRunContext, HostRunOptions, PreparedNode};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{
-    Mask, Place, Problem, digest,
+    CollectMap, Mask, Place, Problem, digest,
     parallel_map::parallel_map,
     secret_digest::{self, DigestForm},
 };
@@ -37,7 +37,7 @@ impl SavedForm {
 
 /// The settings of each node that decide its address and login user.
 pub fn describe_connections(prepared: &[PreparedNode], mask: &Mask) -> SavedConnections {
-    prepared.iter().map(|one| (one.entry.name.to_string(), describe_connection(&one.target, mask))).collect()
+    prepared.iter().map(|one| (one.entry.name.to_string(), describe_connection(&one.target, mask))).collect_map()
 }
 
 /// A command or an option may contain secrets, so the plan contains their digests.

@@ -10,7 +10,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::secret_digest::{self, DigestForm};
-use suil_base::core::{Mask, PlainValue, Problem, clock, file, file_tree::TreeBounds};
+use suil_base::core::{CollectMap, Mask, PlainValue, Problem, clock, file, file_tree::TreeBounds};
 
 /// The content of `facts/<node>/<module>.yaml` besides the facts.
 #[derive(Clone, Default, Debug)]
@@ -26,7 +26,7 @@ fn parse_pending_triggers(document: &PlainValue) -> BTreeMap<String, PendingTrig
         let action = document.get_path(&["owed_actions", id]).and_then(PlainValue::as_str);
         Some((id.clone(), PendingTrigger::from_stored(why.as_str()?.to_owned(), action)))
     };
-    document.get("owed").and_then(PlainValue::as_map).into_iter().flatten().filter_map(parse).collect()
+    document.get("owed").and_then(PlainValue::as_map).into_iter().flatten().filter_map(parse).collect_map()
 }
 
 /// The actions have a key of their own, because older versions expect only texts in `owed`.

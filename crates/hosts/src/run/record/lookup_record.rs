@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
-use suil_base::core::{Mask, PlainValue, Problem, Problems, file};
+use suil_base::core::{CollectMap, Mask, PlainValue, Problem, Problems, file};
 
 /// The number of earlier runs that are searched for the last result of a lookup. Each record has the lookups of its own
 /// nodes, and those of the record before that it did not have itself.
@@ -22,7 +22,7 @@ pub const LOOKUPS_FILE: &str = "lookups.yaml";
 /// The file cannot be written.
 pub fn write_lookups(folder: &Path, workspace: &Workspace, reads: &[LookupResult], mask: &Mask) -> Result<(), Problem> {
     let before = read_past_lookups(workspace).next().unwrap_or_default();
-    let mut found: BTreeMap<String, PlainValue> = before.into_iter().collect();
+    let mut found: BTreeMap<String, PlainValue> = before.collect_map();
     for read in reads {
         found.insert(read.key(), read.nodes(workspace).into_iter().map(PlainValue::from).collect());
     }

@@ -20,7 +20,7 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
-use suil_base::core::{PlainValue, Problem, file, file_lock, run_list::RunList};
+use suil_base::core::{OrderBy, PlainValue, Problem, file, file_lock, run_list::RunList};
 
 /// The runs of a workspace.
 #[derive(Clone, Debug, Default)]
@@ -74,7 +74,7 @@ impl RunHistory {
                 found.push((when, RunRecord::from_folder(&entry.path())));
             }
         }
-        found.sort_by(|(a, one), (b, other)| b.cmp(a).then_with(|| one.id.cmp(&other.id)));
+        found.order_by(|(a, one), (b, other)| b.cmp(a).then_with(|| one.id.cmp(&other.id)));
         let latest = fs::read_link(folder.join("latest")).ok().and_then(|link| Some(link.to_str()?.to_owned()));
         Ok(RunHistory { runs: found.into_iter().map(|(_, run)| run).collect(), latest })
     }
@@ -232,7 +232,7 @@ impl RunRecord {
         if let Some((values, nodes)) = self.read_shared_configs()? {
             let recorded = nodes.get(node).into_iter().flat_map(|record| &record.configs);
             configs.extend(recorded.map(|(module, id)| (module.clone(), values.get(*id))));
-            configs.sort_by(|(one, _), (other, _)| one.cmp(other));
+            configs.order_by(|(one, _), (other, _)| one.cmp(other));
             return Ok(configs);
         }
         let folder = self.path.join(node);

@@ -3,6 +3,7 @@
 use crate::catalogue::{FactDependency, FactSource, NodeEntry, PROBE};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use suil_base::core::digraph::Digraph;
+use suil_base::core::{CollectMap, OrderBy};
 
 /// The selected nodes that share the answer of a lookup, and those whose facts it reads; each with its number.
 struct SharedAnswer<'a> {
@@ -19,7 +20,7 @@ pub fn find_fact_readers(
     outputs: &[FactDependency],
 ) -> Vec<FactDependency> {
     let mut fact_needs = Vec::new();
-    let numbers: BTreeMap<&str, usize> = selected.iter().map(String::as_str).zip(0..).collect();
+    let numbers: BTreeMap<&str, usize> = selected.iter().map(String::as_str).zip(0..).collect_map();
     let number = |node: &str| numbers.get(node).copied();
     let mut edges: Vec<(usize, usize)> =
         outputs.iter().filter_map(|need| number(&need.reader).zip(number(&need.provider))).collect();
@@ -56,7 +57,7 @@ pub fn find_fact_readers(
             }
         }
     }
-    fact_needs.sort_by(|a, b| (&a.reader, &a.provider, &a.field).cmp(&(&b.reader, &b.provider, &b.field)));
+    fact_needs.order_by(|a, b| (&a.reader, &a.provider, &a.field).cmp(&(&b.reader, &b.provider, &b.field)));
     fact_needs.dedup_by(|a, b| (&a.reader, &a.provider, &a.field) == (&b.reader, &b.provider, &b.field));
     fact_needs
 }

@@ -4,7 +4,7 @@ use super::{BlockedLayer, DeferredNode, LayerDependency, NodeLayerId};
 use crate::catalogue::FactDependency;
 use crate::run::NodeOutcome;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Advice, NextCommand};
+use suil_base::core::{Advice, CollectMap, NextCommand};
 use suil_base::core::{Problem, Problems};
 
 /// The largest number of further plans for a node whose facts change with each.
@@ -69,7 +69,7 @@ impl FinishedRounds {
 
     /// Decides what follows a round.
     pub fn find_next_round(&mut self, round: AppliedRound) -> NextRound {
-        let mut outcomes: BTreeMap<String, NodeOutcome> = round.outcomes.into_iter().collect();
+        let mut outcomes: BTreeMap<String, NodeOutcome> = round.outcomes.collect_map();
         // If nothing was applied, another round would have the same result: for example, without Terraform, outputs of
         // layers never exist.
         let is_stuck = round.is_halted || !round.has_operations;

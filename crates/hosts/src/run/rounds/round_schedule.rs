@@ -3,6 +3,7 @@
 use super::{BlockedLayer, DeferredNode, LayerDeferral, LayerDependency, LayerDependencyKind, NodeLayerId};
 use crate::catalogue::{FactDependency, join_names};
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::OrderBy;
 
 /// The plans of a round so far, as far as the order depends on them.
 pub trait PlanResults {
@@ -134,7 +135,7 @@ impl RoundSchedule {
             .filter(|need| self.waiting.contains(&need.provider) || plans.has_operations(&need.provider));
         let mut all: Vec<&FactDependency> =
             outputs.chain(facts).filter(|need| self.waiting.contains(&need.reader)).collect();
-        all.sort_by_key(|need| &need.reader);
+        all.order_by_key(|need| &need.reader);
         all
     }
 

@@ -12,7 +12,7 @@ use crate::ansible::variable_module::is_identifier;
 use crate::layer_text::{LayerValue, quote, write_entry};
 use crate::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::PlainValue;
+use suil_base::core::{CollectMap, PlainValue};
 use suil_hosts::library::STAYS_WITH_ANSIBLE;
 use suil_hosts::module::list_called_functions;
 
@@ -61,7 +61,7 @@ impl DraftModule {
             .into_iter()
             .map(|(path, text)| (path.to_owned(), text.into_bytes()))
             .chain(writer.files.copies)
-            .collect();
+            .collect_map();
         let name = role.module.clone();
         let source = role.play.as_ref().map_or(&role.shown, |section| &section.place).clone();
         DraftModule { name, source, task_count, converted_count, todo_count, files, stores: writer.scope.stores }

@@ -10,6 +10,7 @@ use crate::ansible::playbook_roles::{AnsiblePlay, read_plays};
 use crate::ansible::workspace_layers::is_data;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
+use suil_base::core::CollectMap;
 use suil_hosts::catalogue::NameGlob;
 
 const SITES: [&str; 4] = ["site.yml", "site.yaml", "playbooks/site.yml", "playbooks/site.yaml"];
@@ -96,7 +97,7 @@ impl RoleUses {
 
     fn find_earlier_modules(&mut self, roles: &AnsibleRoles) {
         let list_used = |role| roles.list_used(role).map(|used| &used.module).collect::<BTreeSet<_>>();
-        let used: BTreeMap<&String, _> = roles.all.iter().map(|role| (&role.module, list_used(role))).collect();
+        let used: BTreeMap<&String, _> = roles.all.iter().map(|role| (&role.module, list_used(role))).collect_map();
 
         for (index, later) in self.all.iter().enumerate() {
             // The hosts of a cloud are not known.

@@ -5,7 +5,7 @@ use super::ConfigText;
 use crate::layer::settings_reader::{self, SettingsReader};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
-use suil_base::core::{Problem, Problems, Result};
+use suil_base::core::{OrderBy, Problem, Problems, Result};
 use suil_base::data::YamlValue;
 
 /// The configuration of a stack, or of one instance.
@@ -244,7 +244,7 @@ fn read_instances(reader: &mut SettingsReader) -> Option<Vec<(ConfigText, StackC
             reader.add_problem("instances", format!("names `{}`", text.text), at, expected);
         }
     }
-    found.sort_by(|a, b| a.0.text.cmp(&b.0.text));
+    found.order_by(|a, b| a.0.text.cmp(&b.0.text));
     for pair in found.windows(2) {
         if let [(one, _), (other, _)] = pair
             && one.text == other.text

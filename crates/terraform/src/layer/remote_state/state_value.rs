@@ -1,6 +1,6 @@
 //! Finds a value in a state.
 
-use suil_base::core::{JsonValue, nearest::find_nearest};
+use suil_base::core::{JsonValue, OrderBy, nearest::find_nearest};
 
 /// The value for a name.
 #[derive(Clone, PartialEq, Debug)]
@@ -59,7 +59,7 @@ impl StateValue {
         if known.is_empty() {
             return StateValue::empty_state(label, "resources");
         }
-        known.sort_by_key(|(name, _)| *name);
+        known.order_by_key(|(name, _)| *name);
         let instance = |name: &str| name.strip_prefix(address).is_some_and(|rest| rest.starts_with('['));
         let instances: Vec<String> =
             known.iter().filter(|(name, _)| instance(name)).take(5).map(|(name, _)| format!("`{name}`")).collect();

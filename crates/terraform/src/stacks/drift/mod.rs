@@ -19,7 +19,7 @@ use chrono::TimeDelta;
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::{Mutex, PoisonError};
-use suil_base::core::{Problem, Problems, clock, file, problem::ProblemKind};
+use suil_base::core::{OrderBy, Problem, Problems, clock, file, problem::ProblemKind};
 
 /// The drift of one stack.
 #[derive(Clone, Debug)]
@@ -156,7 +156,7 @@ pub fn check_drift(
     let _ = std::fs::remove_dir_all(&logs);
     let mut found = found.into_inner().unwrap_or_else(PoisonError::into_inner);
     let mut rows: Vec<DriftRow> = found.values().map(|check| check.drift.clone()).collect();
-    rows.sort_by(|a, b| a.stack.cmp(&b.stack));
+    rows.order_by(|a, b| a.stack.cmp(&b.stack));
     store.put_drift(&rows)?;
     // Only the store knows since when a state exists.
     let since: HashMap<String, DriftRow> =

@@ -10,7 +10,7 @@ use crate::stacks::{PlanSummary, SecretRedactor, TerraformPlan, TerraformSession
 use crate::store::{StackPhase, Store};
 use serde_json::Value;
 use std::collections::{BTreeSet, HashMap};
-use suil_base::core::Problem;
+use suil_base::core::{CollectMap, Problem};
 
 /// The keys and indexes that lead to an attribute.
 type AttributePath = Vec<String>;
@@ -110,7 +110,7 @@ pub fn redact_names(mut drift: PlanSummary, redactor: &SecretRedactor) -> PlanSu
     let all = &mut drift.addresses;
     (all.changes, all.destroys) = (redact(&all.changes), redact(&all.destroys));
     all.attributes =
-        all.attributes.iter().map(|(address, names)| (redactor.redact_text(address), redact(names))).collect();
+        all.attributes.iter().map(|(address, names)| (redactor.redact_text(address), redact(names))).collect_map();
     drift
 }
 

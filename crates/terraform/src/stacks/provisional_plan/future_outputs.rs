@@ -8,6 +8,7 @@ use regex::Regex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, LazyLock};
+use suil_base::core::CollectMap;
 
 /// An expression whose value and type Terraform does not know during a plan.
 pub const UNKNOWN: &str = "jsondecode(timestamp())";
@@ -45,7 +46,7 @@ impl ChangedOutputs {
             let exists = !after.is_null() || *unknown == true;
             (name.clone(), exists.then(|| to_expression(after, unknown, kind.unwrap_or(&Value::Null))))
         });
-        ChangedOutputs(Arc::new(outputs.collect()))
+        ChangedOutputs(Arc::new(outputs.collect_map()))
     }
 }
 

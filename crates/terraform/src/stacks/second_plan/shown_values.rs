@@ -5,6 +5,7 @@ use crate::stacks::plan_json::{get_list, get_text};
 use crate::store::{ShownAttribute, ShownValues};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::CollectMap;
 use suil_base::core::digest;
 
 /// The only attribute of an output.
@@ -66,7 +67,7 @@ impl<'a> PlanValues<'a> {
                 };
                 (name.to_owned(), attribute)
             };
-            shown.objects.insert(address, object.list_attributes().into_iter().map(record).collect());
+            shown.objects.insert(address, object.list_attributes().into_iter().map(record).collect_map());
         }
         shown
     }
@@ -261,7 +262,7 @@ fn normalize(value: &Value, unknown: &[&[String]]) -> Value {
         }
         Value::Object(members) => {
             let members = members.iter().map(|(name, member)| (name.clone(), normalize_below(name, member)));
-            let sorted: BTreeMap<String, Value> = members.filter(|(_, member)| !member.is_null()).collect();
+            let sorted: BTreeMap<String, Value> = members.filter(|(_, member)| !member.is_null()).collect_map();
             if sorted.is_empty() { Value::Null } else { sorted.into_iter().collect() }
         }
         scalar => scalar.clone(),

@@ -9,7 +9,7 @@ use chrono::DateTime;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use suil_base::core::{Problem, file_tree::FileTree};
+use suil_base::core::{CollectMap, OrderBy, Problem, file_tree::FileTree};
 use suil_base::git::GitRepository;
 
 /// The number of changes of a stack that are searched in git.
@@ -112,12 +112,12 @@ impl TerraformSession<'_> {
 
         // The store knows no heirs.
         let pairs = history.former.iter().rev().filter_map(|former| Some((former.key.clone(), former.heir.clone()?)));
-        let heirs: BTreeMap<String, String> = pairs.collect();
+        let heirs: BTreeMap<String, String> = pairs.collect_map();
         history.former.iter_mut().for_each(|former| former.heir = heirs.get(&former.key).cloned());
 
         let mut seen: BTreeSet<String> = here.into_iter().collect();
         history.former.retain(|former| seen.insert(resolve(&former.place.uri)));
-        history.former.sort_by_key(|former| (former.key != stack.key, !former.belongs_to(&stack.key)));
+        history.former.order_by_key(|former| (former.key != stack.key, !former.belongs_to(&stack.key)));
         Ok(history)
     }
 

@@ -3,7 +3,7 @@
 use super::super::enums::StackCheckState;
 use super::super::rows::StackCheck;
 use super::super::sql::{SqlError, SqlRow, SqlTransaction, SqlValue, insert_rows};
-use suil_base::core::Problem;
+use suil_base::core::{OrderBy, Problem};
 
 const COLUMNS: &[&str] = &["run", "stack", "name", "state", "summary", "details", "url", "who", "at"];
 
@@ -29,7 +29,7 @@ pub fn list_checks(session: &mut dyn SqlTransaction, run: &str) -> Result<Vec<St
     let sql = format!("SELECT {} FROM suil.checks WHERE run = $1", COLUMNS.join(", "));
     let rows = session.query(&sql, &[SqlValue::from(run)])?;
     let mut found = rows.iter().map(read_check).collect::<Result<Vec<_>, Problem>>()?;
-    found.sort_by(|a, b| (&a.stack, &a.name).cmp(&(&b.stack, &b.name)));
+    found.order_by(|a, b| (&a.stack, &a.name).cmp(&(&b.stack, &b.name)));
     Ok(found)
 }
 

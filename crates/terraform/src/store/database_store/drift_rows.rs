@@ -6,7 +6,7 @@ use super::super::sql::{SqlError, SqlRow, SqlTransaction, SqlValue, insert_rows,
 use super::normalize_repo;
 use chrono::{DateTime, Utc};
 use std::collections::BTreeMap;
-use suil_base::core::Problem;
+use suil_base::core::{OrderBy, Problem};
 
 const COLUMNS: &[&str] =
     &["id", "repo", "stack", "state", "summary", "addresses", "error", "revision", "run", "at", "since"];
@@ -23,7 +23,7 @@ pub fn put_drifts(session: &mut dyn SqlTransaction, drifts: &[DriftRow]) -> Resu
     let mut rows = Vec::new();
     let mut changed: BTreeMap<(String, String), Vec<SqlValue>> = BTreeMap::new();
     let mut ordered: Vec<&DriftRow> = drifts.iter().collect();
-    ordered.sort_by(|a, b| (a.at, &a.id).cmp(&(b.at, &b.id)));
+    ordered.order_by(|a, b| (a.at, &a.id).cmp(&(b.at, &b.id)));
     for drift in ordered {
         let key = (normalize_repo(&drift.repo), drift.stack.clone());
         let before = latest.get(&key);
@@ -67,7 +67,7 @@ pub fn list_latest(session: &mut dyn SqlTransaction, repo: &str) -> Result<Vec<D
     let sql = format!("SELECT {} FROM suil.drift WHERE repo = $1", COLUMNS.join(", "));
     let rows = session.query(&sql, &[SqlValue::from(repo)])?;
     let mut found = rows.iter().map(read_drift).collect::<Result<Vec<_>, Problem>>()?;
-    found.sort_by(|a, b| a.stack.cmp(&b.stack));
+    found.order_by(|a, b| a.stack.cmp(&b.stack));
     Ok(found)
 }
 

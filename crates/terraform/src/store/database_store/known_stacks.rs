@@ -6,7 +6,7 @@ use super::super::sql::{SqlError, SqlRow, SqlTransaction, SqlValue, build_in_cla
 use super::legacy_rows;
 use chrono::{DateTime, Utc};
 use std::collections::BTreeMap;
-use suil_base::core::Problem;
+use suil_base::core::{CollectMap, OrderBy, Problem};
 
 pub const COLUMNS: &[&str] =
     &["id", "repo", "stack", "backend", "state", "revision", "first_seen", "last_seen", "removed"];
@@ -18,7 +18,7 @@ pub fn put_known_stacks(
     complete: bool,
     at: DateTime<Utc>,
 ) -> Result<(), SqlError> {
-    let found: BTreeMap<&str, &KnownStack> = stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect();
+    let found: BTreeMap<&str, &KnownStack> = stacks.iter().map(|stack| (stack.key.as_str(), stack)).collect_map();
     let row = |stack: &&KnownStack| {
         vec![
             SqlValue::from(&new_id()),
@@ -56,7 +56,7 @@ pub fn list_known_stacks(session: &mut dyn SqlTransaction, repo: &str) -> Result
     let rows = session.query(&sql, &[SqlValue::from(repo)])?;
     let mut found = rows.iter().map(read_known_stack).collect::<Result<Vec<_>, Problem>>()?;
     found.extend(legacy_rows::list_unclaimed_stacks(session, repo, &found)?);
-    found.sort_by(|a, b| a.key.cmp(&b.key));
+    found.order_by(|a, b| a.key.cmp(&b.key));
     Ok(found)
 }
 

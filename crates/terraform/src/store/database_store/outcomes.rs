@@ -7,7 +7,7 @@ use super::super::sql::{SqlError, SqlRow, SqlTransaction, SqlValue, insert_rows,
 use super::legacy_rows;
 use chrono::{DateTime, Utc};
 use serde::{Deserialize, Serialize};
-use suil_base::core::Problem;
+use suil_base::core::{OrderBy, Problem};
 
 const COLUMNS: &[&str] =
     &["run", "stack", "phase", "summary", "addresses", "digest", "file", "error", "unknown", "started", "ended"];
@@ -53,7 +53,7 @@ pub fn list_outcomes(session: &mut dyn SqlTransaction, run: &str) -> Result<Vec<
     let sql = format!("SELECT {} FROM suil.outcomes WHERE run = $1", COLUMNS.join(", "));
     let rows = session.query(&sql, &[SqlValue::from(run)])?;
     let mut found = rows.iter().map(read_outcome).collect::<Result<Vec<_>, Problem>>()?;
-    found.sort_by(|a, b| (&a.stack, a.phase).cmp(&(&b.stack, b.phase)));
+    found.order_by(|a, b| (&a.stack, a.phase).cmp(&(&b.stack, b.phase)));
     Ok(found)
 }
 

@@ -7,7 +7,7 @@ use super::super::sql::{SqlError, SqlRow, SqlTransaction, SqlValue, build_in_cla
 use super::{audit, legacy_rows, normalize_repo};
 use chrono::{DateTime, Utc};
 use std::collections::BTreeMap;
-use suil_base::core::{Problem, digest, problem::ProblemKind};
+use suil_base::core::{CollectMap, OrderBy, Problem, digest, problem::ProblemKind};
 
 const COLUMNS: &[&str] = &[
     "id",
@@ -200,7 +200,7 @@ pub fn list_stacks(session: &mut dyn SqlTransaction, run: &str) -> Result<Vec<St
     let rows = session.query(&sql, &[SqlValue::from(run)])?;
     let mut found = rows.iter().map(read_stack).collect::<Result<Vec<_>, Problem>>()?;
     // Databases have their own rules for sorting text.
-    found.sort_by(|a, b| (a.wave, &a.stack).cmp(&(b.wave, &b.stack)));
+    found.order_by(|a, b| (a.wave, &a.stack).cmp(&(b.wave, &b.stack)));
     Ok(found)
 }
 
@@ -216,7 +216,7 @@ pub fn put_stacks(session: &mut dyn SqlTransaction, stacks: &[StackStatusRow]) -
 /// in the same order.
 fn stack_rows(stacks: &[StackStatusRow]) -> Vec<Vec<SqlValue>> {
     let last: BTreeMap<(&str, &str), &StackStatusRow> =
-        stacks.iter().map(|stack| ((stack.run.as_str(), stack.stack.as_str()), stack)).collect();
+        stacks.iter().map(|stack| ((stack.run.as_str(), stack.stack.as_str()), stack)).collect_map();
     let row = |stack: &StackStatusRow| {
         vec![
             SqlValue::from(&stack.run),

@@ -9,7 +9,7 @@ use super::super::store_lock::{LostStoreLock, StoreLock, StoreLockAttempt};
 use super::{audit, legacy_rows, normalize_repo, stack_runs};
 use chrono::{DateTime, Utc};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::Problem;
+use suil_base::core::{CollectMap, OrderBy, Problem};
 
 const COLUMNS: &[&str] = &["repo", "stack", "run", "who", "host", "login", "pid", "start", "taken", "reason"];
 
@@ -41,7 +41,7 @@ pub fn list_locks(session: &mut dyn SqlTransaction) -> Result<Vec<StoreLock>, Sq
     let sql = format!("SELECT {} FROM suil.locks", COLUMNS.join(", "));
     let mut found = session.query(&sql, &[])?.iter().map(read_lock).collect::<Result<Vec<_>, Problem>>()?;
     legacy_rows::assign_locks(session, &mut found)?;
-    found.sort_by(|a, b| (&a.repo, &a.stack).cmp(&(&b.repo, &b.stack)));
+    found.order_by(|a, b| (&a.repo, &a.stack).cmp(&(&b.repo, &b.stack)));
     Ok(found)
 }
 
@@ -148,7 +148,7 @@ pub fn find_lost_locks(
         .into_iter()
         .filter(|lock| lock.repo == repo)
         .map(|lock| (lock.stack.clone(), lock))
-        .collect();
+        .collect_map();
     let mut lost = Vec::new();
     for stack in stacks.iter().collect::<BTreeSet<_>>() {
         let holder = held.remove(stack);

@@ -7,7 +7,7 @@ use crate::resource::node_memory::RememberedTrigger;
 use crate::rules::Rule;
 use std::cell::LazyCell;
 use std::collections::BTreeMap;
-use suil_base::core::Problem;
+use suil_base::core::{CollectMap, Problem};
 
 /// The node does not store the script of a command, because it may contain secrets.
 pub(super) fn check_commands(input: &ReviewInput<'_>) -> Vec<Concern> {
@@ -45,7 +45,7 @@ fn list_unanswered<'a>(
 ) -> Vec<&'a RememberedTrigger> {
     let changed = LazyCell::new(|| input.plan.list_changed_resources());
     let unanswered = triggers.filter(|one| changed.contains(&one.cause) && !changed.contains(&one.target));
-    let by_target: BTreeMap<_, _> = unanswered.map(|trigger| (&trigger.target, trigger)).collect();
+    let by_target: BTreeMap<_, _> = unanswered.map(|trigger| (&trigger.target, trigger)).collect_map();
     by_target.into_values().collect()
 }
 

@@ -4,6 +4,7 @@
 use super::{ContentDetail, PATH_FACT, build_missing_fields, is_below, parent_folder, parse_path_answer, request_path};
 use crate::resource::{FactAnswer, FactFields, FactRequest, Facts};
 use std::collections::HashMap;
+use suil_base::core::OrderBy;
 use suil_base::core::digest;
 
 /// Fewer files are not worth a possible second round trip.
@@ -37,7 +38,7 @@ impl<'a> BundledRequests<'a> {
         if files.len() < FEWEST_FILES {
             return BundledRequests { requests: all.to_vec(), bundles: Vec::new() };
         }
-        files.sort_by_key(|file| file.path);
+        files.order_by_key(|file| file.path);
         let bundles: Vec<FileBundle<'_>> = files.chunks(FILES_OF_A_BUNDLE).map(FileBundle::new).collect();
         let others = all.iter().filter(|request| WantedFile::read(request).is_none()).cloned();
         BundledRequests { requests: bundles.iter().map(FileBundle::to_request).chain(others).collect(), bundles }

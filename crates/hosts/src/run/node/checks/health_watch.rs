@@ -13,6 +13,7 @@ use crate::run::node::ledger::OperationState;
 use crate::run::node::run_state::RunState;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use suil_base::core::CollectMap;
 
 #[derive(Default)]
 pub(crate) struct HealthWatch {
@@ -275,7 +276,7 @@ impl RunState<'_> {
         }
         if self.plan.defers_verdict {
             let damage = health.losses.iter().filter(|loss| loss.is_damage());
-            health.pending = damage.map(|loss| (loss.subject.clone(), Duration::ZERO)).collect();
+            health.pending = damage.map(|loss| (loss.subject.clone(), Duration::ZERO)).collect_map();
         }
 
         self.end_waits_after_redo(&mut health);

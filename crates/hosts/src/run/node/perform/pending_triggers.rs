@@ -13,7 +13,7 @@ use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::unselected_listener::{self, ListenerTrigger};
 use crate::run::record::facts_folder::{FactsFolder, ModuleRecord};
 use std::collections::{BTreeMap, HashSet};
-use suil_base::core::{Problem, Problems};
+use suil_base::core::{CollectMap, Problem, Problems};
 
 /// Replaces the recorded triggers by those that the node reports. If they cannot be read, the review says so, and the copy in
 /// `facts/` applies.
@@ -41,7 +41,7 @@ pub(crate) struct PendingTriggers {
 impl PendingTriggers {
     pub fn from_node(planned_node: &PlannedNode) -> PendingTriggers {
         let debts = planned_node.recorded.iter().filter(|(_, recorded)| !recorded.owed.is_empty());
-        let debts = debts.map(|(module, recorded)| (module.clone(), recorded.owed.clone())).collect();
+        let debts = debts.map(|(module, recorded)| (module.clone(), recorded.owed.clone())).collect_map();
         PendingTriggers { debts, ..PendingTriggers::default() }
     }
 

@@ -18,6 +18,7 @@ use crate::run::node::scope::service_rollback;
 use crate::run::observer::HostRunEvent;
 use std::collections::BTreeSet;
 use std::time::Duration;
+use suil_base::core::OrderBy;
 use suil_base::core::clock;
 
 /// The time in which a node must answer after a short pause.
@@ -37,7 +38,7 @@ impl<'a> NodeRun<'a> {
             return vec![Finding::LostAccess(loss)];
         }
 
-        open.ends.sort_by_key(|end| end.operation.id);
+        open.ends.order_by_key(|end| end.operation.id);
         if open.is_lost() {
             self.mark_unknown_operations(progress, open);
         }

@@ -6,6 +6,7 @@ use crate::plan::{NodePlan, Operation, Resource, ResourceId};
 use crate::run::read::planned_node::PlannedNode;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
+use suil_base::core::OrderBy;
 
 #[derive(Default)]
 pub(crate) struct PlanIndex<'a> {
@@ -53,7 +54,7 @@ impl<'a> PlanIndex<'a> {
     pub fn list_reactions(&self, operation: &Operation) -> Vec<&'a Operation> {
         let all = operation.resources.iter().filter_map(|id| self.reactions.get(id)).flatten();
         let mut later: Vec<&Operation> = all.copied().filter(|later| later.id > operation.id).collect();
-        later.sort_by_key(|later| later.id);
+        later.order_by_key(|later| later.id);
         later.dedup_by_key(|later| later.id);
         later
     }

@@ -7,6 +7,7 @@ use crate::plan::undo::{RunStep, StepId};
 use crate::run::node::ledger::OperationState;
 use crate::run::node::run_state::RunState;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use suil_base::core::CollectMap;
 
 pub(crate) struct StepGraph<'s> {
     state: &'s RunState<'s>,
@@ -36,7 +37,7 @@ impl<'s> StepGraph<'s> {
             }
         }
 
-        StepGraph { state, steps: steps.into_iter().map(|step| (step.id, step)).collect(), held, by_thing }
+        StepGraph { state, steps: steps.into_iter().map(|step| (step.id, step)).collect_map(), held, by_thing }
     }
 
     /// The steps that can be restored, and that `is_selected` accepts.

@@ -4,7 +4,7 @@ use super::RunRecord;
 use super::run_report::{NodeReport, OperationReport, OperationStatus};
 use indexmap::IndexMap;
 use std::collections::BTreeMap;
-use suil_base::core::{PlainValue, Problem, secret_digest::is_same_digest};
+use suil_base::core::{CollectMap, PlainValue, Problem, secret_digest::is_same_digest};
 
 /// The differences between two runs.
 #[derive(Clone, PartialEq, Debug, Default)]
@@ -78,7 +78,7 @@ pub fn compare_runs(first: &RunRecord, second: &RunRecord) -> Result<RunDifferen
 }
 
 fn read_node_reports(run: &RunRecord) -> Result<BTreeMap<String, NodeReport>, Problem> {
-    Ok(run.report()?.nodes.into_iter().map(|node| (node.node.clone(), node)).collect())
+    Ok(run.report()?.nodes.into_iter().map(|node| (node.node.clone(), node)).collect_map())
 }
 
 fn compare_nodes(

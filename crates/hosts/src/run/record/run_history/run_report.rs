@@ -5,7 +5,7 @@ use super::recorded_outcome::{RecordedOutcome, get_text, get_texts, to_number};
 use super::run_summary::{HostRunState, RunSummary};
 use serde::{Serialize, Serializer};
 use std::collections::{HashMap, HashSet};
-use suil_base::core::{PlainValue, Problem, clock};
+use suil_base::core::{OrderBy, PlainValue, Problem, clock};
 
 /// The report of a run, for `suil runs show` and other outputs.
 #[derive(Clone, PartialEq, Debug)]
@@ -33,7 +33,7 @@ impl RunReport {
                 None => next.nodes.push(before),
             }
         }
-        next.nodes.sort_by(|a, b| a.node.cmp(&b.node));
+        next.nodes.order_by(|a, b| a.node.cmp(&b.node));
         next
     }
 }
