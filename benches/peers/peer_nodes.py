@@ -1,25 +1,18 @@
-"""Measures suil beside BundleWrap, the fastest peer, with a realistic role. Needs root on Debian, and PyPI.
+"""A node for each tool, all with the same resources."""
 
-The role has `base`, `firewall`, nginx with 5 sites, 10 users and 50 files. Each tool has its own Debian 12 node, and
-the rounds are interleaved. BundleWrap manages the same files, users, keys, packages and services.
-
-Exits with 1 if BundleWrap's time over suil's is below 3, or below 2 for a site. `small-role` has more peers.
-"""
-
-import argparse
 import json
 import os
 import re
-import statistics
+import shlex
 import subprocess
 import sys
 import tempfile
 import time
+from hashlib import sha256
 from pathlib import Path
 
 FLEET = Path(__file__).resolve().parents[2] / "tests/fleet/fleet"
 FLEET_DIR = Path(os.environ.get("FLEET_DIR", "/var/tmp/fleet"))
-TARGETS = {"idle plan": 3, "plain file": 3, "nginx site": 2}
 USERS = [f"user{number}" for number in range(10)]
 
 
@@ -87,6 +80,51 @@ class SuilNode:
             self.ask(f"grep -rq {subject}-round{number} /etc/bench0.conf /etc/nginx")
         return seconds
 
+    def list_names(self, kind: str, test: str) -> list[str]:
+        """The resources of this kind that pass the test on the node."""
+        resources = run(self.suil, "explain", "--resource", "web", folder=self.folder)
+        names = " ".join(re.findall(rf"(?m)^{kind} (\S+)", resources))
+        return self.ask(f"for name in {names}; do if {test} $name >/dev/null 2>&1; then echo $name; fi; done").split()
+
+    def read_files(self) -> dict[str, dict[str, str]]:
+        files = {}
+        for path in self.list_names("file", "test -f") + [f"/home/{user}/.ssh/authorized_keys" for user in USERS]:
+            fields = self.ask(f"stat --printf '%U %G %a ' {path}; cat {path}").split(" ", 3)
+            files[path] = dict(zip(["owner", "group", "mode", "content"], fields, strict=True))
+        return files
+
+
+class ScriptNode(SuilNode):
+    """One shell script over ssh compares the same resources, and writes the files that differ. It has no plan and no undo."""
+
+    def __init__(self, folder: Path, suil: Path) -> None:
+        super().__init__(folder, suil)
+        self.source = folder / "files.json"
+        write(self.source, json.dumps(self.read_files()))
+        self.packages = self.list_names("package", "dpkg -s")
+        self.services = self.list_names("service", "systemctl is-active")
+
+    def run_tool(self, is_plan: bool) -> None:
+        files = json.loads(self.source.read_text())
+        sums = "".join(f"{sha256(file['content'].encode()).hexdigest()}  {path}\n" for path, file in files.items())
+        access = "\n".join(f"{file['owner']} {file['group']} {file['mode']}" for file in files.values())
+        lines = [
+            "set -e",
+            f"dpkg-query -W {' '.join(self.packages)}",
+            f"getent passwd {' '.join(USERS)}",
+            f"systemctl is-active {' '.join(self.services)}",
+            f"test \"$(stat -c '%U %G %a' {' '.join(files)})\" = '{access}'",
+            f"differing=$(printf %s '{sums}' | sha256sum --check --quiet | cut -d : -f 1)",
+        ]
+
+        if is_plan:
+            lines.append('test -z "$differing"')
+        else:
+            lines.append("for path in $differing; do case $path in")
+            lines += [f"{path}) printf %s {shlex.quote(file['content'])} >{path} ;;" for path, file in files.items()]
+            lines += ["esac; done", "case $differing in */etc/nginx/*) nginx -t && systemctl reload nginx ;; esac"]
+        self.ask("\n".join(lines))
+
 
 class BundleWrapNode(SuilNode):
     """Gives BundleWrap the resources that suil has put on the node."""
@@ -95,24 +133,16 @@ class BundleWrapNode(SuilNode):
         super().__init__(folder, suil)
         self.program, self.source = program, folder / "bundles/web/items.py"
         self.ask("apt-get -qy install file")
-        resources = run(suil, "explain", "--resource", "web", folder=folder)
-
-        def list_names(kind: str, test: str) -> list[str]:
-            names = " ".join(re.findall(rf"(?m)^{kind} (\S+)", resources))
-            return self.ask(
-                f"for name in {names}; do if {test} $name >/dev/null 2>&1; then echo $name; fi; done"
-            ).split()
 
         files = {}
-        for path in list_names("file", "test -f") + [f"/home/{user}/.ssh/authorized_keys" for user in USERS]:
-            owner, group, mode, content = self.ask(f"stat --printf '%U %G 0%a ' {path}; cat {path}").split(" ", 3)
+        for path, file in self.read_files().items():
             triggers = ["svc_systemd:nginx:reload"] if path.startswith("/etc/nginx/") else []
-            files[path] = {"owner": owner, "group": group, "mode": mode, "content": content, "triggers": triggers}
+            files[path] = {**file, "mode": f"0{file['mode']}", "triggers": triggers}
 
         names = {
-            "pkg_apt": list_names("package", "dpkg -s"),
+            "pkg_apt": self.list_names("package", "dpkg -s"),
             "users": USERS,
-            "svc_systemd": list_names("service", "systemctl is-active"),
+            "svc_systemd": self.list_names("service", "systemctl is-active"),
         }
         items = [f"{kind} = {{name: {{}} for name in {own}}}\n" for kind, own in names.items()]
         write(self.source, f"files = {files}\n" + "".join(items))
@@ -125,32 +155,3 @@ class BundleWrapNode(SuilNode):
         verb = "verify" if is_plan else "apply"
         run("env", f"BW_SSH_ARGS={ssh}", f"BW_SCP_ARGS={ssh}", self.program, verb, "web", folder=self.folder)
         run("ssh", *ssh.split(), "-O", "exit", "web", folder=self.folder)
-
-
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("suil", type=lambda text: Path(text).resolve(), metavar="SUIL", help="a release build")
-    parser.add_argument("--rounds", type=int, default=5)
-    options = parser.parse_args()
-
-    has_missed = False
-    with tempfile.TemporaryDirectory() as name:
-        folder = Path(name)
-        run("python3", "-m", "venv", folder / "tools")
-        run(folder / "tools/bin/pip", "install", "bundlewrap==5.2.0")
-        nodes = (
-            SuilNode(folder / "a", options.suil),
-            BundleWrapNode(folder / "b", options.suil, folder / "tools/bin/bw"),
-        )
-
-        for case, target in TARGETS.items():
-            rounds = [[node.measure(case, number + 1) for node in nodes] for number in range(options.rounds)]
-            suil, peer = map(statistics.median, zip(*rounds, strict=True))
-            ratio = statistics.median(other / own for own, other in rounds)
-            print(f"{case}: suil {suil:.2f} s, BundleWrap {peer:.2f} s: {ratio:.1f} x (target {target})", flush=True)
-            has_missed |= ratio < target
-    sys.exit(has_missed)
-
-
-if __name__ == "__main__":
-    main()
