@@ -149,6 +149,12 @@ request_status() {
 # `Listener=ADDRESS [PID UNIT]` for each TCP port and `Peer=ADDRESS UNIT` for each outgoing connection, in the form of /proc/net/tcp.
 list_services() {
     [ -d /run/systemd/system ] || return 0
+
+    # Both wait for the system, so they run at once.
+    list_listeners | { list_unit_states "$@" </dev/null && cat; }
+}
+
+list_unit_states() {
     list_units=$(systemctl show -p Id,Names,ActiveState,SubState,Result,ExecMainCode,NRestarts,UnitFileState,MainPID,KillMode \
         -p TriggeredBy,PartOf,Requires,BindsTo,Conflicts,ConflictedBy,Restart,ExecMainStartTimestampMonotonic \
         --state=running -- '*.service' "$@") || :
@@ -157,7 +163,6 @@ list_services() {
     case $list_units in *ActiveState=inactive*) printf '%s\n\n' "$list_units" | list_stop_jobs ;; esac
     case $list_units in *NRestarts=[1-9]*) printf '%s\n\n' "$list_units" | list_clean_exits ;; esac
     if read -r list_uptime _ </proc/uptime; then printf 'Uptime=%s\n' "$list_uptime"; fi
-    list_listeners
 }
 
 list_clean_exits() {

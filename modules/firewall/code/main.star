@@ -37,7 +37,10 @@ def resources(config):
 def write_unit(config, path):
     if config.suil.family == "suse":
         return unit("nftables.service", content = render("nftables.service.j2", config, path = path))
-    return unit("nftables.service.d/suil.conf", content = render("drop_in.conf.j2", config, path = path))
+
+    # A template that reads `suil` depends on the node's name too, so no two nodes could share this evaluation.
+    text = render("drop_in.conf.j2", config, path = path, family = config.suil.family)
+    return unit("nftables.service.d/suil.conf", content = text)
 
 # A service that does not run loads the file when it starts.
 def load_rules(path):

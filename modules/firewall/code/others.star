@@ -1,8 +1,10 @@
 # The other firewalls of the distributions. Two at once would drop what one of them allows.
 
-UFW_RUNS = "ufw status 2>/dev/null | grep -q '^Status: active'"
-UFW_STARTS_AT_BOOT = "grep -qsiE '^ENABLED=.?yes' /etc/ufw/ufw.conf && command -v ufw >/dev/null"
-HAS_FIREWALLD = "systemctl is-active --quiet firewalld || systemctl is-enabled --quiet firewalld"
+# Each plan asks several times, so `command -v` comes first: it starts no process.
+UFW_RUNS = "{ command -v ufw >/dev/null && ufw status 2>/dev/null | grep -q '^Status: active'; }"
+UFW_STARTS_AT_BOOT = "command -v ufw >/dev/null && grep -qsiE '^ENABLED=.?yes' /etc/ufw/ufw.conf"
+HAS_FIREWALLD = "command -v firewalld >/dev/null && " + \
+                "{ systemctl is-active --quiet firewalld || systemctl is-enabled --quiet firewalld; }"
 
 # They are switched off last, so that a run that fails never leaves the node without a firewall.
 def stop_other_firewalls():

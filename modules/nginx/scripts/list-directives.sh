@@ -45,7 +45,12 @@ list_directives() {
 # the port, the address or `*`, the words of `listen` after the first, its file, its line, the server, and that first
 # word.
 list_sites() {
-    list_directives nginx.conf | awk -F '\t' -v OFS='\t' '
+    list_directives nginx.conf | find_sites
+}
+
+# find_sites: the same, from the output of list_directives.
+find_sites() {
+    awk -F '\t' -v OFS='\t' '
         function print_sites(server, listen, words, port, address, options, list, at, count) {
             split(listen, words, " ")
             if (words[2] ~ /^unix:/) return

@@ -1,10 +1,11 @@
 # shellcheck shell=sh disable=SC2154
 # Finds what a visitor of each site relies on, in the configuration of nginx.
 
-# list_probes: prints a line for each probe. Tabs separate its kind, the site's URL, an address at which nginx listens,
-# and its arguments. `skipped` has words of the form NAME,KIND, and `statuses` words of the form NAME,STATUS.
+# list_probes: reads the output of list_directives, and prints a line for each probe. Tabs separate its kind, the site's
+# URL, an address at which nginx listens, and its arguments. `skipped` has words of the form NAME,KIND, and `statuses`
+# words of the form NAME,STATUS.
 list_probes() {
-    list_directives nginx.conf | skipped=" $skipped " statuses=$statuses asks_pages=$asks_pages awk -F '\t' '
+    skipped=" $skipped " statuses=$statuses asks_pages=$asks_pages awk -F '\t' '
         BEGIN { OFS = FS }
         function add_listen(server, first, options, port, address, scheme) {
             if (first ~ /^unix:/ || options ~ / (quic|proxy_protocol) /) return

@@ -135,7 +135,10 @@ list_static_files() { # FOLDER
 # Requests from the node itself pass every firewall, so the rules of the module `firewall` are read instead.
 probe_ports() {
     [ -n "$public_sites" ] || return 0
-    { nft list chain inet suil input; list_sites; } | sites=" $public_sites " awk -F '\t' '
+    {
+        nft list chain inet suil input
+        printf '%s\n' "$directives" | find_sites
+    } | sites=" $public_sites " awk -F '\t' '
         function is_open(port, at, ranges, ends, last) {
             for (at = split(rules, ranges, " "); at > 0; at--) {
                 last = split(ranges[at], ends, "-")
@@ -155,8 +158,9 @@ probe_ports() {
 
 tab='	' newline='
 '
-probes=$(list_probes)
-probe_ports
+directives=$(list_directives nginx.conf)
+probe_ports &
+probes=$(printf '%s\n' "$directives" | list_probes)
 
 printf '%s\n' "$probes" | {
     count=0
@@ -175,3 +179,4 @@ printf '%s\n' "$probes" | {
     done
     wait
 }
+wait

@@ -9,8 +9,8 @@ use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, PermissionsExt};
 use std::path::Path;
 use tempfile::{NamedTempFile, TempDir};
 
-/// The number of bytes that the kernel and a disk write as a whole.
-const SECTOR: usize = 512;
+/// A signal can end a write only between two pages of memory, which have at least this size.
+const PAGE: usize = 4096;
 
 /// Reads a regular file. A pipe or a device might never end.
 ///
@@ -122,7 +122,7 @@ pub fn write_unsynced(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Proble
 /// Gives a file the content `bytes` by overwriting only `part`, which is much cheaper than a new file. Returns false, and changes
 /// nothing, if the file differs elsewhere, has another mode or a second name, or if a kill could leave half of the part.
 pub fn overwrite_part(path: &Path, bytes: &[u8], part: Range<usize>, mode: u32) -> bool {
-    let Some(new) = bytes.get(part.clone()).filter(|new| part.start % SECTOR + new.len() <= SECTOR) else {
+    let Some(new) = bytes.get(part.clone()).filter(|new| part.start % PAGE + new.len() <= PAGE) else {
         return false;
     };
 
@@ -211,8 +211,8 @@ mod tests {
         assert!(!overwrite_part(&path, b"a 3 z", 2..3, 0o600));
         assert_eq!(read(&path).expect("the file"), b"a 2 z");
 
-        write(&path, &[0; 2 * SECTOR], 0o600).expect("a file");
-        assert!(!overwrite_part(&path, &[0; 2 * SECTOR], SECTOR - 1..SECTOR + 1, 0o600));
+        write(&path, &[0; 2 * PAGE], 0o600).expect("a file");
+        assert!(!overwrite_part(&path, &[0; 2 * PAGE], PAGE - 1..PAGE + 1, 0o600));
     }
 
     #[test]

@@ -2,11 +2,18 @@
 
 /// Quotes `word` so that any POSIX shell reads it as one word. Plain words are not changed.
 pub fn quote(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "_@%+=:,./-".contains(c);
-    if !word.is_empty() && word.chars().all(plain) {
+    let is_plain =
+        |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'_' | b'@' | b'%' | b'=' | b':' | b'+'..=b'/');
+    if !word.is_empty() && word.bytes().all(is_plain) {
         return word.to_owned();
     }
-    format!("'{}'", word.replace('\'', r"'\''"))
+
+    let mut quoted = String::with_capacity(word.len() + 2);
+    for part in word.split('\'') {
+        quoted.push_str(if quoted.is_empty() { "'" } else { r"'\''" });
+        quoted.push_str(part);
+    }
+    quoted + "'"
 }
 
 /// Returns a quoted format from which `printf` makes these bytes. It contains only ASCII, and no NUL.

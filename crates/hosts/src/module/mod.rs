@@ -297,6 +297,11 @@ impl Module {
         }
     }
 
+    /// Compiles the code now, so that several modules can do so at once. Its first use reports the problems.
+    pub fn compile_ahead(&self) {
+        let _ = (self.inner.schema(), self.inner.program());
+    }
+
     /// The facts that the module expects; an empty mapping if it has no `expected()`.
     ///
     /// # Errors

@@ -9,6 +9,7 @@
 //!
 //! A token `error=message` makes the answer unknown. Text between records is not part of an answer.
 
+use super::commands::command::TEST;
 use super::fact::{FactAnswer, FactFields, FactRequest, Facts};
 use base64::Engine;
 use std::collections::BTreeMap;
@@ -31,8 +32,13 @@ pub fn build_request_script(requests: &[FactRequest]) -> String {
             groups.entry((request.kind, request.args.len())).or_default().push(id);
         }
     }
-    let mut text = String::new();
+    let [mut of_programs, mut of_tests, mut others] = [const { String::new() }; 3];
     for ((kind, _), ids) in groups {
+        let text = match kind {
+            "in_force" => &mut of_programs,
+            TEST => &mut of_tests,
+            _ => &mut others,
+        };
         for chunk in ids.chunks(CHUNK) {
             let _ = write!(text, "facts_{kind}");
             for &id in chunk {
@@ -44,7 +50,14 @@ pub fn build_request_script(requests: &[FactRequest]) -> String {
             text.push('\n');
         }
     }
-    text
+
+    if of_programs.is_empty() || others.is_empty() {
+        return of_programs + &others + &of_tests;
+    }
+
+    // The programs take about as long as all else, so they are asked meanwhile, and the pipe keeps their answers back. The
+    // tests run alone, because one such as `pgrep -f nginx` would find the other questions.
+    format!("{{\n{of_programs}}} | {{\n{{\n{others}}} </dev/null\ncat\n}}\n{of_tests}")
 }
 
 /// Reads the output of the code that [`build_request_script`] returned for the same requests. A missing or invalid

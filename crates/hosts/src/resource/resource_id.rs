@@ -9,7 +9,7 @@ pub struct ResourceId(String);
 
 impl ResourceId {
     pub fn new(kind: &str, name: &str) -> ResourceId {
-        ResourceId(format!("{kind} {name}"))
+        ResourceId([kind, " ", name].concat())
     }
 
     pub fn as_str(&self) -> &str {

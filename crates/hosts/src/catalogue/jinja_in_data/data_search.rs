@@ -63,8 +63,8 @@ pub fn find_unreplaced_variables(data: &YamlValue, modules: &[String]) -> Vec<Un
 
 fn may_name_a_value(kind: &YamlKind) -> bool {
     match kind {
-        YamlKind::Scalar(scalar) => scalar.text.contains(['{', '!']),
-        YamlKind::Map(map) => map.keys().any(|key| key.contains('{')),
+        YamlKind::Scalar(scalar) => scalar.text.bytes().any(|byte| matches!(byte, b'{' | b'!')),
+        YamlKind::Map(map) => map.keys().any(|key| key.bytes().any(|byte| byte == b'{')),
         YamlKind::Lookup(lookup) => lookup.field.contains("{{"),
         YamlKind::List(_) | YamlKind::Secret(_) => false,
     }

@@ -4,6 +4,16 @@ use super::session_program::{read_function_name, strip_comments};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::OnceLock;
 
+/// For each byte, whether a name can have it. Each session searches its whole first script, so this is a table.
+static IS_IN_NAME: [bool; 256] = {
+    let (mut table, mut byte) = ([false; 256], 0_u8);
+    while byte.is_ascii() {
+        table[byte as usize] = byte.is_ascii_alphanumeric() || byte == b'_';
+        byte += 1;
+    }
+    table
+};
+
 /// Shell code as a list of functions, with the code between them.
 pub(crate) struct ShellLibrary {
     parts: Vec<LibraryPart>,
@@ -82,9 +92,8 @@ impl ShellLibrary {
     /// The functions whose names are in `text`. A part of a name beside a variable, as in `facts_package_$tool` or
     /// `${tool}_change`, names all functions that begin or end with it.
     fn find_calls(&self, text: &str, half: LibraryHalf) -> Vec<usize> {
-        let words = text.as_bytes().split(|byte| !matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'_'));
         let (mut found, mut fragments) = (Vec::new(), HashSet::new());
-        for word in words {
+        for word in text.as_bytes().split(|byte| !IS_IN_NAME[usize::from(*byte)]) {
             match word {
                 [b'a'..=b'z', .., b'_'] | [b'_', b'a'..=b'z', ..] => drop(fragments.insert(word)),
                 [first, ..] if self.name_shapes[usize::from(*first)] & 1 << (word.len() % 64) != 0 => {

@@ -46,6 +46,13 @@ pub fn prepare_usable_nodes(
         });
     }
 
+    // Otherwise one thread would compile all modules of the first node, while the others wait for them.
+    let first_modules = catalogue.entries.first().into_iter().flat_map(|entry| entry.modules.iter());
+    let selected = first_modules.filter(|name| context.modules.is_selected(name, &options.modules));
+    parallel_map(&Vec::from_iter(selected.filter_map(|name| context.modules.get(name))), |module| {
+        module.compile_ahead()
+    });
+
     let reads: Arc<[LookupResult]> = catalogue.reads.as_slice().into();
     let (mut prepared, mut broken) = (Vec::with_capacity(catalogue.entries.len()), Vec::new());
     for entries in catalogue.entries.chunks(OPEN_NODES) {

@@ -15,6 +15,7 @@ use crate::module::module_config::{
     ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer, is_stock_place,
 };
 use crate::module::resource_advice::{advise_on_attribute, advise_on_shape};
+use indexmap::IndexMap;
 use secret_value::{mark_intended_secret, mark_named_secrets};
 use suil_base::core::{Mask, Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
 use suil_base::data::{self, Ciphertext, ResolvedScalar, YamlScalar, YamlValue};
@@ -178,7 +179,9 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
     }
 
     fn fields(&mut self, fields: &SchemaFields, map: Option<&data::YamlMap>, place: Option<Place>) -> CheckedValue {
-        let mut both = CheckedValue { plain: PlainValue::map(), public: PlainValue::map() };
+        // The header may come as one more key.
+        let new_map = || PlainValue::Map(IndexMap::with_capacity(fields.len() + usize::from(self.path.is_empty())));
+        let mut both = CheckedValue { plain: new_map(), public: new_map() };
         let secrets = fields.iter().filter(|(_, field)| matches!(field.kind, SchemaType::Secret));
         let outer_secrets = std::mem::replace(&mut self.secret_fields, secrets.map(|(name, _)| name.clone()).collect());
 
