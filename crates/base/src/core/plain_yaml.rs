@@ -12,63 +12,67 @@ const RESERVED_WORDS: [&str; 11] = ["y", "n", "no", "on", "off", "yes", "nan", "
 
 pub(super) fn write_document(value: &PlainValue) -> String {
     let mut text = String::new();
-    if has_members(value) && write_value(value, 0, &mut text).is_some() {
-        return text;
-    }
-    serde_saphyr::to_string(value).unwrap_or_default()
+    write_value(value, 0, &mut text);
+    text
 }
 
-/// Continues the last line of `out`, which has `indent` characters. `None` for an unusual key or a text of several lines.
-fn write_value(value: &PlainValue, indent: usize, out: &mut String) -> Option<()> {
+/// Continues the last line of `out`, which has `indent` characters.
+fn write_value(value: &PlainValue, indent: usize, out: &mut String) {
     match value {
         PlainValue::Map(map) if !map.is_empty() => {
             for (number, (key, member)) in map.iter().enumerate() {
                 write_spaces(if number == 0 { 0 } else { indent }, out);
-                write_member(key, member, indent, out)?;
+                write_member(key, member, indent, out);
             }
         }
         PlainValue::List(items) if !items.is_empty() => {
             for (number, item) in items.iter().enumerate() {
                 write_spaces(if number == 0 { 0 } else { indent }, out);
-                out.push_str("- ");
-                write_value(item, indent + 2, out)?;
+                write_item(item, indent, out);
             }
         }
-        _ => write_scalar(value, out)?,
+        PlainValue::Str(text) if is_ordinary(text) => out.extend([text, "\n"]),
+        PlainValue::Int(number) => drop(writeln!(out, "{number}")),
+        PlainValue::Bool(is_true) => out.push_str(if *is_true { "true\n" } else { "false\n" }),
+        _ => write_with_library(value, 0, out),
     }
-    Some(())
 }
 
-fn write_member(key: &str, value: &PlainValue, indent: usize, out: &mut String) -> Option<()> {
-    if !is_ordinary(key) {
-        return None;
+fn write_member(key: &str, value: &PlainValue, indent: usize, out: &mut String) {
+    if !is_ordinary(key) || may_take_lines(value) {
+        return write_with_library(&PlainValue::from_iter([(key, value.clone())]), indent, out);
     }
     out.push_str(key);
 
     if !has_members(value) {
         out.push_str(": ");
-        return write_scalar(value, out);
+        return write_value(value, indent, out);
     }
 
     // The dashes of a list stand below its key.
     let indent = if value.as_list().is_some() { indent } else { indent + 2 };
     out.push_str(":\n");
     write_spaces(indent, out);
-    write_value(value, indent, out)
+    write_value(value, indent, out);
 }
 
-fn write_scalar(value: &PlainValue, out: &mut String) -> Option<()> {
-    match value {
-        PlainValue::Str(text) if is_ordinary(text) => out.push_str(text),
-        PlainValue::Int(number) => write!(out, "{number}").ok()?,
-        PlainValue::Bool(is_true) => out.push_str(if *is_true { "true" } else { "false" }),
-        _ => {
-            let text = serde_saphyr::to_string(value).ok()?;
-            out.push_str(text.strip_suffix('\n').filter(|line| !line.contains('\n'))?);
-        }
+fn write_item(item: &PlainValue, indent: usize, out: &mut String) {
+    if may_take_lines(item) {
+        return write_with_library(&PlainValue::from(vec![item.clone()]), indent, out);
     }
-    out.push('\n');
-    Some(())
+    out.push_str("- ");
+    write_value(item, indent + 2, out);
+}
+
+fn write_with_library(value: &PlainValue, indent: usize, out: &mut String) {
+    for (number, line) in serde_saphyr::to_string(value).unwrap_or_default().split_inclusive('\n').enumerate() {
+        write_spaces(if number == 0 || line == "\n" { 0 } else { indent }, out);
+        out.push_str(line);
+    }
+}
+
+fn may_take_lines(value: &PlainValue) -> bool {
+    value.as_str().is_some_and(|text| text.len() > LONGEST_WORDS || text.as_bytes().contains(&b'\n'))
 }
 
 fn write_spaces(count: usize, out: &mut String) {
@@ -102,6 +106,7 @@ mod tests {
             2 => "(?i-u)y|n|yes|no|on|off|true|false|null|nan|inf|none",
             2 => "[-0-9.:ex_ #'\"\\\\~=<a\n\t\u{85}ä]{0,5}",
             1 => "a[ab ]{76,82}",
+            1 => "[a \n]{0,6}|([a-z]{1,9} ){15,30}[a\n]",
         ]
     }
 

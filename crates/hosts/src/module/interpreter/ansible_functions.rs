@@ -2,10 +2,13 @@
 
 use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkCallContext};
+use super::config_reads::HEADER_KEY;
 use super::namespace::StarlarkNamespace;
+use super::starlark_mapping::{StarlarkMapping, as_dict, is_in_own_config};
 use super::value_conversion::{to_plain_value, to_starlark};
+use indexmap::IndexMap;
 use starlark::environment::GlobalsBuilder;
-use starlark::values::Value;
+use starlark::values::{Value, dict::AllocDict};
 use suil_base::core::{PlainValue, Problem, Problems, shell};
 use suil_base::template::{apply_operator, find_ansible_fact, is_ansible_fact};
 
@@ -84,12 +87,26 @@ fn read_fact<'v>(mut args: StarlarkArguments<'v>, call: StarlarkCallContext<'v, 
 
 /// `mapping(*mappings, **keys)`: like `dict`, but the keys can also be read as attributes, like `config.port`.
 fn build_mapping<'v>(args: StarlarkArguments<'v>, call: StarlarkCallContext<'v, '_>) -> Result<Value<'v>, Problems> {
-    let mut entries = Vec::new();
+    let mut entries = IndexMap::new();
+    let convert = |(key, value): (String, PlainValue)| (key, to_starlark(&value, call.heap));
+
     for value in &args.positional {
+        // A copy of the header would read the node's name, and then no two nodes could share the result.
+        if let Some(config) = Some(*value).filter(|value| is_in_own_config(*value, &[])).and_then(as_dict) {
+            for (key, member) in config.iter() {
+                let is_header = is_in_own_config(member, &[HEADER_KEY]);
+                let member = if is_header { member } else { to_starlark(&read_plain(member, &args)?, call.heap) };
+                entries.insert(key.to_str(), member);
+            }
+            continue;
+        }
+
         match read_plain(*value, &args)? {
-            PlainValue::Map(map) => entries.extend(map),
+            PlainValue::Map(map) => entries.extend(map.into_iter().map(convert)),
             other => return Err(args.problem(format_args!("cannot use {}", other.type_name())).into()),
         }
     }
-    Ok(to_starlark(&entries.into_iter().chain(read_named(&args)?).collect(), call.heap))
+
+    entries.extend(read_named(&args)?.into_iter().map(convert));
+    Ok(StarlarkMapping::alloc(call.heap.alloc(AllocDict(entries)), call.heap))
 }

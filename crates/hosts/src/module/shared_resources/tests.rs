@@ -77,7 +77,14 @@ fn every_way_to_read_a_config_gives_each_node_its_own_result() {
         "getattr(X, 'node', 0)",
         "X == config",
     ];
-    for mapping in ["config", "config.suil", "config['suil']", "(module_config('other') or {})"] {
+    for mapping in [
+        "config",
+        "config.suil",
+        "config['suil']",
+        "mapping(config)",
+        "mapping(config).suil",
+        "(module_config('other') or {})",
+    ] {
         on_any_mapping.iter().for_each(|expression| assert_equal_to_unshared(&expression.replace('X', mapping), ""));
     }
 
@@ -135,4 +142,14 @@ fn nodes_that_differ_only_in_unread_values_share_their_resources() {
         let [first, second] = [("a", "size: 1"), ("b", "size: 2")].map(|node| evaluate(&module, node).0);
         assert!(Arc::ptr_eq(&first, &second), "{expression}");
     }
+}
+
+#[test]
+fn a_changed_copy_of_the_config_does_not_depend_on_the_name_of_the_node() {
+    let expression = "render('t.j2', mapping(config, size = 3))";
+    let module = create_module(expression, "{{ size }}");
+    let [first, second] = ["a", "b"].map(|node| evaluate(&module, (node, "size: 1")).0);
+    assert!(Arc::ptr_eq(&first, &second));
+
+    assert_equal_to_unshared(expression, "{{ suil.node }} {{ pairs }}");
 }

@@ -96,7 +96,7 @@ pub(crate) async fn start_session(
     }
     let mut waiting = target.transport == Transport::Exec;
     if !waiting {
-        login.channel.start_sending(start.clone());
+        login.channel.start_sending(std::mem::take(&mut start));
     }
     let first = format!("{}.0", nonces.answer);
     loop {
@@ -132,7 +132,7 @@ pub(crate) async fn start_session(
             ChannelPiece::Text(text) => login.add_text(text)?,
             ChannelPiece::Mark(SessionMarker::Shell) if waiting => {
                 waiting = false;
-                login.channel.start_sending(start.clone());
+                login.channel.start_sending(std::mem::take(&mut start));
             }
             ChannelPiece::Mark(SessionMarker::Begin(token)) if token == first => login.greeting = Some(Vec::new()),
             ChannelPiece::Mark(SessionMarker::End(token, _)) if token == first => {

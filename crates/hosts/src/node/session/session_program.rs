@@ -73,7 +73,8 @@ pub(crate) fn build_login_program(
         EscalationMode::Ask => "ask",
     };
     let (nonce, prompt) = (&nonces.answer, &nonces.prompt);
-    prefix_with_size(&format!("suil_nonce={nonce} suil_prompt={prompt} suil_raise={mode} suil_sudo={tool}\n{}", *LOGIN))
+    let settings = format!("suil_nonce={nonce} suil_prompt={prompt} suil_raise={mode} suil_sudo={tool}\n");
+    prefix_with_size(&[&settings, LOGIN.trim_end()])
 }
 
 static PROGRAM: LazyLock<ShellLibrary> = LazyLock::new(|| {
@@ -96,8 +97,9 @@ pub(crate) fn build_session_program(nonces: &SessionNonces, early: Option<&str>)
     let AddedCode { text, functions } =
         PROGRAM.select(&mut sent.functions, &[&definitions, &word], LibraryHalf::Reading);
 
-    let head = format!("suil_nonce={} suil_name={}\n{definitions}suil_early={word}\n", nonces.answer, nonces.name);
-    (prefix_with_size(&format!("{head}suil_changes='' suil_functions='{}'\n{text}", functions.join(" "))), sent)
+    let names = format!("suil_nonce={} suil_name={}\n", nonces.answer, nonces.name);
+    let lists = format!("\nsuil_changes='' suil_functions='{}'\n", functions.join(" "));
+    (prefix_with_size(&[&names, &definitions, "suil_early=", &word, &lists, text.trim_end()]), sent)
 }
 
 /// The functions that `scripts` need and the session does not have yet. `suil_changes` keeps their text for a program that
@@ -119,9 +121,10 @@ pub(crate) fn build_missing_functions(selection: &mut LibrarySelection, scripts:
 /// The function that runs a script of the journal. If another session has stored the script, it may call any function.
 pub(crate) const STORED_SCRIPTS: &str = "journal_run_script";
 
-fn prefix_with_size(text: &str) -> Vec<u8> {
-    let text = text.trim_end();
-    format!("{}\n{text}\n", text.len() + 1).into_bytes()
+/// A program has over 100 KB, so its parts are copied only once.
+fn prefix_with_size(parts: &[&str]) -> Vec<u8> {
+    let size = format!("{}\n", parts.iter().map(|part| part.len()).sum::<usize>() + 1);
+    [&[size.as_str()], parts, &["\n"]].concat().concat().into_bytes()
 }
 
 /// The functions for a download by the control machine.

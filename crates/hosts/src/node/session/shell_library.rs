@@ -103,8 +103,10 @@ impl ShellLibrary {
             }
         }
         for fragment in fragments {
-            let is_named = |name: &[u8]| {
-                if fragment.starts_with(b"_") { name.ends_with(fragment) } else { name.starts_with(fragment) }
+            // Comparing one byte first is quicker than calling memcmp for each name.
+            let is_named = |name: &[u8]| match fragment {
+                [b'_', ..] => name.last() == fragment.last() && name.ends_with(fragment),
+                _ => name.first() == fragment.first() && name.starts_with(fragment),
             };
             found.extend(self.functions.iter().filter(|(name, _)| is_named(name)).map(|(_, at)| *at));
         }
@@ -137,7 +139,7 @@ impl ShellLibrary {
             }
         }
         AddedCode {
-            text: added.values().map(|part| self.compile(part).0.as_str()).collect(),
+            text: Vec::from_iter(added.values().map(|part| self.compile(part).0.as_str())).concat(),
             functions: added.values().filter_map(|part| part.name).collect(),
         }
     }
