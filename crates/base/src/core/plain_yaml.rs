@@ -31,7 +31,8 @@ fn write_value(value: &PlainValue, indent: usize, out: &mut String) {
                 write_item(item, indent, out);
             }
         }
-        PlainValue::Str(text) if is_ordinary(text) => out.extend([text, "\n"]),
+        PlainValue::Str(text) if is_ordinary(text) || is_host_and_port(text) => out.extend([text, "\n"]),
+        PlainValue::Str(text) if is_ipv4_like(text) => out.extend(["\"", text, "\"\n"]),
         PlainValue::Int(number) => drop(writeln!(out, "{number}")),
         PlainValue::Bool(is_true) => out.push_str(if *is_true { "true\n" } else { "false\n" }),
         _ => write_with_library(value, 0, out),
@@ -95,6 +96,18 @@ fn is_ordinary(text: &str) -> bool {
         && (bytes.len() > 5 || !RESERVED_WORDS.iter().any(|word| text.eq_ignore_ascii_case(word)))
 }
 
+fn is_host_and_port(text: &str) -> bool {
+    let host = text.trim_end_matches(|c: char| c.is_ascii_digit());
+    host.len() < text.len() && text.len() <= LONGEST_WORDS && host.strip_suffix(':').is_some_and(is_ordinary)
+}
+
+/// YAML 1.1 reads any digits and dots as a number.
+fn is_ipv4_like(text: &str) -> bool {
+    text.len() <= LONGEST_WORDS
+        && text.starts_with(|c: char| c.is_ascii_digit())
+        && text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.')
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -106,6 +119,7 @@ mod tests {
             2 => "(?i-u)y|n|yes|no|on|off|true|false|null|nan|inf|none",
             2 => "[-0-9.:ex_ #'\"\\\\~=<a\n\t\u{85}ä]{0,5}",
             1 => "a[ab ]{76,82}",
+            1 => "[0-9.]{1,9}|[a. ]{1,3}:[0-9]{0,3}",
             1 => "[a \n]{0,6}|([a-z]{1,9} ){15,30}[a\n]",
         ]
     }

@@ -78,6 +78,7 @@ struct ModuleInner {
     program: OnceLock<Result<Option<Arc<ModuleProgram>>>>,
     templates: OnceLock<suil_base::template::ModuleTemplates>,
     contents: OnceLock<Result<signature::ModuleFileDigests, Problem>>,
+    signature: OnceLock<String>,
     source_files: source_files::SourceFiles,
     shared_resources: shared_resources::SharedResults<Arc<dyn Resource>>,
     shared_facts: shared_resources::SharedResults<DeclaredFact>,
@@ -110,6 +111,7 @@ impl Module {
             program: OnceLock::new(),
             templates: OnceLock::new(),
             contents: OnceLock::new(),
+            signature: OnceLock::new(),
             source_files: source_files::SourceFiles::default(),
             shared_resources: Default::default(),
             shared_facts: Default::default(),
@@ -352,7 +354,8 @@ impl Module {
     /// # Errors
     /// A file of the module cannot be read.
     pub fn signature(&self) -> Result<String, Problem> {
-        self.load_digests().map(signature::compute_signature)
+        let digests = self.load_digests()?;
+        Ok(self.inner.signature.get_or_init(|| signature::compute_signature(digests)).clone())
     }
 
     /// The paths of the files that affect the module's behaviour and differ in `other`.

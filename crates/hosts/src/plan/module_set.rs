@@ -3,7 +3,7 @@
 use super::desired_state::build_header;
 use crate::catalogue::{NodeEntry, SchemaDefaults, stays_with_ansible};
 use crate::library::{self, ModuleDir, ModuleLibrary};
-use crate::module::{CollectorKind, Module, ModuleConfig, RevealedSecret, SecretRevealer};
+use crate::module::{CollectorKind, Module, ModuleConfig, ModuleConfigHeader, RevealedSecret, SecretRevealer};
 use crate::resource::Resource;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
@@ -81,7 +81,7 @@ impl ModuleSet {
         let mut config = module.config(module.select_data(|key| entry.slice(key)).as_ref(), &header, reveal)?;
         for name in module.list_read_modules() {
             let other = self.get(name).filter(|_| entry.modules.contains(name));
-            let read = other.map(|other| ModuleSet::build_hidden_config(entry, other, ssh_user)).transpose()?;
+            let read = other.map(|other| ModuleSet::hide_secrets(entry, other, &header)).transpose()?;
             config.is_complete &= read.as_ref().is_none_or(|other| other.is_complete);
             config.others.insert(name.clone(), read.map(|other| other.public).unwrap_or_default());
         }
@@ -99,8 +99,12 @@ impl ModuleSet {
     /// # Errors
     /// As [`Module::config`].
     pub fn build_hidden_config(entry: &NodeEntry, module: &Module, ssh_user: &str) -> Result<ModuleConfig> {
+        ModuleSet::hide_secrets(entry, module, &build_header(entry, ssh_user))
+    }
+
+    fn hide_secrets(entry: &NodeEntry, module: &Module, header: &ModuleConfigHeader) -> Result<ModuleConfig> {
         let mut hide = |_: &_, _, _: &str| Ok(RevealedSecret::Marker(HIDDEN_SECRET.to_owned()));
-        module.config(module.select_data(|key| entry.slice(key)).as_ref(), &build_header(entry, ssh_user), &mut hide)
+        module.config(module.select_data(|key| entry.slice(key)).as_ref(), header, &mut hide)
     }
 
     /// False if the module needs a secret store, and has no such resource with placeholders for its secrets. A run that has not
