@@ -76,6 +76,25 @@ fn stamped(value: &Value) {
 }
 
 #[test]
+fn each_timestamp_is_that_of_the_last_read() {
+    let mut sandbox = create_sample_workspace();
+    sandbox.set("SUIL_AGE_KEY", &key());
+    sandbox.apply(&["--confirm"]).expect(0);
+
+    let (paths, long_ago) = (["suil", "surf"].map(|name| format!("facts/{NODE}/{name}.yaml")), "2001-01-01T00:00:00Z");
+    for path in &paths {
+        let stamp = sandbox.yaml(path)["timestamp"].as_str().expect("a timestamp").to_owned();
+        let text = fs::read_to_string(sandbox.path().join(path)).expect("the facts");
+        fs::write(sandbox.path().join(path), text.replace(&stamp, long_ago)).expect("written");
+    }
+
+    sandbox.apply(&["--dry-run"]).expect(0);
+    for path in &paths {
+        assert_ne!(sandbox.yaml(path)["timestamp"], long_ago, "{path}");
+    }
+}
+
+#[test]
 fn facts_and_records_have_the_fields_of_the_python_suil() {
     let mut sandbox = create_sample_workspace();
     sandbox.set("SUIL_AGE_KEY", &key());

@@ -79,12 +79,14 @@ async fn read_facts(runner: &HostRunner, prepared: PreparedNode) -> Result<Plann
     let PreparedNode { entry, target, desired: early, .. } = prepared;
     let probe = session.probe()?.to_plain_value();
     let system = NodeSystem::from_facts(&probe).map_err(|words| Problem::new(format!("node `{node}`: {words}")))?;
+
+    // Also if nothing has changed, because the timestamp is that of the last read. After a failure, the review warns.
     let folder = FactsFolder::new(context.workspace.root(), &node);
+    let _ = folder.write_probe(probe.clone());
+
     let (entry, mut desired, mut survey) = match early.zip(survey) {
         Some((desired, survey)) if system == entry.system => (entry, desired, survey),
         _ => {
-            // If the facts cannot be written, the review warns about it.
-            let _ = folder.write_probe(probe.clone());
             let entry = runner.lookups.build_entry(&context.workspace, &node, system)?;
             entry.check_lookups_are_complete(context.workspace.facts())?;
             let desired = context.build_desired_state(&entry.without_module_facts(), &target, options)?;
