@@ -41,7 +41,7 @@ fn sudo_answers_on_a_node_whose_name_server_is_silent() {
         rm -f /etc/resolv.conf; printf '%s\n' 'nameserver 127.0.0.1' 'options timeout:30 attempts:5' >/etc/resolv.conf"#,
     );
 
-    let refusal = workspace.apply_users(node, "{name: plain}, {name: helpers}", 1).stderr;
+    let refusal = workspace.apply_users(node, "{name: plain, admin: yes}, {name: helpers}", 1).stderr;
     assert!(refusal.contains("the new user `helpers` would") && !refusal.contains("user `plain`"), "{refusal}");
 
     let failure = workspace.apply_users(node, "{name: kim, admin: no}", 1).stderr;

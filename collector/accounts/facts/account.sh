@@ -76,7 +76,8 @@ facts_sudoers_after() {
         facts_word=
         if [ "$facts_value" = yes ]; then
             # sudo-rs does not know all settings.
-            case $(sudo --version 2>&1) in sudo-rs*) facts_word=sudo-rs ;; esac
+            # For root, it also looks up the name of the node, and would wait for a silent name server.
+            case $(RES_OPTIONS=attempts:0 sudo --version 2>&1) in sudo-rs*) facts_word=sudo-rs ;; esac
         fi
         fact "$1" "rules=$facts_value" "tool=$facts_word"
         shift 2
