@@ -1,6 +1,6 @@
 //! Tests that nobody becomes root through a group that the data does not name. sudo itself is the judge.
 
-use crate::common::fleet::{FleetWorkspace, run_on_node};
+use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 use suil_hosts::edition::Edition;
 
 /// `helpers` gets root only through aliases, and the groups `later` and `docker` do not exist yet.
@@ -32,6 +32,8 @@ fn on_resolute() {
 fn sudo_answers_on_a_node_whose_name_server_is_silent() {
     let node = "debian1";
     let workspace = FleetWorkspace::new(&[node]);
+    // A login through sudo would wait too.
+    workspace.node(node, &node_address(node), "  ssh_user: root\n");
     run_on_node(node, RULES);
     run_on_node(
         node,
