@@ -10,7 +10,7 @@
 
 A part prints all its figures, and then exits with 1 if suil has missed a target:
 
-    services     3 times the script, plus the watch of 3 s
+    services     3 times the script, plus the watch of 15 s
     modules      1.5 times apt-get
     readings     1.3 times the run without them
     undo         2 times the apply

@@ -17,6 +17,7 @@ def build_role(line: str) -> dict[str, object]:
         "modules": MODULES,
         "accounts": {"users": [{"name": f"user{number}", "ssh_keys": [key]} for number in range(8)]},
         "files": {"files": {"/etc/bench.conf": {"content": f"{line}\n"}}},
+        "ssh": {"password_login": False},
         "firewall": {"allow": [{"port": 80}]},
         "nginx": {"sites": [{"name": "www.example.com", "root": "/srv/www"}]},
     }

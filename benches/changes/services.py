@@ -12,6 +12,8 @@ from timing import Results
 
 STATE = f"{EACH} systemctl is-active $a; systemctl is-enabled $a; cat /srv/$a/etc/0; done"
 STARTS = f"systemctl show --value -p InvocationID {' '.join(APPS)}"
+# The seconds for which suil watches a service whose unit is in the data, unless it has `ready`.
+WATCH = 15
 # BundleWrap asks the program `file` whether it may show a difference.
 PREPARE = "apt-get -q update && apt-get -q install -y --no-install-recommends file"
 
@@ -49,5 +51,5 @@ def measure(args: argparse.Namespace, folder: Path) -> list[str]:
                         expect(f"{name}, {case.name}", near.run(STATE).split(), ["active", "enabled", case.text] * 5)
                         old = set(earlier) & set(near.run(STARTS).split())
                         expect(f"{name}, {case.name}: services that did not restart", old, set())
-    results.print(watch=0 if args.against else 3)
-    return results.check_ratio("script", 3, watch=3)
+    results.print(watch=0 if args.against else WATCH)
+    return results.check_ratio("script", 3, watch=WATCH)

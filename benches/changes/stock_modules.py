@@ -11,7 +11,7 @@ from timing import Results
 
 DATA: dict[str, object] = {
     "modules": ["base", "firewall", "nginx", "php", "postgresql"],
-    "ssh": {"allow_users": ["root"]},
+    "ssh": {"allow_users": ["root"], "password_login": False},
     "firewall": {"allow": [{"port": 80}]},
     "nginx": {"sites": [{"name": "www.example.com", "root": "/srv/www", "php": "shop"}]},
     "php": {"pools": [{"name": "shop"}]},

@@ -25,6 +25,7 @@ from simulated_fleet import SimulatedFleet
 
 PLAN = ["plan", "--role", "web", "--detailed-exitcode"]
 BATCH = 50
+REPLAYS = 4
 # The MiB that suil may use for up to this number of nodes.
 MEMORY_TARGETS = {1_000: 250, 10_000: 1024}
 
@@ -87,7 +88,8 @@ def measure_shells(programs: list[tuple[Path, int | None]], folder: Path, size: 
 
 
 def measure_replays(programs: list[tuple[Path, int | None]], folder: Path, size: int) -> Iterator[tuple[Path, float]]:
-    for number, (program, open_files) in enumerate(programs):
+    workspaces = []
+    for number, (program, _) in enumerate(programs):
         # Stock modules differ between releases, so each program configures a node of its own.
         fleet = ReplayedFleet(program, folder / str(number), size)
         try:
@@ -95,14 +97,19 @@ def measure_replays(programs: list[tuple[Path, int | None]], folder: Path, size:
             fleet.start_replays()
         finally:
             fleet.stop()
-        yield program, measure(fleet.workspace, program, open_files, *PLAN)
+        workspaces.append(fleet.workspace)
+
+    # The first plan replaces the copied facts, as it would in a new clone. The later ones are those of daily use.
+    for _ in range(REPLAYS):
+        for (program, open_files), workspace in zip(programs, workspaces, strict=True):
+            yield program, measure(workspace, program, open_files, *PLAN)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("suil", type=Path, metavar="SUIL")
     parser.add_argument("nodes", type=int, metavar="NODES")
-    parser.add_argument("--replay", action="store_true", help="replay the answer of a real node, and only plan")
+    parser.add_argument("--replay", action="store_true", help="replay the answer of a real node, and plan four times")
     parser.add_argument("--open-files", type=int, metavar="N", help="the limit of open files for SUIL")
     parser.add_argument("--against", type=Path, metavar="PROGRAM", help="also measure this suil")
     options = parser.parse_args()
