@@ -95,7 +95,7 @@ class SuilNode:
 
 
 class ScriptNode(SuilNode):
-    """One shell script over ssh compares the same resources, and writes the files that differ. It has no plan and no undo."""
+    """One shell script over ssh compares the same resources, and writes the files that differ."""
 
     def __init__(self, folder: Path, suil: Path) -> None:
         super().__init__(folder, suil)
