@@ -80,7 +80,7 @@ async fn read_facts(runner: &HostRunner, prepared: PreparedNode) -> Result<Plann
     let probe = session.probe()?.to_plain_value();
     let system = NodeSystem::from_facts(&probe).map_err(|words| Problem::new(format!("node `{node}`: {words}")))?;
 
-    // Also if nothing has changed, because the timestamp is that of the last read. After a failure, the review warns.
+    // The timestamp must show the last read, so an unchanged probe is written too. If that fails, the review warns.
     let folder = FactsFolder::new(context.workspace.root(), &node);
     let _ = folder.write_probe(probe.clone());
 
