@@ -111,9 +111,10 @@ managed_merge() {
     managed_old=$managed_file
     [ -f "$managed_old" ] || managed_old=/dev/null
     printf %s "$managed_new" | managed_node=$managed_node awk '
-function key_of(line) {
-    match(line, /[^\t]*$/)
-    return substr(line, 1, RSTART - 1)
+# With a pattern that ends in `*$`, mawk takes 200 times as long.
+function key_of(line, fields, count) {
+    count = split(line, fields, "\t")
+    return substr(line, 1, length(line) - length(fields[count]))
 }
 BEGIN {
     end = "\t" ENVIRON["managed_node"]

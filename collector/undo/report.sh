@@ -168,9 +168,14 @@ journal_mark_undone() {
     printf '\n%s\tran\t%s\n' "${1%%-*}" "$1" >>"$journal_source/log"
 }
 
+# journal_select_entries ID…: prints the records `list` of these operations. Thousands of them are too many for journal_select.
+journal_select_entries() {
+    printf '%s\n' "$@" | awk -F '\t' 'NR == FNR { chosen[$0] = 1; next } $2 == "list" && ($1 in chosen)' - "$journal_source/log"
+}
+
 # journal_mark_reverted ID…: these operations are undone, and the rest of their run stays. An older suil knows only `undone`.
 journal_mark_reverted() {
-    journal_restore_list "$(journal_select "$journal_source" "$@")"
+    journal_restore_list "$(journal_select_entries "$@")"
     for journal_id; do printf '\n%s\tundone\n%s\treverted\n' "$journal_id" "$journal_id"; done >>"$journal_source/log"
 }
 
@@ -182,6 +187,6 @@ journal_mark_redone() {
 # journal_finish ID…: restores the entries that these operations have changed in the list, and removes the run from the journal.
 # Of all other operations, only the removed entries return: their resources may be back, too.
 journal_finish() {
-    journal_restore_list "$(journal_select "$journal_source" "$@" && grep -v "${fact_tab}gone\$" "$journal_source/log")"
+    journal_restore_list "$(journal_select_entries "$@" && grep -v "${fact_tab}gone\$" "$journal_source/log")"
     journal_remove "$journal_source"
 }
