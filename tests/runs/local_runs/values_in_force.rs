@@ -58,6 +58,16 @@ fn a_reading_that_fails_is_no_agreement() {
 }
 
 #[test]
+fn a_reading_may_start_a_daemon_that_keeps_its_output_open() {
+    let read = "cd @; echo >running; while [ -e running ]; do sleep 0.1; done 2>/dev/null &";
+    let sandbox = build_sandbox(&format!("[in_force('the agent', read = '{read}')]"));
+
+    let ran = sandbox.apply(&["--confirm"]).expect(0);
+    assert_eq!(ran.stderr, "");
+    assert_eq!(sandbox.read_node_file("conf"), "one");
+}
+
+#[test]
 fn a_difference_that_blocks_a_change_stops_the_whole_node() {
     let guarded =
         "[file('@/rules', content = 'new'), in_force('users', read = 'cat @/users', blocks = ['file @/rules'])]";

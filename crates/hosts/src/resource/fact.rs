@@ -1,7 +1,8 @@
 //! Facts: the requests to a node, and its answers.
 
+use super::fact_protocol::{CUT_OFF, FactTurn, NO_ANSWER};
 use std::collections::BTreeMap;
-use suil_base::core::CollectMap;
+use suil_base::core::{CollectMap, OrderBy};
 
 pub use super::fact_protocol::{build_request_script, parse_facts};
 
@@ -73,19 +74,25 @@ impl Facts {
     }
 
     /// Explains the missing answers after a time limit: the node was busy with the first of them, and did not begin the
-    /// others. Requests are sent in their order.
+    /// others. Within a turn, requests are sent in their order.
     pub fn explain_late_answers(&mut self, reason: &str) {
+        let mut answers = Vec::from_iter(&mut self.answers);
+        answers.order_by_key(|(request, _)| FactTurn::of_kind(request.kind));
+
         let mut first: Option<String> = None;
-        for (request, answer) in &mut self.answers {
+        for (request, answer) in answers {
             if let FactAnswer::Unknown(words) = answer
-                && words.starts_with(super::fact_protocol::NO_ANSWER)
+                && (words.starts_with(NO_ANSWER) || words == CUT_OFF)
             {
                 *words = match &first {
                     None => format!("{reason}: {words}"),
                     Some(first) => format!("not read, because the node {reason} at {first}"),
                 };
                 let name = request.args.first().map(String::as_str).unwrap_or_default();
-                first.get_or_insert_with(|| format!("{} `{name}`", request.kind));
+                first.get_or_insert_with(|| match FactTurn::of_kind(request.kind) {
+                    FactTurn::Programs => "the script of an `in_force` or a fact".to_owned(),
+                    _ => format!("{} `{name}`", request.kind),
+                });
             }
         }
     }

@@ -23,6 +23,26 @@ const CHUNK: usize = 500;
 /// The length of unexpected output that is quoted if an answer is missing.
 const QUOTED: usize = 200;
 
+/// The parts of the script, in the order of their answers.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum FactTurn {
+    /// The user's questions to programs.
+    Programs,
+    Collectors,
+    /// The user's tests. They run alone, because one such as `pgrep -f nginx` would find the other questions.
+    Tests,
+}
+
+impl FactTurn {
+    pub(super) fn of_kind(kind: &str) -> FactTurn {
+        match kind {
+            "in_force" => FactTurn::Programs,
+            TEST => FactTurn::Tests,
+            _ => FactTurn::Collectors,
+        }
+    }
+}
+
 /// Returns the shell code that requests `requests` from a node.
 pub fn build_request_script(requests: &[FactRequest]) -> String {
     let mut groups: BTreeMap<(&str, usize), Vec<usize>> = BTreeMap::new();
@@ -32,12 +52,12 @@ pub fn build_request_script(requests: &[FactRequest]) -> String {
             groups.entry((request.kind, request.args.len())).or_default().push(id);
         }
     }
-    let [mut of_programs, mut of_tests, mut others] = [const { String::new() }; 3];
+    let [mut programs, mut collectors, mut tests] = [const { String::new() }; 3];
     for ((kind, _), ids) in groups {
-        let text = match kind {
-            "in_force" => &mut of_programs,
-            TEST => &mut of_tests,
-            _ => &mut others,
+        let text = match FactTurn::of_kind(kind) {
+            FactTurn::Programs => &mut programs,
+            FactTurn::Collectors => &mut collectors,
+            FactTurn::Tests => &mut tests,
         };
         for chunk in ids.chunks(CHUNK) {
             let _ = write!(text, "facts_{kind}");
@@ -51,13 +71,13 @@ pub fn build_request_script(requests: &[FactRequest]) -> String {
         }
     }
 
-    if of_programs.is_empty() || others.is_empty() {
-        return of_programs + &others + &of_tests;
+    if programs.is_empty() || collectors.is_empty() {
+        return programs + &collectors + &tests;
     }
 
-    // The programs take about as long as all else, so they are asked meanwhile, and the pipe keeps their answers back. The
-    // tests run alone, because one such as `pgrep -f nginx` would find the other questions.
-    format!("{{\n{of_programs}}} | {{\n{{\n{others}}} </dev/null\ncat\n}}\n{of_tests}")
+    // Both take about as long, so they run at once, and the pipe holds the answers of the collectors back. A program must not
+    // write to that pipe: if it started a daemon, `cat` would never end.
+    format!("{{\n{collectors}}} | {{\n(\n{programs}) </dev/null\ncat\n}}\n{tests}")
 }
 
 /// Reads the output of the code that [`build_request_script`] returned for the same requests. A missing or invalid
@@ -98,6 +118,7 @@ fn check_fields(kind: &str, answer: FactAnswer) -> FactAnswer {
 
 /// The start of the message about a missing answer.
 pub(super) const NO_ANSWER: &str = "the node gave no answer";
+pub(super) const CUT_OFF: &str = "the answer was cut off";
 
 fn describe_missing_answer(request: &FactRequest, noise: &[u8]) -> String {
     let subject = request.args.first().map(String::as_str).unwrap_or_default();
@@ -131,7 +152,7 @@ fn read_records(count: usize, output: &[u8]) -> (BTreeMap<usize, FactAnswer>, Ve
         if let Some((before, id)) = parse_record_start(token, count) {
             noise.extend_from_slice(before);
             if let Some(cut_off) = open.replace(OpenFactRecord { id, fields: Ok(FactFields::default()) }) {
-                add_answer(&mut answers, cut_off.id, FactAnswer::Unknown("the answer was cut off".to_owned()));
+                add_answer(&mut answers, cut_off.id, FactAnswer::Unknown(CUT_OFF.to_owned()));
             }
         } else if let Some(record) = &mut open {
             if token == b"." {
@@ -149,7 +170,7 @@ fn read_records(count: usize, output: &[u8]) -> (BTreeMap<usize, FactAnswer>, Ve
         }
     }
     if let Some(cut_off) = open {
-        add_answer(&mut answers, cut_off.id, FactAnswer::Unknown("the answer was cut off".to_owned()));
+        add_answer(&mut answers, cut_off.id, FactAnswer::Unknown(CUT_OFF.to_owned()));
     }
     (answers, noise)
 }
@@ -238,6 +259,23 @@ mod tests {
         assert!(facts.known_fields(&requests[1]).is_ok());
         assert_eq!(words(0), "timed out after 120 s: the node gave no answer about service `nginx`");
         assert_eq!(words(2), "not read, because the node timed out after 120 s at service `nginx`");
+    }
+
+    #[test]
+    fn a_time_limit_is_not_blamed_on_a_request_that_had_to_wait() {
+        let requests = [ask(TEST, "true"), ask("user", "anna"), ask("in_force", "sshd -T"), ask("group", "staff")];
+        let explain = |output: &[u8], at: usize| {
+            let mut facts = parse_facts(&requests, output);
+            facts.explain_late_answers("timed out");
+            facts.known_fields(&requests[at]).expect_err("unknown")
+        };
+
+        let hanging_program = b">2\0stdout=";
+        assert_eq!(explain(hanging_program, 2), "timed out: the answer was cut off");
+        assert!(explain(hanging_program, 3).ends_with("timed out at the script of an `in_force` or a fact"));
+
+        let hanging_user = b">2\0stdout=\0status=0\0stderr=\0.\0>3\0state=absent\0.\0";
+        assert_eq!(explain(hanging_user, 0), "not read, because the node timed out at user `anna`");
     }
 
     #[test]
