@@ -68,6 +68,21 @@ fn a_reading_may_start_a_daemon_that_keeps_its_output_open() {
 }
 
 #[test]
+fn only_the_scripts_of_stock_modules_run_beside_the_collectors() {
+    let sandbox = build_sandbox("[in_force('workers', read = 'pgrep -f of-a-module')]");
+    sandbox.write("data/roles/demo.yaml", "modules: [other, resources, firewall]\n");
+    sandbox.data("resources: {in_force agents: {read: pgrep -f of-the-data}}\n");
+
+    let log = sandbox.suil(&["plan", "--node", "*", "-vv"]).stderr;
+    let (beside, alone) = log.split_once("| cat\n  | }\n").expect(&log);
+    assert!(
+        beside.contains("facts_in_force") && beside.contains("facts_test") && !beside.contains("pgrep"),
+        "{beside}"
+    );
+    assert!(alone.contains("pgrep -f of-a-module") && alone.contains("pgrep -f of-the-data"), "{alone}");
+}
+
+#[test]
 fn a_difference_that_blocks_a_change_stops_the_whole_node() {
     let guarded =
         "[file('@/rules', content = 'new'), in_force('users', read = 'cat @/users', blocks = ['file @/rules'])]";

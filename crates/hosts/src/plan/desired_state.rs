@@ -2,6 +2,7 @@
 //! catalogue before suil connects.
 
 mod read_values;
+mod requests;
 
 pub use read_values::DesiredSnapshot;
 
@@ -23,7 +24,7 @@ use crate::resource::revocations::find_file_revocations;
 use crate::resource::yaml_wording::spell_for_yaml;
 use crate::resource::{
     FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,
-    is_reported_file, node_tools, secret_content,
+    is_reported_file, secret_content,
 };
 use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
@@ -176,33 +177,9 @@ impl DesiredState {
         Ok(entry.blame_unreplaced_variables(problems))
     }
 
-    /// The facts that the comparison needs, each once.
-    pub fn requests(&self) -> Vec<FactRequest> {
-        let mut requests: BTreeSet<FactRequest> = collect_requests(self.parts.iter()).into_iter().collect();
-        requests.extend(self.resources().flat_map(|resource| resource.part_requests()));
-        requests.extend(self.request_declared_facts());
-        requests.extend(self.leftovers.requests());
-        requests.extend(self.removal_requests.iter().cloned());
-        requests.insert(node_tools::request_tool(node_tools::LIST_TOOL));
-        requests.into_iter().collect()
-    }
-
     /// The resources of all modules of the run.
     pub fn resources(&self) -> impl Iterator<Item = &Arc<dyn Resource>> {
         self.parts.iter().flat_map(|module_state| module_state.resources.iter().chain(&module_state.triggering))
-    }
-
-    /// The same for some modules only.
-    pub fn requests_for(&self, modules: &BTreeSet<String>) -> Vec<FactRequest> {
-        let mut requests =
-            collect_requests(self.parts.iter().filter(|module_state| modules.contains(&module_state.name)));
-        requests.extend(self.leftovers.requests_for(modules));
-        // An operation of any module may change them.
-        requests.extend(self.request_declared_facts());
-        requests.extend(self.resources().filter_map(|resource| resource.request_verification()));
-        requests.sort();
-        requests.dedup();
-        requests
     }
 
     /// Compares the whole node with its facts, and runs `deploy()` of the modules.
@@ -546,14 +523,6 @@ impl ModuleState {
         Problem::new(format!("node `{node}`: module `{}`: `{path}` failed, its facts are unknown", self.name))
             .note(words)
     }
-}
-
-/// The facts that these modules need, each once.
-fn collect_requests<'a>(parts: impl Iterator<Item = &'a ModuleState>) -> Vec<FactRequest> {
-    let resources = parts.flat_map(|module_state| module_state.resources.iter().chain(&module_state.triggering));
-    let all =
-        resources.flat_map(|resource| resource.requests().into_iter().chain(node_tools::request_tools(&**resource)));
-    all.collect::<BTreeSet<_>>().into_iter().collect()
 }
 
 /// Decrypts the secrets of a config with the keys of the run.

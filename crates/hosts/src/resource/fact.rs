@@ -1,22 +1,65 @@
 //! Facts: the requests to a node, and its answers.
 
 use super::fact_protocol::{CUT_OFF, FactTurn, NO_ANSWER};
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 use suil_base::core::{CollectMap, OrderBy};
 
 pub use super::fact_protocol::{build_request_script, parse_facts};
 
 /// A request to a node: `path /etc/motd <sha256>`, `package nginx`, … Functions in `collector/` answer
 /// it: one function for each kind, which gets all requests of that kind together.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Debug)]
 pub struct FactRequest {
     pub kind: &'static str,
     pub args: Vec<String>,
+    /// When the node answers. That is no part of the question, so comparisons leave it out.
+    pub(super) turn: FactTurn,
 }
 
 impl FactRequest {
     pub fn new<'a>(kind: &'static str, args: impl IntoIterator<Item = &'a str>) -> FactRequest {
-        FactRequest { kind, args: args.into_iter().map(str::to_owned).collect() }
+        FactRequest { kind, args: args.into_iter().map(str::to_owned).collect(), turn: FactTurn::of_kind(kind) }
+    }
+
+    pub fn is_script(&self) -> bool {
+        self.turn != FactTurn::Collectors
+    }
+
+    /// Says that the script of this request is suil's own.
+    pub fn mark_as_stock(&mut self) {
+        self.turn = FactTurn::StockScripts;
+    }
+
+    fn question(&self) -> (&str, &[String]) {
+        (self.kind, &self.args)
+    }
+}
+
+impl PartialEq for FactRequest {
+    fn eq(&self, other: &FactRequest) -> bool {
+        self.question() == other.question()
+    }
+}
+
+impl Eq for FactRequest {}
+
+impl PartialOrd for FactRequest {
+    fn partial_cmp(&self, other: &FactRequest) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for FactRequest {
+    fn cmp(&self, other: &FactRequest) -> Ordering {
+        self.question().cmp(&other.question())
+    }
+}
+
+impl Hash for FactRequest {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.question().hash(state);
     }
 }
 
@@ -77,7 +120,7 @@ impl Facts {
     /// others. Within a turn, requests are sent in their order.
     pub fn explain_late_answers(&mut self, reason: &str) {
         let mut answers = Vec::from_iter(&mut self.answers);
-        answers.order_by_key(|(request, _)| FactTurn::of_kind(request.kind));
+        answers.order_by_key(|(request, _)| request.turn);
 
         let mut first: Option<String> = None;
         for (request, answer) in answers {
@@ -89,9 +132,9 @@ impl Facts {
                     Some(first) => format!("not read, because the node {reason} at {first}"),
                 };
                 let name = request.args.first().map(String::as_str).unwrap_or_default();
-                first.get_or_insert_with(|| match FactTurn::of_kind(request.kind) {
-                    FactTurn::Programs => "the script of an `in_force` or a fact".to_owned(),
-                    _ => format!("{} `{name}`", request.kind),
+                first.get_or_insert_with(|| match request.is_script() {
+                    true => "the script of a resource or a fact".to_owned(),
+                    false => format!("{} `{name}`", request.kind),
                 });
             }
         }
@@ -115,7 +158,7 @@ impl Facts {
 
     /// Changes every answer of `kind` whose first argument is `subject`, for [`super::Resource::simulate`].
     pub fn update(&mut self, kind: &'static str, subject: &str, mut change: impl FnMut(&[String], &mut FactAnswer)) {
-        let from = FactRequest { kind, args: vec![subject.to_owned()] };
+        let from = FactRequest::new(kind, [subject]);
         for (request, answer) in self.answers.range_mut(from..) {
             if request.kind != kind || request.args.first().map(String::as_str) != Some(subject) {
                 break;
@@ -126,7 +169,7 @@ impl Facts {
 
     /// The first answer of `kind` whose first argument is `subject`.
     pub fn find(&self, kind: &'static str, subject: &str) -> Option<(&FactRequest, &FactAnswer)> {
-        let next = self.answers.range(FactRequest { kind, args: vec![subject.to_owned()] }..).next();
+        let next = self.answers.range(FactRequest::new(kind, [subject])..).next();
         next.filter(|(request, _)| request.kind == kind && request.args.first().is_some_and(|first| first == subject))
     }
 

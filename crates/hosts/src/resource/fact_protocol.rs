@@ -24,40 +24,36 @@ const CHUNK: usize = 500;
 const QUOTED: usize = 200;
 
 /// The parts of the script, in the order of their answers.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum FactTurn {
-    /// The user's questions to programs.
-    Programs,
+    /// These run at the same time as the collectors.
+    StockScripts,
     Collectors,
-    /// The user's tests. They run alone, because one such as `pgrep -f nginx` would find the other questions.
-    Tests,
+    /// These run alone: `pgrep -f nginx` would find the collectors, and `zypper` would wait for their lock.
+    OtherScripts,
 }
 
 impl FactTurn {
     pub(super) fn of_kind(kind: &str) -> FactTurn {
-        match kind {
-            "in_force" => FactTurn::Programs,
-            TEST => FactTurn::Tests,
-            _ => FactTurn::Collectors,
-        }
+        if matches!(kind, "in_force" | TEST) { FactTurn::OtherScripts } else { FactTurn::Collectors }
     }
 }
 
 /// Returns the shell code that requests `requests` from a node.
 pub fn build_request_script(requests: &[FactRequest]) -> String {
-    let mut groups: BTreeMap<(&str, usize), Vec<usize>> = BTreeMap::new();
+    let mut groups: BTreeMap<(FactTurn, &str, usize), Vec<usize>> = BTreeMap::new();
     for (id, request) in requests.iter().enumerate() {
         // Shells cannot handle NUL, so such a request gets no answer.
         if !request.args.iter().any(|arg| arg.contains('\0')) {
-            groups.entry((request.kind, request.args.len())).or_default().push(id);
+            groups.entry((request.turn, request.kind, request.args.len())).or_default().push(id);
         }
     }
-    let [mut programs, mut collectors, mut tests] = [const { String::new() }; 3];
-    for ((kind, _), ids) in groups {
-        let text = match FactTurn::of_kind(kind) {
-            FactTurn::Programs => &mut programs,
+    let [mut stock, mut collectors, mut others] = [const { String::new() }; 3];
+    for ((turn, kind, _), ids) in groups {
+        let text = match turn {
+            FactTurn::StockScripts => &mut stock,
             FactTurn::Collectors => &mut collectors,
-            FactTurn::Tests => &mut tests,
+            FactTurn::OtherScripts => &mut others,
         };
         for chunk in ids.chunks(CHUNK) {
             let _ = write!(text, "facts_{kind}");
@@ -71,13 +67,13 @@ pub fn build_request_script(requests: &[FactRequest]) -> String {
         }
     }
 
-    if programs.is_empty() || collectors.is_empty() {
-        return programs + &collectors + &tests;
+    if stock.is_empty() || collectors.is_empty() {
+        return stock + &collectors + &others;
     }
 
-    // Both take about as long, so they run at once, and the pipe holds the answers of the collectors back. A program must not
-    // write to that pipe: if it started a daemon, `cat` would never end.
-    format!("{{\n{collectors}}} | {{\n(\n{programs}) </dev/null\ncat\n}}\n{tests}")
+    // The pipe holds the answers of the collectors back. The scripts must not write to it: if a program that they ask
+    // started a daemon, `cat` would never end.
+    format!("{{\n{collectors}}} | {{\n(\n{stock}) </dev/null\ncat\n}}\n{others}")
 }
 
 /// Reads the output of the code that [`build_request_script`] returned for the same requests. A missing or invalid
@@ -263,7 +259,8 @@ mod tests {
 
     #[test]
     fn a_time_limit_is_not_blamed_on_a_request_that_had_to_wait() {
-        let requests = [ask(TEST, "true"), ask("user", "anna"), ask("in_force", "sshd -T"), ask("group", "staff")];
+        let mut requests = [ask(TEST, "true"), ask("user", "anna"), ask("in_force", "sshd -T"), ask("group", "staff")];
+        requests[2].mark_as_stock();
         let explain = |output: &[u8], at: usize| {
             let mut facts = parse_facts(&requests, output);
             facts.explain_late_answers("timed out");
@@ -272,7 +269,7 @@ mod tests {
 
         let hanging_program = b">2\0stdout=";
         assert_eq!(explain(hanging_program, 2), "timed out: the answer was cut off");
-        assert!(explain(hanging_program, 3).ends_with("timed out at the script of an `in_force` or a fact"));
+        assert!(explain(hanging_program, 3).ends_with("timed out at the script of a resource or a fact"));
 
         let hanging_user = b">2\0stdout=\0status=0\0stderr=\0.\0>3\0state=absent\0.\0";
         assert_eq!(explain(hanging_user, 0), "not read, because the node timed out at user `anna`");

@@ -42,7 +42,7 @@ pub fn request_path(path: &str, want: ContentDetail<'_>) -> FactRequest {
         ContentDetail::Differing(sha256) => sha256.to_owned(),
         ContentDetail::Digest(sha256) => format!("={sha256}"),
     };
-    FactRequest { kind: PATH_FACT, args: vec![path.to_owned(), want] }
+    FactRequest::new(PATH_FACT, [path, &want])
 }
 
 /// Converts the raw answer of `facts_path` to named fields: `type`, `mode`, `uid`, `gid`, `owner`, `group`, `size`,

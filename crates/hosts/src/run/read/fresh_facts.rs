@@ -82,5 +82,7 @@ impl HostRunContext {
 
 /// The names and addresses of a node, which operations may change.
 pub(crate) fn request_description() -> FactRequest {
-    FactRequest::new("in_force", ["suil_describe_node"])
+    let mut request = FactRequest::new("in_force", ["suil_describe_node"]);
+    request.mark_as_stock();
+    request
 }
