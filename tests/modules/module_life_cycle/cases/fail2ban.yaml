@@ -19,8 +19,9 @@ steps:
     fails: ["`sshd.enabled` is `false`"]
   - run: |
       rm /etc/fail2ban/jail.d/zz.local
-      # On purpose: the unit lives on for a moment, as Postfix does, while journald looks up the sender.
-      echo 'refuse() { systemd-run -q --wait -u postfix@- sh -c "logger -t postfix/smtpd -i \"NOQUEUE: reject: RCPT from unknown[192.0.2.9]: 554 5.7.1 <b@y.test>: Relay access denied; from=<a@x.test> to=<b@y.test> proto=SMTP helo=<x.test>\"; sleep 0.5"; }' >/root/functions
+      # journald finds the unit of a message by its sender, so the sender must live until the message is stored.
+      echo 'logger -t postfix/smtpd --id=$$ "NOQUEUE: reject: RCPT from unknown[192.0.2.9]: 554 5.7.1 <b@y.test>: Relay access denied; from=<a@x.test> to=<b@y.test> proto=SMTP helo=<x.test>"; journalctl --sync' >/root/smtpd
+      echo 'refuse() { systemd-run -q --wait -u postfix@- sh /root/smtpd; }' >/root/functions
     data: "{modules: [fail2ban], fail2ban: {retries: 2, jails: {sshd: {}, postfix: {ignoreself: 'false'}}}}"
     holds: soon fail2ban-client status postfix; refuse; refuse; refuse; soon has 192.0.2.9 fail2ban-client status postfix
   - run: mkdir -p /var/log/nginx; touch /var/log/nginx/error.log; printf '[DEFAULT]\nbackend = systemd\n' >/etc/fail2ban/jail.d/journal.conf
