@@ -204,8 +204,8 @@ impl Bench {
             has_systemd: false,
         };
         bench.has_systemd = bench.on(&bench.nodes[0].1, "ls -d /run/systemd/system").contains("system");
-        // A container uses the clock of its host.
-        let more = if module == "base" { "time: {client: none}\n" } else { "" };
+        // A container uses the clock of its host. The node allows passwords, so the data must say that they end.
+        let more = if module == "base" { "time: {client: none}\nssh: {password_login: no}\n" } else { "" };
         bench.write("data/roles/web.yaml", &format!("modules: [{module}]\n{more}"));
         bench.write("modules/noop/code/config.star", "Config = schema()\n");
         let service = if bench.has_systemd { SERVICE } else { "" };
