@@ -1,5 +1,3 @@
-edition: 3
-
 # The connection to the nodes. A role or a node can override it.
 deployment:
   ssh_user: deploy

@@ -1,15 +1,12 @@
-load("@stock//lib/editions.star", "check_rule")
-
-RULES = {"ufw": "UfwJails", "firewalld": "FirewalldJails"}
-
 # fail2ban lists an address as banned, also while the firewall of its action is off. `condition` is a shell command.
 def check_ufw_jails(name, condition, blocks = [], firewall = "ufw"):
     read = "{ %s; } || exit 0\n" % condition
     read += script("@stock//lib/scripts/list-ufw-jails.sh", planned = format_actions(), firewall = firewall)
-    warning = "these jails of fail2ban ban nobody while %s is off" % firewall
     help = "set `banaction` of the jail to `nftables-multiport`, in that file or in `fail2ban.jails`"
     if blocks:
-        return check_rule(RULES[firewall], name, read = read, blocks = blocks, warning = warning, help = help)
+        return in_force(name, read = read, blocks = blocks, help = help)
+
+    warning = "these jails of fail2ban ban nobody while %s is off" % firewall
     return in_force(name, read = read, warning = warning, help = help)
 
 # The lines of the module `fail2ban` that decide about the actions.

@@ -9,20 +9,10 @@ def check_other_admins(config, groups):
         return None
 
     words = ["%s:%s" % (u.name, ",".join(u.groups + ([u.group] if u.group else []))) for u in users]
-    read = lambda scope: script("read-admins.sh", users = words, groups = groups, scope = scope)
-    needs = [need for u in users for need in ["user " + u.name, "sudoer " + name_sudo_file(u)]]
-    help = "remove the sudo rule, take the user out of the group (set `group` if it is the primary one), " + \
-           "or set `admin: yes`"
-
-    rule = edition_rule("HiddenAdmin")
-    scope = "all" if rule.is_enforced else "usual"
-    return [
-        in_force("users who are no administrators", read = read(scope), help = help, needs = needs),
-        in_force(
-            "other ways to sudo",
-            read = read("other"),
-            warning = "users with `admin: no` can become root",
-            help = help + ". With `edition: %d`, the run fails" % rule.since,
-            needs = needs,
-        ) if not rule.is_enforced else None,
-    ]
+    return in_force(
+        "users who are no administrators",
+        read = script("read-admins.sh", users = words),
+        help = "remove the sudo rule, take the user out of the group (set `group` if it is the primary one), " +
+               "or set `admin: yes`",
+        needs = [need for u in users for need in ["user " + u.name, "sudoer " + name_sudo_file(u)]],
+    )

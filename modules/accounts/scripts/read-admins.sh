@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Prints the `users` whom sudo lets become root. Each word has a name, a colon, and the groups that the data gives to
-# that user. `scope` is `usual` for the rules that name the user or one of `groups`, `other` for the rest, or `all`.
+# that user.
 [ "$(id -u)" = 0 ] && command -v sudo >/dev/null || exit 0
 set --
 for file in /etc/sudoers /etc/sudoers.d/*; do
@@ -25,10 +25,10 @@ for word in $users; do
     may_become_root "$user" || continue
 
     # sudo does not say where a rule is written.
-    awk -v user="$user" -v meant=",${word#*:}," -v own=" $(id -Gn "$user") " -v usual=" $groups " -v scope="$scope" '
-        function report(kind, reason) {
+    awk -v user="$user" -v meant=",${word#*:}," -v own=" $(id -Gn "$user") " '
+        function report(reason) {
             is_explained = 1
-            if (scope == "all" || scope == kind) print "`" user "` has full sudo rights" reason
+            print "`" user "` has full sudo rights" reason
         }
         { sub(/[ \t]#.*/, "") }
         /^[ \t]*(#|Defaults)/ { next }
@@ -41,10 +41,10 @@ for word in $users; do
             place = ", granted in " FILENAME ":" FNR
             for (at = split($1, names, ","); at > 0; at--) {
                 group = names[at] ~ /^%/ ? substr(names[at], 2) : ""
-                if (names[at] == user) report("usual", place)
+                if (names[at] == user) report(place)
                 else if (group != "" && index(own, " " group " ") && !index(meant, "," group ","))
-                    report(index(usual, " " group " ") ? "usual" : "other", " as a member of " group place)
+                    report(" as a member of " group place)
             }
         }
-        END { if (!is_explained) report("other", ", as `sudo -l -U " user "` shows") }' "$@" /dev/null
+        END { if (!is_explained) report(", as `sudo -l -U " user "` shows") }' "$@" /dev/null
 done

@@ -1,4 +1,4 @@
-node: {family: alpine, release: 3, edition: 3}
+node: {family: alpine, release: 3}
 config:
   users: [{name: deploy, admin: yes}]
 resources:

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   users: [{name: jane, expires: 2030-12-31, password_days: 90, create_ssh_key: yes}]
 resources:

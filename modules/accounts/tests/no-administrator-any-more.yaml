@@ -1,5 +1,4 @@
 about: who is no administrator any more leaves the group into which `admin` had put them, and nobody else does
-node: {edition: 3}
 config:
   users:
     - {name: erika, groups: [adm], admin: no}

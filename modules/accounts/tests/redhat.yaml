@@ -1,4 +1,4 @@
-node: {family: redhat, release: 8, edition: 3}
+node: {family: redhat, release: 8}
 config:
   users:
     - {name: deploy, admin: yes}

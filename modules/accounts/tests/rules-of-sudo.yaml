@@ -1,5 +1,4 @@
 # A user with rules of their own, who need not be an administrator.
-node: {edition: 3}
 config:
   users:
     - {name: anna, sudo: ["anna ALL=(root) /usr/bin/systemctl restart app"]}

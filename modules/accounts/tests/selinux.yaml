@@ -1,5 +1,5 @@
 about: SELinux lets sshd read the keys in a home outside /home
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   users:
     - {name: git, home: /srv/git/, ssh_keys: [ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA]}

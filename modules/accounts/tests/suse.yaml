@@ -1,5 +1,5 @@
 about: sudo asks for the password of the user, not for that of root
-node: {family: suse, release: 15, edition: 3}
+node: {family: suse, release: 15}
 config:
   users: [{name: deploy, admin: yes, admin_password: yes}]
 resources:

@@ -4,9 +4,7 @@ load("@stock//lib/lists.star", "distinct")
 load("release.star", "is_built")
 
 def is_private(item):
-    if item.readers == None:
-        return edition_rule("OpenApplication").is_enforced
-    return "all" not in item.readers
+    return "all" not in (item.readers or [])
 
 # The folders that may contain secrets. Without secrets or a deploy key, other users may want to run the code.
 def list_private_folders(item):
@@ -42,7 +40,7 @@ def make_folders(config, item):
 # If the folder has another owner or group, systemd corrects that at the next start, and drops the readers' rights.
 # Only the node knows the user's group.
 def give_data_folder(item):
-    if not is_private(item) and not (is_built(item) and edition_rule("OpenApplication").is_enforced):
+    if not is_private(item) and not is_built(item):
         return None
 
     path, owner = "/var/lib/" + item.name, item.user or item.name
@@ -73,19 +71,10 @@ def check_access(config, item, folders):
     if item.readers != None:
         return None
 
-    name, paths = "readers of " + item.name, list_private_folders(item)
-    if not is_private(item):
-        return in_force(
-            name,
-            read = script("read-open-folders.sh", folders = paths),
-            warning = "every user of the node can read the files of `%s`" % item.name,
-            help = "set `readers: []` to admit only the web server, or `readers: [all]` to keep this",
-        )
-
     allowed = ["root", item.user or item.name] + list_readers(config, item)
     return in_force(
-        name,
-        read = script("read-other-readers.sh", folders = paths, allowed = allowed),
+        "readers of " + item.name,
+        read = script("read-other-readers.sh", folders = list_private_folders(item), allowed = allowed),
         blocks = folders,
         help = "suil would close these folders to other users: list those that need them in `readers`, " +
                "or set `readers: [all]`",

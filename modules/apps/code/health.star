@@ -22,7 +22,7 @@ def build_start_test(config, item, is_own_service = True):
     # systemd's socket accepts the request even after the program has exited, so each attempt needs a limit.
     if item.socket:
         return "n=1; until %s -m $$n; do n=$$((n + 1)); sleep 0.2;%s done" % (request, exit_test)
-    return "until %s; do sleep 1;%s done" % (request, exit_test if edition_rule("EarlyExit").is_enforced else "")
+    return "until %s; do sleep 1;%s done" % (request, exit_test)
 
 def format_health_url(config, item):
     # In an address, these codes mean the same as the characters, which sh would replace.

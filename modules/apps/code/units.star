@@ -44,8 +44,8 @@ def run_service(item, name, process, triggers, start_test = None):
     ))
 
     # A removed drop-in stays in force until a restart. If its folder goes too, nothing else would show that.
-    drop_ins = keep_drop_in_folder(name) if edition_rule("UnseenDrift").is_enforced else []
-    watched = ["file /etc/systemd/system/%s.service.d/*" % name] if drop_ins else []
+    drop_ins = keep_drop_in_folder(name)
+    watched = ["file /etc/systemd/system/%s.service.d/*" % name]
     server = service(name, enabled = True, running = True, restart_on = triggers + [own] + drop_ins + watched)
     resources = [own, drop_ins, server]
     return struct(resources = resources, name = name, memory = process.memory, unit = own, service = server)
@@ -79,8 +79,6 @@ def run_job(config, item, job, needs):
         user = item.user or item.name,
         on_calendar = job.on_calendar,
         every = job.every,
-        # Without it, older editions would repeat the first run at every reload of systemd.
-        on_boot = "1s" if job.every and not edition_rule("RepeatedTimer").is_enforced else None,
         needs = needs + [settings],
     )]
 

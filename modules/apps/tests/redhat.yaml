@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   items: [{name: tool, url: "https://example.com/tool-amd64", sha256: 1b31c24c216a1e63aac821dbf5e4622a0216f0003ab1d3bdc211b1915446633a, run: ./tool}]
 resources:

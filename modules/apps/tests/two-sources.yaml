@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   items: [{name: tool, url: "https://example.com/tool", repo: "https://example.com/tool.git", run: ./tool}]
 fails: needs either `url` or `repo`

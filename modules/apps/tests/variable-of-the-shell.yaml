@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   items: [{name: tool, repo: "https://example.com/tool.git", run: ./tool, environment: {PWD: x}}]
 fails: which the shell replaces

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   items:
     - name: shop

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   email: admin@example.com
   items:

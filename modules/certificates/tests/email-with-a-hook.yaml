@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {email: "a@example.com\npre-hook = id"}
 fails: does not match its pattern

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config: {server: staging, items: [{names: [mail.example.com], by: standalone}]}
 resources:
   - in_force EPEL for certbot

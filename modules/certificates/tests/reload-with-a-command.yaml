@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {items: [{names: [example.com], reload: ["postfix\nid"]}]}
 fails: does not match its pattern

@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {items: [{names: ["*.example.com"]}]}
 fails: "`example.com` has a wildcard name (`*`), expected `by: dns`"

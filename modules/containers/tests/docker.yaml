@@ -1,5 +1,4 @@
 about: with Docker, its own module installs it
-node: {edition: 3}
 config:
   engine: docker
   items: [{name: web, image: "docker.io/library/nginx:1.28", ports: ["80:80"]}]

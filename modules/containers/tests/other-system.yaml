@@ -1,2 +1,2 @@
-node: {family: alpine, release: 3, edition: 3}
+node: {family: alpine, release: 3}
 fails: "`alpine` is not supported"

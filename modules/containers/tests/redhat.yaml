@@ -1,5 +1,5 @@
 about: containers of one network, a private registry and updates
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   items:
     - {name: shop, image: registry.example.com/shop:2, networks: [shop], volumes: ["/srv/shop:/data", "/etc/hosts:/hosts:ro"]}

@@ -1,5 +1,5 @@
 about: a folder has one type of SELinux, so the root of a site keeps that of nginx
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   items: [{name: build, image: x.example/build, volumes: ["/srv/www:/out", "/srv/cache:/cache"]}]
 others: {nginx: {sites: [{name: www.example.com, root: /srv/www}]}}

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   jobs:
     backup: {schedule: "30 3 * * *", command: /usr/local/bin/backup, user: backup, environment: {MAILTO: root}}

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   jobs: {backup: {schedule: "@daily", command: backup}}
   files: {backup: ["@weekly root backup"]}

@@ -1,5 +1,4 @@
 about: Debian's packages go in the transaction that installs Docker's
-node: {edition: 3}
 config:
   users: [deploy, deploy]
   daemon:

@@ -1,5 +1,5 @@
 about: what Debian itself has, and Docker's packages go
-node: {family: debian, release: 13, edition: 3}
+node: {family: debian, release: 13}
 config: {source: distribution}
 facts:
   - package docker-ce

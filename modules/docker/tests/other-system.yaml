@@ -1,2 +1,2 @@
-node: {family: arch, release: rolling, edition: 3}
+node: {family: arch, release: rolling}
 fails: "`arch` is not supported"

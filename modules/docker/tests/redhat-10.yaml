@@ -1,5 +1,5 @@
 about: the modules of the running kernel come before Docker starts
-node: {family: redhat, release: 10, edition: 3}
+node: {family: redhat, release: 10}
 config: {compose: no}
 resources:
   - repository docker

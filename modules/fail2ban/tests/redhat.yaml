@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 resources:
   - in_force EPEL for fail2ban-server
   - command enable EPEL for fail2ban-server

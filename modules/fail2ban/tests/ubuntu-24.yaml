@@ -1,5 +1,5 @@
 about: jails read their log files, although the package sends all of them to the journal
-node: {id: ubuntu, release: 24, edition: 3}
+node: {id: ubuntu, release: 24}
 config: {jails: {nginx-http-auth: {}}}
 resources:
   - package nftables

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   files: {/etc/app.conf: {content: a, secret: abcdefgh}}
 fails: has `content` and `secret`

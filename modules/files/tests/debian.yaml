@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   folders:
     /srv/app/log: {owner: www-data}

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   files:
     /etc/app.conf: {content: "a = 0\n", validate: "grep -q a %s"}

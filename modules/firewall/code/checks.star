@@ -48,7 +48,7 @@ def check_ports_of_ufw(config, blocks):
         read = "{ %s; } || exit 0\n(\n%s\n) | (\n%s\n)" % parts,
         blocks = blocks,
         help = KEEP_PORTS + "To close them, remove their rules with `ufw delete`",
-    ) if config.incoming == "drop" and edition_rule("ClosedUfwPort").is_enforced else None
+    ) if config.incoming == "drop" else None
 
 def check_ports_of_firewalld(config, blocks):
     parts = (read_closing_ports(config), filter_opened_ports(config, "keep-firewalld-ports.sh"))
@@ -57,7 +57,7 @@ def check_ports_of_firewalld(config, blocks):
         read = "command -v firewall-cmd >/dev/null || exit 0\n(\n%s\n) | (\n%s\n)" % parts,
         blocks = blocks,
         help = KEEP_PORTS + "To close them, remove their rules with `firewall-cmd`",
-    ) if config.incoming == "drop" and edition_rule("ClosedUfwPort").is_enforced else None
+    ) if config.incoming == "drop" else None
 
 def check_other_rules(config, path, conf, stops):
     items = [item for item in config.allow if ":" not in item["from"]]

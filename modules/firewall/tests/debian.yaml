@@ -1,4 +1,4 @@
-node: {ssh_port: 2222, edition: 3}
+node: {ssh_port: 2222}
 config:
   allow:
     - {port: 443}

@@ -1,4 +1,4 @@
-node: {family: alpine, release: "3.20", edition: 3}
+node: {family: alpine, release: "3.20"}
 config: {skip: [aslr, ptrace, redirects, redirects-ipv6, icmp, source-routes, martians, syn-cookies, filesystems, account-files], level: strict}
 resources:
   - sysctl fs.suid_dumpable

@@ -1,5 +1,4 @@
 about: each problem begins with its rule
-node: {edition: 3}
 config: {level: strict, skip: [martians]}
 facts:
   - file /etc/login.defs: {content: "UMASK 022\nPASS_MAX_DAYS 99999\n"}

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config: {skip: [aslr, ptrace, redirects, redirects-ipv6, icmp, source-routes, martians]}
 facts:
   - file /etc/login.defs: {content: "UMASK 022\nPASS_MAX_DAYS 99999\n"}

@@ -1,5 +1,5 @@
 about: augenrules is in a package of its own
-node: {family: redhat, release: 10, edition: 3}
+node: {family: redhat, release: 10}
 config:
   skip: [core-dumps, aslr, ptrace, redirects, redirects-ipv6, icmp, source-routes, martians, syn-cookies, filesystems, old-clients, umask, account-files]
   audit: yes

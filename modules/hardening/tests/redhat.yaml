@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, ssh_user: deploy, edition: 3}
+node: {family: redhat, release: 9, ssh_user: deploy}
 config:
   skip: [aslr, ptrace, redirects, redirects-ipv6, icmp, source-routes, martians, syn-cookies, filesystems, core-dumps, old-clients, umask]
   password_days: 90

@@ -1,5 +1,5 @@
 about: apport does not allow core dumps of setuid programs again at the next boot
-node: {id: ubuntu, release: 24, edition: 3}
+node: {id: ubuntu, release: 24}
 config:
   skip: [aslr, ptrace, redirects, redirects-ipv6, icmp, source-routes, martians, syn-cookies, filesystems, old-clients, umask, account-files]
 resources:

@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {skip: [telnet]}
 fails: "`telnet` in `skip` is not a rule"

@@ -1,5 +1,5 @@
 about: a layer that differs is applied by its saved plan, in the order of the facts
-node: {family: debian, release: 12, edition: 3}
+node: {family: debian, release: 12}
 config: {layers: [network/prod, web/prod]}
 collected:
   network/prod: {cidr: 10.0.0.0/16}

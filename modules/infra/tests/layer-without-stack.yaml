@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {layers: [prod]}
 fails: "`[^/]+/[^/]+`"

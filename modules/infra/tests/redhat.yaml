@@ -1,5 +1,5 @@
 about: a layer that waits for another one is not applied; it comes after that
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config: {root: trees/main, layers: [network/prod, web/prod], tool: tofu}
 collected:
   layers:

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   settings: {innodb_buffer_pool_size: 1G}
   users: [{name: shop, host: 10.20.0.%, password: one}, {name: backup, socket: yes}, {name: old, absent: yes}]

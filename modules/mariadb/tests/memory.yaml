@@ -1,4 +1,4 @@
-node: {memory: 4096, edition: 3}
+node: {memory: 4096}
 config: {memory: 50}
 resources:
   - package mariadb-server

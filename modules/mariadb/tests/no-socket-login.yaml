@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {settings: {unix_socket: "OFF"}}
 fails: turns off socket authentication

@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {users: [{name: shop}]}
 fails: the user `shop` has neither `password` nor `socket`

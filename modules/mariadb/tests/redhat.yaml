@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 resources:
   - package mariadb-server
   - in_force addresses of mariadb before suil

@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {users: [{name: root, password: one, tls: yes}]}
 fails: suil logs in as this user

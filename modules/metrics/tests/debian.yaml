@@ -1,4 +1,3 @@
-node: {edition: 3}
 config: {listen: ":9100", collectors: [systemd], without: [nfs, nfs], textfiles: /var/lib/metrics}
 resources:
   - directory /var/lib/metrics

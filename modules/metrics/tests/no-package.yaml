@@ -1,3 +1,3 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config: {}
 fails: this system has no node_exporter package

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config: {version: {release: 1.8.2, sha256: 1b31c24c216a1e63aac821dbf5e4622a0216f0003ab1d3bdc211b1915446633a}}
 resources:
   - package tar

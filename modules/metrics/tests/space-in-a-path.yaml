@@ -1,4 +1,3 @@
-node: {edition: 3}
 config: {textfiles: /var/lib/my metrics}
 resources:
   - directory /var/lib/my metrics

@@ -1,4 +1,4 @@
-node: {family: alpine, release: 3, name: db-01.example.com, role: db, edition: 3}
+node: {family: alpine, release: 3, name: db-01.example.com, role: db}
 config: {}
 resources:
   - file /etc/motd: {content: "db-01.example.com (db)\n"}

@@ -1,4 +1,4 @@
-node: {name: web-01.example.com, role: web, edition: 3}
+node: {name: web-01.example.com, role: web}
 config:
   text: |
     Handle with care.

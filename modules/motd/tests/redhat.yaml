@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, name: db-01.example.com, role: db, edition: 3}
+node: {family: redhat, release: 9, name: db-01.example.com, role: db}
 config:
   own_files: [/etc/motd.d/cockpit]
 facts:

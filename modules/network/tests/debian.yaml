@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   search: [example.com]
   hosts: {db.example.com: 192.0.2.9}

@@ -1,4 +1,4 @@
-node: {family: arch, release: rolling, edition: 3}
+node: {family: arch, release: rolling}
 config: {interfaces: {eth0: {addresses: [192.0.2.5/32, 198.51.100.5/24, "2001:db8:0:1::5/64"], gateway: 203.0.113.1, routes: [{to: "::/0", via: "2001:db8:0:ff::1"}, {to: "fd00::/8", via: "2001:DB8::1:0:0:0:1"}, {to: 10.0.0.0/8, via: 198.51.100.1}]}}}
 facts:
   - service systemd-networkd: {enabled: yes, running: yes}

@@ -1,4 +1,4 @@
-node: {family: arch, release: rolling, edition: 3}
+node: {family: arch, release: rolling}
 config: {interfaces: {eth0: {dhcp: yes}}}
 facts:
   - service systemd-networkd: {enabled: yes, running: no}

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   interfaces:
     eth0: {addresses: [192.0.2.5/24], gateway: 192.0.2.1, dns: ["2001:db8::53"]}

@@ -1,4 +1,4 @@
-node: {id: ubuntu, release: 24, edition: 3}
+node: {id: ubuntu, release: 24}
 config:
   interfaces:
     eth0: {addresses: [192.0.2.5/24], gateway: 192.0.2.1, dns: [192.0.2.53], mtu: 1400}

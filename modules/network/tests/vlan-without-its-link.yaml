@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {interfaces: {vlan7: {vlan: {id: 7, link: eth0}}}}
 fails: which is not in `interfaces`

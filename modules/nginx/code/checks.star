@@ -1,8 +1,7 @@
 load("@stock//lib/accounts.star", "list_closed_paths")
-load("@stock//lib/editions.star", "check_rule")
 load("@stock//lib/lists.star", "distinct")
 load("layout.star", "ACME", "MAIN", "find_site_path", "find_system", "list_absent_paths")
-load("layout.star", "list_default_settings", "list_enabled_paths", "list_http_settings")
+load("layout.star", "list_default_settings", "list_http_settings")
 load("locations.star", "list_bypassed_locations", "list_directives", "list_locations_without_php")
 load("locations.star", "list_outer_directives")
 load("probes.star", "check_pages")
@@ -108,7 +107,6 @@ def list_checks(config, text, sites, folders, needs):
         check_main_file(config, text, own + list_absent_paths(config)),
         check_hidden_sites(config, own + list_absent_paths(config), sites),
         check_scripts(config, sites),
-        check_absent_sites(config),
         check_pages(config),
     ]
 
@@ -132,26 +130,13 @@ def check_hidden_sites(config, own, files):
         for port in list_ports(site)
         if name != "_" and not name.startswith("~")
     ]
-    return check_rule(
-        "HiddenSite",
+    return in_force(
         "sites that were made by hand",
         read = read("read-hidden-sites.sh", folder = find_system(config)["sites"], own = own, sites = sites),
         blocks = files,
-        warning = "a site in `nginx.sites` overrides a site that was made by hand",
         help = "copy the settings that you need from that file to the site, such as `redirect_to_https`, or " +
                "`certificate: acme` for a certbot certificate. Then add the file's name to `nginx.absent_sites`",
     ) if sites else None
-
-# Edition 1 does not remove these files.
-def check_absent_sites(config):
-    since = edition_rule("AbsentSite").since
-    paths = [path for path in list_enabled_paths(config, config.absent_sites) if path not in list_absent_paths(config)]
-    return in_force(
-        "absent sites in sites-enabled",
-        read = "ls -d %s 2>/dev/null || :" % " ".join(paths),
-        warning = "`absent_sites` does not remove these sites",
-        help = "remove them by hand. With `edition: %d` in data/common.yaml, suil removes them" % since,
-    ) if paths else None
 
 # Without `default_server`, the first site of a port answers for all other names. A new file may come before it.
 def check_first_sites(config, files):
@@ -166,7 +151,7 @@ def check_first_sites(config, files):
         help = "add `default_server` to that `listen`, or set `default_site` on one of your sites",
     ) if pairs else None
 
-# The first run must not drop a server or a limit, in any edition. It replaces or removes the files in `own`.
+# The first run must not drop a server or a limit. It replaces or removes the files in `own`.
 def check_main_file(config, text, own):
     words = text.replace(";", " ").replace("{", " ").split()
     includes = [path for word, path in zip(words, words[1:]) if word == "include"]
@@ -242,12 +227,10 @@ def check_scripts(config, files):
         for site in config.sites
         if site.php in pools and not site.socket
     ]
-    return check_rule(
-        "NewPoolUser",
+    return in_force(
         "scripts that the pools of PHP must read",
         read = "".join(reads),
         blocks = files,
-        warning = "PHP cannot read the scripts of a site",
         help = "set the pool's `user` and the site's `owner` to the owner of these files",
     ) if reads else None
 

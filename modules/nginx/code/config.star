@@ -75,5 +75,5 @@ Config = schema(
         doc = "virtual hosts, one file each",
     ),
     absent_sites = t.list(t.string(pattern = SERVER_NAME), default = [],
-        doc = "sites to remove, by file name in `conf.d` or (except in edition 1) `sites-enabled`"),
+        doc = "sites to remove, by file name in `conf.d` or `sites-enabled`"),
 )

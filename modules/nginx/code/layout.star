@@ -45,8 +45,7 @@ def list_enabled_paths(config, names):
 def list_absent_paths(config):
     kept = [site.name for site in config.sites]
     paths = [find_site_path(config, name) for name in config.absent_sites if name not in kept]
-    enabled = [name for name in config.absent_sites if name in kept or edition_rule("AbsentSite").is_enforced]
-    return distinct(paths + list_enabled_paths(config, enabled))
+    return distinct(paths + list_enabled_paths(config, config.absent_sites))
 
 def list_default_settings(config):
     return {

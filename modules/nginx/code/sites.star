@@ -32,7 +32,7 @@ def write_site(config, site):
 def list_servers(site):
     servers = [" ".join([quote.nginx(word) for word in server.split()]) for server in site.upstream]
     has_options = any([len(server.split()) > 1 for server in site.upstream])
-    if len(servers) < 2 or has_options or not edition_rule("SkippedUpstream").is_enforced:
+    if len(servers) < 2 or has_options:
         return servers
     return servers + [server + " backup max_fails=0" for server in servers]
 

@@ -1,5 +1,5 @@
 about: the service of Alpine finds nginx by another file, and sites have another folder
-node: {family: alpine, release: 3, edition: 3}
+node: {family: alpine, release: 3}
 config:
   sites:
     - {name: www.example.com, root: /srv/www, default_site: yes}

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config: {sites: [{name: shop.example.com, root: /srv/shop, certificate: acme}]}
 others: {certificates: {items: [{names: [example.com, "*.example.com"]}]}}
 resources:

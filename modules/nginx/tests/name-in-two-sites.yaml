@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {sites: [{name: a, root: /srv/a}, {name: b, aliases: [A], root: /srv/b}]}
 fails: "`a` is used by both sites `a` and `b`"

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   sites: [{name: "a.example.com; deny all", root: /srv/www}]
 fails: does not match its pattern

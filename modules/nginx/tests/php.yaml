@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   sites: [{name: shop.example.com, root: /srv/shop/public, php: shop, max_body: 33m}]
 resources:

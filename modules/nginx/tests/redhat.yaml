@@ -1,4 +1,4 @@
-node: {family: redhat, release: 8, edition: 3}
+node: {family: redhat, release: 8}
 config:
   sites:
     - {name: www.example.com, root: /srv/www, extra: "index start.html;\nautoindex on;\n"}

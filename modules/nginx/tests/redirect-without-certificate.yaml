@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   sites: [{name: www.example.com, root: /srv/www, redirect_to_https: yes}]
 fails: expected a `certificate`

@@ -1,5 +1,5 @@
 about: sites share the rules for a port and a folder, and one with PHP makes the folder writable
-node: {family: debian, release: 13, edition: 3}
+node: {family: debian, release: 13}
 config:
   sites:
     - {name: a.example.com, listen: 8081, root: /srv/shop/}

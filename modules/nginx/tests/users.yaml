@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   sites: [{name: www.example.com, root: /srv/www, users: [{name: anna, password: not a real password}]}]
 resources:

@@ -22,7 +22,7 @@ value = "%s\""""
 def resources(config):
     is_debian = config.suil.family == "debian"
     versions = {find_name(config, name): config.versions[name] for name in config.versions}
-    earlier = list(config.versions) + ([PLUGIN] if installs_plugin(config) else [])
+    earlier = list(config.versions) + ([PLUGIN] if needs_plugin(config) else [])
     return [
         [add_repository(repo) for repo in config.repositories],
         # These keep the versions between two runs, and come first because they would also block a new version. On
@@ -54,22 +54,9 @@ def pin_versions(versions):
 def needs_plugin(config):
     return bool(config.versions) and base_system(config) in ["el", "amzn"]
 
-def installs_plugin(config):
-    return needs_plugin(config) and (edition_rule("MissingVersionLock").is_enforced or PLUGIN in config.install)
-
 def lock_versions(config, versions):
-    if not needs_plugin(config):
-        return write_locks(versions, [])
-    if installs_plugin(config):
-        plugin = package(PLUGIN)
-        return [plugin, write_locks(versions, [plugin])]
-
-    return [write_locks(versions, []), in_force(
-        "plugin for the versions of packages",
-        read = "[ -e /etc/dnf/plugins/versionlock.conf ] || echo 'the plugin versionlock is not installed'",
-        warning = "dnf will upgrade the packages in `versions`",
-        help = "add `%s` to `install`. With `edition: 3`, suil installs it" % PLUGIN,
-    )]
+    plugins = [package(PLUGIN)] if needs_plugin(config) else []
+    return [plugins, write_locks(versions, plugins)]
 
 def write_locks(versions, needs):
     lines = ["# BEGIN suil"] + ["%s-%s" % pair for pair in versions.items()] + ["# END suil"] if versions else []

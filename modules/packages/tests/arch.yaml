@@ -1,4 +1,4 @@
-node: {family: arch, release: rolling, edition: 3}
+node: {family: arch, release: rolling}
 config:
   install: [vim, dnsutils, netcat]
 resources:

@@ -1,5 +1,4 @@
 about: a common name becomes the one this release uses; two layers that want one package want it once
-node: {edition: 3}
 config:
   install: [curl, dnsutils, curl]
   remove: [telnetd]

@@ -1,4 +1,4 @@
-node: {id: ubuntu, release: 24, edition: 3}
+node: {id: ubuntu, release: 24}
 config: {install: [netcat]}
 resources:
   - file /etc/apt/preferences.d/suil: {ensure: absent}

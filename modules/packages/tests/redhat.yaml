@@ -1,5 +1,5 @@
 about: what holds for the family needs no data
-node: {family: redhat, release: 8, edition: 3}
+node: {family: redhat, release: 8}
 config:
   install: [vim, dnsutils, netcat]
 resources:

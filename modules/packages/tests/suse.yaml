@@ -1,4 +1,4 @@
-node: {family: suse, release: 15, edition: 3}
+node: {family: suse, release: 15}
 config:
   install: [vim, dnsutils, netcat]
 resources:

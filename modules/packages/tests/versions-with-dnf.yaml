@@ -1,5 +1,5 @@
 about: the plugin comes before its list, also if the data names it
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   install: [python3-dnf-plugin-versionlock]
   versions: {nginx: "1.20.1"}

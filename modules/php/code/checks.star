@@ -1,4 +1,3 @@
-load("@stock//lib/editions.star", "check_rule")
 load("@stock//lib/lists.star", "distinct")
 
 # The sizes of the shared memory, and the code that is loaded into it, before FPM starts any pool.
@@ -73,8 +72,7 @@ def check_sockets(config, at, files):
     nginx = module_config("nginx") or {}
     absent, sites = list(nginx.get("absent_sites", [])), [site["name"] for site in nginx.get("sites", [])]
     replaced = ["/etc/nginx/conf.d/%s.conf" % name for name in absent + sites]
-    enabled = [name for name in absent if name in sites or edition_rule("AbsentSite").is_enforced]
-    replaced += ["/etc/nginx/sites-enabled/" + name + ending for name in enabled for ending in ["", ".conf"]]
+    replaced += ["/etc/nginx/sites-enabled/" + name + ending for name in absent for ending in ["", ".conf"]]
     names = [pool.name for pool in config.pools]
     return in_force(
         "sockets of the pools of PHP",
@@ -86,12 +84,10 @@ def check_sockets(config, at, files):
 # The files of a site belong to the user of its pool.
 def check_users(config, at, files):
     names = [pool.name for pool in config.pools if not pool.user]
-    return check_rule(
-        "NewPoolUser",
+    return in_force(
         "users of the pools of PHP",
         read = script("read-users.sh", pools = at.pools, names = names),
         blocks = files,
-        warning = "a PHP pool will run as a different user, because the data does not set its user",
         help = "set the pool's `user`, and the `owner` of its sites in `nginx.sites`",
     ) if names else None
 

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   version: "8.2"
   extensions: [mysql, mysql]

@@ -1,5 +1,4 @@
 about: FPM does not start without a pool
-node: {edition: 3}
 config: {version: "8.2"}
 facts:
   - package php8.2-fpm

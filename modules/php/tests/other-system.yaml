@@ -1,3 +1,3 @@
-node: {family: alpine, release: 3, edition: 3}
+node: {family: alpine, release: 3}
 config: {pools: [{name: shop}]}
 fails: expected Debian, Ubuntu or RHEL

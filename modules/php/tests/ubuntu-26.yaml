@@ -1,5 +1,5 @@
 about: OPcache is a part of PHP 8.5, and has no package
-node: {id: ubuntu, release: 26, edition: 3}
+node: {id: ubuntu, release: 26}
 config:
   version: "8.5"
   extensions: [opcache, gd]

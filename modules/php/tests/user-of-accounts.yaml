@@ -1,5 +1,4 @@
 about: a pool may run as a person
-node: {edition: 3}
 config: {version: "8.2", pools: [{name: shop, user: web}]}
 others: {accounts: {users: [{name: web}]}}
 resources:

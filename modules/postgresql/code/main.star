@@ -68,8 +68,7 @@ def choose_cluster(at):
 
 # The rules for localhost stay, unless the data has rules for localhost itself.
 def keeps_local_rules(config):
-    local_rules = [rule for rule in config.access if rule["from"].startswith(("127.", "::1/"))]
-    return edition_rule("LocalDatabaseRule").is_enforced and not local_rules
+    return not any([rule["from"].startswith(("127.", "::1/")) for rule in config.access])
 
 def size_memory(config):
     if not config.memory or not config.suil.memory:

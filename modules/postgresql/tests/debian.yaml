@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   listen: [localhost, 10.20.0.5]
   settings: {shared_buffers: 512MB, work_mem: 16MB}

@@ -1,4 +1,4 @@
-node: {memory: 8192, edition: 3}
+node: {memory: 8192}
 config:
   memory: 50
   settings: {effective_cache_size: 6GB}

@@ -1,4 +1,4 @@
-node: {family: debian, release: 13, edition: 3}
+node: {family: debian, release: 13}
 config: {version: 16}
 resources:
   - package postgresql-16

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config: {settings: {work_mem: 16MB}}
 resources:
   - package postgresql-server

@@ -1,5 +1,4 @@
 about: rights of a user who is removed go with the user, after all else
-node: {edition: 3}
 config:
   users: [{name: shop}, {name: report, absent: yes}]
   databases: [{name: shop, owner: shop}, {name: old, absent: yes}]

@@ -1,5 +1,5 @@
 about: SELinux lets the server listen on another port
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config: {settings: {port: 5544}}
 resources:
   - package postgresql-server

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   package dnsmasq: {version: 1.10}
   file /etc/office.conf: {content: no, mode: 0640}

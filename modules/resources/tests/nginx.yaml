@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   package nginx: {}
   service nginx: {running: yes}

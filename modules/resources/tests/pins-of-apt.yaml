@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   package compiler: {name: g++, version: "4:12*", pin: yes}
   package tmux: {version: 3.3a-3, pin: no}

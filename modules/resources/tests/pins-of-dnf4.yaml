@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   package tmux: {version: 3.2a-5.el9, pin: yes}
 resources:

@@ -1,4 +1,4 @@
-node: {family: redhat, id: fedora, release: 41, edition: 3}
+node: {family: redhat, id: fedora, release: 41}
 config:
   package tmux: {version: 3.5a-2.fc41, pin: yes}
 resources:

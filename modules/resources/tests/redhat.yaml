@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   "setting /etc/dnf/dnf.conf: [main] best": {value: no, create: yes}
 resources:

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   package servers: {}
   service apache2: {running: yes}

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   units: {rsync: enabled, nginx: disabled, apt-daily.timer: masked}
 facts:

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   units: {firewalld: disabled}
   health_checks: {api: {url: "http://127.0.0.1:8000/health"}, mail: {port: 25}, socket: {path: /run/app.sock}}

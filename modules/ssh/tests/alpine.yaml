@@ -1,4 +1,4 @@
-node: {family: alpine, release: 3, edition: 3}
+node: {family: alpine, release: 3}
 config: {}
 facts:
   - package openssh

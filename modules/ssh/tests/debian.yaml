@@ -1,5 +1,5 @@
 about: a drop-in beside what the distribution has; the user that suil logs in as stays on the list
-node: {family: debian, release: 12, ssh_user: deploy, edition: 3}
+node: {family: debian, release: 12, ssh_user: deploy}
 config:
   root_login: "no"
   allow_users: [alice]

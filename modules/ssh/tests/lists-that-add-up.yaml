@@ -1,5 +1,4 @@
 about: sshd takes such options from all files, so the lines of other files go; a second subsystem is an error, so it goes first
-node: {edition: 3}
 config:
   port: [2222]
   allow_groups: [staff]

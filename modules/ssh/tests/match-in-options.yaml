@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   options: {X11Forwarding: "no", match: Group sftponly}
 fails: expected it in the field `match`

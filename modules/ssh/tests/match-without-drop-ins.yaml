@@ -1,5 +1,4 @@
 about: what follows the block holds for everybody
-node: {edition: 3}
 config:
   drop_in: no
   password_login: yes

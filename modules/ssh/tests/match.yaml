@@ -1,5 +1,4 @@
 about: options for some stand last
-node: {edition: 3}
 config:
   password_login: yes
   options: {X11Forwarding: "yes"}

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   options: {X11Forwarding: "no\nMatch Group sftponly"}
 fails: has several lines

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   options: {allowUsers: alice}
 fails: expected it in the field `allow_users`

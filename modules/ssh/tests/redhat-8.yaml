@@ -1,5 +1,5 @@
 about: sshd of this release reads no drop-ins; what suil sets stands above the first Match, and the block stays
-node: {family: redhat, release: 8, ssh_user: deploy, edition: 3}
+node: {family: redhat, release: 8, ssh_user: deploy}
 config:
   drop_in: no
   port: [2222, 2022]

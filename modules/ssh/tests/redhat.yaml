@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, ssh_user: root, edition: 3}
+node: {family: redhat, release: 9, ssh_user: root}
 config:
   password_login: yes
 facts:

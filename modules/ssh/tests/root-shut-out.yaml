@@ -1,4 +1,4 @@
-node: {ssh_user: root, edition: 3}
+node: {ssh_user: root}
 config:
   root_login: "no"
 fails: would shut suil out

@@ -1,5 +1,4 @@
 about: a second factor is asked for in the way that would take a password
-node: {edition: 3}
 config:
   options: {AuthenticationMethods: "publickey,keyboard-interactive"}
   match:

@@ -1,5 +1,5 @@
 about: the configuration may be only in /usr/etc, so no line is added to a missing file
-node: {family: suse, release: 15, edition: 3}
+node: {family: suse, release: 15}
 config: {}
 resources:
   - package openssh

@@ -1,4 +1,4 @@
-node: {ssh_user: "", edition: 3}
+node: {ssh_user: ""}
 config:
   allow_users: [alice]
 fails: could shut suil out

@@ -1,5 +1,5 @@
 about: the user that suil logs in as stays limited to its addresses
-node: {family: debian, release: 12, ssh_user: deploy, edition: 3}
+node: {family: debian, release: 12, ssh_user: deploy}
 config:
   root_login: "no"
   allow_users: [alice, deploy@192.0.2.0/24]

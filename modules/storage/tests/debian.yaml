@@ -1,5 +1,4 @@
 about: an empty device gets a volume, a filesystem and a line in /etc/fstab
-node: {edition: 3}
 config:
   volumes: [{name: data, group: vg0, size: 100%FREE, devices: [/dev/sdb]}]
   filesystems:

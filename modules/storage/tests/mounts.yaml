@@ -1,5 +1,4 @@
 about: shares of other hosts need the package that mounts them, and a line of the node that is the same stays
-node: {edition: 3}
 config:
   mounts:
     - {path: /srv/media, source: "nas.example.com:/media", type: nfs, options: "ro,nofail"}

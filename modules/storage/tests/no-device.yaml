@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {filesystems: [{device: /dev/sdx1, mount: /srv}]}
 fails: the node does not have this device

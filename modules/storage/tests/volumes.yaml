@@ -1,5 +1,4 @@
 about: the group gets the devices of all its volumes, and the one that takes the rest comes last
-node: {edition: 3}
 config:
   volumes:
     - {name: rest, group: vg0, size: 100%FREE, devices: [/dev/sdb]}

@@ -1,4 +1,4 @@
-node: {family: alpine, release: 3, edition: 3}
+node: {family: alpine, release: 3}
 config:
   parameters: {vm.swappiness: 10}
 resources:

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   parameters:
     net.ipv4.ip_forward: 1

@@ -1,7 +1,5 @@
 Config = schema(
-    zone = t.string(default = "Etc/UTC",
-        doc = "time zone, such as Europe/Dublin. The default applies only in edition 1; otherwise, the node keeps " +
-              "its zone"),
+    zone = t.string(optional = True, doc = "time zone, such as Europe/Dublin; default: unchanged"),
     client = t.enum("chrony", "timesyncd", "any", "none", optional = True,
         doc = "time client; `any`, the default, keeps the installed client, and `none` leaves the clock alone. With " +
               "`servers`, or if no client is installed, `any` means timesyncd on Debian, Arch and Ubuntu before " +

@@ -13,9 +13,7 @@ TIMESYNCD = "/etc/systemd/timesyncd.conf.d/suil.conf"
 CLIENTS = ["chrony", "ntp", "ntpsec", "openntpd", "systemd-timesyncd"]
 
 def resources(config):
-    ignores_default = edition_rule("TimeClient").is_enforced
-    keeps_client = config.client == "any" or ignores_default and not is_given("client", by_user = True)
-    chosen = None if keeps_client else config.client
+    chosen = None if config.client == "any" else config.client
     client = chosen or find_usual_client(config)
     check_data(config, client, list(CHRONY))
 
@@ -26,13 +24,12 @@ def resources(config):
     return [set_zone(config), use(config)]
 
 def set_zone(config):
-    if not is_given("zone", by_user = True) and edition_rule("TimeZone").is_enforced:
+    if config.zone == None:
         return []
 
     # Alpine comes without time zones.
     zones = package("tzdata") if config.suil.family == "alpine" else None
-    wanted = timezone(config.zone)
-    return [zones, wanted if is_given("zone", by_user = True) else warn_of_edition("TimeZone", wanted)]
+    return [zones, timezone(config.zone)]
 
 # Ubuntu has chrony from 25.10 on.
 def find_usual_client(config):
@@ -71,12 +68,9 @@ def use_chrony(config):
 
 def use_timesyncd(config):
     family = config.suil.family
-    removal = remove_client("chrony", family)
-    if removal and not is_given("client", by_user = True) and not config.servers:
-        warn_of_edition("TimeClient", removal)
 
     # On Arch, it is a part of systemd.
-    packages = [] if family == "arch" else [package("systemd-timesyncd"), removal]
+    packages = [] if family == "arch" else [package("systemd-timesyncd"), remove_client("chrony", family)]
     conf = file(TIMESYNCD, content = render("timesyncd.conf.j2", config))
     server = service("systemd-timesyncd", enabled = True, running = True, restart_on = [conf])
     check = check_replaced_chrony(packages) if family == "debian" else None

@@ -1,3 +1,3 @@
-node: {family: alpine, release: 3, edition: 3}
+node: {family: alpine, release: 3}
 config: {client: timesyncd}
 fails: Alpine has no timesyncd

@@ -1,4 +1,4 @@
-node: {family: arch, release: rolling, edition: 3}
+node: {family: arch, release: rolling}
 config: {}
 resources:
   - command start of a time client

@@ -1,5 +1,5 @@
 about: chrony of a cloud image stays, with its sources
-node: {id: ubuntu, release: 24, edition: 3}
+node: {id: ubuntu, release: 24}
 config: {}
 facts: [package chrony, timezone Etc/UTC]
 operations: [run start of a time client]

@@ -1,5 +1,5 @@
 about: chrony can run in a container, if the data asks for it
-node: {container: true, edition: 3}
+node: {container: true}
 config: {client: chrony}
 resources:
   - package chrony

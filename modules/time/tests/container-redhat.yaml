@@ -1,3 +1,3 @@
-node: {family: redhat, release: 9, container: true, edition: 3}
+node: {family: redhat, release: 9, container: true}
 config: {}
 resources: []

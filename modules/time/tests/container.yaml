@@ -1,4 +1,4 @@
 about: timesyncd does not start in a container
-node: {container: true, edition: 3}
+node: {container: true}
 config: {client: timesyncd}
 resources: []

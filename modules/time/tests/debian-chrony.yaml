@@ -1,4 +1,4 @@
-node: {family: debian, release: 13, edition: 3}
+node: {family: debian, release: 13}
 config:
   client: chrony
 facts:

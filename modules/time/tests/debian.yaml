@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   zone: Europe/Prague
   servers: [ntp1.example.com, "2001:db8::123", 192.0.2.123]

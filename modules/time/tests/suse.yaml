@@ -1,4 +1,4 @@
-node: {family: suse, release: 15, edition: 3}
+node: {family: suse, release: 15}
 config: {servers: [ntp.example.com]}
 resources:
   - package chrony

@@ -1,5 +1,5 @@
 about: the preferred pools of Ubuntu in sources.d do not win against the servers of the data
-node: {id: ubuntu, release: 26, edition: 3}
+node: {id: ubuntu, release: 26}
 config: {servers: [ntp.example.com]}
 resources:
   - package chrony

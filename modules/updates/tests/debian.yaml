@@ -1,4 +1,3 @@
-node: {edition: 3}
 config: {at: "4:30", exclude: ["^postgresql"], reboot: "05:00"}
 resources:
   - package unattended-upgrades

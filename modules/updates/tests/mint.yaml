@@ -1,5 +1,5 @@
 about: the packages of a relative have the origins of its base
-node: {id: linuxmint, release: 24, edition: 3}
+node: {id: linuxmint, release: 24}
 config: {}
 resources:
   - package unattended-upgrades

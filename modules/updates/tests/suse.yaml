@@ -1,4 +1,4 @@
-node: {family: suse, release: 15, edition: 3}
+node: {family: suse, release: 15}
 config: {reboot: "05:00"}
 resources:
   - timer suil-updates

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config: {enabled: no}
 resources:
   - file /etc/apt/apt.conf.d/20auto-upgrades:

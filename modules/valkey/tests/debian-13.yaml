@@ -1,4 +1,4 @@
-node: {family: debian, release: 13, edition: 3}
+node: {family: debian, release: 13}
 resources:
   - package valkey-server
   - command save the keys of valkey-server for its new settings

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config: {password: 'a "quoted" one', memory: 256mb, eviction: allkeys-lru, listen: [127.0.0.1, 10.20.0.5], settings: {appendonly: "yes"}}
 resources:
   - package redis-server

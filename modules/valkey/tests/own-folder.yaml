@@ -1,4 +1,4 @@
-node: {family: debian, release: 12, edition: 3}
+node: {family: debian, release: 12}
 config:
   settings: {dir: /srv/redis/}
 resources:

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 10, edition: 3}
+node: {family: redhat, release: 10}
 resources:
   - package valkey
   - command save the keys of valkey for its new settings

@@ -1,4 +1,4 @@
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 resources:
   - package redis
   - command save the keys of redis for its new settings

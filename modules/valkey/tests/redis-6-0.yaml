@@ -1,5 +1,5 @@
 about: Redis 6.0 knows no address with `-` or `*`, and only one rule in a line of `save`
-node: {id: ubuntu, release: 22, edition: 3}
+node: {id: ubuntu, release: 22}
 config:
   listen: ["*", "-::*"]
   password: p4ss

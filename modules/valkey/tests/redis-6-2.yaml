@@ -1,5 +1,5 @@
 about: Redis 6.2 knows addresses with `-`, but only one rule in a line of `save`
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config:
   settings: {save: 900 1 300 10}
 resources:

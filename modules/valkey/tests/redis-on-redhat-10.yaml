@@ -1,3 +1,3 @@
-node: {family: redhat, release: 10, edition: 3}
+node: {family: redhat, release: 10}
 config: {server: redis}
 fails: "expected `server: valkey`"

@@ -1,5 +1,5 @@
 about: SELinux lets the server listen on another port
-node: {family: redhat, release: 9, edition: 3}
+node: {family: redhat, release: 9}
 config: {port: 6400}
 resources:
   - package redis

@@ -1,3 +1,2 @@
-node: {edition: 3}
 config: {settings: {port: "6380"}}
 fails: "`settings.port` cannot be set directly"

@@ -1,4 +1,4 @@
-node: {id: ubuntu, release: 22, edition: 3}
+node: {id: ubuntu, release: 22}
 resources:
   - package redis-server
   - command save the keys of redis-server for its new settings

@@ -1,4 +1,3 @@
-node: {edition: 3}
 config:
   lines: [192.0.2.11 web-01.example.com]
 facts:

@@ -1,6 +1,5 @@
-about: a workspace without an edition gets the default zone
+about: without data, the node keeps its zone and its client
 resources:
-  - timezone Etc/UTC
   - package systemd-timesyncd
   - command start of a time client
   - command removal of the earlier time servers

@@ -1,3 +1,0 @@
-time:
-  client: timesyncd
-# This default applies only in edition 1.

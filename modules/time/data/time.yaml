@@ -1,3 +1,0 @@
-time:
-  zone: Etc/UTC
-# This default applies only in edition 1.
