@@ -23,7 +23,7 @@ zypper_change() {
             # zypper has its own notation for a repository and for a file.
             *@/*) zypper_spec=${1#*@} zypper_names="$zypper_names ${1%%@*}" ;;
             *@*) zypper_spec=${1#*@}:${1%%@*} zypper_names="$zypper_names ${1%%@*}" ;;
-            *=*[*]*) zypper_spec=${1%%=*}=$(zypper_edition "${1%%=*}" "${1#*=}") || return 1 ;;
+            *=*[*]*) zypper_spec=${1%%=*}=$(zypper_find_version "${1%%=*}" "${1#*=}") || return 1 ;;
             *) zypper_spec=$1 ;;
         esac
         set -- "$@" "$zypper_spec"
@@ -88,8 +88,8 @@ zypper_refuse() {
     [ -z "$zypper_bad" ] || package_refuse "zypper would $zypper_bad"
 }
 
-# zypper_edition NAME PATTERN: prints the newest offered version that fits. zypper itself knows no patterns.
-zypper_edition() {
+# zypper_find_version NAME PATTERN: prints the newest offered version that fits. zypper itself knows no patterns.
+zypper_find_version() {
     zypper_found=$(zypper_run --xmlout search --details --match-exact --type package -- "$1" 2>/dev/null |
         sed -n "s/.*<solvable .* name=\"$1\" .*edition=\"\([^\"]*\)\".*/\1/p" | sort -rV)
     for zypper_word in $zypper_found; do

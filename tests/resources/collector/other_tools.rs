@@ -85,9 +85,7 @@ fn a_verb_of_systemctl_is_a_call_of_openrc() {
 #[test]
 fn what_zypper_would_remove_besides_is_refused() {
     let section = |name: &str, package: &str| {
-        format!(
-            "<to-{name}>\n<solvable type=\"package\" name=\"{package}\" edition=\"1-1\" arch=\"noarch\">\n</to-{name}>\n"
-        )
+        format!("<to-{name}>\n<solvable type=\"package\" name=\"{package}\" arch=\"noarch\">\n</to-{name}>\n")
     };
     let (app, lib) = (section("remove", "app"), section("remove", "lib"));
     for shell in shells() {
