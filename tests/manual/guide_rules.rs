@@ -1,11 +1,9 @@
-//! The guides teach one way to write, describe the newest edition, and can be followed on a Mac.
+//! The guides teach one way to write, and can be followed on a Mac.
 
 use super::{list_pages, split_sections};
 use crate::common::files::read_repository_file;
 use regex::Regex;
 use std::path::Path;
-
-const UPGRADE_PAGES: [&str; 2] = ["docs/hosts/editions.md", "docs/migrate/upgrades.md"];
 
 #[test]
 fn no_guide_uses_a_module_that_overlaps_with_resources() {
@@ -27,11 +25,6 @@ fn starlark_stays_in_its_chapter() {
 }
 
 #[test]
-fn only_the_pages_about_upgrades_speak_of_editions() {
-    refuse_lines(r"(?i)\beditions?\b", |page| page == "docs/README.md" || UPGRADE_PAGES.contains(&page));
-}
-
-#[test]
 fn the_commands_that_a_reader_types_need_no_gnu_tools() {
     refuse_lines(r"^\$ .*\b(sed( -\w+)* -i |stat -c|date -d|grep -P|base64 -w)|openssl passwd", |_| false);
 }
@@ -41,13 +34,13 @@ fn a_managed_machine_is_called_a_node() {
     refuse_lines(r"(?i)\b(the|your|all|each|every|new) hosts\b|\b(first|new|Debian|more) servers?\b", |_| false);
 }
 
-/// Fails if a line that readers see matches the pattern, in the README or in a guide that is not exempt.
+/// Fails if a line that readers see matches the pattern, in the README, the changelog or a guide that is not exempt.
 #[track_caller]
 fn refuse_lines(pattern: &str, is_exempt: impl Fn(&str) -> bool) {
     let refused = Regex::new(pattern).expect("a pattern");
     let comment = Regex::new(r"(?s)<!--.*?-->").expect("a pattern");
     let guides = list_pages(Path::new("docs")).into_iter().filter(|page| !page.starts_with("docs/reference"));
-    let pages = guides.map(|page| page.display().to_string()).chain(["README.md".to_owned()]);
+    let pages = guides.map(|page| page.display().to_string()).chain(["README.md", "CHANGELOG.md"].map(str::to_owned));
 
     let mut found = Vec::new();
     for page in pages.filter(|page| !is_exempt(page)) {

@@ -39,7 +39,7 @@ fn list_pages(folder: &Path) -> Vec<PathBuf> {
 /// The pages of the manual, and the documents at the top of the repository.
 pub fn list_all_pages() -> Vec<PathBuf> {
     let mut pages = list_pages(Path::new("docs"));
-    pages.extend(["README.md", "CONTRIBUTING.md", "SECURITY.md"].map(PathBuf::from));
+    pages.extend(["README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"].map(PathBuf::from));
     pages
 }
 

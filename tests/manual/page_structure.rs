@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 /// The documents that `.ci/package` ships.
-const PACKAGED: [&str; 3] = ["README.md", "SECURITY.md", "docs"];
+const PACKAGED: [&str; 4] = ["README.md", "CHANGELOG.md", "SECURITY.md", "docs"];
 
 #[test]
 fn every_relative_link_leads_to_a_file_and_to_a_heading_of_it_in_a_package_too() {
