@@ -42,7 +42,7 @@ fn write_workspace(root: &Path, count: usize, is_present: bool) {
     };
     write(
         "data/common.yaml",
-        "edition: 3\ndeployment: {transport: local, sudo: no}\nhierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n",
+        "deployment: {transport: local, sudo: no}\nhierarchy: [\"roles/{role}.yaml\", \"nodes/{node}.yaml\"]\n",
     );
     let data = format!("modules: [many]\nmany: {{count: {count}, folder: {}/node}}\n", root.display());
     write("data/nodes/here.yaml", &data);

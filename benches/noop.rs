@@ -234,7 +234,7 @@ impl Bench {
         self.write(
             "data/common.yaml",
             &format!(
-                "edition: 3\ndeployment:\n  ssh_user: deploy\n  ssh_key: {}\n  ssh_persist: {time}\n  ssh_options: [UserKnownHostsFile={}, {option}]\nhierarchy: [\"roles/{{role}}.yaml\", \"nodes/{{node}}.yaml\"]\n",
+                "deployment:\n  ssh_user: deploy\n  ssh_key: {}\n  ssh_persist: {time}\n  ssh_options: [UserKnownHostsFile={}, {option}]\nhierarchy: [\"roles/{{role}}.yaml\", \"nodes/{{node}}.yaml\"]\n",
                 self.fleet.join("key").display(),
                 self.fleet.join("known_hosts").display()
             ),

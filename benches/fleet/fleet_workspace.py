@@ -42,7 +42,7 @@ class FleetWorkspace:
         self.suil, self.root, self.role, self.parts = suil, folder / "workspace", role, parts
         self.names = [f"web-{number:05}" for number in range(size)]
         self.environment = {"PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "HOME": str(folder)}
-        write(self.root / "data/common.yaml", "edition: 3\nhierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']\n")
+        write(self.root / "data/common.yaml", "hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']\n")
         write(self.root / "modules/app/code/config.star", SCHEMA)
         write(self.root / "modules/app/code/main.star", CODE)
         self.run("keygen")

@@ -44,7 +44,7 @@ class SuilNode:
         options = [f"IdentityFile={FLEET_DIR}/key", f"UserKnownHostsFile={folder}/known_hosts"]
         write(folder / "known_hosts", f"{address} {host_key}")
         write(folder / "ssh_config", "\n".join([f"HostName {address}", "User root", *options, ""]))
-        write(folder / "data/common.yaml", "edition: 3\nhierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']\n")
+        write(folder / "data/common.yaml", "hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']\n")
 
         key = (FLEET_DIR / "key.pub").read_text().strip()
         self.source = folder / "data/nodes/web.yaml"

@@ -50,7 +50,7 @@ fn a_link_of_a_module_reads_nothing_outside() {
     assert_eq!(sandbox.read_node_file("x"), "canary: private key\n");
     sandbox.write("data/common.yaml", &format!("{common}linked_folders: ../private\n"));
     let wrong = sandbox.suil(&["plan", "--role", "demo"]).expect(1);
-    assert!(wrong.stderr.contains("data/common.yaml:4:17") && wrong.stderr.contains("a list of folders"), "{wrong:?}");
+    assert!(wrong.stderr.contains("data/common.yaml:3:17") && wrong.stderr.contains("a list of folders"), "{wrong:?}");
 }
 
 /// suil does not hold files of more than 16 MiB in memory, so other code reads them.

@@ -1,6 +1,5 @@
 //! Creates files and folders for tests.
 
-use super::editions::{COMMON_FILE, default_to_newest_edition};
 use std::fs;
 use std::io::Write;
 use std::path::{Path, PathBuf};
@@ -13,12 +12,10 @@ pub fn read_repository_file(path: impl AsRef<Path>) -> String {
     fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// Writes a file below `root`, and creates its folders. A `data/common.yaml` without `edition` gets the newest edition.
+/// Writes a file below `root`, and creates its folders.
 pub fn write_file(root: &Path, path: &str, text: &str) {
     let path = root.join(path);
     fs::create_dir_all(path.parent().expect("a parent")).expect("folders");
-
-    let text = if path.ends_with(COMMON_FILE) { &default_to_newest_edition(text) } else { text };
     fs::write(path, text).expect("a file");
 }
 

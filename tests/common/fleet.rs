@@ -6,7 +6,6 @@ use crate::common::processes::CommandOutput;
 use std::fs;
 use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
-use suil_hosts::edition::Edition;
 
 /// Runs a command on a node as root, outside suil.
 pub fn run_on_node(node: &str, command: &str) -> String {
@@ -89,7 +88,7 @@ pub struct FleetWorkspace {
 }
 
 impl FleetWorkspace {
-    /// Creates a workspace of the newest edition with the role `web` for `nodes`. suil logs in as `deploy`.
+    /// Creates a workspace with the role `web` for `nodes`. suil logs in as `deploy`.
     pub fn new(nodes: &[&str]) -> FleetWorkspace {
         let workspace = FleetWorkspace { folder: tempfile::tempdir().expect("a folder") };
         let fleet = fleet_dir();
@@ -121,10 +120,6 @@ impl FleetWorkspace {
     pub fn module(&self, name: &str, config: &str, main: &str) {
         self.write(&format!("modules/{name}/code/config.star"), config);
         self.write(&format!("modules/{name}/code/main.star"), main);
-    }
-
-    pub fn set_edition(&self, edition: Edition) {
-        super::editions::set_edition(self.path(), edition);
     }
 
     pub fn write(&self, path: &str, text: &str) {

@@ -4,7 +4,6 @@
 pub mod ansible_drafts;
 mod borrowed_nodes;
 pub mod clock;
-pub mod editions;
 pub mod expected_digests;
 pub mod files;
 pub mod fleet;

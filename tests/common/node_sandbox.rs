@@ -11,7 +11,6 @@ use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::OnceLock;
-use suil_hosts::edition::Edition;
 use tempfile::TempDir;
 
 pub const NODE: &str = "here.example.com";
@@ -25,7 +24,7 @@ pub struct NodeSandbox {
 }
 
 impl NodeSandbox {
-    /// Creates a workspace of the newest edition with the role `demo`, which names `modules`, and one local node.
+    /// Creates a workspace with the role `demo`, which names `modules`, and one local node.
     pub fn new(modules: &[&str]) -> NodeSandbox {
         let sandbox = NodeSandbox { folder: tempfile::tempdir().expect("a folder"), variables: Vec::new() };
         for folder in ["work", "home", "node", "run"] {
@@ -60,10 +59,6 @@ impl NodeSandbox {
         let main = main.replace('@', &self.node().display().to_string());
         self.write(&format!("modules/{name}/code/config.star"), &format!("Config = schema({config})\n"));
         self.write(&format!("modules/{name}/code/main.star"), &main);
-    }
-
-    pub fn set_edition(&self, edition: Edition) {
-        super::editions::set_edition(&self.path(), edition);
     }
 
     pub fn write(&self, path: &str, text: &str) {

@@ -9,7 +9,6 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 use std::sync::RwLock;
-use suil_hosts::edition::Edition;
 use tempfile::TempDir;
 
 /// An empty work folder and an empty home. Both are removed when the test ends.
@@ -46,10 +45,6 @@ impl Sandbox {
 
     pub fn path(&self) -> PathBuf {
         self.folder.path().join("work")
-    }
-
-    pub fn set_edition(&self, edition: Edition) {
-        super::editions::set_edition(&self.path(), edition);
     }
 
     pub fn write(&self, path: &str, text: &str) {

@@ -1,7 +1,6 @@
 //! Tests that nobody becomes root through a group that the data does not name. sudo itself is the judge.
 
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
-use suil_hosts::edition::Edition;
 
 /// `helpers` gets root only through aliases, and the groups `later` and `docker` do not exist yet.
 const RULES: &str = "groupadd helpers; groupadd plain
@@ -97,9 +96,4 @@ fn check_existing_users(node: &str, workspace: &FleetWorkspace) {
     // A later rule takes the rights away again.
     run_on_node(node, "printf '%s\\n' 'eva ALL=(ALL) ALL' 'eva,kim ALL=(ALL) !ALL' >/etc/sudoers.d/zz");
     workspace.apply_users(node, users, 0);
-    run_on_node(node, "rm /etc/sudoers.d/zz");
-
-    workspace.set_edition(Edition::Second);
-    let warnings = workspace.apply_users(node, &format!("{users}, {{name: later}}"), 0).stderr;
-    assert!(warnings.contains("`eva` has full sudo") && warnings.contains("the new user `later` would"), "{warnings}");
 }

@@ -2,7 +2,6 @@
 
 use super::takeovers::{NODE, apply_with, assert_has, manage_web, start_web_service, write_module};
 use crate::common::fleet::{FleetWorkspace, run_on_node};
-use suil_hosts::edition::Edition;
 
 const PRINT_SETTINGS: &str = "tr = ' ' </etc/web/web.conf";
 
@@ -62,9 +61,6 @@ fn a_failed_preview_needs_consent() {
     let service = "service('web', restart_on = ['file /etc/web/new'], settings = '! test -e /etc/web/new')";
     write_module(&workspace, &format!("file('/etc/web/new', content = 'new'), {service}"));
     assert_has(&apply_with(&workspace, &[], 3).stderr, &["without a preview", "fails with the new files"]);
-
-    workspace.set_edition(Edition::Second);
-    assert_has(&plan(&workspace), &["cannot show which settings of web", "needs your consent"]);
 
     let service = "service('web', restart_on = ['file /etc/web/web.conf'], settings = 'cat /etc/web/web.conf')";
     write_module(&workspace, &format!("file('/etc/web/web.conf', ensure = 'absent'), {service}"));

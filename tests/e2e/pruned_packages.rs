@@ -4,7 +4,6 @@ use crate::common::fleet::{FleetWorkspace, run_on_node, wait_for_success};
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
 use std::process::Command;
-use suil_hosts::edition::Edition;
 
 const NODE: &str = "debian1";
 const MEMCACHED: &str = "package memcached: {}";
@@ -121,15 +120,11 @@ fn a_tool_stays_if_a_job_of_the_administrator_calls_it() {
 
 #[test]
 #[ignore = "needs the fleet"]
-fn a_server_that_stays_is_named_without_a_record_and_in_an_older_edition() {
+fn a_server_that_stays_is_named_without_a_record() {
     const STILL_RUNS: &str = "service redis-server  · stays: it still runs";
     let node = PrunedNode::new(NODE);
-    node.workspace.set_edition(Edition::Second);
-    node.apply(&["package redis: {}"], &[]);
-    node.apply(&[], &[STILL_RUNS, "With `edition: 3`"]);
 
     // The unit of this package is made from an init script, which outlives the package.
-    node.workspace.set_edition(Edition::Third);
     node.apply(&["package redis: {}", "package dictd: {recommends: no}", "service dictd: {running: yes}"], &[]);
     node.run("rm /var/lib/suil/installations");
     node.apply(&[], &[STILL_RUNS, "package redis-server  · stays: suil has no record"]);
@@ -413,20 +408,6 @@ fn a_timer_and_a_socket_return_if_the_run_fails_before_their_successors_start() 
 
     node.apply(&[&declare_timer("nightly")], &[]);
     assert_eq!(node.run(READ_UNITS), "inactive inactive active");
-}
-
-#[test]
-#[ignore = "needs the fleet"]
-fn an_older_edition_warns_that_a_renamed_service_does_not_return() {
-    let node = PrunedNode::new(NODE);
-    node.workspace.set_edition(Edition::Second);
-    node.apply(&[&declare_sleeper("worker", "/bin/sleep")], &[]);
-
-    let failed = node.try_apply(&[&declare_sleeper("queue", "/bin/slep")]).expect(1);
-    for text in ["worker was stopped", "With `edition: 3`"] {
-        assert!(failed.stderr.contains(text), "no `{text}` in\n{}{}", failed.stdout, failed.stderr);
-    }
-    assert_eq!(node.run("systemctl is-active worker || :"), "inactive");
 }
 
 #[test]

@@ -1,9 +1,7 @@
 //! Tests the rule for takeovers with a service and a module of the user's own.
 
-use crate::common::editions::remove_edition;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_node};
 use crate::common::processes::CommandOutput;
-use suil_hosts::edition::Edition;
 
 pub const NODE: &str = "debian1";
 
@@ -98,33 +96,6 @@ fn settings_are_compared_before_the_change_or_else_after_it() {
 
 #[test]
 #[ignore = "needs the fleet"]
-fn edition_1_only_warns() {
-    let workspace = start_web_service();
-    remove_edition(workspace.path());
-    manage_web(&workspace, "port=8098", "");
-    let ran = workspace.apply(NODE, 0);
-    assert_has(&ran.stderr, &["such a run needs your consent", "such a run is undone and fails"]);
-    assert!(!ran.stdout.contains("takeover on"), "{}", ran.stdout);
-}
-
-#[test]
-#[ignore = "needs the fleet"]
-fn edition_2_asks_for_consent_but_only_warns_of_a_new_check() {
-    let workspace = start_web_service();
-    workspace.set_edition(Edition::Second);
-    workspace.role("modules: [web, services]\nservices: {health_checks: {new: {run: 'false', timeout: 1s}}}\n");
-    manage_web(&workspace, "port=8099", "");
-
-    assert_has(&workspace.apply(NODE, 3).stderr, &["`--take-over web`"]);
-    assert_untouched();
-
-    let warning = apply_with(&workspace, &["--take-over", "web"], 0).stderr;
-    assert_has(&warning, &["the health check `new` fails", "With `edition: 3`"]);
-    assert_eq!(run_on_node(NODE, "cat /etc/web/web.conf"), "port=8099\n");
-}
-
-#[test]
-#[ignore = "needs the fleet"]
 fn a_file_of_a_package_needs_no_consent() {
     let workspace = start_web_service();
     let write = |path: &str| {
@@ -163,14 +134,12 @@ fn rpm_tells_a_file_of_a_package_from_a_file_made_by_hand() {
 
 #[test]
 #[ignore = "needs the fleet"]
-fn a_list_that_cannot_be_read_hides_no_takeover() {
+fn a_list_that_cannot_be_read_stops_a_takeover() {
     let workspace = start_web_service();
-    // Edition 3 refuses such a node anyway.
-    workspace.set_edition(Edition::Second);
     run_on_node(NODE, "mkdir -p /var/lib/suil/managed");
     manage_web(&workspace, "port=8098", "");
 
-    let refused = apply_with(&workspace, &[], 3);
-    assert_has(&refused.stderr, &["cannot read /var/lib/suil/managed", "`--take-over web`"]);
+    let refused = apply_with(&workspace, &["--take-over", "web"], 1);
+    assert_has(&refused.stderr, &["cannot read /var/lib/suil/managed"]);
     assert_untouched();
 }

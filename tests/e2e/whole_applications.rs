@@ -5,7 +5,6 @@ use crate::common::processes::CommandOutput;
 use crate::common::terminal::TerminalSession;
 use crate::common::terraform_tree::assert_says;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
-use suil_hosts::edition::Edition;
 
 const NODE: &str = "debian1";
 const SERVE: &str = "run: python3 -m http.server 8000, ports: [8000], health: /";
@@ -128,13 +127,10 @@ fn only_the_web_server_and_named_users_can_read_an_application() {
         run_on_node(NODE, &format!("cd /; for user in nobody www-data backup; do {read}; echo $a$?; done | xargs"))
     };
 
-    shop.workspace.set_edition(Edition::Second);
     shop.publish("v1", "true");
-    shop.apply(&fields, NODE).expect(0);
-    assert_says(&shop.check_drift().expect(0), &["every user of the node can read"]);
+    shop.apply(&format!("{fields}, readers: [all]"), NODE).expect(0);
     assert_eq!(list_readers(), "00 00 00\n");
 
-    shop.workspace.set_edition(Edition::Third);
     run_on_node(NODE, "echo '0 3 * * * backup tar -c /var/lib/shop' >/etc/cron.d/save");
     assert_says(&shop.apply(&fields, NODE).expect(1), &["`backup` needs /var/lib/shop", "/etc/cron.d/save"]);
     assert_eq!(list_readers(), "00 00 00\n");
@@ -316,9 +312,6 @@ fn nginx_answers_while_its_upstreams_restart_one_after_the_other() {
             until curl -fso /dev/null 127.0.0.1:$port; do sleep 0.1; done
             request; systemctl stop server-$port
         done";
-    for (edition, statuses) in [(Edition::Second, "200 200 502 502 "), (Edition::Third, "200 200 200 200 ")] {
-        workspace.set_edition(edition);
-        workspace.suil(&["apply", "--node", NODE, "--take-over", "nginx", "--confirm"]).expect(0);
-        assert_eq!(run_on_node(NODE, script), statuses);
-    }
+    workspace.suil(&["apply", "--node", NODE, "--take-over", "nginx", "--confirm"]).expect(0);
+    assert_eq!(run_on_node(NODE, script), "200 200 200 200 ");
 }

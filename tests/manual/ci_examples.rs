@@ -159,8 +159,7 @@ impl Site {
 /// An agent whose key is in the file `agent`.
 const AGENT: &str =
     "if [ \"$1\" = -k ]; then rm \"$SITE/agent\"; else echo 'SSH_AUTH_SOCK=socket; SSH_AGENT_PID=1'; fi";
-const COMMON: &str = r#"edition: 3
-prune: yes
+const COMMON: &str = r#"prune: yes
 environments: stage
 deployment: {transport: local, sudo: false, shares_machine: yes}
 hierarchy: [all.yaml, "roles/{role}.yaml", "stages/{stage}.yaml", "nodes/{node}.yaml"]

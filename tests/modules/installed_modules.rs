@@ -9,7 +9,6 @@ use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::Command;
 use suil_base::core::digest;
-use suil_hosts::edition::Edition;
 
 const MAIN: &str = "load(\"@modules//texts/code/lib.star\", \"greet\")\n\
                     def resources(config):\n    return [file(\"/srv/hello\", content = greet(config.who))]\n";
@@ -363,14 +362,11 @@ fn only_the_workspace_may_name_a_key_of_a_secret_store() {
 
     let common = installation.read("data/common.yaml") + "secret_stores: {own: [touch, '{key}']}\n";
     installation.sandbox.write("data/common.yaml", &common);
-    for (edition, exit) in [(Edition::Second, 0), (Edition::Third, 1)] {
-        installation.sandbox.set_edition(edition);
-        let message = installation.suil(&["validate"]).expect(exit).stderr;
-        assert!(
-            message.contains("module `hello` reads `private/other`") && message.contains("common.yaml:2:"),
-            "{message}"
-        );
-    }
+    let message = installation.suil(&["validate"]).expect(1).stderr;
+    assert!(
+        message.contains("module `hello` reads `private/other`") && message.contains("common.yaml:2:"),
+        "{message}"
+    );
 
     installation.sandbox.write("data/nodes/n1.yaml", &format!("role: web\n{DATA}"));
     assert_eq!(installation.suil(&["validate"]).expect(0).stderr, "");

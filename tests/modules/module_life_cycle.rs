@@ -6,13 +6,11 @@ mod harmless_plans;
 
 mod case_files;
 
-use crate::common::editions::NEWEST_EDITION;
 use crate::common::fleet::{FleetWorkspace, node_address, run_on_console, run_on_node, wait_for_sshd};
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
 use std::collections::BTreeSet;
 use suil_base::core::PlainValue;
-use suil_hosts::edition::Edition;
 
 const DEBIAN_12: &str = "debian1";
 const DEBIAN_13: &str = "trixie1";
@@ -37,11 +35,11 @@ ss -Hltn | awk '{ sub(/.*:/, "port ", $4); print $4 }'
 { find /etc -path '*suil*' -type f; grep -rlsw suil /etc; } | sed 's/^/file /'"#;
 
 macro_rules! life_cycles_on {
-    ($node:ident, $edition:path: $($case:ident)*) => {$(
+    ($node:ident: $($case:ident)*) => {$(
         #[test]
         #[ignore = "needs the fleet"]
         fn $case() {
-            live_through($node, $edition, stringify!($case));
+            live_through($node, stringify!($case));
         }
     )*};
 }
@@ -53,12 +51,12 @@ mod ubuntu;
 /// Makes two tests of each case: `NAME` on Debian 12, and `debian_13::NAME`.
 macro_rules! life_cycles {
     ($($case:ident)*) => {
-        life_cycles_on!(DEBIAN_12, NEWEST_EDITION: $($case)*);
+        life_cycles_on!(DEBIAN_12: $($case)*);
 
         mod debian_13 {
-            use super::{DEBIAN_13, NEWEST_EDITION, live_through, quoted_values};
+            use super::{DEBIAN_13, live_through, quoted_values};
 
-            life_cycles_on!(DEBIAN_13, NEWEST_EDITION: $($case)*);
+            life_cycles_on!(DEBIAN_13: $($case)*);
 
             #[test]
             #[ignore = "needs the fleet"]
@@ -77,28 +75,20 @@ life_cycles!(
 
 /// Servers that were set up as popular roles and guides do it.
 mod servers {
-    use super::{DEBIAN_12, NEWEST_EDITION, live_through};
+    use super::{DEBIAN_12, live_through};
 
     life_cycles_on!(
-        DEBIAN_12, NEWEST_EDITION: server_apache server_database server_gunicorn server_hardened server_lemp server_mail
+        DEBIAN_12: server_apache server_database server_gunicorn server_hardened server_lemp server_mail
         server_firewalld server_new server_redis server_shop server_ufw
     );
 }
 
-/// Workspaces without `edition` take over the same servers, and need no consent.
-mod edition_1 {
-    use super::{DEBIAN_12, Edition, live_through};
-
-    life_cycles_on!(DEBIAN_12, Edition::First: nginx postgresql ssh);
-}
-
-fn live_through(node: &str, edition: Edition, name: &str) {
+fn live_through(node: &str, name: &str) {
     let case = case_files::read_case(node, name);
     let case = PlainValue::from_yaml(&case.replace("OWN_ADDRESS", &node_address(node))).expect("a case");
     let workspace = FleetWorkspace::new(&[node]);
     let common = format!("{}recipients: [{RECIPIENT}]\n", workspace.read("data/common.yaml"));
     workspace.write("data/common.yaml", &common);
-    workspace.set_edition(edition);
     run_script(node, "before", &case, "before");
     let new_server = case.get("remains").map(|_| run_on_node(node, LIST_NEW_SERVER));
     let steps = case.get("steps").and_then(PlainValue::as_list).expect("steps");
@@ -115,7 +105,7 @@ fn live_through(node: &str, edition: Edition, name: &str) {
             harmless_plans::expect_harmless_plan(node, &workspace, harmless_plans::LIST_CONFIGURATION);
         }
 
-        let args = list_arguments(node, edition, step);
+        let args = list_arguments(node, step);
         if !is_taken_over && index as i64 + 1 >= first_undone && undo_takeover(node, &workspace, step, &args) {
             is_taken_over = true;
             run_script(node, "after the undo", &case, "whole");
@@ -142,15 +132,13 @@ fn live_through(node: &str, edition: Edition, name: &str) {
     }
     run_script(node, "after the removal", &case, "whole");
 
-    if edition == NEWEST_EDITION {
-        let list_failed = || run_on_node(node, "systemctl list-units --plain --no-legend --failed --type service");
-        let failed_before = list_failed();
-        restart_node(node);
+    let list_failed = || run_on_node(node, "systemctl list-units --plain --no-legend --failed --type service");
+    let failed_before = list_failed();
+    restart_node(node);
 
-        run_script(node, "after the removal and a restart", &case, "whole");
-        let failed = list_failed();
-        assert!(failed.split_whitespace().all(|word| failed_before.contains(word)), "{failed}");
-    }
+    run_script(node, "after the removal and a restart", &case, "whole");
+    let failed = list_failed();
+    assert!(failed.split_whitespace().all(|word| failed_before.contains(word)), "{failed}");
 }
 
 fn read_first_item(node: &str, case: &PlainValue) -> Option<String> {
@@ -194,13 +182,11 @@ fn undo_takeover(node: &str, workspace: &FleetWorkspace, step: &PlainValue, args
     true
 }
 
-fn list_arguments<'a>(node: &'a str, edition: Edition, step: &'a PlainValue) -> Vec<&'a str> {
+fn list_arguments<'a>(node: &'a str, step: &'a PlainValue) -> Vec<&'a str> {
     let flags = step.get("flags").and_then(PlainValue::as_str).unwrap_or_default().split_whitespace();
     let mut args = vec!["apply", "--node", node, "--confirm"];
     args.extend(flags);
-    if suil_hosts::rules::Rule::Takeover.is_enforced(edition)
-        && let Some(service) = step.get("take_over").and_then(PlainValue::as_str)
-    {
+    if let Some(service) = step.get("take_over").and_then(PlainValue::as_str) {
         args.extend(["--take-over", service]);
     }
     args
@@ -214,9 +200,6 @@ fn take_step(node: &str, workspace: &FleetWorkspace, name: &str, step: &PlainVal
     for text in ["fails", "says"].into_iter().filter_map(|key| step.get(key)?.as_list()).flatten() {
         assert!(output.contains(text.as_str().expect("a text")), "{name}: no {text:?} in\n{output}");
     }
-    // Edition 1 only warns where later editions undo the run.
-    let is_meant = step.get("fails").is_some();
-    assert!(is_meant || !output.contains("such a run is undone"), "{name}: a false alarm:\n{output}");
     if step.get("restart").is_some() {
         restart_node(node);
     }

@@ -1,7 +1,6 @@
 //! Puts a line break into every text field of every stock module. A value may come from the facts of another node, so
 //! its second line must never become a setting or a command.
 
-use crate::common::editions::NEWEST_EDITION;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, Problems};
@@ -176,7 +175,6 @@ fn read_examples(folder: &dyn ModuleFiles) -> Vec<Example> {
             identity: NodeIdentity::example().to_plain_value(),
             ssh_user: "root".to_owned(),
             ssh_port: 22,
-            edition: NEWEST_EDITION,
             ..ModuleConfigHeader::default()
         };
         case.get("fails").is_none().then_some(Example { case, header })

@@ -1,6 +1,5 @@
 //! Checks the stock modules and the example workspace as far as possible without a node.
 
-use crate::common::editions::NEWEST_EDITION;
 use crate::common::files::{read_repository_file, write_file};
 use std::path::Path;
 use std::sync::Arc;
@@ -77,23 +76,21 @@ fn stock_code_has_short_lines_and_scripts_that_shellcheck_reads() {
 }
 
 #[test]
-fn shared_code_loads_by_its_present_and_its_earlier_paths() {
+fn a_module_of_the_workspace_loads_shared_code() {
     let sandbox = crate::common::sandbox::Sandbox::copy("data-example");
     let loads = [
-        ("accounts/code/service_account", "accounts", "service_account"),
-        ("packages/code/script", "shell", "assign"),
-        ("packages/code/systems", "systems", "for_system"),
-        ("services/code/addresses", "addresses", "keep_addresses"),
+        ("accounts", "service_account"),
+        ("shell", "assign"),
+        ("systems", "for_system"),
+        ("addresses", "keep_addresses"),
     ];
-    let load = |(old, new, name)| {
-        format!("load('@stock//{old}.star', '{name}')\nload('@stock//lib/{new}.star', new_{name} = '{name}')\n")
-    };
+    let load = |(file, name)| format!("load('@stock//lib/{file}.star', '{name}')\n");
     let code =
         "def resources(config):\n    print(assign(a = 'b c'))\n    return [keep_addresses('own', 'own', '/a', [])]\n";
     sandbox.write("modules/own/code/main.star", &(loads.map(load).concat() + code));
     sandbox.write("modules/own/tests/a.yaml", "resources: [in_force addresses of own before suil]\n");
     let warnings = sandbox.run(&["test", "own"]).expect(0).stderr;
-    assert!(warnings.contains("module `own` prints: a='b c'") && warnings.contains("main.star:10:5"), "{warnings}");
+    assert!(warnings.contains("module `own` prints: a='b c'") && warnings.contains("main.star:6:5"), "{warnings}");
 }
 
 fn undocumented(schema: &PlainValue, path: &str, wrong: &mut Vec<String>) {
@@ -168,7 +165,6 @@ fn modules_refuse_exactly_the_systems_that_the_manual_names() {
                         "php" if !node.contains("family") => "{version: '8.2'}".to_owned(),
                         _ => "{}".to_owned(),
                     };
-                    let node = format!("{node}, edition: {}", NEWEST_EDITION.number());
                     let case = format!("node: {{{node}}}\nconfig: {config}\nfacts: [file /etc/login.defs]\n{fails}");
                     write(&format!("modules/{module}/tests/system-{column}-{at}.yaml"), &case);
                 }

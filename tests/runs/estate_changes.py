@@ -28,8 +28,7 @@ from estates import ESTATES, PROGRAMS, Estate, VisitError, Visitor
 from fleet_node import KEY, ROOT, borrow_node, write_file
 
 RECIPIENT = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2"
-COMMON = f"""edition: 3
-prune: yes
+COMMON = f"""prune: yes
 recipients: [{RECIPIENT}]
 hierarchy: ["roles/{{role}}.yaml", "nodes/{{node}}.yaml"]
 """

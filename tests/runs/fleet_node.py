@@ -49,7 +49,7 @@ class FleetNode:
             "ssh_key": str(KEY),
             "ssh_options": [f"UserKnownHostsFile={self.known_hosts}", *self.more_options],
         }
-        write_file(folder / "data/common.yaml", 'edition: 3\nhierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\n')
+        write_file(folder / "data/common.yaml", 'hierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\n')
         write_file(folder / "data/nodes/n.yaml", json.dumps({"deployment": deployment} | data))
 
 

@@ -57,9 +57,7 @@ fn every_form_of_the_list_keeps_its_comments() {
     for form in forms {
         let form = form.replace('O', RECIPIENT).replace('H', HIERARCHY);
         let before: String = form.split(['«', '»']).step_by(2).collect();
-        // The file must have exactly these bytes, so it gets no line for the edition.
-        let sandbox = Sandbox::with(&[("data/common.yaml", HIERARCHY)]);
-        std::fs::write(sandbox.path().join("data/common.yaml"), before).expect("a file");
+        let sandbox = Sandbox::with(&[("data/common.yaml", &before)]);
         let made = sandbox.run(&["keygen"]);
         let want = form.replace(['«', '»'], "").replace('N', &read_public_key(&sandbox));
         assert_eq!(read(&sandbox, "data/common.yaml"), want, "{made:?}");

@@ -2,7 +2,6 @@
 
 use crate::common::{processes::CommandOutput, sandbox::Sandbox};
 use serde_json::{Value, json};
-use suil_hosts::edition::Edition;
 
 const COMMON: &str = "hierarchy: [all.yaml, 'roles/{role}.yaml', 'sites/{site}.yaml', 'nodes/{node}.yaml']\n";
 
@@ -126,13 +125,8 @@ fn a_node_can_remove_a_module_of_the_layer_for_all_nodes() {
 }
 
 #[test]
-fn groups_give_their_port_and_a_list_without_roles_needs_consent_from_edition_3() {
+fn groups_give_their_port_and_a_list_without_roles_needs_consent() {
     let sandbox = create_workspace();
-    sandbox.set_edition(Edition::Second);
-    sync(&sandbox, r#"{"web": ["a"]}"#, &[]).expect(0);
-    assert!(sync(&sandbox, r#"{"other": ["a"]}"#, &[]).expect(0).stderr.contains("With `edition: 3`"));
-
-    sandbox.set_edition(Edition::Third);
     sync(&sandbox, r#"{"web": {"hosts": ["a"], "vars": {"ansible_port": 2222}}}"#, &[]).expect(0);
     sync(&sandbox, r#"{"other": ["a"]}"#, &[]).expect(3);
     assert!(read_synced(&sandbox).contains("a: {roles: [web], deployment: {ssh_port: 2222}}"));

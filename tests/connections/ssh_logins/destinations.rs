@@ -1,9 +1,7 @@
 //! Each session arrives at the machine that ssh would reach, and modules know how it arrived.
 
 use super::ssh_sandbox::{SshSandbox, expect_failure, run_to_end};
-use crate::common::editions::set_edition;
 use crate::common::files::write_file;
-use suil_hosts::edition::Edition;
 
 const ONE_KEY: &str = "client 'HostKeyAlias any'; echo any $(cat host.pub) >known";
 
@@ -77,16 +75,10 @@ fn a_silent_master_of_the_user_is_passed_over_and_stays() {
 
 #[test]
 #[ignore = "needs ssh and sshd"]
-fn different_addresses_of_one_machine_are_refused_and_edition_2_warns() {
+fn different_addresses_of_one_machine_are_refused() {
     let sandbox = SshSandbox::new("echo \"deployment: {ssh_host: $(id -un)@node}\" >>data/nodes/node3.yaml");
     let refusal = run_to_end(&mut sandbox.suil(&["plan", "--role", "web"])).expect(3).stderr;
     assert!(refusal.contains("nodes `node` and `node3` are the same machine"), "{refusal}");
-
-    set_edition(sandbox.path(), Edition::Second);
-    let output = run_to_end(&mut sandbox.suil(&["plan", "--role", "web"])).expect(0);
-    let text = output.stdout + &output.stderr;
-    assert!(text.contains("nodes `node` and `node2` are the same machine"), "{text}");
-    assert_eq!(text.matches("same machine").count(), 1, "{text}");
 }
 
 #[test]

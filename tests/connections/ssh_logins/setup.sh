@@ -55,7 +55,7 @@ begin() {
     printf '#!/bin/sh\nexec %s -F %s/all_config "$@"\n' "$ssh" "$PWD" >bin/ssh
     printf '#!/bin/sh\necho sesame\n' >bin/askpass
     chmod +x bin/*
-    printf 'edition: 3\nhierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\ndeployment:\n  sudo: no\n' >data/common.yaml
+    printf 'hierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\ndeployment:\n  sudo: no\n' >data/common.yaml
     for node in node node2 node3; do echo 'role: web' >"data/nodes/$node.yaml"; done
     mkdir data/roles && echo 'modules: []' >data/roles/web.yaml
 }

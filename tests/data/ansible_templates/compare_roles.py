@@ -89,7 +89,7 @@ def judge(module: str, report: Any) -> tuple[str, str]:
 def compare(suil: Path, folders: list[Path], workspace: Path) -> int:
     """Prints the outcomes. Returns 1 if a text differs without a message."""
     (workspace / "data").mkdir(parents=True)
-    (workspace / "data/common.yaml").write_text('edition: 3\nhierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\n')
+    (workspace / "data/common.yaml").write_text('hierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\n')
     templates: list[tuple[Path, Path, str | None]] = []
     for folder in folders:
         shared = read_files(folder, "**/group_vars/*", "**/group_vars/*/*")

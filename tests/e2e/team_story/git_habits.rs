@@ -2,7 +2,6 @@
 
 use super::super::takeovers::write_module;
 use super::*;
-use suil_hosts::edition::Edition;
 
 #[test]
 #[ignore = "needs the fleet"]
@@ -39,9 +38,6 @@ fn an_outdated_clone_takes_nothing_back_without_consent() {
     anna.suil("undo --node web --confirm", 0);
     assert_has(&anna.suil("status", 0).stdout, &["same commit", "was undone"]);
     assert_shop_says("v2 one added");
-
-    ben.workspace.set_edition(Edition::Second);
-    assert_has(&ben.try_apply("", 0).stderr, &["takes back newer work", "needs your consent"]);
 }
 
 #[test]

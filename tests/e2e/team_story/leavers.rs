@@ -1,7 +1,6 @@
 //! Keys that leave the data.
 
 use super::*;
-use suil_hosts::edition::Edition;
 
 fn declare_users(colleague: &Colleague, users: &str) {
     colleague.workspace.role(&format!("modules: [accounts]\naccounts: {{users: [{users}]}}\n"));
@@ -41,11 +40,6 @@ fn a_key_that_was_listed_is_revoked_whoever_installed_it() {
     ben.git("pull");
 
     declare_users(anna, &format!("{{name: cloud, ssh_keys: [{stays}]}}"));
-    anna.workspace.set_edition(Edition::Second);
-    assert_has(&anna.try_apply("", 0).stderr, &["the key `leaves` of cloud", "revokes the key"]);
-    assert!(team.can_log_in("leaves", "cloud"));
-
-    anna.git("checkout data/common.yaml");
     anna.push();
     anna.apply("");
     ben.try_apply("", 3);

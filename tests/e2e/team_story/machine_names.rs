@@ -113,15 +113,9 @@ fn a_list_without_a_memory_is_inherited_and_gains_one() {
     let log = ben.suil("plan --node front -vv", 0).stderr;
     assert_eq!(log.matches("front: script").count(), 1, "one round trip reads the node with its memory:\n{log}");
 
-    // 899ed8b7 calls any other form of a line damaged.
+    // The inherited lines now have the new name of the node.
     let list = run_on_node(NODE, "cat /var/lib/suil/managed");
     assert!(list.lines().all(|line| line.split('\t').count() == 4 && line.ends_with("\tmade\tfront")), "{list}");
-    let released_merge = include_str!("../released_journals/merge-list.sh");
-    let change = "managed_file=/var/lib/suil/managed managed_node=front managed_new='file\t/new\tmade\n'";
-    assert_eq!(
-        run_on_node(NODE, &format!("{released_merge}\n{change}; managed_merge")),
-        list + "file\t/new\tmade\tfront\n"
-    );
 
     ben.configure("a=1");
     ben.apply("--prune");

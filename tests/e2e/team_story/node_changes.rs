@@ -3,7 +3,6 @@
 use super::super::takeovers::write_module;
 use super::*;
 use crate::common::fleet::install_package;
-use suil_hosts::edition::Edition;
 
 #[test]
 #[ignore = "needs the fleet"]
@@ -45,10 +44,6 @@ fn a_service_that_stays_keeps_its_settings() {
     anna.apply("");
     anna.workspace.role("modules: []\n");
 
-    anna.workspace.set_edition(Edition::Second);
-    assert_has(&anna.suil("plan --node web --prune", 0).stderr, &["stays in force for `service shop", "edition: 3"]);
-
-    anna.workspace.set_edition(Edition::Third);
     assert_has(&anna.apply("--prune"), &["a service that stays needs it"]);
     assert_eq!(run_on_node(NODE, "systemctl restart shop; echo /srv/log*"), "/srv/logs\n");
     assert_shop_says("/srv/logs/shop");

@@ -49,17 +49,17 @@ pub const RENAMES: &[(&str, &str)] = &[
 macro_rules! life_cycles_on_el {
     ($($case:ident)*) => {
         mod rocky {
-            use super::super::{NEWEST_EDITION, live_through};
+            use super::super::{live_through};
 
             const ROCKY_9: &str = "rocky1";
-            life_cycles_on!(ROCKY_9, NEWEST_EDITION: $($case)*);
+            life_cycles_on!(ROCKY_9: $($case)*);
         }
 
         mod alma {
-            use super::super::{NEWEST_EDITION, live_through};
+            use super::super::{live_through};
 
             const ALMA_10: &str = "alma1";
-            life_cycles_on!(ALMA_10, NEWEST_EDITION: $($case)*);
+            life_cycles_on!(ALMA_10: $($case)*);
         }
     };
 }

@@ -3,12 +3,12 @@
 macro_rules! life_cycles_on_ubuntu {
     ($($kind:ident)*) => {$(
         mod $kind {
-            use super::super::{NEWEST_EDITION, live_through};
+            use super::super::{live_through};
 
             const NODE: &str = concat!(stringify!($kind), "1");
 
             life_cycles_on!(
-                NODE, NEWEST_EDITION: accounts apps base certificates cron fail2ban files firewall hardening mariadb metrics
+                NODE: accounts apps base certificates cron fail2ban files firewall hardening mariadb metrics
                 network nginx packages php postgresql services ssh time updates valkey
             );
         }

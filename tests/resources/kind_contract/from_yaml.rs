@@ -2,7 +2,6 @@
 
 use super::example::Example;
 use super::trial::to_starlark;
-use crate::common::editions::NEWEST_EDITION;
 use crate::common::files::write_file;
 use std::sync::Arc;
 use suil_base::core::PlainValue;
@@ -27,7 +26,7 @@ fn to_yaml(attributes: &PlainValue) -> String {
 fn describe(modules: &ModuleSet, module: &str, data: &str) -> String {
     let module = modules.get(module).expect("a module");
     let layer = suil_base::data::load_data_file("a.yaml".as_ref(), data.as_bytes()).expect(data).expect("a layer");
-    let header = ModuleConfigHeader { edition: NEWEST_EDITION, ..ModuleConfigHeader::default() };
+    let header = ModuleConfigHeader::default();
     let config = module.test_config(layer.plain(), &header).expect(data);
     let resources = module.resources(&Arc::new(config)).expect(data);
 

@@ -2,7 +2,6 @@
 
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use crate::common::terraform_tree::assert_says;
-use suil_hosts::edition::Edition;
 
 fn create_sandbox(entries: &[&str]) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&[]);
@@ -45,10 +44,6 @@ fn a_variable_is_judged_by_the_attribute_that_reads_it() {
     sandbox.data("vars: {app: shop, inner: '{{ app }}'}\n");
     assert_says(&sandbox.apply(&["--confirm"]).expect(1), &["write `inner: !VALUE vars.app`", "!warning"]);
     sandbox.suil(&["facts", NODE]).expect(0);
-
-    sandbox.set_edition(Edition::Second);
-    assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["warning", "write `inner: !VALUE vars.app`"]);
-    assert_eq!(sandbox.read_node_file("{{ app }}"), "");
 }
 
 #[test]

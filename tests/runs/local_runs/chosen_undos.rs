@@ -2,10 +2,8 @@
 
 use super::local_fleet::LocalFleet;
 use super::undone_runs::{declare, find_journal, journal_has, list_runs, undo, write_version};
-use crate::common::editions::NEWEST_EDITION;
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use std::fs;
-use suil_hosts::edition::Edition;
 
 #[test]
 fn after_a_stopped_rollout_only_its_run_is_undone() {
@@ -14,11 +12,6 @@ fn after_a_stopped_rollout_only_its_run_is_undone() {
     fleet.set_data("text: two");
     fleet.suil("apply --node n01 --confirm").expect(0);
 
-    fleet.sandbox.set_edition(Edition::Second);
-    let warning = fleet.suil("undo --role demo --dry-run").expect(0).stderr;
-    assert!(warning.contains("takes back 2 different runs") && warning.contains("on n00, n02"), "{warning}");
-
-    fleet.sandbox.set_edition(NEWEST_EDITION);
     fleet.stop_node("n01");
     let refusal = fleet.suil("undo --role demo --confirm").stderr;
     assert!(refusal.contains("cannot tell which run is the newest"), "{refusal}");

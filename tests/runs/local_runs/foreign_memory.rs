@@ -3,7 +3,6 @@
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::PermissionsExt;
-use suil_hosts::edition::Edition;
 use suil_hosts::plan::node_memory::build_node_key;
 
 fn declare(sandbox: &NodeSandbox, resources: &str) {
@@ -87,12 +86,10 @@ fn a_folder_that_cannot_be_entered_hides_no_pending_trigger() {
         let folder = list.ancestors().nth(levels_above_list).expect("a folder");
         fs::set_permissions(folder, Permissions::from_mode(0o000)).expect("a mode");
         let refused = sandbox.apply(&["--confirm"]);
-        sandbox.set_edition(Edition::Second);
-        let plan = sandbox.apply(&["--dry-run"]);
         fs::set_permissions(folder, Permissions::from_mode(0o700)).expect("a mode");
 
         assert!(refused.status == 1 && !refused.stdout.contains("run c"), "{refused:?}");
-        assert!(plan.stdout.contains("run c") && plan.stderr.contains("pending triggers cannot be read"), "{plan:?}");
-        assert_eq!(plan.stderr.contains("manages there cannot be read"), levels_above_list == 1, "{plan:?}");
+        assert!(refused.stderr.contains("pending triggers cannot be read"), "{refused:?}");
+        assert_eq!(refused.stderr.contains("manages there cannot be read"), levels_above_list == 1, "{refused:?}");
     }
 }

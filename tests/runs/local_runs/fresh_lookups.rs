@@ -2,7 +2,6 @@
 
 use crate::common::{git::git, node_sandbox::NodeSandbox, processes::CommandOutput};
 use std::fs;
-use suil_hosts::edition::Edition;
 
 /// Another module than the one with the fact makes the key.
 const KEY: &str = r#"
@@ -90,10 +89,6 @@ fn a_new_source_affects_its_reader_in_a_clone_without_facts() {
     let compared = sandbox.suil(&["diff", "HEAD"]).expect(0).stdout;
     assert!(compared.contains("client.key of c may have changed"), "{compared}");
     assert_eq!(sandbox.suil(&["config", "--affected", "HEAD", "--output", "json"]).expect(0).nodes(), ["c", "s"]);
-
-    sandbox.set_edition(Edition::Second);
-    git(&sandbox.path(), &["commit", "-m", "Edition", "data/common.yaml"]);
-    assert!(sandbox.suil(&["diff", "HEAD"]).expect(0).stderr.contains("a lookup of node `s` reads other nodes now"));
 }
 
 #[test]

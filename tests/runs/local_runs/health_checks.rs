@@ -1,7 +1,6 @@
 //! Tests health checks and advice after runs that fail halfway or leave modules out.
 
 use crate::common::node_sandbox::{NODE, NodeSandbox};
-use suil_hosts::edition::Edition;
 
 const MAIN: &str = r#"
 def resources(config):
@@ -33,25 +32,6 @@ fn a_failed_command_does_not_hide_a_broken_check() {
     sandbox.write_node_file("open", "");
     sandbox.apply(&["--confirm", "--module", "demo"]).expect(1);
     assert_eq!(sandbox.read_node_file("app.conf"), "good");
-}
-
-#[test]
-fn edition_1_repeats_its_warning_until_it_is_accepted() {
-    let sandbox = create_workspace();
-    sandbox.set_edition(Edition::First);
-    sandbox.write_node_file("open", "");
-    for _ in 0..2 {
-        let ran = sandbox.apply(&["--confirm"]).expect(0);
-        assert!(
-            ran.stderr.contains("`--accept app`") && !ran.stdout.contains("nothing to do"),
-            "{}{}",
-            ran.stdout,
-            ran.stderr
-        );
-    }
-
-    sandbox.apply(&["--confirm", "--accept", "app"]).expect(0);
-    assert_eq!(sandbox.apply(&["--confirm"]).expect(0).stderr, "");
 }
 
 #[test]

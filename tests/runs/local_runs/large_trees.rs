@@ -116,7 +116,7 @@ fn a_file_that_only_removes_is_no_leftover() {
 }
 
 #[test]
-fn the_files_of_finder_are_left_out_and_an_older_edition_warns_of_them() {
+fn the_files_of_finder_are_left_out() {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "", "def resources(config):\n    return tree('@/site', source = 'site', only = True)\n");
     for file in [".DS_Store", "css/._main.css", "uploads/.DS_Store"] {
@@ -136,9 +136,4 @@ fn the_files_of_finder_are_left_out_and_an_older_edition_warns_of_them() {
 
     sandbox.write_node_file("site/uploads/picture", "of a visitor\n");
     assert!(sandbox.apply(&["--confirm"]).expect(0).stdout.contains("nothing to do"));
-
-    sandbox.set_edition(suil_hosts::edition::Edition::ALL[1]);
-    let warning = sandbox.apply(&["--confirm"]).expect(0).stderr;
-    assert!(warning.contains("in the source of a `tree` is copied to the node"), "{warning}");
-    assert_eq!(sandbox.read_node_file("site/css/._main.css"), "Finder\n");
 }

@@ -3,7 +3,6 @@
 use crate::common::node_sandbox::NodeSandbox;
 use std::fs;
 use suil_base::core::digest::sha256;
-use suil_hosts::edition::Edition;
 
 /// Declares files, written `NAME` or `NAME<NEEDED`, in the modules `one` and `two`.
 fn declare_files(modules: [&str; 2]) -> NodeSandbox {
@@ -36,16 +35,13 @@ fn a_module_waits_for_what_it_needs_of_a_later_one() {
 
 #[test]
 fn a_cycle_between_modules_names_its_places() {
-    for (edition, exit, file) in [(Edition::Third, 1, "none"), (Edition::Second, 0, "")] {
-        let sandbox = declare_files(["a<x", "x<a"]);
-        sandbox.set_edition(edition);
-        let message = sandbox.apply(&["--confirm"]).expect(exit).stderr;
+    let sandbox = declare_files(["a<x", "x<a"]);
+    let message = sandbox.apply(&["--confirm"]).expect(1).stderr;
 
-        for part in ["resources need each other", "modules/one/code/main.star:2:", "modules/two/code/main.star:2:"] {
-            assert!(message.contains(part), "{message}");
-        }
-        assert_eq!(sandbox.read_node_file("a"), file);
+    for part in ["resources need each other", "modules/one/code/main.star:2:", "modules/two/code/main.star:2:"] {
+        assert!(message.contains(part), "{message}");
     }
+    assert_eq!(sandbox.read_node_file("a"), "none");
 }
 
 #[test]

@@ -551,15 +551,3 @@ fn batches_of_fresh_nodes_can_be_planned() {
         .collect();
     assert_eq!((sizes, plan["max_failures"].clone()), (vec![2, 2, 1], Value::from(0)));
 }
-
-#[test]
-fn in_edition_2_a_node_of_a_later_batch_is_applied_although_its_pending_triggers_cannot_be_read() {
-    let fleet = super::local_fleet::LocalFleet::new(2);
-    fleet.sandbox.set_edition(suil_hosts::edition::Edition::Second);
-    let home = fleet.sandbox.node().with_file_name("run-n01");
-    crate::common::files::write_file(&home, ".local/state/suil/owed", "half a line\n");
-
-    let ran = fleet.suil("apply --role demo --batch 1 --confirm").expect(0);
-    assert!(ran.stderr.contains("its pending triggers cannot be read"), "{}", ran.stderr);
-    assert_eq!(fleet.list_nodes_with("one"), ["n00", "n01"], "{}", ran.stdout);
-}

@@ -3,7 +3,6 @@
 use super::local_fleet::LocalFleet;
 use crate::common::{processes::CommandOutput, terraform_tree::find_suil_folder};
 use std::fs;
-use suil_hosts::edition::Edition;
 
 const PEERS: &str = "peers: !LOOKUP {from: facts, field: suil.family, format: '{node}'}";
 
@@ -112,16 +111,6 @@ fn shards_tolerate_the_dead_nodes_that_one_run_would() {
         let merged = fleet.suil(&format!("runs merge {folders}")).expect(exit);
         // With four dead nodes, one shard exceeds the limit by itself.
         assert_eq!(merged.stdout.contains("unreachable: 3 in all shards"), node == "n02", "{merged:?}");
-    }
-}
-
-#[test]
-fn an_older_edition_warns_that_each_shard_may_use_up_the_limit() {
-    let fleet = LocalFleet::new(4);
-    fleet.sandbox.set_edition(Edition::Second);
-    for (limit, warns) in [("1", true), ("25%", false)] {
-        let planned = fleet.suil(&format!("plan --role demo --shard 1/2 --max-unreachable {limit}")).expect(0);
-        assert_eq!(planned.stderr.contains("so 2 nodes may be left out"), warns, "{planned:?}");
     }
 }
 

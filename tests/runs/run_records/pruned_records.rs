@@ -75,16 +75,16 @@ fn what_the_workspace_says_of_its_runs_is_checked() {
     common(&sandbox, "{kep: 3, days: soon}");
     let want = "\
 suil: `runs` has no key `kep`
- --> data/common.yaml:4:8
+ --> data/common.yaml:3:8
   |
-4 | runs: {kep: 3, days: soon}
+3 | runs: {kep: 3, days: soon}
   |        ^^^ expected `keep` or `days`
 help: did you mean `keep`?
 
 suil: `runs.days` is not a number
- --> data/common.yaml:4:22
+ --> data/common.yaml:3:22
   |
-4 | runs: {kep: 3, days: soon}
+3 | runs: {kep: 3, days: soon}
   |                      ^^^^ expected a number of days
 ";
     assert_eq!(sandbox.suil(&["runs", "prune"]).expect(1).stderr, want);

@@ -75,7 +75,7 @@ def command_line(files, change):
 def role(files, change):
     layers = [f"{name}/prod" for name in ("web", "net", "new") if f"stacks/{name}/base/main.tf" in files | change]
     plain = ["stacks/db"] if "stacks/db/main.tf" in change else []
-    data = {"data/common.yaml": 'edition: 3\ndeployment: {transport: local, sudo: false}\nhierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\n',
+    data = {"data/common.yaml": 'deployment: {transport: local, sudo: false}\nhierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]\n',
             "data/roles/cloud.yaml": f"modules: [infra]\ninfra: {{root: ., layers: {layers}, stacks: {plain}}}\n", "data/nodes/here.yaml": "role: cloud\n"}
     folder = clone(files, change | data)
     while True:

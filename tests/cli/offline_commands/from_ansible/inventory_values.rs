@@ -3,7 +3,6 @@
 use super::{convert, file, read_final_data};
 use crate::common::{processes::CommandOutput, sandbox::Sandbox};
 use serde_json::{Value, json};
-use suil_hosts::edition::Edition;
 
 const HOSTS: &str = "[web]\nw1\nw2 port=90\n[prod:children]\nweb\n[prod:vars]\nansible_group_priority=5\n[spare]\n";
 
@@ -114,18 +113,6 @@ fn the_results_of_an_older_import_do_not_replace_its_expressions() {
         ["w1", "w2"].map(|host| read_host(&sandbox, host)["metrics_port"].clone()),
         [json!(9200), json!("{{ port + 1 }}")]
     );
-}
-
-#[test]
-fn an_older_edition_keeps_its_values_and_warns() {
-    let sandbox = import();
-    set_first_node(&sandbox, "vars: {metrics_port: 9200}\n");
-    let older = format!("edition: {}", Edition::Second.number());
-    sandbox.write("new/data/common.yaml", &file(&sandbox, "data/common.yaml").replace("edition: 3", &older));
-
-    assert!(run_inventory(&sandbox, &[]).stderr.contains("Ansible does not get this value of `metrics_port`"));
-    assert_eq!(read_host(&sandbox, "w1")["metrics_port"], "{{ port + 1 }}");
-    assert_eq!(list(&sandbox)["all"].get("vars"), None);
 }
 
 #[test]

@@ -2,7 +2,6 @@
 
 use super::{config, convert, file, list_section};
 use crate::common::ansible_drafts::{LIST_DRAFTS, switch_finished_drafts_on};
-use crate::common::editions::remove_edition;
 use crate::common::{files::read_repository_file, processes::CommandOutput, sandbox::Sandbox};
 use std::fs;
 use std::os::unix::fs::MetadataExt;
@@ -289,8 +288,6 @@ fn a_template_of_a_handwritten_module_gets_the_imported_variables_and_the_header
     sandbox.write("new/modules/own/code/config.star", "Config = schema(workers = t.int(default = 2))\n");
     let refused = apply(&sandbox).expect(1);
     assert!(refused.stderr.contains("`own: {workers: !VALUE vars.workers}`"), "{refused:?}");
-    remove_edition(&sandbox.path().join("new"));
-    assert!(apply(&sandbox).expect(0).stderr.contains("but the node has `vars.workers`"));
     sandbox.write("new/data/roles/web.yaml", "modules: [vars, own]\nown: {workers: 2}\n");
     assert!(!apply(&sandbox).expect(0).stderr.contains("vars.workers"));
 }

@@ -40,7 +40,7 @@ says 'suil/owed.new: No space left on device'
 says 'of the node is full'
 
 echo 'Config = schema(conf = t.string())' >"$top/work/modules/app/code/config.star"
-echo '{edition: 3, deployment: {transport: local, sudo: no}, hierarchy: ["os/{family}.yaml", "roles/{role}.yaml", "nodes/{node}.yaml"]}' >"$top/work/data/common.yaml"
+echo '{deployment: {transport: local, sudo: no}, hierarchy: ["os/{family}.yaml", "roles/{role}.yaml", "nodes/{node}.yaml"]}' >"$top/work/data/common.yaml"
 mkdir "$top/work/data/os" && echo 'app: {conf: x}' >"$top/work/data/os/arch.yaml"
 apply 1 ''
 says 'has OS layers, but none for '

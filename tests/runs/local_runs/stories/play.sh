@@ -15,7 +15,7 @@ export HOME="$top" XDG_STATE_HOME="$top/state" COLUMNS=300
 umask 022
 mkdir -p "$node" "$top/work/data/nodes" "$top/work/data/roles" "$top/work/modules/app/code"
 cd "$top/work"
-echo '{edition: 3, deployment: {transport: local, sudo: no}, hierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]}' >data/common.yaml
+echo '{deployment: {transport: local, sudo: no}, hierarchy: ["roles/{role}.yaml", "nodes/{node}.yaml"]}' >data/common.yaml
 echo 'role: app' >data/nodes/n1.yaml
 echo 'modules: [app]' >data/roles/app.yaml
 echo 'Config = schema()' >modules/app/code/config.star

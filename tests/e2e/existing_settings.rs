@@ -1,10 +1,8 @@
-//! Tests the differences of the editions that need accounts, packages or a time zone.
+//! Tests that a node keeps its time zone, its time client and the owners of its files, unless the data sets them.
 
-use crate::common::editions::{NEWEST_EDITION, remove_edition};
 use crate::common::fleet::{FleetWorkspace, install_package, node_address, run_on_node};
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
-use suil_hosts::edition::Edition;
 
 const NODE: &str = "debian1";
 
@@ -19,18 +17,12 @@ fn create_workspace() -> FleetWorkspace {
 fn the_time_zone_stays_and_adopt_writes_it_down() {
     run_on_node(NODE, "ln -sf /usr/share/zoneinfo/Europe/Berlin /etc/localtime; echo Europe/Berlin >/etc/timezone");
     let workspace = create_workspace();
-    remove_edition(workspace.path());
     workspace.role("modules: [time]\n");
-    let warnings = workspace.suil(&["plan", "--node", NODE]).expect(0).stderr;
-    assert!(warnings.contains("the time zone becomes UTC, because the data does not set it"), "{warnings}");
     let adopted = workspace.suil(&["adopt", NODE, "--dry-run"]).expect(0).stdout;
     assert!(adopted.contains("zone: Europe/Berlin") && adopted.contains("password_login: "), "{adopted}");
 
-    for edition in [Edition::Second, NEWEST_EDITION] {
-        workspace.set_edition(edition);
-        assert_eq!(workspace.apply(NODE, 0).stderr, "");
-        assert_eq!(run_on_node(NODE, "readlink /etc/localtime"), "/usr/share/zoneinfo/Europe/Berlin\n");
-    }
+    assert_eq!(workspace.apply(NODE, 0).stderr, "");
+    assert_eq!(run_on_node(NODE, "readlink /etc/localtime"), "/usr/share/zoneinfo/Europe/Berlin\n");
 }
 
 #[test]
@@ -39,21 +31,14 @@ fn the_time_client_stays() {
     // Without its mark, suil takes the container for a machine.
     run_on_node(NODE, "rm /run/systemd/container");
     let workspace = create_workspace();
-    remove_edition(workspace.path());
     workspace.role("modules: [time]\n");
     let plan = || workspace.suil(&["plan", "--node", NODE]).expect(0);
     let ran = plan();
     assert!(ran.stdout.contains("install systemd-timesyncd") && ran.stderr.is_empty(), "{}{}", ran.stdout, ran.stderr);
+
     install_package(NODE, "chrony");
     let ran = plan();
-    assert!(ran.stdout.contains("remove chrony"), "{}", ran.stdout);
-    assert!(ran.stderr.contains("the time client becomes timesyncd"), "{}", ran.stderr);
-
-    for edition in [Edition::Second, NEWEST_EDITION] {
-        workspace.set_edition(edition);
-        let ran = plan();
-        assert!(!ran.stdout.contains("timesyncd") && ran.stderr.is_empty(), "{}{}", ran.stdout, ran.stderr);
-    }
+    assert!(!ran.stdout.contains("timesyncd") && ran.stderr.is_empty(), "{}{}", ran.stdout, ran.stderr);
 }
 
 #[test]
