@@ -13,6 +13,7 @@ const QUERIES_BY_PAGE = {
   ],
   "start/concepts.html": ["probed"],
   "stacks/plan.html": ["IAM role"],
+  "changelog.html": ["changelog", "upgrade suil"],
 };
 
 // mdBook adds a hash to the name of each script.

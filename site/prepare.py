@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Copies docs/ to the folder from which mdBook builds the site. Usage: site/prepare.py FOLDER
+"""Copies docs/ and the changelog to the folder from which mdBook builds the site. Usage: site/prepare.py FOLDER
 
 The pages are written for GitHub. The copy also has a table of contents, and the names of files above their examples.
 """
@@ -11,6 +11,7 @@ import sys
 from pathlib import Path
 
 DOCS = Path(__file__).resolve().parent.parent / "docs"
+CHANGELOG = DOCS.parent / "CHANGELOG.md"
 
 
 def read_title(page: Path) -> str:
@@ -24,7 +25,7 @@ def format_summary() -> str:
         if line.startswith("## "):
             lines += ["", line[1:], ""]
         elif item := re.match(r" *- \[.+?\]\((.+?)\)", line):
-            lines.append(rename_indexes(item[0]))
+            lines.append(convert_links(item[0]))
             page = DOCS / item[1]
             if page.name == "README.md":
                 others = sorted(set(page.parent.glob("*.md")) - {page})
@@ -32,8 +33,11 @@ def format_summary() -> str:
     return "\n".join(lines) + "\n"
 
 
-def rename_indexes(text: str) -> str:
-    """mdBook writes a README as index.html, but does not change the links to it."""
+def convert_links(text: str) -> str:
+    # The site has the changelog beside the index, and not above it.
+    text = text.replace("../CHANGELOG.md", "changelog.md")
+
+    # mdBook writes a README as index.html, but does not change the links to it.
     return re.sub(r"(\]\([^():]*)README\.md", r"\1index.md", text)
 
 
@@ -46,11 +50,13 @@ def convert_page(text: str) -> str:
     # Comments are instructions for the tests.
     text = re.sub(r"(?ms)^<!--.*?-->\n", "", text)
     text = re.sub(r"(?m)^```(\w+) (\S+)$", add_file_name, text)
-    return rename_indexes(text)
+    return convert_links(text)
 
 
 def copy_docs(target: Path) -> None:
     shutil.copytree(DOCS, target)
+    (target / "changelog.md").write_text(CHANGELOG.read_text().replace("](docs/", "]("))
+
     for page in list(target.rglob("*.md")):
         page.write_text(convert_page(page.read_text()))
         if page.name == "README.md":
