@@ -410,12 +410,8 @@ put_link() {
 }
 
 # at_path PATH COMMAND…: runs COMMAND in the folder of PATH, with the file name as the last argument. Does nothing if PATH
-# does not exist. The command `rm -rf` stands for remove_folder: saved plans contain digests of scripts with these words.
+# does not exist.
 at_path() {
-    if [ "$2 ${3:-}" = 'rm -rf' ]; then
-        remove_folder "$1" || exit 1
-        return 0
-    fi
     if [ ! -e "$1" ] && [ ! -L "$1" ]; then return 0; fi
     go_beside "$1" || exit 1
     # Error messages get the full path if no other user can change the folder.

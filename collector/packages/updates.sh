@@ -4,8 +4,8 @@
 # shellcheck disable=SC2154 # package.sh sets them
 : "$LOCK_WAIT" "$lib_newline"
 
-# package_updates [--exclude PATTERN…]: installs all updates, and prints the packages that have changed. It removes no package,
-# except those that an update replaces. With apt and dnf, --exclude leaves out the packages whose names begin with a PATTERN.
+# package_updates [PATTERN…]: installs all updates, and prints the packages that have changed. It removes no package,
+# except those that an update replaces. With apt and dnf, it leaves out the packages whose names begin with a PATTERN.
 package_updates() {
     outlive 'install all updates' install_updates "$@"
 }
@@ -30,10 +30,8 @@ install_updates() {
     return "$update_status"
 }
 
-# list_excluded_packages [--exclude PATTERN…]: prints the names in update_before that begin with a PATTERN.
+# list_excluded_packages [PATTERN…]: prints the names in update_before that begin with a PATTERN.
 list_excluded_packages() {
-    [ $# -gt 0 ] || return 0
-    shift
     excluded_patterns=$({ printf '%s\n' "$@" && list_applied_exclusions; } | sed '/^$/d; s/.*/(?:&)/' | tr '\n' '|')
     [ -n "$excluded_patterns" ] || return 0
 

@@ -173,7 +173,7 @@ journal_select_entries() {
     printf '%s\n' "$@" | awk -F '\t' 'NR == FNR { chosen[$0] = 1; next } $2 == "list" && ($1 in chosen)' - "$journal_source/log"
 }
 
-# journal_mark_reverted ID…: these operations are undone, and the rest of their run stays. An older suil knows only `undone`.
+# journal_mark_reverted ID…: these operations are undone, and the rest of their run stays.
 journal_mark_reverted() {
     journal_restore_list "$(journal_select_entries "$@")"
     for journal_id; do printf '\n%s\tundone\n%s\treverted\n' "$journal_id" "$journal_id"; done >>"$journal_source/log"

@@ -1,6 +1,6 @@
 //! Converts between plain and keyed digests, because expected answers contain the plain sha256 of secrets.
 
-use suil_base::core::{Mask, PlainValue, secret_digest::DigestForm, secret_digest::DigestKey};
+use suil_base::core::{Mask, PlainValue, secret_digest::DigestKey};
 use suil_base::data::SecretKeys;
 
 /// Returns the `hmac-sha256:…` for a `sha256:…`, as suil makes it with this identity in a workspace without a key of
@@ -21,7 +21,7 @@ pub fn add_keys(value: &PlainValue, identity: &str) -> PlainValue {
     }
 }
 
-/// Returns `value` with plain digests in place of those that this process made.
-pub fn remove_keys(value: &PlainValue) -> PlainValue {
-    Mask::new().with_digests(DigestForm::Plain).apply_to_plain_value(value)
+/// Returns `value` with the digests that this process has made of its secrets, in place of the plain ones.
+pub fn add_own_keys(value: &PlainValue) -> PlainValue {
+    Mask::new().apply_to_plain_value(value)
 }

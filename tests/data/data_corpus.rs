@@ -1,6 +1,6 @@
 //! Tests loading, merging and decrypting with the shared corpora. `catalogue` and `workspace_corpus` test the rest.
 
-use crate::common::expected_digests::remove_keys;
+use crate::common::expected_digests::add_own_keys;
 use std::path::{Path, PathBuf};
 use suil_base::core::{Mask, PlainValue, Problem, Problems};
 use suil_base::data::{SecretKeys, TaggedValue, Vault, YamlValue, load_data_file, merge_layer};
@@ -43,9 +43,10 @@ fn merged(workspace: &Path, files: &[String]) -> Result<YamlValue, Problems> {
 
 /// Returns the tree with digests in place of secrets.
 fn public(value: &YamlValue, vault: &Vault) -> PlainValue {
-    remove_keys(&value.to_plain_value(&mut |cipher, place| {
-        PlainValue::Str(vault.digest_or_no_key(cipher, "field", place).expect("a digest"))
-    }))
+    value.to_plain_value(&mut |cipher, place| match vault.reveal(cipher, "field", place) {
+        Ok(plaintext) => format!("sha256:{}", suil_base::core::digest::sha256(plaintext.as_bytes())).into(),
+        Err(_) => vault.digest_or_no_key(cipher, "field", place).expect("a note").into(),
+    })
 }
 
 /// Returns the whole text of a problem.
@@ -395,7 +396,7 @@ mod open_cases {
                 let suil_base::data::YamlKind::Secret(cipher) = &secret.kind else { panic!("{secret:?}") };
                 let plaintext = vault.reveal(cipher, key, secret.place).expect("opens");
                 assert_eq!(plaintext.as_bytes(), bytes, "{name}, {key}");
-                assert_eq!(remove_keys(&plaintext.digest().into()), *digest, "{name}, {key}");
+                assert_eq!(PlainValue::from(plaintext.digest()), add_own_keys(digest), "{name}, {key}");
             }
         }
         let empty = read(&folder.join("09-empty.bin"));

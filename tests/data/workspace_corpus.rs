@@ -1,6 +1,6 @@
 //! Runs the corpus of workspaces in `tests/conformance/suil`: the catalogue of each must be exactly as expected.
 
-use crate::common::expected_digests::remove_keys;
+use crate::common::expected_digests::add_own_keys;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -51,7 +51,7 @@ impl Case {
     fn run(&self) -> Result<(PlainValue, Problems), Problems> {
         let workspace = Workspace::open(&self.folder.join("workspace"))?;
         let catalogue = Catalogue::build(&workspace, &self.selection())?;
-        Ok((remove_keys(&catalogue.merged(&vault())?), catalogue.warnings))
+        Ok((catalogue.merged(&vault())?, catalogue.warnings))
     }
 }
 
@@ -103,7 +103,7 @@ fn judge(case: &Case) -> Option<String> {
             Err(problems) => Some(format!("  want an error with {needle:?}, found\n{}", all_words(&problems))),
         };
     }
-    let want = yaml(&case.folder.join("expected.yaml")).to_json();
+    let want = add_own_keys(&yaml(&case.folder.join("expected.yaml"))).to_json();
     match result {
         Ok((found, _)) if found.to_json() == want => None,
         Ok((found, _)) => Some(first_difference(&want, &found.to_json())),
@@ -183,7 +183,7 @@ fn the_benchmark_workspace_gives_the_measured_answer() {
     let workspace = Workspace::open(folder.path()).unwrap_or_else(|problems| panic!("{}", all_words(&problems)));
     let catalogue = Catalogue::build(&workspace, &NodeSelection::role("reef"))
         .unwrap_or_else(|problems| panic!("{}", all_words(&problems)));
-    let found = remove_keys(&catalogue.merged(&vault()).expect("merged")).to_json();
-    let want = yaml(&corpus().join("expected-ws-10-reef.yaml")).to_json();
+    let found = catalogue.merged(&vault()).expect("merged").to_json();
+    let want = add_own_keys(&yaml(&corpus().join("expected-ws-10-reef.yaml"))).to_json();
     assert!(found == want, "{}", first_difference(&want, &found));
 }

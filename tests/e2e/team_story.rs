@@ -5,6 +5,7 @@ mod leavers;
 mod machine_names;
 mod node_changes;
 mod staging;
+mod upgraded_nodes;
 
 use super::takeovers::{NODE, assert_has};
 use crate::common::fleet::{FleetWorkspace, QUICK_EXCHANGE, fleet_dir, node_address, run_on_node};

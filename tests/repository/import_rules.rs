@@ -239,7 +239,7 @@ fn plans_and_runs_compare_no_kind_with_a_text() {
         // The first format of saved plans is a fixed text.
         if name.ends_with("test.rs")
             || path.parent().is_some_and(|folder| folder.ends_with("tests"))
-            || ["tests.rs", "format_1_script.rs"].contains(&&*name)
+            || name == "tests.rs"
         {
             continue;
         }

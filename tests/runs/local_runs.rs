@@ -14,6 +14,7 @@ mod data_of_others;
 mod data_resources;
 mod declarative_runs;
 mod declared_facts;
+mod edition_line;
 mod environment_secrets;
 mod environments;
 mod existing_files;

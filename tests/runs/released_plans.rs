@@ -8,6 +8,9 @@ use suil_hosts::plan::saved_plan::SavedPlan;
 const ARCHIVES: [&[u8]; 2] =
     [include_bytes!("released_plans/1bbea95.tar.gz"), include_bytes!("released_plans/aeb2717.tar.gz")];
 
+/// This release would have given a private file the mode 0644.
+const OPENING_PLAN: &[u8] = include_bytes!("released_plans/45463ad7.tar.gz");
+
 fn unpack(archive: &[u8]) -> (tempfile::TempDir, String) {
     let folder = tempfile::tempdir().expect("a folder");
     tar::Archive::new(flate2::read::GzDecoder::new(archive)).unpack(folder.path()).expect("an archive");
@@ -21,6 +24,9 @@ fn plans_of_released_commits_open() {
         let (plan, _) = SavedPlan::read("plan.json", &text).expect("a plan");
         assert_eq!((plan.suil.as_str(), plan.nodes[0].operations.len()), ("0.1.0", 2));
     }
+
+    let (plan, _) = SavedPlan::read("plan.json", &unpack(OPENING_PLAN).1).expect("a plan");
+    assert_eq!((plan.suil.as_str(), plan.nodes[0].operations.len()), ("0.2.0", 2));
 }
 
 /// The plans name their folder and their system, so suil gets a `/tmp` and an os-release of its own.
@@ -35,16 +41,30 @@ cd /tmp/workspace
 exec ../suil apply --plan ../plan.json --confirm
 "#;
 
+fn apply_plan(folder: &tempfile::TempDir) -> CommandOutput {
+    let mut command = Command::new("unshare");
+    command.args(["--mount", "sh", "-ec", APPLY, env!("CARGO_BIN_EXE_suil")]).current_dir(folder.path());
+    command.env_clear().envs([("PATH", "/usr/bin:/bin"), ("HOME", "/tmp"), ("XDG_STATE_HOME", "/tmp")]);
+    CommandOutput::from(command.output().expect("unshare"))
+}
+
 #[test]
 #[ignore = "needs root"]
-fn plans_of_released_commits_are_applied() {
+fn a_released_plan_applies_if_this_build_does_the_same() {
     for (folder, plan) in ARCHIVES.map(unpack) {
-        let mut command = Command::new("unshare");
-        command.args(["--mount", "sh", "-ec", APPLY, env!("CARGO_BIN_EXE_suil")]).current_dir(folder.path());
-        command.env_clear().envs([("PATH", "/usr/bin:/bin"), ("HOME", "/tmp"), ("XDG_STATE_HOME", "/tmp")]);
-        CommandOutput::from(command.output().expect("unshare")).expect(0);
+        apply_plan(&folder).expect(0);
         let plan: serde_json::Value = serde_json::from_str(&plan).expect("JSON");
         let page = fs::read(folder.path().join("suil-demo/status.txt")).expect("the page");
         assert_eq!(plan["nodes"][0]["operations"][0]["uploads"][0]["sha256"], suil_base::core::digest::sha256(&page));
     }
+}
+
+#[test]
+#[ignore = "needs root"]
+fn a_released_plan_is_stale_if_this_build_does_something_else() {
+    let (folder, _) = unpack(OPENING_PLAN);
+    let refusal = apply_plan(&folder).expect(3).stderr;
+
+    assert!(refusal.contains("is stale") && refusal.contains("a plan of suil 0.2.0"), "{refusal}");
+    assert_eq!(fs::read_to_string(folder.path().join("suil-demo/status.txt")).expect("the page"), "old\n");
 }

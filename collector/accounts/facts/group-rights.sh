@@ -53,3 +53,16 @@ find_sudo_rule_of_group() {
         /^[ \t]*(#|Defaults)/ { next }
         { for (at = split($0, words, /[ \t,=]+/); at > 0; at--) if (words[at] == group) { $1 = $1; print; exit } }'
 }
+
+# print_sudo_rules USER: prints the names by which a rule can mean USER, and then each line of the usual files after its path and a tab.
+print_sudo_rules() {
+    rights_uid=$(id -u -- "$1") || return 1
+    printf '%s #%s' "$1" "$rights_uid"
+    for rights_group in $(id -Gn -- "$1"); do printf ' %%%s' "$rights_group"; done
+    for rights_group in $(id -G -- "$1"); do printf ' %%#%s' "$rights_group"; done
+    echo
+
+    for rights_file in /etc/sudoers /etc/sudoers.d/*; do
+        [ ! -f "$rights_file" ] || awk '{ print FILENAME "\t" $0 }' "$rights_file" || return 1
+    done
+}

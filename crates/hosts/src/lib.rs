@@ -11,7 +11,7 @@
 //! - [`plan`]: compares what is wanted with what was found;
 //! - [`run`]: applies a plan, checks the result and records it.
 //!
-//! [`rules`] says what warns, asks or refuses in each [`edition`], and [`module_test`] runs the tests of a module.
+//! [`rules`] says what warns, asks or refuses, and [`module_test`] runs the tests of a module.
 //! [`install`] downloads the modules of other repositories, and [`built_in_files`] has the stock modules and the shell code.
 //!
 //! Begin reading at [`catalogue::Catalogue::build`], then [`run`].
@@ -21,7 +21,7 @@
 
 pub mod built_in_files;
 pub mod catalogue;
-pub mod edition;
+pub mod edition_line;
 pub mod install;
 pub mod library;
 pub mod module;

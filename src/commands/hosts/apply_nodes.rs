@@ -14,7 +14,6 @@ use std::path::PathBuf;
 use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, Problem, Problems, problem::ProblemKind};
 use suil_hosts::catalogue::NodeSelection;
-use suil_hosts::rules::Rule;
 use suil_hosts::run::driver::{ApplyRequest, ExpectedPlan, HostDriver, Shard, apply_in_rounds};
 use suil_hosts::run::{ApplyFlags, HostRunOptions, RunMode, SavedForm, rounds::FinishedRounds};
 
@@ -177,19 +176,7 @@ fn narrow_to_shard(
         recorded.set("attempt", attempt);
     }
     if let Some(limit) = request.limits.max_unreachable {
-        let allowed = part.count_allowed_unreachable(limit, driver.context.workspace.edition());
-        recorded.set("max_unreachable", allowed);
-
-        if allowed > limit.allowed_unreachable(part.total) {
-            let warning = Problem::warning(format!(
-                "`--max-unreachable` applies to each shard, so {allowed} nodes may be left out"
-            ))
-            .help(
-                Rule::UnreachablePerShard
-                    .name_newer_edition("give a percentage", "a number applies to all shards together"),
-            );
-            ui::print_warnings(&[warning], driver.mask());
-        }
+        recorded.set("max_unreachable", limit.allowed_unreachable(part.total));
     }
     request.recorded_selection.set("shard", recorded);
 

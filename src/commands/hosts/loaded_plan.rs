@@ -26,7 +26,6 @@ pub fn open_plan(path: &Path, context: &CliContext) -> Result<ExpectedPlan, Prob
     let workspace = context.open_workspace()?;
     applied.digests = match &applied.saved.digest_key {
         PlanDigestKey::None => DigestForm::Hidden,
-        PlanDigestKey::Plain => DigestForm::Plain,
         PlanDigestKey::Sealed(marker) => {
             let keys = context.settings(workspace.root())?.keys()?;
             DigestForm::WithKey(digest_key::open_plan_key(marker, keys.as_ref(), &applied.path)?)

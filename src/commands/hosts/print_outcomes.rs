@@ -1,6 +1,5 @@
 //! The end of an apply: how it ended by node, the problems, the exit code.
 
-use suil_hosts::rules::Rule;
 use suil_hosts::run::driver::ExpectedPlan;
 use suil_hosts::run::driver::HostDriver;
 
@@ -91,11 +90,8 @@ impl OutcomeView<'_> {
             return ui::problem_view::to_exit_kind(&problems);
         }
 
-        // A plan without operations is for an unproven node. Before edition 3, that may be a mere warning.
-        let counts_unproven = Rule::UnprovenExitCode.is_enforced(self.driver.context.workspace.edition());
-        let waits = outcomes.iter().any(|(_, outcome)| {
-            matches!(outcome, run::NodeOutcome::Planned { operations } if *operations > 0 || counts_unproven)
-        });
+        // A plan without operations counts too: its node is unproven, or has drifted.
+        let waits = outcomes.iter().any(|(_, outcome)| matches!(outcome, run::NodeOutcome::Planned { .. }));
         if waits && self.detailed_exitcode { ExitKind::Differences } else { ExitKind::Done }
     }
 }

@@ -12,7 +12,6 @@ use crate::project::{CliContext, SelectionArgs};
 use crate::ui::{self, ExitKind, OutputFormat, Paint, plan::PlanForm};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::OriginalVerb;
-use suil_hosts::rules::Rule;
 use suil_hosts::run::RunMode;
 use suil_hosts::run::driver::{HostDriver, UndoRound};
 
@@ -112,11 +111,10 @@ fn select_run_and_nodes(
     options: &UndoOptions,
     loaded: &LoadedWorkspace,
 ) -> Result<(UndoChoice, NodeSelection), Problems> {
-    let has_later_rounds = Rule::SplitUndo.is_enforced(loaded.workspace.edition());
     let choice = UndoChoice {
         run: options.run.clone(),
         parts: Vec::new(),
-        has_later_rounds,
+        has_later_rounds: true,
         force: options.force,
         forgets: options.forget,
     };
@@ -152,8 +150,7 @@ fn select_run_and_nodes(
     };
 
     let mut changed = BTreeSet::new();
-    for round in history.all().iter().filter(|other| other.id == record.id || has_later_rounds && is_other_round(other))
-    {
+    for round in history.all().iter().filter(|other| other.id == record.id || is_other_round(other)) {
         changed.extend(
             round.outcomes()?.into_iter().filter(|(_, outcome)| outcome.may_have_changed()).map(|(node, _)| node),
         );

@@ -13,7 +13,6 @@ use suil_hosts::catalogue::ansible_inventory::{
 };
 use suil_hosts::catalogue::{Catalogue, NodeEntry, NodeSelection, Workspace};
 use suil_hosts::library::{FOR_ANSIBLE_KEY, VARS_KEY};
-use suil_hosts::rules::Rule;
 use suil_hosts::run::StoreReader;
 use zeroize::Zeroizing;
 
@@ -63,7 +62,7 @@ pub fn print_inventory(host: Option<&str>, reveals_secrets: bool, context: &CliC
 
     let (mut hosts, mut warnings) = (BTreeMap::new(), Problems::new());
     for entry in &catalogue.entries {
-        hosts.insert(&*entry.name, build_host_variables(workspace, entry, secrets.for_node(entry), &mut warnings)?);
+        hosts.insert(&*entry.name, build_host_variables(workspace, entry, secrets.for_node(entry))?);
 
         // Ansible gets these braces as they are, and may never be followed by a plan that warns of them.
         let unreplaced = entry.list_unreplaced_variables(|module| module == VARS_KEY);
@@ -132,20 +131,18 @@ fn build_document<'a>(
         let names: PlainValue = group.members.iter().map(|entry| PlainValue::from(&*entry.name)).collect();
         let mut printed = PlainValue::from_iter([("hosts", names)]);
 
-        if Rule::GroupVariables.is_enforced(workspace.edition()) {
-            let mut variables = build_group_variables(workspace, &group.source, secrets.for_group(name))?;
-            for entry in &group.members {
-                let deleted = remove_deleted_variables(hosts.entry(&entry.name).or_default(), &mut variables);
-                warnings.extend(deleted.iter().map(|variable| warn_of_deleted_variable(variable, name, entry)));
-            }
-            if !variables.is_empty() {
-                printed.set("vars", variables);
-            }
+        let mut variables = build_group_variables(workspace, &group.source, secrets.for_group(name))?;
+        for entry in &group.members {
+            let deleted = remove_deleted_variables(hosts.entry(&entry.name).or_default(), &mut variables);
+            warnings.extend(deleted.iter().map(|variable| warn_of_deleted_variable(variable, name, entry)));
+        }
+        if !variables.is_empty() {
+            printed.set("vars", variables);
+        }
 
-            let children = find_children(workspace, group, groups)?;
-            if !children.is_empty() {
-                printed.set("children", children.into_iter().map(PlainValue::from).collect::<PlainValue>());
-            }
+        let children = find_children(workspace, group, groups)?;
+        if !children.is_empty() {
+            printed.set("children", children.into_iter().map(PlainValue::from).collect::<PlainValue>());
         }
         document.set(name, printed);
     }

@@ -10,7 +10,6 @@ use suil_base::core::source_text::{decode_source_text, normalize_source_text};
 use suil_base::core::{Mask, PlainValue, Problem, file, problem::ProblemKind};
 use suil_base::data::load_data_file;
 use suil_hosts::catalogue::synced_nodes::{SYNCED_NODES_FILE, SyncTarget};
-use suil_hosts::rules::Rule;
 use suil_import::ansible::ListedHosts;
 use suil_import::layer_text::write_flow;
 use zeroize::Zeroizing;
@@ -52,9 +51,7 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
     };
     let stripped_count = difference.changed.iter().filter(is_stripped).count();
     let needs_consent = |count: usize| count * 10 > old.len() && !options.confirm && !options.dry_run;
-    let is_suspect = needs_consent(difference.removed.len() + stripped_count);
-    let is_refused =
-        needs_consent(difference.removed.len()) || is_suspect && Rule::StrippedNodes.is_enforced(target.edition);
+    let is_refused = needs_consent(difference.removed.len() + stripped_count);
 
     let is_written = old != new && !is_refused && !options.dry_run;
     if is_written {
@@ -86,7 +83,7 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
         ])
     };
     ui::print_result(context.output, text, value)?;
-    if !is_suspect {
+    if !is_refused {
         return Ok(ExitKind::Done);
     }
 
@@ -97,12 +94,7 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
         format!("the list takes all roles or the address from {} of {all}", difference.removed.len() + stripped_count)
     };
     let problem = Problem::new(what).note("a cloud may answer with a part of its hosts if a region or a login fails");
-    if is_refused {
-        return Err(problem.kind(ProblemKind::Refused).help("if the list is complete, add `--confirm`").into());
-    }
-
-    ui::print_warnings(&[Rule::StrippedNodes.to_warning(problem, target.edition)], &Mask::new());
-    Ok(ExitKind::Done)
+    Err(problem.kind(ProblemKind::Refused).help("if the list is complete, add `--confirm`").into())
 }
 
 /// A new role is empty, and cannot replace the roles that a node has lost.

@@ -259,7 +259,7 @@ pub fn check_node(loaded: &LoadedWorkspace, entry: &NodeEntry) -> Problems {
     let mut problems = entry.blame_unreplaced_variables(problems);
     for text in entry.list_unreplaced_variables(|module| !loaded.modules.stays_with_ansible(module)) {
         if !problems.contains(&text.problem) {
-            problems.push(text.to_problem(entry.edition()));
+            problems.push(text.to_problem());
         }
     }
     problems

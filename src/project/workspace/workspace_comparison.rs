@@ -19,7 +19,6 @@ use suil_hosts::catalogue::{
     self, FactSource, NodeSelection, Workspace,
     entry_impact::{ComparedCatalogues, NodeEntryImpact},
 };
-use suil_hosts::edition::Edition;
 use suil_hosts::library::{LOCK_FILE, ModuleOrigin, RESOURCES_MODULE};
 use suil_hosts::plan::{
     ModuleSet,
@@ -27,7 +26,6 @@ use suil_hosts::plan::{
         ComparedRevisions, LayerRead, ModuleCodeChange, NodeImpact, NodeRevision, UnknownImpact, compare_resources,
     },
 };
-use suil_hosts::rules::Rule;
 
 /// The workspace in a revision.
 pub struct WorkspaceRevision {
@@ -119,26 +117,7 @@ impl<'a> WorkspaceComparison<'a> {
         let held = ChangedLayers::compare(loaded, before, after)?;
         let mut comparison = WorkspaceComparison { before, after, loaded, both, held, code: BTreeMap::new() };
         comparison.code = comparison.find_changed_code()?;
-        let warning = comparison.warn_of_unread_lookups();
-        comparison.both.after.warnings.extend(warning);
         Ok(comparison)
-    }
-
-    fn counts_unread_lookups(&self) -> bool {
-        Rule::UnreadLookup.is_enforced(self.after.workspace.edition())
-    }
-
-    fn warn_of_unread_lookups(&self) -> Option<Problem> {
-        if self.counts_unread_lookups() || !self.both.after.entries.iter().any(catalogue::NodeEntry::has_unread_facts) {
-            return None;
-        }
-
-        let impact = self.both.impacts(&self.loaded.vault).find(|one| !one.unread.is_empty() && !one.has_changes())?;
-        let problem = Problem::new(format!(
-            "a lookup of node `{}` reads other nodes now, whose facts are not known",
-            impact.node
-        ));
-        Some(Rule::UnreadLookup.to_warning(problem, self.after.workspace.edition()))
     }
 
     /// The modules of some node in both versions whose files or version differ.
@@ -196,7 +175,7 @@ impl<'a> WorkspaceComparison<'a> {
         self.both.impacts(&self.loaded.vault).filter_map(|impact| {
             let code: Vec<&ModuleCodeChange> =
                 impact.modules_in_both().filter_map(|name| self.code.get(name)).collect();
-            let reads_other_nodes = self.counts_unread_lookups() && !impact.unread.is_empty();
+            let reads_other_nodes = !impact.unread.is_empty();
             let any = impact.has_changes() || reads_other_nodes || !code.is_empty() || self.held.affects(&impact.node);
             any.then_some(ChangedNode { impact, code })
         })
@@ -229,7 +208,7 @@ impl<'a> WorkspaceComparison<'a> {
         }
         let modules = |names: &[String]| names.iter().filter(|name| only(name)).cloned().collect::<Vec<_>>();
         let values = impact.values.iter().filter(|value| value.path.first().is_some_and(|key| only(key)));
-        let unread = impact.unread.iter().filter(|_| self.counts_unread_lookups());
+        let unread = impact.unread.iter();
         let mut reads = self.held.reads(&impact.node, only);
         reads.extend(unread.map(|(node, field)| LayerRead { node: node.to_string(), field: field.to_string() }));
         reads.sort();
@@ -296,8 +275,8 @@ impl<'a> WorkspaceComparison<'a> {
     /// removed.
     fn changed_modules(&self, touched: &ChangedNode) -> Vec<String> {
         let ChangedNode { impact, code } = touched;
-        let told = |path: &[String]| path.first().is_some_and(|key| key == "deployment" || key == Edition::KEY);
-        // Every config contains the role, the login user and the edition.
+        let told = |path: &[String]| path.first().is_some_and(|key| key == "deployment");
+        // Every config contains the role and the login user.
         let header = impact.before.map(|entry| &entry.roles) != impact.after.map(|entry| &entry.roles)
             || impact.values.iter().any(|value| told(&value.path));
         let (was, is) = (impact.modules_before(), impact.modules_after());

@@ -178,8 +178,28 @@ fn with_the_setting_a_sync_takes_the_logins_but_no_secret() {
 }
 
 #[test]
-fn without_the_setting_a_sync_takes_only_the_address() {
+fn by_default_a_sync_takes_user_key_and_sudo_but_nothing_that_runs_here() {
     let sandbox = create_workspace();
+    let printed = sync(&sandbox, &list_logins(), &[]).expect(0);
+
+    let of_first = json!({"ssh_host": "10.0.0.7", "ssh_user": "deploy", "ssh_key": "~/.ssh/web"});
+    assert_eq!(read_node(&sandbox, "w1")["deployment"], of_first);
+    assert_eq!(read_node(&sandbox, "gate")["deployment"]["sudo"], "doas");
+    assert!(!read_synced(&sandbox).contains("local") && !read_synced(&sandbox).contains("CANARY"));
+    for part in ["`ssh_options` of `w1`", "`transport` of `here`", "`sync_logins: yes`"] {
+        assert!(printed.stderr.contains(part), "{part}: {printed:?}");
+    }
+
+    let variables = json!({"ansible_user": "a;b", "ansible_host_key_checking": false});
+    sync(&sandbox, &json!({"web": ["w1"], "_meta": {"hostvars": {"w1": variables}}}).to_string(), &["--confirm"])
+        .expect(0);
+    assert!(read_synced(&sandbox).contains("w1: {roles: [web]}\n"), "{}", read_synced(&sandbox));
+}
+
+#[test]
+fn with_the_setting_off_a_sync_takes_only_the_address() {
+    let sandbox = create_workspace();
+    sandbox.write("data/common.yaml", &format!("{COMMON}sync_logins: no\n"));
     let printed = sync(&sandbox, &list_logins(), &[]).expect(0);
 
     assert_eq!(printed.stderr, "");

@@ -1,4 +1,4 @@
-//! Keys that leave the data.
+//! Keys and sudo rules that leave the data.
 
 use super::*;
 
@@ -16,7 +16,7 @@ fn create_with_init() -> FleetWorkspace {
     workspace
 }
 
-fn install_keys(file: &str, keys: &[&str]) {
+pub(super) fn install_keys(file: &str, keys: &[&str]) {
     let keys = keys.join("\n");
     run_on_node(
         NODE,
@@ -166,4 +166,58 @@ fn a_run_of_one_module_is_not_done_while_a_mistake_elsewhere_keeps_a_key() {
     anna.workspace.role(&role.replace("zoen", "zone"));
     anna.apply("--module accounts");
     assert!(!team.can_log_in("leaves", "cloud"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_sudo_rule_that_leaves_the_data_goes_without_a_prune() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let apply = |resources: &str| {
+        workspace.role(&format!("modules: [resources]\nresources:\n  directory /srv/a:\n{resources}"));
+        workspace.apply(NODE, 0)
+    };
+    let list_rules = || run_on_node(NODE, "sudo -l -U kim | grep -o '/bin/[a-z]*' | sort | xargs");
+    run_on_node(
+        NODE,
+        "useradd kim; cd /etc/sudoers.d; echo 'kim ALL=/bin/found' >found; echo 'kim ALL=/bin/foreign' >foreign; chmod 440 f*",
+    );
+
+    apply(
+        "  sudoer made: {rule: kim ALL=/bin/made}
+  sudoer found: {rule: kim ALL=/bin/found}
+  file /etc/sudoers.d/file: {content: \"kim ALL=/bin/file\\n\", mode: '0440'}
+  file /etc/sudoers.d/foreign: {mode: '0440'}
+  file /srv/notes: {content: notes}\n",
+    );
+    assert_eq!(list_rules(), "/bin/file /bin/foreign /bin/found /bin/made\n");
+
+    assert_eq!(apply("").stderr, "");
+    assert_eq!(list_rules(), "/bin/foreign\n");
+    assert_eq!(run_on_node(NODE, "cat /srv/notes"), "notes");
+    assert_has(&apply("").stdout, &["nothing to do"]);
+
+    workspace.suil(&["undo", "--confirm"]).expect(0);
+    assert_eq!(list_rules(), "/bin/file /bin/foreign /bin/found /bin/made\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_rule_that_gives_the_login_user_root_stays_until_another_does() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let apply = |sudoer: &str, flags: &[&str]| {
+        workspace.role(&format!("modules: [resources]\nresources:\n  directory /srv/a:\n  {sudoer}\n"));
+        workspace.suil(&[&["apply", "--node", NODE, "--confirm"], flags].concat()).expect(0)
+    };
+    let list_files = || run_on_node(NODE, "cd /etc/sudoers.d; grep -l deploy *");
+
+    apply("sudoer admins: {rule: '%deploy ALL=(ALL) NOPASSWD: ALL'}", &[]);
+    run_on_node(NODE, "cd /etc/sudoers.d; sed -i /^deploy/d ../sudoers $(ls | grep -vx admins)");
+
+    for flags in [&[][..], &["--prune"]] {
+        assert_has(&apply("", flags).stderr, &["/etc/sudoers.d/admins has left the data", "become root"]);
+        assert_eq!(list_files(), "admins\n");
+    }
+
+    assert_eq!(apply("sudoer robots: {rule: 'deploy ALL=(ALL) NOPASSWD: ALL'}", &[]).stderr, "");
+    assert_eq!(list_files(), "robots\n");
 }

@@ -77,7 +77,7 @@ fn no_operation_follows_a_symlink_out_of_a_folder_of_somebody_else() {
             "make_directory \"$R/home/folder\" nobody nogroup 0777".to_owned(),
             "make_directory \"$R/home/folder/a/b\" nobody nogroup 0777".to_owned(),
             "put_link x \"$R/home/folder/x\"".to_owned(),
-            "mkdir \"$R/root/etc/x\"; trap 'rmdir \"$R/root/etc/x\"' EXIT; at_path \"$R/home/folder/x\" rm -rf"
+            "mkdir \"$R/root/etc/x\"; trap 'rmdir \"$R/root/etc/x\"' EXIT; remove_folder \"$R/home/folder/x\""
                 .to_owned(),
             "end_of_links \"$R/home/file\"".to_owned(),
             "end_of_links \"$R/home/dangling\"".to_owned(),

@@ -1,4 +1,4 @@
-//! Tests that code for nodes removes folders only with `remove_folder`, which `at_path PATH rm -rf` calls.
+//! Tests that code for nodes removes folders only with `remove_folder`.
 
 use regex::Regex;
 use std::path::Path;
@@ -6,11 +6,6 @@ use std::path::Path;
 /// The end of a file's path, and a text in its lines that may remove a folder.
 const ALLOWED: &[(&str, &str)] = &[
     ("common/remove.sh", "rm -rf -- \"$entry\""),
-    // Words for `at_path`.
-    ("common/base.sh", "= 'rm -rf' ]"),
-    ("directory.rs", "let command ="),
-    ("preconditions.rs", "if command == "),
-    ("format_1_script.rs", "find_map(removed)"),
     // Temporary folders of suil.
     ("session.sh", "rm -rf -- \"$suil_"),
     ("services/container.sh", "rm -rf -- \"$container_folder\""),
@@ -45,7 +40,7 @@ fn find_removals(path: &Path, patterns: &[Regex; 2], found: &mut Vec<String>) {
 
 #[test]
 fn one_function_removes_folders() {
-    let patterns = [REMOVAL, r"^\s*(#|//).*|at_path \S+ rm -rf"].map(|text| Regex::new(text).expect("a pattern"));
+    let patterns = [REMOVAL, r"^\s*(#|//).*"].map(|text| Regex::new(text).expect("a pattern"));
     for line in ["rm -fr a", "rm -f -R a", "userdel -r a", "find a -delete", "python3 -m venv --clear a"] {
         assert!(patterns[0].is_match(line), "{line}");
     }

@@ -34,9 +34,9 @@ what no resource names is removed and a folder goes with its content:
       /etc/app/x: present -> absent
       /etc/app/x-y: present -> absent
       /etc/app/x/y: present -> absent
-      $ at_path /etc/app/conf.d/old rm -rf
-      $ at_path /etc/app/x rm -rf
-      $ at_path /etc/app/x-y rm -rf
+      $ remove_folder /etc/app/conf.d/old
+      $ remove_folder /etc/app/x
+      $ remove_folder /etc/app/x-y
 too much to be listed is not removed:
   facts:
     path /etc/app: {type: directory, mode: "0755", uid: 0, gid: 0, owner: root, group: root}

@@ -272,7 +272,7 @@ what a new package may bring is removed after it:
     Remove: remove /etc/nginx/sites-enabled/default if a package brings it (known only after the packages are installed)
       $ at_path /etc/nginx/sites-enabled/default rm -f
     Remove: remove /etc/nginx/snippets if a package brings it (known only after the packages are installed)
-      $ at_path /etc/nginx/snippets rm -rf
+      $ remove_folder /etc/nginx/snippets
 a package that came as a dependency is kept when the other one goes:
   facts:
     package fleet-lib: {tool: apt, lines: "fleet-lib\tinstall\tok\tinstalled\t1.0\tall\n", there: dependency}

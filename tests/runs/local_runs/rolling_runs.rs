@@ -551,3 +551,53 @@ fn batches_of_fresh_nodes_can_be_planned() {
         .collect();
     assert_eq!((sizes, plan["max_failures"].clone()), (vec![2, 2, 1], Value::from(0)));
 }
+
+/// The nodes of each batch that a plan of all nodes has.
+fn list_batches(sandbox: &NodeSandbox) -> String {
+    let plan = sandbox.suil(&["plan", "--node", "*", "--output", "json"]).expect(0);
+    let plan: Value = serde_json::from_str(&plan.stdout).expect("JSON");
+    let batches = plan["batches"].as_array().expect("batches").iter().map(|batch| batch["nodes"].to_string());
+    batches.collect::<String>().replace('"', "")
+}
+
+#[test]
+fn by_default_a_change_stops_at_the_first_node_of_its_role() {
+    let sandbox = web(&["a", "b", "c"]);
+    all(&sandbox, &[]).expect(0);
+
+    sandbox.write("data/roles/web.yaml", "modules: [demo]\ndemo: {text: '2'}\n");
+    assert_eq!(list_batches(&sandbox), "[a][b,c]");
+    fs::write(sandbox.node().join("break-a"), "").expect("a file");
+    all(&sandbox, &[]).expect(1);
+    assert_eq!(fs::read_to_string(sandbox.node().join("b")).expect("a file"), "1");
+
+    sandbox.write("data/roles/web.yaml", "modules: [demo]\ndemo: {text: '2'}\nbatch: no\n");
+    assert_eq!(list_batches(&sandbox), "[a,b,c]");
+}
+
+#[test]
+fn the_first_installation_of_a_role_is_split_only_by_given_sizes() {
+    let sandbox = web(&["a", "b", "c"]);
+    assert_eq!(list_batches(&sandbox), "[a,b,c]");
+    sandbox.write("data/roles/web.yaml", "modules: [demo]\nbatch: [1, 100%]\n");
+    assert_eq!(list_batches(&sandbox), "[a][b,c]");
+
+    // The members that have failed still need each other.
+    sandbox.write("data/roles/web.yaml", "modules: [demo]\n");
+    let hurdles = ["break-b", "break-c"].map(|name| sandbox.node().join(name));
+    hurdles.iter().for_each(|path| fs::write(path, "").expect("a file"));
+    all(&sandbox, &[]).expect(1);
+    assert_eq!(list_batches(&sandbox), "[a,b,c]");
+
+    hurdles.iter().for_each(|path| fs::remove_file(path).expect("a removed file"));
+    all(&sandbox, &[]).expect(0);
+
+    // Their other role does not split them either.
+    sandbox.write("data/roles/cluster.yaml", "demo: {text: member}\n");
+    for node in ["a", "b", "c"] {
+        let path = format!("data/nodes/{node}.yaml");
+        let text = fs::read_to_string(sandbox.path().join(&path)).expect("a file");
+        sandbox.write(&path, &text.replace("role: web", "roles: [web, cluster]"));
+    }
+    assert_eq!(list_batches(&sandbox), "[a,b,c]");
+}

@@ -72,8 +72,6 @@ pub enum DigestForm {
     Keyed,
     /// With another key, such as that of a saved plan.
     WithKey(DigestKey),
-    /// Plain sha256, to compare with what earlier versions stored. Never show or store it.
-    Plain,
     /// Without digests, because they could not be compared later.
     Hidden,
 }
@@ -199,7 +197,6 @@ fn push_digest(out: &mut String, known: &SecretDigest, length: usize, form: &Dig
         (DigestForm::Keyed, Some(public)) if !has_lasting_key() => (PLAIN, public.clone()),
         (DigestForm::Keyed, _) => (KEYED, known.keyed.clone()),
         (DigestForm::WithKey(key), _) => (KEYED, key.digest(&known.plain)),
-        (DigestForm::Plain, _) => (PLAIN, known.plain.clone()),
         (DigestForm::Hidden, Some(public)) => (PLAIN, public.clone()),
         (DigestForm::Hidden, None) if placeholder => return out.truncate(out.len() - 1),
         (DigestForm::Hidden, None) => return out.push_str(HIDDEN_SECRET),
@@ -253,7 +250,7 @@ pub fn digest_in_form(text: &[u8], form: &DigestForm) -> String {
     match form {
         DigestForm::Keyed => key().digest(&sha256),
         DigestForm::WithKey(key) => key.digest(&sha256),
-        DigestForm::Plain | DigestForm::Hidden => sha256,
+        DigestForm::Hidden => sha256,
     }
 }
 
@@ -284,7 +281,6 @@ mod tests {
             format!("hmac-sha256:{digits} hmac-sha256:{digits} 5 bytes, hmac-sha256 {few}, {short}0 ‹secret {few}›");
         assert_eq!(keyed, want);
         assert_eq!(restate(&keyed, &DigestForm::Keyed), Some(want), "a second time changes nothing");
-        assert_eq!(restate(&text, &DigestForm::Plain), Some(text.clone()));
         let hidden = format!("‹secret› ‹secret› 5 bytes, ‹secret›, {short}0 ‹secret›");
         assert_eq!(restate(&keyed, &DigestForm::Hidden), Some(hidden));
     }

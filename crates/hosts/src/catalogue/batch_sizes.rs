@@ -55,8 +55,9 @@ impl NodeCount {
 }
 
 impl Workspace {
-    /// The sizes of the batches of a role, or of the nodes without one. Without sizes, they change together.
-    pub fn batch_sizes(&self, role: Option<&str>) -> Result<Vec<NodeCount>> {
+    /// The sizes of the batches of a role, or of the nodes without one. Without sizes, they change together. `None` if the
+    /// data does not say.
+    pub fn batch_sizes(&self, role: Option<&str>) -> Result<Option<Vec<NodeCount>>> {
         let layer = role.map(|role| self.role_layer_of(role)).transpose()?.flatten();
 
         // If the workspace has a module of this name, the key is that module's data.
@@ -64,7 +65,7 @@ impl Workspace {
             Some(layer) => read_batch_sizes(&layer.whole)?,
             None => None,
         };
-        Ok(own_sizes.unwrap_or_else(|| self.common_batch_sizes.clone()))
+        Ok(own_sizes.or_else(|| self.common_batch_sizes.clone()))
     }
 }
 

@@ -217,11 +217,7 @@ pub(super) fn finish_node_entry(
 ) -> Result<NodeEntry> {
     let has_secrets = merged.value.as_ref().is_some_and(has_secret);
     if has_secrets && let Some(data) = &merged.value {
-        for warning in workspace.check_module_secrets(data)? {
-            if !answers.warnings.contains(&warning) {
-                answers.warnings.push(warning);
-            }
-        }
+        workspace.check_module_secrets(data)?;
     }
 
     let found = match &merged.value {
@@ -243,7 +239,6 @@ pub(super) fn finish_node_entry(
         place: node_file.layer.whole.place,
         number: node_file.number,
         has_secrets,
-        edition: workspace.edition.clone(),
         layers: merged.layers,
         found,
         facts: Some(workspace.facts().clone()),

@@ -1,4 +1,4 @@
-//! `data/common.yaml`: the edition, the hierarchy, the connection defaults, the recipients and stores of secrets, how long runs are kept.
+//! `data/common.yaml`: the hierarchy, the connection defaults, the recipients and stores of secrets, how long runs are kept.
 
 use super::batch_hooks::BatchHooks;
 use super::batch_sizes::{self, NodeCount};
@@ -7,7 +7,7 @@ use super::hierarchy::Hierarchy;
 use super::run_retention::RunRetention;
 use super::secret_stores::SecretStores;
 use super::yaml_layer::{YamlLayer, is_absent};
-use crate::edition::Edition;
+use crate::edition_line;
 use std::sync::Arc;
 use suil_base::core::{
     FileId, Place, Problem, Problems, Result,
@@ -20,19 +20,13 @@ use suil_base::data::{TaggedValue, YamlValue, load_data_file};
 /// The file that makes a folder a workspace.
 pub const COMMON: &str = "data/common.yaml";
 
+const HIERARCHY: &str = "hierarchy";
 pub const PROTECT_DRAFTS: &str = "protect_drafts";
 pub const SYNC_LOGINS: &str = "sync_logins";
 
 /// The content of `data/common.yaml`.
 pub struct CommonFile {
     file: TaggedValue,
-}
-
-/// The edition of a workspace, with its value in the file.
-#[derive(Clone, Debug, Default)]
-pub struct WorkspaceEdition {
-    pub edition: Edition,
-    pub written: Option<Arc<YamlValue>>,
 }
 
 impl CommonFile {
@@ -47,7 +41,7 @@ impl CommonFile {
             Some(file) if file.is_map() => Ok(CommonFile { file }),
             Some(file) => Err(Problem::new(format!("`{COMMON}` is not a mapping"))
                 .at(file.place)
-                .expected("expected `deployment` and `hierarchy`")
+                .expected("expected settings such as `deployment` and `hierarchy`")
                 .into()),
             None => Ok(CommonFile { file: TaggedValue::map(Default::default(), Place::start(FileId::new(shown, ""))) }),
         }
@@ -57,19 +51,21 @@ impl CommonFile {
         self.file.get(key)?.value.resolve_tags().ok().flatten()
     }
 
-    pub fn edition(&self) -> Result<WorkspaceEdition> {
-        let written = self.file.get(Edition::KEY).map(|member| member.value.resolve_tags()).transpose()?.flatten();
-        let edition = written.as_ref().map(Edition::read).transpose()?.unwrap_or_default();
-        Ok(WorkspaceEdition { edition, written: written.map(Arc::new) })
+    pub fn check_edition_line(&self) -> Result<()> {
+        self.resolve(edition_line::KEY)?.as_ref().map(edition_line::check_value).transpose()?;
+        Ok(())
     }
 
-    /// The value of a setting such as `prune`, which is off by default.
-    pub fn read_switch(&self, key: &str) -> Result<bool> {
-        let written = self.file.get(key).map(|member| member.value.resolve_tags()).transpose()?.flatten();
-        let Some(value) = written else { return Ok(false) };
+    fn resolve(&self, key: &str) -> Result<Option<YamlValue>> {
+        Ok(self.file.get(key).map(|member| member.value.resolve_tags()).transpose()?.flatten())
+    }
+
+    /// The value of a setting such as `prune`; `None` if the file does not have it.
+    pub fn read_switch(&self, key: &str) -> Result<Option<bool>> {
+        let Some(value) = self.resolve(key)? else { return Ok(None) };
 
         match value.scalar().map(|scalar| scalar.resolved) {
-            Some(ResolvedScalar::Bool(is_on)) => Ok(is_on),
+            Some(ResolvedScalar::Bool(is_on)) => Ok(Some(is_on)),
             _ => Err(Problem::new(format!("`{key}` is {}", value.type_name()))
                 .at(value.place)
                 .expected("expected `yes` or `no`")
@@ -88,30 +84,32 @@ impl CommonFile {
     }
 
     pub fn secret_stores(&self) -> Result<SecretStores> {
-        let written = self.file.get(SecretStores::KEY).map(|member| member.value.resolve_tags()).transpose()?.flatten();
+        let written = self.resolve(SecretStores::KEY)?;
         Ok(written.as_ref().map(SecretStores::read).transpose()?.unwrap_or_default())
     }
 
     pub fn environments(&self) -> Result<Option<Environments>> {
-        let written = self.file.get(Environments::KEY).map(|member| member.value.resolve_tags()).transpose()?.flatten();
+        let written = self.resolve(Environments::KEY)?;
         written.as_ref().map(Environments::read).transpose()
     }
 
     pub fn hierarchy(&self) -> Result<Hierarchy> {
-        match self.file.get("hierarchy") {
-            Some(member) => match member.value.resolve_tags()? {
-                Some(value) => Hierarchy::read(&value),
-                None => Err(self.no_hierarchy_problem().into()),
-            },
-            None => Err(self.no_hierarchy_problem().into()),
+        if let Some(value) = self.resolve(HIERARCHY)? {
+            return Hierarchy::read(&value);
         }
+
+        // With the default in place of a misspelt hierarchy, the nodes would lose the data of its other layers.
+        let is_misspelt = |key: &str| key != HIERARCHY && find_nearest(&key.to_lowercase(), [HIERARCHY]).is_some();
+        if let Some((key, member)) = self.file.members().into_iter().find(|(key, _)| is_misspelt(key)) {
+            let problem = Problem::new(format!("unknown key `{key}` in `{COMMON}`")).at(member.key);
+            return Err(problem.help(format!("did you mean `{HIERARCHY}`?")).into());
+        }
+        Hierarchy::build_default(self.file.place)
     }
 
     /// Checks `linked_folders`, which is used when a symlink leads out of the workspace.
     pub fn check_linked_folders(&self) -> Result<()> {
-        let Some(value) =
-            self.file.get(LINKED_FOLDERS).map(|member| member.value.resolve_tags()).transpose()?.flatten()
-        else {
+        let Some(value) = self.resolve(LINKED_FOLDERS)? else {
             return Ok(());
         };
         let wrong = match value.list() {
@@ -135,14 +133,8 @@ impl CommonFile {
     }
 
     /// The sizes of the batches of all roles that have none of their own.
-    pub fn batch_sizes(&self) -> Result<Vec<NodeCount>> {
-        Ok(batch_sizes::read_batch_sizes(&self.file)?.unwrap_or_default())
-    }
-
-    fn no_hierarchy_problem(&self) -> Problem {
-        Problem::new(format!("`{COMMON}` has no `hierarchy`"))
-            .at(self.file.place)
-            .expected("expected a list of layer patterns such as `roles/{role}.yaml` and `nodes/{node}.yaml`")
+    pub fn batch_sizes(&self) -> Result<Option<Vec<NodeCount>>> {
+        batch_sizes::read_batch_sizes(&self.file)
     }
 
     pub fn deployment(&self) -> Option<Arc<YamlLayer>> {
@@ -158,11 +150,10 @@ impl CommonFile {
     }
 
     pub fn warnings(&self) -> Problems {
-        const KNOWN: [&str; 14] = [
-            Edition::KEY,
+        const KNOWN: [&str; 13] = [
             "deployment",
             Environments::KEY,
-            "hierarchy",
+            HIERARCHY,
             "prune",
             "recipients",
             "runs",
@@ -176,7 +167,7 @@ impl CommonFile {
         ];
         let mut warnings = Problems::new();
         for (key, member) in self.file.members() {
-            if KNOWN.contains(&&*key) {
+            if KNOWN.contains(&&*key) || &*key == edition_line::KEY {
                 continue;
             }
             let warning = Problem::warning(format!("the key `{key}` in `{COMMON}` is not applied to any node"))
@@ -188,5 +179,31 @@ impl CommonFile {
             });
         }
         warnings
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use suil_base::core::file_tree::{EmptyTree, OverlayTree};
+
+    fn read_hierarchy(text: &str) -> Result<Hierarchy> {
+        let tree = OverlayTree { below: Arc::new(EmptyTree), files: [(COMMON.to_owned(), text.into())].into() };
+        CommonFile::read(&tree)?.hierarchy()
+    }
+
+    #[test]
+    fn the_hierarchy_has_a_default() {
+        let hierarchy = read_hierarchy("prune: yes\n").expect("a hierarchy");
+        assert_eq!([&*hierarchy.role().text, &hierarchy.node().text], ["roles/{role}.yaml", "nodes/{node}.yaml"]);
+        assert_eq!(hierarchy.patterns.len(), 4);
+    }
+
+    #[test]
+    fn a_misspelt_hierarchy_does_not_become_the_default() {
+        for key in ["hierachy", "Hierarchy", "heirarchy", "hierarchies"] {
+            let problems = read_hierarchy(&format!("{key}: [all.yaml]\n")).expect_err(key);
+            assert_eq!(problems[0].help.as_deref(), Some("did you mean `hierarchy`?"));
+        }
     }
 }

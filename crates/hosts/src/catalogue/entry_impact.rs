@@ -12,7 +12,6 @@ use super::build_catalogue::Catalogue;
 use super::node_entry::NodeEntry;
 use super::node_selection::{NodeSelection, select_nodes};
 use super::workspace::Workspace;
-use crate::edition::Edition;
 use crate::library::{RESOURCES_MODULE, VARS_KEY};
 use lookup_comparison::{LookupComparison, UnreadFacts};
 use std::collections::{BTreeMap, BTreeSet};
@@ -182,7 +181,7 @@ fn find_changed_os_layers(before: &Workspace, after: &Workspace) -> Vec<String> 
     paths.into_iter().filter(differs).map(|path| format!("data/{path}")).collect()
 }
 
-/// The differences in the edition, the connection settings and the data of the modules that the node has now.
+/// The differences in the connection settings and the data of the modules that the node has now.
 fn compare_entries(
     before: &NodeEntry,
     after: &NodeEntry,
@@ -190,9 +189,6 @@ fn compare_entries(
     vault: &Vault,
 ) -> Vec<ValueDifference> {
     let mut found = value_difference::ValueComparison::new(vault);
-    if before.edition() != after.edition() {
-        found.compare(Edition::KEY, before.edition.written.as_deref(), after.edition.written.as_deref());
-    }
 
     let has_module = |name: &str| after.modules.iter().any(|module| module == name);
     let vars = (has_module(RESOURCES_MODULE) && !has_module(VARS_KEY)).then_some(VARS_KEY);

@@ -2,10 +2,13 @@
 
 use super::layer_pattern::{LayerPattern, PatternVariable};
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problem, Problems, Result};
+use suil_base::core::{Place, PlainValue, Problem, Problems, Result};
 use suil_base::data::YamlValue;
 
 const EXAMPLE: &str = "expected a list of layer patterns such as `roles/{role}.yaml` and `nodes/{node}.yaml`";
+
+const DEFAULT_PATTERNS: [&str; 4] =
+    ["os/{family}/{release}.yaml", "modules/{module}.yaml", "roles/{role}.yaml", "nodes/{node}.yaml"];
 
 /// The layer patterns, lowest first.
 #[derive(Clone, Debug)]
@@ -59,6 +62,12 @@ impl Hierarchy {
             (Some(role), Some(node)) if problems.is_empty() => Ok(Hierarchy { patterns, role, node }),
             _ => Err(problems),
         }
+    }
+
+    /// The hierarchy of a workspace that has written none. `place` is the start of the file that could have it.
+    pub(super) fn build_default(place: Place) -> Result<Hierarchy> {
+        let patterns = DEFAULT_PATTERNS.into_iter().map(|text| LayerPattern::parse(text, place));
+        Ok(Hierarchy { patterns: patterns.collect::<Result<_, Problem>>()?, role: 2, node: 3 })
     }
 
     /// The keys of node files that a pattern contains, each once.

@@ -60,7 +60,7 @@ pub fn check(file: &TaggedValue, kind: YamlLayerKind, library: &ModuleLibrary, g
             (key, _) if key == batch_sizes::KEY || batch_hooks::KEYS.contains(&key) => {
                 problem.expected("expected it in data/common.yaml and role files only")
             }
-            ("edition" | "hierarchy" | "prune" | "recipients" | "runs" | "secret_stores", _) => {
+            ("hierarchy" | "prune" | "recipients" | "runs" | "secret_stores", _) => {
                 problem.expected("expected it in data/common.yaml only")
             }
             (group, _) if groups.iter().any(|known| **known == *group) => {

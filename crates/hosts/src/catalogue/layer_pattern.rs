@@ -64,7 +64,11 @@ impl LayerPattern {
             let what = format!("a layer of the `hierarchy` is {}", value.type_name());
             return Err(Problem::new(what).at(value.place).expected("expected a path such as `roles/{role}.yaml`"));
         };
-        let bad = |what: String| Problem::new(what).at(value.place);
+        LayerPattern::parse(text, value.place)
+    }
+
+    pub fn parse(text: &str, place: Place) -> Result<LayerPattern, Problem> {
+        let bad = |what: String| Problem::new(what).at(place);
         let mut parts = Vec::new();
         let mut rest = text;
         while let Some((before, after)) = rest.split_once('{') {
@@ -74,7 +78,7 @@ impl LayerPattern {
             let part = match VARIABLES.iter().find(|(known, _)| *known == name) {
                 Some((_, variable)) => PatternPart::Name(*variable),
                 None if is_group_key(name) => PatternPart::Group(name.to_owned()),
-                None => return Err(unknown_variable_problem(text, name, value.place)),
+                None => return Err(unknown_variable_problem(text, name, place)),
             };
             parts.extend((!before.is_empty()).then(|| PatternPart::Text(before.to_owned())));
             parts.push(part);
@@ -88,7 +92,7 @@ impl LayerPattern {
         }
         let is_path = !text.contains('{') && !NameGlob::is_pattern(text);
         let globs = || text.split('/').map(|part| NameGlob::new(&to_glob(part))).collect();
-        Ok(LayerPattern { text: text.to_owned(), place: value.place, parts, globs: (!is_path).then(globs) })
+        Ok(LayerPattern { text: text.to_owned(), place, parts, globs: (!is_path).then(globs) })
     }
 
     pub fn uses(&self, variable: PatternVariable) -> bool {

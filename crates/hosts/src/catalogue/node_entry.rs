@@ -1,6 +1,5 @@
 //! One node of the catalogue.
 
-use super::common_file::WorkspaceEdition;
 use super::fact_store::{FactStore, ModuleFacts};
 use super::jinja_in_data::UnreplacedVariable;
 use super::lookup::NodeLookups;
@@ -9,7 +8,6 @@ use super::node_identity::NodeIdentity;
 use super::node_layers::NodeLayers;
 use super::node_roles::{NodeGroups, NodeRoles};
 use super::node_system::NodeSystem;
-use crate::edition::Edition;
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem, Problems};
 use suil_base::data::{YamlKind, YamlMap, YamlValue};
@@ -30,7 +28,6 @@ pub struct NodeEntry {
     pub modules: Arc<[String]>,
     /// The start of the node's file.
     pub place: Place,
-    pub(super) edition: WorkspaceEdition,
     pub(super) number: u32,
     pub(super) layers: NodeLayers,
     pub(super) has_secrets: bool,
@@ -43,10 +40,6 @@ pub struct NodeEntry {
 impl NodeEntry {
     pub fn family(&self) -> Option<&str> {
         self.system.family.as_deref()
-    }
-
-    pub fn edition(&self) -> Edition {
-        self.edition.edition
     }
 
     /// The node that runs each scheduled job of its applications, as a mapping.

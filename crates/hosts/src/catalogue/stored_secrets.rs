@@ -3,7 +3,6 @@
 use super::workspace::Workspace;
 use super::{Catalogue, NodeEntry};
 use crate::library::{ModuleDir, ModuleOrigin};
-use crate::rules::Rule;
 use std::collections::BTreeSet;
 use suil_base::core::{Place, Problem, Problems, Result, file};
 use suil_base::data::yaml::load_any_value;
@@ -38,8 +37,8 @@ impl Workspace {
         Ok(uses)
     }
 
-    /// Checks the merged data of a node, so that a value which the workspace overrides is no problem. Returns the warnings.
-    pub(super) fn check_module_secrets(&self, data: &YamlValue) -> Result<Problems> {
+    /// Checks the merged data of a node, so that a value which the workspace overrides is no problem.
+    pub(super) fn check_module_secrets(&self, data: &YamlValue) -> Result<()> {
         let mut uses = Vec::new();
         if !self.secret_stores().is_empty() {
             find_in_value(data, "", &mut uses);
@@ -58,11 +57,7 @@ impl Workspace {
             )
         };
         let problems: Problems = uses.iter().filter_map(explain).collect();
-
-        if Rule::ModuleSecret.is_enforced(self.edition()) && !problems.is_empty() {
-            return Err(problems);
-        }
-        Ok(problems.into_iter().map(|problem| Rule::ModuleSecret.to_warning(problem, self.edition())).collect())
+        if problems.is_empty() { Ok(()) } else { Err(problems) }
     }
 
     fn find_installed_module(&self, place: Place) -> Option<&ModuleDir> {

@@ -9,7 +9,6 @@ use super::layer_pattern::LayerPattern;
 use super::output_nodes::{OUTPUT_NODES_FILE, OutputNodes};
 use super::workspace::build_path;
 use super::yaml_layer::{YamlLayer, is_absent};
-use crate::edition::Edition;
 use crate::library::ModuleLibrary;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -23,13 +22,21 @@ pub const SYNCED_NODES_FILE: &str = "synced-nodes.yaml";
 
 pub(super) type SyncedLayers = BTreeMap<String, Arc<YamlLayer>>;
 
+/// The connection settings that a sync takes, besides the address and the port.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum LoginSync {
+    Nothing,
+    /// The user, the key and sudo.
+    Account,
+    /// Also the settings that need trust in the list: options of ssh can start programs on this machine.
+    Everything,
+}
+
 /// The parts of a workspace that a sync needs. They can be read even if the workspace is not valid without the new nodes.
 pub struct SyncTarget {
-    pub edition: Edition,
     /// True if Ansible reads this workspace.
     pub is_inventory: bool,
-    /// True if a sync takes all connection settings, and not only the address and the port.
-    pub syncs_logins: bool,
+    pub login_sync: LoginSync,
     role_pattern: LayerPattern,
     pub roles: BTreeSet<String>,
     /// The keys of node files that the hierarchy names, such as `site`.
@@ -46,6 +53,7 @@ impl SyncTarget {
     pub fn read(root: &Path) -> Result<SyncTarget> {
         let tree = DiskTree::new(root);
         let common = CommonFile::read(&tree)?;
+        common.check_edition_line()?;
         let hierarchy = common.hierarchy()?;
 
         // A sync must also work while the file of a node is broken.
@@ -56,9 +64,12 @@ impl SyncTarget {
         }
 
         Ok(SyncTarget {
-            edition: common.edition()?.edition,
             is_inventory: root.join(INVENTORY_SCRIPT_FILE).exists(),
-            syncs_logins: common.read_switch(SYNC_LOGINS)?,
+            login_sync: match common.read_switch(SYNC_LOGINS)? {
+                Some(false) => LoginSync::Nothing,
+                None => LoginSync::Account,
+                Some(true) => LoginSync::Everything,
+            },
             role_pattern: hierarchy.role().clone(),
             roles: Inventory::list(&tree, hierarchy.role())?.names,
             group_keys: hierarchy.groups(),

@@ -2,7 +2,7 @@
 
 use super::batch_hooks::BatchHooks;
 use super::batch_sizes::NodeCount;
-use super::common_file::{COMMON, CommonFile, PROTECT_DRAFTS, SYNC_LOGINS, WorkspaceEdition};
+use super::common_file::{COMMON, CommonFile, PROTECT_DRAFTS, SYNC_LOGINS};
 use super::data_files::is_digest_key_file;
 use super::environments::Environments;
 use super::fact_store::{FactStore, PROBE};
@@ -39,7 +39,6 @@ use suil_base::data::YamlValue;
 pub struct Workspace {
     root: PathBuf,
     tree: Arc<dyn FileTree>,
-    pub(super) edition: WorkspaceEdition,
     always_prunes: bool,
     protects_drafts: bool,
     hierarchy: Hierarchy,
@@ -51,7 +50,7 @@ pub struct Workspace {
     environments: Option<Environments>,
     secret_stores: SecretStores,
     hooks: BatchHooks,
-    pub(super) common_batch_sizes: Vec<NodeCount>,
+    pub(super) common_batch_sizes: Option<Vec<NodeCount>>,
     retention: RunRetention,
     synced: SyncedLayers,
     pub output_nodes: OutputNodes,
@@ -138,8 +137,11 @@ impl Workspace {
 
     fn read(root: &Path, tree: Arc<dyn FileTree>, beside: Option<&Workspace>) -> Result<Workspace> {
         let common = CommonFile::read(&*tree)?;
-        // A workspace of a newer edition may have anything else that this suil does not know.
-        let edition = common.edition()?;
+        // A revision that is only compared may be from before the upgrade.
+        if beside.is_none() {
+            common.check_edition_line()?;
+        }
+
         let mut problems = Problems::new();
         let hierarchy = collect_problems(common.hierarchy(), &mut problems);
         let hooks = collect_problems(common.hooks(), &mut problems);
@@ -171,8 +173,8 @@ impl Workspace {
             os_layers: OnceLock::new(),
             variable_names: OnceLock::new(),
             facts: beside.map_or_else(|| Arc::new(FactStore::new(root)), |other| other.facts.clone()),
-            always_prunes: common.read_switch("prune")?,
-            protects_drafts: common.read_switch(PROTECT_DRAFTS)?,
+            always_prunes: common.read_switch("prune")?.unwrap_or(false),
+            protects_drafts: common.read_switch(PROTECT_DRAFTS)?.unwrap_or(true),
             deployment: common.deployment(),
             recipients: common.value("recipients"),
             environments: common.environments()?,
@@ -184,7 +186,6 @@ impl Workspace {
             retention: runs,
             root: root.to_owned(),
             tree,
-            edition,
             hierarchy,
             library,
             graph,
@@ -239,10 +240,6 @@ impl Workspace {
 
     pub fn root(&self) -> &Path {
         &self.root
-    }
-
-    pub fn edition(&self) -> crate::edition::Edition {
-        self.edition.edition
     }
 
     pub fn library(&self) -> &ModuleLibrary {

@@ -7,17 +7,6 @@ use std::sync::Arc;
 /// The folder with the code that modules share. It is no module.
 pub const SHARED_CODE: &str = "lib";
 
-/// Modules of users, and copies of stock modules, load files of `lib/` by these earlier paths.
-const MOVED_FILES: [(&str, &str); 7] = [
-    ("accounts/code/service_account.star", "lib/accounts.star"),
-    ("packages/code/apt_sources.star", "lib/apt_sources.star"),
-    ("packages/code/patterns.star", "lib/patterns.star"),
-    ("packages/code/script.star", "lib/shell.star"),
-    ("packages/code/selinux.star", "lib/selinux.star"),
-    ("packages/code/systems.star", "lib/systems.star"),
-    ("services/code/addresses.star", "lib/addresses.star"),
-];
-
 /// The names of all stock modules, which are folders.
 pub fn list_modules() -> BTreeSet<String> {
     let folders = MODULE_FILES.keys().filter_map(|path| Some(path.split_once('/')?.0));
@@ -26,9 +15,7 @@ pub fn list_modules() -> BTreeSet<String> {
 
 /// The content of a file of a stock module.
 pub fn read_file(module: &str, rel: &str) -> Option<Arc<[u8]>> {
-    let path = format!("{module}/{rel}");
-    let moved = MOVED_FILES.iter().find(|(old, _)| *old == path).map(|(_, new)| *new);
-    MODULE_FILES.get(moved.unwrap_or(&path)).map(|content| Arc::from(*content))
+    MODULE_FILES.get(format!("{module}/{rel}").as_str()).map(|content| Arc::from(*content))
 }
 
 pub fn has_file(module: &str, rel: &str) -> bool {

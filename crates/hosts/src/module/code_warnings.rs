@@ -1,9 +1,6 @@
 //! Warnings of a module's code and templates on one node.
 
 use super::{ModuleConfig, mask_problems};
-use crate::resource::ResourceId;
-use crate::rules::Rule;
-use std::collections::BTreeSet;
 use std::sync::Mutex;
 use suil_base::core::{Place, Problems};
 
@@ -11,8 +8,6 @@ use suil_base::core::{Place, Problems};
 #[derive(Debug, Default)]
 pub struct CodeWarnings {
     given: Mutex<Problems>,
-    /// The resources whose changes get the warning of an edition.
-    marks: Mutex<BTreeSet<(Rule, ResourceId)>>,
     /// The places of the calls of `todo`.
     reached_todos: Mutex<Vec<Option<Place>>>,
 }
@@ -28,14 +23,6 @@ impl ModuleConfig {
     /// The warnings of the functions that were called with this config, each once.
     pub fn list_warnings(&self) -> Problems {
         self.warnings.given.lock().unwrap_or_else(|e| e.into_inner()).clone()
-    }
-
-    pub fn list_edition_marks(&self) -> BTreeSet<(Rule, ResourceId)> {
-        self.warnings.marks.lock().unwrap_or_else(|e| e.into_inner()).clone()
-    }
-
-    pub(super) fn add_edition_mark(&self, rule: Rule, resource: ResourceId) {
-        self.warnings.marks.lock().unwrap_or_else(|e| e.into_inner()).insert((rule, resource));
     }
 
     pub(super) fn add_reached_todo(&self, place: Option<Place>) {

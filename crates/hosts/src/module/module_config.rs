@@ -2,7 +2,6 @@
 
 use super::refused_value::{find_first_key, find_quoted_value, find_refused_value};
 use super::{DeclaredFact, wrong_declaration};
-use crate::edition::Edition;
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem, ProblemSubject};
 use suil_base::data::{Ciphertext, ResolvedScalar, YamlValue};
@@ -186,7 +185,6 @@ pub struct ModuleConfigHeader {
     pub ssh_user: String,
     /// The port that suil connects to.
     pub ssh_port: u16,
-    pub edition: Edition,
 }
 
 impl ModuleConfigHeader {
@@ -205,9 +203,6 @@ impl ModuleConfigHeader {
             ("ssh_port", PlainValue::from(i64::from(self.ssh_port))),
             ("roles", self.roles.iter().map(PlainValue::from).collect()),
         ]);
-        if self.edition != Edition::default() {
-            header.set(Edition::KEY, self.edition.number());
-        }
         if self.job_nodes.as_map().is_some_and(|jobs| !jobs.is_empty()) {
             header.set("job_nodes", self.job_nodes.clone());
         }

@@ -117,7 +117,6 @@ pub fn header() -> ModuleConfigHeader {
         memory: Some(2048),
         ssh_user: "deploy".to_owned(),
         ssh_port: 22,
-        edition: Default::default(),
     }
 }
 

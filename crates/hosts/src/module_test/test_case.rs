@@ -1,7 +1,7 @@
 //! One test file of a module.
 
 use crate::catalogue::{NodeHardware, NodeIdentity};
-use crate::edition::Edition;
+use crate::edition_line;
 use crate::module::ModuleConfigHeader;
 use std::path::Path;
 use suil_base::core::{Place, PlainValue, Problem, Problems, nearest::find_nearest};
@@ -103,7 +103,7 @@ const NODE_KEYS: [&str; 13] = [
     "container",
     "ssh_user",
     "ssh_port",
-    Edition::KEY,
+    edition_line::KEY,
 ];
 
 struct ModuleTestReader<'a> {
@@ -137,11 +137,11 @@ impl ModuleTestReader<'_> {
         }
         let roles = field("roles")
             .and_then(|roles| roles.as_list()?.iter().map(|role| role.as_str().map(str::to_owned)).collect());
-        let edition = node.and_then(|node| node.get(Edition::KEY)).map(Edition::read);
+        if let Some(line) = node.and_then(|node| node.get(edition_line::KEY)) {
+            self.problems.extend(edition_line::check_value(line).err());
+        }
+
         ModuleConfigHeader {
-            edition: edition
-                .and_then(|read| read.map_err(|problem| self.problems.push(problem)).ok())
-                .unwrap_or_default(),
             roles: roles.unwrap_or_else(|| vec![text("role", "test")]),
             identity,
             job_nodes: PlainValue::map(),

@@ -7,7 +7,7 @@ mod requests;
 pub use read_values::DesiredSnapshot;
 
 use super::drift_problems::{DriftEvidence, drift_problem};
-use super::{EarlierName, Edition, node_memory::NodeMemory, remembered_triggers::RemovalTriggers};
+use super::{EarlierName, node_memory::NodeMemory, remembered_triggers::RemovalTriggers};
 use super::{
     Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput,
     operation_order,
@@ -26,7 +26,6 @@ use crate::resource::{
     FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,
     is_reported_file, secret_content,
 };
-use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem, ProblemSubject, Problems, Result, problem::ProblemKind};
@@ -37,7 +36,6 @@ use suil_base::data::{Ciphertext, Vault, YamlValue};
 pub struct DesiredState {
     pub node: String,
     pub earlier_names: Vec<EarlierName>,
-    pub edition: Edition,
     pub environment: Option<Arc<str>>,
     pub makeup: NodeMakeup,
     pub family: Option<String>,
@@ -128,7 +126,6 @@ impl DesiredState {
             ssh_user: choose_login_user(entry, ssh_user),
             parts,
             unreplaced_variables: entry.list_unreplaced_variables(|name| modules.is_selected(name, only)),
-            edition: entry.edition(),
             environment: entry.environment.clone(),
             ..DesiredState::default()
         })
@@ -265,10 +262,8 @@ impl DesiredState {
             self.parts.iter().filter(|part| part.resources.iter().any(|resource| resource.has_source_on_node()));
         let mut modules = BTreeSet::from_iter(followers.map(|part| part.name.clone()));
 
-        if Rule::OverwrittenCommand.is_enforced(self.edition) {
-            let writes = self.list_command_writes(plan);
-            modules.extend(writes.iter().flat_map(|write| [write.command.0, write.file.0]).map(str::to_owned));
-        }
+        let writes = self.list_command_writes(plan);
+        modules.extend(writes.iter().flat_map(|write| [write.command.0, write.file.0]).map(str::to_owned));
         modules.extend(plan.modules());
         modules
     }
@@ -401,10 +396,10 @@ impl ModuleState {
         let system = Facts { family, ssh_user: choose_login_user(entry, ssh_user), ..Facts::default() };
         let derived = module.find_derived_texts(&config, &resources, &system);
         mask_values(&derived);
-        let in_edition = |resource: Arc<dyn Resource>| {
-            resource.in_edition(entry.edition(), derived.affects(&resource.id())).unwrap_or(resource)
+        let spare_access = |resource: Arc<dyn Resource>| {
+            resource.spare_existing_access(derived.affects(&resource.id())).unwrap_or(resource)
         };
-        let resources = resources.into_iter().map(in_edition).collect();
+        let resources = resources.into_iter().map(spare_access).collect();
         let unused = modules.find_unused_code(module).filter(|problem| problem.kind == ProblemKind::Warning);
         config.add_warnings(unused.into_iter().chain(module.warn_of_todos(&config)).collect());
         let state = ModuleState {
@@ -569,7 +564,6 @@ pub fn build_header(entry: &NodeEntry, ssh_user: &str) -> ModuleConfigHeader {
         cpus: hardware.map(|own| own.cpus),
         memory: hardware.map(|own| own.memory),
         is_container: hardware.map(|own| own.is_container),
-        edition: entry.edition(),
         ssh_user: choose_login_user(entry, ssh_user),
         ssh_port: entry.system.login.port.or_else(|| port?.parse().ok()).unwrap_or(22),
     }

@@ -6,13 +6,16 @@ mod leftover_keys;
 mod leftover_links;
 mod leftover_packages;
 mod leftover_report;
+mod leftover_rights;
+mod login_sudo;
 mod service_settings;
 mod staying_data;
 
 pub use lasting_changes::LastingChanges;
-pub(super) use leftover_keys::StayingKey;
 pub use leftover_packages::PackageSurvey;
 pub use leftover_report::LeftoverReport;
+pub(super) use leftover_rights::StayingRight;
+pub use login_sudo::LoginSudo;
 
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
@@ -75,11 +78,9 @@ pub struct Leftovers {
     /// The resources whose additional parts the plan lists. Empty if the run does not know all of the data.
     wholes: Vec<Arc<dyn Resource>>,
     declared: DeclaredResources,
-    pub(super) staying_keys: Vec<StayingKey>,
-    /// The packages that a newer edition would remove with a pruned package.
-    pub(super) left_companions: Vec<String>,
-    /// The services that a newer edition would stop, because timers have replaced them.
-    pub(super) replaced_services: Vec<ResourceId>,
+    pub(super) staying_rights: Vec<StayingRight>,
+    /// The keys and sudo rules that an older release has left in force, each with its description. Only a prune revokes them.
+    pub(super) old_rights: Vec<(ResourceId, String)>,
     /// The units of the packages that `--prune` removes.
     pub(super) ending_units: BTreeSet<String>,
     /// The new package that conflicts with one of those packages.

@@ -37,7 +37,6 @@ pub mod unknown_references;
 mod verification;
 
 pub use crate::catalogue::{ChosenWitness, NodeCount};
-pub use crate::edition::Edition;
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::commands::script_lines::FailedLines;
 pub use crate::resource::files::{shared_content, written_file};
@@ -54,7 +53,7 @@ pub use crate::resource::{
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
 pub use environment_rollout::EnvironmentRollout;
-pub use leftovers::{LastingChanges, LeftoverReport, Leftovers, PackageSurvey};
+pub use leftovers::{LastingChanges, LeftoverReport, Leftovers, LoginSudo, PackageSurvey};
 pub use module_set::{ModuleSet, find_schema_defaults};
 pub use newer_work::{NewerRun, NewerWork, RepeatedChange};
 pub use plan_json::PlanDocument;
@@ -121,6 +120,8 @@ pub struct NodePlan {
     pub unproven_run: Option<String>,
     /// True if that run was killed or has failed. Its `before_batch` may have taken the node out of service.
     pub resumes_run: bool,
+    /// True if the node has a role that no apply has installed there yet.
+    pub installs_role: bool,
     /// `None` for the plans of undos and commands, and without operations.
     pub announcement: Option<health::Announcement>,
     /// The other nodes whose checks must still pass after this node's change.

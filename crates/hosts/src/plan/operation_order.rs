@@ -83,6 +83,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     add_triggered_steps(inputs, facts, &mut steps);
     steps.order_by_key(|step| step.turn);
     late_disruptions::move_behind_preparations(&mut steps, inputs);
+    steps.order_by_key(|step| !step.change.traits.goes_first);
 
     let mut plan = NodePlan { node: name.to_owned(), needs_cycle: cycle, ..NodePlan::default() };
     problem::sort(&mut problems);

@@ -5,6 +5,9 @@ use crate::catalogue::{BatchHook, BatchHooks, NodeCount, NodeEntry, NodeRoles, R
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{CollectMap, Mask, PlainValue, Problem, Problems, problem};
 
+/// A change goes to one node of each role first, and to the others once that node works.
+const DEFAULT_SIZES: &[NodeCount] = &[NodeCount::Nodes(1), NodeCount::Percent(100)];
+
 /// The size of batches and the limit of failures, as the user gave them.
 #[derive(Clone, Default, Debug)]
 pub struct RolloutLimits {
@@ -34,7 +37,7 @@ pub struct Rollout {
 pub struct RoleRules {
     pub order: RoleOrder,
     pub hooks: RoleHooks,
-    /// The sizes of each role's batches. Nodes without a role have the empty name.
+    /// The sizes of each role's batches, if the data gives them. Nodes without a role have the empty name.
     pub sizes: BTreeMap<String, Vec<NodeCount>>,
 }
 
@@ -82,7 +85,7 @@ impl RoleRules {
 
         for role in roles.iter().copied().map(Some).chain([None]) {
             match workspace.batch_sizes(role) {
-                Ok(sizes) => drop(rules.sizes.insert(role.unwrap_or_default().to_owned(), sizes)),
+                Ok(sizes) => rules.sizes.extend(sizes.map(|sizes| (role.unwrap_or_default().to_owned(), sizes))),
                 Err(found) => problems.extend(found),
             }
         }
@@ -97,6 +100,15 @@ impl RoleRules {
         problem::sort(&mut problems);
         if problems.is_empty() { Ok(rules) } else { Err(problems) }
     }
+
+    fn find_sizes(&self, role: &str) -> &[NodeCount] {
+        self.sizes.get(role).map_or(DEFAULT_SIZES, Vec::as_slice)
+    }
+
+    /// True if the data asks for batches for one of these roles.
+    fn has_written_sizes(&self, roles: &NodeRoles) -> bool {
+        name_roles(roles).into_iter().filter_map(|role| self.sizes.get(role)).any(|sizes| !sizes.is_empty())
+    }
 }
 
 impl Rollout {
@@ -109,8 +121,17 @@ impl Rollout {
         limits: &RolloutLimits,
     ) -> Rollout {
         let usable: BTreeSet<&str> = entries.iter().map(|entry| &*entry.name).collect();
-        let changing: BTreeSet<&str> = plan.nodes_with_turns().collect();
         let planned = plan.nodes.iter().map(|node| node.node.as_str());
+
+        // The new members of a cluster may wait for each other, so only sizes that the user has given split them.
+        let mut changing: BTreeSet<&str> = plan.nodes_with_turns().collect();
+        let new: BTreeSet<&str> =
+            plan.nodes.iter().filter(|node| node.installs_role).map(|node| node.node.as_str()).collect();
+        for entry in entries.iter().filter(|entry| new.contains(&*entry.name)) {
+            if limits.batch.is_empty() && !rules.has_written_sizes(&entry.roles) {
+                changing.remove(&*entry.name);
+            }
+        }
 
         let mut rollout = Rollout { has_batch_size: !limits.batch.is_empty(), ..Rollout::default() };
         for mut environment in EnvironmentRollout::divide(workspace, planned, &usable) {
@@ -261,6 +282,11 @@ fn group_roles_by_order<'a>(mut open: BTreeSet<&'a NodeRoles>, role_order: &Role
     levels
 }
 
+/// A node without a role has the empty name.
+fn name_roles(roles: &NodeRoles) -> Vec<&str> {
+    if roles.is_empty() { vec![""] } else { roles.iter().collect() }
+}
+
 /// The last size is repeated.
 fn find_size(sizes: &[NodeCount], batch: usize) -> Option<NodeCount> {
     sizes.get(batch).or(sizes.last()).copied()
@@ -290,12 +316,12 @@ impl BatchSplitter<'_> {
     ) -> Vec<Batch> {
         let mut batches: Vec<BatchDraft<'_>> = Vec::new();
         for (roles, nodes) in level.iter().filter_map(|roles| Some((*roles, self.groups.get(*roles)?))) {
-            let names: Vec<&str> = if roles.is_empty() { vec![""] } else { roles.iter().collect() };
-            let totals: Vec<(&str, usize)> = names.into_iter().map(|role| (role, self.count_nodes(role))).collect();
+            let totals: Vec<(&str, usize)> =
+                name_roles(roles).into_iter().map(|role| (role, self.count_nodes(role))).collect();
             let is_full = |at: usize, draft: &BatchDraft<'_>| match find_size(sizes, at) {
                 Some(NodeCount::Nodes(size)) => draft.parts.iter().map(|(_, nodes)| nodes.len()).sum::<usize>() >= size,
                 given_share => totals.iter().any(|(role, total)| {
-                    let size = given_share.or_else(|| find_size(self.rules.sizes.get(*role)?, at));
+                    let size = given_share.or_else(|| find_size(self.rules.find_sizes(role), at));
                     size.zip(draft.counts.get(role)).is_some_and(|(size, count)| *count >= size.batch_size(*total))
                 }),
             };

@@ -4,7 +4,6 @@
 //! operation by operation. If they differ, [`changed_inputs`] finds the reason.
 
 pub mod changed_inputs;
-mod format_1_script;
 mod plan_reader;
 mod saved_node;
 mod saved_operation;
@@ -41,13 +40,11 @@ pub struct SavedPlan {
 /// workspace.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum PlanDigestKey {
-    /// The run had no age identity, so it decrypted no secrets.
+    /// The run had no age identity, so it decrypted no secrets. The plans of 0.1.0 may have no key either.
     #[default]
     None,
     /// The key as an `!ENC[…]` marker.
     Sealed(String),
-    /// Plans of earlier versions have no key: their digests are plain sha256.
-    Plain,
 }
 
 /// When, by whom and with which command a plan was made.
@@ -116,7 +113,6 @@ impl SavedPlan {
         match &self.digest_key {
             PlanDigestKey::None => plain.set("digest_key", PlainValue::Null),
             PlanDigestKey::Sealed(marker) => plain.set("digest_key", marker),
-            PlanDigestKey::Plain => {}
         }
         plain.set("sha256", digest_document(&plain));
         plain

@@ -35,9 +35,9 @@ pub enum ActionCode {
         access: String,
     },
     Packages(PackageTransaction),
-    /// Installs all updates, and reports whether a restart is required. With a list, it leaves out the packages that match one
+    /// Installs all updates, and reports whether a restart is required. It leaves out the packages that match one
     /// of these patterns, or one that the module `updates` has written to the node.
-    PackageUpdates(Option<Vec<String>>),
+    PackageUpdates(Vec<String>),
     /// Restarts the services that run replaced code. Only the node knows them, after its updates.
     OutdatedServices,
     Service {
@@ -99,11 +99,8 @@ impl OperationAction {
             ActionCode::MakeDirectory { path, access } => format!("make_directory {} {access}\n", shell::quote(path)),
             ActionCode::Packages(transaction) => transaction.to_script(),
             ActionCode::PackageUpdates(excluded) => {
-                let list_words = |patterns| ["--exclude"].into_iter().chain(patterns).collect();
-                call(
-                    "package_updates",
-                    excluded.as_ref().map(|all| all.iter().map(String::as_str)).map_or_else(Vec::new, list_words),
-                ) + "if reboot_why; then printf 'a restart is required: %s\\n' \"$reboot_reason\"; fi\n"
+                call("package_updates", excluded.iter().map(String::as_str).collect())
+                    + "if reboot_why; then printf 'a restart is required: %s\\n' \"$reboot_reason\"; fi\n"
             }
             ActionCode::OutdatedServices => "restart_outdated_services\n".to_owned(),
             ActionCode::Service { unit, steps } => {

@@ -12,8 +12,6 @@ pub struct ResourceChange {
     /// One line that starts with a verb: `write /etc/motd`, `install nginx, curl`, `restart nginx`.
     pub title: String,
     pub diff: ResourceDiff,
-    /// The form of `diff` that saved plans cover, if older versions of suil have shown the same change differently.
-    pub saved_diff: Option<Box<ResourceDiff>>,
     pub action: OperationAction,
     /// The command as the module or the data has it, for people. Saved plans cover it through `action`.
     pub shown_code: Option<String>,
@@ -26,8 +24,6 @@ pub struct ResourceChange {
     pub preparation: String,
     /// A check that is only possible when the operation runs, such as `validate`.
     pub judged_then: Option<ChangeNote>,
-    /// Set if a newer edition would not make this change, or would make another one.
-    pub edition_rule: Option<crate::rules::Rule>,
     /// More lines of the plan, each with a label. Saved plans do not cover them.
     pub remarks: Vec<(&'static str, String)>,
     /// The effects that later comparisons of the same plan can rely on.
@@ -65,6 +61,8 @@ pub struct ChangeTraits {
     pub is_irreversible: bool,
     /// True if the node finishes it even if the connection is lost.
     pub outlives_connection: bool,
+    /// True if it comes before all other operations of its node. It must need none of them.
+    pub goes_first: bool,
     /// Set if it prepares the next version of a service, while the present version has to keep serving.
     pub before_switch: Option<SwitchPreparation>,
 }

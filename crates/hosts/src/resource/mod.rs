@@ -86,7 +86,6 @@ pub use undo::{
     is_part_of_login,
 };
 
-use crate::edition::Edition;
 use accounts::{group, user};
 use fetch::archive;
 use files::file_edit::{ContentRewrite, FileEdit};
@@ -214,8 +213,9 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
         find_kind(self.kind()).map(|kind| kind.tools.to_vec()).unwrap_or_default()
     }
 
-    /// The resource as it is in this edition; `None` if the editions agree. `has_secret`: it depends on a secret.
-    fn in_edition(&self, _edition: Edition, _has_secret: bool) -> Option<Arc<dyn Resource>> {
+    /// The resource that keeps the owner, group and mode of an existing file unless the data gives them; `None` if that is no
+    /// difference. `has_secret`: it depends on a secret.
+    fn spare_existing_access(&self, _has_secret: bool) -> Option<Arc<dyn Resource>> {
         None
     }
 

@@ -9,7 +9,7 @@ use crate::layer_text::{quote, write_flow};
 use crate::untaken::UntakenItems;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{PlainValue, Problem, plural::format_count, problem::ProblemKind};
-use suil_hosts::catalogue::synced_nodes::SyncTarget;
+use suil_hosts::catalogue::synced_nodes::{LoginSync, SyncTarget};
 
 const HEADER: &str =
     "# `suil nodes sync` writes this file. To change a node, give it a file of its own, which overrides its entry.\n";
@@ -128,7 +128,11 @@ impl ListedHosts {
 
     /// `None` for a host that cannot be a node.
     fn build_deployment(&mut self, host: &ListedHost, target: &SyncTarget) -> Result<Option<PlainValue>, Problem> {
-        let mut login = if target.syncs_logins { host.read_login() } else { ListedLogin::default() };
+        let mut login = match target.login_sync {
+            LoginSync::Nothing => ListedLogin::default(),
+            LoginSync::Account => host.read_login().keep_account(),
+            LoginSync::Everything => host.read_login(),
+        };
         if login.has_other_connection {
             self.unreachable_hosts.push(host.name.to_owned());
             return Ok(None);

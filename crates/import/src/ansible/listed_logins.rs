@@ -38,6 +38,25 @@ pub struct ListedLogin {
     pub has_other_connection: bool,
 }
 
+impl ListedLogin {
+    /// Leaves out the settings with which a list could start a program on this machine, or weaken the check of a host.
+    pub fn keep_account(mut self) -> ListedLogin {
+        // The user's ssh configuration may pass the name to a shell, as `%r`.
+        let is_plain_user =
+            |name: &str| !name.starts_with('-') && name.chars().all(|c| c.is_alphanumeric() || "._-@".contains(c));
+        let is_harmless = |key: &str, value: &PlainValue| match key {
+            "ssh_user" => value.as_str().is_some_and(is_plain_user),
+            "transport" => value.as_str() == Some("openssh"),
+            _ => ["ssh_key", "sudo", "connect_timeout"].contains(&key),
+        };
+
+        for (key, _) in self.settings.extract_if(.., |(key, value)| !is_harmless(key, value)) {
+            self.left_out.push((key.to_owned(), "suil takes it only with `sync_logins: yes` in data/common.yaml"));
+        }
+        self
+    }
+}
+
 impl ListedHost<'_> {
     pub fn find_variable(&self, name: &str) -> Option<&PlainValue> {
         self.variables.iter().find_map(|mapping| mapping.get(name)).filter(|value| !value.is_null())

@@ -163,7 +163,7 @@ pub fn import_inventory(
 
     written.stores.extend(drafts.iter().flat_map(|draft| draft.stores.clone()));
     let recipients = vault.map(|vault| vault.recipients.names()).unwrap_or_default();
-    let common = workspace_writer::write_common(&layers, &recipients, &written.stores, drafts_roles);
+    let common = workspace_writer::write_common(&layers, &recipients, &written.stores);
     let common = ("data/common.yaml".to_owned(), common);
     let roles = playbook_roles::find_playbook_roles(&plays, &mut untaken);
     let (untaken, fixed) = (untaken.into_sorted(), written.fixed.into_sorted());

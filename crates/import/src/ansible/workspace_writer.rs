@@ -19,7 +19,6 @@ use crate::untaken::UntakenItems;
 use std::collections::BTreeMap;
 use std::path::Path;
 use suil_base::core::{CollectMap, PlainValue};
-use suil_hosts::catalogue::PROTECT_DRAFTS;
 
 /// The layer with the values of single hosts of a cloud.
 const CLOUD_PATTERN: &str = "cloud/{node}.yaml";
@@ -369,24 +368,15 @@ fn merge_values(lower: Option<LayerValue>, upper: &LayerValue) -> LayerValue {
     LayerValue::Map(entries)
 }
 
-pub fn write_common(
-    layers: &WorkspaceLayers,
-    recipients: &[String],
-    stores: &StoreCommands,
-    has_drafts: bool,
-) -> String {
+pub fn write_common(layers: &WorkspaceLayers, recipients: &[String], stores: &StoreCommands) -> String {
     let mut text = String::from(
-        "edition: 3\n\n# The layers of a node's data, lowest first. A role that a node names later overrides an earlier one.\n\
+        "# The layers of a node's data, lowest first. A role that a node names later overrides an earlier one.\n\
          hierarchy:\n",
     );
     text.extend(layers.plans.iter().map(|plan| format!("  - {}\n", plan.pattern)));
     text.push_str("  - nodes/{node}.yaml\n");
     if !layers.inventory.synced_hosts.is_empty() {
         text.push_str(&format!("  - {CLOUD_PATTERN}  # read only while the cloud lists the host\n"));
-    }
-    if has_drafts {
-        text.push_str("\n# A plan needs your consent to change what a role manages that stays with Ansible.\n");
-        text.push_str(&format!("{PROTECT_DRAFTS}: yes\n"));
     }
     if !recipients.is_empty() {
         text.push_str("\n# The public keys that can open the secrets.\nrecipients:\n");

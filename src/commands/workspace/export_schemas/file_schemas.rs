@@ -4,7 +4,7 @@ use crate::project::workspace::loaded_workspace::LoadedWorkspace;
 use suil_base::core::{PlainValue, Problems, file_tree::LINKED_FOLDERS};
 use suil_base::data::editor_schema;
 use suil_hosts::catalogue::{Environments, PROTECT_DRAFTS, SYNC_LOGINS, SecretStores, Workspace, deployment_schema};
-use suil_hosts::edition::Edition;
+use suil_hosts::edition_line;
 use suil_hosts::library::{FOR_ANSIBLE_KEY, STAYS_WITH_ANSIBLE, VARS_KEY};
 
 /// A kind of file.
@@ -68,9 +68,6 @@ impl WorkspaceFileKind {
             ("properties", properties),
             ("additionalProperties", PlainValue::from(false)),
         ]);
-        if self == WorkspaceFileKind::Common {
-            out.set("required", vec![PlainValue::from("hierarchy")]);
-        }
         out.set("$defs", editor_schema::build_definitions());
         Ok(add_title(title)(out))
     }
@@ -210,8 +207,7 @@ fn build_common_schema() -> PlainValue {
     let recipient = build_recipient_schema();
     let recipients = PlainValue::from_iter([("type", PlainValue::from("array")), ("items", recipient.clone())]);
     let one_or_more = editor_schema::any_of([recipient, recipients]);
-    let numbers = Edition::ALL.map(|edition| PlainValue::from(edition.number()));
-    let editions = PlainValue::from_iter([("enum", PlainValue::from_iter(numbers))]);
+    let only_value = PlainValue::from_iter([("const", PlainValue::from(edition_line::VALUE))]);
     PlainValue::from_iter([
         (
             "deployment",
@@ -220,7 +216,7 @@ fn build_common_schema() -> PlainValue {
                 "how suil connects to the nodes, unless a layer overrides it",
             ),
         ),
-        (Edition::KEY, editor_schema::with_description(editions, "the defaults that apply; without the key: 1")),
+        (edition_line::KEY, editor_schema::with_description(only_value, "has no effect; you can delete this line")),
         ("hierarchy", strings("the layers below data/, lowest first: `roles/{role}.yaml`, `nodes/{node}.yaml`")),
         (
             "prune",
@@ -233,14 +229,14 @@ fn build_common_schema() -> PlainValue {
             PROTECT_DRAFTS,
             editor_schema::with_description(
                 editor_schema::boolean(),
-                "whether a plan needs consent to change what a draft declares that stays with Ansible",
+                "whether a plan needs consent to change what a draft declares that stays with Ansible; default: yes",
             ),
         ),
         (
             SYNC_LOGINS,
             editor_schema::with_description(
                 editor_schema::boolean(),
-                "whether `suil nodes sync` also takes users, keys and SSH options",
+                "`yes`: `suil nodes sync` takes SSH options too; `no`: it takes no user, key and sudo either",
             ),
         ),
         (Environments::KEY, build_environments_schema()),

@@ -54,9 +54,9 @@ fn taking_back_the_work_of_a_role_needs_its_name() {
 }
 
 #[test]
-fn without_the_setting_it_is_a_warning() {
+fn with_the_setting_off_it_is_a_warning() {
     let sandbox = move_base(COPY, EDIT);
-    sandbox.write("new/data/common.yaml", &file(&sandbox, "data/common.yaml").replace("protect_drafts: yes\n", ""));
+    sandbox.write("new/data/common.yaml", &(file(&sandbox, "data/common.yaml") + "protect_drafts: no\n"));
 
     assert!(apply(&sandbox).expect(0).stderr.contains(CONFLICT));
     assert_eq!(read_result(&sandbox, "access"), "allow all\n");

@@ -57,7 +57,7 @@ pub fn build_group_variables(
 
     let Some(entry) = imagine_member(workspace, group, &layers.layers) else { return Ok(InventoryVariables::new()) };
     let writer = VariableWriter { entry: &entry, secrets, is_group: true, literal_files: &[] };
-    let mut variables = layers.convert(writer, &is_wanted, &mut Problems::new())?;
+    let mut variables = layers.convert(writer, &is_wanted)?;
 
     for value in variables.values_mut().filter(|value| value.to_json_line().contains(ANY_HOST)) {
         *value = format_failing_expression("only a node of suil has this value").into();
@@ -84,7 +84,6 @@ fn imagine_member(workspace: &Workspace, group: &AnsibleGroup, layers: &[Arc<Yam
         lacks_os_layer: false,
         modules: Arc::default(),
         place: data.place,
-        edition: workspace.edition.clone(),
         number: node_file.number,
         layers,
         has_secrets: true,

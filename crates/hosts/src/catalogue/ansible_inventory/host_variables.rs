@@ -7,9 +7,8 @@ use super::{
 use crate::catalogue::yaml_layer::YamlLayer;
 use crate::catalogue::{NodeEntry, Workspace};
 use crate::library::{FOR_ANSIBLE_KEY, VARS_KEY};
-use crate::rules::Rule;
 use std::sync::Arc;
-use suil_base::core::{Place, Problem, Problems, Result};
+use suil_base::core::{Place, Problem, Result};
 use suil_base::data::{YamlKind, YamlValue, merge_layer, tagged_value::TaggedEntry};
 
 /// The settings of `deployment` whose variables have another form.
@@ -28,10 +27,9 @@ pub fn build_host_variables(
     workspace: &Workspace,
     entry: &NodeEntry,
     secrets: SecretAccess<'_>,
-    warnings: &mut Problems,
 ) -> Result<InventoryVariables> {
     let writer = VariableWriter { entry, secrets, is_group: false, literal_files: &[] };
-    let mut variables = VariableLayers::of_node(workspace, entry)?.convert(writer, &|_| true, warnings)?;
+    let mut variables = VariableLayers::of_node(workspace, entry)?.convert(writer, &|_| true)?;
     variables.shift_remove(PRIORITY_KEY);
     Ok(variables)
 }
@@ -84,9 +82,7 @@ impl VariableLayers {
         &self,
         writer: VariableWriter<'_>,
         is_wanted: &dyn Fn(&str) -> bool,
-        warnings: &mut Problems,
     ) -> Result<InventoryVariables, Problem> {
-        let edition = writer.entry.edition();
         let mut variables = writer.convert_connection()?;
         variables.extend(writer.convert_section(VARS_KEY, TextMeaning::Literal, is_wanted)?);
 
@@ -94,13 +90,7 @@ impl VariableLayers {
         let written = writer.entry.merged_slice(FOR_ANSIBLE_KEY);
         for (name, kept) in written.iter().filter_map(YamlValue::map).flatten().filter(|(name, _)| is_wanted(name)) {
             let overrides = self.list_overrides(name, &kept.value);
-            let Some(highest) = overrides.last() else { continue };
-
-            if !Rule::HiddenOverride.is_enforced(edition) {
-                let problem = Problem::new(format!("Ansible does not get this value of `{name}`"))
-                    .at(highest.key)
-                    .note_at("it gets the value of a lower layer, at", kept.key);
-                warnings.push(Rule::HiddenOverride.to_warning(problem, edition));
+            if overrides.is_empty() {
                 continue;
             }
 

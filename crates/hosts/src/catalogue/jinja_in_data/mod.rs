@@ -11,8 +11,7 @@ pub(super) use data_search::find_unreplaced_variables;
 pub(super) use unquoted::explain_unquoted_jinja;
 
 use super::node_entry::NodeEntry;
-use crate::edition::Edition;
-use crate::rules::Rule;
+use crate::rules::{Level, Rule};
 use std::sync::Arc;
 use suil_base::core::{Problem, ProblemSubject, Problems, problem::ProblemKind};
 
@@ -27,8 +26,8 @@ pub struct UnreplacedVariable {
 
 impl UnreplacedVariable {
     /// The problem as an error or a warning. Both keep the line to write.
-    pub fn to_problem(&self, edition: Edition) -> Problem {
-        let kind = if self.rule.is_enforced(edition) { ProblemKind::Failed } else { ProblemKind::Warning };
+    pub fn to_problem(&self) -> Problem {
+        let kind = if self.rule.level() == Level::Refuse { ProblemKind::Failed } else { ProblemKind::Warning };
         self.problem.clone().kind(kind)
     }
 }
@@ -50,7 +49,7 @@ impl NodeEntry {
         // An error about a resource's name is at its key, but its cause may be in an attribute.
         let has_braces = |subject: &ProblemSubject| subject.text().is_some_and(|text| text.contains("{{"));
         if problems.iter().flat_map(|problem| &problem.subjects).any(has_braces) {
-            let causes = self.unreplaced_variables.iter().map(|text| text.to_problem(self.edition()));
+            let causes = self.unreplaced_variables.iter().map(UnreplacedVariable::to_problem);
             problems.extend(causes.filter(|cause| !problems.contains(cause)).collect::<Problems>());
         }
         problems

@@ -5,6 +5,7 @@ use super::guarded_source::{OPERATORS, add_size_guards};
 use super::limit::{catch_panic, set_limits};
 use super::starlark_error::{StarlarkSources, from_starlark_error, to_starlark_error};
 use super::{deploy, pure_functions, quote_functions, resource_value, size_guard, sized_range, starlark_json, tree};
+use crate::edition_line;
 use crate::module::schema::schema_functions;
 use starlark::environment::{FrozenModule, Globals, GlobalsBuilder, LibraryExtension, Module};
 use starlark::eval::{Evaluator, FileLoader};
@@ -16,6 +17,8 @@ use std::sync::{Arc, OnceLock};
 use suil_base::core::source_text::{decode_source_text, normalize_source_text};
 use suil_base::core::{Problem, Problems};
 use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder, check_relative_path};
+
+const UPGRADE_HELP: &str = "if this module worked with an earlier suil, see the upgrade steps in suil's CHANGELOG.md";
 
 /// Compiled code. It is shared by all nodes and threads.
 pub struct ModuleProgram {
@@ -55,7 +58,6 @@ fn build_globals() -> &'static Globals {
         );
         schema_functions::add_schema_functions(&mut builder);
         pure_functions::add_pure_functions(&mut builder);
-        super::edition_functions::add_edition_functions(&mut builder);
         super::ansible_functions::add_ansible_functions(&mut builder);
         super::todo_calls::add_todo_function(&mut builder);
         quote_functions::add_quote_functions(&mut builder);
@@ -131,7 +133,7 @@ impl StarlarkLoader<'_> {
         let text = &*normalize_source_text(decode_source_text(Path::new(&shown), &bytes)?);
         let file = self.sources.add(&shown, text);
         super::depth::check_nesting(self.name, &shown, text, self.sources)?;
-        let failed = |error: starlark::Error| from_starlark_error(self.name, self.sources, &error);
+        let failed = |error: starlark::Error| self.explain_error(&error);
         let dialect = build_dialect();
         let written = AstModule::parse(&shown, text.to_owned(), &dialect).map_err(failed)?;
         self.sources.add_todos(&shown, super::todo_calls::find_todo_calls(&written, file));
@@ -158,6 +160,18 @@ impl StarlarkLoader<'_> {
         result
     }
 
+    fn explain_error(&self, error: &starlark::Error) -> Problems {
+        let problems = from_starlark_error(self.name, self.sources, error);
+        let is_removed_function = matches!(error.kind(), starlark::ErrorKind::Scope(_))
+            && error.span().is_some_and(|span| span.source_span().contains(edition_line::KEY));
+
+        if is_removed_function {
+            problems.into_iter().map(|problem| problem.help(UPGRADE_HELP)).collect()
+        } else {
+            problems
+        }
+    }
+
     fn resolve_load(&self, key: &str) -> Result<(Arc<dyn ModuleFiles>, String), Problem> {
         let wrong = |text: String| {
             Problem::new(format!("module `{}`: {text}", self.name))
@@ -169,6 +183,9 @@ impl StarlarkLoader<'_> {
             let kind = if scope == LoadScope::Stock { "stock module" } else { "module" };
             let files = self.others.and_then(|find| find(scope, module));
             let files = files.ok_or_else(|| wrong(format!("{kind} `{module}` does not exist")))?;
+            if scope == LoadScope::Stock && files.read(path)?.is_none() {
+                return Err(wrong(format!("`{key}` does not exist")).help(UPGRADE_HELP));
+            }
             return Ok((files, path.to_owned()));
         }
         let files = self.here.borrow().last().cloned().ok_or_else(|| wrong("nothing is being loaded".to_owned()))?;

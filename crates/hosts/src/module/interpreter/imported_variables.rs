@@ -2,9 +2,7 @@
 //! puts into the module `vars`, and `role_name`.
 
 use super::call::ModuleContext;
-use crate::edition::Edition;
 use crate::module::module_config::is_module_data;
-use crate::rules::Rule;
 use suil_base::core::{PlainValue, Problem};
 use suil_base::data::YamlValue;
 use suil_base::template::VariableTemplate;
@@ -26,7 +24,7 @@ impl ModuleContext {
                 Some(own)
                     if own != value && self.is_default(name, own) && self.inner.templates().reads_variable(name) =>
                 {
-                    self.refuse_default(name)?;
+                    return Err(self.explain_default(name));
                 }
                 Some(_) => {}
             }
@@ -50,18 +48,12 @@ impl ModuleContext {
             && given.is_none_or(|given| is_module_data(&self.inner.name, given) && is_other(given))
     }
 
-    fn refuse_default(&self, name: &str) -> Result<(), Problem> {
+    fn explain_default(&self, name: &str) -> Problem {
         let module = &self.inner.name;
         let what =
             format!("module `{module}`: its templates get the default of `{name}`, but the node has `vars.{name}`");
-        let problem = Problem::new(what);
-        let edition = Edition::from_config(&self.config().public);
-        if !Rule::ImportedVariable.is_enforced(edition) {
-            self.config().add_warnings(vec![Rule::ImportedVariable.to_warning(problem, edition)]);
-            return Ok(());
-        }
-        Err(problem
-            .help(format!("add `{module}: {{{name}: !VALUE vars.{name}}}` to the data, or set another value there")))
+        Problem::new(what)
+            .help(format!("add `{module}: {{{name}: !VALUE vars.{name}}}` to the data, or set another value there"))
     }
 
     /// Teams often put `{{ role_name }}` or `{{ template_path }}` into the header.

@@ -14,7 +14,6 @@ mod data_resources;
 mod deploy;
 mod depth;
 mod dropped_resources;
-mod edition_functions;
 mod evaluation_trace;
 mod fact_functions;
 mod guarded_source;

@@ -2,16 +2,14 @@
 
 use super::arguments::StarlarkArguments;
 use super::builtin::StarlarkCallContext;
-use super::edition_functions::find_edition;
-use super::resource_value::{ResourceValue, add_call_place, declare_with_content};
+use super::resource_value::{add_call_place, declare_with_content};
 use crate::module::source_files::list_empty_folders;
 use crate::resource::FileContent;
 use crate::resource::files::path::{format_mode, parse_mode};
-use crate::rules::Rule;
 use indexmap::IndexMap;
+use starlark::values::Value;
 use starlark::values::list::AllocList;
 use starlark::values::none::NoneOr;
-use starlark::values::{Value, ValueLike};
 use std::collections::BTreeSet;
 use suil_base::core::Problems;
 
@@ -49,7 +47,7 @@ pub fn declare_tree<'v>(
     let open = format_mode(bits | (bits & 0o444) >> 2);
     let mut files = context.read_source_folder(&source).map_err(|problem| add_call_place(problem, &args))?;
     let mut empty = list_empty_folders(&*context.inner.files, &format!("files/{source}"));
-    if files.iter().any(|(file, _)| is_finder_file(file)) && Rule::FinderFile.is_enforced(find_edition(&args, &call)?) {
+    if files.iter().any(|(file, _)| is_finder_file(file)) {
         leave_out_finder_files(&mut files, &mut empty);
         // With `only`, an empty source would delete everything.
         if files.is_empty() {
@@ -93,13 +91,7 @@ pub fn declare_tree<'v>(
             ("source", heap.alloc(path.as_str())),
             ("mode", heap.alloc(mode.as_deref().map_or(NoneOr::None, NoneOr::Other))),
         ];
-        let declared = declare("file", &format!("{folder}/{file}"), &own, Some(content))?;
-        if is_finder_file(&file)
-            && let Some(value) = declared.downcast_ref::<ResourceValue>()
-        {
-            context.config().add_edition_mark(Rule::FinderFile, value.resource.id());
-        }
-        made.push(declared);
+        made.push(declare("file", &format!("{folder}/{file}"), &own, Some(content))?);
     }
     Ok(heap.alloc(AllocList(made)))
 }

@@ -137,7 +137,7 @@ fn every_way_to_read_a_config_in_a_template_gives_each_node_its_own_result() {
 
 #[test]
 fn nodes_that_differ_only_in_unread_values_share_their_resources() {
-    for expression in ["[config.pairs, config.suil.family, edition(), is_given('word')]", "render('t.j2', config)"] {
+    for expression in ["[config.pairs, config.suil.family, is_given('word')]", "render('t.j2', config)"] {
         let module = create_module(expression, "{{ pairs }}");
         let [first, second] = [("a", "size: 1"), ("b", "size: 2")].map(|node| evaluate(&module, node).0);
         assert!(Arc::ptr_eq(&first, &second), "{expression}");

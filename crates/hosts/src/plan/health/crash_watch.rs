@@ -4,7 +4,6 @@
 //! during that watch is a loss.
 
 use super::{HealthLoss, LossSubject, LossWeight, RunningServices, UnitCondition, UnitHealth, shorten_unit};
-use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -120,8 +119,8 @@ impl CrashWatch {
             let names = vec![name.to_owned(), id.clone()];
             let is_known = losses.iter().any(|loss| loss.subject.widen() == subject && loss.weight >= weight);
             if !is_known && !names.iter().any(|name| accepted.contains(name)) {
-                let (services, rule) = (unit.names.clone(), Some(Rule::CrashedService));
-                losses.push(HealthLoss { subject, weight, text, names, services, problem: None, rule });
+                let services = unit.names.clone();
+                losses.push(HealthLoss { subject, weight, text, names, services, problem: None, is_probe: false });
             }
         }
     }

@@ -5,7 +5,6 @@ use crate::plan::DesiredState;
 use crate::plan::resource_inputs::ResourceInputs;
 use crate::resource::node_text::OutputFilter;
 use crate::resource::{HealthProbe, ResourceId};
-use crate::rules::Rule;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -277,7 +276,7 @@ impl HealthChecks {
                     services: check.find_services([baseline, now]),
                     subject,
                     problem: None,
-                    rule: check.has_probes().then_some(Rule::SiteProbe),
+                    is_probe: check.has_probes(),
                 });
             }
         }

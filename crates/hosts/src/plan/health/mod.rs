@@ -17,7 +17,6 @@ pub use service_intents::{ServiceIntents, list_numbers};
 pub use unproven_runs::UnprovenRuns;
 pub use witness_watch::{Testimony, WitnessWatch};
 
-use crate::rules::Rule;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use suil_base::core::Problem;
@@ -45,8 +44,8 @@ pub struct HealthLoss {
     pub services: BTreeSet<String>,
     /// A complete message, if one line is not enough.
     pub problem: Option<Problem>,
-    /// Set if editions that do not enforce this rule only warn, whatever the weight is.
-    pub rule: Option<Rule>,
+    /// True if it is one of the probes of a site, such as its certificate or a redirect.
+    pub is_probe: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -3,7 +3,6 @@
 use super::{
     HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents, UnitCondition, UnitHealth, shorten_unit,
 };
-use crate::rules::Rule;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
@@ -24,7 +23,6 @@ impl ServiceComparison<'_> {
         let name = shorten_unit(id);
         let mut names = vec![name.to_owned(), id.to_owned()];
         let mut services = earlier.names.clone();
-        let mut rule = (!earlier.is_meant_to_run()).then_some(Rule::CrashedService);
 
         let (subject, weight, text) = if unit.condition.is_available() {
             let is_closed = |address: &SocketAddr| !self.now.services.listens_on(*address);
@@ -35,15 +33,11 @@ impl ServiceComparison<'_> {
             (LossSubject::Ports(id.to_owned()), weight, describe_closed_ports(name, &closed, unit))
         } else {
             services.extend(unit.stops_with.intersection(&self.intents.changed).cloned());
-            let weight = if self.is_unannounced(earlier, unit) {
-                rule = Some(Rule::UnannouncedStop);
-                LossWeight::Likely
-            } else {
-                self.weigh_stop(earlier, unit)?
-            };
+            let weight =
+                if self.is_unannounced(earlier, unit) { LossWeight::Likely } else { self.weigh_stop(earlier, unit)? };
             (LossSubject::Service(id.to_owned()), weight, format!("{name} no longer runs"))
         };
-        Some(HealthLoss { subject, weight, text, names, services, problem: None, rule })
+        Some(HealthLoss { subject, weight, text, names, services, problem: None, is_probe: false })
     }
 
     /// True for a stop that has an explanation, which the plan has not given.
@@ -228,7 +222,7 @@ mod tests {
         let other = plan_with("file /etc/motd", OperationAction::default());
         let command = plan_with("command a", OperationAction::script("systemctl stop web.service"));
         let script = plan_with("command a", OperationAction::script("/opt/tidy"));
-        let packages = plan_with("package web", ActionCode::PackageUpdates(None).into());
+        let packages = plan_with("package web", ActionCode::PackageUpdates(Vec::new()).into());
         let restart = plan_step("www", ServiceStep::Restart);
         let mut takeover = NodePlan { takeovers: vec![Takeover::default()], ..restart.clone() };
         takeover.takeovers[0].service = "www".to_owned();
@@ -268,7 +262,7 @@ mod tests {
 
     #[test]
     fn a_package_may_stop_only_the_worker_that_it_removes() {
-        let mut plan = plan_with("package web", ActionCode::PackageUpdates(None).into());
+        let mut plan = plan_with("package web", ActionCode::PackageUpdates(Vec::new()).into());
         assert_eq!(compare(UP, STOPPED, &plan), Some(Harmless));
 
         plan.announcement = Some(Announcement::default());

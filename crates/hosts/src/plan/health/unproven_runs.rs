@@ -25,7 +25,7 @@ pub struct UnprovenRuns {
     pub open_checks: BTreeSet<String>,
     /// False if the last run ended before its services had had their time to start.
     pub has_waited: bool,
-    /// True if the last run has succeeded, because its edition only warns of the damage.
+    /// True if the last run has succeeded nevertheless.
     pub is_tolerated: bool,
 }
 

@@ -3,7 +3,6 @@
 use super::{
     CrashReading, CrashWatch, HealthChecks, HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents,
 };
-use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -86,7 +85,7 @@ impl Testimony {
             names: [self.node.clone()].into_iter().chain(loss.names.clone()).collect(),
             services: BTreeSet::new(),
             problem: None,
-            rule: Some(Rule::BrokenWitness),
+            is_probe: false,
         }
     }
 

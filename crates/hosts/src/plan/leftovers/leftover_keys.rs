@@ -1,22 +1,12 @@
 //! Decides which SSH keys are revoked although suil did not install them.
 
-use super::{Leftover, Leftovers, PRUNE_MODULE};
-use crate::edition::Edition;
+use super::{Leftover, Leftovers, StayingRight};
 use crate::resource::accounts::authorized_key::{find_key_user, parse_public_key};
 use crate::resource::accounts::key_removal::list_keys;
-use crate::resource::node_memory::ManagedOrigin;
+use crate::resource::node_memory::{ManagedOrigin, NodeMemory};
 use crate::resource::removal::build_removal;
 use crate::resource::{Facts, Reach, Resource, ResourceId};
-use crate::rules::Rule;
 use std::sync::Arc;
-
-/// A key that has left the data, but is not revoked.
-pub(in crate::plan) struct StayingKey {
-    /// ``the key `anna@desk` of deploy``
-    pub description: String,
-    /// The reason why no edition would revoke it.
-    pub obstacle: Option<&'static str>,
-}
 
 fn is_key(id: &ResourceId) -> bool {
     matches!(id.footprint().reach, Reach::Keys(_))
@@ -39,7 +29,7 @@ impl Leftover {
 
 impl Leftovers {
     /// Revokes the keys that have left the data. Notes each one that stays.
-    pub fn revoke_listed_keys(&mut self, edition: Edition, facts: &Facts) {
+    pub fn revoke_listed_keys(&mut self, memory: &NodeMemory, facts: &Facts) {
         let is_leftover = |name: &str| self.found.iter().any(|one| one.is_key() && one.id.name() == name);
         let has_other_login_key = list_keys(facts, &facts.ssh_user).iter().any(|(name, _)| !is_leftover(name));
 
@@ -61,11 +51,13 @@ impl Leftovers {
             let obstacle =
                 leftover.kept.or(is_last_login.then_some("suil logs in as this user, who would have no key left"));
 
-            if obstacle.is_some() || !Rule::LeftKey.is_enforced(edition) {
-                self.staying_keys.push(StayingKey { description: key, obstacle });
+            if let Some(obstacle) = obstacle {
+                self.staying_rights.push(StayingRight { description: key, obstacle });
+            } else if !self.prune && leftover.may_be_old_right(memory) {
+                leftover.leave_to_prune();
+                self.old_rights.push((leftover.id.clone(), key));
             } else {
-                leftover.origin = ManagedOrigin::Made;
-                leftover.part_of.get_or_insert_with(|| PRUNE_MODULE.to_owned());
+                leftover.revoke();
             }
         }
     }

@@ -1,13 +1,12 @@
 //! Adds to the leftovers what belongs to a package that has left the data: further packages, services and changed files.
 
 use super::{Leftover, LeftoverReport, Leftovers, RESTORED, exists};
-use crate::edition::Edition;
 use crate::plan::module_input::ModuleInput;
 use crate::resource::databases::database_server::find_server_unit;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory};
 use crate::resource::originals::list_replaced_files;
 use crate::resource::packages::installed_package::InstalledPackage;
-use crate::resource::packages::leaving_packages::{LeavingPackages, PackageUsers, StayReason};
+use crate::resource::packages::leaving_packages::{LeavingPackages, PackageUsers};
 use crate::resource::packages::package_contents::PackageContents;
 use crate::resource::packages::package_graph::PackageGraph;
 use crate::resource::packages::{package::to_package_id, pruned_package::add_companions, restored_file::RestoredFile};
@@ -15,7 +14,6 @@ use crate::resource::services::service::{build_with_state, find_real_unit, to_se
 use crate::resource::{
     AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages, sort_resources,
 };
-use crate::rules::Rule;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use suil_base::core::shell;
@@ -78,17 +76,16 @@ impl<'a> PackageSurvey<'a> {
     }
 
     /// Completes the leftovers with the answer to the second question.
-    pub fn finish(mut self, mut packages: LeavingPackages, answer: &str, edition: Edition) {
+    pub fn finish(mut self, mut packages: LeavingPackages, answer: &str) {
         let contents = PackageContents::parse(answer);
-        let is_enforced = Rule::LeftCompanion.is_enforced(edition);
-        packages.keep_unknown(is_enforced);
-        packages.keep_used(&contents, &self.list_users(&packages, &contents), is_enforced);
+        packages.keep_unknown();
+        packages.keep_used(&contents, &self.list_users(&packages, &contents));
 
         self.report_staying(&packages, &contents);
         self.cover_services(&packages, &contents);
 
         let mut dropped = packages.dropped.intersection(&packages.leaving);
-        if is_enforced && let Some(first) = dropped.find(|name| packages.graph.is_recorded(name)) {
+        if let Some(first) = dropped.find(|name| packages.graph.is_recorded(name)) {
             self.remove_companions(first, &packages, &contents);
             self.keep_database_contents();
             self.stop_services(&packages, &contents);
@@ -128,9 +125,6 @@ impl<'a> PackageSurvey<'a> {
             let id = to_package_id(name);
             if packages.dropped.contains(name) {
                 self.leftovers.postponed.insert(id.clone());
-            }
-            if *reason == StayReason::OlderEdition {
-                self.leftovers.left_companions.push(name.clone());
             }
 
             if is_replaced(name) {

@@ -41,17 +41,6 @@ impl Leftovers {
         self.found.iter().filter(stays).map(|leftover| leftover.id.clone()).collect()
     }
 
-    /// Keeps the services whose unit files now belong to timers, as older editions do.
-    pub fn keep_replaced_services(&mut self, facts: &Facts) {
-        for leftover in self.found.iter_mut().filter(|one| one.rank.0 == RemovalTurn::Services && one.is_prunable()) {
-            if self.declared.overlaps(&leftover.id) && exists(&*leftover.removal, facts) {
-                leftover.is_covered = true;
-                self.postponed.insert(leftover.id.clone());
-                self.replaced_services.push(leftover.id.clone());
-            }
-        }
-    }
-
     /// Keeps what triggers such a service, and `final` changes of services that are still in the data. Returns the requests for
     /// [`Leftovers::keep_mentioned`].
     pub fn keep_service_settings(&mut self, memory: &NodeMemory, facts: &Facts) -> Vec<FactRequest> {

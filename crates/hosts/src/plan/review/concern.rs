@@ -1,6 +1,5 @@
 //! The result of a check. It says what is wrong, and not what follows from that.
 
-use crate::edition::Edition;
 use crate::rules::Rule;
 use suil_base::core::{OriginalCommand, Problem, problem::ProblemKind};
 
@@ -16,13 +15,11 @@ pub struct Concern {
 /// The message if the plan goes ahead.
 #[derive(Clone, Debug)]
 enum WarningText {
-    /// The problem, as [`Rule::to_warning`] words it.
+    /// The problem, as a warning.
     Usual,
     Own(Box<Problem>),
     /// It is also shown before a question, and after a consent.
     Always(Box<Problem>),
-    /// Another node has the warning.
-    None,
 }
 
 impl Concern {
@@ -51,16 +48,10 @@ impl Concern {
         matches!(self.warning, WarningText::Always(_))
     }
 
-    #[must_use]
-    pub fn without_warning(self) -> Concern {
-        Concern { warning: WarningText::None, ..self }
-    }
-
-    pub(super) fn to_warning(&self, edition: Edition) -> Option<Problem> {
+    pub(super) fn to_warning(&self) -> Problem {
         match &self.warning {
-            WarningText::Usual => Some(self.rule.to_warning(self.problem.clone(), edition)),
-            WarningText::Own(warning) | WarningText::Always(warning) => Some((**warning).clone()),
-            WarningText::None => None,
+            WarningText::Usual => self.problem.clone().kind(ProblemKind::Warning),
+            WarningText::Own(warning) | WarningText::Always(warning) => (**warning).clone(),
         }
     }
 

@@ -1,7 +1,6 @@
 //! Decides what follows from a concern.
 
 use super::Concern;
-use crate::edition::Edition;
 use crate::rules::{Consents, Level};
 
 /// From the mildest to the strictest.
@@ -15,14 +14,13 @@ pub enum Decision {
 }
 
 /// A consent answers a question and silences a warning, but never lifts a refusal.
-pub fn decide(concern: &Concern, edition: Edition, consents: &Consents) -> Decision {
+pub fn decide(concern: &Concern, consents: &Consents) -> Decision {
     let has_consent = concern.rule.consent().is_some_and(|flag| consents.covers(flag, &concern.subject));
 
-    match concern.rule.level(edition) {
+    match concern.rule.level() {
         Level::Refuse => Decision::Refuse,
         _ if has_consent => Decision::Go,
         Level::Ask => Decision::Ask,
-        Level::Warn | Level::Prevent => Decision::Warn,
-        Level::Go => Decision::Go,
+        Level::Warn => Decision::Warn,
     }
 }

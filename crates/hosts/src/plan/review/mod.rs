@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | [`evidence`] | what the run has found out, as values |
 //! | `checks` | one file for each subject: a plan and its evidence in, concerns out |
-//! | [`crate::rules`] | the table: the level of each rule in each edition, and its flag of consent |
+//! | [`crate::rules`] | the table: the level of each rule, and its flag of consent |
 //! | [`decide`] | go, warn, ask or refuse |
 //!
 //! [`PlanReview`] keeps the concerns of a node, and answers what to show, to ask and to refuse.
@@ -20,22 +20,20 @@ pub use checks::{check_machine, check_plan, check_run};
 pub use concern::Concern;
 pub use decision::{Decision, decide};
 
-use crate::edition::Edition;
-use crate::rules::{ConsentFlag, Consents, Rule};
+use crate::rules::{ConsentFlag, Consents, Level, Rule};
 use suil_base::core::{OriginalCommand, Problems};
 
 /// The concerns about the plan of one node, with all that is needed to decide on them.
 #[derive(Clone, Debug, Default)]
 pub struct PlanReview {
-    edition: Edition,
     /// The consents of the command line, and the answers about this node.
     consents: Consents,
     concerns: Vec<Concern>,
 }
 
 impl PlanReview {
-    pub fn new(edition: Edition, consents: &Consents, concerns: Vec<Concern>) -> PlanReview {
-        PlanReview { edition, consents: consents.clone(), concerns }
+    pub fn new(consents: &Consents, concerns: Vec<Concern>) -> PlanReview {
+        PlanReview { consents: consents.clone(), concerns }
     }
 
     /// Adds a concern about several nodes, unless an earlier review has found the same.
@@ -52,8 +50,7 @@ impl PlanReview {
 
     /// True if the node differs from its data in a way that no operation changes.
     pub fn has_lasting_drift(&self) -> bool {
-        Rule::UnseenDrift.is_enforced(self.edition)
-            && self.concerns.iter().any(|concern| concern.rule == Rule::EditedCheckout)
+        self.concerns.iter().any(|concern| concern.rule == Rule::EditedCheckout)
     }
 
     /// The strictest of the decisions on the concerns.
@@ -64,7 +61,7 @@ impl PlanReview {
     pub fn list_warnings(&self) -> Problems {
         let shown =
             self.concerns.iter().filter(|concern| concern.has_notice() || self.decide(concern) == Decision::Warn);
-        shown.filter_map(|concern| concern.to_warning(self.edition)).collect()
+        shown.map(Concern::to_warning).collect()
     }
 
     /// The problems that stop the node, if its concerns with this decision are not overcome.
@@ -83,7 +80,7 @@ impl PlanReview {
 
     /// True if the plan needs this consent, or has needed it.
     pub fn depends_on_consent(&self, flag: ConsentFlag, subject: &str) -> bool {
-        let mut enforced = self.concerns.iter().filter(|concern| concern.rule.is_enforced(self.edition));
+        let mut enforced = self.concerns.iter().filter(|concern| concern.rule.level() != Level::Warn);
         enforced.any(|concern| concern.rule.consent() == Some(flag) && concern.subject == subject)
     }
 
@@ -101,7 +98,7 @@ impl PlanReview {
     }
 
     fn decide(&self, concern: &Concern) -> Decision {
-        decide(concern, self.edition, &self.consents)
+        decide(concern, &self.consents)
     }
 
     fn list_concerns(&self, decision: Decision) -> impl Iterator<Item = &Concern> {

@@ -137,8 +137,7 @@ fn read_plan(cursor: &PlanFileCursor<'_>) -> Result<SavedPlan, Problem> {
         })?,
         nodes: cursor.key("nodes")?.list(read_node)?,
         digest_key: match cursor.value.get("digest_key") {
-            None => PlanDigestKey::Plain,
-            Some(PlainValue::Null) => PlanDigestKey::None,
+            None | Some(PlainValue::Null) => PlanDigestKey::None,
             Some(_) => PlanDigestKey::Sealed(cursor.key("digest_key")?.text()?),
         },
         left_out: cursor.key("left_out")?.map(PlanFileCursor::text)?,

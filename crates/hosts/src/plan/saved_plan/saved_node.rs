@@ -205,7 +205,7 @@ fn digest_history(past: ModuleHistory, mask: &Mask) -> String {
         ForceReason::Changed => "changed",
         ForceReason::Asked => "asked",
     };
-    // Plans of older versions cover only the reasons. Another action shows in the operations.
+    // The reasons are enough, because another action shows in the operations.
     let owed = past.owed.into_iter().map(|(id, trigger)| (id, PlainValue::from(trigger.why))).collect::<PlainValue>();
     digest_found(format!("{force} {}", owed.to_json_line()).as_bytes(), mask)
 }

@@ -1,7 +1,6 @@
 //! One operation of a saved plan: everything that identifies it, as digests.
 
 use super::digest_document;
-use super::format_1_script::{format_1_action, format_1_note};
 use crate::plan::{Operation, plan_json};
 use serde::{Serialize, Serializer};
 use suil_base::core::{Mask, PlainValue, digest};
@@ -35,24 +34,20 @@ impl SavedOperation {
         let masked = |text: &str| PlainValue::Str(mask.apply(text));
         let title = mask.apply(&operation.change.title);
         let resource = mask.apply(&operation.resource());
-        let diff = operation.change.saved_diff.as_deref().unwrap_or(&operation.change.diff);
         let fields = PlainValue::from_iter([
             ("module", PlainValue::from(&operation.module)),
             ("resource", PlainValue::from(&resource)),
             ("verb", PlainValue::from(plan_json::format_verb(operation.change.verb))),
             ("title", PlainValue::from(&title)),
-            (
-                "script",
-                PlainValue::from(digest::sha256(mask.apply(&format_1_action(&operation.change.action)).as_bytes())),
-            ),
+            ("script", PlainValue::from(digest::sha256(mask.apply(&operation.change.action.to_script()).as_bytes()))),
             (
                 "uploads",
                 operation.change.action.uploads.iter().map(|u| plan_json::upload_to_plain_value(u, mask)).collect(),
             ),
-            ("diff", PlainValue::from(digest_document(&plan_json::diff_to_plain_value(diff, mask)))),
+            ("diff", PlainValue::from(digest_document(&plan_json::diff_to_plain_value(&operation.change.diff, mask)))),
             ("replaces", replaces),
             ("triggered_by", operation.triggered_by.iter().map(|id| masked(id.as_str())).collect()),
-            ("judged_then", PlainValue::from(format_1_note(operation).as_deref().map(masked))),
+            ("judged_then", PlainValue::from(operation.change.judged_then.as_ref().map(|note| masked(note.as_str())))),
             ("owed", PlainValue::from(operation.owed.as_deref().map(masked))),
             ("guards_access", PlainValue::Bool(operation.change.guards_access)),
         ]);

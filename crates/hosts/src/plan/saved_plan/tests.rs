@@ -52,9 +52,8 @@ fn whole() -> SavedPlan {
     }
 }
 
-/// The format of the first version: contents with a secret have plain sha256 digests.
 #[test]
-fn a_plan_of_an_earlier_version_is_compared_with_plain_digests() {
+fn a_plan_without_the_field_for_its_key_opens() {
     let text = whole().to_plain_value(&Mask::new()).to_json();
     let old = PlainValue::from_json(&text).expect("JSON");
     let PlainValue::Map(mut old) = old else { panic!("a mapping") };
@@ -63,8 +62,11 @@ fn a_plan_of_an_earlier_version_is_compared_with_plain_digests() {
     let mut old = PlainValue::Map(old);
     old.set("sha256", digest_document(&old));
     let (read, _) = SavedPlan::read("p", &old.to_json()).expect("a plan");
-    assert_eq!(read.digest_key, PlanDigestKey::Plain);
+    assert_eq!(read.digest_key, PlanDigestKey::None);
+}
 
+#[test]
+fn an_operation_with_a_secret_is_saved_without_plain_digests() {
     let mask = Mask::new();
     mask.add("hush-4711");
     let content = b"pin=hush-4711\n";
@@ -94,8 +96,6 @@ fn a_plan_of_an_earlier_version_is_compared_with_plain_digests() {
     };
     let (secret, whole) = (digest::sha256(b"hush-4711"), digest::sha256(content));
     let script = digest::sha256(format!("echo ‹secret {}›\n", &secret[..12]).as_bytes());
-    assert_eq!(field(DigestForm::Plain, "script"), format!("\"{script}\""));
-    assert!(field(DigestForm::Plain, "uploads").contains(&format!("\"{whole}\"")));
     for form in [DigestForm::Keyed, DigestForm::Hidden] {
         assert!(!field(form.clone(), "script").contains(&script) && !field(form, "uploads").contains(&whole));
     }

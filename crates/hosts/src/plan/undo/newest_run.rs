@@ -1,8 +1,6 @@
 //! Decides which run `suil undo` means if none is named.
 
 use super::{JournalRun, MarkerReason, RunMarker, add_first_notes};
-use crate::edition::Edition;
-use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{Advice, CollectMap, NextCommand, Problem, Problems, problem::ProblemKind};
 
@@ -57,20 +55,13 @@ impl NewestRun {
 
 impl RunChoice {
     /// `unread` are the selected nodes whose journals are not known.
-    pub fn decide(nodes: &BTreeMap<String, NewestRun>, unread: &[&str], edition: Edition) -> RunChoice {
+    pub fn decide(nodes: &BTreeMap<String, NewestRun>, unread: &[&str]) -> RunChoice {
         let mut choice = RunChoice::default();
         let has_changes = |newest: &NewestRun| {
             newest.undoable.is_some() || newest.later.iter().any(|marker| marker.reason.has_lost_changes())
         };
-        if !nodes.values().any(has_changes) {
-            return choice;
-        }
-
-        // To keep to the newest run, suil must know which one that is.
-        if Rule::MixedUndo.is_enforced(edition) && Rule::UnclearUndo.is_enforced(edition) {
+        if nodes.values().any(has_changes) {
             choice.keep_newest_run(nodes, unread);
-        } else {
-            choice.warn_of_other_runs(nodes, unread, edition);
         }
         choice
     }
@@ -130,34 +121,6 @@ impl RunChoice {
         }
     }
 
-    fn warn_of_other_runs(&mut self, nodes: &BTreeMap<String, NewestRun>, unread: &[&str], edition: Edition) {
-        let mut by_run: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for (node, newest) in nodes {
-            match newest.find_obstacle() {
-                Some(marker) if marker.reason.has_lost_changes() => {
-                    self.refuse(node, newest, newest.explain_obstacle(node, marker));
-                    continue;
-                }
-                Some(marker) => {
-                    self.warnings.push(Rule::UnclearUndo.to_warning(newest.explain_obstacle(node, marker), edition))
-                }
-                None => {}
-            }
-            if let Some(run) = &newest.undoable {
-                by_run.entry(&run.id).or_default().push(node);
-            }
-        }
-
-        self.warnings
-            .extend(unread.first().map(|node| Rule::UnclearUndo.to_warning(explain_unread_node(node), edition)));
-        if by_run.len() > 1 {
-            let notes: Vec<String> =
-                by_run.iter().rev().map(|(run, nodes)| format!("run {run} on {}", nodes.join(", "))).collect();
-            let problem = Problem::new(format!("this undo takes back {} different runs", by_run.len()));
-            self.warnings.push(Rule::MixedUndo.to_warning(add_first_notes(problem, &notes), edition));
-        }
-    }
-
     fn refuse(&mut self, node: &str, newest: &NewestRun, problem: Problem) {
         let mut problem = problem.kind(ProblemKind::Refused);
         if let Some(run) = &newest.undoable {
@@ -197,31 +160,29 @@ mod tests {
 
     #[test]
     fn only_the_newest_run_of_all_nodes_is_taken_back() {
-        // The journals of two nodes, whether a third is unread, and the results in editions 2 and 3.
-        for (journals, is_unread, second, third) in [
-            (["2", "2"], false, "go go", "go go"),
-            (["2", ""], false, "go go", "go go"),
-            (["2", "1"], false, "go go warns", "go left warns"),
-            (["1 2r", "1"], false, "go go warns", "refused left warns"),
-            (["2r", "1"], false, "go go warns", "refused left warns"),
-            (["2", "1 2r"], false, "go go warns", "go left warns"),
-            (["2", "1 2u"], false, "go refused", "go refused"),
-            (["1 2u 3r", ""], false, "refused go", "refused go"),
-            (["1 0d", "1"], false, "refused go", "refused refused"),
-            (["1", "1"], true, "go go warns", "refused refused"),
-            (["1r", ""], true, "go go", "go go"),
+        // The journals of two nodes, whether a third is unread, and the result.
+        for (journals, is_unread, wanted) in [
+            (["2", "2"], false, "go go"),
+            (["2", ""], false, "go go"),
+            (["2", "1"], false, "go left warns"),
+            (["1 2r", "1"], false, "refused left warns"),
+            (["2r", "1"], false, "refused left warns"),
+            (["2", "1 2r"], false, "go left warns"),
+            (["2", "1 2u"], false, "go refused"),
+            (["1 2u 3r", ""], false, "refused go"),
+            (["1 0d", "1"], false, "refused refused"),
+            (["1", "1"], true, "refused refused"),
+            (["1r", ""], true, "go go"),
         ] {
             let nodes = BTreeMap::from_iter(["a", "b"].map(str::to_owned).into_iter().zip(journals.map(parse_journal)));
-            let results = [Edition::Second, Edition::Third].map(|edition| {
-                let choice = RunChoice::decide(&nodes, if is_unread { &["c"] } else { &[] }, edition);
-                let words = nodes.keys().map(|node| match choice.exceptions.get(node) {
-                    None => "go",
-                    Some(NodeDecision::LeaveAlone) => "left",
-                    Some(NodeDecision::Refuse(_)) => "refused",
-                });
-                Vec::from_iter(words.chain((!choice.warnings.is_empty()).then_some("warns"))).join(" ")
+            let choice = RunChoice::decide(&nodes, if is_unread { &["c"] } else { &[] });
+            let words = nodes.keys().map(|node| match choice.exceptions.get(node) {
+                None => "go",
+                Some(NodeDecision::LeaveAlone) => "left",
+                Some(NodeDecision::Refuse(_)) => "refused",
             });
-            assert_eq!(results, [second, third], "{journals:?}");
+            let result = Vec::from_iter(words.chain((!choice.warnings.is_empty()).then_some("warns"))).join(" ");
+            assert_eq!(result, wanted, "{journals:?}");
         }
     }
 }

@@ -243,6 +243,7 @@ impl ReleaseResource {
                 is_irreversible: !self.is_backward_compatible,
                 outlives_connection: true,
                 before_switch: Some(SwitchPreparation::WithLogins),
+                ..ChangeTraits::default()
             },
             ..self.describe_step(Some(code))
         };

@@ -253,15 +253,8 @@ impl Resource for DirectoryResource {
                     && path::is_missing(fields)
                 {
                     fields.set("type", "directory");
-                    DesiredAccess {
-                        owner: None,
-                        group: None,
-                        mode: None,
-                        default_mode: 0o755,
-                        whole: true,
-                        warns_of_defaults: false,
-                    }
-                    .simulate(fields, "", true);
+                    DesiredAccess { owner: None, group: None, mode: None, default_mode: 0o755, whole: true }
+                        .simulate(fields, "", true);
                 }
             });
         }
@@ -327,9 +320,8 @@ impl DirectoryResource {
             Vec::from_iter(wanted.iter().filter_map(choose)).join(" ")
         };
 
-        let saved_diff =
+        let mut diff =
             ResourceDiff { attributes: found.to_attributes(name, None, Some(&join_values(None))), text: None };
-        let mut diff = saved_diff.clone();
         for listed in &mut diff.attributes {
             listed.after = Some(join_values(below.choose_mode(facts, &listed.name)));
         }
@@ -341,7 +333,6 @@ impl DirectoryResource {
                 (_, count) => format!("set {names} of {count} paths in {name}"),
             },
             diff,
-            saved_diff: Some(Box::new(saved_diff)),
             action: OperationAction::script(below.build_script()),
             // The node finds the paths, and saves their access.
             undo: Undo {
@@ -367,7 +358,7 @@ impl DirectoryResource {
         facts: &Facts,
         effects: &PlannedEffects,
     ) -> Result<Vec<ResourceChange>, Problem> {
-        let command = if self.purge { "rm -rf" } else { "rmdir" };
+        let command = if self.purge { path::RemovalCommand::WholeFolder } else { path::RemovalCommand::EmptyFolder };
         match found.kind {
             PathType::Missing => return Ok(path::build_expected_removal(self.name(), effects, command)),
             PathType::Directory => mounts_below::reject_mounts(self, facts, effects)?,

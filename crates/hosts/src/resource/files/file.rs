@@ -241,8 +241,8 @@ impl Resource for FileResource {
         }
     }
 
-    fn in_edition(&self, edition: Edition, has_secret: bool) -> Option<Arc<dyn Resource>> {
-        Some(Arc::new(self.adapt_access(edition, has_secret)?))
+    fn spare_existing_access(&self, has_secret: bool) -> Option<Arc<dyn Resource>> {
+        Some(Arc::new(self.limit_access(has_secret)?))
     }
 
     fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
@@ -322,9 +322,9 @@ impl FileResource {
         }
     }
 
-    /// The file with the access that it has in this edition; `None` if the editions agree.
-    pub fn adapt_access(&self, edition: Edition, has_secret: bool) -> Option<FileResource> {
-        self.access.in_edition(edition, has_secret).map(|access| FileResource { access, ..self.clone() })
+    /// The file with [`DesiredAccess::limit_to_given`].
+    pub fn limit_access(&self, has_secret: bool) -> Option<FileResource> {
+        self.access.limit_to_given(has_secret).map(|access| FileResource { access, ..self.clone() })
     }
 
     /// Compares the file with the state of its path.
@@ -363,7 +363,6 @@ impl FileResource {
             true => self.access.new_attributes(found),
             false => self.access.differs(found, there),
         };
-        let edition_rule = self.access.find_edition_rule(&attributes).filter(|_| !fresh);
         if !fresh && !content && attributes.is_empty() && !force {
             return Ok(Vec::new());
         }
@@ -406,7 +405,6 @@ impl FileResource {
         };
         Ok(vec![ResourceChange {
             judged_then: judged,
-            edition_rule,
             guards_access: found.is_access_path(&self.path),
             brings: self.effects(),
             ..change
@@ -550,11 +548,13 @@ impl FileResource {
 
     fn remove(&self, found: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
         match found.kind {
-            PathType::Missing => return Ok(path::build_expected_removal(&self.path, effects, "rm -f")),
+            PathType::Missing => {
+                return Ok(path::build_expected_removal(&self.path, effects, path::RemovalCommand::File));
+            }
             PathType::File | PathType::Link => {}
             ref other => return Err(path::wrong_type_problem(self, &found.kind, other)),
         }
-        let mut change = path::build_removal(&self.path, found, "rm -f");
+        let mut change = path::build_removal(&self.path, found, path::RemovalCommand::File);
         let real = found.real.as_deref().unwrap_or(&self.path);
         if let Some((script, attribute)) = self.build_backup(real, found).filter(|_| found.kind == PathType::File) {
             change.action.surround(&script, "");

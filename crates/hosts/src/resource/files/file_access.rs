@@ -1,10 +1,8 @@
 //! The desired owner, group and mode of a path.
 
 use super::path::{self, PathState, format_mode};
-use crate::edition::Edition;
 use crate::resource::attributes::ResourceAttributes;
 use crate::resource::{AttributeDiff, FactFields};
-use crate::rules::Rule;
 use std::borrow::Cow;
 use suil_base::core::{PlainValue, Problem, shell};
 
@@ -20,8 +18,6 @@ pub struct DesiredAccess {
     pub mode: Option<u32>,
     pub default_mode: u32,
     pub whole: bool,
-    /// True if a default that replaces the value of an existing file gets the warning of edition 1.
-    pub warns_of_defaults: bool,
 }
 
 /// One of the three, with its desired value.
@@ -45,43 +41,20 @@ impl DesiredAccess {
             mode: from.mode("mode")?,
             default_mode,
             whole,
-            warns_of_defaults: false,
         })
     }
 
     /// The access of a file in a place where the system allows no other.
     pub fn root(mode: u32) -> DesiredAccess {
         let root = || Some("root".to_owned());
-        DesiredAccess {
-            owner: root(),
-            group: root(),
-            mode: Some(mode),
-            default_mode: mode,
-            whole: true,
-            warns_of_defaults: false,
-        }
+        DesiredAccess { owner: root(), group: root(), mode: Some(mode), default_mode: mode, whole: true }
     }
 
-    /// The access of a `file` or `download` in this edition; `None` if the editions agree. A given mode says who can read a
-    /// secret only together with the owner and the group, so these two get their defaults in every edition.
-    pub fn in_edition(&self, edition: Edition, has_secret: bool) -> Option<DesiredAccess> {
+    /// The access that leaves the other values of an existing file alone; `None` if all three values are managed.
+    /// A given mode says who can read a secret only together with the owner and the group, so these two keep their defaults.
+    pub fn limit_to_given(&self, has_secret: bool) -> Option<DesiredAccess> {
         let is_settled = self.mode.is_some() && (has_secret || self.owner.is_some() && self.group.is_some());
-        let sets_defaults = !Rule::FileAccess.is_enforced(edition);
-        (self.whole && !is_settled).then(|| DesiredAccess {
-            whole: sets_defaults,
-            warns_of_defaults: sets_defaults,
-            ..self.clone()
-        })
-    }
-
-    /// The rule of the editions, if one of these differences comes from a default.
-    pub fn find_edition_rule(&self, differences: &[AttributeDiff]) -> Option<Rule> {
-        let is_default = |difference: &AttributeDiff| match difference.name.as_str() {
-            "owner" => self.owner.is_none(),
-            "group" => self.group.is_none(),
-            _ => self.mode.is_none(),
-        };
-        (self.warns_of_defaults && differences.iter().any(is_default)).then_some(Rule::FileAccess)
+        (self.whole && !is_settled).then(|| DesiredAccess { whole: false, ..self.clone() })
     }
 
     /// The given ones as `OWNER GROUP MODE`, with `-` for the others.

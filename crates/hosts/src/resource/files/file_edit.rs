@@ -233,7 +233,6 @@ impl FileEdit {
                     mode: None,
                     default_mode: 0o644,
                     whole: true,
-                    warns_of_defaults: false,
                 };
                 access.simulate(fields, prefix, true);
             }

@@ -208,7 +208,7 @@ impl ExclusiveFolder {
         };
         let outer = strays.paths.iter().filter(|path| !is_inner(path));
         let outer: Vec<String> = outer.map(|path| format!("{}/{path}", self.folder)).collect();
-        let script: String = outer.iter().map(|path| format!("at_path {} rm -rf\n", shell::quote(path))).collect();
+        let script: String = outer.iter().map(|path| path::RemovalCommand::WholeFolder.to_script(path)).collect();
         let count = if strays.count == 1 { "1 path".to_owned() } else { format!("{} paths", strays.count) };
         Ok(Some(ResourceChange {
             verb: OperationVerb::Remove,

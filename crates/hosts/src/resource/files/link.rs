@@ -105,9 +105,9 @@ impl Resource for LinkResource {
             return Ok(match found.kind {
                 PathType::Link => vec![ResourceChange {
                     removed_parts: self.list_original_entry(),
-                    ..path::build_removal(self.name(), &found, "rm -f")
+                    ..path::build_removal(self.name(), &found, path::RemovalCommand::File)
                 }],
-                _ => path::build_expected_removal(self.name(), effects, "rm -f"),
+                _ => path::build_expected_removal(self.name(), effects, path::RemovalCommand::File),
             });
         };
         if found.target.as_ref() == Some(target) && !force {

@@ -8,8 +8,8 @@ mod simulate;
 pub use many_files::BundledRequests;
 pub use path_state::{PathAccess, PathState, PathType};
 pub use preconditions::{
-    AFTER_INSTALL, add_place, build_expected_removal, build_removal, check_parent, name_bringer, reject_stray_link,
-    resolve_links, unknown_state_problem, wrong_type_problem,
+    AFTER_INSTALL, RemovalCommand, add_place, build_expected_removal, build_removal, check_parent, name_bringer,
+    reject_stray_link, resolve_links, unknown_state_problem, wrong_type_problem,
 };
 pub use simulate::{
     build_missing_fields, forget_content, is_missing, simulate_content, simulate_emptied_folder, simulate_path,

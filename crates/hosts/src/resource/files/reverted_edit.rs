@@ -192,7 +192,7 @@ impl Resource for RevertedEdit {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         if let Some(found) = self.find_emptied_file(facts) {
-            return Ok(vec![path::build_removal(&self.file.path, &found, "rm -f")]);
+            return Ok(vec![path::build_removal(&self.file.path, &found, path::RemovalCommand::File)]);
         }
 
         let mut changes = self.file.compare(self, facts, effects, false)?;

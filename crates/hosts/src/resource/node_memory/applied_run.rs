@@ -1,6 +1,7 @@
 //! An apply as its node remembers it. Readers ignore keys that they do not know.
 
 use super::{JsonEntry, MemoryEntry};
+use crate::resource::ResourceId;
 use chrono::DateTime;
 use serde::{Deserialize, Serialize};
 use suil_base::core::clock;
@@ -25,6 +26,11 @@ pub struct AppliedRun {
     pub modules: Vec<String>,
     /// True if it has left resources for a later `--prune`.
     pub has_leftovers: bool,
+    /// The keys and sudo rules that a release before 0.3.0 has left in force, and that wait for `--prune`. `None` in the runs of those
+    /// releases, and until a run has compared the list with all of the data.
+    pub old_rights: Option<Vec<ResourceId>>,
+    /// True if it was the first installation of a role on the node.
+    pub installs_role: bool,
     pub workspace: WorkspaceIdentity,
     pub git: Option<CheckoutState>,
 }

@@ -2,8 +2,8 @@
 
 use super::memory_entry::EntryLines;
 use super::{
-    AppliedNote, AppliedRun, ManagedList, ManagedOrigin, NodeEnvironment, NodeMakeup, PendingCause, RememberedEdit,
-    RememberedTrigger, SetupCommand, StoredEntry, TriggersByModule, UndoAuthor, UndoMark, UndoneValues,
+    AppliedNote, AppliedRun, ApplyResult, ManagedList, ManagedOrigin, NodeEnvironment, NodeMakeup, PendingCause,
+    RememberedEdit, RememberedTrigger, SetupCommand, StoredEntry, TriggersByModule, UndoAuthor, UndoMark, UndoneValues,
     WorkspaceIdentity, build_node_key, name_path_subject, name_secret_edit_subject,
 };
 use crate::resource::ResourceId;
@@ -127,6 +127,16 @@ impl NodeMemory {
     /// `None` if only older versions of suil have applied all of the node's data.
     pub fn find_makeup(&self) -> Option<NodeMakeup> {
         self.makeups.iter().map(|stored| NodeMakeup::clone(stored)).reduce(|all, other| all.join(&other))
+    }
+
+    /// True if one of the `wanted` roles is new on the node, or if its installation has failed or was undone.
+    pub fn lacks_role(&self, wanted: &NodeMakeup) -> bool {
+        let is_unfinished =
+            |run: &AppliedRun| run.installs_role && (run.result != ApplyResult::Done || self.is_undone(run));
+
+        self.has_readable_list() && self.has_empty_list()
+            || self.find_makeup().is_some_and(|known| !wanted.roles.is_subset(&known.roles))
+            || self.list_runs().next().is_some_and(is_unfinished)
     }
 
     pub fn list_notes(&self) -> impl Iterator<Item = &AppliedNote> {

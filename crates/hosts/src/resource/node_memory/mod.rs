@@ -1,4 +1,4 @@
-//! What a node remembers for the next run, which may come from another clone and from another version of suil.
+//! What a node remembers for the next run, which may come from another clone or from a later release of suil.
 //!
 //! [`NodeMemory`] is the value, [`NodeMemory::read`] its only reader, and [`MemoryUpdate`] its only writer. No other code knows the
 //! form of the three files, which lie in `/var/lib/suil`:
@@ -20,10 +20,7 @@
 //! Define a type that implements [`JsonEntry`], and give it a field in `memory.rs`. A run stores it with
 //! [`MemoryUpdate::remember`], and the journal takes it back with the operation that has stored it.
 //!
-//! Every version of suil keeps the lines of `managed` that it does not know. It does not keep new keys: it replaces the whole file of
-//! unproven runs, and released versions cannot remove an entry that has gained a key. They also rewrite each note whose subject
-//! they do not find in the data. So add a kind of entry, and neither a key nor a new form of subject. An older suil changes the node
-//! without updating the new entries, so they may be out of date.
+//! Later releases must read every entry that was ever stored, so a new key of an entry needs a default.
 
 mod applied_note;
 mod applied_run;

@@ -27,7 +27,6 @@ pub enum StayReason {
     Login,
     UnknownArrivals,
     Unrecorded,
-    OlderEdition,
 }
 
 /// The things that a node keeps or loses in the same run, apart from packages.
@@ -52,7 +51,6 @@ impl StayReason {
             StayReason::Login => "suil may need it to log in".to_owned(),
             StayReason::UnknownArrivals => "the new packages may need it".to_owned(),
             StayReason::Unrecorded => "suil has no record of installing it".to_owned(),
-            StayReason::OlderEdition => "this edition removes no dependencies".to_owned(),
         }
     }
 
@@ -89,14 +87,13 @@ impl LeavingPackages {
         self.leaving.difference(&self.dropped).cloned().collect()
     }
 
-    /// Keeps the companions that suil cannot or may not judge.
-    pub fn keep_unknown(&mut self, removes_companions: bool) {
+    /// Keeps the companions that suil cannot judge.
+    pub fn keep_unknown(&mut self) {
         for name in self.list_companions() {
             let reason = match name.as_str() {
                 name if file_access::PACKAGES.contains(&name) => StayReason::Login,
                 name if self.graph.is_add_on(name, &self.dropped) => continue,
                 name if !self.graph.is_recorded(name) => StayReason::Unrecorded,
-                _ if !removes_companions => StayReason::OlderEdition,
                 _ if self.graph.has_unknown_arrivals => StayReason::UnknownArrivals,
                 _ => continue,
             };
@@ -105,12 +102,12 @@ impl LeavingPackages {
         self.keep_dependencies();
     }
 
-    /// Keeps the packages whose services are still wanted, and the companions that something seems to use. With `spares_tools`,
-    /// also such a dropped package, unless it is a server: that must stop even if a script names it.
-    pub fn keep_used(&mut self, contents: &PackageContents, users: &PackageUsers, spares_tools: bool) {
+    /// Keeps the packages whose services are still wanted, and the companions that something seems to use. Such a dropped package
+    /// stays too, unless it is a server: that must stop even if a script names it.
+    pub fn keep_used(&mut self, contents: &PackageContents, users: &PackageUsers) {
         let servers = BTreeSet::from_iter(contents.list_running_units().into_iter().map(|(_, package)| package));
         let mut tools = self.dropped.clone();
-        tools.retain(|name| spares_tools && self.graph.is_recorded(name) && !servers.contains(name));
+        tools.retain(|name| self.graph.is_recorded(name) && !servers.contains(name));
 
         for (unit, resource) in &users.wanted_units {
             if let Some(package) = contents.find_package(unit) {
@@ -240,14 +237,14 @@ mod tests {
     const CONTENTS: &str = "unit server.service server;name tool lib;process lib serverd server.service";
 
     /// Returns the leaving packages, and after them each staying one with its reason.
-    fn prune_meta(lines: &str, removes_companions: bool) -> String {
+    fn prune_meta(lines: &str) -> String {
         let text = lines.replace(' ', "\t").replace(';', "\n").replace('|', " ");
         let mut packages =
             LeavingPackages::new(PackageGraph::parse(&text), ["meta".into()].into(), ["web".into()].into());
-        packages.keep_unknown(removes_companions);
+        packages.keep_unknown();
 
         let users = PackageUsers { pruned_paths: ["/pruned".into()].into(), ..PackageUsers::default() };
-        packages.keep_used(&PackageContents::parse(&text), &users, removes_companions);
+        packages.keep_used(&PackageContents::parse(&text), &users);
 
         let staying = packages.staying.iter().map(|(name, reason)| format!("; {name}: {}", reason.describe()));
         Vec::from_iter(packages.leaving.clone()).join(" ") + &staying.collect::<String>()
@@ -279,19 +276,16 @@ mod tests {
             ("unit dbus.service lib", "meta server; lib: suil may need it to log in"),
             ("unknown", "meta; lib: the new packages may need it; server: the new packages may need it"),
         ] {
-            assert_eq!(prune_meta(&format!("{NODE};{RECORD};{CONTENTS};{more}"), true), wanted, "{more}");
+            assert_eq!(prune_meta(&format!("{NODE};{RECORD};{CONTENTS};{more}")), wanted, "{more}");
         }
 
         let marked = format!("{NODE};{RECORD}").replace("automatic server;", "");
-        assert_eq!(prune_meta(&marked, true), "meta; lib: server needs it; server: it is marked as manually installed");
+        assert_eq!(prune_meta(&marked), "meta; lib: server needs it; server: it is marked as manually installed");
     }
 
     #[test]
-    fn companions_are_only_listed_without_a_record_and_in_older_editions() {
+    fn companions_are_only_listed_without_a_record() {
         let reason = "suil has no record of installing it";
-        assert_eq!(prune_meta(NODE, true), format!("meta; lib: {reason}; old: {reason}; server: {reason}"));
-
-        let reason = "this edition removes no dependencies";
-        assert_eq!(prune_meta(&format!("{NODE};{RECORD}"), false), format!("meta; lib: {reason}; server: {reason}"));
+        assert_eq!(prune_meta(NODE), format!("meta; lib: {reason}; old: {reason}; server: {reason}"));
     }
 }

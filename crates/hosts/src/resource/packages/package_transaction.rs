@@ -100,12 +100,6 @@ impl PackageTransaction {
         format!("package_together {} {}\n", self.tool.rules().name, self.format_groups(|_| true).join(" -- "))
     }
 
-    /// The script as saved plans of format version 1 have it.
-    pub fn to_format_1_script(&self) -> String {
-        let only_removes = self.steps.iter().all(|step| step.action.removes());
-        self.format_calls(|step| only_removes || step.action != PackageAction::Avoid)
-    }
-
     /// The script that prints all packages which this transaction and the `earlier` ones would install. `None` if it
     /// installs nothing, or if a package comes from a file or a chosen repository.
     pub fn to_preview_script(&self, earlier: &[&PackageTransaction]) -> Option<String> {
@@ -298,10 +292,6 @@ mod tests {
         assert_eq!(
             both.to_script(),
             "package_together apt remove - docker.io -- install held docker-ce=5 containerd.io\n"
-        );
-        assert_eq!(
-            both.to_format_1_script(),
-            "package_change apt remove - docker.io\npackage_change apt install held docker-ce=5 containerd.io\n"
         );
     }
 }

@@ -651,6 +651,11 @@ pub struct UnitState {
 }
 
 impl UnitState {
+    /// True for an active timer that has no run left.
+    pub fn has_elapsed(&self) -> bool {
+        self.sub == "elapsed"
+    }
+
     /// Reads the answer to [`request_unit`].
     ///
     /// # Errors

@@ -5,10 +5,8 @@ use super::job_user::{check_job_user, request_account};
 use super::unit_text::{format_unit_value, quote_text};
 use super::{service, unit};
 use crate::common_methods;
-use crate::edition::Edition;
 use crate::resource::AttributeType::{Code, Flag, Text, Texts};
 use crate::resource::*;
-use crate::rules::Rule;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "timer",
@@ -42,8 +40,8 @@ const ATTRIBUTES: &[Attribute] = &[
 /// Without a first run, `every` would never be due. A time that has passed since the boot is due once, when the timer starts.
 /// By default, systemd may delay each run by a minute.
 const FIRST_RUN: &str = "OnBootSec=1s\nAccuracySec=1s";
-/// Older editions write this instead, which systemd counts again at each of its reloads.
-const REPEATED_FIRST_RUN: &str = "OnActiveSec=0";
+/// Releases before 0.3.0 may have written this instead, which runs the job at each reload of systemd.
+const REPEATED_FIRST_RUN: &str = "\nOnActiveSec=0\n";
 
 #[derive(Clone, Debug)]
 struct TimerResource {
@@ -52,9 +50,10 @@ struct TimerResource {
     parts: Vec<Arc<dyn Resource>>,
     /// The default is root.
     user: Option<String>,
-    /// The timer unit of older editions, if it differs.
-    older_unit: Option<Arc<dyn Resource>>,
-    edition_rule: Option<Rule>,
+    /// The file of the timer unit, without the reload of systemd. `None` if the timer is absent.
+    timer_file: Option<Arc<dyn Resource>>,
+    /// False if it runs only after a boot.
+    is_recurring: bool,
 }
 
 fn find_footprint(name: &str) -> Footprint {
@@ -73,25 +72,26 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     let user = from.account("user")?.filter(|user| present && !user.bytes().all(|b| b.is_ascii_digit()));
     let unit = |content: String| PlainValue::from_iter([("content", PlainValue::from(content))]);
 
-    let mut older_unit = None;
-    if present && from.value("every").is_some() && from.value("on_boot").is_none() {
-        older_unit = Some(make("unit", &timer, unit(format_timer_unit(from, name, REPEATED_FIRST_RUN)?))?);
-    }
-
+    let mut timer_file = None;
     let parts = if present {
+        let timer_unit = unit(format_timer_unit(from, name)?);
+        timer_file = Some(unit::build_root_file(from, &unit::find_unit_path(&timer), None, &timer_unit)?);
+
         let enabled = from.boolean("enabled")?.unwrap_or(true);
         let states =
             PlainValue::from_iter([("running", PlainValue::from(enabled)), ("enabled", PlainValue::from(enabled))]);
         vec![
             make("unit", &service, unit(format_service_unit(from, name)?))?,
-            make("unit", &timer, unit(format_timer_unit(from, name, FIRST_RUN)?))?,
+            make("unit", &timer, timer_unit)?,
             make("service", &timer, states)?,
         ]
     } else {
         let absent = || PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
         vec![make("unit", &timer, absent())?, make("unit", &service, absent())?]
     };
-    Ok(Arc::new(TimerResource { common: from.common(name)?, parts, user, older_unit, edition_rule: None }))
+
+    let is_recurring = from.value("every").is_some() || from.value("on_calendar").is_some();
+    Ok(Arc::new(TimerResource { common: from.common(name)?, parts, user, timer_file, is_recurring }))
 }
 
 fn format_service_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
@@ -139,7 +139,7 @@ fn is_time_span(text: &str) -> bool {
     true
 }
 
-fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str, first_run: &str) -> Result<String, Problem> {
+fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
     for key in ["every", "on_boot", "random_delay"] {
         if let Some(span) = from.line(key)?.filter(|span| !is_time_span(span)) {
             return Err(from
@@ -157,7 +157,7 @@ fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str, first_run: &str)
     if let Some(every) = from.line("every")? {
         times.push_str(&format!("OnUnitActiveSec={every}\n"));
         if from.value("on_boot").is_none() {
-            times.push_str(&format!("{first_run}\n"));
+            times.push_str(&format!("{FIRST_RUN}\n"));
         }
     }
     if times.is_empty() {
@@ -175,19 +175,35 @@ fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str, first_run: &str)
     Ok(format!("[Unit]\nDescription={description}\n\n[Timer]\n{times}\n[Install]\nWantedBy=timers.target\n"))
 }
 
+fn replaces_repeated_first_run(change: &ResourceChange) -> bool {
+    change.diff.text.as_ref().is_some_and(|text| text.before.contains(REPEATED_FIRST_RUN) && !text.after.is_empty())
+}
+
+impl TimerResource {
+    /// Replaces the file before any operation of the plan reloads systemd.
+    fn rewrite_before_reloads(
+        &self,
+        unit: &str,
+        facts: &Facts,
+        effects: &PlannedEffects,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        let Some(file) = &self.timer_file else { return Ok(Vec::new()) };
+
+        let mut changes = file.compare(facts, effects, false)?;
+        for change in &mut changes {
+            change.traits.goes_first = true;
+            change.brings.clear();
+        }
+        changes.push(unit::build_reload(unit));
+        Ok(changes)
+    }
+}
+
 impl Resource for TimerResource {
     common_methods!("timer");
 
     fn is_wanted(&self) -> bool {
         self.parts.iter().any(|part| part.is_wanted())
-    }
-
-    fn in_edition(&self, edition: Edition, _has_secret: bool) -> Option<Arc<dyn Resource>> {
-        let older_unit = self.older_unit.as_ref().filter(|_| !Rule::RepeatedTimer.is_enforced(edition))?;
-
-        let mut timer = TimerResource { edition_rule: Some(Rule::RepeatedTimer), ..self.clone() };
-        *timer.parts.iter_mut().find(|part| part.id() == older_unit.id())? = older_unit.clone();
-        Some(Arc::new(timer))
     }
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -209,27 +225,31 @@ impl Resource for TimerResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found = service::UnitState::read(facts, &format!("{}.timer", self.name()));
-        if found.is_ok_and(|found| found.is_openrc) && !self.texts().is_empty() {
+        let timer_name = format!("{}.timer", self.name());
+        let found = service::UnitState::read(facts, &timer_name).unwrap_or_default();
+        if found.is_openrc && !self.texts().is_empty() {
             return Err(unit::build_openrc_problem(self, "a `cron` job"));
         }
         if let Some(user) = &self.user {
             check_job_user(self, user, facts, effects)?;
         }
+
         let (mut facts, mut effects) = (facts.clone(), effects.clone());
         let mut all: Vec<ResourceChange> = Vec::new();
-        let timer_unit = ResourceId::new("unit", &format!("{}.timer", self.name()));
         for part in &self.parts {
             let mut changes = part.compare(&facts, &effects, force)?;
-            if let Some(first) = changes.first_mut().filter(|_| part.id() == timer_unit) {
-                first.edition_rule = self.edition_rule;
+            if part.id() == ResourceId::new("unit", &timer_name) && changes.iter().any(replaces_repeated_first_run) {
+                changes = self.rewrite_before_reloads(&timer_name, &facts, &effects)?;
             }
 
-            let timer = part.id() == ResourceId::new("service", &format!("{}.timer", self.name()));
-            if timer && changes.is_empty() && all.iter().any(|change| change.verb != OperationVerb::Run) {
-                // An active timer keeps its old times until it is restarted.
+            // A reload gives a waiting timer its new times, but not one that has no run left. A restart makes systemd forget the
+            // last run, so a job that is due after the boot would run again.
+            let is_state = part.id() == ResourceId::new("service", &timer_name);
+            let has_new_files = all.iter().any(|change| change.verb != OperationVerb::Run);
+            if is_state && changes.is_empty() && has_new_files && found.has_elapsed() && self.is_recurring {
                 all.extend(part.fire(TriggerAction::Restart, &facts, &changes));
             }
+
             if !changes.is_empty() {
                 effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
                 part.simulate(&mut facts);

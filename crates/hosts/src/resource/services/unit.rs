@@ -142,6 +142,16 @@ pub fn stage_on_node(mut action: OperationAction) -> OperationAction {
     action
 }
 
+pub fn build_reload(unit: &str) -> ResourceChange {
+    ResourceChange {
+        verb: OperationVerb::Run,
+        title: format!("reload systemd's unit files for {unit}"),
+        action: OperationAction::script("systemctl daemon-reload\n"),
+        undo: Undo::needless(),
+        ..ResourceChange::default()
+    }
+}
+
 /// The error for a resource that only systemd has, on a node with OpenRC.
 pub fn build_openrc_problem(resource: &dyn Resource, instead: &str) -> Problem {
     let what = format!("{} `{}`: the node uses OpenRC, which has no units", resource.kind(), resource.name());
@@ -217,13 +227,7 @@ impl Resource for UnitResource {
             }
         }
         if changes.is_empty() && found.need_reload {
-            changes.push(ResourceChange {
-                verb: OperationVerb::Run,
-                title: format!("reload systemd's unit files for {}", self.unit),
-                action: OperationAction::script("systemctl daemon-reload\n"),
-                undo: Undo::needless(),
-                ..ResourceChange::default()
-            });
+            changes.push(build_reload(&self.unit));
         }
         Ok(changes)
     }

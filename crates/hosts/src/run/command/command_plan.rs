@@ -38,7 +38,7 @@ const RESTART_LIMIT: Duration = Duration::from_secs(600);
 
 impl CommandSteps {
     /// The operations belong to no module, and the name of their resource is only a kind.
-    fn to_operations(&self, excluded_updates: Option<Vec<String>>) -> Vec<Operation> {
+    fn to_operations(&self, excluded_updates: Vec<String>) -> Vec<Operation> {
         let step = |kind: &str, title: &str, change: ResourceChange| Operation {
             resources: vec![kind.into()],
             change: ResourceChange { verb: OperationVerb::Run, title: title.to_owned(), ..change },
@@ -112,7 +112,7 @@ impl HostRunner {
 
                     let concerns = reports.into_iter().map(|report| Concern::new(Rule::OtherRun, report));
                     let concerns = concerns.chain(plan.review.into_concerns()).collect();
-                    let review = PlanReview::new(runner.context.workspace.edition(), &Consents::default(), concerns);
+                    let review = PlanReview::new(&Consents::default(), concerns);
                     let plan = NodePlan { node, review, ..plan };
                     Ok((WaitingNode::new(&runner, planned, &plan, &Default::default()).await, plan))
                 }
@@ -135,17 +135,8 @@ async fn plan_steps(
         plan.hold = read_hold(&mut planned.session).await?.map(Box::new);
     }
 
-    let excluded = if steps.updates { list_excluded_updates(workspace, &planned.node) } else { Ok(Vec::new()) };
-    if Rule::ExcludedUpdate.is_enforced(workspace.edition()) {
-        plan.operations = steps.to_operations(Some(excluded?));
-        return Ok((planned, plan));
-    }
-
-    if excluded.is_ok_and(|patterns| !patterns.is_empty()) {
-        let problem = Problem::new(format!("node `{}`: this run ignores `updates.exclude`", planned.node));
-        plan.review.add(Concern::new(Rule::ExcludedUpdate, problem));
-    }
-    plan.operations = steps.to_operations(None);
+    let excluded = if steps.updates { list_excluded_updates(workspace, &planned.node)? } else { Vec::new() };
+    plan.operations = steps.to_operations(excluded);
     Ok((planned, plan))
 }
 
@@ -177,7 +168,7 @@ mod tests {
     #[test]
     fn a_restart_comes_after_the_updates_and_only_where_it_is_required() {
         let steps = CommandSteps { updates: true, reboot: true, ..CommandSteps::default() };
-        let operations = steps.to_operations(None);
+        let operations = steps.to_operations(Vec::new());
         let brief: Vec<(usize, String, bool)> =
             operations.iter().map(|one| (one.id, one.resource(), one.change.guard.is_some())).collect();
         assert_eq!(

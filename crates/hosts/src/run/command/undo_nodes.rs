@@ -6,7 +6,6 @@ use crate::plan::undo::{
     JournalListing, JournalRun, MarkerReason, NewestRun, NodeDecision, RunChoice, RunMarker, TextRequest, UndoPlan,
 };
 use crate::plan::{EarlierName, NameChange, NodePlan, Plan};
-use crate::rules::Rule;
 use crate::run::command::command_plan::SessionPlan;
 use crate::run::for_each_node::NodeResult;
 use crate::run::history::machine_names::add_earlier_runs;
@@ -236,11 +235,9 @@ impl HostRunner {
             .map(|(node, _)| node.as_str())
             .filter(|node| !newest_runs.contains_key(*node))
             .collect();
-        let edition = self.context.workspace.edition();
         let mut choice = match meant.run {
-            None => RunChoice::decide(&newest_runs, &unread, edition),
-            Some(_) if Rule::SplitUndo.is_enforced(edition) => RunChoice::keep_last_round(&newest_runs),
-            Some(_) => RunChoice::default(),
+            None => RunChoice::decide(&newest_runs, &unread),
+            Some(_) => RunChoice::keep_last_round(&newest_runs),
         };
 
         for ((node, waiting), plan) in planned_run.nodes.iter_mut().zip(&mut planned_run.plan.nodes) {

@@ -5,7 +5,6 @@ use super::moved_jobs::warn_of_moved_jobs;
 use super::{ExpectedPlan, HostDriver, PlannedRound, RoundPlanner};
 use crate::catalogue::{Catalogue, NodeSelection, Workspace, warn_of_node_data};
 use crate::plan::{NodePlan, RoleRules, Rollout, RolloutLimits, review::Decision};
-use crate::rules::Rule;
 use crate::run::planning::environment_limits::count_failures;
 use crate::run::planning::second_plan::PlannedStates;
 use crate::run::record::lookup_record;
@@ -223,19 +222,16 @@ impl ApplyRound<'_> {
     /// Names the roles and environments that the run will leave alone. Without a question in between, its own message is enough.
     fn warn_of_spared_nodes(&self, planned_run: &PlannedRun) -> Problems {
         let HostDriver { context, options, .. } = self.driver;
-        let edition = context.workspace.edition();
-        let is_applied_at_once = options.is_confirmed && options.mode == RunMode::Apply;
-
         let mut warnings = Problems::new();
-        for change in planned_run.list_unfinishable_changes(&context.workspace, &self.request.limits) {
-            if !Rule::UnfinishableRun.is_enforced(edition) {
-                warnings.push(Rule::UnfinishableRun.to_warning(change.explain("will be changed"), edition));
-            } else if !is_applied_at_once {
-                warnings.push(change.explain("will not be changed").kind(ProblemKind::Warning));
-            }
+        if options.is_confirmed && options.mode == RunMode::Apply {
+            return warnings;
         }
 
-        for environment in planned_run.plan.rollout.environments.iter().filter(|_| !is_applied_at_once) {
+        for change in planned_run.list_unfinishable_changes(&context.workspace, &self.request.limits) {
+            warnings.push(change.explain("will not be changed").kind(ProblemKind::Warning));
+        }
+
+        for environment in &planned_run.plan.rollout.environments {
             let has_changes = planned_run.plan.nodes_with_turns().any(|node| environment.nodes.contains(node));
             if has_changes && let Some(failure) = &environment.earlier_failure {
                 warnings.push(environment.explain_order("will not be changed", failure).kind(ProblemKind::Warning));
@@ -246,10 +242,6 @@ impl ApplyRound<'_> {
 
     fn spare_unfinishable_changes(&self, planned_run: &mut PlannedRun) {
         let HostDriver { context, options, .. } = self.driver;
-        if !Rule::UnfinishableRun.is_enforced(context.workspace.edition()) {
-            return;
-        }
-
         for change in planned_run.list_unfinishable_changes(&context.workspace, &self.request.limits) {
             let mut advice = Advice::for_unfinished_nodes().fix_and_continue();
             advice.set_original(&options.original);

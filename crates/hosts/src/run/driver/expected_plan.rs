@@ -1,7 +1,7 @@
 //! Checks that a saved plan is still valid, before and after the nodes are read.
 
 use super::{HostDriver, PlannedRound, RoundPlanner, node_commands::list_problems};
-use crate::plan::saved_plan::{PlanOrigin, SavedPlan, changed_inputs};
+use crate::plan::saved_plan::{OWN, PlanOrigin, SavedPlan, changed_inputs};
 use crate::run::PreparedNode;
 use crate::run::read::saved_nodes;
 use suil_base::core::{Mask, PlainValue, Problem, Problems, problem::ProblemKind, secret_digest::DigestForm};
@@ -84,10 +84,13 @@ impl ExpectedPlan {
     pub fn explain_stale(&self, checked: Result<(), Problems>) -> Result<(), Problems> {
         let Err(moved) = checked else { return Ok(()) };
         let PlanOrigin { at, by } = &self.saved.made;
-        let end = Problem::new(format!("the plan in `{}` is stale, and nothing was changed", self.path))
+        let mut end = Problem::new(format!("the plan in `{}` is stale, and nothing was changed", self.path))
             .kind(ProblemKind::Refused)
             .note(format!("it was made at {at} by {by}"))
             .help("check what changed, then make a new plan with `suil plan --out FILE`");
+        if self.saved.suil != OWN {
+            end = end.note(format!("it is a plan of suil {}, and this is suil {OWN}", self.saved.suil));
+        }
         Err(moved.into_iter().chain([end]).collect())
     }
 }

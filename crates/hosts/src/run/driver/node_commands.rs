@@ -4,7 +4,6 @@ use super::HostDriver;
 use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeSelection};
 use crate::node::NodeTarget;
 use crate::plan::{RoleRules, Rollout, RolloutLimits, node_memory::NodeHold};
-use crate::rules::Rule;
 use crate::run::command::command_plan::SessionPlan;
 use crate::run::command::undo_nodes::{NodeJournal, UndoChoice};
 use crate::run::for_each_node::NodeResult;
@@ -170,10 +169,7 @@ impl HostDriver {
         planned_run.add_unreached_nodes(selected.broken);
         narrow(&mut planned_run);
 
-        if self.options.mode == RunMode::Undo
-            && Rule::ReversedUndo.is_enforced(self.context.workspace.edition())
-            && planned_run.plan.can_be_undone_in_reverse(&entries, &rules.order)
-        {
+        if self.options.mode == RunMode::Undo && planned_run.plan.can_be_undone_in_reverse(&entries, &rules.order) {
             rules.order = rules.order.to_reversed();
             planned_run.plan.defer_verdicts(&entries, &rules.order);
         }

@@ -33,11 +33,7 @@ impl HostDriver {
                 earlier_rounds: self.earlier_rounds.clone(),
                 before: self.begun.elapsed(),
             },
-            configs: RecordedConfigs {
-                nodes,
-                values: &self.context.recorded_values,
-                edition: self.context.workspace.edition(),
-            },
+            configs: RecordedConfigs { nodes, values: &self.context.recorded_values },
             root: self.context.workspace.root(),
             started: clock::now(),
             plan: PlanDocument { plan, mask: self.mask(), more },

@@ -2,8 +2,6 @@
 
 use super::{HostDriver, find_schedule};
 use crate::catalogue::{self, Catalogue, FactSource, NodeEntry, NodeRoles, NodeSelection, PROBE};
-use crate::plan::{Edition, NodeCount};
-use crate::rules::Rule;
 use std::collections::{BTreeSet, HashMap};
 use suil_base::core::{Place, PlainValue, Problem, Result, digest, problem::ProblemKind};
 
@@ -43,17 +41,6 @@ impl Shard {
 }
 
 impl ShardNodes {
-    /// The number of nodes that may be unreachable in all shards together. Before edition 3, each shard may use up a number.
-    pub fn count_allowed_unreachable(&self, limit: NodeCount, edition: Edition) -> usize {
-        let limit = match limit {
-            NodeCount::Nodes(count) if !Rule::UnreachablePerShard.is_enforced(edition) => {
-                NodeCount::Nodes(count.saturating_mul(self.shard.count.into()))
-            }
-            limit => limit,
-        };
-        limit.allowed_unreachable(self.total)
-    }
-
     /// `{index, count, nodes, sha256, data}`, for the record.
     pub fn to_plain_value(&self) -> PlainValue {
         PlainValue::from_iter([

@@ -2,14 +2,13 @@
 
 use super::{HostDriver, SelectedTargets};
 use crate::catalogue::{Catalogue, FactSource, NodeSelection};
-use crate::plan::{NodeCount, NodePlan, Plan, RolloutLimits};
-use crate::rules::Rule;
+use crate::plan::{NodeCount, NodePlan, RolloutLimits};
 use crate::run::command::undo_nodes::{NewestRuns, UndoChoice};
 use crate::run::read::read_sources::SourceRequests;
 use crate::run::{HostRunResult, PlannedRun, RunRecorder};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{CollectMap, Problem, Problems, Result};
+use suil_base::core::{CollectMap, Problems, Result};
 
 /// The undo of one round of an apply.
 pub struct UndoRound {
@@ -38,14 +37,6 @@ impl HostDriver {
         let mut planned_run = self.plan_targets(selected, limits, true, narrow, async |runner, targets, entries| {
             runner.plan_undos(targets, entries, choice, &newest_runs).await
         })?;
-
-        let edition = self.context.workspace.edition();
-        if !Rule::SplitUndo.is_enforced(edition) {
-            warnings.extend(
-                explain_staying_round(&planned_run.plan).map(|problem| Rule::SplitUndo.to_warning(problem, edition)),
-            );
-            return Ok(UndoRound { planned_run, warnings, rest: None });
-        }
 
         let rest = choice.choose_earlier_rounds(&planned_run.plan);
         for plan in &mut planned_run.plan.nodes {
@@ -109,10 +100,4 @@ impl HostDriver {
             async |runner, targets, entries| runner.plan_sessions(targets, entries, plan_node.clone()).await,
         )
     }
-}
-
-fn explain_staying_round(plan: &Plan) -> Option<Problem> {
-    let undone: BTreeSet<&String> = plan.nodes.iter().flat_map(|plan| &plan.undo).map(|undo| &undo.run.id).collect();
-    let staying = plan.list_earlier_rounds().into_iter().rfind(|round| !undone.contains(round))?;
-    Some(Problem::new(format!("run {staying} was an earlier round of the same apply, and is not undone")))
 }

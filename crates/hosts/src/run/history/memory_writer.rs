@@ -85,6 +85,7 @@ impl MemoryWriter {
             last.result == ApplyResult::Done
                 && !self.memory.is_undone(last)
                 && last.node == self.run.node
+                && last.old_rights == self.run.old_rights
                 && (last.modules.is_empty() || last.modules == self.run.modules)
                 && describe_source(last) == describe_source(&self.run)
         };
@@ -391,6 +392,8 @@ fn describe_run(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan
         result: ApplyResult::Unfinished,
         modules: runner.options.modules.iter().cloned().collect(),
         has_leftovers: plan.leftovers.iter().any(|leftover| leftover.made),
+        old_rights: planned_node.desired.leftovers.list_old_rights(memory),
+        installs_role: plan.installs_role,
         workspace: context.checkout.identity().clone(),
         git,
     }

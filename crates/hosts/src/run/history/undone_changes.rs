@@ -5,7 +5,6 @@ use crate::plan::node_memory::{
     name_path_subject, name_subject,
 };
 use crate::plan::{NewerRun, NodePlan, Operation, RepeatedChange};
-use crate::rules::Rule;
 use crate::run::HostRunner;
 use crate::run::read::planned_node::PlannedNode;
 use std::collections::{BTreeMap, BTreeSet};
@@ -90,10 +89,6 @@ pub(super) fn remember_rollbacks(
     plan: &NodePlan,
 ) -> MemoryUpdate {
     let mut update = MemoryUpdate::default();
-    if !Rule::NewerWork.is_enforced(runner.context.workspace.edition()) {
-        return update;
-    }
-
     for NewerRun { run, .. } in plan.newer_work.runs.iter().filter(|newer| !newer.is_unmerged) {
         if !matches!(runner.context.checkout.count_distance(run), Some((0, 1..))) {
             continue;

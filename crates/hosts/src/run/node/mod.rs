@@ -138,7 +138,6 @@ impl<'a> NodeRun<'a> {
         let policy = RunPolicy {
             run_id: runner.run_id.to_string(),
             mode: options.mode,
-            edition: runner.context.workspace.edition(),
             flags: options.flags.clone(),
             has_journal: options.mode == RunMode::Apply && planned_node.session.target().undo.is_some(),
             has_all_modules: options.mode == RunMode::Apply && options.modules.is_empty(),

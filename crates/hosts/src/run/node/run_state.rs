@@ -6,7 +6,7 @@ use super::ledger::{Ledger, OperationState};
 use crate::node::{NodeFailureReason, RollbackStatus};
 use crate::plan::health::{HealthLoss, UnprovenRuns};
 use crate::plan::undo::{RunStep, StepId};
-use crate::plan::{Edition, NodePlan, Operation};
+use crate::plan::{NodePlan, Operation};
 use crate::run::{ApplyFlags, RunMode};
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
@@ -16,7 +16,6 @@ use std::sync::OnceLock;
 pub(crate) struct RunPolicy {
     pub run_id: String,
     pub mode: RunMode,
-    pub edition: Edition,
     pub flags: ApplyFlags,
     /// True if the node keeps a journal from which the run can be undone.
     pub has_journal: bool,

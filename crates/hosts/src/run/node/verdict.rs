@@ -5,8 +5,7 @@ use super::ledger::OperationState;
 use super::run_state::{PastUndo, RunStage, RunState};
 use super::scope::{service_rollback, unapplied_changes::UnappliedChanges, undo_attempts};
 use crate::plan::health::{HealthLoss, LossWeight};
-use crate::plan::{ActionCode, Operation, OperationVerb, ResourceId};
-use crate::rules::Rule;
+use crate::plan::{Operation, OperationVerb, ResourceId};
 use crate::run::RunMode;
 use std::collections::BTreeSet;
 
@@ -38,28 +37,15 @@ pub(super) fn decide(state: &RunState<'_>) -> Verdict {
 
 /// True if the loss fails the run. Otherwise it is a warning.
 pub(super) fn fails_run(state: &RunState<'_>, loss: &HealthLoss) -> bool {
-    let enforces = |rule: Rule| rule.is_enforced(state.policy.edition);
-    if loss.rule.is_some_and(|rule| !enforces(rule)) {
-        return false;
-    }
     if state.policy.mode == RunMode::Command {
-        return loss.is_damage()
-            && (enforces(Rule::BrokenByUpdates) || state.has_action(&ActionCode::OutdatedServices));
+        return loss.is_damage();
     }
-
-    let has_other_failure = !state.findings.is_empty() || !state.harm.is_empty();
 
     match loss.weight {
         LossWeight::Harmless | LossWeight::Unrelated => false,
         // After another failure, the run has not done what the check asks for.
-        LossWeight::NeverWorked => enforces(Rule::DeclaredCheck) && !has_other_failure,
-        // An edition that tolerates a lost port only promises not to stop a run that would otherwise succeed.
-        LossWeight::Likely if !enforces(Rule::LostPort) => {
-            let has_certain_loss = state.list_losses().iter().any(|other| other.weight == LossWeight::Certain);
-            enforces(Rule::LostHealth) && (has_other_failure || has_certain_loss)
-        }
-        LossWeight::Likely => true,
-        LossWeight::Certain => enforces(Rule::LostHealth),
+        LossWeight::NeverWorked => state.findings.is_empty() && state.harm.is_empty(),
+        LossWeight::Likely | LossWeight::Certain => true,
     }
 }
 

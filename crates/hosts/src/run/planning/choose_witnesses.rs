@@ -4,7 +4,6 @@ use super::planned_run::PlannedRun;
 use super::read_node::read_node;
 use crate::catalogue::{Catalogue, ChosenWitness, NodeDependents, NodeEntry, NodeSelection};
 use crate::plan::Operation;
-use crate::rules::Rule;
 use crate::run::{HostRunContext, HostRunOptions, HostRunner, prepare_usable_nodes};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use suil_base::core::Result;
@@ -74,7 +73,7 @@ impl PlannedRun {
             // The user of the data may not exist yet.
             Some(_) if options.login_user.is_some() => false,
             Some((planned, _)) => planned.is_ok() || !self.unreachable.contains(&*entry.name),
-            None => Rule::UnselectedWitness.is_enforced(context.workspace.edition()),
+            None => true,
         };
         let runs_terraform = entry.modules.iter().any(|module| context.modules.list_layer_modules().contains(module));
 

@@ -60,8 +60,10 @@ pub(super) async fn collect_evidence(
     }
 
     add_unproven_run(planned_node, plan);
-    let PlannedNode { session, facts, .. } = planned_node;
-    plan.lacks_journal = session.target().undo.is_none() || NodeMemory::read(facts).list_state == ListState::Unstorable;
+    let PlannedNode { session, facts, desired, .. } = planned_node;
+    let memory = NodeMemory::read(facts);
+    plan.installs_role = memory.lacks_role(&desired.makeup);
+    plan.lacks_journal = session.target().undo.is_none() || memory.list_state == ListState::Unstorable;
 
     // A run without a question finds a full disk by itself.
     if !plan.lacks_journal && !plan.operations.is_empty() && !options.is_confirmed {

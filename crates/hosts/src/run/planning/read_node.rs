@@ -26,7 +26,7 @@ pub(super) async fn read_node(runner: &HostRunner, prepared: PreparedNode) -> Re
 
     // This cannot wait for the plan: the preview of a takeover would send its secrets to the wrong machine.
     let concerns = check_machine(&planned_node.evidence);
-    let review = PlanReview::new(planned_node.desired.edition, &runner.options.flags.consents, concerns);
+    let review = PlanReview::new(&runner.options.flags.consents, concerns);
     if review.decision() == Decision::Refuse {
         return Err(give_up(planned_node, review.list_refusals(Decision::Refuse)).await);
     }

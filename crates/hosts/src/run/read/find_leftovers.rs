@@ -4,13 +4,14 @@ use super::planned_node::PlannedNode;
 use super::unplanned_node::UnplannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{
-    DeclaredResources, DesiredState, Edition, FactRequest, Facts, LastingChanges, Leftovers, ModuleFilter,
-    PackageSurvey,
+    DeclaredResources, DesiredState, FactRequest, Facts, LastingChanges, Leftovers, LoginSudo, ModuleFilter,
+    PackageSurvey, Resource,
     node_memory::{NodeMemory, request_managed_list},
     removal,
 };
-use crate::rules::Rule;
 use crate::run::HostRunner;
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::Problem;
 
@@ -89,23 +90,23 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     leftovers.keep_shared(&NodeMemory::read(&other_facts).managed);
     leftovers.settle_links(&memory, facts);
 
-    if !Rule::ReplacedService.is_enforced(desired.edition) {
-        leftovers.keep_replaced_services(facts);
-    }
     if let Some(survey) = PackageSurvey::new(&mut leftovers, &resources, facts) {
-        survey_packages(session, survey, desired.edition).await?;
+        survey_packages(session, survey).await?;
     }
     read_missing_facts(session, facts, leftovers.requests()).await?;
 
-    if Rule::NeededSetting.is_enforced(desired.edition) {
-        let mentions = leftovers.keep_service_settings(&memory, facts);
-        read_missing_facts(session, facts, mentions).await?;
-        leftovers.keep_mentioned(facts);
-    }
+    let mentions = leftovers.keep_service_settings(&memory, facts);
+    read_missing_facts(session, facts, mentions).await?;
+    leftovers.keep_mentioned(facts);
 
     leftovers.keep_data_of_others(facts);
     leftovers.keep_grants_of_owners(facts);
-    leftovers.revoke_listed_keys(desired.edition, facts);
+    leftovers.revoke_listed_keys(&memory, facts);
+
+    let sudo_files = leftovers.list_sudo_files(&memory, facts);
+    let needed_files = find_needed_sudo_files(session, &desired.ssh_user, &sudo_files, &resources).await?;
+    leftovers.revoke_sudo_rules(&sudo_files, &needed_files, &memory);
+
     leftovers.add_lasting_changes(&changes, facts);
 
     desired.set_leftovers(leftovers, &memory, facts);
@@ -113,18 +114,35 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     Ok(())
 }
 
-async fn survey_packages(
+/// Returns those of the `leaving` files that `user` needs to become root. If the rules cannot be read, that may be any of them.
+async fn find_needed_sudo_files(
     session: &mut NodeSession,
-    survey: PackageSurvey<'_>,
-    edition: Edition,
-) -> Result<(), UnplannedNode> {
+    user: &str,
+    leaving: &BTreeSet<String>,
+    resources: &[Arc<dyn Resource>],
+) -> Result<BTreeSet<String>, NodeFailure> {
+    if leaving.is_empty() || user == "root" {
+        return Ok(BTreeSet::new());
+    }
+
+    let output = session.list_names("reading the sudo rules", &LoginSudo::build_script(user), SURVEY_LIMIT).await?;
+    if output.status != 0 {
+        return Ok(leaving.clone());
+    }
+
+    let mut rules = LoginSudo::parse(&output.stdout);
+    rules.add_declared(resources);
+    Ok(rules.find_needed_files(leaving))
+}
+
+async fn survey_packages(session: &mut NodeSession, survey: PackageSurvey<'_>) -> Result<(), UnplannedNode> {
     let packages = survey.read_graph(&ask_about_packages(session, &survey.build_graph_script()).await?);
     if packages.dropped.is_empty() {
         return Ok(());
     }
 
     let contents = ask_about_packages(session, &survey.build_contents_script(&packages)).await?;
-    survey.finish(packages, &contents, edition);
+    survey.finish(packages, &contents);
     Ok(())
 }
 

@@ -30,7 +30,7 @@ pub fn compare_with_drafts(runner: &HostRunner, planned_node: &PlannedNode, plan
 fn read_marked_drafts(runner: &HostRunner, PlannedNode { entry, desired, .. }: &PlannedNode) -> Vec<MarkedDraft> {
     let HostRunner { context, options, .. } = runner;
     let is_left_out = |name: &&String| context.modules.stays_with_ansible(name) && !options.modules.contains(*name);
-    let in_edition = |resource: Arc<dyn Resource>| resource.in_edition(desired.edition, false).unwrap_or(resource);
+    let spare_access = |resource: Arc<dyn Resource>| resource.spare_existing_access(false).unwrap_or(resource);
 
     let mut drafts = Vec::new();
     for module in entry.modules.iter().filter(is_left_out).filter_map(|name| context.modules.get(name)) {
@@ -41,7 +41,7 @@ fn read_marked_drafts(runner: &HostRunner, PlannedNode { entry, desired, .. }: &
         let declared = context.modules.declare_without_secrets(entry, module, &desired.ssh_user).ok();
         drafts.push(MarkedDraft {
             name: module.name().to_owned(),
-            resources: declared.map(|resources| resources.into_iter().map(in_edition).collect()),
+            resources: declared.map(|resources| resources.into_iter().map(spare_access).collect()),
             code: code.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()).unwrap_or_default(),
         });
     }

@@ -130,7 +130,7 @@ impl PlannedNode {
             purpose: options.purpose_of_plan(),
         };
 
-        let mut review = PlanReview::new(desired.edition, &options.find_consents(&self.node), check_plan(&input));
+        let mut review = PlanReview::new(&options.find_consents(&self.node), check_plan(&input));
         review.complete_advice(&options.original);
         review
     }

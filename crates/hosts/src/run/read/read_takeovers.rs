@@ -3,7 +3,6 @@
 use super::planned_node::PlannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{MissingPreview, NodePlan, SettingValues, SettingsPreview, Takeover};
-use crate::rules::Rule;
 use std::time::Duration;
 use suil_base::core::{Mask, shell};
 
@@ -21,7 +20,7 @@ pub(crate) async fn read_takeovers(
 
     let mut takeovers = Vec::new();
     for mut takeover in desired.find_takeovers(plan, facts) {
-        if Rule::OwnService.is_enforced(desired.edition) && is_own_service(session, &takeover).await? {
+        if is_own_service(session, &takeover).await? {
             continue;
         }
         takeover.missing_preview = read_losses(session, &mut takeover, plan, mask).await?;

@@ -29,7 +29,6 @@ fn parse_pending_triggers(document: &PlainValue) -> BTreeMap<String, PendingTrig
     document.get("owed").and_then(PlainValue::as_map).into_iter().flatten().filter_map(parse).collect_map()
 }
 
-/// The actions have a key of their own, because older versions expect only texts in `owed`.
 fn set_pending_triggers(document: &mut PlainValue, triggers: &BTreeMap<String, PendingTrigger>) {
     let reasons = triggers.iter().map(|(id, trigger)| (id.clone(), PlainValue::from(&trigger.why)));
     document.set("owed", reasons.collect::<PlainValue>());

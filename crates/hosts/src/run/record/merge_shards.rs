@@ -44,7 +44,7 @@ pub fn merge_shards(workspace: &Workspace, folders: &[PathBuf]) -> Result<RunRec
     let aside =
         file::create_temporary_folder(&runs, ".new-").map_err(|e| Problem::io("make a folder in", &runs, &e))?;
     write_new_file(&aside.path().join("run.yaml"), &describe_run(&shards).to_yaml())?;
-    merged.write(aside.path(), workspace)?;
+    merged.write(aside.path())?;
     let folder = move_into_place(&runs, aside, find_next_id(&runs, clock::now()), |_| Ok(()))?;
     link_latest(&runs, &folder)?;
     Ok(RunRecord::from_folder(&folder))
@@ -149,10 +149,9 @@ impl MergedRun {
         Ok(())
     }
 
-    fn write(mut self, folder: &Path, workspace: &Workspace) -> Result<(), Problem> {
+    fn write(mut self, folder: &Path) -> Result<(), Problem> {
         let nodes: Vec<NodeRecord> = self.configs.into_values().collect();
-        RecordedConfigs { nodes: &nodes, values: &self.values, edition: workspace.edition() }
-            .write(folder, &Mask::new())?;
+        RecordedConfigs { nodes: &nodes, values: &self.values }.write(folder, &Mask::new())?;
         let version = || ("version", PlainValue::Int(VERSION));
         // Each shard had batches and a limit of its own.
         let plan = [

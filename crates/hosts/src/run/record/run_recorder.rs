@@ -4,7 +4,7 @@ use super::git_commit;
 use super::run_event_log::{RunEventLog, describe_event, round_to_milliseconds};
 use super::run_history::{RunRecord, parse_run_id};
 use super::value_table::{NodeRecord, ValueTable};
-use crate::plan::{Edition, PlanDocument};
+use crate::plan::PlanDocument;
 use crate::run::RunMode;
 use crate::run::node_outcome::{NodeOutcome, OUTCOME_NAMES};
 use crate::run::observer::{HostRunEvent, HostRunObserver};
@@ -17,6 +17,9 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 use suil_base::core::{Mask, PlainValue, Problem, clock, file, file_lock::FileLock};
+
+/// The number of nodes up to which a record has a folder for each node.
+const MAX_NODE_FOLDERS: usize = 100;
 
 /// The version of all formats in a record. It changes only if readers must change.
 pub const VERSION: i64 = 1;
@@ -67,13 +70,12 @@ pub struct RunMetadata {
 pub struct RecordedConfigs<'a> {
     pub nodes: &'a [NodeRecord],
     pub values: &'a ValueTable,
-    pub edition: Edition,
 }
 
 impl RecordedConfigs<'_> {
     /// Writes a folder for each node, or one file for many nodes.
     pub(super) fn write(&self, record: &Path, mask: &Mask) -> Result<(), Problem> {
-        if self.nodes.len() > self.edition.max_record_folders() {
+        if self.nodes.len() > MAX_NODE_FOLDERS {
             return create_file(&record.join(CONFIGS_FILE), |out| self.values.write_lines(self.nodes, mask, out));
         }
         for node in self.nodes {

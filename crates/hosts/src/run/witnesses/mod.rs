@@ -7,7 +7,6 @@ mod witness;
 
 use crate::plan::ChosenWitness;
 use crate::plan::health::{HealthLoss, HealthReading, Testimony, WitnessWatch};
-use crate::rules::Rule;
 use crate::run::node::checks::batch_turns::{BatchTurns, NodeTurn};
 use crate::run::node::checks::{waiting::AFTER_RESTART, witnesses::WitnessPanel};
 use crate::run::{HostRunContext, HostRunEvent, HostRunObserver, HostRunOptions, HostRunner, PlannedRun, RunMode};
@@ -173,13 +172,10 @@ impl RunWitnesses {
         let problem = Problem::new(format!("at the end of the run: {}", first.text));
         let problem = others.iter().fold(problem, |problem, loss| problem.note(&loss.text));
 
-        let edition = self.runner.context.workspace.edition();
-        Some(if !losses.iter().any(HealthLoss::is_damage) {
-            problem.kind(ProblemKind::Warning)
-        } else if Rule::BrokenWitness.is_enforced(edition) {
+        Some(if losses.iter().any(HealthLoss::is_damage) {
             problem.help(format!("repair that node, or take the run back with `suil undo {}`", self.runner.run_id))
         } else {
-            Rule::BrokenWitness.to_warning(problem, edition)
+            problem.kind(ProblemKind::Warning)
         })
     }
 

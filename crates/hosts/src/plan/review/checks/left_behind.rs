@@ -1,6 +1,6 @@
 //! Finds what has left the data, but stays in force on the node.
 
-use crate::plan::leftovers::StayingKey;
+use crate::plan::leftovers::StayingRight;
 use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::resource::TriggerAction;
 use crate::resource::node_memory::RememberedTrigger;
@@ -30,10 +30,9 @@ pub(super) fn check_settings(input: &ReviewInput<'_>) -> Vec<Concern> {
     for RememberedTrigger { cause, target, final_reason, .. } in list_unanswered(input, withheld) {
         let usual_reason = "the service has left the data too, and may not start without its settings";
         let problem = Problem::new(format!("`{cause}` is removed, but stays in force for `{target}`"))
-            .note(final_reason.as_deref().unwrap_or(usual_reason));
-
-        let help = Rule::NeededSetting.difference().map(|difference| difference.remedy.to_owned());
-        concerns.push(Concern::new(Rule::NeededSetting, Problem { help, ..input.name_node(problem) }));
+            .note(final_reason.as_deref().unwrap_or(usual_reason))
+            .help("the removal takes effect at the service's next start, so check its settings before then");
+        concerns.push(Concern::new(Rule::NeededSetting, input.name_node(problem)));
     }
     concerns
 }
@@ -59,34 +58,24 @@ pub(super) fn check_drafts(input: &ReviewInput<'_>) -> Vec<Concern> {
     concerns
 }
 
-pub(super) fn check_keys(input: &ReviewInput<'_>) -> Vec<Concern> {
+pub(super) fn check_staying_rights(input: &ReviewInput<'_>) -> Vec<Concern> {
     let mut concerns = Vec::new();
-    for StayingKey { description, obstacle } in &input.desired.leftovers.staying_keys {
-        let problem = input.name_node(Problem::new(format!("{description} has left the data, but can still log in")));
-        concerns.push(match obstacle {
-            Some(obstacle) => Concern::new(Rule::KeptKey, problem.note(*obstacle)),
-            None => Concern::new(Rule::LeftKey, problem),
-        });
+    for StayingRight { description, obstacle } in &input.desired.leftovers.staying_rights {
+        let problem = Problem::new(format!("{description} has left the data, but still works")).note(*obstacle);
+        concerns.push(Concern::new(Rule::KeptRight, input.name_node(problem)));
     }
     concerns
 }
 
-/// Finds what a prune leaves only because of the edition.
-pub(super) fn check_older_prunes(input: &ReviewInput<'_>) -> Vec<Concern> {
-    let leftovers = &input.desired.leftovers;
-    if !leftovers.prune {
+pub(super) fn check_old_rights(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let rights = &input.desired.leftovers.old_rights;
+    if rights.is_empty() {
         return Vec::new();
     }
 
-    let mut concerns = Vec::new();
-    if !leftovers.left_companions.is_empty() {
-        let problem = Problem::new("the packages that came with the removed ones stay installed")
-            .note(leftovers.left_companions.join(", "));
-        concerns.push(Concern::new(Rule::LeftCompanion, input.name_node(problem)));
-    }
-    for service in &leftovers.replaced_services {
-        let problem = Problem::new(format!("`{service}` has left the data but stays on, so its timer cannot start it"));
-        concerns.push(Concern::new(Rule::ReplacedService, input.name_node(problem)));
-    }
-    concerns
+    let problem = Problem::new("some access left the data before the upgrade of suil, and still works");
+    let problem = rights.iter().fold(problem, |problem, (_, description)| problem.note(description));
+    let help =
+        "apply once with `--prune`, which revokes it and removes the other leftovers; or add it to the data again";
+    vec![Concern::new(Rule::OldRight, input.name_node(problem).help(help))]
 }

@@ -33,7 +33,7 @@ pub(super) fn check_shared_machines(input: &RunReviewInput<'_>) -> Vec<(usize, C
         if input.purpose != PlanPurpose::Command {
             // suil cannot tell which of the addresses is wrong.
             let concern = report_shared_machine(Rule::SharedMachine, addresses);
-            concerns.extend([(*first, concern.clone().without_warning()), (*second, concern)]);
+            concerns.extend([(*first, concern.clone()), (*second, concern)]);
         } else if !has_one_address {
             // For a command, the same address twice is taken as intended.
             concerns.push((*second, report_shared_machine(Rule::SharedMachineOfCommand, addresses)));

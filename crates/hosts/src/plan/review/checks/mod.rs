@@ -18,7 +18,6 @@ mod moved_nodes;
 mod needs_cycle;
 mod newer_work;
 mod node_holds;
-mod older_defaults;
 mod readable_secrets;
 mod rotated_passwords;
 mod scripts;
@@ -46,7 +45,6 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     rotated_passwords::check_login_until_switch,
     module_messages::check_resources,
     missing_records::check_list_tool,
-    older_defaults::check_defaults,
     left_behind::check_commands,
     left_behind::check_settings,
     missing_reloads::check_reloads,
@@ -66,8 +64,8 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     left_behind::check_drafts,
     unselected_modules::check_removals,
     unselected_modules::check_listeners,
-    left_behind::check_keys,
-    left_behind::check_older_prunes,
+    left_behind::check_staying_rights,
+    left_behind::check_old_rights,
     earlier_runs::check_finished_work,
     accidental_groups::check_new_users,
     later_logins::check_login_user,

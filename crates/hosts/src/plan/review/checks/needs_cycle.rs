@@ -1,4 +1,4 @@
-//! Reports resources of several modules that need each other. The plan then follows the order of the modules.
+//! Reports resources of several modules that need each other.
 
 use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::rules::Rule;

@@ -34,17 +34,12 @@ fn report_taking_back(input: &ReviewInput<'_>, newest: &NewerRun) -> Concern {
         _ if newest.is_unmerged => (UNMERGED, "pull once that commit is pushed and merged"),
         _ => ("this checkout is outdated", "pull or merge that commit"),
     };
-    let explain = |effect: &str| {
-        let work = if cause == UNMERGED { "that work" } else { "newer work" };
-        let problem = input.name_node(Problem::new(format!("{cause}, and this plan {effect} {work}")));
-        input.plan.newer_work.runs.iter().map(NewerRun::describe).fold(problem, Problem::note)
-    };
+    let work = if cause == UNMERGED { "that work" } else { "newer work" };
 
-    let refusal = explain("would take back")
-        .kind(ProblemKind::Refused)
-        .help(format!("{remedy}; to overwrite that work on purpose, add `--take-back`"));
-    let warning = explain("takes back").kind(ProblemKind::Warning).help(Rule::NewerWork.advise_newer_edition(remedy));
-    Concern::new(Rule::NewerWork, refusal).with_warning(warning)
+    let problem = input.name_node(Problem::new(format!("{cause}, and this plan would take back {work}")));
+    let problem = input.plan.newer_work.runs.iter().map(NewerRun::describe).fold(problem, Problem::note);
+    let help = format!("{remedy}; to overwrite that work on purpose, add `--take-back`");
+    Concern::new(Rule::NewerWork, problem.kind(ProblemKind::Refused).help(help))
 }
 
 fn explain_doubt(work: &NewerWork) -> Option<Problem> {

@@ -25,21 +25,18 @@ fn report_losses(input: &ReviewInput<'_>, takeover: &Takeover) -> Concern {
         "change settings that the data does not set"
     };
 
-    let warning = input.name_node(Problem::new(format!("taking over {} will {losses}", takeover.service)));
-    let warning = Rule::Takeover.to_warning(takeover.list_losses(warning), input.desired.edition);
-    Concern::new(Rule::Takeover, explain_refusal(input, takeover, losses)).with_warning(warning)
+    Concern::new(Rule::Takeover, explain_refusal(input, takeover, losses))
 }
 
 fn report_missing_preview(input: &ReviewInput<'_>, takeover: &Takeover, reason: MissingPreview) -> Concern {
-    let what = format!("suil cannot show which settings of {} this plan changes", takeover.service);
-    let problem = input.name_node(Problem::new(what)).note(reason.describe());
-    if reason == MissingPreview::NoIsolation {
-        return Concern::new(Rule::UnisolatedPreview, problem.note("suil compares the settings after the run instead"));
+    if reason != MissingPreview::NoIsolation {
+        let refusal = explain_refusal(input, takeover, "change its settings without a preview");
+        return Concern::new(Rule::FailedPreview, refusal);
     }
 
-    let refusal = explain_refusal(input, takeover, "change its settings without a preview");
-    let warning = Rule::FailedPreview.to_warning(problem, input.desired.edition);
-    Concern::new(Rule::FailedPreview, refusal).with_warning(warning)
+    let what = format!("suil cannot show which settings of {} this plan changes", takeover.service);
+    let problem = input.name_node(Problem::new(what)).note(reason.describe());
+    Concern::new(Rule::UnisolatedPreview, problem.note("suil compares the settings after the run instead"))
 }
 
 fn explain_refusal(input: &ReviewInput<'_>, takeover: &Takeover, effect: &str) -> Problem {

@@ -9,8 +9,6 @@ pub(super) fn check_texts(input: &ReviewInput<'_>) -> Vec<Concern> {
         return Vec::new();
     }
 
-    let to_concern = |text: &UnreplacedVariable| {
-        Concern::new(text.rule, text.problem.clone()).with_warning(text.to_problem(input.desired.edition))
-    };
+    let to_concern = |text: &UnreplacedVariable| Concern::new(text.rule, text.problem.clone());
     input.desired.unreplaced_variables.iter().map(to_concern).collect()
 }

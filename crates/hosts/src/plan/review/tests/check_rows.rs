@@ -42,11 +42,11 @@ fn prune_cause(resources: &str, trigger: &str) -> ReviewCase {
 }
 
 /// The only key of `user` has left the data. suil did not install it.
-fn drop_key(edition: u8, user: &str) -> ReviewCase {
+fn drop_key(user: &str) -> ReviewCase {
     let attributes = PlainValue::from_iter([("key", PlainValue::from(KEY))]);
     let key = build_resource("authorized_key", user, &attributes, None, None).expect("a key");
 
-    ReviewCase::with_modules(edition, &[""])
+    ReviewCase::new("")
         .answer(request_keys(user), &[("account", "present"), ("home", "/home/user"), ("content", KEY)])
         .remember(&format!("authorized_key\t{}\tfound\n", key.name()))
 }
@@ -81,17 +81,15 @@ const ROWS: &[CheckRow] = &[
     }),
     (Rule::UnreplacedVariable, "`{{ app }}` is not replaced", |fires| {
         let name = choose(fires, "'/srv/{{ app }}'", "!TEXT '/srv/{vars.app}'");
-        ReviewCase::with_data(
-            3,
-            &format!("modules: [resources]\nvars: {{app: a}}\nresources:\n  file a: {{name: {name}}}\n"),
-        )
+        ReviewCase::with_data(&format!(
+            "modules: [resources]\nvars: {{app: a}}\nresources:\n  file a: {{name: {name}}}\n"
+        ))
     }),
     (Rule::BracesInText, "`{{ app }}` is not replaced", |fires| {
         let text = choose(fires, "'{{ app }}'", "'{{ instance }}'");
-        ReviewCase::with_data(
-            3,
-            &format!("modules: [resources]\nvars: {{app: a}}\nresources:\n  file /srv/a: {{content: {text}}}\n"),
-        )
+        ReviewCase::with_data(&format!(
+            "modules: [resources]\nvars: {{app: a}}\nresources:\n  file /srv/a: {{content: {text}}}\n"
+        ))
     }),
     (Rule::WindowsScript, "script with Windows line ends", |fires| {
         ReviewCase::new(&format!("file('/srv/a', content = '{}\\r\\n')", choose(fires, "#!/bin/sh", "[main]")))
@@ -118,7 +116,7 @@ const ROWS: &[CheckRow] = &[
     }),
     (Rule::NeedsCycle, "resources need each other", |fires| {
         let second = choose(fires, "file('/b', needs = ['file /a'])", "file('/b')");
-        ReviewCase::with_modules(3, &["file('/a', needs = ['file /b'])", second])
+        ReviewCase::with_modules(&["file('/a', needs = ['file /b'])", second])
     }),
     (Rule::LoginLostBeforeSwitch, "must serve without the old password", |fires| {
         ReviewCase::new("command('a', run = 'true', creates = '/a'), command('b', run = 'true', creates = '/b')").edit(
@@ -143,17 +141,6 @@ const ROWS: &[CheckRow] = &[
         ReviewCase::new(choose(fires, "directory('/srv/a')", ""))
             .answer(FactRequest::new("tool", ["awk"]), &[("found", "no")])
     }),
-    (Rule::FileAccess, "becomes root or 0644", |fires| {
-        ReviewCase::with_modules(choose(fires, 1, 2), &["file('/srv/a', content = 'a')"])
-            .with_file("/srv/a", "0600", "a")
-    }),
-    (Rule::RepeatedTimer, "is repeated at each reload", |fires| {
-        ReviewCase::with_modules(choose(fires, 2, 3), &["timer('tidy', command = 'true', every = '1h')"])
-    }),
-    (Rule::TimeZone, "the time zone becomes UTC", |fires| {
-        let zone = choose(fires, "", ", zone: Etc/UTC");
-        ReviewCase::with_data(1, &format!("modules: [time]\ntime: {{client: none{zone}}}\n"))
-    }),
     (Rule::LostCommand, "`command index`, which it triggered, has left the data", |fires| {
         let command = choose(fires, "", "command('index', run = 'true', triggered_by = ['file /srv/other'])");
         prune_cause(command, r#""action":"run","target":"command index""#)
@@ -169,26 +156,7 @@ const ROWS: &[CheckRow] = &[
     }),
     (Rule::ReadableSecret, "gets a secret and has no `mode`", |fires| {
         let mode = choose(fires, "", "\n    mode: '0600'");
-        ReviewCase::with_data(
-            3,
-            &format!("modules: [resources]\nresources:\n  file /srv/a:\n    content: SECRET{mode}\n"),
-        )
-    }),
-    (Rule::LeftCompanion, "stay installed", |fires| {
-        write_file().edit(|case| {
-            case.desired.leftovers.left_companions.push("server".to_owned());
-            case.desired.leftovers.prune = fires;
-        })
-    }),
-    (Rule::ReplacedService, "so its timer cannot start it", |fires| {
-        ReviewCase::with_modules(2, &["timer('job', command = 'true', every = '1h', on_boot = '1s')"])
-            .remember("service\tjob\tmade\n")
-            .change(
-                "service",
-                Some("job.service"),
-                &[("load", "loaded"), ("active", choose(fires, "active", "inactive"))],
-            )
-            .edit(|case| case.desired.leftovers.keep_replaced_services(&case.facts))
+        ReviewCase::with_data(&format!("modules: [resources]\nresources:\n  file /srv/a:\n    content: SECRET{mode}\n"))
     }),
     (Rule::LostModule, "what is left of role `web`", |fires| {
         let role = choose(fires, "web", "site");
@@ -277,8 +245,11 @@ const ROWS: &[CheckRow] = &[
     (Rule::UnknownModule, "module `other` cannot be evaluated", |fires| {
         write_file().edit(|case| case.plan_evidence.unknown_listeners.extend(fires.then(|| "other".to_owned())))
     }),
-    (Rule::LeftKey, "can still log in", |fires| drop_key(choose(fires, 2, 3), "kim")),
-    (Rule::KeptKey, "suil logs in as this user", |fires| drop_key(3, choose(fires, "deploy", "kim"))),
+    (Rule::OldRight, "before the upgrade", |fires| {
+        let right = ("sudoer kim".into(), "the sudo rule in /etc/sudoers.d/kim".to_owned());
+        write_file().edit(|case| case.desired.leftovers.old_rights.extend(fires.then_some(right)))
+    }),
+    (Rule::KeptRight, "suil logs in as this user", |fires| drop_key(choose(fires, "deploy", "kim"))),
     (Rule::AccidentalGroup, "would get the rights of the group `admin`", |fires| {
         let group =
             AccidentalGroup { name: "admin".to_owned(), rights: "sudo allows its members `(ALL) ALL`".to_owned() };
@@ -393,9 +364,9 @@ fn each_check_has_a_row() {
 }
 
 #[test]
-fn each_rule_that_is_the_same_in_all_editions_has_a_row() {
+fn each_rule_has_a_row() {
     let of_runs = [Rule::RotationDuringDeploy, Rule::SharedMachineOfCommand];
-    for rule in Rule::ALL.iter().filter(|rule| rule.difference().is_none() && !of_runs.contains(rule)) {
+    for rule in Rule::ALL.iter().filter(|rule| !of_runs.contains(rule)) {
         assert!(ROWS.iter().any(|row| row.0 == *rule), "{rule:?}");
     }
 }

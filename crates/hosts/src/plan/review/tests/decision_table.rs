@@ -1,6 +1,5 @@
-//! The decision for each level, edition and consent. `tests/e2e/plan_reviews.rs` has the same rows for a real node.
+//! The decision for each level and consent. `tests/e2e/plan_reviews.rs` has the same rows for a real node.
 
-use crate::edition::Edition;
 use crate::plan::review::{Concern, Decision, PlanReview, decide};
 use crate::rules::{ConsentFlag, Consents, Rule};
 use suil_base::core::{Problem, problem::ProblemKind};
@@ -17,30 +16,28 @@ fn give_flags(take_back: bool, take_over: &str) -> Consents {
 }
 
 #[test]
-fn the_rule_the_edition_and_the_consent_decide() {
-    // The decisions in editions 1 to 3: without the right flag, with `--take-over web`, and with `--take-back`.
+fn the_rule_and_the_consent_decide() {
+    // The decisions without the right flag, with `--take-over web`, and with `--take-back`.
     for (rule, wanted) in [
-        (Rule::Takeover, "Warn Ask Ask | Go Go Go | Warn Ask Ask"),
-        (Rule::FailedPreview, "Warn Warn Ask | Go Go Go | Warn Warn Ask"),
-        (Rule::UnisolatedPreview, "Warn Warn Warn | Go Go Go | Warn Warn Warn"),
-        (Rule::NewerWork, "Warn Warn Ask | Warn Warn Ask | Go Go Go"),
-        (Rule::SharedMachine, "Warn Warn Refuse | Warn Warn Refuse | Warn Warn Refuse"),
-        (Rule::NeedsCycle, "Warn Warn Refuse | Warn Warn Refuse | Warn Warn Refuse"),
-        (Rule::NeededSetting, "Warn Warn Warn | Warn Warn Warn | Warn Warn Warn"),
-        (Rule::BlockedChange, "Refuse Refuse Refuse | Refuse Refuse Refuse | Refuse Refuse Refuse"),
+        (Rule::Takeover, "Ask Go Ask"),
+        (Rule::FailedPreview, "Ask Go Ask"),
+        (Rule::UnisolatedPreview, "Warn Go Warn"),
+        (Rule::NewerWork, "Ask Ask Go"),
+        (Rule::SharedMachine, "Refuse Refuse Refuse"),
+        (Rule::NeedsCycle, "Refuse Refuse Refuse"),
+        (Rule::NeededSetting, "Warn Warn Warn"),
+        (Rule::BlockedChange, "Refuse Refuse Refuse"),
     ] {
-        let decisions =
-            [give_flags(false, "other"), give_flags(false, "web"), give_flags(true, "other")].map(|consents| {
-                Edition::ALL.map(|edition| format!("{:?}", decide(&raise(rule, "web"), edition, &consents))).join(" ")
-            });
-        assert_eq!(decisions.join(" | "), wanted, "{rule:?}");
+        let flags = [give_flags(false, "other"), give_flags(false, "web"), give_flags(true, "other")];
+        let decisions = flags.map(|consents| format!("{:?}", decide(&raise(rule, "web"), &consents)));
+        assert_eq!(decisions.join(" "), wanted, "{rule:?}");
     }
 }
 
 #[test]
 fn an_answer_applies_only_to_its_question() {
     let concerns = vec![raise(Rule::Takeover, "db"), raise(Rule::Takeover, "db@main"), raise(Rule::StayingLine, "")];
-    let mut review = PlanReview::new(Edition::Third, &Consents::default(), concerns);
+    let mut review = PlanReview::new(&Consents::default(), concerns);
 
     review.give_consent(ConsentFlag::TakeOver, "db");
     assert_eq!(Vec::from_iter(review.list_questions()), [(ConsentFlag::TakeOver, "db@main")]);
@@ -48,13 +45,4 @@ fn an_answer_applies_only_to_its_question() {
 
     review.give_consent(ConsentFlag::TakeOver, "db@main");
     assert_eq!(review.decision(), Decision::Warn);
-}
-
-#[test]
-fn only_an_older_edition_names_the_newer_one() {
-    let helps = Edition::ALL.map(|edition| {
-        let review = PlanReview::new(edition, &Consents::default(), vec![raise(Rule::NeededSetting, "")]);
-        review.list_warnings()[0].help.as_ref().is_some_and(|help| help.contains("With `edition: 3`"))
-    });
-    assert_eq!(helps, [true, true, false]);
 }

@@ -24,12 +24,12 @@ pub struct ReviewCase {
 }
 
 impl ReviewCase {
-    /// A node of edition 3 whose only module returns these resources. None of them exists yet.
+    /// A node whose only module returns these resources. None of them exists yet.
     pub fn new(resources: &str) -> ReviewCase {
-        ReviewCase::with_modules(3, &[resources])
+        ReviewCase::with_modules(&[resources])
     }
 
-    pub fn with_modules(edition: u8, resources: &[&str]) -> ReviewCase {
+    pub fn with_modules(resources: &[&str]) -> ReviewCase {
         let names = Vec::from_iter((0..resources.len()).map(|number| format!("m{number}")));
 
         let mut files = Vec::new();
@@ -38,20 +38,19 @@ impl ReviewCase {
             files.push((format!("modules/{name}/code/main.star"), main));
             files.push((format!("modules/{name}/code/config.star"), "Config = schema()\n".to_owned()));
         }
-        ReviewCase::open(edition, &format!("modules: [{}]\n", names.join(", ")), files)
+        ReviewCase::open(&format!("modules: [{}]\n", names.join(", ")), files)
     }
 
     /// A node with this data for stock modules. `SECRET` in it becomes an encrypted value.
-    pub fn with_data(edition: u8, data: &str) -> ReviewCase {
-        ReviewCase::open(edition, data, Vec::new())
+    pub fn with_data(data: &str) -> ReviewCase {
+        ReviewCase::open(data, Vec::new())
     }
 
-    fn open(edition: u8, data: &str, mut files: Vec<(String, String)>) -> ReviewCase {
+    fn open(data: &str, mut files: Vec<(String, String)>) -> ReviewCase {
         let keys = SecretKeys::parse(&SecretKeys::generate_file_text(), "a test").expect("a key");
         let secret = encrypt(b"open-sesame-4711", &keys.recipients()).expect("a secret").marker();
 
-        let common = format!("edition: {edition}\nhierarchy: ['roles/{{role}}.yaml', 'nodes/{{node}}.yaml']\n");
-        files.push(("data/common.yaml".to_owned(), common));
+        files.push(("data/common.yaml".to_owned(), String::new()));
         files.push(("data/roles/site.yaml".to_owned(), data.replace("SECRET", &secret)));
         let node = "role: site\ndeployment: {transport: local}\n";
         files.push((format!("data/nodes/{NODE}.yaml"), node.to_owned()));
@@ -117,7 +116,7 @@ impl ReviewCase {
             Leftovers::find(&memory.managed, DeclaredResources::new(&resources), &modules, false, "deploy");
         leftovers.prune = true;
         add_absent_facts(&mut self.facts, &leftovers.removals());
-        leftovers.revoke_listed_keys(self.desired.edition, &self.facts);
+        leftovers.revoke_listed_keys(&memory, &self.facts);
 
         self.desired.set_leftovers(leftovers, &memory, &self.facts);
         self.plan_again()

@@ -1,17 +1,14 @@
 //! The checks of several nodes together.
 
-use crate::edition::Edition;
 use crate::plan::review::checks::RUN_CHECKS;
 use crate::plan::review::evidence::{PlanPurpose, RunReviewInput, SharedMachine};
-use crate::plan::review::{Decision, PlanReview, check_run};
+use crate::plan::review::{Decision, check_run};
 use crate::plan::{FoundFile, NodePlan, Operation, ReplacedFile, Revocation};
 use crate::resource::SwitchPreparation;
-use crate::rules::Consents;
 
 /// `steps` are `rotate` (a password in a database), `build`, and `secret` (a new one in a file).
-fn build_plan(edition: Edition, steps: &str) -> NodePlan {
-    let mut plan =
-        NodePlan { review: PlanReview::new(edition, &Consents::default(), Vec::new()), ..NodePlan::default() };
+fn build_plan(steps: &str) -> NodePlan {
+    let mut plan = NodePlan::default();
     for step in steps.split_whitespace() {
         let mut operation = Operation::default();
         match step {
@@ -40,18 +37,17 @@ fn review_twice(mut plans: [NodePlan; 2], shared_machines: &[SharedMachine], pur
 }
 
 #[test]
-fn both_names_of_one_machine_are_refused_and_older_editions_warn_once() {
-    for (edition, purpose, has_one_address, wanted) in [
-        (Edition::Third, PlanPurpose::Apply, true, "refused refused"),
-        (Edition::Third, PlanPurpose::DryRun, false, "refused refused"),
-        (Edition::Second, PlanPurpose::Apply, true, "0 1"),
-        (Edition::Third, PlanPurpose::Command, false, "0 1"),
-        (Edition::Third, PlanPurpose::Command, true, "0 0"),
+fn both_names_of_one_machine_are_refused() {
+    for (purpose, has_one_address, wanted) in [
+        (PlanPurpose::Apply, true, "refused refused"),
+        (PlanPurpose::DryRun, false, "refused refused"),
+        (PlanPurpose::Command, false, "0 1"),
+        (PlanPurpose::Command, true, "0 0"),
     ] {
-        let plans = || [build_plan(edition, ""), build_plan(edition, "")];
+        let plans = || [build_plan(""), build_plan("")];
         let shared = SharedMachine { positions: [0, 1], addresses: Default::default(), has_one_address };
 
-        assert_eq!(review_twice(plans(), &[shared], purpose), wanted, "{edition:?} {purpose:?}");
+        assert_eq!(review_twice(plans(), &[shared], purpose), wanted, "{purpose:?}");
         assert_eq!(review_twice(plans(), &[], purpose), "0 0");
     }
 }
@@ -66,11 +62,7 @@ fn a_password_is_not_rotated_during_a_deploy() {
         (["rotate", "build"], PlanPurpose::Apply, "0 0"),
         (["rotate", "build secret"], PlanPurpose::Command, "0 0"),
     ] {
-        assert_eq!(
-            review_twice(steps.map(|steps| build_plan(Edition::First, steps)), &[], purpose),
-            wanted,
-            "{steps:?}"
-        );
+        assert_eq!(review_twice(steps.map(build_plan), &[], purpose), wanted, "{steps:?}");
     }
 }
 

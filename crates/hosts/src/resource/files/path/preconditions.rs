@@ -94,9 +94,28 @@ pub fn check_parent(
     }
 }
 
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum RemovalCommand {
+    /// A file or a symlink.
+    File,
+    EmptyFolder,
+    WholeFolder,
+}
+
+impl RemovalCommand {
+    pub fn to_script(self, path: &str) -> String {
+        let path = shell::quote(path);
+        match self {
+            RemovalCommand::File => format!("at_path {path} rm -f\n"),
+            RemovalCommand::EmptyFolder => format!("at_path {path} rmdir\n"),
+            RemovalCommand::WholeFolder => format!("remove_folder {path}\n"),
+        }
+    }
+}
+
 /// The change for a path that should be and is absent, if an earlier operation may create it. Otherwise there is no
 /// change.
-pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: &str) -> Vec<ResourceChange> {
+pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: RemovalCommand) -> Vec<ResourceChange> {
     if !effects.may_bring_file(path) && !effects.may_bring_skeleton(path) {
         return Vec::new();
     }
@@ -106,7 +125,7 @@ pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: &st
         verb: OperationVerb::Remove,
         title: format!("remove {path} if {bringer} brings it"),
         guard: Some(CommandGuard::only_if(&exists, "it does not exist")),
-        action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
+        action: OperationAction::script(command.to_script(path)),
         judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
         undo: build_removal_undo(path, command),
         guards_access: is_access_path(path),
@@ -125,15 +144,15 @@ pub fn name_bringer(path: &str, effects: &PlannedEffects) -> (&'static str, &'st
 /// Why it is not known yet whether there is something to do.
 pub const AFTER_INSTALL: &str = "known only after the packages are installed";
 
-/// The change that removes a path with `command`, such as `rm -f`.
-pub fn build_removal(path: &str, found: &PathState, command: &str) -> ResourceChange {
+/// The change that removes a path with `command`.
+pub fn build_removal(path: &str, found: &PathState, command: RemovalCommand) -> ResourceChange {
     // A symlink itself is removed, not its target.
     let through = if found.kind == PathType::Link { String::new() } else { found.format_through(path) };
     ResourceChange {
         verb: OperationVerb::Remove,
         title: format!("remove {path}{through}"),
         diff: ResourceDiff::default().attribute("ensure", Some(found.kind.noun()), Some("absent".to_owned())),
-        action: OperationAction::script(format!("at_path {} {command}\n", shell::quote(path))),
+        action: OperationAction::script(command.to_script(path)),
         replaces: (found.kind == PathType::File).then(|| ReplacedFile::with_state(path, found)).into_iter().collect(),
         undo: if found.kind == PathType::File { Undo::default() } else { build_removal_undo(path, command) },
         guards_access: found.is_access_path(path),
@@ -141,6 +160,10 @@ pub fn build_removal(path: &str, found: &PathState, command: &str) -> ResourceCh
     }
 }
 
-fn build_removal_undo(path: &str, command: &str) -> Undo {
-    if command == "rm -rf" { Undo::of_removals() } else { Undo::saves([NodeState::Entry(path.to_owned())]) }
+fn build_removal_undo(path: &str, command: RemovalCommand) -> Undo {
+    if command == RemovalCommand::WholeFolder {
+        Undo::of_removals()
+    } else {
+        Undo::saves([NodeState::Entry(path.to_owned())])
+    }
 }

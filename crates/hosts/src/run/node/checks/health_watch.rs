@@ -6,7 +6,6 @@ use crate::plan::health::{
     LossWeight, ServiceIntents, UnitCondition, WitnessWatch, shorten_unit,
 };
 use crate::plan::{ActionCode, Operation, ServiceStep};
-use crate::rules::Rule;
 use crate::run::RunMode;
 use crate::run::node::finding::{Restore, RestoreScope};
 use crate::run::node::ledger::OperationState;
@@ -95,18 +94,6 @@ impl HealthWatch {
         let looping = self.start.services.units.iter().filter(|(id, unit)| is_expected(id) && unit.is_looping());
         damage.chain(looping.map(|(id, _)| LossSubject::Service(id.clone()))).collect()
     }
-
-    /// Editions that had no way to see a loss only warn of it.
-    fn add_rules(&mut self) {
-        for loss in &mut self.losses {
-            let subject = loss.subject.widen();
-            if self.broken_by_others.contains(&subject) {
-                loss.rule = Some(Rule::BrokenWitness);
-            } else if matches!(&subject, LossSubject::Service(id) if self.started_units.contains(id)) {
-                loss.rule = Some(Rule::CrashedService);
-            }
-        }
-    }
 }
 
 impl RunState<'_> {
@@ -118,10 +105,6 @@ impl RunState<'_> {
         }
 
         self.plan.changes_machine() || self.inherited.needs_checks()
-    }
-
-    pub fn has_action(&self, code: &ActionCode) -> bool {
-        self.plan.operations.iter().any(|operation| operation.change.action.code == *code)
     }
 
     /// Begins the watch.
@@ -199,11 +182,8 @@ impl RunState<'_> {
         let readings = [&health.baseline, reading];
         let checked: BTreeSet<String> =
             health.checks.0.iter().flat_map(|check| check.find_services(readings)).collect();
-        let is_unchecked = |id: &&String| {
-            Rule::UncheckedService.is_enforced(self.policy.edition)
-                && health.intents.restarted.contains(shorten_unit(id))
-                && !checked.contains(shorten_unit(id))
-        };
+        let is_unchecked =
+            |id: &&String| health.intents.restarted.contains(shorten_unit(id)) && !checked.contains(shorten_unit(id));
         let unchecked = health.own_units.iter().filter(is_unchecked).cloned().collect();
 
         let mut expected = health.baseline.services.clone();
@@ -248,14 +228,11 @@ impl RunState<'_> {
         self.expect_started_units(&mut health, &reading);
         health.intents =
             self.build_intents(&health, |Operation { id, .. }| ledger.has_begun(*id).then(|| self.has_succeeded(*id)));
-        if Rule::DisplacedService.is_enforced(self.policy.edition) {
-            health.intents.add_displaced(self.list_displaced_services());
-        }
+        health.intents.add_displaced(self.list_displaced_services());
 
         health.losses =
             health.baseline.find_losses(&reading, &health.checks, &health.intents, &self.policy.flags.consents.accept);
         self.watch_crashes(&mut health, &reading, now);
-        health.add_rules();
         health.now = Some(reading);
 
         // `--module` does not excuse the check of a service that the run changes.
@@ -272,7 +249,7 @@ impl RunState<'_> {
         } else {
             let is_complete =
                 self.findings.is_empty() && self.restores.is_empty() && self.policy.mode == RunMode::Apply;
-            health.update_pending(now, self.policy.edition, is_complete);
+            health.update_pending(now, is_complete);
         }
         if self.plan.defers_verdict {
             let damage = health.losses.iter().filter(|loss| loss.is_damage());

@@ -278,7 +278,7 @@ impl NodeRun<'_> {
                     names: Vec::new(),
                     problem: Some(takeover.explain_late_changes(&self.plan.node)),
                     services: BTreeSet::from([takeover.service]),
-                    rule: None,
+                    is_probe: false,
                 });
             }
         }

@@ -4,7 +4,6 @@ use super::health_watch::HealthWatch;
 use crate::plan::health::{
     CheckOrigin, HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents, UnprovenRuns, find_host,
 };
-use crate::rules::Rule;
 use crate::run::RunMode;
 use crate::run::node::run_state::RunState;
 use crate::run::node::verdict;
@@ -94,11 +93,8 @@ impl RunState<'_> {
         runs
     }
 
-    /// Before edition 3, a check that has never worked is only a warning, and is not repeated by idle runs.
     fn list_open_checks(&self, health: &HealthWatch) -> BTreeSet<String> {
-        let is_required = |loss: &&HealthLoss| {
-            loss.weight == LossWeight::NeverWorked && Rule::DeclaredCheck.is_enforced(self.policy.edition)
-        };
+        let is_required = |loss: &&HealthLoss| loss.weight == LossWeight::NeverWorked;
         let names = health.losses.iter().filter(is_required).filter_map(|loss| match &loss.subject {
             LossSubject::Check { name, .. } => Some(name.clone()),
             _ => None,
@@ -121,7 +117,7 @@ impl RunState<'_> {
         });
 
         // The run has given these probes a subject that fails, so the next run must not take that for an old failure.
-        for loss in damage.iter().filter(|loss| loss.rule == Some(Rule::SiteProbe)) {
+        for loss in damage.iter().filter(|loss| loss.is_probe) {
             if let LossSubject::Check { name, url } = &loss.subject {
                 baseline.answers.expect_success(name, url);
             }

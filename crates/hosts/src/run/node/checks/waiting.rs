@@ -1,9 +1,7 @@
 //! The one rule for how long a check, a port or a service may take to work again.
 
 use super::health_watch::HealthWatch;
-use crate::plan::Edition;
 use crate::plan::health::{HealthLoss, LossSubject, LossWeight, UnitCondition};
-use crate::rules::Rule;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -49,7 +47,7 @@ enum Patience {
 
 impl HealthWatch {
     /// Finds the losses that still have time. `is_complete`: every operation is in force, so even a new check can be expected to pass.
-    pub(super) fn update_pending(&mut self, now: Duration, edition: Edition, is_complete: bool) {
+    pub(super) fn update_pending(&mut self, now: Duration, is_complete: bool) {
         let mut clock =
             self.clock.unwrap_or(WaitClock { changed_at: now, restarted_at: now, longest_timeout: Duration::ZERO });
         let timeouts = self.losses.iter().filter_map(|loss| self.find_timeout(loss));
@@ -61,9 +59,7 @@ impl HealthWatch {
         self.pending.clear();
 
         for loss in self.losses.iter().filter(|loss| loss.is_damage() || is_complete) {
-            // A check that has never worked must not slow down every run for which it is only a warning.
-            let is_expected =
-                loss.is_damage() || loss.weight == LossWeight::NeverWorked && Rule::DeclaredCheck.is_enforced(edition);
+            let is_expected = loss.is_damage() || loss.weight == LossWeight::NeverWorked;
             let (deadline, granted) = match self.find_patience(loss, &restarted) {
                 Patience::None => continue,
                 Patience::Grace if !is_expected => continue,

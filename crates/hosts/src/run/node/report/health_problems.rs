@@ -2,7 +2,6 @@
 
 use crate::plan::Operation;
 use crate::plan::health::{HealthLoss, LossSubject, LossWeight, shorten_unit};
-use crate::rules::Rule;
 use crate::run::RunMode;
 use crate::run::node::checks::health_watch::HealthWatch;
 use crate::run::node::finding::{RestoreEnd, RestoreScope};
@@ -97,35 +96,14 @@ pub(crate) fn list_warnings(state: &RunState<'_>) -> Problems {
     let (explained, plain): (Vec<&HealthLoss>, Vec<&HealthLoss>) =
         state.list_losses().iter().filter(is_unreported).partition(|loss| loss.problem.is_some());
 
-    let mut groups: BTreeMap<(LossWeight, Option<Rule>), Vec<&HealthLoss>> = BTreeMap::new();
+    let mut groups: BTreeMap<LossWeight, Vec<&HealthLoss>> = BTreeMap::new();
     for loss in plain {
-        let rule = match loss.weight {
-            LossWeight::Harmless | LossWeight::Unrelated => None,
-            LossWeight::NeverWorked => Some(Rule::DeclaredCheck),
-            LossWeight::Likely => loss.rule.or(Some(Rule::LostPort)),
-            LossWeight::Certain => loss.rule.or(Some(Rule::LostHealth)),
-        };
-        groups.entry((loss.weight, rule)).or_default().push(loss);
+        groups.entry(loss.weight).or_default().push(loss);
     }
 
-    let mut warnings = Problems::new();
-    for ((weight, rule), losses) in groups {
-        let Some(mut warning) = describe_losses(state, &losses) else { continue };
-
-        let is_apply = state.policy.mode == RunMode::Apply;
-        if weight >= LossWeight::Likely && is_apply {
-            warning = warning
-                .note(format!("every apply repeats this warning until you add `{}`", format_accept_flags(&losses)));
-        }
-        warnings.push(match rule {
-            Some(rule) if is_apply => rule.to_warning(warning, state.policy.edition),
-            _ => warning.kind(ProblemKind::Warning),
-        });
-    }
-
+    let described = groups.values().filter_map(|losses| describe_losses(state, losses));
     let settings = explained.iter().filter_map(|loss| loss.problem.clone());
-    warnings.extend(settings.map(|problem| Rule::Takeover.to_warning(problem, state.policy.edition)));
-    warnings.extend(warn_of_displaced_services(state));
+    let mut warnings: Problems = described.chain(settings).map(|problem| problem.kind(ProblemKind::Warning)).collect();
     warnings.extend(warn_of_lost_peers(state));
     warnings
 }
@@ -161,27 +139,6 @@ pub(crate) fn warn_of_hidden_port(node: &str, port: &str, firewall: &str) -> Pro
     };
     Problem::warning(format!("node `{node}`: {firewall} hides port {port} from other hosts"))
         .help(format!("if they need it, run `{remedy}` on the node, or use the module `firewall`"))
-}
-
-/// Names the pruned services that a newer edition would have started again.
-fn warn_of_displaced_services(state: &RunState<'_>) -> Option<Problem> {
-    let edition = state.policy.edition;
-    let health = state.health.as_ref().filter(|_| !Rule::DisplacedService.is_enforced(edition))?;
-
-    let displaced = state.list_displaced_services();
-    let now = &health.now.as_ref()?.services;
-    let is_stopped = |id: &str| now.units.get(id).is_some_and(|unit| !unit.condition.is_available());
-    let stopped =
-        health.baseline.services.units.iter().filter(|(id, unit)| unit.is_among(&displaced) && is_stopped(id));
-    let names: BTreeSet<&str> = stopped.map(|(id, _)| shorten_unit(id)).collect();
-
-    let subject = match Vec::from_iter(names).as_slice() {
-        [] => return None,
-        [name] => format!("{name} was"),
-        names => format!("{} were", names.join(", ")),
-    };
-    let what = format!("node `{}`: {subject} stopped, but a new service has not started", state.plan.node);
-    Some(Rule::DisplacedService.to_warning(Problem::new(what), edition))
 }
 
 fn describe_losses(state: &RunState<'_>, losses: &[&HealthLoss]) -> Option<Problem> {

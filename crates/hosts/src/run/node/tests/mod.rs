@@ -1,4 +1,4 @@
-//! Tables of what a run does for each check, ending and edition. They need neither root nor time.
+//! Tables of what a run does for each check and ending. They need neither root nor time.
 
 mod outcome_tables;
 mod scripted_node;

@@ -410,7 +410,7 @@ impl<'a> NodeActions<'a> for ScriptedNode<'a> {
             names: Vec::new(),
             services: ["web".to_owned()].into(),
             problem: Some(Problem::new("settings have changed")),
-            rule: None,
+            is_probe: false,
         })))
     }
 

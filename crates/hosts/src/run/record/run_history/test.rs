@@ -73,7 +73,7 @@ fn what_a_record_writes_is_read_back_and_a_run_that_goes_on_is_told() {
         root,
         started,
         about: &about,
-        configs: crate::run::RecordedConfigs { nodes: &nodes, values, edition: crate::plan::Edition::First },
+        configs: crate::run::RecordedConfigs { nodes: &nodes, values },
         plan: crate::plan::PlanDocument { plan, mask, more: &[] },
     };
     let record = record.write().expect("a record");
@@ -146,11 +146,7 @@ fn a_broken_or_newer_file_is_named() {
 fn record(room: &tempfile::TempDir, started: DateTime<Utc>) -> RunRecorder {
     let plan = &crate::plan::Plan::default();
     let (root, about, mask) = (room.path(), &RunMetadata::default(), &Mask::new());
-    let configs = crate::run::RecordedConfigs {
-        nodes: &[],
-        values: &ValueTable::default(),
-        edition: crate::plan::Edition::First,
-    };
+    let configs = crate::run::RecordedConfigs { nodes: &[], values: &ValueTable::default() };
     NewRunRecord { root, started, about, configs, plan: crate::plan::PlanDocument { plan, mask, more: &[] } }
         .write()
         .expect("a record")
