@@ -92,26 +92,19 @@ fn an_unknown_name_gets_the_near_one_or_the_dialect() {
 }
 
 #[test]
-fn a_template_that_meant_something_else_in_an_earlier_version_gets_a_warning() {
+fn bool_accepts_only_true_words_and_a_none_from_the_code_is_missing() {
     let content = "content = render(\"t.j2\", config, own = {\"key\": None})";
-    for (template, text, place) in [
-        ("{{ 2 | bool }}", "False", "t.j2:1:8"),
-        ("{{ 'yes' | bool }} {{ 'enabled' | bool }}", "True False", "t.j2:1:35"),
-        ("{{ sites | bool }}", "False", "t.j2:1:12"),
-        ("{{ own.key is defined }}", "False", "t.j2:1:4"),
-        ("{{ none_ is defined }} {{ own['key'] | default(1) }}", "False 1", "t.j2:1:27"),
-        (
-            "{{ 'no' | bool }} {{ [] | bool }} {{ b is defined }} {{ sites[1].port | default(1) }}",
-            "False False False 1",
-            "",
-        ),
-        ("{{ own.key is defined and own.key }} {{ own.key | default(1, true) }}", "False 1", ""),
+    for (template, text) in [
+        ("{{ 'yes' | bool }} {{ 'enabled' | bool }} {{ 2 | bool }} {{ sites | bool }}", "True False False False"),
+        ("{{ own.key is defined }} {{ own['key'] | default(1) }}", "False 1"),
     ] {
-        let (written, said) = apply(&build_workspace("", content, template));
+        let (written, messages) = apply(&build_workspace("", content, template));
         assert_eq!(written, text);
-        assert_eq!(said.matches("warning").count(), usize::from(!place.is_empty()), "{template}: {said}");
-        assert!(said.contains(place), "{template}: {said}");
+        assert!(!messages.contains("warning"), "{template}: {messages}");
     }
+
+    let misspelt = build_workspace("", content, "{{ no_such_name | bool }}").suil(&["validate"]).expect(1);
+    assert!(misspelt.stderr.contains("t.j2:1:"), "{}", misspelt.stderr);
 }
 
 #[test]

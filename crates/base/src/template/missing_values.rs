@@ -3,21 +3,18 @@
 //! The engine fails at `a.b.c` if `a.b` is missing, and an unset field is null for all other uses. So the expression
 //! before such a filter or test is rewritten to a function that follows the keys itself.
 
+use super::ansible;
 use super::filter::select_by_attribute;
 use super::jinja_tags::{JinjaToken, JinjaTokenKind, WORDS, find_closing_bracket, visit_tags};
 use super::module_templates::TemplateDialect;
 use super::render_context::RenderState;
 use super::rewritten_template::TemplateEdit;
-use super::{ansible, changed_meanings};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::{Rest, Value, ValueOrKwargs};
 use minijinja::{Environment, Error, State, filters};
 
 /// `__find(position, "a", a, "b", "c")` replaces `a.b.c`.
 const FIND: &str = "__find";
-
-/// The same where it matters that `None` counts as missing.
-const FIND_AND_WARN: &str = "__find_and_warn";
 
 pub fn collect_edits(text: &str, syntax: &SyntaxConfig) -> Vec<TemplateEdit> {
     let mut edits = Vec::new();
@@ -68,9 +65,7 @@ fn rewrite_keys(tokens: &[JinjaToken], at: usize) -> Option<Vec<TemplateEdit>> {
             _ => return None,
         }
     }
-    let is_none_alike = changed_meanings::treats_none_as_missing(name.text, tokens.get(last + 1..)?);
-    let function = if is_none_alike { FIND } else { FIND_AND_WARN };
-    edits.insert(0, TemplateEdit::insert(name.at, format!("{function}({},\"{}\",", name.at, name.text)));
+    edits.insert(0, TemplateEdit::insert(name.at, format!("{FIND}({},\"{}\",", name.at, name.text)));
     edits.push(TemplateEdit::insert(tokens.get(last)?.end(), ")"));
     Some(edits)
 }
@@ -87,13 +82,6 @@ fn accepts_missing(tokens: &[JinjaToken]) -> bool {
 
 pub fn add_functions(environment: &mut Environment<'static>) {
     environment.add_function(FIND, find_value);
-    environment.add_function(FIND_AND_WARN, |state: &State, at: usize, name: &str, value: Value, keys: Rest<Value>| {
-        if keys.iter().fold(value.clone(), |value, key| value.get_item(key).unwrap_or_default()).is_none() {
-            let key = keys.last().and_then(|key| key.as_str()).unwrap_or(name);
-            changed_meanings::warn_of_passed_none(state, key, at..at + name.len());
-        }
-        find_value(state, at, name, value, keys)
-    });
     for (name, wanted) in [("selectattr", true), ("rejectattr", false)] {
         environment.add_filter(name, move |state: &mut State, value: Value, args: Rest<ValueOrKwargs>| {
             select_items(state, value, args, wanted)

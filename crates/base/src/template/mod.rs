@@ -4,7 +4,6 @@
 //! Jinja2 as far as possible.
 
 mod ansible;
-mod changed_meanings;
 mod cycler;
 pub mod filter;
 pub mod jinja_number;

@@ -46,8 +46,6 @@ pub struct RenderRequest<'a> {
     pub dialect: TemplateDialect,
     /// The keys in `vars`, at any depth, whose null means that a field is not set.
     pub unset: BTreeSet<String>,
-    /// The part of `unset` that the module's code has set to `None`, which earlier versions took as a value.
-    pub passed_none: BTreeSet<String>,
 }
 
 /// The result of a template.
@@ -82,13 +80,8 @@ impl ModuleTemplates {
     /// Compiles every template.
     pub fn check(&self) -> Problems {
         let compile = |name: &String| {
-            let request = RenderRequest {
-                name,
-                vars: &PlainValue::Null,
-                dialect: <_>::default(),
-                unset: <_>::default(),
-                passed_none: <_>::default(),
-            };
+            let request =
+                RenderRequest { name, vars: &PlainValue::Null, dialect: <_>::default(), unset: <_>::default() };
             let (engine, _) = self.open(&request)?;
             engine.environment.get_template(name).map(|_| ()).map_err(|error| self.explain(&engine, &error, &request))
         };
@@ -108,7 +101,7 @@ impl ModuleTemplates {
     /// It does not compile.
     pub fn list_variables(&self, name: &str) -> Result<BTreeSet<String>, Problem> {
         let (vars, dialect) = (&PlainValue::Null, TemplateDialect::Ansible);
-        let request = RenderRequest { name, vars, dialect, unset: BTreeSet::new(), passed_none: BTreeSet::new() };
+        let request = RenderRequest { name, vars, dialect, unset: BTreeSet::new() };
         let (engine, _) = self.open(&request)?;
         let template =
             engine.environment.get_template(name).map_err(|error| self.explain(&engine, &error, &request))?;
@@ -127,13 +120,7 @@ impl ModuleTemplates {
     /// # Errors
     /// As [`ModuleTemplates::render_request`].
     pub fn render(&self, name: &str, vars: &PlainValue) -> Result<String, Problem> {
-        let request = RenderRequest {
-            name,
-            vars,
-            dialect: TemplateDialect::Suil,
-            unset: BTreeSet::new(),
-            passed_none: BTreeSet::new(),
-        };
+        let request = RenderRequest { name, vars, dialect: TemplateDialect::Suil, unset: BTreeSet::new() };
         self.render_request(&request).map(|rendered| rendered.text)
     }
 

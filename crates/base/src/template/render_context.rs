@@ -37,7 +37,6 @@ struct RenderRecord {
 pub struct RenderState {
     pub dialect: TemplateDialect,
     pub unset: BTreeSet<String>,
-    pub passed_none: BTreeSet<String>,
     /// The names that the module passes.
     pub given: BTreeSet<String>,
     /// False if the node's facts are missing because it was never probed.
@@ -60,7 +59,6 @@ impl RenderState {
         RenderState {
             dialect: request.dialect,
             unset: request.unset.clone(),
-            passed_none: request.passed_none.clone(),
             given: request.vars.as_map().into_iter().flatten().map(|(name, _)| name.clone()).collect(),
             is_probed: request.vars.get_path(&["suil", "family"]) != Some(&PlainValue::Null),
             failing_null: None,

@@ -5,12 +5,12 @@ use super::render_context::RenderState;
 use super::rewritten_template::{RewrittenTemplate, TemplateEdit};
 use super::template_error::{self, wrap_problem};
 use super::{ModuleFiles, TemplateWhitespace, check_relative_path};
-use super::{ansible, build_environment, changed_meanings, missing_values, print_value, template_header};
+use super::{ansible, build_environment, missing_values, print_value, template_header};
 use crate::core::source_text::{decode_source_text, normalize_source_text};
 use crate::core::{FileId, Place, Problem};
-use minijinja::Environment;
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
+use minijinja::{Environment, State};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
@@ -77,7 +77,7 @@ impl TemplateEngine {
             environment.set_syntax(template_header::read_header(file, environment.syntax())?);
         }
         missing_values::add_functions(&mut environment);
-        changed_meanings::add_bool_filter(&mut environment);
+        environment.add_filter("bool", convert_to_bool);
         if dialect == TemplateDialect::Ansible {
             ansible::add_functions(&mut environment, &folder.files);
         }
@@ -125,16 +125,22 @@ impl TemplateEngine {
     }
 }
 
+/// The filter `bool`, which is Ansible's in both dialects.
+fn convert_to_bool(state: &State, value: Value) -> Result<bool, minijinja::Error> {
+    // The engine's own filter refuses an undefined value.
+    minijinja::filters::bool(state, &value)?;
+    Ok(ansible::to_bool(&value))
+}
+
 fn rewrite_template(file: FileId, dialect: TemplateDialect, syntax: &SyntaxConfig, is_first: bool) -> LoadedTemplate {
     let text = file.text();
     let header = template_header::find_header(&text).filter(|_| is_first).map_or(0, str::len);
     // The header may contain delimiters. Blanks in its place keep the positions.
     let body = " ".repeat(header) + text.get(header..).unwrap_or_default();
     let mut edits = missing_values::collect_edits(&body, syntax);
-    edits.extend(match dialect {
-        TemplateDialect::Ansible => ansible::collect_edits(&body, syntax),
-        TemplateDialect::Suil => changed_meanings::collect_edits(&body, syntax),
-    });
+    if dialect == TemplateDialect::Ansible {
+        edits.extend(ansible::collect_edits(&body, syntax));
+    }
     // Other edits come after the first delimiter.
     edits.extend((header > 0).then(|| TemplateEdit { at: 0, away: header, words: String::new() }));
     let rewritten = RewrittenTemplate::with_edits(&text, edits).into_owned();

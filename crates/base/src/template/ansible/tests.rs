@@ -41,8 +41,7 @@ fn render(cases: &PlainValue, template: &str, vars: &PlainValue) -> Result<Rende
     let files = files.map(|(path, text)| (path.clone(), text.as_str().expect("text").to_owned()));
     let files = FilesInMemory(files.chain([("templates/t.j2".to_owned(), template.to_owned())]).collect());
     let unset = BTreeSet::from(["unset".to_owned()]);
-    let request =
-        RenderRequest { name: "t.j2", vars, dialect: TemplateDialect::Ansible, passed_none: Default::default(), unset };
+    let request = RenderRequest { name: "t.j2", vars, dialect: TemplateDialect::Ansible, unset };
     ModuleTemplates::new("app", Arc::new(files)).render_request(&request)
 }
 

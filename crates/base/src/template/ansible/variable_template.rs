@@ -47,13 +47,8 @@ impl VariableTemplate {
 
     /// `vars` is a mapping. Not even Ansible's own variables are added to it.
     pub fn evaluate(&self, vars: &PlainValue) -> VariableEvaluation {
-        let request = RenderRequest {
-            name: OnlyTemplate::NAME,
-            vars,
-            dialect: TemplateDialect::Ansible,
-            unset: BTreeSet::new(),
-            passed_none: BTreeSet::new(),
-        };
+        let request =
+            RenderRequest { name: OnlyTemplate::NAME, vars, dialect: TemplateDialect::Ansible, unset: BTreeSet::new() };
         let (state, environment) = (Arc::new(RenderState::new(&request)), &self.engine.environment);
         let context = Arc::new(RecordingContext {
             inner: RenderContext::build(&request, &state),

@@ -65,9 +65,7 @@ impl ModuleContext {
             self.add_imported_variables(name, &mut vars)?;
         }
 
-        let unset = list_null_keys(&vars);
-        let passed_none = &unset - &list_null_keys(config);
-        let request = RenderRequest { name, vars: &vars, dialect, unset, passed_none };
+        let request = RenderRequest { name, vars: &vars, dialect, unset: list_null_keys(&vars) };
         let rendered = self.inner.templates().render_request(&request)?;
         self.add_warnings(rendered.warnings);
 

@@ -222,7 +222,6 @@ fn what_a_rendering_does_not_repeat_has_no_places() {
     let templates = suil_base::template::ModuleTemplates::new("app", Memory::of([("templates/t.j2", "a {{ x }}\n")]));
     let vars = PlainValue::from_yaml("x: 1\n").expect("yaml");
     let request = suil_base::template::RenderRequest {
-        passed_none: Default::default(),
         name: "t.j2",
         vars: &vars,
         dialect: Default::default(),
