@@ -243,10 +243,8 @@ impl<'a> StackJob<'a> {
         let own =
             stacks.into_iter().find(|stack| stack.get("key").and_then(Value::as_str) == Some(&self.options.stack));
         let field = |name: &str| own.and_then(|stack| stack.get(name));
-        // An older server sends only `attempted`.
-        let attempted = field("attempted").and_then(Value::as_bool).unwrap_or(false);
         let approved = field("approved").and_then(|approved| serde_json::from_value(approved.clone()).ok());
-        let mut approved = ApprovedSource { attempted, ..approved.unwrap_or_default() };
+        let mut approved: ApprovedSource = approved.unwrap_or_default();
         if approved.shown.is_none() {
             let artifact = field("plan_artifact").and_then(Value::as_str);
             let Some((name, workflow)) = artifact.zip(field("plan_workflow_run").and_then(Value::as_i64)) else {

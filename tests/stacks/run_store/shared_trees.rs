@@ -199,21 +199,3 @@ fn the_only_tree_of_an_old_store_keeps_all_rows() {
     let states: Vec<StackState> = top.stacks(&before.0[0]).expect("read").into_iter().map(|row| row.state).collect();
     assert_eq!(states.len(), 4);
 }
-
-#[test]
-#[ignore = "needs PostgreSQL"]
-fn a_process_of_the_old_layout_that_still_runs_keeps_its_locks() {
-    let trees = Trees::new(Some(OLD));
-    let bakery = trees.open("bakery");
-    scan(&*bakery, "bakery");
-    let server = postgres_server::shared_server();
-    let database = trees.url.rsplit_once('/').expect("a URL").1;
-    // The statements of suil 0.1.0 before it begins a stack, and when it takes a lock.
-    let asked = "SELECT COUNT(*) FROM suil.locks WHERE repo = 'stacks' AND who = 'ben@desk'";
-    assert_eq!(server.tell(database, asked), "2");
-    let taken = "INSERT INTO suil.locks (repo, stack, run, who, host, login, pid, start, taken, reason) VALUES ('stacks', \
-                 'stacks/web:dev', 'x', 'ben@desk', 'elsewhere', 'ben', 4711, '', 1797893609509, 'later')";
-    server.tell(database, taken);
-    let held = bakery.take_locks(&new_run(), &keys(&["stacks/web:dev"]), "").expect("asked");
-    assert!(matches!(held, StoreLockAttempt::Held(locks) if locks[0].reason == "later"));
-}

@@ -121,7 +121,7 @@ impl JobResult {
         }
     }
 
-    /// A check without a clear result counts as failed, so that an older server does not call the stack clean.
+    /// A check without a clear result counts as failed, so that the stack is never called clean.
     pub fn from_drift(DriftCheck { drift: row, partial, .. }: &DriftCheck) -> JobResult {
         let is_clear = matches!(row.state, DriftState::Clean | DriftState::Drifted);
         let error = (!is_clear).then(|| row.error.clone().unwrap_or_else(|| "the stack has no state".to_owned()));

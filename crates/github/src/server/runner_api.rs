@@ -52,7 +52,7 @@ struct Runner<'a> {
 pub struct RegisterRequest {
     sha: String,
     run_id: Option<String>,
-    /// The stack of the job. Runners of earlier releases do not send it.
+    /// The stack of the job. A job that asks for the stacks of its pull request has neither a run nor a stack.
     stack: Option<String>,
 }
 
@@ -134,31 +134,29 @@ impl<'a> Runner<'a> {
     }
 
     /// Records that the job of an apply begins, or that it is refused and so changes nothing.
-    fn begin_job(&self, run: &StackRunRow, dispatch: Option<&Dispatch>, stack: Option<&str>) -> Result<(), ApiError> {
+    fn begin_job(&self, run: &StackRunRow, dispatch: Option<&Dispatch>, stack: &str) -> Result<(), ApiError> {
         let allowed = self.check_may_begin(run, dispatch);
         let Some(dispatch) = dispatch.filter(|_| run.mode == StackRunMode::Apply && self.claims.attempt() <= 1) else {
             return allowed;
         };
         let allowed = allowed.and_then(|()| self.check_reviews(run));
-        let own =
-            dispatch.stacks.iter().map(|one| one.key.as_str()).filter(|key| stack.is_none_or(|stack| stack == *key));
-        let own: Vec<&str> = own.collect();
-        match own.as_slice() {
-            [] => return Err(ApiError::forbidden("the job does not belong to this run")),
-            // An error of the store may end, and then the job asks again.
-            [key] if !allowed.as_ref().is_err_and(ApiError::is_passing) => {
-                let phase = if allowed.is_ok() { JobPhase::Running } else { JobPhase::Withdrawn };
-                dispatches::put_phase(&self.server.database, &run.id, key, phase, None)?;
-                self.server.request_progress(self.repo.id, dispatch.scope, clock::now())?;
-            }
-            _ => {}
+        if !dispatch.stacks.iter().any(|dispatched| dispatched.key == stack) {
+            return Err(ApiError::forbidden("the job does not belong to this run"));
+        }
+
+        // An error of the store may end, and then the job asks again.
+        if !allowed.as_ref().is_err_and(ApiError::is_passing) {
+            let phase = if allowed.is_ok() { JobPhase::Running } else { JobPhase::Withdrawn };
+            dispatches::put_phase(&self.server.database, &run.id, stack, phase, None)?;
+            self.server.request_progress(self.repo.id, dispatch.scope, clock::now())?;
         }
         allowed?;
+
         let jobs = dispatches::list_jobs(&self.server.database, &run.id)?;
-        match own.iter().any(|key| jobs.get(*key).is_some_and(|job| job.phase == JobPhase::Withdrawn)) {
-            true => Err(ApiError::conflict("superseded", "the apply was cancelled")),
-            false => Ok(()),
+        if jobs.get(stack).is_some_and(|job| job.phase == JobPhase::Withdrawn) {
+            return Err(ApiError::conflict("superseded", "the apply was cancelled"));
         }
+        Ok(())
     }
 
     /// Refuses the job of an apply whose approval was taken back.
@@ -286,7 +284,6 @@ fn run_to_json(run: &LoadedRun, plans: &BTreeMap<String, PlanSource>) -> Value {
             "plan_artifact": artifact.or_else(|| outcome.and_then(|outcome| outcome.file.clone())),
             "plan_workflow_run": plan.and_then(|plan| plan.workflow_run),
             "plan_key": access.and_then(|access| access.key.as_ref()).map(|key| key.as_str()),
-            "attempted": access.map(|access| access.approved.attempted),
             "approved": access.map(|access| &access.approved),
             "summary": outcome.map(|outcome| json!(outcome.summary)),
         })
@@ -321,10 +318,10 @@ pub async fn register(state: Arc<GithubApi>, call: RunnerCall, request: Register
         let runner = Runner::open(state, &call)?;
         match (runner.claims.pull_request(), &request.run_id) {
             (_, Some(id)) => {
+                let stack = request.stack.as_deref().ok_or_else(|| ApiError::invalid("`stack` is missing"))?;
                 let (run, dispatch) = runner.find_run(id, None)?;
-                runner.begin_job(&run, dispatch.as_ref(), request.stack.as_deref())?;
-                let instructions =
-                    request.stack.as_deref().map(|stack| runner.instruct(&run, stack)).transpose()?.flatten();
+                runner.begin_job(&run, dispatch.as_ref(), stack)?;
+                let instructions = runner.instruct(&run, stack)?;
                 respond_with_run(runner.server, run, &request.sha, instructions).map(Ok)
             }
             (Some(number), None) => {

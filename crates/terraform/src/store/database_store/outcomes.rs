@@ -12,7 +12,7 @@ use suil_base::core::{OrderBy, Problem};
 const COLUMNS: &[&str] =
     &["run", "stack", "phase", "summary", "addresses", "digest", "file", "error", "unknown", "started", "ended"];
 
-/// The JSON in the column `addresses`. It also has the details, so that older versions can still use a shared store.
+/// The JSON in the column `addresses`, which also has the details.
 #[derive(Serialize, Deserialize)]
 struct AddressColumn {
     #[serde(flatten)]
