@@ -1,6 +1,7 @@
 //! Tests of the rules that this repository sets for its own code.
 
 mod ci_scripts; // the selection of tests, the schedule and the lints of `.ci/`
+mod fleet_script; // the fleet starts in the container of a job
 mod import_rules; // which module of suil may import which
 mod outside_references; // documents that pages and comments name are in the repository
 mod real_systems; // the guards of the scripts that test a real system
