@@ -171,18 +171,9 @@ impl StackCommand<'_> {
         self.apply_approved_plans(&bases, if prompt.confirm { PlanReview::Never } else { PlanReview::AtTerminal })
     }
 
-    fn choose_unshown_policy(&self, review: PlanReview) -> UnshownPolicy {
-        let is_strict = self.work.environment.job.is_some() || self.stack_context.graph.policy.only_shown;
-        match review {
-            PlanReview::Never => UnshownPolicy::Unreviewed,
-            PlanReview::Earlier | PlanReview::BeforeFailure if !is_strict => UnshownPolicy::WarnForLayers,
-            _ => UnshownPolicy::Stop,
-        }
-    }
-
     /// Applies the plans and prints the result.
     pub fn apply_approved_plans(&mut self, bases: &ApprovedPlans, review: PlanReview) -> CliResult {
-        self.work.unshown = self.choose_unshown_policy(review);
+        self.work.unshown = if review == PlanReview::Never { UnshownPolicy::Unreviewed } else { UnshownPolicy::Stop };
         let StackCommand { progress, stack_context, .. } = *self;
         let title = if self.work.run.mode == StackRunMode::Destroy { "destroying" } else { "applying" };
 

@@ -3,7 +3,9 @@
 use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::project::stacks::host_workspace::{self, HostWorkspace};
-use crate::project::stacks::stack_discovery::{check_skipped_folders, print_notes, require_stacks};
+use crate::project::stacks::stack_discovery::{
+    check_skipped_folders, print_notes, print_rejected_folder_notes, require_stacks,
+};
 use crate::project::stacks::stack_selection::resolve_stack_keys;
 use crate::project::stacks::stack_tree::{self, ChangedPaths, ChangedPathsArgs, StackTree, StackTreeArgs};
 use crate::ui::{self, ExitKind, OutputFormat, Paint};
@@ -28,7 +30,8 @@ pub fn list_affected_stacks(
     print_notes(&tree.graph);
     let changes = changes.unwrap_or_else(|| ChangedPaths::listed(Vec::new()));
     if stacks.is_empty() {
-        check_skipped_folders(&tree.graph, Some(&changes))?;
+        check_skipped_folders(&tree.graph, &changes)?;
+        print_rejected_folder_notes(&tree.graph);
     }
 
     let query =

@@ -2,9 +2,7 @@
 
 use crate::commands::CliResult;
 use crate::project::CliContext;
-use crate::project::stacks::stack_discovery::{
-    check_skipped_folders, print_guess_note, print_notes, refuse_terragrunt_tree,
-};
+use crate::project::stacks::stack_discovery::{print_guess_note, print_notes, refuse_terragrunt_tree};
 use crate::project::stacks::stack_tree::{self, StackTreeArgs};
 use crate::ui::{self, ExitKind, OutputFormat};
 use suil_base::core::plural::format_count;
@@ -16,7 +14,6 @@ pub fn validate_stack_tree(tree: &StackTreeArgs, context: &CliContext) -> CliRes
     let (tree, _) = stack_tree::open(tree, None, context)?;
     let graph = &tree.graph;
     refuse_terragrunt_tree(graph)?;
-    check_skipped_folders(graph, None)?;
 
     let mut checked = graph::check(graph);
     let mut warnings = graph.warnings.clone();

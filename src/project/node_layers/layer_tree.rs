@@ -71,7 +71,7 @@ impl LayerTree {
             (None, None) => return Err(unknown_stack_problem(graph, &held.key).into()),
         };
 
-        if tool.is_some() && graph.policy.is_strict {
+        if tool.is_some() {
             found.tool_version.clear();
         }
 

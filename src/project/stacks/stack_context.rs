@@ -1,7 +1,9 @@
 //! The common part of commands over stacks: the tree, its graph, the store, the programs.
 
 use super::host_workspace::HostWorkspace;
-use super::stack_discovery::{check_skipped_folders, print_folder_notes, require_stacks, warn_of_unlisted_instances};
+use super::stack_discovery::{
+    check_skipped_folders, print_folder_notes, print_rejected_folder_notes, require_stacks, warn_of_unlisted_instances,
+};
 use super::stack_selection::{StackSelection, resolve_stack_keys};
 use super::stack_tree::{self, ChangedPaths, StackTree, StackTreeArgs};
 use super::{layer_run, stack_settings::read_stack_environment};
@@ -58,7 +60,10 @@ impl StackContext {
             stack_tree::open(&choice.place, choice.follows_change().then_some(&choice.since), context)?;
         require_stacks(&tree.graph)?;
         if choice.stacks.is_empty() {
-            check_skipped_folders(&tree.graph, changes.as_ref())?;
+            if let Some(changes) = &changes {
+                check_skipped_folders(&tree.graph, changes)?;
+            }
+            print_rejected_folder_notes(&tree.graph);
             warn_of_unlisted_instances(&tree);
         }
         print_folder_notes(&tree.graph);

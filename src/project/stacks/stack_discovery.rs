@@ -3,6 +3,7 @@
 use super::stack_selection::StackSelection;
 use super::stack_tree::{ChangedPaths, StackTree};
 use crate::ui::{self};
+use std::collections::BTreeMap;
 use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, Problem, Problems, problem::ProblemKind};
 use suil_terraform::graph::{Graph, SkippedFolder, TERRAGRUNT, WarningCode, list_skipped_folders};
@@ -16,11 +17,9 @@ pub fn print_folder_notes(graph: &Graph) {
     let mut notes = Vec::new();
     if !discovery.left_out.is_empty() {
         notes.push(format!(
-            "{} with a backend {}: {}; `stacks.discover` or `stacks.include` in stackorder.yaml adds such folders, \
-             and `stacks.exclude` hides this note",
-            format_count(discovery.left_out.len(), "folder"),
-            if discovery.left_out.len() == 1 { "is not a stack" } else { "are not stacks" },
-            format_folders(&discovery.left_out)
+            "{}; `stacks.discover` or `stacks.include` in stackorder.yaml adds such folders, and `stacks.exclude` hides \
+             this note",
+            describe_skipped_folders(&discovery.left_out)
         ));
     }
     if !discovery.without_backend.is_empty() {
@@ -56,37 +55,41 @@ pub fn print_notes(graph: &Graph) {
     }
 }
 
-/// Names the folders that have a backend and are neither stacks nor excluded: the changed ones, or else all.
-///
-/// # Errors
-/// There are such folders, and the tree is `strict`.
-pub fn check_skipped_folders(graph: &Graph, changes: Option<&ChangedPaths>) -> Result<(), Problems> {
+/// Refuses changes in folders that have a backend, but are neither stacks nor excluded. Unchanged folders only get a note.
+pub fn check_skipped_folders(graph: &Graph, changes: &ChangedPaths) -> Result<(), Problems> {
     let explain = |folder: SkippedFolder| {
-        let changed = if changes.is_some() { "has changed and " } else { "" };
-        let what = format!("`{}` {changed}has a backend, but is not a stack, so it is never applied", folder.path);
+        let what =
+            format!("`{}` has changed and has a backend, but is not a stack, so it is never applied", folder.path);
         Problem::new(what).help(folder.advise())
     };
-    let paths = changes.map(ChangedPaths::paths);
-    let problems: Problems = list_skipped_folders(graph, paths.as_deref()).into_iter().map(explain).collect();
-
-    if graph.policy.is_strict && !problems.is_empty() {
-        return Err(problems);
-    }
-    // The unchanged ones have a note.
-    if changes.is_some() {
-        ui::print_warnings(
-            &Vec::from_iter(problems.into_iter().map(|one| one.kind(ProblemKind::Warning))),
-            &Mask::new(),
-        );
-    }
-    Ok(())
+    let problems: Problems = list_skipped_folders(graph, Some(&changes.paths())).into_iter().map(explain).collect();
+    if problems.is_empty() { Ok(()) } else { Err(problems) }
 }
 
-/// In a `strict` tree, warns of the variable files of environments that are not among the `instances` of their stack.
+/// Prints a note about the root and the folders with other backends than S3, if they are not stacks. This is for commands
+/// that do not show the warnings of the graph; [`print_folder_notes`] names the other skipped folders.
+pub fn print_rejected_folder_notes(graph: &Graph) {
+    let mut folders_by_advice: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for folder in list_skipped_folders(graph, None) {
+        if !graph.discovery.left_out.contains(&folder.path) {
+            folders_by_advice.entry(folder.advise()).or_default().push(folder.path);
+        }
+    }
+
+    for (advice, folders) in folders_by_advice {
+        ui::print_stderr(&format!("note: {}; {advice}\n", describe_skipped_folders(&folders)));
+    }
+}
+
+fn describe_skipped_folders(folders: &[String]) -> String {
+    let verdict = if folders.len() == 1 { "is not a stack" } else { "are not stacks" };
+    format!("{} with a backend {verdict}: {}", format_count(folders.len(), "folder"), format_folders(folders))
+}
+
+/// Warns of the variable files of environments that are not among the `instances` of their stack.
 pub fn warn_of_unlisted_instances(tree: &StackTree) {
-    let is_wanted = |code| tree.graph.policy.is_strict && code == WarningCode::InstanceFileUnlisted;
-    let warnings = Vec::from_iter(tree.graph.warnings.iter().filter(|warning| is_wanted(warning.code)).cloned());
-    ui::print_warnings(&ui::graph::to_problems(&warnings, &tree.root), &Mask::new());
+    let unlisted = tree.graph.warnings.iter().filter(|warning| warning.code == WarningCode::InstanceFileUnlisted);
+    ui::print_warnings(&ui::graph::to_problems(&Vec::from_iter(unlisted.cloned()), &tree.root), &Mask::new());
 }
 
 /// Prints that the stacks of a tree were guessed, if they were.

@@ -120,10 +120,8 @@ impl StackContext {
         })
     }
 
-    /// Warns if `--all` reaches stacks outside the current folder. Other tools stay below it.
-    ///
-    /// # Errors
-    /// It does, and the tree is `strict` (refused).
+    /// Refuses an `--all` that reaches stacks outside the current folder, since other tools stay below it. A narrower
+    /// selection would silently skip stacks in a pipeline.
     pub fn check_reach(&self, choice: &StackSelection, set: &OrderedStacks) -> Result<(), Problem> {
         let Some(folder) = find_folder_in_tree(&self.environment.root).filter(|_| choice.all) else { return Ok(()) };
         let (inside, outside): (Vec<&Stack>, Vec<&Stack>) =
@@ -144,12 +142,7 @@ impl StackContext {
             true => problem.help(format!("name stacks with `--stacks`; {for_all}")),
             false => problem.help(format!("for this folder, use `--stacks {argument}` instead; {for_all}")),
         };
-
-        if self.graph.policy.is_strict {
-            return Err(problem.kind(ProblemKind::Refused));
-        }
-        ui::print_warnings(&[problem.kind(ProblemKind::Warning)], &self.mask);
-        Ok(())
+        Err(problem.kind(ProblemKind::Refused))
     }
 }
 

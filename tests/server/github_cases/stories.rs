@@ -123,6 +123,8 @@ story_tests! {
     cancel_is_lost
     environment_changed
     broken_configuration
+    safeguard_switched_off
+    folder_is_no_stack
     merged_without_a_plan
     fork_in_the_queue
     queue_before_the_apply

@@ -198,6 +198,12 @@ fn disturb(sandbox: &Sandbox, chance: &mut Chance, step: usize) -> String {
 fn whatever_happens_to_a_tree_the_answer_is_the_one_that_git_gives() {
     for seed in 1..=6 {
         let sandbox = tree();
+        // A stack may be moved there, and `affected` refuses a changed folder that is neither a stack nor excluded.
+        sandbox.write("stackorder.yaml", "version: 1\nstacks: {backends: all, exclude: ['other/**', 'ignored/**']}\n");
+        git_in(&sandbox, "", &["add", "--all"]);
+        git_in(&sandbox, "", &["commit", "-q", "-m", "x"]);
+        git_in(&sandbox, "", &["branch", "-q", "-f", "main", "HEAD"]);
+
         let mut chance = Chance(seed);
         let mut log = Vec::new();
         for step in 0..60 {

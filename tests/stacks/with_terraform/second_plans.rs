@@ -23,17 +23,26 @@ fn create_waiting_layer() -> TerraformTree {
 
 #[test]
 #[ignore = "needs Terraform"]
-fn a_waiting_layer_shows_its_own_edits_and_an_old_script_gets_a_warning() {
+fn a_waiting_layer_shows_its_own_edits_and_a_script_stops_before_the_rest() {
     let tree = create_waiting_layer();
     assert_says(&tree.infra("plan --all").expect(0), &["not planned yet", "!no changes"]);
 
     tree.edit("stacks/web/base/main.tf", "private", "public");
     assert_says(&tree.infra("plan --all --text").expect(0), &["1 to change; waits for", "\"private\" -> \"public\""]);
 
-    assert_says(
-        &tree.infra("apply --all --confirm").expect(0),
-        &["not shown: terraform_data.copy", "only_shown", "\"old\" -> \"new\""],
-    );
+    assert_says(&tree.infra("apply --all --confirm").expect(3), &["needs approval", "not shown: terraform_data.copy"]);
+    assert!(!tree.read("states/web.tfstate").contains("public"));
+
+    tree.infra("plan --stacks stacks/web:prod").expect(0);
+    tree.infra("apply --stacks stacks/web:prod --confirm").expect(0);
+    assert!(tree.read("states/web.tfstate").contains("\"new\""));
+}
+
+#[test]
+#[ignore = "needs Terraform"]
+fn a_fresh_apply_without_a_question_applies_and_records_the_second_plan_of_a_layer() {
+    let tree = create_waiting_layer();
+    assert_says(&tree.infra("apply --all --fresh --confirm").expect(0), &["\"old\" -> \"new\"", "!warning"]);
     assert_says(&tree.infra("runs show --stack stacks/web:prod").expect(0), &["\"old\" -> \"new\""]);
 }
 

@@ -289,9 +289,14 @@ known only after other stacks are applied:
         left.stdout,
         left.stderr
     );
-    let left = sandbox.run(&["infra", "apply", "--all", "--confirm"]);
-    assert_eq!(left.status, 0, "{}{}", left.stdout, left.stderr);
-    assert!(left.stdout.ends_with("1     stacks/ferry:harbor  applied  1 added\n"), "{}", left.stdout);
+
+    // Nobody has seen a plan of `ferry`, so only its dependency is applied.
+    let left = sandbox.run(&["infra", "apply", "--all", "--confirm"]).expect(3);
+    assert!(left.stdout.ends_with("1     stacks/ferry:harbor  needs approval  1 to add\n"), "{}", left.stdout);
+
+    sandbox.run(&[&["infra", "plan"], &ferry[..]].concat()).expect(0);
+    let left = sandbox.run(&[&["infra", "apply", "--confirm"], &ferry[..]].concat()).expect(0);
+    assert!(left.stdout.ends_with("0     stacks/ferry:harbor  applied  1 added\n"), "{}", left.stdout);
     let state = fs::read_to_string(sandbox.path().join("state/ferry")).expect("a state");
     assert!(state.contains("\"clay\""), "{state}");
     let left = sandbox.run(&["infra", "plan", "--all", "--detailed-exitcode"]);

@@ -176,9 +176,8 @@ fn instances_from_variable_files_find_the_states_in_their_workspaces() {
 
 #[test]
 #[ignore = "needs Terraform and moto"]
-fn a_strict_tree_refuses_a_new_workspace_beside_one_that_no_instance_uses() {
+fn a_new_workspace_is_refused_beside_one_that_no_instance_uses() {
     let (tree, bucket) = create_tree("instances: [dev, prod]\nworkspace: '{{ .Instance }}'\n");
-    tree.write("stackorder.yaml", "version: 1\nstrict: true\n");
     let apply = "for name in dev production; do terraform workspace new $name; terraform apply -auto-approve; done";
     tree.shell(&format!("cd stacks/app; terraform init; {apply}; terraform workspace new empty; rm -r .terraform"))
         .expect(0);
@@ -190,6 +189,38 @@ fn a_strict_tree_refuses_a_new_workspace_beside_one_that_no_instance_uses() {
     let instances = "instances: {dev: {workspace: dev}, prod: {workspace: production}, qa: {workspace: qa}}\n";
     tree.write("stacks/app/.stackorder.yaml", instances);
     assert_eq!(tree.apply_all().stdout.matches("1 added").count(), 1);
+}
+
+#[test]
+#[ignore = "needs Terraform and moto"]
+fn a_saved_plan_for_an_empty_workspace_is_refused_beside_one_that_no_instance_uses() {
+    let (tree, bucket) = create_tree("workspace: prod\n");
+    let run_terraform = |script: &str| tree.shell(&format!("cd stacks/app; terraform init; {script}")).expect(0);
+    run_terraform("terraform workspace new prod");
+    tree.infra("plan --all").expect(0);
+
+    run_terraform("terraform workspace new production; terraform apply -auto-approve");
+    assert_says(&tree.infra("apply --all --confirm").expect(3), &["these workspaces: `production`\n"]);
+    assert!(!bucket.read_object("env:/prod/app").contains("pot"));
+
+    tree.infra("plan --stacks stacks/app --new-state").expect(0);
+    tree.infra("apply --stacks stacks/app --confirm").expect(0);
+    assert!(bucket.read_object("env:/prod/app").contains("pot"));
+}
+
+#[test]
+#[ignore = "needs Terraform and moto"]
+fn a_renamed_stack_is_recognized_although_its_tool_version_is_not_installed() {
+    let (tree, bucket) = create_tree("");
+    tree.apply_all();
+    tree.shell("git mv stacks/app stacks/shop").expect(0);
+    tree.edit("stacks/shop/main.tf", "\"app\"", "\"shop\"");
+    tree.write("stacks/shop/.stackorder.yaml", "tool_version: 0.15.5\n");
+    tree.commit();
+
+    assert_says(&tree.infra("plan --all").expect(1), &["`0.15.5` of `terraform` is not installed"]);
+    assert_says(&tree.infra("destroy --removed --confirm").expect(0), &["may have been renamed"]);
+    assert!(bucket.read_object("app").contains("pot"));
 }
 
 #[test]

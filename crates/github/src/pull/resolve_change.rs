@@ -163,13 +163,17 @@ impl ChangeResolver<'_> {
         let own = RootConfigFile(self.clone.read_file(head, ROOT_FILE)?);
         let query = AffectedQuery { changed: changed.to_vec(), requested: Vec::new() };
         let mut graph = (*self.clones.graph(self.clone, self.repo, head, None)?).clone();
+        // The jobs run with this file, whereas the default branch is only compared.
+        if let Some(text) = own.0.as_deref() {
+            graph::check_safeguards(text)?;
+        }
         if let Some(failure) = find_unreadable_stack(&graph, &default, changed) {
             return Ok(ResolvedChange { failure: Some(failure), ..ResolvedChange::default() });
         }
 
         let skipped = describe_skipped_folders(&graph, changed);
         // Without notes, a pull request that has no stacks gets no comment.
-        if !skipped.is_empty() && (default.policy.is_strict || graph.policy.is_strict) {
+        if !skipped.is_empty() {
             let failure =
                 ResolveFailure { title: "a changed folder is not a stack".to_owned(), details: skipped.join("\n") };
             return Ok(ResolvedChange { failure: Some(failure), notes: skipped, ..ResolvedChange::default() });
@@ -183,7 +187,7 @@ impl ChangeResolver<'_> {
         let earlier = OtherChanges { applied: applied.to_vec(), ..OtherChanges::default() };
         let affected = graph::find_affected_with(&graph, &query, &earlier);
         if own == trusted {
-            let notes = describe_left_out(&graph, &default, changed);
+            let notes = describe_removed_stacks(&graph, &default, changed);
             return Ok(order_stacks(&graph, &default, [affected, AffectedSet::default()], notes));
         }
         // With its own configuration, a pull request could hide a stack.
@@ -206,7 +210,7 @@ impl ChangeResolver<'_> {
         });
         let mut notes: Vec<String> = notes.collect();
         join_graphs(&mut graph, &checked);
-        notes.extend(describe_left_out(&graph, &default, changed));
+        notes.extend(describe_removed_stacks(&graph, &default, changed));
         Ok(order_stacks(&graph, &default, [affected, others], notes))
     }
 }
@@ -250,16 +254,17 @@ pub fn describe_removed(key: &str) -> String {
     )
 }
 
-/// Notes about changed folders that are no stacks in the pull request, since nothing plans them.
-fn describe_left_out(graph: &Graph, default: &Graph, changed: &[String]) -> Vec<String> {
+/// Notes about the stacks that the pull request removes, since nothing plans them.
+fn describe_removed_stacks(graph: &Graph, default: &Graph, changed: &[String]) -> Vec<String> {
     let is_changed =
         |folder: &str| changed.iter().any(|path| path.strip_prefix(folder).is_some_and(|rest| rest.starts_with('/')));
     let known: BTreeSet<&str> = graph.stacks.iter().map(|stack| stack.key.as_str()).collect();
     let removed = default.stacks.iter().filter(|stack| !stack.external && !known.contains(stack.key.as_str()));
     let is_moved = |stack: &Stack| list_states(graph).any(|(state, _)| Some(state) == stack.state.as_deref());
-    let removed =
-        removed.filter(|stack| is_changed(&stack.path) && !is_moved(stack)).map(|stack| describe_removed(&stack.key));
-    removed.chain(describe_skipped_folders(graph, changed)).collect()
+    removed
+        .filter(|stack| is_changed(&stack.path) && !is_moved(stack))
+        .map(|stack| describe_removed(&stack.key))
+        .collect()
 }
 
 fn describe_skipped_folders(graph: &Graph, changed: &[String]) -> Vec<String> {

@@ -54,8 +54,9 @@ pub fn scan_tree(
     repo: &str,
     layers: &LayerTree,
     links: Vec<TreeSymlink>,
+    purpose: config::ConfigPurpose,
 ) -> Result<Graph> {
-    scan_opened_tree(ScannedTree::open(files, listing, cache, repo, &layers.context.options, links)?, layers)
+    scan_opened_tree(ScannedTree::open(files, listing, cache, repo, &layers.context.options, links, purpose)?, layers)
 }
 
 /// Builds the graph of a tree whose root configuration has been read.

@@ -66,7 +66,7 @@ pub fn resolve_stacks(tree: &ScannedTree, place: &StackFolder, found: &mut ScanF
         instances.iter().filter_map(|instance| resolve_instance(tree, place, instance, found)).collect();
     stacks.iter_mut().for_each(|stack| fill_backend_settings(tree, stack, &place.code, found));
 
-    if tree.root.policy.is_strict && place.own.instances.is_some() {
+    if place.own.instances.is_some() {
         found.warnings.extend(super::unlisted_instances::warn_of_unlisted_files(tree, &place.path, &stacks));
     }
     stacks

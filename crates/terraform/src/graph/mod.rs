@@ -64,7 +64,7 @@ pub use affected_set::{
     StackLockHolder,
 };
 pub use cached_graph::CachedGraph;
-pub use config::{DriftSchedule, ROOT_FILE, STACK_FILE, ScheduleError, find_configured_environment};
+pub use config::{DriftSchedule, ROOT_FILE, STACK_FILE, ScheduleError, check_safeguards, find_configured_environment};
 pub use find_affected::{AffectedQuery, OtherChanges, find_affected, find_affected_with};
 pub use git_cache::{GitAnswer, GitCache, list_new_files, write_git_cache};
 pub use graph_check::{GraphCheck, check};
@@ -92,6 +92,7 @@ pub use tree_listing::TreeListing;
 pub use visible_settings::is_visible_setting;
 
 use crate::layer::{RenderContext, TreeOptions, envelope::EnvelopeKeys};
+use config::ConfigPurpose;
 use std::path::Path;
 use std::sync::Arc;
 use suil_base::core::{Mask, Problem, Result, ScanTime, file_tree::FileTree};
@@ -172,7 +173,8 @@ pub fn scan_listing(
     let cache = cached_graph::read_scan_cache(root);
     let real = root.canonicalize().map_err(|e| Problem::io("find", root, &e))?;
     let layers = layer_scan::LayerTree { context: &create_keyless_context(&real, options), root: &real };
-    let graph = graph_scan::scan_tree(tree_listing::TreeReader::Disk(root), listing, &cache, repo, &layers, links)?;
+    let files = tree_listing::TreeReader::Disk(root);
+    let graph = graph_scan::scan_tree(files, listing, &cache, repo, &layers, links, ConfigPurpose::Run)?;
     cached_graph::save_scan(root, listing, id, &graph, cache.into_scanned_files(), begun.scan_time);
     Ok(GraphScan { graph, cached: false, digest })
 }
@@ -195,7 +197,8 @@ pub fn scan_revision(
     let layers = layer_scan::LayerTree { context: &context, root: &root };
     let files = tree_listing::TreeReader::Tree(&**old);
     let (cache, links) = (scan_cache::ScanCache::default(), symlinks::find_symlinks(&files, &listing));
-    let mut tree = scanned_tree::ScannedTree::open(files, &listing, &cache, repo, options, links)?;
+    let mut tree =
+        scanned_tree::ScannedTree::open(files, &listing, &cache, repo, options, links, ConfigPurpose::Compare)?;
     tree.root.add_outer_backend_config(backend_config);
     graph_scan::scan_opened_tree(tree, &layers)
 }

@@ -386,12 +386,6 @@ pub struct StackRunPolicy {
     pub mode: String,
     /// `apply.from_plan`.
     pub from_plan: bool,
-    /// `apply.only_shown`.
-    #[serde(default)]
-    pub only_shown: bool,
-    /// `strict`: a changed folder that is no stack fails, `--all` stays in the current folder, and `tool_version` selects the program.
-    #[serde(default)]
-    pub is_strict: bool,
     /// `apply.max_parallel`, at least 1.
     pub max_parallel: usize,
     /// `apply.require_approvals`.
@@ -439,8 +433,6 @@ impl Default for StackRunPolicy {
             dependents: true,
             mode: "before_merge".to_owned(),
             from_plan: true,
-            only_shown: false,
-            is_strict: false,
             max_parallel: 6,
             require_approvals: 0,
             require_codeowner_review: false,

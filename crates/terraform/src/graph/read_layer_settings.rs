@@ -36,7 +36,7 @@ pub fn read_layer_stack(layer: &StackLayer) -> Result<Stack> {
         read(&path)?.map_or_else(|| Ok(StackConfig::default()), |bytes| StackConfig::read(Path::new(&shown), &bytes))
     };
     let root = match read(&layer.root.join(config::ROOT_FILE))? {
-        Some(bytes) => RootConfig::read(Path::new(config::ROOT_FILE), &bytes)?,
+        Some(bytes) => RootConfig::read(Path::new(config::ROOT_FILE), &bytes, config::ConfigPurpose::Run)?,
         None => RootConfig::default(),
     };
     let (own, over) = (read_stack(&layer.stack)?, read_stack(&layer.path)?);

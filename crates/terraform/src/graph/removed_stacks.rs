@@ -65,6 +65,7 @@ pub fn find_removed_stacks(
         &graph.repo,
         &layers,
         symlinks::find_symlinks(&files, &listing),
+        config::ConfigPurpose::Compare,
     )?;
     let known: BTreeSet<&str> = graph.stacks.iter().map(|stack| stack.key.as_str()).collect();
     let gone: BTreeSet<String> = before

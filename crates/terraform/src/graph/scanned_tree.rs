@@ -1,6 +1,6 @@
 //! A tree during a scan, with the data that all steps share.
 
-use super::config::{self, RootConfig, StackConfig};
+use super::config::{self, ConfigPurpose, RootConfig, StackConfig};
 use super::repository_paths::{RepositoryPaths, is_outside_tree};
 use super::scan_cache::ScanCache;
 use super::stack_search::StackDiscovery;
@@ -41,6 +41,7 @@ impl<'a> ScannedTree<'a> {
         repo: &'a str,
         options: &'a TreeOptions,
         links: Vec<TreeSymlink>,
+        purpose: ConfigPurpose,
     ) -> Result<ScannedTree<'a>> {
         let repository = match files {
             TreeReader::Disk(root) => RepositoryPaths::find(root),
@@ -51,7 +52,7 @@ impl<'a> ScannedTree<'a> {
         reject_folder(&tree, config::ROOT_FILE)?;
         if listing.file(config::ROOT_FILE).is_some() {
             let bytes = tree.read_config_file(config::ROOT_FILE)?;
-            tree.root = RootConfig::read(&files.display_path(config::ROOT_FILE), &bytes)?;
+            tree.root = RootConfig::read(&files.display_path(config::ROOT_FILE), &bytes, purpose)?;
         }
         Ok(tree)
     }

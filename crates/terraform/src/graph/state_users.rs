@@ -1,6 +1,6 @@
 //! Finds the stacks that have or read a state, in the whole tree, including folders that its configuration leaves out.
 
-use super::config::ConfigText;
+use super::config::{ConfigPurpose, ConfigText};
 use super::layer_scan::LayerTree;
 use super::scan_cache::ScanCache;
 use super::scanned_tree::ScannedTree;
@@ -100,7 +100,8 @@ impl StateUsers {
         layers: &LayerTree,
     ) -> Result<StateUsers> {
         let links = symlinks::find_symlinks(&files, listing);
-        let mut tree = ScannedTree::open(files, listing, cache, query.repo, query.options, links)?;
+        let mut tree =
+            ScannedTree::open(files, listing, cache, query.repo, query.options, links, ConfigPurpose::Compare)?;
         tree.root.include_every_backend();
         if tree.holds_code("") {
             tree.root.include.push(ConfigText::default());

@@ -120,7 +120,7 @@ impl StackRun<'_> {
         tree.stacks.retain(|stack| !is_removed(&stack.key));
         let stacks = tree.stacks.iter().filter(|stack| !stack.external);
         let stacks: Vec<_> =
-            stacks.map(|stack| (stack, TerraformStack::new(self.environment, self.graph, stack))).collect();
+            stacks.map(|stack| (stack, TerraformStack::for_reading(self.environment, self.graph, stack))).collect();
         let found = Mutex::new(TreeStates::default());
         let work = |at: usize| {
             let Some((node, stack)) = stacks.get(at) else { return TaskResult::Done };

@@ -19,9 +19,8 @@ const NAMED_CHANGES: usize = 20;
 pub enum UnshownPolicy {
     #[default]
     Stop,
-    /// Those of layers whose templates have waited for other stacks, with a warning.
-    WarnForLayers,
-    /// The same without a warning, and other values in all stacks: the run has made the first plans itself, and asked nobody.
+    /// Those of layers whose templates have waited for other stacks, and other values in all stacks: the run has made the
+    /// first plans itself, and asked nobody.
     Unreviewed,
 }
 
@@ -56,16 +55,6 @@ impl TerraformSession<'_> {
         match policy {
             _ if has_new_state => Err(problem),
             UnshownPolicy::Unreviewed if is_harmless_layer || addresses.is_ok() => Ok(()),
-            UnshownPolicy::WarnForLayers if is_harmless_layer => {
-                let edit = if self.environment.root.join("stackorder.yaml").exists() {
-                    "set `apply: {only_shown: true}` in stackorder.yaml"
-                } else {
-                    "create stackorder.yaml with `{version: 1, stacks: {backends: all}, apply: {only_shown: true}}`"
-                };
-                let help = format!("to stop before such a plan, {edit}");
-                made.warnings.push(problem.kind(ProblemKind::Warning).help(help));
-                Ok(())
-            }
             _ => Err(problem),
         }
     }

@@ -84,6 +84,20 @@ impl TerraformSession<'_> {
         Err(TerraformFailure::with_help(self.describe_evidence(&evidence, purpose)))
     }
 
+    /// Checks that a saved plan for a named workspace without a state does not duplicate the state of another workspace.
+    pub(super) fn check_workspace_is_new(&self) -> Result<(), TerraformFailure> {
+        let purpose = TerraformPurpose::Plan;
+        if self.working_folder(purpose).named_workspace().is_none() {
+            return Ok(());
+        }
+
+        let others = self.list_other_workspaces(purpose)?;
+        if others.is_empty() {
+            return Ok(());
+        }
+        Err(TerraformFailure::with_help(self.describe_evidence(&StateEvidence::Workspaces(others), purpose)))
+    }
+
     /// Checks that an existing state is not an outdated copy. `adds` are the addresses that its plan creates.
     ///
     /// # Errors
@@ -162,11 +176,11 @@ impl TerraformSession<'_> {
         Ok((is_terragrunt && !has_backend).then_some(StateEvidence::Terragrunt))
     }
 
-    /// The workspaces of its backend that no stack of the tree uses. For a stack in a named workspace, only a `strict` tree looks
-    /// for them, and only for workspaces with resources: one of these may be the right name of the stack's workspace.
+    /// The workspaces of its backend that no stack of the tree uses. For a stack in a named workspace, only those with resources
+    /// count: one of these may be the right name of the stack's workspace.
     fn list_other_workspaces(&self, purpose: TerraformPurpose) -> Result<Vec<String>, TerraformFailure> {
         let at = self.working_folder(purpose);
-        let is_named = at.named_workspace().is_some() && self.graph.policy.is_strict;
+        let is_named = at.named_workspace().is_some();
         if at.workspace != WorkspaceChoice::Named(DEFAULT_WORKSPACE.to_owned()) && !is_named {
             return Ok(Vec::new());
         }

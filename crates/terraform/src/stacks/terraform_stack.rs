@@ -69,6 +69,27 @@ impl TerraformStack {
     /// # Errors
     /// The stack is in another repository, its layer cannot be found, or its program is unknown or not installed.
     pub fn new(environment: &StackEnvironment, graph: &Graph, stack: &Stack) -> Result<TerraformStack, Problem> {
+        let prepared = TerraformStack::build_present(environment, graph, stack)?;
+        Ok(TerraformStack { tool: prepared.select_tool_version(environment)?, ..prepared })
+    }
+
+    /// Prepares a stack that is only compared with the stacks of a run. Its `tool_version` need not be installed.
+    ///
+    /// # Errors
+    /// The stack is in another repository, its layer cannot be found, or its program is unknown.
+    pub fn for_reading(
+        environment: &StackEnvironment,
+        graph: &Graph,
+        stack: &Stack,
+    ) -> Result<TerraformStack, Problem> {
+        let mut prepared = TerraformStack::build_present(environment, graph, stack)?;
+        if let Ok(tool) = prepared.select_tool_version(environment) {
+            prepared.tool = tool;
+        }
+        Ok(prepared)
+    }
+
+    fn build_present(environment: &StackEnvironment, graph: &Graph, stack: &Stack) -> Result<TerraformStack, Problem> {
         let layer = stack
             .layer
             .as_ref()
@@ -76,7 +97,7 @@ impl TerraformStack {
         TerraformStack::build(environment, graph, stack, layer.transpose()?, None)
     }
 
-    /// The same for a removed stack. `context` reads its revision, and `graph` is that of the revision.
+    /// Prepares a removed stack. `context` reads its revision, and `graph` is that of the revision.
     ///
     /// # Errors
     /// As [`TerraformStack::new`].
@@ -88,7 +109,19 @@ impl TerraformStack {
         removed_source: &RemovedSource,
     ) -> Result<TerraformStack, Problem> {
         let layer = stack.layer.as_ref().map(|folder| StackLayer::find_in(context, &environment.root.join(folder)));
-        TerraformStack::build(environment, graph, stack, layer.transpose()?, Some(removed_source.clone()))
+        let prepared =
+            TerraformStack::build(environment, graph, stack, layer.transpose()?, Some(removed_source.clone()))?;
+        Ok(TerraformStack { tool: prepared.select_tool_version(environment)?, ..prepared })
+    }
+
+    /// The installed version of the program that the stack asks for; the usual program if it asks for none.
+    fn select_tool_version(&self, environment: &StackEnvironment) -> Result<TerraformTool, Problem> {
+        if self.stack.tool_version.is_empty() {
+            return Ok(self.tool.clone());
+        }
+
+        let selected = environment.installed_tools.select(self.tool.clone(), &self.stack.tool_version);
+        selected.map_err(|problem| problem.note(format!("`tool_version` of stack `{}` asks for it", self.key())))
     }
 
     fn build(
@@ -118,13 +151,6 @@ impl TerraformStack {
                 return Err(Problem::new(format!("stack `{}` has the unknown tool `{other}`", stack.key))
                     .expected("expected `terraform` or `tofu`"));
             }
-        };
-        let tool = match graph.policy.is_strict && !stack.tool_version.is_empty() {
-            true => environment
-                .installed_tools
-                .select(tool, &stack.tool_version)
-                .map_err(|problem| problem.note(format!("`tool_version` of stack `{}` asks for it", stack.key)))?,
-            false => tool,
         };
 
         let mut inputs = stack.to_command_inputs(root, &folder, &environment.backend_config)?;

@@ -43,6 +43,16 @@ pub struct RootConfig {
     pub warnings: Vec<GraphWarning>,
 }
 
+/// What a root configuration is read for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ConfigPurpose {
+    /// Stacks are planned or applied with it.
+    Run,
+    /// It is only compared with, like the base of a pull request. It may still switch off a safeguard, so that the change
+    /// that removes this setting passes.
+    Compare,
+}
+
 /// An entry of `environments`.
 #[derive(Clone, Debug)]
 pub struct EnvironmentSelector {
@@ -135,7 +145,7 @@ impl RootConfig {
     ///
     /// # Errors
     /// All problems in the file; an empty file has no version.
-    pub fn read(shown: &Path, bytes: &[u8]) -> Result<RootConfig> {
+    pub fn read(shown: &Path, bytes: &[u8], purpose: ConfigPurpose) -> Result<RootConfig> {
         let Some(value) = settings_reader::load_mapping(shown, bytes)? else {
             return Err(report_missing_version(settings_reader::to_file_start(shown, bytes)).into());
         };
@@ -147,7 +157,7 @@ impl RootConfig {
             Some(version) if version.scalar().is_some_and(|scalar| &*scalar.text == "1") => {}
             Some(version) => reader.reject_value("version", version, "expected 1"),
         }
-        root.policy.is_strict = reader.bool("strict", false);
+        check_safeguard(&mut reader, "strict", purpose);
         reader.within("stacks", &STACKS, |reader| root.read_stacks(reader));
         let modules = reader.within("modules", &["paths"], |reader| read_globs(reader, "paths"));
         if let Some(modules) = modules.flatten().filter(|globs| !globs.is_empty()) {
@@ -161,7 +171,7 @@ impl RootConfig {
         reader.reject_negations("watch");
         root.watch = reader.templates("watch");
         root.env = read_env_vars(&mut reader);
-        reader.within("apply", &APPLY, |reader| root.read_apply(reader));
+        reader.within("apply", &APPLY, |reader| root.read_apply(reader, purpose));
         reader.within("propagate", &["dependents", "cross_repo"], |reader| {
             root.policy.dependents = reader.bool("dependents", true);
             root.policy.plans_other_repos =
@@ -218,7 +228,9 @@ impl RootConfig {
         self.every_backend = reader.choice("backends", &["s3", "all"]).is_some_and(|word| word == "all");
     }
 
-    fn read_apply(&mut self, reader: &mut SettingsReader) {
+    fn read_apply(&mut self, reader: &mut SettingsReader, purpose: ConfigPurpose) {
+        check_safeguard(reader, "only_shown", purpose);
+
         let policy = &mut self.policy;
         if let Some(mode) = reader.choice("mode", &["before_merge", "on_merge"]) {
             policy.mode = mode;
@@ -228,7 +240,6 @@ impl RootConfig {
         policy.four_eyes = reader.bool("four_eyes", false);
         policy.require_current = reader.bool("require_current", true);
         policy.barrier = reader.bool("barrier", true);
-        policy.only_shown = reader.bool("only_shown", false);
         policy.from_plan = reader.bool("from_plan", true);
         policy.max_parallel = reader.number("max_parallel", 1, policy.max_parallel);
         self.allowed_teams = reader.texts("allowed_teams").unwrap_or_default().into_iter().map(|t| t.text).collect();
@@ -268,6 +279,19 @@ impl RootConfig {
         };
         let best = |selector: &&EnvironmentSelector| (!selector.instance.is_empty(), selector.prefix.len());
         self.environments.iter().filter(fits).max_by_key(best).map(|selector| &selector.environment)
+    }
+}
+
+/// Checks the setting of a safeguard that is always on, so that `true` has no effect.
+fn check_safeguard(reader: &mut SettingsReader, key: &str, purpose: ConfigPurpose) {
+    let is_switched_off = !reader.bool(key, true);
+    if is_switched_off
+        && purpose == ConfigPurpose::Run
+        && let Some(value) = reader.value(key)
+    {
+        // A pull request shows only this line of a problem.
+        let what = "can no longer be `false`; suil's CHANGELOG.md has the upgrade steps";
+        reader.add_problem(key, what, value.place, "remove this setting");
     }
 }
 

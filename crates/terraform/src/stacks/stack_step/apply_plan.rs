@@ -172,6 +172,13 @@ impl StackStep<'_> {
             return Ok(None);
         }
 
+        // Terraform notices neither a workspace that was filled after the plan, nor one that the plan did not look for.
+        let lacked_state = metadata.details.state.as_ref().is_some_and(|state| state.lineage.is_empty());
+        let creates_state = lacked_state && !metadata.summary.addresses.adds.is_empty();
+        if creates_state && metadata.run != self.run.id && !metadata.details.options.new_state {
+            session.check_workspace_is_new()?;
+        }
+
         let reads_states = folder.needs.far || !folder.needs.states.is_empty();
         let has_waited = metadata.run != self.run.id || (reads_states && self.unshown != UnshownPolicy::Unreviewed);
         if age == PlanAge::Saved && has_waited && !metadata.summary.is_empty() {

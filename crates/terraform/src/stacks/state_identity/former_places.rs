@@ -34,7 +34,7 @@ impl TerraformSession<'_> {
             other.key != self.stack.key()
                 && is_candidate(other)
                 && !other.external
-                && TerraformStack::new(self.environment, self.graph, other)
+                && TerraformStack::for_reading(self.environment, self.graph, other)
                     .ok()
                     .is_none_or(|stack| may_manage(&stack, &kinds))
         };
@@ -79,7 +79,7 @@ impl TerraformSession<'_> {
         resources: &ManagedResources,
     ) -> Result<(), Problem> {
         for other in self.graph.stacks.iter().filter(|other| search.unread.contains(&other.key)).collect::<Vec<_>>() {
-            let stack = TerraformStack::new(self.environment, self.graph, other)?;
+            let stack = TerraformStack::for_reading(self.environment, self.graph, other)?;
             let session = TerraformSession { stack: &stack, ..*self };
             if !session.may_continue(former_key) {
                 continue;

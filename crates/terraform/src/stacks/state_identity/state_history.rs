@@ -130,7 +130,9 @@ impl TerraformSession<'_> {
         graph.stacks.retain(|other| other.key != self.stack.key() && is_present(other));
 
         let mut heirs = PossibleHeirs::default();
-        for stack in graph.stacks.iter().filter_map(|other| TerraformStack::new(self.environment, &graph, other).ok()) {
+        for stack in
+            graph.stacks.iter().filter_map(|other| TerraformStack::for_reading(self.environment, &graph, other).ok())
+        {
             let places = TerraformSession { graph: &graph, stack: &stack, ..*self }.list_places_in_git();
             places
                 .iter()
