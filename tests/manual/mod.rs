@@ -9,6 +9,7 @@ mod own_server; // the recipes on the server of `.ci/try-system`
 mod page_structure; // links, tables and the index
 pub mod readme_commands; // the commands that README.md shows
 mod reference_examples; // the example of each kind and of each stock module
+mod stack_workflows; // the workflows in docs/automation/github install the right Terraform
 
 use crate::common::files::read_repository_file;
 use std::path::{Path, PathBuf};

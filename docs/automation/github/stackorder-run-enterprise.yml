@@ -36,7 +36,8 @@ jobs:
           sha256: ${{ vars.SUIL_SHA256 }}
       - uses: hashicorp/setup-terraform@v3
         with:
-          terraform_version: 1.11.4
+          # The `tool_version` of the stack, or else the version at the end of this line.
+          terraform_version: ${{ matrix.tool != 'tofu' && matrix.tool_version || '1.11.4' }}
           # The wrapper changes the output and the exit codes that suil reads.
           terraform_wrapper: false
       - uses: actions/checkout@v4

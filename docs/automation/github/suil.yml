@@ -75,16 +75,21 @@ jobs:
         with:
           url: ${{ vars.SUIL_URL }}
           sha256: ${{ vars.SUIL_SHA256 }}
-      - uses: hashicorp/setup-terraform@v3
-        with:
-          terraform_version: 1.11.4
-          # The wrapper changes the output and the exit codes that suil reads.
-          terraform_wrapper: false
       - uses: actions/checkout@v5
         with:
           # The head of the pull request. The default branch for drift, and for a comment on a fork's pull request.
           ref: ${{ github.event.pull_request.head.sha || needs.command.outputs.next == 'plan' && needs.command.outputs.head || '' }}
           persist-credentials: false
+      # Reads `tool_version`. Errors in the settings do not stop the job here, so that suil can report them in the pull request.
+      - id: versions
+        run: |
+          suil infra graph --output json |
+            jq -r '[.stacks[]? | select(.tool_version != "")] | unique_by(.tool)[] | .tool + "=" + .tool_version' >>"$GITHUB_OUTPUT" || true
+      - uses: hashicorp/setup-terraform@v3
+        with:
+          terraform_version: ${{ steps.versions.outputs.terraform || '1.11.4' }}
+          # The wrapper changes the output and the exit codes that suil reads.
+          terraform_wrapper: false
       # Log in to your cloud here, such as with aws-actions/configure-aws-credentials and `role-to-assume: ${{ vars.AWS_ROLE }}`.
       - run: suil infra job here
         env:
@@ -117,15 +122,20 @@ jobs:
         with:
           url: ${{ vars.SUIL_URL }}
           sha256: ${{ vars.SUIL_SHA256 }}
-      - uses: hashicorp/setup-terraform@v3
-        with:
-          terraform_version: 1.11.4
-          # The wrapper changes the output and the exit codes that suil reads.
-          terraform_wrapper: false
       - uses: actions/checkout@v5
         with:
           ref: ${{ needs.command.outputs.head }}
           persist-credentials: false
+      # Reads `tool_version`. Errors in the settings do not stop the job here, so that suil can report them in the pull request.
+      - id: versions
+        run: |
+          suil infra graph --output json |
+            jq -r '[.stacks[]? | select(.tool_version != "")] | unique_by(.tool)[] | .tool + "=" + .tool_version' >>"$GITHUB_OUTPUT" || true
+      - uses: hashicorp/setup-terraform@v3
+        with:
+          terraform_version: ${{ steps.versions.outputs.terraform || '1.11.4' }}
+          # The wrapper changes the output and the exit codes that suil reads.
+          terraform_wrapper: false
       # Log in to your cloud here.
       - id: job
         run: suil infra job accepted
