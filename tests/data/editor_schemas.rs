@@ -174,7 +174,7 @@ fn a_slip_is_found_at_its_key() {
     }
     let common = schema(&sandbox, &["--for", "common"]);
     assert_eq!(wrong(&common, "hierarchy: [a]\ndeploymnet: {}\n"), ["deploymnet"]);
-    assert_eq!(wrong(&common, "recipients: age1\n"), ["hierarchy"], "it is missing");
+    assert_eq!(wrong(&common, "recipients: age1\n"), [""; 0], "the hierarchy has a default");
     assert_eq!(wrong(&common, "hierarchy: [a]\nruns: {kepe: 3}\nbefore_batch: {rnu: x}\n").len(), 2);
     let sound =
         "hierarchy: [a]\nruns: {keep: all, days: 30}\nbefore_batch: {run: [a, 1], timeout: 20m}\nafter_batch: no\n";

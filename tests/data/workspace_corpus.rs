@@ -142,7 +142,7 @@ fn every_deviating_case_gives_the_better_answer() {
         };
         for want in want.iter() {
             let found = found.as_ref().map(|(plain, warnings)| (plain, all_words(warnings)));
-            if let Err(reason) = want.judge(found, &shown) {
+            if let Err(reason) = want.judge(found, &shown, |text| Mask::new().apply(text)) {
                 failures.push(format!("{}: {reason}\n{shown}", case.name));
             }
         }

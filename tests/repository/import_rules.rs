@@ -23,7 +23,7 @@ const CRATES: &[(&str, &[Room])] = &[
             ("catalogue", &["edition_line", "rules", "library"]),
             ("install", &["library", "catalogue"]),
             ("resource", &["rules"]),
-            ("module", &["rules", "resource"]),
+            ("module", &["edition_line", "resource"]),
             ("node", &["built_in_files", "resource"]),
             ("plan", &["rules", "library", "catalogue", "resource", "module"]),
             ("module_test", &["edition_line", "catalogue", "resource", "module", "plan"]),

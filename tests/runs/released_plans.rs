@@ -5,11 +5,12 @@ use std::fs;
 use std::process::Command;
 use suil_hosts::plan::saved_plan::SavedPlan;
 
-const ARCHIVES: [&[u8]; 2] =
+/// Their digests are of scripts and secrets in a form that suil no longer has.
+const FIRST_PLANS: [&[u8]; 2] =
     [include_bytes!("released_plans/1bbea95.tar.gz"), include_bytes!("released_plans/aeb2717.tar.gz")];
-
-/// This release would have given a private file the mode 0644.
-const OPENING_PLAN: &[u8] = include_bytes!("released_plans/45463ad7.tar.gz");
+const VALID_PLAN: &[u8] = include_bytes!("released_plans/45463ad7.tar.gz");
+/// That release would have given a private file the mode 0644.
+const OPENING_PLAN: &[u8] = include_bytes!("released_plans/45463ad7-private-file.tar.gz");
 
 fn unpack(archive: &[u8]) -> (tempfile::TempDir, String) {
     let folder = tempfile::tempdir().expect("a folder");
@@ -20,13 +21,12 @@ fn unpack(archive: &[u8]) -> (tempfile::TempDir, String) {
 
 #[test]
 fn plans_of_released_commits_open() {
-    for (_folder, text) in ARCHIVES.map(unpack) {
-        let (plan, _) = SavedPlan::read("plan.json", &text).expect("a plan");
-        assert_eq!((plan.suil.as_str(), plan.nodes[0].operations.len()), ("0.1.0", 2));
+    for (archives, version) in [(FIRST_PLANS, "0.1.0"), ([VALID_PLAN, OPENING_PLAN], "0.2.0")] {
+        for (_folder, text) in archives.map(unpack) {
+            let (plan, _) = SavedPlan::read("plan.json", &text).expect("a plan");
+            assert_eq!((plan.suil.as_str(), plan.nodes[0].operations.len()), (version, 2));
+        }
     }
-
-    let (plan, _) = SavedPlan::read("plan.json", &unpack(OPENING_PLAN).1).expect("a plan");
-    assert_eq!((plan.suil.as_str(), plan.nodes[0].operations.len()), ("0.2.0", 2));
 }
 
 /// The plans name their folder and their system, so suil gets a `/tmp` and an os-release of its own.
@@ -51,20 +51,20 @@ fn apply_plan(folder: &tempfile::TempDir) -> CommandOutput {
 #[test]
 #[ignore = "needs root"]
 fn a_released_plan_applies_if_this_build_does_the_same() {
-    for (folder, plan) in ARCHIVES.map(unpack) {
-        apply_plan(&folder).expect(0);
-        let plan: serde_json::Value = serde_json::from_str(&plan).expect("JSON");
-        let page = fs::read(folder.path().join("suil-demo/status.txt")).expect("the page");
-        assert_eq!(plan["nodes"][0]["operations"][0]["uploads"][0]["sha256"], suil_base::core::digest::sha256(&page));
-    }
+    let (folder, _) = unpack(VALID_PLAN);
+    apply_plan(&folder).expect(0);
+    assert!(["a", "b"].iter().all(|name| folder.path().join("suil-demo").join(name).is_dir()));
 }
 
 #[test]
 #[ignore = "needs root"]
-fn a_released_plan_is_stale_if_this_build_does_something_else() {
-    let (folder, _) = unpack(OPENING_PLAN);
-    let refusal = apply_plan(&folder).expect(3).stderr;
+fn a_released_plan_is_stale_unless_this_build_is_known_to_do_the_same() {
+    for (folder, _) in FIRST_PLANS.into_iter().chain([OPENING_PLAN]).map(unpack) {
+        let page = fs::read(folder.path().join("demo-state/status.txt")).expect("the page");
+        let refusal = apply_plan(&folder).expect(3).stderr;
 
-    assert!(refusal.contains("is stale") && refusal.contains("a plan of suil 0.2.0"), "{refusal}");
-    assert_eq!(fs::read_to_string(folder.path().join("suil-demo/status.txt")).expect("the page"), "old\n");
+        assert!(refusal.contains("is stale") && refusal.contains("it is a plan of suil 0."), "{refusal}");
+        assert!(!refusal.contains("changed since"), "{refusal}");
+        assert_eq!(fs::read(folder.path().join("suil-demo/status.txt")).expect("the page"), page);
+    }
 }

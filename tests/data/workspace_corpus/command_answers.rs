@@ -96,8 +96,8 @@ fn judge(case: &Case, left: &Left) -> Option<String> {
         let found = PlainValue::from_json(&left.stdout);
         let problems = Vec::new();
         let judge = |want: &corrected_answers::Want| match (left.status, &found) {
-            (Some(0), Ok(plain)) => want.judge(Ok((plain, shown.clone())), &shown).err(),
-            _ => refused(left).or_else(|| want.judge(Err(&problems), &shown).err()),
+            (Some(0), Ok(plain)) => want.judge(Ok((plain, shown.clone())), &shown, str::to_owned).err(),
+            _ => refused(left).or_else(|| want.judge(Err(&problems), &shown, str::to_owned).err()),
         };
         return wants.iter().find_map(judge);
     }

@@ -19,10 +19,12 @@ pub enum Want {
 }
 
 impl Want {
+    /// `restate` brings the plain digests of an expected text into the form that `found` has.
     pub fn judge(
         &self,
         found: Result<(&PlainValue, String), &Vec<suil_base::core::Problem>>,
         shown: &str,
+        restate: impl Fn(&str) -> String,
     ) -> Result<(), String> {
         let named = |words: &[&str], text: &str| match words.iter().find(|word| !text.contains(**word)) {
             Some(word) => Err(format!("nothing names {word:?}")),
@@ -36,7 +38,7 @@ impl Want {
         };
         let nodes = plain.get("nodes").and_then(PlainValue::as_list).unwrap_or_default();
         let of_first = |key: &str| nodes.first().and_then(|node| node.get(key)).map(PlainValue::to_json_line);
-        let same = |what: &str, found: Option<String>, want: &str| match found.as_deref() == Some(want) {
+        let same = |what: &str, found: Option<String>, want: &str| match found == Some(restate(want)) {
             true => Ok(()),
             false => Err(format!("{what}: want\n{want}\nfound\n{}", found.unwrap_or_default())),
         };

@@ -196,7 +196,7 @@ fn a_sudo_rule_that_leaves_the_data_goes_without_a_prune() {
     assert_eq!(run_on_node(NODE, "cat /srv/notes"), "notes");
     assert_has(&apply("").stdout, &["nothing to do"]);
 
-    workspace.suil(&["undo", "--confirm"]).expect(0);
+    workspace.suil(&["undo", "--node", NODE, "--confirm"]).expect(0);
     assert_eq!(list_rules(), "/bin/file /bin/foreign /bin/found /bin/made\n");
 }
 
@@ -210,12 +210,12 @@ fn the_rule_that_gives_the_login_user_root_stays_until_another_does() {
     };
     let list_files = || run_on_node(NODE, "cd /etc/sudoers.d; grep -l deploy *");
 
-    apply("sudoer admins: {rule: '%deploy ALL=(ALL) NOPASSWD: ALL'}", &[]);
-    run_on_node(NODE, "cd /etc/sudoers.d; sed -i /^deploy/d ../sudoers $(ls | grep -vx admins)");
+    apply("sudoer operators: {rule: '%deploy ALL=(ALL) NOPASSWD: ALL'}", &[]);
+    run_on_node(NODE, "sed -i /^deploy/d /etc/sudoers.d/fleet");
 
     for flags in [&[][..], &["--prune"]] {
-        assert_has(&apply("", flags).stderr, &["/etc/sudoers.d/admins has left the data", "become root"]);
-        assert_eq!(list_files(), "admins\n");
+        assert_has(&apply("", flags).stderr, &["/etc/sudoers.d/operators has left the data", "become root"]);
+        assert_eq!(list_files(), "operators\n");
     }
 
     assert_eq!(apply("sudoer robots: {rule: 'deploy ALL=(ALL) NOPASSWD: ALL'}", &[]).stderr, "");

@@ -128,17 +128,30 @@ fn the_first_plan_names_all_that_the_upgrade_changes_and_takes_nothing_away() {
 
 #[test]
 #[ignore = "needs the fleet and a released suil"]
-fn a_rule_that_the_last_run_of_the_release_still_had_goes_with_the_first_apply() {
-    let (workspace, released) = (FleetWorkspace::new(&[NODE]), find_released_suil());
-    workspace.role("modules: [resources]\nresources:\n  sudoer kim: {rule: 'kim ALL=(ALL) ALL'}\n");
-    run(&released, &workspace, "apply --confirm", 0);
-    workspace
-        .role("modules: [resources]\nresources:\n  sudoer kim: {rule: 'kim ALL=(ALL) ALL'}\n  directory /srv/a:\n");
-    run(&released, &workspace, "apply --confirm", 0);
+fn in_git_a_rule_that_leaves_the_data_with_the_upgrade_goes_at_once() {
+    let (team, released) = (Team::start(), find_released_suil());
+    let workspace = &team.anna.workspace;
+    let commit_rules = |names: &[&str]| {
+        let rules =
+            String::from_iter(names.iter().map(|name| format!("  sudoer {name}: {{rule: '{name} ALL=ALL'}}\n")));
+        workspace.role(&format!("modules: [resources]\nresources:\n{rules}"));
+        team.anna.push();
+    };
+    let list_rules = || run_on_node(NODE, "ls /etc/sudoers.d | grep -x -e kim -e lea -e max | xargs");
 
-    workspace.role("modules: [resources]\nresources:\n  directory /srv/a:\n");
-    assert_eq!(run(THIS_BUILD, &workspace, "apply --confirm", 0).stderr, "");
-    assert!(!file_exists(NODE, "/etc/sudoers.d/kim"));
+    for names in [&["kim"][..], &["kim", "lea", "max"]] {
+        commit_rules(names);
+        run(&released, workspace, "apply --confirm", 0);
+    }
+    commit_rules(&["lea", "max"]);
+    assert_has(&run(THIS_BUILD, workspace, "plan", 0).stdout, &["remove /etc/sudoers.d/kim"]);
+
+    // Once the release has kept the rule, it waits for a prune.
+    run(&released, workspace, "apply --confirm", 0);
+    assert_has(&run(THIS_BUILD, workspace, "apply --confirm", 0).stderr, &["/etc/sudoers.d/kim"]);
+    commit_rules(&["max"]);
+    run(THIS_BUILD, workspace, "apply --confirm", 0);
+    assert_eq!(list_rules(), "kim max\n");
 }
 
 /// The service restarts for its configuration, and for the file `/srv/extra` if the data has it.

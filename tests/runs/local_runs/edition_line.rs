@@ -4,12 +4,13 @@ use crate::common::git::git;
 use crate::common::node_sandbox::NodeSandbox;
 use crate::common::terraform_tree::assert_says;
 
+const LOCAL: &str = "deployment: {transport: local, sudo: false}\n";
 const WRITE_FILE: &str = "def resources(config):\n    return [file('@/a', content = 'a')]\n";
 
 fn create_sandbox(line: &str) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&["demo"]);
     sandbox.module("demo", "", WRITE_FILE);
-    sandbox.write("data/common.yaml", line);
+    sandbox.write("data/common.yaml", &format!("{line}{LOCAL}"));
     sandbox
 }
 
@@ -44,7 +45,7 @@ fn a_revision_that_is_only_compared_may_be_from_before_the_upgrade() {
         git(&sandbox.path(), command);
     }
 
-    sandbox.write("data/common.yaml", "");
+    sandbox.write("data/common.yaml", LOCAL);
     sandbox.module("demo", "", WRITE_FILE);
     sandbox.suil(&["diff", "HEAD"]).expect(0);
     assert_says(&sandbox.suil(&["plan", "--affected", "HEAD"]).expect(0), &["1 operation"]);
@@ -59,7 +60,7 @@ fn code_that_needs_a_removed_function_or_file_is_sent_to_the_changelog() {
         "load('@stock//packages/code/systems.star', 'for_system')\n",
     ] {
         let sandbox = create_sandbox("");
-        sandbox.module("demo", "", &format!("{code}{WRITE_FILE}"));
+        sandbox.write("modules/demo/code/main.star", &format!("{code}def resources(config):\n    return []\n"));
         assert_says(&sandbox.apply(&["--dry-run"]).expect(1), &["modules/demo/code/main.star:", "CHANGELOG.md"]);
     }
 }

@@ -130,7 +130,7 @@ fn more_may_fail_where_that_is_said() {
     all(&sandbox, &["--batch", "20%", "--max-failures", "40%"]).expect(1);
     assert_eq!(outcomes(&sandbox), "a: failed, b: done, c: done, d: failed, e: done");
     // Without batches, a failed node does not stop the others.
-    sandbox.write("data/roles/web.yaml", "modules: [demo]\ndemo: {text: '3'}\n");
+    sandbox.write("data/roles/web.yaml", "modules: [demo]\ndemo: {text: '3'}\nbatch: no\n");
     all(&sandbox, &[]).expect(1);
     assert_eq!(
         (outcomes(&sandbox), batches(&sandbox).len()),
@@ -573,6 +573,27 @@ fn by_default_a_change_stops_at_the_first_node_of_its_role() {
 
     sandbox.write("data/roles/web.yaml", "modules: [demo]\ndemo: {text: '2'}\nbatch: no\n");
     assert_eq!(list_batches(&sandbox), "[a,b,c]");
+}
+
+#[test]
+fn a_node_that_cannot_be_planned_stops_only_batches_that_the_user_has_asked_for() {
+    let sandbox = web(&["a", "b", "c", "d"]);
+    all(&sandbox, &[]).expect(0);
+    sandbox.write("data/nodes/a.yaml", "role: web\ndeployment: {transport: exec, exec: ['false']}\n");
+
+    sandbox.write("data/roles/web.yaml", "modules: [demo]\ndemo: {text: '2'}\n");
+    all(&sandbox, &[]).expect(1);
+    assert_eq!(outcomes(&sandbox), "a: not reached, b: done, c: done, d: done");
+
+    sandbox.write("data/roles/web.yaml", "modules: [demo]\ndemo: {text: '3'}\nbatch: [1, 100%]\n");
+    all(&sandbox, &[]).expect(1);
+    assert_eq!(have(&sandbox, &["b", "c", "d"], "2"), "b c d");
+
+    // The next node is the first one then.
+    sandbox.write("data/roles/web.yaml", "modules: [demo]\ndemo: {text: '3'}\n");
+    sandbox.write_node_file("break-b", "");
+    all(&sandbox, &[]).expect(1);
+    assert_eq!(outcomes(&sandbox), "a: not reached, b: failed, c: not reached, d: not reached");
 }
 
 #[test]

@@ -16,6 +16,9 @@ pub struct EnvironmentRollout {
     pub batches: Range<usize>,
     /// If more nodes than this have failed, no further batch begins; `None`: no limit.
     pub most_failures: Option<usize>,
+    /// The nodes whose failure does not count towards that limit. The default batches only try a change on one node first, so a node
+    /// that could not be planned does not hold them up.
+    pub uncounted_nodes: BTreeSet<String>,
     /// Set if more nodes are unreachable than the user allows. Then no batch begins.
     pub excess_unreachable: Option<Problem>,
     /// An environment in `after` that is known to have failed, with the cause. Then no batch begins.

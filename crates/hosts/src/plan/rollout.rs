@@ -37,8 +37,10 @@ pub struct Rollout {
 pub struct RoleRules {
     pub order: RoleOrder,
     pub hooks: RoleHooks,
-    /// The sizes of each role's batches, if the data gives them. Nodes without a role have the empty name.
+    /// The sizes of each role's batches. Nodes without a role have the empty name.
     pub sizes: BTreeMap<String, Vec<NodeCount>>,
+    /// The roles for which the data asks for batches. The others have the default sizes, or none.
+    rolling_roles: BTreeSet<String>,
 }
 
 /// Nodes that are changed together.
@@ -85,7 +87,7 @@ impl RoleRules {
 
         for role in roles.iter().copied().map(Some).chain([None]) {
             match workspace.batch_sizes(role) {
-                Ok(sizes) => rules.sizes.extend(sizes.map(|sizes| (role.unwrap_or_default().to_owned(), sizes))),
+                Ok(sizes) => rules.add_sizes(role.unwrap_or_default(), sizes),
                 Err(found) => problems.extend(found),
             }
         }
@@ -101,13 +103,15 @@ impl RoleRules {
         if problems.is_empty() { Ok(rules) } else { Err(problems) }
     }
 
-    fn find_sizes(&self, role: &str) -> &[NodeCount] {
-        self.sizes.get(role).map_or(DEFAULT_SIZES, Vec::as_slice)
+    fn add_sizes(&mut self, role: &str, written: Option<Vec<NodeCount>>) {
+        if written.as_ref().is_some_and(|sizes| !sizes.is_empty()) {
+            self.rolling_roles.insert(role.to_owned());
+        }
+        self.sizes.insert(role.to_owned(), written.unwrap_or_else(|| DEFAULT_SIZES.to_vec()));
     }
 
-    /// True if the data asks for batches for one of these roles.
-    fn has_written_sizes(&self, roles: &NodeRoles) -> bool {
-        name_roles(roles).into_iter().filter_map(|role| self.sizes.get(role)).any(|sizes| !sizes.is_empty())
+    fn asks_for_batches(&self, roles: &NodeRoles) -> bool {
+        name_roles(roles).into_iter().any(|role| self.rolling_roles.contains(role))
     }
 }
 
@@ -123,24 +127,29 @@ impl Rollout {
         let usable: BTreeSet<&str> = entries.iter().map(|entry| &*entry.name).collect();
         let planned = plan.nodes.iter().map(|node| node.node.as_str());
 
+        let working: BTreeSet<&str> = plan.nodes_with_turns().collect();
+        let has_given_sizes = |entry: &NodeEntry| !limits.batch.is_empty() || rules.asks_for_batches(&entry.roles);
+
         // The new members of a cluster may wait for each other, so only sizes that the user has given split them.
-        let mut changing: BTreeSet<&str> = plan.nodes_with_turns().collect();
-        let new: BTreeSet<&str> =
-            plan.nodes.iter().filter(|node| node.installs_role).map(|node| node.node.as_str()).collect();
-        for entry in entries.iter().filter(|entry| new.contains(&*entry.name)) {
-            if limits.batch.is_empty() && !rules.has_written_sizes(&entry.roles) {
-                changing.remove(&*entry.name);
-            }
+        let new: BTreeSet<&str> = plan.nodes.iter().filter(|node| node.installs_role).map(|node| &*node.node).collect();
+        let mut changing = working.clone();
+        for entry in entries.iter().filter(|entry| new.contains(&*entry.name) && !has_given_sizes(entry)) {
+            changing.remove(&*entry.name);
         }
 
         let mut rollout = Rollout { has_batch_size: !limits.batch.is_empty(), ..Rollout::default() };
         for mut environment in EnvironmentRollout::divide(workspace, planned, &usable) {
             let own = entries.iter().filter(|entry| environment.nodes.contains(&*entry.name));
+            let has_given_limits = limits.max_failures.is_some() || own.clone().any(has_given_sizes);
             let nodes = own.map(|entry| (&*entry.name, &entry.roles));
             let (batches, most_failures) = Rollout::divide(nodes, rules, &limits.batch, limits.max_failures, &changing);
 
             environment.batches = rollout.batches.len()..rollout.batches.len() + batches.len();
             environment.most_failures = most_failures;
+            if !has_given_limits {
+                let bystanders = environment.nodes.iter().filter(|node| !working.contains(node.as_str()));
+                environment.uncounted_nodes = bystanders.cloned().collect();
+            }
             rollout.batches.extend(batches);
             rollout.environments.push(environment);
         }
@@ -321,7 +330,7 @@ impl BatchSplitter<'_> {
             let is_full = |at: usize, draft: &BatchDraft<'_>| match find_size(sizes, at) {
                 Some(NodeCount::Nodes(size)) => draft.parts.iter().map(|(_, nodes)| nodes.len()).sum::<usize>() >= size,
                 given_share => totals.iter().any(|(role, total)| {
-                    let size = given_share.or_else(|| find_size(self.rules.find_sizes(role), at));
+                    let size = given_share.or_else(|| find_size(self.rules.sizes.get(*role)?, at));
                     size.zip(draft.counts.get(role)).is_some_and(|(size, count)| *count >= size.batch_size(*total))
                 }),
             };

@@ -44,7 +44,11 @@ impl Leftover {
         if let Some(old_rights) = recall_old_rights(memory) {
             return old_rights.contains(&self.id);
         }
-        let Some(last_run) = list_lasting_runs(memory).find(|run| run.modules.is_empty()) else { return true };
+
+        // An idle apply is recorded only if git shows that its data is new. So only a clean commit is known to be the last data.
+        let is_of_commit = |run: &&AppliedRun| run.git.as_ref().is_some_and(|git| git.uncommitted.is_empty());
+        let last_run = list_lasting_runs(memory).find(|run| run.modules.is_empty());
+        let Some(last_run) = last_run.filter(is_of_commit) else { return true };
 
         let note = memory.find_note(&name_subject(&*self.removal)).filter(|note| note.declared.is_some());
         let declaring_run = note.and_then(|note| memory.find_run(&note.run));

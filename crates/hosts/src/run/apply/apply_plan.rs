@@ -184,7 +184,8 @@ impl ActiveRollout<'_> {
     fn count_failure(&mut self, node: &str) {
         let outcomes = &self.progress.outcomes;
         let Some(outcome) = outcomes.get(node).filter(|outcome| outcome.is_failure()) else { return };
-        self.failures += usize::from(outcome.counts_towards_limit());
+        self.failures +=
+            usize::from(outcome.counts_towards_limit() && !self.environment.uncounted_nodes.contains(node));
 
         // Updates and reboots have no second half that a later role would get.
         if outcome.is_on_hold() && self.runner.options.mode == RunMode::Command {

@@ -84,13 +84,17 @@ impl ExpectedPlan {
     pub fn explain_stale(&self, checked: Result<(), Problems>) -> Result<(), Problems> {
         let Err(moved) = checked else { return Ok(()) };
         let PlanOrigin { at, by } = &self.saved.made;
-        let mut end = Problem::new(format!("the plan in `{}` is stale, and nothing was changed", self.path))
+        let end = Problem::new(format!("the plan in `{}` is stale, and nothing was changed", self.path))
             .kind(ProblemKind::Refused)
-            .note(format!("it was made at {at} by {by}"))
-            .help("check what changed, then make a new plan with `suil plan --out FILE`");
+            .note(format!("it was made at {at} by {by}"));
+
+        // Another release may compute other digests from the same inputs, so they do not show what has changed.
         if self.saved.suil != OWN {
-            end = end.note(format!("it is a plan of suil {}, and this is suil {OWN}", self.saved.suil));
+            let versions = format!("it is a plan of suil {}, and this is suil {OWN}", self.saved.suil);
+            return Err(end.note(versions).help("make a new plan with `suil plan --out FILE`").into());
         }
+
+        let end = end.help("check what changed, then make a new plan with `suil plan --out FILE`");
         Err(moved.into_iter().chain([end]).collect())
     }
 }

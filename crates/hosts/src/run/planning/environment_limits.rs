@@ -115,6 +115,8 @@ pub(crate) fn count_failures<'a>(
     environment: &EnvironmentRollout,
     outcomes: impl IntoIterator<Item = (&'a String, &'a NodeOutcome)>,
 ) -> usize {
-    let own = outcomes.into_iter().filter(|(node, _)| environment.nodes.contains(*node));
+    let own = outcomes
+        .into_iter()
+        .filter(|(node, _)| environment.nodes.contains(*node) && !environment.uncounted_nodes.contains(*node));
     own.filter(|(_, outcome)| outcome.counts_towards_limit()).count()
 }
