@@ -97,6 +97,15 @@ load_new_unit() {
     service_has LoadState=loaded NeedDaemonReload=no "FragmentPath=$2" || systemctl daemon-reload
 }
 
+# reschedule_timer UNIT: after its calendar has changed. systemd would count the new times from the last run, and at once catch up on one
+# that lies in between. A new start without the record of that run counts them from now.
+reschedule_timer() {
+    systemctl stop -- "$1"
+    rm -f -- "/var/lib/systemd/timers/stamp-$1"
+    systemctl daemon-reload || :
+    systemctl start -- "$1"
+}
+
 # service_know UNIT: reads the state of the unit before an operation, with one call for all who need it.
 service_known=''
 service_know() {

@@ -37,3 +37,18 @@ fn a_changed_timer_gets_its_new_times_and_no_extra_run() {
     apply_timer(&workspace, "on_calendar: '2099-01-01'");
     assert_eq!(count_runs("2099-01-01"), "1\n");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_new_time_that_has_just_passed_is_not_caught_up_on() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    apply_timer(&workspace, "on_calendar: '2099-01-01', persistent: yes");
+    run_on_node(
+        NODE,
+        "touch /root/runs; systemctl stop job.timer; touch -d '3 days ago' /var/lib/systemd/timers/stamp-job.timer; systemctl start job.timer",
+    );
+
+    let yesterday = run_on_node(NODE, "date -d yesterday +%F");
+    apply_timer(&workspace, &format!("on_calendar: ['{}', '2098-01-01'], persistent: yes", yesterday.trim()));
+    assert_eq!(count_runs("2098-01-01"), "0\n");
+}

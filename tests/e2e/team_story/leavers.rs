@@ -221,3 +221,29 @@ fn the_rule_that_gives_the_login_user_root_stays_until_another_does() {
     assert_eq!(apply("sudoer robots: {rule: 'deploy ALL=(ALL) NOPASSWD: ALL'}", &[]).stderr, "");
     assert_eq!(list_files(), "robots\n");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_deleted_admin_loses_sudo_at_once_and_the_account_with_a_prune() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let read_groups = || run_on_node(NODE, "id -Gn dora; id -Gn deploy");
+    workspace.apply_users(
+        NODE,
+        "{name: dora, admin: yes, groups: [adm]}, {name: deploy, admin: yes, groups: [root]}",
+        0,
+    );
+    let groups = read_groups();
+
+    let removal = workspace.apply_users(NODE, "", 0);
+    assert_has(&run_on_node(NODE, "sudo -l -U dora"), &["not allowed"]);
+    assert_eq!(read_groups(), groups.replace("dora adm sudo", "dora adm"));
+    assert_has(&removal.stderr, &["/etc/sudoers.d/deploy has left the data"]);
+    assert_has(&workspace.apply(NODE, 0).stdout, &["nothing to do"]);
+
+    workspace.suil(&["undo", "--node", NODE, "--confirm"]).expect(0);
+    assert_eq!(read_groups(), groups);
+
+    workspace.apply(NODE, 0);
+    workspace.suil(&["apply", "--node", NODE, "--confirm", "--prune"]).expect(0);
+    assert_eq!(run_on_node(NODE, "grep -c ^dora: /etc/passwd || true"), "0\n");
+}

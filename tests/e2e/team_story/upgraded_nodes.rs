@@ -154,6 +154,26 @@ fn in_git_a_rule_that_leaves_the_data_with_the_upgrade_goes_at_once() {
     assert_eq!(list_rules(), "kim max\n");
 }
 
+#[test]
+#[ignore = "needs the fleet and a released suil"]
+fn an_admin_whom_a_prune_of_the_release_has_kept_waits_for_the_flag() {
+    let (workspace, released) = (FleetWorkspace::new(&[NODE]), find_released_suil());
+    workspace.write("data/common.yaml", &(workspace.read("data/common.yaml") + "prune: yes\n"));
+    run_on_node(NODE, "useradd dora");
+    for users in ["{name: dora, admin: yes}", ""] {
+        workspace.role(&format!("modules: [accounts]\naccounts: {{users: [{users}]}}\n"));
+        run(&released, &workspace, "apply --confirm", 0);
+    }
+
+    for _ in 0..2 {
+        assert_has(&run(THIS_BUILD, &workspace, "apply --confirm", 0).stderr, &["user dora in group sudo"]);
+        assert_eq!(run_on_node(NODE, "id -Gn dora"), "dora sudo\n");
+    }
+    run(THIS_BUILD, &workspace, "apply --confirm --prune", 0);
+    assert_eq!(run_on_node(NODE, "id -Gn dora"), "dora\n");
+    assert_eq!(run(THIS_BUILD, &workspace, "plan --detailed-exitcode", 0).stderr, "");
+}
+
 /// The service restarts for its configuration, and for the file `/srv/extra` if the data has it.
 fn declare_shop(workspace: &FleetWorkspace, conf: &str, has_extra_file: bool) {
     let (extra_file, extra_trigger) =

@@ -70,7 +70,6 @@
   plan:
     - write /etc/systemd/system/suil-tick.service
     - write /etc/systemd/system/suil-tick.timer
-    - restart suil-tick.timer
 - resources: [{kind: timer, name: suil-tick, ensure: absent}, {kind: unit, name: suil-bad.service, ensure: absent}]
   plan:
     - stop suil-tick.timer and remove /etc/systemd/system/suil-tick.timer

@@ -15,6 +15,7 @@ fn after_a_stopped_rollout_only_its_run_is_undone() {
     fleet.stop_node("n01");
     let refusal = fleet.suil("undo --role demo --confirm").stderr;
     assert!(refusal.contains("cannot tell which run is the newest"), "{refusal}");
+    assert!(refusal.contains("for the same nodes") && !refusal.contains("undo --node"), "{refusal}");
 
     fs::remove_file(fleet.sandbox.node().join("down-n01")).expect("a mark");
     let warning = fleet.suil("undo --role demo --confirm --batch 1").expect(0).stderr;

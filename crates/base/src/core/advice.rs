@@ -102,6 +102,13 @@ impl Advice {
         self.node = None;
     }
 
+    /// For a command that would do something else if it were repeated on fewer nodes.
+    pub fn repeat_on_all_nodes(&mut self) {
+        for part in self.parts.iter_mut().filter(|part| **part == AdvicePart::Command(NextCommand::Repeat)) {
+            *part = AdvicePart::Text("repeat this command for the same nodes".to_owned());
+        }
+    }
+
     pub fn include_skipped_nodes(&mut self) {
         self.has_skipped_nodes = true;
     }

@@ -92,10 +92,10 @@ fn the_keys_of_a_user_who_left_the_data_wait_for_prune() {
 
 #[test]
 fn suils_own_way_in_is_never_removed() {
-    let list = "user\tdeploy\tmade\nsudoer\tdeploy\tmade\npackage\topenssh-server\tmade\nservice\tssh\tmade\n";
+    let list = "user\tdeploy\tmade\npackage\topenssh-server\tmade\nservice\tssh\tmade\n";
     let mut leftovers = find(list, &[], false);
     leftovers.prune = true;
-    assert_eq!((leftovers.found.len(), leftovers.inputs().iter().flatten().count()), (4, 0));
+    assert_eq!((leftovers.found.len(), leftovers.inputs().iter().flatten().count()), (3, 0));
 }
 
 #[test]

@@ -1,10 +1,18 @@
-//! Keys and sudo rules that have left the data are revoked without a prune. Releases before 0.3.0 kept some of them, and people may
-//! have come to rely on those, so they wait for a prune.
+//! Keys, sudo rules and the groups of administrators that have left the data are revoked without a prune. Releases before 0.3.0 kept
+//! some of them, and people may have come to rely on those, so they wait for a prune.
 
 use super::{Leftover, Leftovers, LoginSudo, PRUNE_MODULE, exists};
-use crate::resource::node_memory::{AppliedRun, ManagedOrigin, NodeMemory, name_path_subject, name_subject};
-use crate::resource::{Facts, RemovalTurn, ResourceId};
-use std::collections::BTreeSet;
+use crate::resource::files::file_access;
+use crate::resource::node_memory::{
+    AppliedRun, MEMBERSHIP, ManagedList, ManagedOrigin, NodeMemory, name_path_subject, name_subject,
+};
+use crate::resource::{
+    Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId, build_resource, to_membership_id,
+    to_user_id,
+};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use suil_base::core::PlainValue;
 
 /// A key or a sudo rule that has left the data, but must not be revoked.
 pub(in crate::plan) struct StayingRight {
@@ -13,7 +21,7 @@ pub(in crate::plan) struct StayingRight {
     pub obstacle: &'static str,
 }
 
-const LOGIN_REASON: &str = "suil may need it to become root";
+const LOGIN_REASON: &str = "suil may need it to become root; it goes once the data has another rule for that";
 
 /// The newest first.
 fn list_lasting_runs(memory: &NodeMemory) -> impl Iterator<Item = &AppliedRun> {
@@ -37,6 +45,7 @@ impl Leftover {
     pub(super) fn leave_to_prune(&mut self) {
         self.origin = ManagedOrigin::Made;
         self.part_of = None;
+        self.fate = Some("revoked by --prune");
     }
 
     /// True unless the memory shows that the right was still in the data when an older release last applied all of it.
@@ -91,7 +100,7 @@ impl Leftovers {
                 self.postponed.insert(leftover.id.clone());
                 self.staying_rights.push(StayingRight { description, obstacle: LOGIN_REASON });
             } else if self.prune {
-                leftover.leave_to_prune();
+                leftover.origin = ManagedOrigin::Made;
             } else if leftover.may_be_old_right(memory) {
                 leftover.leave_to_prune();
                 self.old_rights.push((leftover.id.clone(), description));
@@ -99,6 +108,71 @@ impl Leftovers {
                 leftover.revoke();
             }
         }
+    }
+
+    /// For each user who has left the data but stays on the node: the resource that takes away the groups of administrators which suil
+    /// has given. Other groups stay, because the user's service may still run and need them.
+    pub fn list_former_admins(&self, memory: &NodeMemory, ssh_user: &str) -> Vec<(ResourceId, Arc<dyn Resource>)> {
+        let mut groups_by_user: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+        for (id, origin) in memory.managed.iter().filter(|(id, _)| id.kind() == MEMBERSHIP) {
+            let Some((user, group)) = id.name().split_once(": ") else { continue };
+            if origin == ManagedOrigin::Made && file_access::GROUPS.contains(&group) && user != ssh_user {
+                groups_by_user.entry(user).or_default().push(group);
+            }
+        }
+
+        let mut admins = Vec::new();
+        for (user, groups) in groups_by_user.into_iter().filter(|(user, _)| self.has_left_data(&to_user_id(user))) {
+            let attributes = PlainValue::from_iter([(
+                "not_groups",
+                PlainValue::from_iter(groups.iter().copied().map(PlainValue::from)),
+            )]);
+            let removal = build_resource("user", user, &attributes, None, None).ok();
+            admins.extend(removal.map(|removal| (to_membership_id(user, &groups.join(", ")), removal)));
+        }
+        admins
+    }
+
+    /// Revokes the groups of [`Leftovers::list_former_admins`]. `other_lists` are those of other nodes on the same machine.
+    pub fn revoke_admin_groups(
+        &mut self,
+        admins: Vec<(ResourceId, Arc<dyn Resource>)>,
+        other_lists: &ManagedList,
+        memory: &NodeMemory,
+        facts: &Facts,
+    ) {
+        for (id, removal) in admins {
+            let changes = removal.compare(facts, &PlannedEffects::default(), false).unwrap_or_default();
+            let is_member = changes.first().is_some_and(|change| !change.removed_parts.is_empty());
+            let is_pruned = self.list_pruned().any(|pruned| pruned == removal.id());
+            if !is_member || is_pruned || other_lists.contains(&removal.id()) {
+                continue;
+            }
+
+            let mut leftover = Leftover {
+                id,
+                origin: ManagedOrigin::Found,
+                removal,
+                rank: (RemovalTurn::Rights, usize::MAX),
+                guard: RemovalGuard::Never,
+                part_of: None,
+                kept: None,
+                own_digests: Vec::new(),
+                is_covered: false,
+                fate: None,
+            };
+
+            // Older releases kept these groups even with `prune: yes`.
+            let has_prune_flag = self.prune && !self.lacks_prune_flag;
+            if has_prune_flag || !leftover.may_be_old_right(memory) {
+                leftover.revoke();
+                self.found.push(leftover);
+            } else {
+                let description = format!("user {}", leftover.id.name().replacen(": ", " in group ", 1));
+                self.old_rights.push((leftover.id, description));
+            }
+        }
+        self.sort();
     }
 
     /// The old rights as the node is to remember them. A run that knows only a part of the data passes on what the node knows.

@@ -10,10 +10,12 @@ use suil_base::core::shell;
 
 /// The sudo rules of a node, and the names by which they can mean the login user.
 pub struct LoginSudo {
+    user: String,
     /// Such as `deploy`, `#1000` and `%sudo`.
     names: BTreeSet<String>,
     /// The text of each file, in the order in which sudo reads them.
     files: BTreeMap<String, String>,
+    declared_files: BTreeSet<String>,
 }
 
 impl LoginSudo {
@@ -26,7 +28,7 @@ impl LoginSudo {
     }
 
     /// Reads the answer to [`LoginSudo::build_script`].
-    pub fn parse(answer: &str) -> LoginSudo {
+    pub fn parse(user: &str, answer: &str) -> LoginSudo {
         let mut lines = answer.lines();
         let names = lines.next().unwrap_or_default().split_whitespace().map(str::to_owned).collect();
 
@@ -36,7 +38,7 @@ impl LoginSudo {
                 files.entry(path.to_owned()).or_default().extend([line, "\n"]);
             }
         }
-        LoginSudo { names, files }
+        LoginSudo { user: user.to_owned(), names, files, declared_files: BTreeSet::new() }
     }
 
     /// Replaces the files that the data writes or removes, because that happens first.
@@ -44,6 +46,7 @@ impl LoginSudo {
         for resource in resources {
             let Some((path, _)) = resource.claim().filter(|(path, _)| LoginSudo::is_rule_file(path)) else { continue };
             if resource.is_wanted() {
+                self.declared_files.insert(path.to_owned());
                 self.files.extend(resource.texts().into_iter().filter(|(file, _)| file == path));
             } else {
                 self.files.remove(path);
@@ -58,16 +61,23 @@ impl LoginSudo {
             self.files.iter().partition(|(path, _)| leaving.contains(*path));
 
         // The last rule that matches decides whether sudo asks for a password.
-        let staying_lines = staying_files.into_iter().flat_map(|(_, text)| list_lines(text));
-        let other_way = staying_lines.filter(|line| allows_everything(line, &names)).last();
+        let staying_lines = staying_files
+            .into_iter()
+            .flat_map(|(path, text)| list_lines(text).into_iter().map(move |line| (path, line)));
+        let other_ways = Vec::from_iter(staying_lines.filter(|(_, line)| allows_everything(line, &names)));
+        let has_declared_way = other_ways.iter().any(|(path, _)| self.declared_files.contains(*path));
 
         let mut needed = BTreeSet::new();
         for (path, text) in leaving_files {
             let own_lines = Vec::from_iter(list_lines(text).into_iter().filter(|line| concerns_user(line, &names)));
             let waives_password =
                 own_lines.iter().any(|line| line.contains("NOPASSWD") || line.contains("!authenticate"));
-            let is_replaced = other_way.as_ref().is_some_and(|rule| rule.contains("NOPASSWD") || !waives_password);
+            let has_other_way =
+                other_ways.last().is_some_and(|(_, rule)| rule.contains("NOPASSWD") || !waives_password);
 
+            // The user's own file is given up only for a rule in the data. Another one, such as that of cloud-init, may not last.
+            let is_own_file = path.rsplit('/').next() == Some(&self.user);
+            let is_replaced = has_other_way && (has_declared_way || !is_own_file);
             if !own_lines.is_empty() && !is_replaced {
                 needed.insert(path.clone());
             }
@@ -138,11 +148,10 @@ mod tests {
         let format_file = |name: &str, text: &str| {
             String::from_iter(text.split(';').map(|line| format!("/etc/sudoers.d/{name}\t{line}\n")))
         };
-        LoginSudo::parse(&format!(
-            "deploy #1000 %deploy %ops\n{}{}",
-            format_file("old", old),
-            format_file("other", other)
-        ))
+        LoginSudo::parse(
+            "deploy",
+            &format!("deploy #1000 %deploy %ops\n{}{}", format_file("old", old), format_file("other", other)),
+        )
     }
 
     fn is_needed(rules: &LoginSudo) -> bool {
@@ -176,6 +185,20 @@ mod tests {
         ] {
             assert_eq!(is_needed(&read_rules(old, other)), wanted, "{old} | {other}");
         }
+    }
+
+    #[test]
+    fn the_own_file_of_the_login_user_goes_only_for_a_rule_in_the_data() {
+        let own_file = BTreeSet::from(["/etc/sudoers.d/deploy".to_owned()]);
+        let mut rules = LoginSudo::parse(
+            "deploy",
+            &format!("deploy\n/etc/sudoers.d/90-cloud\t{FREE}\n/etc/sudoers.d/deploy\t{FREE}\n"),
+        );
+        assert_eq!(rules.find_needed_files(&own_file), own_file);
+
+        let attributes = PlainValue::from_iter([("rule", PlainValue::from(FREE))]);
+        rules.add_declared(&[build_resource("sudoer", "a-deploy", &attributes, None, None).expect("a resource")]);
+        assert!(rules.find_needed_files(&own_file).is_empty());
     }
 
     #[test]

@@ -1,6 +1,5 @@
 //! `sudoer`: a file with rules in `/etc/sudoers.d`. sudo itself checks it before it is moved into place.
 
-use super::user;
 use crate::resource::AttributeType::{Flag, Text, Texts};
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
@@ -21,7 +20,8 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
-    removal: Some(RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Login(user::is_login_user))),
+    // Its content decides whether the login user needs it: see `plan/leftovers/login_sudo.rs`.
+    removal: Some(RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };
 

@@ -174,7 +174,7 @@ pub fn to_membership_id(user: &str, group: &str) -> ResourceId {
 }
 
 /// True for the name of a user that suil logs in as, or becomes.
-pub fn is_login_user(name: &str, ssh_user: &str) -> bool {
+fn is_login_user(name: &str, ssh_user: &str) -> bool {
     name == ssh_user || name == "root"
 }
 

@@ -7,6 +7,7 @@ use super::{service, unit};
 use crate::common_methods;
 use crate::resource::AttributeType::{Code, Flag, Text, Texts};
 use crate::resource::*;
+use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "timer",
@@ -52,8 +53,15 @@ struct TimerResource {
     user: Option<String>,
     /// The file of the timer unit, without the reload of systemd. `None` if the timer is absent.
     timer_file: Option<Arc<dyn Resource>>,
-    /// False if it runs only after a boot.
-    is_recurring: bool,
+    schedule: ScheduleKind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum ScheduleKind {
+    Calendar,
+    Boot,
+    /// `every`, or a calendar and a run after the boot.
+    BootAndLater,
 }
 
 fn find_footprint(name: &str) -> Footprint {
@@ -90,8 +98,12 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         vec![make("unit", &timer, absent())?, make("unit", &service, absent())?]
     };
 
-    let is_recurring = from.value("every").is_some() || from.value("on_calendar").is_some();
-    Ok(Arc::new(TimerResource { common: from.common(name)?, parts, user, timer_file, is_recurring }))
+    let schedule = match ["every", "on_boot", "on_calendar"].map(|key| from.value(key).is_some()) {
+        [false, false, _] => ScheduleKind::Calendar,
+        [false, true, false] => ScheduleKind::Boot,
+        _ => ScheduleKind::BootAndLater,
+    };
+    Ok(Arc::new(TimerResource { common: from.common(name)?, parts, user, timer_file, schedule }))
 }
 
 fn format_service_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
@@ -176,25 +188,39 @@ fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String
 }
 
 fn replaces_repeated_first_run(change: &ResourceChange) -> bool {
-    change.diff.text.as_ref().is_some_and(|text| text.before.contains(REPEATED_FIRST_RUN) && !text.after.is_empty())
+    change.diff.text.as_ref().is_some_and(|text| text.before.contains(REPEATED_FIRST_RUN))
 }
 
 impl TimerResource {
-    /// Replaces the file before any operation of the plan reloads systemd.
-    fn rewrite_before_reloads(
+    /// The changes of the unit of an active timer, which must not run the job. `usual` writes the file and reloads systemd.
+    fn change_active_timer(
         &self,
-        unit: &str,
+        usual: Vec<ResourceChange>,
         facts: &Facts,
         effects: &PlannedEffects,
     ) -> Result<Vec<ResourceChange>, Problem> {
-        let Some(file) = &self.timer_file else { return Ok(Vec::new()) };
+        let has_repeated_run = usual.iter().any(replaces_repeated_first_run);
+        let has_new_calendar =
+            self.schedule == ScheduleKind::Calendar && usual.iter().any(|change| change.diff.text.is_some());
+        let Some(file) = self.timer_file.as_ref().filter(|_| has_repeated_run || has_new_calendar) else {
+            return Ok(usual);
+        };
 
+        let timer = format!("{}.timer", self.name());
         let mut changes = file.compare(facts, effects, false)?;
         for change in &mut changes {
-            change.traits.goes_first = true;
             change.brings.clear();
+
+            // Any reload by an earlier operation would run the job.
+            change.traits.goes_first = has_repeated_run;
+            if has_new_calendar {
+                change.action.surround("", &(shell::join(["reschedule_timer", &timer]) + "\n"));
+            }
         }
-        changes.push(unit::build_reload(unit));
+
+        if !has_new_calendar {
+            changes.push(unit::build_reload(&timer));
+        }
         Ok(changes)
     }
 }
@@ -238,15 +264,16 @@ impl Resource for TimerResource {
         let mut all: Vec<ResourceChange> = Vec::new();
         for part in &self.parts {
             let mut changes = part.compare(&facts, &effects, force)?;
-            if part.id() == ResourceId::new("unit", &timer_name) && changes.iter().any(replaces_repeated_first_run) {
-                changes = self.rewrite_before_reloads(&timer_name, &facts, &effects)?;
+            if part.id() == ResourceId::new("unit", &timer_name) && found.is_up() {
+                changes = self.change_active_timer(changes, &facts, &effects)?;
             }
 
             // A reload gives a waiting timer its new times, but not one that has no run left. A restart makes systemd forget the
             // last run, so a job that is due after the boot would run again.
             let is_state = part.id() == ResourceId::new("service", &timer_name);
             let has_new_files = all.iter().any(|change| change.verb != OperationVerb::Run);
-            if is_state && changes.is_empty() && has_new_files && found.has_elapsed() && self.is_recurring {
+            let needs_restart = found.has_elapsed() && self.schedule == ScheduleKind::BootAndLater;
+            if is_state && changes.is_empty() && has_new_files && needs_restart {
                 all.extend(part.fire(TriggerAction::Restart, &facts, &changes));
             }
 

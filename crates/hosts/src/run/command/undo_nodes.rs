@@ -16,7 +16,7 @@ use crate::run::read::planned_node::PlannedUndo;
 use crate::run::{HostRunner, NodeOutcome, PlannedRun};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
-use suil_base::core::{OrderBy, Problem, Problems};
+use suil_base::core::{Advice, OrderBy, Problem, Problems};
 
 /// The run that an undo takes back.
 #[derive(Clone, Debug, Default)]
@@ -241,6 +241,16 @@ impl HostRunner {
         };
 
         for ((node, waiting), plan) in planned_run.nodes.iter_mut().zip(&mut planned_run.plan.nodes) {
+            // By itself, a node that has missed the newest run would lose the run before it.
+            if let Err(outcome) = waiting
+                && meant.run.is_none()
+                && !newest_runs.is_empty()
+                && !newest_runs.contains_key(node)
+            {
+                outcome.change_advice(Advice::repeat_on_all_nodes);
+                plan.problems.iter_mut().for_each(|problem| problem.change_advice(Advice::repeat_on_all_nodes));
+            }
+
             let mut outcome = match choice.exceptions.remove(node) {
                 Some(NodeDecision::LeaveAlone) => NodeOutcome::Nothing,
                 Some(NodeDecision::Refuse(problem)) => NodeOutcome::failed(0, 0, vec![*problem]),

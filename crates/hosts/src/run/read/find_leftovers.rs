@@ -77,17 +77,26 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     leftovers.lacks_prune_flag = has_setting && !options.prune;
     leftovers.revoke_unlisted_keys(&modules, facts);
 
-    let other_names = memory.other_names.keys().filter(|_| !leftovers.removals().is_empty());
+    let former_admins = leftovers.list_former_admins(&memory, &desired.ssh_user);
+    let admin_requests = former_admins.iter().flat_map(|(_, removal)| removal.requests()).collect();
+
+    let has_removals = !leftovers.removals().is_empty() || !former_admins.is_empty();
+    let other_names = memory.other_names.keys().filter(|_| has_removals);
     let other_lists: Vec<FactRequest> = other_names.map(|name| request_managed_list(name)).collect();
     let changes =
         if parts_only { LastingChanges::default() } else { LastingChanges::find(&memory, &resources, &entry.modules) };
-    read_missing_facts(session, facts, [leftovers.requests(), changes.requests(), other_lists.clone()].concat())
-        .await?;
+    read_missing_facts(
+        session,
+        facts,
+        [leftovers.requests(), changes.requests(), admin_requests, other_lists.clone()].concat(),
+    )
+    .await?;
 
     // Among the node's facts, these lists would count as its own.
     let mut other_facts = Facts::default();
     other_facts.answers.extend(other_lists.iter().filter_map(|request| facts.answers.remove_entry(request)));
-    leftovers.keep_shared(&NodeMemory::read(&other_facts).managed);
+    let other_memory = NodeMemory::read(&other_facts);
+    leftovers.keep_shared(&other_memory.managed);
     leftovers.settle_links(&memory, facts);
 
     if let Some(survey) = PackageSurvey::new(&mut leftovers, &resources, facts) {
@@ -106,6 +115,7 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     let sudo_files = leftovers.list_sudo_files(&memory, facts);
     let needed_files = find_needed_sudo_files(session, &desired.ssh_user, &sudo_files, &resources).await?;
     leftovers.revoke_sudo_rules(&sudo_files, &needed_files, &memory);
+    leftovers.revoke_admin_groups(former_admins, &other_memory.managed, &memory, facts);
 
     leftovers.add_lasting_changes(&changes, facts);
 
@@ -130,7 +140,7 @@ async fn find_needed_sudo_files(
         return Ok(leaving.clone());
     }
 
-    let mut rules = LoginSudo::parse(&output.stdout);
+    let mut rules = LoginSudo::parse(user, &output.stdout);
     rules.add_declared(resources);
     Ok(rules.find_needed_files(leaving))
 }
