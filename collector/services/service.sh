@@ -97,13 +97,13 @@ load_new_unit() {
     service_has LoadState=loaded NeedDaemonReload=no "FragmentPath=$2" || systemctl daemon-reload
 }
 
-# reschedule_timer UNIT: after its calendar has changed. systemd would count the new times from the last run, and at once catch up on one
-# that lies in between. A new start without the record of that run counts them from now.
+# reschedule_timer UNIT: after its calendar has changed. systemd would count the new times from the last run or the last start, even after
+# a restart, and at once catch up on a time in between. It forgets both if the timer is stopped and disabled during a reload.
 reschedule_timer() {
     systemctl stop -- "$1"
-    rm -f -- "/var/lib/systemd/timers/stamp-$1"
+    rm -f -- "/etc/systemd/system/timers.target.wants/$1" "/var/lib/systemd/timers/stamp-$1"
     systemctl daemon-reload || :
-    systemctl start -- "$1"
+    systemctl enable --now -- "$1"
 }
 
 # service_know UNIT: reads the state of the unit before an operation, with one call for all who need it.

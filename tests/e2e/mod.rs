@@ -18,6 +18,7 @@ mod competing_runs;
 mod connections;
 mod containers_on_nodes;
 mod databases_on_nodes;
+mod default_batches;
 mod dependent_nodes;
 mod docker_on_nodes;
 mod effects_on_nodes;

@@ -52,3 +52,18 @@ fn a_new_time_that_has_just_passed_is_not_caught_up_on() {
     apply_timer(&workspace, &format!("on_calendar: ['{}', '2098-01-01'], persistent: yes", yesterday.trim()));
     assert_eq!(count_runs("2098-01-01"), "0\n");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_new_time_since_the_start_of_the_timer_is_not_caught_up_on() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    apply_timer(&workspace, "on_calendar: '2099-01-01'");
+
+    let passed = run_on_node(NODE, "touch /root/runs; date -d '+1 second' '+%F %T'");
+    let passed = passed.trim();
+    wait_for_success(NODE, &format!("[ $(date +%s) -gt $(date -d '{passed}' +%s) ]"));
+
+    apply_timer(&workspace, &format!("on_calendar: ['{passed}', '2098-01-01']"));
+    assert_eq!(count_runs("2098-01-01"), "0\n");
+    assert_eq!(run_on_node(NODE, "systemctl is-enabled job.timer"), "enabled\n");
+}

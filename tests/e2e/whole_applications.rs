@@ -71,6 +71,8 @@ fn workers_and_jobs_switch_and_go_back_with_their_release() {
     wait_for_success("debian1", "test -e /var/lib/shop/uploads/tidied");
     assert_eq!(["debian1", "debian2"].map(read_state), ["v1 v1 begun seed tidied\n", "v1 v1 begun seed\n"]);
 
+    // Even within one batch, a node waits for the one that has migrated.
+    shop.workspace.write("data/common.yaml", &(shop.workspace.read("data/common.yaml") + "batch: no\n"));
     shop.publish("v2", "echo false >work");
     assert_says(&shop.apply(&whole, "*").expect(1), &["went first and has failed", "!broken"]);
     let states = ["debian1", "debian2"].map(read_state);

@@ -120,7 +120,7 @@ pub struct NodePlan {
     pub unproven_run: Option<String>,
     /// True if that run was killed or has failed. Its `before_batch` may have taken the node out of service.
     pub resumes_run: bool,
-    /// True if the node has a role that no apply has installed there yet.
+    /// True if the plan is the first installation of a role on the node, which the default batches do not split.
     pub installs_role: bool,
     /// `None` for the plans of undos and commands, and without operations.
     pub announcement: Option<health::Announcement>,

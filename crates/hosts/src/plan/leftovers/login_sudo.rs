@@ -54,7 +54,7 @@ impl LoginSudo {
         }
     }
 
-    /// Returns those of the `leaving` files that concern the login user, unless the other files give that user root as well.
+    /// Returns the `leaving` files that concern the login user, unless the other files give that user root as well.
     pub fn find_needed_files(&self, leaving: &BTreeSet<String>) -> BTreeSet<String> {
         let names = self.add_aliases();
         let (leaving_files, staying_files): (Vec<_>, Vec<_>) =

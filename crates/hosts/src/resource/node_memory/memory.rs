@@ -129,14 +129,17 @@ impl NodeMemory {
         self.makeups.iter().map(|stored| NodeMakeup::clone(stored)).reduce(|all, other| all.join(&other))
     }
 
-    /// True if one of the `wanted` roles is new on the node, or if its installation has failed or was undone.
+    /// True if one of the `wanted` roles is new on the node.
     pub fn lacks_role(&self, wanted: &NodeMakeup) -> bool {
-        let is_unfinished =
-            |run: &AppliedRun| run.installs_role && (run.result != ApplyResult::Done || self.is_undone(run));
-
         self.has_readable_list() && self.has_empty_list()
             || self.find_makeup().is_some_and(|known| !wanted.roles.is_subset(&known.roles))
-            || self.list_runs().next().is_some_and(is_unfinished)
+    }
+
+    /// True if the first installation of a role has failed, or was undone.
+    pub fn has_unfinished_installation(&self) -> bool {
+        self.list_runs()
+            .next()
+            .is_some_and(|run| run.installs_role && (run.result != ApplyResult::Done || self.is_undone(run)))
     }
 
     pub fn list_notes(&self) -> impl Iterator<Item = &AppliedNote> {

@@ -3,9 +3,9 @@
 
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::health::{Announcement, CheckOrigin, HealthChecks, RunningServices, UnprovenRuns};
-use crate::plan::node_memory::{ListState, NodeMemory};
+use crate::plan::node_memory::{ListState, NodeMakeup, NodeMemory};
 use crate::plan::review::evidence::PlanEvidence;
-use crate::plan::{NodePlan, to_user_id};
+use crate::plan::{NodePlan, Operation, is_access_unit, to_user_id};
 use crate::run::HostRunner;
 use crate::run::history::find_newer_work::find_newer_work;
 use crate::run::history::machine_names::read_neighbours;
@@ -62,7 +62,7 @@ pub(super) async fn collect_evidence(
     add_unproven_run(planned_node, plan);
     let PlannedNode { session, facts, desired, .. } = planned_node;
     let memory = NodeMemory::read(facts);
-    plan.installs_role = memory.lacks_role(&desired.makeup);
+    plan.installs_role = is_first_installation(plan, &desired.makeup, &memory);
     plan.lacks_journal = session.target().undo.is_none() || memory.list_state == ListState::Unstorable;
 
     // A run without a question finds a full disk by itself.
@@ -113,6 +113,18 @@ async fn list_stopped_firewalls(session: &mut NodeSession, plan: &NodePlan) -> R
         }
     }
     Ok(stopped)
+}
+
+/// A plan that also restarts or reloads one of the node's services could take that service down everywhere, so it is an ordinary change.
+/// The firewall and sshd are excepted: a new role often needs them changed, and the access guard watches over them.
+fn is_first_installation(plan: &NodePlan, makeup: &NodeMakeup, memory: &NodeMemory) -> bool {
+    let touches_known_service = |operation: &Operation| {
+        operation.change.service.as_ref().is_some_and(|service| !is_access_unit(&service.unit))
+            && operation.resources.iter().any(|id| memory.managed.contains(id))
+    };
+
+    memory.has_unfinished_installation()
+        || memory.lacks_role(makeup) && !plan.operations.iter().any(touches_known_service)
 }
 
 /// The review reports a record that cannot be read.

@@ -124,7 +124,7 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     Ok(())
 }
 
-/// Returns those of the `leaving` files that `user` needs to become root. If the rules cannot be read, that may be any of them.
+/// Returns the `leaving` files that `user` needs to become root. If the rules cannot be read, that may be any of them.
 async fn find_needed_sudo_files(
     session: &mut NodeSession,
     user: &str,
