@@ -43,10 +43,11 @@ fn create_nodes_with_roles(nodes: &[(&str, &str)]) -> NodeSandbox {
 }
 
 fn node_file(sandbox: &NodeSandbox, node: &str, role: &str, more: &str) {
-    // Each node has its own folder for its lock.
+    // Each node has its own folder for its lock, and for the state that this lock protects.
     let run = sandbox.node().parent().expect("a parent").join(format!("run-{node}"));
     fs::create_dir_all(&run).expect("a folder");
-    let deployment = format!("{{transport: exec, exec: [env, XDG_RUNTIME_DIR={}, sh]}}", run.display());
+    let deployment =
+        format!("{{transport: exec, exec: [env, XDG_RUNTIME_DIR={0}, XDG_STATE_HOME={0}, sh]}}", run.display());
     sandbox.write(&format!("data/nodes/{node}.yaml"), &format!("role: {role}\ndeployment: {deployment}\n{more}"));
 }
 
