@@ -100,6 +100,11 @@ load_new_unit() {
 # reschedule_timer UNIT: after its calendar has changed. systemd would count the new times from the last run or the last start, even after
 # a restart, and at once catch up on a time in between. It forgets both if the timer is stopped and disabled during a reload.
 reschedule_timer() {
+    # With an invalid time, the timer must stay up until its restart fails, so that the rollback starts it again.
+    sed -n 's/^OnCalendar=//p' "/etc/systemd/system/$1" | while IFS= read -r timer_time; do
+        systemd-analyze calendar "$timer_time" >/dev/null 2>&1 || exit 1
+    done || { systemctl daemon-reload; return; }
+
     systemctl stop -- "$1"
     rm -f -- "/etc/systemd/system/timers.target.wants/$1" "/var/lib/systemd/timers/stamp-$1"
     systemctl daemon-reload || :

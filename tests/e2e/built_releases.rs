@@ -32,6 +32,8 @@ fn read_site(node: &str) -> String {
 #[ignore = "needs the fleet"]
 fn nodes_migrate_one_at_a_time_and_a_failure_leaves_the_old_release() {
     let workspace = FleetWorkspace::new(&NODES);
+    // Migrations take turns even within one batch.
+    workspace.write("data/common.yaml", &(workspace.read("data/common.yaml") + "batch: no\n"));
     let apply = |exit| workspace.suil(&["apply", "--role", "web", "--confirm"]).expect(exit);
     let take_log = || {
         let logs = NODES.map(|node| run_on_node(node, "cat /var/lib/shop/log; : >/var/lib/shop/log")).concat();

@@ -262,17 +262,23 @@ impl Resource for TimerResource {
 
         let (mut facts, mut effects) = (facts.clone(), effects.clone());
         let mut all: Vec<ResourceChange> = Vec::new();
+        let mut has_new_unit = false;
         for part in &self.parts {
             let mut changes = part.compare(&facts, &effects, force)?;
             if part.id() == ResourceId::new("unit", &timer_name) && found.is_up() {
+                has_new_unit = changes.iter().any(|change| change.diff.text.is_some());
                 changes = self.change_active_timer(changes, &facts, &effects)?;
             }
 
             // A reload gives a waiting timer its new times, but not one that has no run left. A restart makes systemd forget the
-            // last run, so a job that is due after the boot would run again.
+            // last run, so a job that is due after the boot would run again. For a new calendar, the restart shows that systemd accepts it.
             let is_state = part.id() == ResourceId::new("service", &timer_name);
             let has_new_files = all.iter().any(|change| change.verb != OperationVerb::Run);
-            let needs_restart = found.has_elapsed() && self.schedule == ScheduleKind::BootAndLater;
+            let needs_restart = match self.schedule {
+                ScheduleKind::Calendar => has_new_unit,
+                ScheduleKind::Boot => false,
+                ScheduleKind::BootAndLater => found.has_elapsed(),
+            };
             if is_state && changes.is_empty() && has_new_files && needs_restart {
                 all.extend(part.fire(TriggerAction::Restart, &facts, &changes));
             }
