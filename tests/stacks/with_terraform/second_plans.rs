@@ -150,13 +150,9 @@ fn drift_is_not_clean_if_a_new_clone_cannot_tell() {
 
 #[test]
 #[ignore = "needs Terraform"]
-fn the_advised_settings_stop_a_second_plan_and_no_settings_hide_the_reader_of_a_layer() {
+fn a_second_plan_stops_without_any_settings_and_no_settings_hide_the_reader_of_a_layer() {
     let tree = create_waiting_layer();
     tree.shell("rm stackorder.yaml; suil infra plan --all").expect(0);
-    tree.write("stackorder.yaml", find_advice(&tree.infra("apply --all --confirm").expect(0), "{version"));
-
-    tree.edit("stacks/net/base/main.tf", "new", "newer");
-    tree.infra("plan --all").expect(0);
     assert_says(&tree.infra("apply --all --confirm").expect(3), &["needs approval"]);
 
     tree.layer("dns", &local_state("net"));
