@@ -97,7 +97,7 @@ impl TerraformStack {
         TerraformStack::build(environment, graph, stack, layer.transpose()?, None)
     }
 
-    /// Prepares a removed stack. `context` reads its revision, and `graph` is that of the revision.
+    /// Prepares a removed stack. `context` and `graph` belong to the revision that still has it.
     ///
     /// # Errors
     /// As [`TerraformStack::new`].
