@@ -17,9 +17,7 @@ fn attributes(tag: &str) -> String {
     )
 }
 
-#[test]
-#[ignore = "needs the fleet"]
-fn a_container_is_a_service_and_runs_until_the_new_image_is_there() {
+pub fn install_podman_stand_in(node: &str) {
     let install = format!(
         "set -e; mkdir -p /tmp/p/DEBIAN /tmp/p/usr/bin /srv/podman/registry; cat >/tmp/p/usr/bin/podman <<'END'\n{STAND_IN}\nEND\n\
          chmod 755 /tmp/p/usr/bin/podman; printf 'Package: podman\\nVersion: 4.3.1\\nArchitecture: all\\nMaintainer: x\\n\
@@ -28,8 +26,14 @@ fn a_container_is_a_service_and_runs_until_the_new_image_is_there() {
          touch docker.io_traefik_whoami:1 docker.io_traefik_whoami:2 docker.io_traefik_whoami:broken"
     );
     // The web server of the stand-in.
-    install_package(NODE, "busybox");
-    run_on_node(NODE, &install);
+    install_package(node, "busybox");
+    run_on_node(node, &install);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_container_is_a_service_and_runs_until_the_new_image_is_there() {
+    install_podman_stand_in(NODE);
     let workspace = FleetWorkspace::new(&[NODE]);
     workspace.role("modules: [app]\n");
     let answer = || run_on_node(NODE, "curl -s --retry 5 --retry-connrefused http://127.0.0.1:8080/");

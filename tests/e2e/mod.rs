@@ -16,7 +16,7 @@ mod cluster_example;
 mod commands_on_nodes;
 mod competing_runs;
 mod connections;
-mod containers_on_nodes;
+pub mod containers_on_nodes;
 mod databases_on_nodes;
 mod default_batches;
 mod dependent_nodes;

@@ -10,7 +10,7 @@ mod rows;
 mod trial;
 
 use crate::common::fleet::{FleetWorkspace, run_on_console};
-use example::{Example, MACHINES};
+pub use example::{Example, MACHINES};
 pub use rows::{ROWS, Row};
 use std::collections::BTreeMap;
 use std::sync::Mutex;

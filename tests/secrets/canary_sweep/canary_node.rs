@@ -1,0 +1,120 @@
+//! Applies data with a new canary to a node, and searches for the canary.
+
+use super::kind_attempts::KindAttempt;
+use crate::common::fleet::{FleetWorkspace, run_on_console, run_on_node};
+use crate::common::processes::CommandOutput;
+use crate::common::test_key::{KEY_FILE, RECIPIENT};
+use std::cell::Cell;
+use std::path::Path;
+use std::process::Command;
+use suil_base::core::{PlainValue, shell};
+use suil_base::data::secret::{Recipients, encrypt};
+
+pub const NODE: &str = "debian1";
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/secrets/canary_sweep");
+const FUNCTIONS: &str = concat!(include_str!("../../resources/kind_contract/functions.sh"), include_str!("search.sh"));
+
+pub fn read_table(name: &str) -> PlainValue {
+    let text = std::fs::read_to_string(Path::new(FOLDER).join(format!("{name}.yaml"))).expect("a table");
+    PlainValue::from_yaml(&text).expect("YAML")
+}
+
+pub struct CanaryOutcome {
+    pub exit: i32,
+    pub output: String,
+    pub leaks: Vec<String>,
+}
+
+pub struct CanaryNode {
+    workspace: FleetWorkspace,
+    canary_count: Cell<usize>,
+}
+
+impl CanaryNode {
+    pub fn start() -> CanaryNode {
+        let node = CanaryNode { workspace: FleetWorkspace::new(&[NODE]), canary_count: Cell::new(0) };
+        crate::e2e::containers_on_nodes::install_podman_stand_in(NODE);
+
+        let build = format!("cc -shared -fPIC -Os -s -o log.so {FOLDER}/log-arguments.c && gzip <log.so | base64");
+        let folder = tempfile::tempdir().expect("a folder");
+        let built = Command::new("sh").args(["-c", &build]).current_dir(folder.path()).output().expect("sh runs");
+        let library = CommandOutput::from(built).expect(0).stdout;
+        run_on_node(
+            NODE,
+            &format!(
+                "echo '{library}' | base64 -d | gunzip >/usr/lib/log-arguments.so && install -m 666 /dev/null /var/log/arguments && \
+                 echo /usr/lib/log-arguments.so >/etc/ld.so.preload"
+            ),
+        );
+        node
+    }
+
+    /// Runs a script that must succeed, and returns its output.
+    pub fn run(&self, script: &str) -> String {
+        let output =
+            run_on_console(NODE, &format!("{FUNCTIONS}\n(set -e\n{script}\n:) 2>&1 </dev/null; printf '\\n%s' $?"));
+        let output = output.expect("the console answers");
+        output.strip_suffix("\n0").unwrap_or_else(|| panic!("{script}:\n{output}")).to_owned()
+    }
+
+    pub fn apply(&self, attempt: &KindAttempt) -> CanaryOutcome {
+        self.run(&format!("start_anew\n{}", attempt.before));
+        let code = format!("def resources(config):\n    return [{}]\n", attempt.beside);
+        self.workspace.module("beside", "Config = schema()\n", &code);
+
+        self.apply_module("resources", &attempt.resources, &attempt.use_script)
+    }
+
+    /// `SECRET` in a text of `data` becomes the canary.
+    pub fn apply_module(&self, module: &str, data: &PlainValue, use_script: &str) -> CanaryOutcome {
+        let number = self.canary_count.replace(self.canary_count.get() + 1);
+        let canary = format!("canary{number}x");
+        let beside = if self.workspace.path().join("modules/beside").exists() { "beside, " } else { "" };
+        self.workspace.role(&format!(
+            "modules: [{beside}{module}]\nvars: {{canary: '{}'}}\n{module}: {}\n",
+            encrypt_text(&canary),
+            format_yaml(data)
+        ));
+
+        self.run("begin_search");
+        let mut command =
+            self.workspace.command(&["apply", "--node", NODE, "--confirm", "-vv", "--report=markdown=report.md"]);
+        let ran = CommandOutput::from(command.env("SUIL_AGE_KEY_FILE", KEY_FILE).output().expect("suil runs"));
+        let output = ran.stdout + &ran.stderr;
+
+        // The search itself is in the process list, so its pattern must not match itself.
+        let pattern = shell::quote(&format!("canar[y]{number}x"));
+        let use_script = if ran.status == 0 { use_script } else { "" };
+        let mut leaks = Vec::from_iter(self.run(&format!("{use_script}\nsearch {pattern}")).lines().map(str::to_owned));
+        leaks.extend(output.lines().find(|line| line.contains(&canary)).map(|line| format!("output: {line}")));
+
+        let found = Command::new("grep").args(["-rl", &canary, "."]).current_dir(self.workspace.path()).output();
+        leaks.extend(
+            CommandOutput::from(found.expect("grep runs")).stdout.lines().map(|path| format!("workspace: {path}")),
+        );
+        CanaryOutcome { exit: ran.status, output, leaks }
+    }
+}
+
+fn encrypt_text(text: &str) -> String {
+    encrypt(text.as_bytes(), &Recipients::parse(RECIPIENT, "the test").expect("a recipient"))
+        .expect("a secret")
+        .marker()
+}
+
+/// JSON is YAML, so only the texts with a secret need a form of their own.
+fn format_yaml(value: &PlainValue) -> String {
+    match value {
+        PlainValue::Str(text) if text.contains("SECRET") => {
+            let template = text.replace('{', "{{").replace('}', "}}").replace("SECRET", "{vars.canary}");
+            format!("!TEXT {}", PlainValue::from(template).to_json_line())
+        }
+        PlainValue::List(items) => format!("[{}]", Vec::from_iter(items.iter().map(format_yaml)).join(", ")),
+        PlainValue::Map(map) => {
+            let given = map.iter().filter(|(_, value)| !value.is_null());
+            let pairs = given.map(|(key, value)| format!("{key:?}: {}", format_yaml(value)));
+            format!("{{{}}}", Vec::from_iter(pairs).join(", "))
+        }
+        other => other.to_json_line(),
+    }
+}

@@ -1,0 +1,47 @@
+# The data of each stock module that accepts secrets. `fields` are those that have a `SECRET`.
+
+accounts:
+  fields: ["users[].password", "users[].plain_password"]
+  data: {users: [{name: kim, password: "$6$salt$SECRET"}, {name: lee, plain_password: SECRET}]}
+apps:
+  before: |
+    install_packages git
+    git init -qb main /srv/source && cd /srv/source && printf '#!/bin/sh\nexec sleep infinity\n' >serve && chmod +x serve
+    git add . && git -c user.name=a -c user.email=a@example.com commit -qm one
+  fields: ["items[].key", "items[].secrets"]
+  data:
+    items:
+      - {name: wiki, repo: /srv/source, secrets: {TOKEN: SECRET}, build: "true", migrate: "true", run: ./serve,
+         jobs: [{name: mail, run: "true", every: 1h}]}
+certificates:
+  # The node has no ACME server, so certbot fails after suil has written the credentials.
+  exit: 1
+  fields: ["items[].credentials"]
+  data:
+    server: https://localhost:14000/dir
+    items: [{names: [a.example.com], by: dns, plugin: rfc2136, credentials: "dns_rfc2136_secret = SECRET\n"}]
+containers:
+  before: install_packages busybox && mkdir -p /srv/podman/registry && touch /srv/podman/registry/localhost_box:1
+  fields: ["items[].secrets", "registries[].password"]
+  data:
+    items: [{name: web, image: "localhost/box:1", ports: ["8080:80"], secrets: {TOKEN: SECRET}}]
+    registries: [{address: localhost, user: kim, password: SECRET}]
+files:
+  fields: ["files.*.secret"]
+  data: {files: {/etc/token: {secret: SECRET}}}
+mariadb:
+  fields: ["users[].password"]
+  data: {users: [{name: shop, password: SECRET}]}
+nginx:
+  before: openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=a.example.com -keyout /root/key.pem -out /etc/ssl/a.pem 2>/dev/null
+  fields: ["sites[].key", "sites[].users[].password"]
+  # openssl ignores the text before a key.
+  key_file: /root/key.pem
+  data:
+    sites: [{name: a.example.com, root: /srv, certificate: /etc/ssl/a.pem, key: "SECRET\nKEY_FILE", users: [{name: kim, password: SECRET}]}]
+postgresql:
+  fields: ["users[].password"]
+  data: {users: [{name: shop, password: SECRET}]}
+valkey:
+  fields: [password]
+  data: {password: SECRET}

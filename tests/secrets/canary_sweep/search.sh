@@ -1,0 +1,21 @@
+# shellcheck shell=sh
+
+as_nobody() {
+    setpriv --reuid=nobody --regid=nogroup --clear-groups "$@" 2>/dev/null
+}
+
+begin_search() {
+    touch /var/log/search-begun
+    : >/var/log/arguments
+}
+
+# search PATTERN: prints each place where the user `nobody` finds it. Root lists the files, because a folder may allow access without a listing.
+search() {
+    grep -a -m 1 -e "$1" /var/log/arguments | cut -c 1-200 | sed 's/^/process list: /'
+    find / \( -path /proc -o -path /sys -o -path /dev -o -path /var/log/arguments -o -path /srv/podman -o -path /usr/share \) -prune \
+        -o -cnewer /var/log/search-begun -print0 2>/dev/null >/var/log/search-files
+    grep -z -e "$1" /var/log/search-files | as_nobody xargs -0r ls -d | sed 's/^/file name: /'
+    as_nobody xargs -0r grep -alsD skip -d skip -e "$1" /proc/self/mounts </var/log/search-files | sed 's/^/file: /'
+    as_nobody systemctl show --all '*' | grep -a -m 1 -e "$1" | cut -c 1-200 | sed 's/^/systemctl show: /'
+    as_nobody journalctl -q | grep -a -m 1 -e "$1" | cut -c 1-200 | sed 's/^/journal: /'
+}
