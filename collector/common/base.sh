@@ -276,7 +276,7 @@ put_file() {
         fi
         put_like=${put_like:-$entry_at}
     else
-        put_access="$own_uid $own_gid 644" put_label=new
+        put_access="$own_uid $own_gid ${new_file_mode:-644}" put_label=new
     fi
     if [ "$3" != - ]; then put_access="$3 $4 $5"; fi
     put_owner=${put_access%% *} put_mode=${put_access##* }
@@ -320,7 +320,7 @@ rewrite() {
         put_file "$rewrite_file.suil-new" "$rewrite_file" - - -
     else
         own_ids
-        put_file "$rewrite_file.suil-new" "$rewrite_file" "$own_uid" "$own_gid" 0644
+        put_file "$rewrite_file.suil-new" "$rewrite_file" "$own_uid" "$own_gid" "${new_file_mode:-0644}"
     fi
 }
 

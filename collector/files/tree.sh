@@ -72,12 +72,24 @@ set_given_access() {
 # choose_access PATH OWNER GROUP MODE: sets given_owner, given_group and given_mode. `-` becomes the value of PATH, or of a new file.
 choose_access() {
     own_ids
-    given_now=$([ ! -L "$1" ] && stat -c '%u %g %a' -- "$1" 2>/dev/null) || given_now="$own_uid $own_gid 644"
+    given_now=$([ ! -L "$1" ] && stat -c '%u %g %a' -- "$1" 2>/dev/null) || given_now="$own_uid $own_gid ${new_file_mode:-644}"
     given_owner=$2 given_group=$3 given_mode=$4
     [ "$2" != - ] || given_owner=${given_now%% *}
     [ "$4" != - ] || given_mode=${given_now##* }
     given_now=${given_now#* }
     [ "$3" != - ] || given_group=${given_now%% *}
+}
+
+# refuse_open_file PATH: fails if all users can read the file, which is about to get a secret.
+refuse_open_file() {
+    [ -f "$1" ] || return 0
+    case $(stat -L -c %a -- "$1") in *[0-3]) return 0 ;; esac
+
+    open_folder=$(end_of_links "$1") || exit 1
+    while open_folder=${open_folder%/*} && [ -n "$open_folder" ]; do
+        case $(stat -L -c %a -- "$open_folder") in *[0246]) return 0 ;; esac
+    done
+    fail "all users can read $1, so it does not get the secret. Give \`file $1\` a \`mode\`, and an \`owner\` or \`group\` for the program that reads it"
 }
 
 # enter_folder_of FOLDER OWNER: changes to the folder. If it is missing, it is made for OWNER.

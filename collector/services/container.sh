@@ -41,6 +41,50 @@ container_login() {
     printf '{"auths": {"%s": {"auth": "%s"}}}\n' "$container_best" "$container_auth" >"$container_folder/config.json"
 }
 
+# container_name_volumes ENGINE NAME IMAGE [PATH…]: gives a name to each volume of the image, except at the paths that the data has.
+# The unit reads the options from a file. An anonymous volume would be new and empty after each restart.
+container_name_volumes() {
+    # Docker's template fails for an image without volumes.
+    # shellcheck disable=SC2016 # a template of Go
+    container_paths=$("$1" image inspect -f '{{range $path, $_ := .Config.Volumes}}{{println $path}}{{end}}' "$3" 2>/dev/null) || :
+    container_file=/etc/containers/env/$2.volumes container_prefix=suil-$2 container_options=
+    shift 3
+
+    while IFS= read -r container_path; do
+        container_path=/${container_path#/} container_path=${container_path%/}
+        for container_given in '' "$@"; do
+            [ "$container_given" != "$container_path" ] || continue 2
+        done
+        case $container_path in *[!A-Za-z0-9/_.-]*) fail "the image has a volume at $container_path: add that path to \`volumes\`" ;; esac
+        container_options="$container_options --volume=$container_prefix$(printf %s "$container_path" | tr / _):$container_path"
+    done <<END
+$container_paths
+END
+
+    [ -n "$container_options" ] || [ -e "$container_file" ] || return 0
+    keep_for_undo "$container_file"
+    mkdir -p -- "${container_file%/*}"
+    (rewrite "$container_file" printf 'SUIL_VOLUMES=%s\n' "${container_options# }") || exit 1
+}
+
+# container_move_volume ENGINE OLD NEW: renames the folder of a volume, so a running container keeps writing to the same files. If NEW has
+# data already, OLD is kept under a name of its own.
+container_move_volume() {
+    container_source=$("$1" volume inspect -f '{{.Mountpoint}}' "$2") || exit 1
+    [ -n "$(ls -A -- "$container_source")" ] || return 0
+
+    for container_volume in "$3" "$3-$(printf %.12s "$2")"; do
+        "$1" volume inspect -f x "$container_volume" >/dev/null 2>&1 || "$1" volume create "$container_volume" >/dev/null || exit 1
+        container_target=$("$1" volume inspect -f '{{.Mountpoint}}' "$container_volume") || exit 1
+
+        if rmdir -- "$container_target" 2>/dev/null; then
+            mv -- "$container_source" "$container_target" && mkdir -- "$container_source" && return 0
+            exit 1
+        fi
+    done
+    fail "the volume $3 has data already"
+}
+
 # container_remove ENGINE NAME: removes the container, but not its volumes.
 container_remove() {
     container_said=$("$1" rm -f "$2" 2>&1) || case $container_said in

@@ -5,8 +5,8 @@
 # ID NAME ENGINE DIGEST IMAGE: the program that runs the container (`engine`; ENGINE is `-` if the unit file should say
 # it) and whether the node has it (`tool`), the form that systemd needs there (`form`: unit or quadlet) and those that suil
 # has written (`files`), the container's state and the digest of its declaration, and whether the node has IMAGE. The image
-# is not looked for if the container runs as declared. `volumes` has a line `NAME PATH` for each of the container, and
-# `image_volumes` the paths of the image. `packaged_service`: see container_find_service.
+# is not looked for if the container runs as declared. `volumes` has a line `NAME PATH` for each volume of the container.
+# `packaged_service`: see container_find_service.
 facts_container() {
     container_form
     container_read "$@"
@@ -17,7 +17,7 @@ facts_container() {
         container_has_file "/etc/systemd/system/$facts_name.service" && facts_found=unit
         container_has_file "/etc/containers/systemd/$facts_name.container" && facts_found="$facts_found quadlet"
         container_engine "$facts_kind" "$facts_name"
-        container_service='' container_volumes='' container_paths=''
+        container_service='' container_volumes=''
         [ -n "$facts_found" ] || container_find_service "$facts_name"
         if ! need "$facts_kind"; then
             fact "$facts_id" "engine=$facts_kind" tool=no "form=$facts_value" "files=$facts_found" state=missing \
@@ -41,10 +41,7 @@ facts_container() {
         facts_line=${facts_line#* }
         facts_there=yes
         if [ "$facts_line" != "running $facts_word" ] && [ -n "$facts_source" ]; then
-            # A template that fails does not mean that the image is missing, so the second call decides that.
-            # shellcheck disable=SC2016 # a template of Go
-            container_paths=$("$facts_kind" image inspect -f '{{range $path, $_ := .Config.Volumes}}{{println $path}}{{end}}' "$facts_source" 2>/dev/null) ||
-                "$facts_kind" image inspect -f x "$facts_source" >/dev/null 2>&1 || facts_there=no
+            "$facts_kind" image inspect -f x "$facts_source" >/dev/null 2>&1 || facts_there=no
         fi
         while [ "${facts_rest#*"$facts_newline$facts_name: "}" != "$facts_rest" ]; do
             facts_rest=${facts_rest#*"$facts_newline$facts_name: "}
@@ -52,7 +49,7 @@ facts_container() {
         done
         fact "$facts_id" "engine=$facts_kind" tool=yes "form=$facts_value" "files=$facts_found" \
             "state=${facts_line%% *}" "digest=${facts_line#* }" "image=$facts_there" "volumes=$container_volumes" \
-            "image_volumes=$container_paths" "packaged_service=$container_service"
+            "packaged_service=$container_service"
     done
 }
 

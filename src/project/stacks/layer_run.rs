@@ -7,7 +7,6 @@ use suil_base::core::{Mask, OrderBy, Problems};
 use suil_terraform::driver::{CommandInputs, check_cli_arguments, secret_names};
 use suil_terraform::graph;
 use suil_terraform::layer::{LayerSettings, LayerSettingsReader, RenderContext, TreeOptions};
-use suil_terraform::stacks;
 
 /// A run for the tree at `root`, with its program, the private keys, and the host data around it.
 ///
@@ -31,7 +30,8 @@ pub fn begin(context: &CliContext, root: &Path, options: TreeOptions, mask: &Mas
 
 /// Adds the secrets in the settings of a layer to `mask`, since Terraform's errors may quote them.
 fn mask_secret_inputs(inputs: &CommandInputs, mask: &Mask) {
-    let variables = inputs.environment.iter().filter(|(name, _)| stacks::is_secret_name(name));
+    let variables =
+        inputs.environment.iter().filter(|(name, _)| suil_base::core::secret_names::is_secret_variable(name));
     variables.flat_map(|(_, values)| values.iter().flatten()).for_each(|value| mask.add(value));
     let settings = inputs.backend.iter().filter_map(|entry| entry.split_once('='));
     let secrets = settings.filter(|(name, value)| secret_names::is_sensitive_setting(name, value));

@@ -46,6 +46,7 @@ pub mod secret_digest;
 pub mod secret_forms;
 mod secret_lines;
 pub mod secret_names;
+pub mod secret_shapes;
 pub mod shell;
 pub mod source_text;
 pub mod substring_set;

@@ -1,6 +1,6 @@
 //! Lines of the user's files that may contain a secret in plain text. Messages do not quote them.
 
-use super::secret_names::{ends_with_secret_name, is_switch_or_empty, split_at_assignments};
+use super::secret_names::{is_switch_or_empty, names_secrets, split_at_assignments};
 use super::{FileId, Place, mask::mask_url_passwords};
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -43,13 +43,6 @@ impl Place {
     pub fn hide_if_secret<'a>(&self, text: &'a str) -> &'a str {
         if self.may_show_secret() { "…" } else { text }
     }
-}
-
-/// True if the text ends with the name of one secret or of several.
-fn names_secrets(text: &str) -> bool {
-    ends_with_secret_name(text)
-        || text.strip_suffix('s').is_some_and(ends_with_secret_name)
-        || text.ends_with("credentials")
 }
 
 fn is_plaintext(value: &str) -> bool {

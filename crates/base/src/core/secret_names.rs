@@ -1,14 +1,22 @@
-//! Names under which secrets are found in settings.
+//! The one owner of the names under which secrets are found. These are guesses, so they may only decide what is masked.
 
 use regex::Regex;
 use std::sync::LazyLock;
 
 /// The endings of names whose values are secrets, as a pattern of the crate `regex`.
-pub const SECRET_NAMES: &str = "password|passwd|passphrase|secret|token|(?:secret|api|private|access|signing)[_-]?key";
+pub const SECRET_NAMES: &str = concat!(
+    "password|passwd|passphrase|secret|token|cli_auth|(?:secret|api|private|access|signing|auth)[_-]?key|",
+    r"(?:(?-u:\b)|_)(?:pass|pwd|pw)"
+);
 
-/// These names and the short forms that people use in scripts and settings, at the end of a text.
+/// The same at the end of a text. There the short forms also count as a part of a word, as in `bindpw`.
 static ENDING: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(&format!("(?i)(?:{SECRET_NAMES}|(bypass)|pass|pwd|pw|auth[_-]?key|cli_auth)$")).ok());
+    LazyLock::new(|| Regex::new(&format!("(?i)(?:{SECRET_NAMES}|(bypass)|pass|pwd|pw)$")).ok());
+
+/// The parts of a variable's name that suggest a secret wherever they stand, as in `AWS_ACCESS_KEY_ID`.
+static VARIABLE_PART: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    Regex::new("(?i)password|passwd|passphrase|secret|token|credential|private|apikey|(?:^|_)(?:key|pass)(?:_|$)").ok()
+});
 
 /// Words after which a configuration file has a credential, but that are too common for the name of a variable.
 const CREDENTIAL_WORDS: &[&str] = &[
@@ -35,6 +43,19 @@ pub fn ends_with_secret_name(text: &str) -> bool {
     ENDING.as_ref().and_then(|ending| ending.captures(text)).is_some_and(|found| found.get(1).is_none())
 }
 
+/// True if `text` ends with the name of one secret or of several.
+pub fn names_secrets(text: &str) -> bool {
+    ends_with_secret_name(text)
+        || text.strip_suffix(['s', 'S']).is_some_and(ends_with_secret_name)
+        || text.ends_with("credentials")
+}
+
+/// True if the environment variable may have a secret.
+pub fn is_secret_variable(name: &str) -> bool {
+    let is_folder_of_shell = ["PWD", "OLDPWD"].contains(&name);
+    !is_folder_of_shell && (names_secrets(name) || VARIABLE_PART.as_ref().is_some_and(|part| part.is_match(name)))
+}
+
 /// True if the value after `text` is a secret in a configuration file: `password`, `stats auth`.
 pub fn ends_with_credential_name(text: &str) -> bool {
     let last_word = text.rsplit(|c: char| !c.is_alphanumeric()).next().unwrap_or_default();
@@ -57,4 +78,28 @@ pub fn split_at_assignments(line: &str) -> impl Iterator<Item = (&str, &str)> {
     line.match_indices(['=', ':']).filter_map(|(at, _)| {
         Some((line.get(..at)?.trim_end().trim_end_matches(['"', '\'', ']']), line.get(at + 1..)?.trim_start()))
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_that_one_judgement_takes_for_a_secret_is_one_for_all() {
+        let pattern = Regex::new(&format!("(?i)(?:{SECRET_NAMES})$")).expect("a pattern");
+        for name in ["MYSQL_PWD", "db_pass", "PGPASSWORD", "db_Token", "secret_key", "apiKey", "TS_AUTHKEY", "pw"] {
+            assert!(names_secrets(name) && is_secret_variable(name) && pattern.is_match(name), "{name}");
+        }
+        for name in ["secret_name", "public_key", "key", "token_ttl", "bypass"] {
+            assert!(!names_secrets(name) && !pattern.is_match(name), "{name}");
+        }
+    }
+
+    #[test]
+    fn a_variable_may_have_a_secret_by_any_part_of_its_name() {
+        assert!(
+            ["AWS_ACCESS_KEY_ID", "GOOGLE_CREDENTIALS", "TF_TOKEN_example_com"].into_iter().all(is_secret_variable)
+        );
+        assert!(!["PWD", "OLDPWD", "HOME", "KEYBOARD"].into_iter().any(is_secret_variable));
+    }
 }

@@ -9,15 +9,17 @@ mod vault;
 
 pub use recipient_record::SecretReaders;
 pub use secret_keys::{Recipients, SecretKeys, generate_identity};
-pub use vault::{NO_KEY, SecretFetcher, Vault, explain_missing_key};
+pub use vault::{NO_KEY, SecretFetcher, Vault, explain_missing_key, is_maskable_in_text};
 
 use super::Ciphertext;
 use super::yaml_value::{StoredSecret, TextPart};
+use crate::core::secret_digest::DigestKey;
 use crate::core::{Problem, digest, secret_digest};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use recipient_record::RecipientRecord;
 use std::io::{Read, Write};
+use std::sync::LazyLock;
 use zeroize::Zeroizing;
 
 /// The bytes of a revealed secret. They are zeroed when dropped and never shown.
@@ -78,6 +80,14 @@ impl Ciphertext {
     /// A secret that needs no key, because the run already has its value.
     pub fn from_known(plaintext: Plaintext) -> Ciphertext {
         Ciphertext { base64: plaintext.digest(), known: Some(plaintext.into()), ..Ciphertext::default() }
+    }
+
+    pub fn from_clear_text(text: &str) -> Ciphertext {
+        // The key of the workspace is itself in the data, so it cannot be used while the data is read.
+        static KEY: LazyLock<DigestKey> = LazyLock::new(DigestKey::random);
+
+        let known = Some(Plaintext::new(text.as_bytes().to_vec()).into());
+        Ciphertext { base64: KEY.digest(text), known, is_written_in_clear: true, ..Ciphertext::default() }
     }
 
     /// The secrets of stores that this secret is made of.

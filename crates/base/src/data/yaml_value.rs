@@ -62,6 +62,8 @@ pub struct Ciphertext {
     pub stored: Option<StoredSecret>,
     /// Set for a sensitive output that this run has read from Terraform. It exists only in memory.
     pub known: Option<Arc<super::Plaintext>>,
+    /// True for a password that the data has in plain text. Only its field is hidden, since it is often a common word.
+    pub is_written_in_clear: bool,
 }
 
 /// The address of a secret in one of the workspace's `secret_stores`.

@@ -5,7 +5,9 @@
 use super::interpreter::StarlarkCall;
 use super::secret_trials::{SecretTrials, split_words};
 use super::{DeclaredFact, Module, ModuleConfig, ModuleInner, QueuedOperation};
-use crate::resource::{Facts, Resource, ResourceId, list_wanted_lines};
+use crate::resource::{
+    Facts, Resource, ResourceId, SecretParts, add_secret_parts, list_private_keys, list_wanted_lines,
+};
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
@@ -109,11 +111,31 @@ struct DerivationSearch<'a> {
 }
 
 impl Module {
-    /// Finds the derived texts in `resources`, which were made from `config`. Of `facts`, only the system counts.
+    /// Finds the derived texts in `resources`, which were made from `config`, and tells each resource which of its parts are
+    /// secret. Of `facts`, only the system counts.
     pub fn find_derived_texts(
         &self,
         config: &ModuleConfig,
-        resources: &[Arc<dyn Resource>],
+        resources: &mut [Arc<dyn Resource>],
+        facts: &Facts,
+    ) -> DerivedTexts {
+        let mut found = self.compare_with_trials(config, resources, facts);
+
+        for resource in resources {
+            let keys = list_private_keys(resource.declaration());
+            if !keys.is_empty() {
+                found.values.extend(keys.into_iter().map(str::to_owned));
+                found.resources.insert(resource.id());
+                *resource = add_secret_parts(resource, &SecretParts::for_private_key());
+            }
+        }
+        found
+    }
+
+    fn compare_with_trials(
+        &self,
+        config: &ModuleConfig,
+        resources: &mut [Arc<dyn Resource>],
         facts: &Facts,
     ) -> DerivedTexts {
         let Some(mut search) = DerivationSearch::begin(&self.inner, config).filter(|_| !resources.is_empty()) else {
@@ -122,11 +144,12 @@ impl Module {
         let trials = self.run_secret_trials(config, |changed| self.resources(changed));
         let names: HashSet<String> =
             resources.iter().flat_map(|resource| [resource.id().to_string(), resource.name().to_owned()]).collect();
-        for (at, resource) in resources.iter().enumerate() {
+        let count = resources.len();
+        for (at, resource) in resources.iter_mut().enumerate() {
             let (id, own) = (resource.id(), resource.declaration());
             let others = trials.map(|others| {
                 let in_place = others.get(at).filter(|other| other.kind() == own.kind);
-                let renamed = in_place.filter(|_| others.len() == resources.len());
+                let renamed = in_place.filter(|_| others.len() == count);
                 let is_same = |other: &&Arc<dyn Resource>| other.id() == id;
                 in_place.filter(is_same).or_else(|| others.iter().find(is_same)).or(renamed).cloned()
             });
@@ -140,6 +163,12 @@ impl Module {
                 continue;
             }
             search.found.resources.insert(id);
+
+            // A kind writes other texts once it knows its secrets.
+            let parts = search.find_secret_parts(&**resource, &others);
+            *resource = add_secret_parts(resource, &parts);
+            let others = others.map(|other| other.as_ref().map(|other| add_secret_parts(other, &parts)));
+
             let is_renamed = others.iter().flatten().any(|other| other.name() != resource.name());
             let list_lines = |resource: &dyn Resource| {
                 let mut lines = WrittenLines::of_resource(resource, facts);
@@ -248,6 +277,21 @@ impl<'a> DerivationSearch<'a> {
 
     fn is_public(&self, text: &str) -> bool {
         self.public_text.get_or_init(|| self.public.to_json_line()).contains(text) || self.module.sources.has_text(text)
+    }
+
+    /// Without a trial, the parts are those that contain a secret, or a longer piece of one.
+    fn find_secret_parts(
+        &self,
+        resource: &dyn Resource,
+        trials: &SecretTrials<Option<Arc<dyn Resource>>>,
+    ) -> SecretParts {
+        let own = resource.declaration();
+        let differences = trials.iter().flatten().map(|other| SecretParts::from_difference(own, other.declaration()));
+
+        differences.reduce(|all, parts| all.join(&parts)).filter(|parts| !parts.is_empty()).unwrap_or_else(|| {
+            let has_piece = |text: &[u8]| !self.find_parts([&*String::from_utf8_lossy(text)]).is_empty();
+            SecretParts::from_texts(own, |text| self.mask.is_in(text) || has_piece(text))
+        })
     }
 
     /// Warns if a name that does not depend on secrets contains one. The mask cannot tell the two apart.

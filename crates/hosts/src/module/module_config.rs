@@ -28,6 +28,8 @@ pub struct ModuleConfig {
     pub(super) data: Option<YamlValue>,
     /// The secrets in `plain`, to mask messages of the module's code.
     pub(super) mask: Mask,
+    /// The secrets in each text that is only partly secret, by the digest that `public` has for that text.
+    pub(super) secret_pieces: RevealedConfig,
     pub(super) warnings: super::code_warnings::CodeWarnings,
     /// True for a copy with other values, whose results and errors are only compared.
     pub(super) is_trial: bool,

@@ -30,7 +30,12 @@ impl Module {
     ) -> SecretTrials<T> {
         let run = |replace: &dyn Fn(&str) -> String| {
             let mut changed = config.to_trial();
-            visit_secrets(&mut changed.plain.0, &config.public, &mut |text| *text = replace(text));
+            visit_secrets(&mut changed.plain.0, &config.public, &mut |text, digest| {
+                *text = match config.find_secret_pieces(digest) {
+                    Some(pieces) => replace_pieces(text, &pieces, replace),
+                    None => replace(text),
+                }
+            });
             call(&Arc::new(changed)).ok()
         };
         let shift_except = |kept: &BTreeSet<&str>| run(&|text| shift_words(text, kept));
@@ -64,16 +69,30 @@ impl ModuleConfig {
             // Only values with secrets are copied: another one may list thousands of nodes.
             let public = self.public.get(key).unwrap_or(&PlainValue::Null);
             if value != public {
-                visit_secrets(&mut RevealedConfig(value.clone()).0, public, &mut |text| {
-                    secrets.push(text.clone().into())
+                visit_secrets(&mut RevealedConfig(value.clone()).0, public, &mut |text, digest| {
+                    let pieces = self.find_secret_pieces(digest).unwrap_or_else(|| vec![text]);
+                    secrets.extend(pieces.into_iter().map(|piece| piece.to_owned().into()));
                 });
             }
         }
         secrets
     }
+
+    /// `None` for a text that is secret as a whole.
+    fn find_secret_pieces(&self, digest: &str) -> Option<Vec<&str>> {
+        Some(self.secret_pieces.get(digest)?.as_list()?.iter().filter_map(PlainValue::as_str).collect())
+    }
 }
 
-fn visit_secrets(plain: &mut PlainValue, public: &PlainValue, visit: &mut dyn FnMut(&mut String)) {
+/// The longest piece comes first, because it may contain another one.
+fn replace_pieces(text: &str, pieces: &[&str], replace: &dyn Fn(&str) -> String) -> String {
+    let mut pieces = pieces.to_vec();
+    pieces.sort_by_key(|piece| std::cmp::Reverse(piece.len()));
+    pieces.into_iter().fold(text.to_owned(), |text, piece| text.replace(piece, &replace(piece)))
+}
+
+/// `visit` gets each plaintext and its digest.
+fn visit_secrets(plain: &mut PlainValue, public: &PlainValue, visit: &mut dyn FnMut(&mut String, &str)) {
     match (plain, public) {
         (PlainValue::Map(map), PlainValue::Map(public)) => {
             for (key, value) in map {
@@ -86,7 +105,7 @@ fn visit_secrets(plain: &mut PlainValue, public: &PlainValue, visit: &mut dyn Fn
         (PlainValue::Str(text), PlainValue::Str(public))
             if text != public && ![NO_KEY, HIDDEN_SECRET].contains(&text.as_str()) =>
         {
-            visit(text);
+            visit(text, public);
         }
         _ => {}
     }

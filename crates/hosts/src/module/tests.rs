@@ -91,8 +91,7 @@ fn build(
         Some(FileContent::File { size, .. }) => wanted.set("size", size),
         Some(FileContent::Download(_)) | None => {}
     }
-    let declaration =
-        ResourceDeclaration { kind, name: name.to_owned(), attributes: attributes.clone(), content: None };
+    let declaration = ResourceDeclaration::new(kind, name, attributes.clone());
     Ok(Arc::new(Recalled { kind, name: name.to_owned(), wanted, place, declaration }))
 }
 

@@ -3,8 +3,10 @@
 
 mod read_values;
 mod requests;
+mod secret_files;
 
 pub use read_values::DesiredSnapshot;
+pub use secret_files::find_secret_file;
 
 use super::drift_problems::{DriftEvidence, drift_problem};
 use super::{EarlierName, node_memory::NodeMemory, remembered_triggers::RemovalTriggers};
@@ -112,6 +114,10 @@ impl DesiredState {
         }
 
         module_conflicts::resolve_conflicts(&entry.name, &mut inputs)?;
+        secret_files::close_shared_files(&mut inputs);
+        // A resource that was built again has forgotten this.
+        inputs.iter_mut().flat_map(|input| &mut input.resources).for_each(spare_existing_access);
+
         for (module_state, want) in parts.iter_mut().zip(inputs) {
             module_state.resources = want.resources;
             module_state.triggering = want.triggering;
@@ -231,6 +237,8 @@ impl DesiredState {
             module_state.cover_digests(facts);
             module_state.cover_derived_texts(&mut plan, queued_texts.get(&module_state.name));
         }
+        self.show_public_lines(&mut plan, facts, &memory);
+        self.guard_secret_files(&mut plan, facts);
         self.add_file_revocations(&mut plan);
         plan.has_unknown_facts = has_unknown_facts;
         super::kept_originals::choose_originals(&mut plan, facts);
@@ -337,6 +345,12 @@ impl DesiredState {
     }
 }
 
+fn spare_existing_access(resource: &mut Arc<dyn Resource>) {
+    if let Some(spared) = resource.spare_existing_access() {
+        *resource = spared;
+    }
+}
+
 /// True if `operation` is only needed because another operation of the same plan triggers it.
 fn is_consequence(operation: &Operation, plan: &NodePlan) -> bool {
     let triggers = |id: &ResourceId| plan.operations.iter().any(|other| other.resources.contains(id));
@@ -385,7 +399,7 @@ impl ModuleState {
         let declared = module.declare_facts(&config)?;
         mask_values(&module.find_derived_facts(&config, &declared));
         // The run reads the facts with what is known, and then evaluates the module again.
-        let (resources, expected) = match config.is_complete {
+        let (mut resources, expected) = match config.is_complete {
             true => (
                 module.resources(&config).map_err(|problems| module.blame_todos(&config, problems))?,
                 module.expected(&config)?,
@@ -394,12 +408,9 @@ impl ModuleState {
         };
         let family = entry.family().unwrap_or_default().to_owned();
         let system = Facts { family, ssh_user: choose_login_user(entry, ssh_user), ..Facts::default() };
-        let derived = module.find_derived_texts(&config, &resources, &system);
+        let derived = module.find_derived_texts(&config, &mut resources, &system);
         mask_values(&derived);
-        let spare_access = |resource: Arc<dyn Resource>| {
-            resource.spare_existing_access(derived.affects(&resource.id())).unwrap_or(resource)
-        };
-        let resources = resources.into_iter().map(spare_access).collect();
+        resources.iter_mut().for_each(spare_existing_access);
         let unused = modules.find_unused_code(module).filter(|problem| problem.kind == ProblemKind::Warning);
         config.add_warnings(unused.into_iter().chain(module.warn_of_todos(&config)).collect());
         let state = ModuleState {
@@ -454,6 +465,11 @@ impl ModuleState {
 
     pub fn depends_on_secret(&self, resource: &dyn Resource) -> bool {
         self.derived.affects(&resource.id())
+    }
+
+    /// True if the line of a resource contains a secret, or is made from one.
+    pub fn has_secret_in(&self, line: &str) -> bool {
+        self.derived.contains(line) || self.config.mask().apply(line) != line
     }
 
     /// Marks the digests of the files that depend on a secret, also if the user has no key.

@@ -247,12 +247,12 @@ fn evaluate_module(side: NodeRevision, module: &Module, vault: &Vault) -> Result
         };
         return Ok(if module.has_code()? { Err(unknown) } else { Ok(Vec::new()) });
     }
-    let resources = match module.resources(&config) {
+    let mut resources = match module.resources(&config) {
         // The code may reject the placeholder.
         Err(_) if has_placeholder => return Ok(Err(UnknownImpact::Sealed)),
         resources => resources?,
     };
-    module.find_derived_texts(&config, &resources, &Default::default()).mask_all(vault.mask());
+    module.find_derived_texts(&config, &mut resources, &Default::default()).mask_all(vault.mask());
     Ok(Ok(resources))
 }
 

@@ -90,7 +90,8 @@ impl<'a> EvaluatedModules<'a> {
             let made = config(module).map(Arc::new).and_then(|config| Ok((module.trace_resources(&config)?, config)));
             match made {
                 Ok((traced, config)) => {
-                    let derived = module.find_derived_texts(&config, &traced.resources, &Default::default());
+                    let derived =
+                        module.find_derived_texts(&config, &mut traced.resources.clone(), &Default::default());
                     all.parts.push(EvaluatedModule { module, config, traced, derived });
                 }
                 Err(found) => all.problems.extend(found),

@@ -1,6 +1,6 @@
 //! The attributes of one resource in module code, and their problems.
 
-use super::{FileContent, ResourceId, files::path, find_kind};
+use super::{FileContent, ResourceId, SecretParts, files::path, find_kind};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Place, PlainValue, Problem, duration::parse_timeout, nearest::find_nearest};
@@ -17,14 +17,13 @@ pub struct CommonAttributes {
 impl CommonAttributes {
     /// For a resource that only a prune builds.
     pub fn without_declaration(kind: &'static str, name: &str) -> CommonAttributes {
-        let declaration =
-            ResourceDeclaration { kind, name: name.to_owned(), attributes: PlainValue::map(), content: None };
+        let declaration = ResourceDeclaration::new(kind, name, PlainValue::map());
         CommonAttributes { name: name.to_owned(), place: None, needs: Vec::new(), declaration: Arc::new(declaration) }
     }
 }
 
 /// A resource as declared in module code, without defaults.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ResourceDeclaration {
     pub kind: &'static str,
     /// The name in module code.
@@ -32,6 +31,13 @@ pub struct ResourceDeclaration {
     /// The attributes; without `content`, `source` and `template` if the kind has a content.
     pub attributes: PlainValue,
     pub content: Option<FileContent>,
+    pub secrets: SecretParts,
+}
+
+impl ResourceDeclaration {
+    pub fn new(kind: &'static str, name: &str, attributes: PlainValue) -> ResourceDeclaration {
+        ResourceDeclaration { kind, name: name.to_owned(), attributes, content: None, secrets: SecretParts::default() }
+    }
 }
 
 /// Implements the methods of [`super::Resource`] that are the same for every kind, from the field `common`.
@@ -112,10 +118,16 @@ pub struct ResourceAttributes<'a> {
     pub values: &'a PlainValue,
     /// The content of a file, which the module read from `content`, `source` or `template`.
     pub content: Option<FileContent>,
+    pub secrets: SecretParts,
     pub place: Option<Place>,
 }
 
-impl ResourceAttributes<'_> {
+impl<'a> ResourceAttributes<'a> {
+    /// Attributes without a content and without secrets.
+    pub fn new(kind: &'static str, name: &'a str, values: &'a PlainValue, place: Option<Place>) -> Self {
+        ResourceAttributes { kind, name, values, content: None, secrets: SecretParts::default(), place }
+    }
+
     /// A problem with this resource, at its place.
     pub fn problem(&self, what: &str) -> Problem {
         let problem = Problem::new(format!("{} `{}`: {what}", self.kind, self.name.escape_debug()));
@@ -370,6 +382,7 @@ impl ResourceAttributes<'_> {
             name: self.name.to_owned(),
             attributes: given.map(|(key, value)| (key.clone(), value.clone())).collect(),
             content: self.content.clone(),
+            secrets: self.secrets.clone(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::attributes::{ResourceAttributes, add_suggestion};
 use super::kinds::{KINDS, find_kind};
-use super::{Attribute, AttributeType, FileContent, Resource};
+use super::{Attribute, AttributeType, FileContent, Resource, ResourceDeclaration, SecretParts};
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem};
 
@@ -34,7 +34,7 @@ pub fn build_resource(
             .expected(format!("expected one of {}", KINDS.join(", ")));
         return Err(at(add_suggestion(problem, name_of_kind, KINDS)));
     };
-    let attributes = ResourceAttributes { kind: kind.name, name, values: attributes, content, place };
+    let attributes = ResourceAttributes { content, ..ResourceAttributes::new(kind.name, name, attributes, place) };
     if name.is_empty() || name.contains('\0') {
         return Err(attributes.problem("the name is empty or contains a NUL byte").expected("expected a name"));
     }
@@ -53,6 +53,34 @@ pub fn build_resource(
             .expected("expected the reason why it cannot be undone"));
     }
     (kind.build)(&attributes)
+}
+
+/// Builds a resource from a declaration whose attributes [`build_resource`] has accepted.
+pub fn build_declared(declaration: &ResourceDeclaration, place: Option<Place>) -> Result<Arc<dyn Resource>, Problem> {
+    let ResourceDeclaration { kind, name, attributes, content, secrets } = declaration;
+    let build = find_kind(kind).ok_or_else(|| Problem::new(format!("unknown kind of resource `{kind}`")))?.build;
+
+    build(&ResourceAttributes {
+        kind,
+        name,
+        values: attributes,
+        content: content.clone(),
+        secrets: secrets.clone(),
+        place,
+    })
+}
+
+/// Returns the resource as it must be if these parts are secret too.
+pub fn add_secret_parts(resource: &Arc<dyn Resource>, parts: &SecretParts) -> Arc<dyn Resource> {
+    let declaration = resource.declaration();
+    let secrets = declaration.secrets.join(parts);
+    if secrets == declaration.secrets {
+        return resource.clone();
+    }
+
+    // No kind rejects a declaration because of its secrets. The review judges those that cannot be hidden.
+    build_declared(&ResourceDeclaration { secrets, ..declaration.clone() }, resource.place())
+        .unwrap_or_else(|_| resource.clone())
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! A change of a resource, and the differences that it shows.
 
 use super::{Effect, MachineRestart, OperationAction, ReplacedFile, ResourceId, ServiceGuard, Undo};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use suil_base::core::{Problem, shell};
 
@@ -35,6 +35,8 @@ pub struct ResourceChange {
     pub undo: Undo,
     /// The keys, passwords and accounts that stop working through it. Saved plans do not cover them.
     pub revokes: Vec<Revocation>,
+    /// The new file that only root can read, because it has a secret and the data names no owner, group or mode.
+    pub closed_file: Option<String>,
     /// True if the operation could cut suil's own access to the node.
     pub guards_access: bool,
     /// The service that the change starts, restarts or reloads.
@@ -205,6 +207,10 @@ pub struct TextDiff {
     pub is_excerpt: bool,
     /// Lines that must not be shown, whatever the mask knows, without their line ends, each with its replacement.
     pub covers: BTreeMap<String, String>,
+    /// True if suil has put a secret into the file, which the mask may no longer know.
+    pub has_had_secret: bool,
+    /// Old lines that suil has written as public ones. They are shown whatever `covers` says.
+    pub public_lines: BTreeSet<String>,
 }
 
 impl ResourceDiff {

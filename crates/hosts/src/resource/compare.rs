@@ -1,7 +1,6 @@
 //! Compares all resources of a module with the facts, in order.
 
 use super::files::path;
-use super::node_memory::NodeMemory;
 use super::node_text::private_lines::cover_private_lines;
 use super::node_tools::check_tools;
 use super::packages::package::{adds_repository, to_package_id};
@@ -49,7 +48,6 @@ pub fn plan_changes(
             owners.entry(path.to_owned()).or_default().push(resource.clone());
         }
     }
-    let memory = std::cell::LazyCell::new(|| NodeMemory::read(found));
 
     for index in order {
         let Some(resource) = resources.get(index) else { continue };
@@ -64,8 +62,7 @@ pub fn plan_changes(
             continue;
         }
         let owners = resource.claim().and_then(|(path, _)| owners.get(path));
-        let has_had_secret = || resource.claim().is_some_and(|(path, _)| memory.has_secret_in(path));
-        cover_private_lines(&mut changes, &**resource, found, owners.map_or(&[], Vec::as_slice), has_had_secret);
+        cover_private_lines(&mut changes, &**resource, found, owners.map_or(&[], Vec::as_slice));
         effects.changed.insert(resource.id());
         effects.may_have_side_effects |= resource.id().footprint().reach != Reach::Paths;
         effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));

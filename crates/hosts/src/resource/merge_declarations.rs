@@ -1,6 +1,6 @@
 //! Merges the declarations of one resource by several modules. Attributes that a module does not set are no conflict.
 
-use super::{FileContent, Resource, ResourceDeclaration, build_resource::build_resource};
+use super::{FileContent, Resource, ResourceDeclaration, build_resource::build_declared};
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem};
 
@@ -65,7 +65,13 @@ fn merge_attributes(first: &dyn Resource, second: &dyn Resource) -> Result<Resou
         return Err(DeclarationConflict::Attributes(conflicts));
     }
     let content = one.content.clone().or_else(|| other.content.clone());
-    Ok(ResourceDeclaration { kind: one.kind, name: one.name.clone(), attributes, content })
+    Ok(ResourceDeclaration {
+        kind: one.kind,
+        name: one.name.clone(),
+        attributes,
+        content,
+        secrets: one.secrets.join(&other.secrets),
+    })
 }
 
 /// A resource is present unless its declaration says otherwise.
@@ -100,7 +106,8 @@ pub fn merge_declarations(
                 attributes.set(*key, value.clone());
             }
         }
-        let built = build_resource(own.kind, &own.name, &attributes, state.content.clone(), resource.place())
+        let declaration = ResourceDeclaration { kind: own.kind, name: own.name.clone(), attributes, ..state.clone() };
+        let built = build_declared(&declaration, resource.place())
             .map_err(|problem| DeclarationConflict::Together(Box::new(problem)))?;
         // The attributes that identify the resource must not come from the other declaration.
         if built.id() == resource.id() { Ok(built) } else { Err(DeclarationConflict::Attributes(Vec::new())) }

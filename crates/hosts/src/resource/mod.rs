@@ -35,6 +35,7 @@ mod resource_id;
 pub mod revocations;
 pub mod saved_layer_plan;
 pub mod secret_content;
+mod secret_parts;
 pub mod selinux;
 pub mod services;
 pub mod storage;
@@ -47,7 +48,7 @@ pub use accounts::user::{to_membership_id, to_user_id};
 pub use action::{ActionCode, FileUpload, OperationAction, ServiceStep};
 pub use attribute_types::{Attribute, AttributeDefault, AttributeType};
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
-pub use build_resource::build_resource;
+pub use build_resource::{add_secret_parts, build_resource};
 pub use change::{
     AttributeDiff, ChangeNote, ChangeTraits, CommandGuard, LastingDifference, OperationAttempts, OperationVerb,
     ResourceChange, ResourceDiff, Revocation, SwitchPreparation, TextDiff,
@@ -70,12 +71,13 @@ pub use kind::{
 pub use kinds::{KINDS, find_kind};
 pub use machine::reboot::MachineRestart;
 pub use node_text::named_secrets::cover_named_secrets;
-pub use node_text::private_lines::{is_readable_by_all, list_wanted_lines};
+pub use node_text::private_lines::{cover_possible_secrets, is_open_file, is_readable_by_all, list_wanted_lines};
 pub use originals::{FoundFile, ReplacedFile};
 pub use packages::openpgp_key::PublicKeys;
 pub use packages::package_tool::PackageTool;
 pub use resource_id::ResourceId;
 pub use saved_layer_plan::SavedLayerPlan;
+pub use secret_parts::{PublicSecret, SecretParts, list_private_keys};
 pub use services::ansible_jobs::name_ansible_job;
 pub use services::service::is_access_unit;
 pub use services::service_guard::ServiceGuard;
@@ -214,8 +216,13 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
     }
 
     /// The resource that keeps the owner, group and mode of an existing file unless the data gives them; `None` if that is no
-    /// difference. `has_secret`: it depends on a secret.
-    fn spare_existing_access(&self, _has_secret: bool) -> Option<Arc<dyn Resource>> {
+    /// difference.
+    fn spare_existing_access(&self) -> Option<Arc<dyn Resource>> {
+        None
+    }
+
+    /// A secret of its declaration that all users of the node can read, whatever the modes of its files are.
+    fn find_public_secret(&self, _facts: &Facts) -> Option<PublicSecret> {
         None
     }
 

@@ -48,6 +48,8 @@ rules! {
     UnjudgedKey: Refuse;
     /// A new user would get root or sudo rules from a group of the same name.
     AccidentalGroup: Refuse;
+    /// The plan puts a new secret where all users can read it.
+    ExposedSecret: Refuse;
     /// A setting is removed, but stays in force for its service.
     NeededSetting: Warn;
     /// A command writes to a file whose whole content another module manages. The check after the run finds the difference.
@@ -90,7 +92,7 @@ rules! {
     LostCommand: Warn;
     /// The configuration of a service changes, and nothing makes the service read it.
     MissingReload: Warn;
-    /// A secret goes into a file that all users may read.
+    /// All users can read a secret that is on the node already, or its successor.
     ReadableSecret: Warn;
     /// A line has left the data, but stays in its file.
     StayingLine: Warn;

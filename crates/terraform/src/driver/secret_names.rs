@@ -1,24 +1,20 @@
-//! Names of secrets in Terraform's code and in the settings of its backends.
+//! Secrets in the settings of Terraform's backends.
 
 use regex::Regex;
 use std::borrow::Cow;
 use std::sync::LazyLock;
+use suil_base::core::secret_names::names_secrets;
 
 /// The replacement for a secret.
 pub const COVER: &str = "***";
-
-pub use suil_base::core::secret_names::SECRET_NAMES as NAMES;
-
-static ENDS: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(&format!("(?i)(?:{NAMES})s?$")).ok());
 
 /// A password in an address: `postgres://user:password@host`.
 pub static ADDRESS: LazyLock<Option<Regex>> =
     LazyLock::new(|| Regex::new(r#"(\b[a-zA-Z][a-zA-Z0-9+.-]*://[^\s/:@"']*:)[^\s/@"']+@"#).ok());
 
 /// Settings of backends that are secrets although their names do not show it.
-const SETTINGS: [&str; 8] = [
+const SETTINGS: [&str; 7] = [
     "conn_str",
-    "credentials",
     "http_auth",
     "encryption_key",
     "sse_customer_key",
@@ -27,11 +23,6 @@ const SETTINGS: [&str; 8] = [
     "secret_id",
 ];
 
-/// True for a name whose values are secrets.
-pub fn is_sensitive_name(name: &str) -> bool {
-    ENDS.as_ref().is_some_and(|ends| ends.is_match(name))
-}
-
 /// True for a setting of a backend whose value is a secret, or is a map with a secret: `a = { token = "x" }`.
 pub fn is_sensitive_setting(name: &str, value: &str) -> bool {
     let name = name.trim();
@@ -39,9 +30,9 @@ pub fn is_sensitive_setting(name: &str, value: &str) -> bool {
     let opens = || ADDRESS.as_ref().is_some_and(|address| address.is_match(value));
     let within = || {
         let words = value.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_' || c == '-'));
-        value.contains(['{', '[']) && words.filter(|word| !word.is_empty()).any(is_sensitive_name)
+        value.contains(['{', '[']) && words.filter(|word| !word.is_empty()).any(names_secrets)
     };
-    is_sensitive_name(last) || SETTINGS.contains(&last) || opens() || within()
+    names_secrets(last) || SETTINGS.contains(&last) || opens() || within()
 }
 
 /// `name=value` with secrets masked. The name of a file is not changed.
@@ -57,23 +48,6 @@ pub fn mask_setting(entry: &str) -> Cow<'_, str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn names_that_end_like_a_secret_are_those_of_secrets() {
-        for (name, secret) in [
-            ("password", true),
-            ("db_Token", true),
-            ("secret_key", true),
-            ("apiKey", true),
-            ("passwords", true),
-            ("secret_name", false),
-            ("public_key", false),
-            ("key", false),
-            ("token_ttl", false),
-        ] {
-            assert_eq!(is_sensitive_name(name), secret, "{name}");
-        }
-    }
 
     #[test]
     fn a_setting_of_a_backend_is_shown_without_its_secret() {

@@ -21,8 +21,7 @@ pub struct InitInputs {
     pub needs_variables: bool,
     /// The variables that are the `passphrase` of an encryption.
     pub key_variables: BTreeSet<String>,
-    /// True if a variable is ephemeral.
-    pub has_ephemeral: bool,
+    pub ephemeral_variables: BTreeSet<String>,
     /// True if the path of an `archive_file` may lead out of the folders of its module and its stack.
     pub has_far_archive: bool,
     /// The names of the outputs, each with whether it may be sensitive.
@@ -94,7 +93,9 @@ pub fn read_init_inputs(file: FileId) -> InitInputs {
                     });
                 }
             }
-            "variable" => setup.has_ephemeral |= is_switched_on(&source, block, "ephemeral"),
+            "variable" if is_switched_on(&source, block, "ephemeral") => {
+                setup.ephemeral_variables.extend(block.labels.first().map(|(name, _)| name.clone()));
+            }
             "output" => {
                 let sensitive = is_switched_on(&source, block, "sensitive");
                 setup.outputs.extend(block.labels.first().map(|(name, _)| (name.clone(), sensitive)));
@@ -160,7 +161,8 @@ pub fn read_init_inputs_json(file: FileId) -> InitInputs {
     let list_blocks =
         |keyword| to_objects(&root).filter_map(move |body| body.get(keyword)).flat_map(to_objects).flatten();
     let is_on = |body, name| to_objects(body).filter_map(|body| body.get(name)).any(|value| *value != false);
-    setup.has_ephemeral = list_blocks("variable").any(|(_, body)| is_on(body, "ephemeral"));
+    setup.ephemeral_variables =
+        list_blocks("variable").filter(|(_, body)| is_on(body, "ephemeral")).map(|(name, _)| name.clone()).collect();
     setup.outputs = list_blocks("output").map(|(name, body)| (name.clone(), is_on(body, "sensitive"))).collect_map();
     for keyword in ["resource", "data", "ephemeral"] {
         for (kind, names) in list_blocks(keyword) {

@@ -66,7 +66,7 @@ impl LayerSettingsReader {
             let read = if name.ends_with(".json") { hcl::read_init_inputs_json } else { hcl::read_init_inputs };
             let found = read(FileId::new(name, text.as_str()));
             inputs.needs_variables |= found.needs_variables;
-            inputs.has_ephemeral |= found.has_ephemeral;
+            inputs.has_ephemeral |= !found.ephemeral_variables.is_empty();
         }
         // Other backends do not restrict the names of workspaces.
         let code = code.iter().filter(|(_, text)| text.contains("cloud") || text.contains("remote"));

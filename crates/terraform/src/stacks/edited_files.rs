@@ -1,10 +1,11 @@
 //! Finds the edits that a user has made since a plan. Files that Terraform wrote are no edits.
 
+use super::init::InitRequirements;
 use super::input_files::{FileDigests, InputPlaces, list_differences};
 use super::plan_files::PlanMetadata;
-use super::secret_redactor::is_secret_name;
 use super::terraform_session::TerraformSession;
 use crate::layer::is_terraform_input;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use suil_base::core::{Problem, digest, problem::ProblemKind};
 
@@ -27,7 +28,11 @@ impl TerraformSession<'_> {
     /// # Errors
     /// A file cannot be read.
     pub(super) fn find_edit(&self, metadata: &PlanMetadata, usage: FileUse) -> Result<Option<Problem>, Problem> {
-        if metadata.settings.as_ref().is_some_and(|planned| *planned != self.digest_settings()) {
+        if metadata
+            .settings
+            .as_ref()
+            .is_some_and(|planned| *planned != self.digest_settings(&metadata.ephemeral_variables))
+        {
             return Ok(Some(self.edit_problem().note("its `env`, its `var_files` or its workspace has changed")));
         }
         if usage == FileUse::SavedPlan || self.stack.layer.is_none() {
@@ -37,15 +42,26 @@ impl TerraformSession<'_> {
         sources.map_or(Ok(None), |(places, planned)| self.compare_files(&places, Some(planned), metadata, usage))
     }
 
-    /// The digest of the settings that decide the values of a plan. Credentials may differ between a plan and its apply.
-    pub(super) fn digest_settings(&self) -> String {
+    /// The digest of the settings that decide the values of a plan. A plan file contains all variables but the ephemeral ones.
+    /// The digest needs no key: `env` is committed in plain text, and the digest lies only beside that plan file.
+    pub(super) fn digest_settings(&self, ephemeral_variables: &BTreeSet<String>) -> String {
         let (inputs, root) = (&self.stack.inputs, self.stack.root(self.environment));
-        let variables =
-            inputs.environment.iter().filter(|(name, _)| name.starts_with("TF_VAR_") && !is_secret_name(name));
+        let is_in_plan =
+            |name: &str| name.strip_prefix("TF_VAR_").is_some_and(|variable| !ephemeral_variables.contains(variable));
+
+        let variables = inputs.environment.iter().filter(|(name, _)| is_in_plan(name));
         let variables: Vec<_> = variables.map(|(name, [reading, _])| (name, reading)).collect();
         let files: Vec<_> =
             inputs.variables.iter().map(|file| file.strip_prefix(root).unwrap_or(file).to_string_lossy()).collect();
         digest::sha256(serde_json::json!([variables, files, self.stack.stack.workspace]).to_string().as_bytes())
+    }
+
+    /// Terraform reports code that cannot be read, and then there is no plan.
+    pub(super) fn list_ephemeral_variables(&self) -> BTreeSet<String> {
+        if self.stack.inputs.environment.is_empty() {
+            return BTreeSet::new();
+        }
+        InitRequirements::read(self.stack).map(|needs| needs.ephemeral_variables).unwrap_or_default()
     }
 
     fn edit_problem(&self) -> Problem {

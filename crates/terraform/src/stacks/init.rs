@@ -24,7 +24,8 @@ pub struct InitRequirements {
     pub far: bool,
     /// True if `init` and the commands that use the state need the values of variables.
     pub needs_variables: bool,
-    pub has_ephemeral: bool,
+    /// Those of the stack itself, without its modules.
+    pub ephemeral_variables: BTreeSet<String>,
     /// The folders whose code uses the provider `archive`, which writes files during a plan.
     pub archive_folders: BTreeSet<PathBuf>,
     /// True if an archive may be outside those folders and that of the stack.
@@ -51,7 +52,9 @@ impl InitRequirements {
             for (path, setup) in read_code(folder)? {
                 needs.archive_folders.extend(setup.providers.contains("archive").then(|| folder.clone()));
                 needs.has_far_archive |= setup.has_far_archive;
-                needs.has_ephemeral |= setup.has_ephemeral;
+                if *folder == stack.folder {
+                    needs.ephemeral_variables.extend(setup.ephemeral_variables);
+                }
                 lines.extend(setup.texts);
                 lines.extend(setup.providers.iter().cloned());
                 needs.providers.extend(setup.providers);

@@ -65,7 +65,7 @@ pub use plugin_cache::PluginCache;
 pub use removal_check::{RemovalCheck, check_removal, check_returned};
 pub use restore_removed::{RestoredStacks, find_last_commit, list_removed, restore_removed};
 pub use resume::adopt_run;
-pub use secret_redactor::{SecretRedactor, is_secret_name};
+pub use secret_redactor::SecretRedactor;
 pub use secret_variables::StackSecrets;
 pub use stack_environment::{JobFacts, LayerRenderer, StackEnvironment, StateLockTimeout};
 pub use stack_run::{RunInfo, RunInputs, StackRun};

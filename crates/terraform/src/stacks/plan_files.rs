@@ -62,6 +62,9 @@ pub struct PlanMetadata {
     /// The digest of the variables and the workspace that the configuration gives the stack.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<String>,
+    /// The variables that `settings` leaves out, because their values may differ at the apply.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub ephemeral_variables: BTreeSet<String>,
     /// The inputs that Terraform wrote at some time. Another checkout need not have them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub generated: BTreeSet<String>,

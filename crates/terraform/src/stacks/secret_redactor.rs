@@ -7,11 +7,13 @@ mod secret_values;
 pub(super) use replaced_secrets::list_texts;
 
 use super::plan_json::list_changes;
-use crate::driver::secret_names::{self, ADDRESS, COVER, NAMES};
+use crate::driver::secret_names::{ADDRESS, COVER};
 use regex::{Captures, Regex};
 use serde_json::Value;
 use std::collections::HashSet;
 use std::sync::{Arc, LazyLock, PoisonError, RwLock};
+use suil_base::core::secret_names::{SECRET_NAMES, is_secret_variable, names_secrets};
+use suil_base::core::secret_shapes::{TOKEN_HEADS, cover_tokens};
 use suil_base::core::{Mask, SubstringSet, secret_forms::list_secret_forms};
 
 /// Shorter values are not redacted: that would hide nothing and spoil every text.
@@ -40,42 +42,20 @@ impl std::fmt::Debug for SecretRedactor {
     }
 }
 
-/// Names of variables whose values are secrets.
-pub fn is_secret_name(name: &str) -> bool {
-    let name = name.to_ascii_uppercase();
-    let parts = ["PASSWORD", "PASSWD", "PASSPHRASE", "SECRET", "TOKEN", "CREDENTIAL", "PRIVATE", "APIKEY"];
-    parts.iter().any(|part| name.contains(part)) || name.split('_').any(|part| part == "KEY" || part == "PASS")
-}
-
 /// Every text in which a pattern below or in `secret_blocks` finds something also matches this one. Most lines do not
 /// match.
-static SUSPECT: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let heads = "-----BEGIN|eyJ|AKIA|ASIA|AGPA|AIDA|AROA|ANPA|ANVA|AIPA|gh[pousr]_|github_pat_|xox|xapp-|://";
-    Regex::new(&format!("{heads}|(?i:password|passwd|passphrase|secret|token|key|bearer)")).ok()
-});
+static SUSPECT: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(&format!("-----BEGIN|{TOKEN_HEADS}|(?i:{SECRET_NAMES})")).ok());
 
-static PATTERNS: LazyLock<Vec<Regex>> = LazyLock::new(|| {
-    let texts = [
-        // If the end is missing, the text was cut.
-        r"-----BEGIN [A-Z0-9 ]{1,40}-----(?s:.*?)(?:-----END [A-Z0-9 ]{1,40}-----|\z)",
-        r"\beyJ[A-Za-z0-9_-]{6,}\.[A-Za-z0-9_-]{6,}\.[A-Za-z0-9_-]*",
-        r"\b(?:AKIA|ASIA|AGPA|AIDA|AROA|ANPA|ANVA|AIPA)[A-Z0-9]{16}\b",
-        // Tokens of apps and workflows contain a JSON web token and have up to 520 characters.
-        r"\bgh[pousr]_[A-Za-z0-9._-]{19,}[A-Za-z0-9_-]",
-        r"\bgithub_pat_[A-Za-z0-9_]{20,}",
-        r"\bxox[a-z]-[A-Za-z0-9-]{8,}",
-        r"\bxapp-[A-Za-z0-9-]{8,}",
-        r"https://hooks\.slack\.com/services/[A-Za-z0-9/_-]+",
-        r"(?i)\bbearer[ \t]+[A-Za-z0-9._~+/=-]{16,}",
-    ];
-    texts.iter().filter_map(|text| Regex::new(text).ok()).collect()
-});
+/// If the end is missing, the text was cut.
+static ARMORED: LazyLock<Option<Regex>> =
+    LazyLock::new(|| Regex::new(r"-----BEGIN [A-Z0-9 ]{1,40}-----(?s:.*?)(?:-----END [A-Z0-9 ]{1,40}-----|\z)").ok());
 
 /// `password = "x"`, `"db_token": "x"`, and the second value of a change. Values that Terraform hides are in
 /// parentheses.
 static ASSIGNED: LazyLock<Option<Regex>> = LazyLock::new(|| {
     let value = r#"(?:"(?:[^"\\\n]|\\.)*"|[^\s"',}(\[{]+)"#;
-    let text = format!(r#"(?i)((?:{NAMES})"?[ \t]*(?:=|:)[ \t]*){value}(?:([ \t]*->[ \t]*){value})?"#);
+    let text = format!(r#"(?i)((?:{SECRET_NAMES})"?[ \t]*(?:=|:)[ \t]*){value}(?:([ \t]*->[ \t]*){value})?"#);
     Regex::new(&text).ok()
 });
 
@@ -119,7 +99,7 @@ impl SecretRedactor {
     /// Adds the values of variables whose names are names of secrets.
     pub fn add_environment<'a>(&self, variables: impl IntoIterator<Item = (&'a str, &'a str)>) {
         for (name, value) in variables {
-            if is_secret_name(name) {
+            if is_secret_variable(name) {
                 self.add(value);
             }
         }
@@ -146,11 +126,10 @@ impl SecretRedactor {
         if !suspect {
             return out;
         }
-        for pattern in PATTERNS.iter() {
-            if pattern.is_match(&out) {
-                out = pattern.replace_all(&out, COVER).into_owned();
-            }
+        if let Some(armored) = ARMORED.as_ref() {
+            out = armored.replace_all(&out, COVER).into_owned();
         }
+        out = cover_tokens(&out, COVER);
         if let Some(address) = ADDRESS.as_ref().filter(|_| out.contains("://")) {
             out = address.replace_all(&out, format!("${{1}}{COVER}@")).into_owned();
         }
@@ -217,7 +196,7 @@ impl SecretRedactor {
         let declared = plan.pointer("/configuration/root_module/variables");
         for (name, variable) in plan.get("variables").and_then(Value::as_object).into_iter().flatten() {
             let marked = declared.and_then(|all| all.get(name)?.get("sensitive")) == Some(&Value::Bool(true));
-            if let Some(value) = variable.get("value").filter(|_| marked || secret_names::is_sensitive_name(name)) {
+            if let Some(value) = variable.get("value").filter(|_| marked || names_secrets(name)) {
                 self.learn_marked(value, &Value::Bool(true));
             }
         }
@@ -261,7 +240,7 @@ impl SecretRedactor {
             Value::Array(items) => items.iter_mut().for_each(|item| self.redact_json(item)),
             Value::Object(map) => {
                 map.iter_mut()
-                    .filter(|(key, _)| secret_names::is_sensitive_name(key))
+                    .filter(|(key, _)| names_secrets(key))
                     .for_each(|(_, value)| secret_values::redact_value(value));
                 let odd: Vec<String> = map.keys().filter(|key| self.redact_text(key) != **key).cloned().collect();
                 for key in odd {
@@ -354,7 +333,7 @@ mod tests {
         let mask = Mask::new();
         let redactor = SecretRedactor::new(mask.clone());
         mask.add("opened-envelope");
-        redactor.add_environment([("DB_PASSWORD", "hunter2x"), ("HOME", "/root"), ("AWS_ACCESS_KEY_ID", "idididid")]);
+        redactor.add_environment([("MYSQL_PWD", "hunter2x"), ("HOME", "/root"), ("AWS_ACCESS_KEY_ID", "idididid")]);
         let text = redactor.redact_text("hunter2x in /root by idididid: opened-envelope");
         assert!(text.starts_with("*** in /root by ***: ‹secret "), "{text}");
         let mut plan = json!({

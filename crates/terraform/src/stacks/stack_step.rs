@@ -190,6 +190,7 @@ impl StackStep<'_> {
     fn new_metadata(&self, options: &PlanOptions) -> PlanMetadata {
         let now = clock::now();
         let (partial, place) = (self.session.list_partial(self.purpose(), options), self.session.state_place());
+        let ephemeral_variables = self.session.list_ephemeral_variables();
         PlanMetadata {
             version: 1,
             stack: self.session.stack.key().to_owned(),
@@ -200,7 +201,8 @@ impl StackStep<'_> {
             destroys: self.run.mode == StackRunMode::Destroy,
             planned: true,
             details: OutcomeDetails { options: options.clone(), partial, place, ..OutcomeDetails::default() },
-            settings: Some(self.session.digest_settings()),
+            settings: Some(self.session.digest_settings(&ephemeral_variables)),
+            ephemeral_variables,
             ..PlanMetadata::default()
         }
     }

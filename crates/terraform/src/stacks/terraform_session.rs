@@ -182,7 +182,8 @@ impl TerraformSession<'_> {
         if (!at.inputs.variables.is_empty() || at.inputs.secrets.is_some())
             && let Ok(needs) = InitRequirements::read(self.stack)
         {
-            (at.inputs.needs_variables, at.inputs.has_ephemeral) = (needs.needs_variables, needs.has_ephemeral);
+            at.inputs.needs_variables = needs.needs_variables;
+            at.inputs.has_ephemeral = !needs.ephemeral_variables.is_empty();
         }
         at
     }

@@ -17,6 +17,11 @@ pub fn explain_missing_key(subject: &str) -> Problem {
         .help("set SUIL_AGE_KEY or SUIL_AGE_KEY_FILE; `suil keygen` sets your default key")
 }
 
+/// The mask cannot find a very short secret inside a text.
+pub fn is_maskable_in_text(secret: &str) -> bool {
+    secret.trim().chars().count() > 3
+}
+
 /// Reads secrets from the stores outside the workspace.
 pub trait SecretFetcher: Send + Sync {
     /// # Errors
@@ -114,7 +119,7 @@ impl Vault {
             }
             (.., None) => return Err(explain_missing_key(&format!("the secret `{key}`")).at(place)),
         };
-        if !self.is_command_with_masked_secrets(cipher) {
+        if !cipher.is_written_in_clear && !self.has_masked_parts(cipher) {
             self.mask.add(&String::from_utf8_lossy(plaintext.as_bytes()));
         }
 
@@ -153,13 +158,13 @@ impl Vault {
         Ok(Plaintext::new(texts.iter().map(|text| text.as_bytes()).collect::<Vec<_>>().concat()))
     }
 
-    /// The user approves a command by its text. The mask cannot find a very short secret inside a text.
-    fn is_command_with_masked_secrets(&self, cipher: &Ciphertext) -> bool {
+    /// True for a `!TEXT` whose own text may be shown, because the mask finds each secret in it.
+    fn has_masked_parts(&self, cipher: &Ciphertext) -> bool {
         let is_masked = |secret: &Ciphertext| {
-            self.find_opened(secret).is_some_and(|one| one.as_str().is_some_and(|text| text.trim().chars().count() > 3))
+            let is_maskable = self.find_opened(secret).is_some_and(|one| one.as_str().is_some_and(is_maskable_in_text));
+            is_maskable && !secret.is_written_in_clear
         };
-        cipher.parts.iter().any(|part| matches!(part, TextPart::ShellWord { .. }))
-            && cipher.parts.iter().filter_map(TextPart::cipher).all(is_masked)
+        !cipher.parts.is_empty() && cipher.parts.iter().filter_map(TextPart::cipher).all(is_masked)
     }
 
     fn find_opened(&self, cipher: &Ciphertext) -> Option<Arc<Plaintext>> {

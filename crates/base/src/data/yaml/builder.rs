@@ -142,7 +142,8 @@ impl<'a> YamlBuilder<'a> {
             Event::Scalar(text, style, id, tag) => {
                 let mark = self.parse_tag(tag.as_deref(), &span);
                 self.record_secret(&text, style, mark.as_ref(), &span);
-                (to_leaf(self.scalar(&text, style, mark, place, key)), id)
+                let scalar = self.scalar(&text, style, mark, place, key);
+                (to_leaf(self.hide_clear_password(scalar)), id)
             }
             Event::SequenceStart(_, id, tag) => {
                 let mark = self.parse_tag(tag.as_deref(), &span);
@@ -156,7 +157,10 @@ impl<'a> YamlBuilder<'a> {
                 let built = self.mapping(place, depth + 1)?;
                 (self.tag_collection(built, mark), id)
             }
-            Event::Alias(id) => (self.alias(id, &span, depth)?, 0),
+            Event::Alias(id) => {
+                let anchored = self.alias(id, &span, depth)?;
+                (AnchoredValue { node: self.hide_clear_password(anchored.node), ..anchored }, 0)
+            }
             Event::UnresolvedAlias(name) => {
                 let name = place.hide_if_secret(&name);
                 self.problem(

@@ -96,7 +96,7 @@ fn take_settings(args: &mut StarlarkArguments, title: &str) -> Result<CommandSet
         }
     }
     let place = args.place;
-    CommandSettings::read(&ResourceAttributes { kind: "run", name: title, values: &values, content: None, place })
+    CommandSettings::read(&ResourceAttributes::new("run", title, &values, place))
 }
 
 /// `layer(name, plan)`: applies the saved plan of a Terraform layer that the layer collector returned.

@@ -8,7 +8,8 @@ use super::template_call::take_dialect;
 use super::value_conversion::type_name;
 use crate::module::schema::text_formats;
 use crate::resource::{
-    Effect, FileContent, OperationAction, OperationVerb, ReplacedFile, ResourceChange, ResourceDiff, TextDiff,
+    Effect, FileContent, OperationAction, OperationVerb, ReplacedFile, ResourceChange, ResourceDiff, SecretParts,
+    TextDiff, files::file_access::format_new_mode,
 };
 use starlark::values::Value;
 use suil_base::core::{PlainValue, Problem, Problems, shell};
@@ -31,14 +32,15 @@ pub fn queue_file<'v>(
         return Err(problem.expected("expected a string like `/etc/motd`").into());
     };
     let content = take_content(&mut args, &call)?;
-    let access = take_access(&mut args)?;
+    let has_secret = matches!(&content, FileContent::Bytes(bytes) if context.config().mask().is_in(bytes));
+    let (choice, access) = take_access(&mut args, has_secret)?;
     let title = args.text("title")?.unwrap_or_else(|| format!("write {path}"));
     args.reject_unused()?;
     let target = shell::quote(path);
     // If the path is a symlink, its target is written, as with the resource `file`.
     let script = format!(
         "trap 'rm -f -- \"$1\"' EXIT\ntrap 'exit 1' HUP INT TERM\n\
-         target=$(end_of_links {target}) || exit 1\nput_file \"$1\" \"$target\" {access}\n"
+         target=$(end_of_links {target}) || exit 1\n{choice}put_file \"$1\" \"$target\" {access}\n"
     );
     let shown = match &content {
         FileContent::Bytes(bytes) if content.size() <= SHOWN => String::from_utf8(bytes.to_vec()).ok(),
@@ -88,8 +90,8 @@ fn take_content<'v>(
     Ok(FileContent::Bytes(text.as_bytes().into()))
 }
 
-/// The arguments of `put_file`: owner, group and mode, or `-` to keep those of an existing file.
-fn take_access(args: &mut StarlarkArguments) -> Result<String, Problem> {
+/// The lines before `put_file`, and its arguments: owner, group and mode, or `-` to keep those of an existing file.
+fn take_access(args: &mut StarlarkArguments, has_secret: bool) -> Result<(String, String), Problem> {
     let owner = args.text("owner")?;
     let group = args.text("group")?;
     let mode = match args.take("mode").filter(|v| !v.is_none()) {
@@ -99,12 +101,20 @@ fn take_access(args: &mut StarlarkArguments) -> Result<String, Problem> {
                 .expected("expected a mode like `\"0644\"`")
         })?),
     };
+    let secrets = if has_secret { SecretParts::for_content() } else { SecretParts::default() };
+    let new_mode = format_new_mode(secrets.choose_file_mode(group.is_some()));
     if owner.is_none() && group.is_none() && mode.is_none() {
-        return Ok("-".to_owned());
+        return Ok((new_mode, "-".to_owned()));
     }
-    let root = || "root".to_owned();
-    let words = [owner.unwrap_or_else(root), group.unwrap_or_else(root), mode.unwrap_or_else(|| "0644".to_owned())];
-    Ok(shell::join(words.iter().map(String::as_str)))
+
+    let accounts = shell::join([&owner, &group].map(|account| account.as_deref().unwrap_or("root")));
+    Ok(match mode {
+        Some(mode) => (String::new(), format!("{accounts} {mode}")),
+        None if has_secret => {
+            (format!("{new_mode}choose_access \"$target\" - - -\n"), format!("{accounts} \"$given_mode\""))
+        }
+        None => (String::new(), format!("{accounts} 0644")),
+    })
 }
 
 /// A mode as octal digits. A number is taken by its value, so `0o644` is right, and `644` is a decimal number as in

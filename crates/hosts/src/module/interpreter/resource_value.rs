@@ -120,12 +120,7 @@ pub fn declare_with_content<'v>(
                     problems.push(problem);
                     continue;
                 };
-                let declaration = ResourceDeclaration {
-                    kind: kind.name,
-                    name: name.clone(),
-                    attributes: PlainValue::map(),
-                    content: None,
-                };
+                let declaration = ResourceDeclaration::new(kind.name, &name, PlainValue::map());
                 made.push(ResourceValue { resource: Arc::new(WrongResource(declaration, args.place)) });
                 context.wrong.borrow_mut().push(WrongDeclaration { problem, name, attributes: attributes.clone() });
             }

@@ -14,6 +14,7 @@ impl DesiredState {
         }
 
         requests.extend(self.resources().flat_map(|resource| resource.part_requests()));
+        requests.extend(self.request_folders_of_secrets());
         requests.extend(self.request_declared_facts());
         requests.extend(self.leftovers.requests());
         requests.extend(self.removal_requests.iter().cloned());

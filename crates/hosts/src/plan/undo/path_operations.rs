@@ -6,13 +6,11 @@ use super::restore_paths::PathRestore;
 use super::{UndoPlanner, UndoTurn};
 use crate::resource::files::file_access::is_access_path;
 use crate::resource::files::path::{is_below, parent_folder};
-use crate::resource::node_text::redact::HIDDEN;
 use crate::resource::{
     NodeState, OperationAction, OperationVerb, ResourceChange, ResourceDiff, ResourceId, TextDiff, Undo,
-    cover_named_secrets,
+    cover_possible_secrets,
 };
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::CollectMap;
 use suil_base::core::shell;
 
 /// An operation of the run with more paths than this is undone by one operation.
@@ -36,17 +34,14 @@ pub struct TextRequest {
 }
 
 impl TextRequest {
-    /// Reads the output of the script, after its line `%`. Values with the name of a secret are hidden, as in every plan.
+    /// Reads the output of the script, after its line `%`. All that looks like a secret is hidden, as in every plan.
     pub fn parse_diff(output: &str) -> Option<TextDiff> {
         let read = |mark: char| -> String {
             output.lines().filter_map(|line| line.strip_prefix(mark)).flat_map(|line| [line, "\n"]).collect()
         };
         let (before, after) = (read('<'), read('>'));
-        let cover = |line: &str| {
-            let shown = cover_named_secrets(line, &|_| HIDDEN.to_owned());
-            (shown != line).then(|| (line.to_owned(), shown.into_owned()))
-        };
-        let covers = before.lines().chain(after.lines()).filter_map(cover).collect_map();
+        let mut covers = cover_possible_secrets(&before, false);
+        covers.extend(cover_possible_secrets(&after, false));
         (before != after).then_some(TextDiff { before, after, covers, ..TextDiff::default() })
     }
 }

@@ -15,7 +15,7 @@ struct KeyRemoval {
 /// Returns the resource for a name such as `kim: ssh-ed25519 …AAAABBBBCCCC`.
 pub fn build_key_removal(name: &str) -> Arc<dyn Resource> {
     let attributes = PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
-    let declaration = ResourceDeclaration { kind: "authorized_key", name: name.to_owned(), attributes, content: None };
+    let declaration = ResourceDeclaration::new("authorized_key", name, attributes);
     let common =
         CommonAttributes { name: name.to_owned(), place: None, needs: Vec::new(), declaration: Arc::new(declaration) };
     Arc::new(KeyRemoval { common, user: find_key_user(name).to_owned() })

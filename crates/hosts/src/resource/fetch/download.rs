@@ -118,8 +118,8 @@ impl Resource for DownloadResource {
         Ok(changes)
     }
 
-    fn spare_existing_access(&self, has_secret: bool) -> Option<Arc<dyn Resource>> {
-        let file = self.file.limit_access(has_secret)?;
+    fn spare_existing_access(&self) -> Option<Arc<dyn Resource>> {
+        let file = self.file.limit_access()?;
         Some(Arc::new(DownloadResource { file, source: self.source.clone(), by_node: self.by_node }))
     }
 

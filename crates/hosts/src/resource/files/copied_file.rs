@@ -74,8 +74,8 @@ impl Resource for CopiedFile {
         !self.file.keep
     }
 
-    fn spare_existing_access(&self, has_secret: bool) -> Option<Arc<dyn Resource>> {
-        Some(Arc::new(CopiedFile { file: self.file.limit_access(has_secret)?, source: self.source.clone() }))
+    fn spare_existing_access(&self) -> Option<Arc<dyn Resource>> {
+        Some(Arc::new(CopiedFile { file: self.file.limit_access()?, source: self.source.clone() }))
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {

@@ -1,7 +1,7 @@
 //! `file`: content, owner, group and mode of a regular file.
 
 use super::copied_file;
-use super::file_access::DesiredAccess;
+use super::file_access::{DesiredAccess, format_new_mode};
 use super::kept_lines::KeptLines;
 use super::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::AttributeType::{Code, Flag, Text};
@@ -138,7 +138,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     let file = FileResource {
         sha256: content.as_ref().map(FileContent::sha256),
         kept_lines: KeptLines::read(from, content.as_ref())?,
-        access: DesiredAccess::read(from, 0o644, has_content)?,
+        access: DesiredAccess::read(from, from.secrets.choose_file_mode(from.value("group").is_some()), has_content)?,
         content,
         present,
         validate,
@@ -241,8 +241,8 @@ impl Resource for FileResource {
         }
     }
 
-    fn spare_existing_access(&self, has_secret: bool) -> Option<Arc<dyn Resource>> {
-        Some(Arc::new(self.limit_access(has_secret)?))
+    fn spare_existing_access(&self) -> Option<Arc<dyn Resource>> {
+        Some(Arc::new(self.limit_access()?))
     }
 
     fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
@@ -323,7 +323,8 @@ impl FileResource {
     }
 
     /// The file with [`DesiredAccess::limit_to_given`].
-    pub fn limit_access(&self, has_secret: bool) -> Option<FileResource> {
+    pub fn limit_access(&self) -> Option<FileResource> {
+        let has_secret = self.common.declaration.secrets.has_secret_of_data();
         self.access.limit_to_given(has_secret).map(|access| FileResource { access, ..self.clone() })
     }
 
@@ -373,7 +374,12 @@ impl FileResource {
             judged = judged.or_else(|| self.validate.as_deref().map(ChangeNote::validated_by));
             let mut change = self.write(found, real, content, attributes);
             if inherits_access {
-                let choice = format!("choose_access {} {}\n", shell::quote(real), self.access.format_given());
+                let choice = format!(
+                    "{}choose_access {} {}\n",
+                    format_new_mode(self.access.default_mode),
+                    shell::quote(real),
+                    self.access.format_given()
+                );
                 let access = r#""$given_owner" "$given_group" "$given_mode""#;
                 change.action.code =
                     ActionCode::Script(build_put_script(real, access, self.validate.as_deref(), Some(&choice)));

@@ -147,6 +147,11 @@ impl DesiredAccess {
     }
 }
 
+/// The line that tells the functions of `common/base.sh` the mode of a new file; empty for the usual mode.
+pub fn format_new_mode(mode: u32) -> String {
+    if mode == 0o644 { String::new() } else { format!("new_file_mode={}\n", format_mode(mode)) }
+}
+
 /// `root` for 0 on every system: no other number has a fixed name.
 fn to_account_name(number: &str) -> &str {
     if number == "0" { "root" } else { number }

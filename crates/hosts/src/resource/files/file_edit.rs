@@ -15,6 +15,7 @@ pub struct FileEdit {
     pub validate: Option<String>,
     /// Create the file if it does not exist.
     pub create: bool,
+    pub new_file_mode: u32,
 }
 
 /// Changes the content of a file to the desired one.
@@ -70,6 +71,7 @@ impl FileEdit {
             path: from.absolute_path("path", from.name)?,
             validate,
             create: from.boolean("create")?.unwrap_or(false),
+            new_file_mode: from.secrets.choose_file_mode(false),
         })
     }
 
@@ -156,6 +158,12 @@ impl FileEdit {
         if let Some(command) = &self.validate {
             script.push_str(&build_validation_script(real, command));
         }
+        let mut attributes = Vec::new();
+        if fresh && self.new_file_mode != 0o644 {
+            script.push_str(&file_access::format_new_mode(self.new_file_mode));
+            let after = Some(path::format_mode(self.new_file_mode));
+            attributes.push(AttributeDiff { name: "mode".to_owned(), before: None, after });
+        }
         script.push_str(&format!("put_file \"$1\" {target} - - -\n"));
         let text = decode_text(before).zip(decode_text(&after)).map(|(before, after)| TextDiff {
             before,
@@ -166,7 +174,7 @@ impl FileEdit {
         ResourceChange {
             verb: if fresh { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("{}{}", resource.title(), found.format_through(&self.path)),
-            diff: ResourceDiff { attributes: Vec::new(), text },
+            diff: ResourceDiff { attributes, text },
             remarks: found.describe_hard_links(),
             replaces: vec![ReplacedFile::with_state(&self.path, found)],
             action: OperationAction::script(script).with_upload(FileContent::Bytes(after.into()), Some(real)),
@@ -192,7 +200,8 @@ impl FileEdit {
         }
         script.push_str("put_file \"$1\" \"$target\" - - -\n");
         if self.create && resource.present() && effects.is_filled(&self.path) {
-            script.insert_str(0, &format!("[ -e {path} ] || rewrite {path} :\n"));
+            let mode = file_access::format_new_mode(self.new_file_mode);
+            script.insert_str(0, &format!("{mode}[ -e {path} ] || rewrite {path} :\n"));
         }
         let differs = format!("edit_differs {path} {}", resource.deferred().replacen("{path}", &path, 1));
         let is_needed = match resource.present() {
@@ -231,7 +240,7 @@ impl FileEdit {
                     owner: None,
                     group: None,
                     mode: None,
-                    default_mode: 0o644,
+                    default_mode: self.new_file_mode,
                     whole: true,
                 };
                 access.simulate(fields, prefix, true);

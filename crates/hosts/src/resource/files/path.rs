@@ -145,6 +145,11 @@ pub fn format_mode(mode: u32) -> String {
     text
 }
 
+/// The folder of `path`, and each folder above it.
+pub fn list_folders_above(path: &str) -> impl Iterator<Item = &str> {
+    std::iter::successors(Some(parent_folder(path)), |folder| (*folder != "/").then(|| parent_folder(folder)))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -226,7 +226,7 @@ impl RevertedEdit {
         let is_public = is_readable_by_all(self, facts) && !NodeMemory::read(facts).has_secret_in(&self.file.path);
         let lines = list_replaced_lines(&self.before, &self.after).into_iter();
         let lines = lines.map(|line| String::from_utf8_lossy(trim_line_end(line)).into_owned());
-        lines.filter(|line| !is_public || cover_named_secrets(line, &|_| String::new()) != *line).collect()
+        lines.filter(|line| !is_public || !cover_possible_secrets(line, false).is_empty()).collect()
     }
 
     fn find_emptied_file(&self, facts: &Facts) -> Option<PathState> {

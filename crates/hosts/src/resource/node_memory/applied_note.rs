@@ -3,7 +3,7 @@
 use super::MemoryEntry;
 use crate::resource::files::path::PATH_FACT;
 use crate::resource::{Facts, Resource};
-use suil_base::core::secret_digest::{self, DigestForm};
+use suil_base::core::secret_digest::{self, DigestForm, DigestKey};
 use suil_base::core::{Mask, digest};
 
 const KIND: &str = "applied";
@@ -52,10 +52,14 @@ fn shorten_digest(digest: &str) -> String {
     digest.chars().take(DIGITS).collect()
 }
 
-fn build_keyed_digest(sha256: &str, facts: &Facts) -> Option<String> {
+/// The digest key for the node, if a later run can have it too.
+pub(super) fn find_lasting_key(facts: &Facts) -> Option<DigestKey> {
     let own_key = secret_digest::find_environment_key(facts.environment.as_deref());
-    let key = own_key.as_ref().unwrap_or_else(|| secret_digest::key());
-    key.sealed()?;
+    Some(own_key.unwrap_or_else(|| secret_digest::key().clone())).filter(|key| key.sealed().is_some())
+}
+
+fn build_keyed_digest(sha256: &str, facts: &Facts) -> Option<String> {
+    let key = find_lasting_key(facts)?;
 
     let key_name: String = key.digest(KIND).chars().take(4).collect();
     Some(format!("{key_name}:{}", shorten_digest(&key.digest(sha256))))
@@ -92,9 +96,9 @@ impl MemoryEntry for AppliedNote {
 }
 
 impl AppliedNote {
-    /// True if the run has put a secret into the subject, since only then it has a keyed digest.
-    pub(super) fn has_secret(&self) -> bool {
-        self.digest.iter().chain(&self.declared).any(|digest| digest.contains(':'))
+    /// True if the run has put a secret into the subject. Only then it has a keyed digest, or a word in place of one.
+    pub fn has_secret(&self) -> bool {
+        self.digest.iter().chain(&self.declared).any(|digest| digest.contains(':') || digest.parse::<bool>().is_ok())
     }
 
     /// True if the run has left this content. `None` without a digest, or if that has another key.

@@ -3,8 +3,8 @@
 use super::memory_entry::EntryLines;
 use super::{
     AppliedNote, AppliedRun, ApplyResult, ManagedList, ManagedOrigin, NodeEnvironment, NodeMakeup, PendingCause,
-    RememberedEdit, RememberedTrigger, SetupCommand, StoredEntry, TriggersByModule, UndoAuthor, UndoMark, UndoneValues,
-    WorkspaceIdentity, build_node_key, name_path_subject, name_secret_edit_subject,
+    PublicLines, RememberedEdit, RememberedTrigger, SetupCommand, StoredEntry, TriggersByModule, UndoAuthor, UndoMark,
+    UndoneValues, WorkspaceIdentity, build_node_key, name_path_subject, name_secret_edit_subject,
 };
 use crate::resource::ResourceId;
 use std::collections::BTreeMap;
@@ -32,6 +32,7 @@ pub struct NodeMemory {
     pub triggers: BTreeMap<ResourceId, Vec<StoredEntry<RememberedTrigger>>>,
     pub pending_causes: Vec<StoredEntry<PendingCause>>,
     pub edits: Vec<StoredEntry<RememberedEdit>>,
+    pub public_lines: Vec<StoredEntry<PublicLines>>,
     pub setup_commands: Vec<StoredEntry<SetupCommand>>,
     /// An undo or a new name of the node may leave several.
     pub makeups: Vec<StoredEntry<NodeMakeup>>,
@@ -73,6 +74,7 @@ impl NodeMemory {
             triggers: group_entries(lines.take(&mut list), |trigger: &RememberedTrigger| trigger.cause.clone()),
             pending_causes: lines.take(&mut list),
             edits: lines.take(&mut list),
+            public_lines: lines.take(&mut list),
             setup_commands: lines.take(&mut list),
             makeups: lines.take(&mut list),
             environments: lines.take(&mut list),
@@ -154,6 +156,15 @@ impl NodeMemory {
     pub fn has_secret_in(&self, path: &str) -> bool {
         self.find_note(&name_path_subject(path)).is_some_and(AppliedNote::has_secret)
             || self.find_note(&name_secret_edit_subject(path)).is_some()
+    }
+
+    pub fn has_secret_edits(&self) -> bool {
+        let start = name_secret_edit_subject("");
+        self.notes.range(start.clone()..).next().is_some_and(|(subject, _)| subject.starts_with(&start))
+    }
+
+    pub fn find_public_lines(&self, path: &str) -> Option<&PublicLines> {
+        self.public_lines.iter().map(|stored| &**stored).find(|lines| lines.path == path)
     }
 
     pub fn list_triggers_of(&self, cause: &ResourceId) -> impl Iterator<Item = &RememberedTrigger> + use<'_> {

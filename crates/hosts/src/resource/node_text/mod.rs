@@ -1,8 +1,8 @@
 //! Decides what may be shown of a node's text. The mask knows only the secrets of today's data, and a node also has earlier secrets
 //! and those of other people.
 //!
-//! The rule: a text is shown only if every user of the node can read it, or if the plan shows it as a part of the data. Even then, the
-//! value of a setting with the name of a secret is hidden. Records get the same text as the terminal.
+//! The rule: a text is shown only if every user of the node can read it, or if the plan shows it as a part of the data. Even then, all
+//! that looks like a secret is hidden. Records get the same text as the terminal.
 //!
 //! | part | applies the rule to |
 //! | --- | --- |
@@ -11,7 +11,7 @@
 //! | [`OutputFilter`] | logs and other output of programs |
 //! | `named_secrets` | whatever these let through |
 
-pub(super) mod named_secrets;
+pub mod named_secrets;
 mod output_filter;
 pub(super) mod private_lines;
 mod public_words;

@@ -2,43 +2,80 @@
 
 use super::named_secrets::cover_named_secrets;
 use super::redact::HIDDEN;
-use crate::resource::files::path::{PATH_FACT, PathState, PathType, parent_folder};
+use crate::resource::files::path::{PATH_FACT, PathState, PathType, list_folders_above};
+use crate::resource::node_memory::{NodeMemory, name_path_subject};
 use crate::resource::{FactAnswer, FactRequest, Facts, Resource, ResourceChange};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use suil_base::core::secret_shapes::{cover_possible_tokens, find_private_keys};
+use suil_base::core::{CollectMap, digest};
 
 /// Adds placeholders for the private lines in the texts that `changes` of `resource` replace.
 ///
 /// A line may be shown if one of the `owners` of the file contains it, or if all users of the node can read the file and suil
-/// has put no secret into it. In the latter case, values that are secrets by their names are replaced.
+/// has put no secret into it. In the latter case, all that looks like a secret is replaced.
 /// `found` are the facts before the run.
 pub fn cover_private_lines(
     changes: &mut [ResourceChange],
     resource: &dyn Resource,
     found: &Facts,
     owners: &[Arc<dyn Resource>],
-    has_had_secret: impl FnOnce() -> bool,
 ) {
-    let texts = changes.iter_mut().filter_map(|change| change.diff.text.as_mut());
-    let mut texts = texts.filter(|text| !text.before.is_empty()).peekable();
-    if texts.peek().is_none() {
+    let has_old_text = |change: &ResourceChange| change.diff.text.as_ref().is_some_and(|text| !text.before.is_empty());
+    if !changes.iter().any(has_old_text) {
         return;
     }
-    let public = is_readable_by_all(resource, found) && !has_had_secret();
+
+    let memory = NodeMemory::read(found);
+    let is_open = is_readable_by_all(resource, found);
     let wanted: BTreeSet<String> = owners.iter().flat_map(|owner| list_wanted_lines(&**owner, found)).collect();
-    for text in texts {
+
+    for change in changes {
+        let Some(text) = &mut change.diff.text else { continue };
+        let mut paths =
+            change.replaces.iter().map(|file| file.path.as_str()).chain(resource.claim().map(|(path, _)| path));
+        let is_public = is_open && !paths.clone().any(|path| memory.has_secret_in(path));
+        let sha256 = digest::sha256(text.before.as_bytes());
+        let is_own_text = paths.any(|path| {
+            memory
+                .find_note(&name_path_subject(path))
+                .is_some_and(|note| note.has_content(&sha256, found) == Some(true))
+        });
+
+        let mut covers = if is_public {
+            cover_possible_secrets(&text.before, is_own_text)
+        } else {
+            let lines = text.before.lines().filter(|line| !line.trim().is_empty());
+            lines.map(|line| (line.to_owned(), HIDDEN.to_owned())).collect_map()
+        };
         let after: BTreeSet<&str> = if text.shared { BTreeSet::new() } else { text.after.lines().collect() };
-        let own = text.before.lines().filter(|line| !line.trim().is_empty());
-        for line in own.filter(|line| !after.contains(line) && !wanted.contains(*line)) {
-            let shown = match public {
-                true => cover_named_secrets(line, &|_| HIDDEN.to_owned()).into_owned(),
-                false => HIDDEN.to_owned(),
-            };
-            if shown != line {
-                text.covers.insert(line.to_owned(), shown);
-            }
+        covers.retain(|line, _| !after.contains(line.as_str()) && !wanted.contains(line));
+        text.covers.extend(covers);
+    }
+}
+
+/// The lines of a public file that may have a secret all the same, each with its replacement. In a text that suil has written,
+/// a word that only looks like a token is a checksum or a public key.
+pub fn cover_possible_secrets(text: &str, is_own_text: bool) -> BTreeMap<String, String> {
+    let keys = find_private_keys(text);
+
+    let mut covers = BTreeMap::new();
+    for line in text.lines().filter(|line| !line.trim().is_empty()) {
+        let mut shown = cover_named_secrets(line, &|_| HIDDEN.to_owned()).into_owned();
+        if keys
+            .iter()
+            .any(|key| key.contains(line.trim()) || key.lines().any(|row| line.contains(row) && row.len() > 16))
+        {
+            HIDDEN.clone_into(&mut shown);
+        } else if !is_own_text {
+            shown = cover_possible_tokens(&shown, HIDDEN);
+        }
+
+        if shown != line {
+            covers.insert(line.to_owned(), shown);
         }
     }
+    covers
 }
 
 /// The lines that a resource writes to a node, found by applying it to an empty file.
@@ -57,14 +94,20 @@ pub fn is_readable_by_all(resource: &dyn Resource, facts: &Facts) -> bool {
     let requests = resource.requests();
     let asked = requests.iter().filter(|request| request.kind == PATH_FACT);
     asked.clone().all(|request| is_open_to_all(request, facts))
-        && asked.filter_map(|request| request.args.first()).all(|path| {
-            let folders = std::iter::successors(Some(parent_folder(path)), |folder| {
-                (*folder != "/").then(|| parent_folder(folder))
-            });
-            folders
-                .filter_map(|folder| facts.find(PATH_FACT, folder))
-                .all(|(request, _)| is_open_to_all(request, facts))
-        })
+        && asked.filter_map(|request| request.args.first()).all(|path| has_open_folders(path, facts))
+}
+
+/// True if the file exists, and all users of the node can read it.
+pub fn is_open_file(path: &str, facts: &Facts) -> bool {
+    let Some((request, _)) = facts.find(PATH_FACT, path) else { return false };
+    let Ok(state) = PathState::read(facts, request) else { return false };
+
+    *state.follow_links().0 == PathType::File && is_open_to_all(request, facts) && has_open_folders(path, facts)
+}
+
+fn has_open_folders(path: &str, facts: &Facts) -> bool {
+    let mut folders = list_folders_above(path).filter_map(|folder| facts.find(PATH_FACT, folder));
+    folders.all(|(request, _)| is_open_to_all(request, facts))
 }
 
 /// True if the path does not exist, or all users can enter the folder or read the file.

@@ -23,12 +23,13 @@ const PLAIN: &[&str] = &["owner", "group", "mode", "uid", "gid", "ensure", "moun
 impl TextDiff {
     /// Returns both texts with every known secret masked, and the lines that must not be shown.
     ///
-    /// The mask knows the secrets of this run, but the node may still have earlier ones. If the desired text contains a
-    /// secret, a removed line is not shown either, unless it contains a secret of this run. In a file that others edit
-    /// as well, the same is true of unchanged lines: a later edit of the plan may replace them.
+    /// The mask knows the secrets of this run, but the node may still have earlier ones. If the file has or had a secret, a
+    /// removed line is shown only as far as it is known to be public. In a file that others edit as well, the same is true
+    /// of unchanged lines: a later edit of the plan may replace them.
     pub fn redacted(&self, mask: &Mask) -> (String, String) {
         let masked = mask.apply(&self.after);
-        let secret = masked != self.after || self.covers.values().any(|cover| cover == MADE_FROM_SECRET);
+        let secret =
+            self.has_had_secret || masked != self.after || self.covers.values().any(|cover| cover == MADE_FROM_SECRET);
         if !secret && self.covers.is_empty() {
             return (mask.apply(&self.before), masked);
         }
@@ -47,12 +48,14 @@ impl TextDiff {
             let text = line.trim_end_matches(['\n', '\r']);
             let own = tag == ChangeTag::Delete || tag == ChangeTag::Equal && self.shared;
             let cover = match self.covers.get(text) {
+                _ if self.public_lines.contains(text) => None,
                 Some(cover) => Some(cover.as_str()),
                 None if own && secret && !text.trim().is_empty() && mask.apply(line) == line => Some(HIDDEN),
                 None => None,
             };
             let cover = cover.map(|cover| match tag == ChangeTag::Delete && cover == HIDDEN {
-                true => hide_differing_part(text, &added),
+                true if !secret && is_ordinary_change(text, &added) => text.to_owned(),
+                true => hide_differing_part(&mask.apply(text), &added),
                 false => cover.to_owned(),
             });
             let shown = cover.map(|cover| format!("{cover}{}", if line.ends_with('\n') { "\n" } else { "" }));
@@ -68,28 +71,37 @@ impl TextDiff {
     }
 }
 
-/// Hides a removed line, except the words at its start and end that a line of `added` shows at the same positions. If
-/// the new value of that setting is public, an ordinary old value is shown too.
-fn hide_differing_part(line: &str, added: &[Vec<&str>]) -> String {
-    let old = split_words(line);
+/// Returns the line of `added` that replaces `old`, with the numbers of words that both have at their start and at their end.
+fn find_successor<'a>(old: &[&str], added: &'a [Vec<&str>]) -> Option<((usize, usize), &'a Vec<&'a str>)> {
     let count_common = |new: &Vec<&str>| {
         let start = old.iter().zip(new).take_while(|(a, b)| a == b).count();
         let ends = old.iter().skip(start).rev().zip(new.iter().skip(start).rev());
         (start, ends.take_while(|(a, b)| a == b).count())
     };
+
     // The two lines are about the same setting only if they begin with the same word.
     let has_name = |start: usize| old.iter().take(start).any(|word| word.contains(char::is_alphanumeric));
     let common = added.iter().map(|new| (count_common(new), new)).filter(|((start, _), _)| has_name(*start));
-    let Some(((start, end), new)) = common.max_by_key(|((start, end), _)| start + end) else {
-        return HIDDEN.to_owned();
-    };
-    let is_public_now = !new.iter().any(|word| word.contains('‹'));
-    let mut differing = old.iter().take(old.len() - end).skip(start);
-    if is_public_now && !may_name_a_secret(line) && differing.all(|word| is_ordinary_value(word)) {
-        return line.to_owned();
-    }
+    common.max_by_key(|((start, end), _)| start + end)
+}
+
+/// Hides a removed line, except the words at its start and end that a line of `added` shows at the same positions.
+fn hide_differing_part(line: &str, added: &[Vec<&str>]) -> String {
+    let old = split_words(line);
+    let Some(((start, end), _)) = find_successor(&old, added) else { return HIDDEN.to_owned() };
+
     let hidden = (start + end < old.len()).then_some(&HIDDEN);
     old.iter().take(start).chain(hidden).chain(old.iter().skip(old.len() - end)).copied().collect()
+}
+
+/// True if a removed line differs from a public line of `added` only in a value that does not look like a secret.
+fn is_ordinary_change(line: &str, added: &[Vec<&str>]) -> bool {
+    let old = split_words(line);
+    let Some(((start, end), new)) = find_successor(&old, added) else { return false };
+
+    let is_public_now = !new.iter().any(|word| word.contains('‹'));
+    let mut differing = old.iter().take(old.len() - end).skip(start);
+    is_public_now && !may_name_a_secret(line) && differing.all(|word| is_ordinary_value(word))
 }
 
 /// True for a separator, a short word in lower case, an address, and a small number with its unit.
@@ -169,8 +181,10 @@ mod tests {
         assert!(after.starts_with("a\nkey=‹secret ") && after.ends_with("\nb\n"));
         let (before, _) = text("a\nkey=new-secret\nb\n", "key=new-secret\n").redacted(&mask);
         assert!(before.starts_with(&format!("{HIDDEN}\nkey=‹secret ")), "{before}");
-        let (before, _) = text("Port 22\nPort 2222\nnew-secret\n", "Port 2222\nnew-secret\n").redacted(&mask);
-        assert!(before.starts_with("Port 22\n"), "{before}");
+        let mut ports = text("Port 22\nPort 2222\nnew-secret\n", "Port 2222\nnew-secret\n");
+        assert!(ports.redacted(&mask).0.starts_with(&format!("Port {HIDDEN}\n")));
+        ports.public_lines.insert("Port 22".to_owned());
+        assert!(ports.redacted(&mask).0.starts_with("Port 22\n"));
         assert_eq!(text("a\n", "b\n").redacted(&mask), ("a\n".to_owned(), "b\n".to_owned()));
     }
 
@@ -189,7 +203,7 @@ mod tests {
 
     #[test]
     fn an_ordinary_old_value_is_shown_if_the_new_one_is_public() {
-        let is_shown = |old: &str, new: &str| hide_differing_part(old, &[split_words(new)]) == old;
+        let is_shown = |old: &str, new: &str| is_ordinary_change(old, &[split_words(new)]);
         assert!(is_shown("maxmemory 128mb", "maxmemory 256mb") && is_shown("LOG=info", "LOG=debug"));
         assert!(is_shown("AllowUsers anna deploy", "AllowUsers ben") && is_shown("bind 10.0.0.1", "bind ::"));
         for (old, new) in [

@@ -12,6 +12,8 @@ pub struct DebconfAnswers {
     pub questions: Vec<String>,
     /// The input of `debconf-set-selections`. It may contain secrets, so it is uploaded and never shown.
     pub selections: String,
+    /// A question with a secret answer whose type is not `password`. debconf stores those for all users to read.
+    pub public_question: Option<String>,
 }
 
 impl DebconfAnswers {
@@ -20,7 +22,7 @@ impl DebconfAnswers {
         let refuse = |fault: &str| from.attribute_problem("debconf", fault).expected(EXPECTED);
         let pairs = value.as_map().ok_or_else(|| refuse(&format!("is {}", value.type_name())))?;
 
-        let mut answers = DebconfAnswers { questions: Vec::new(), selections: String::new() };
+        let mut answers = DebconfAnswers { questions: Vec::new(), selections: String::new(), public_question: None };
         for (key, value) in pairs {
             let [question, kind] = key.split_whitespace().collect::<Vec<_>>()[..] else {
                 return Err(refuse(&format!("has no type for `{}`", key.escape_debug())));
@@ -35,6 +37,9 @@ impl DebconfAnswers {
                 refuse(&format!("has an answer for `{question}` that debconf cannot take")).expected(expected)
             })?;
             answers.selections += &format!("{} {question} {kind} {answer}\n", from.name);
+            if kind != "password" && from.secrets.has_item("debconf", key) {
+                answers.public_question = Some(question.to_owned());
+            }
             answers.questions.push(question.to_owned());
         }
         Ok((!answers.questions.is_empty()).then_some(answers))

@@ -207,6 +207,19 @@ impl Resource for PackageResource {
         self.answers.iter().map(|answers| answers.selections.as_bytes()).collect()
     }
 
+    /// The answers never reach a package that others have installed.
+    fn find_public_secret(&self, facts: &Facts) -> Option<PublicSecret> {
+        let question = self.answers.as_ref()?.public_question.as_ref()?;
+        let found = InstalledPackage::find(self.name(), facts).ok()?;
+        let gets_answers =
+            found.state != PackageState::Installed || NodeMemory::read(facts).managed.is_made(&self.id());
+
+        (found.tool == PackageTool::Apt && gets_answers).then(|| PublicSecret {
+            whereabouts: format!("in the answer to `{question}`, which all users can read in /var/cache/debconf"),
+            remedy: "give the answer the type `password`, or write the secret with a `file`".to_owned(),
+        })
+    }
+
     /// Once a package is installed, its own files decide, and it may have erased a password.
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         self.answers.as_ref()?;

@@ -43,11 +43,15 @@ const ATTRIBUTES: &[Attribute] = &[
     Flag.named("enabled", "`no` keeps the repository, but disables it").defaults_to("yes"),
 ];
 
+const ADDRESSES: [&str; 3] = ["uris", "metalink", "mirrorlist"];
+
 #[derive(Debug)]
 struct RepositoryResource {
     common: CommonAttributes,
     present: bool,
     enabled: bool,
+    /// True if an address has a secret outside its login.
+    has_secret_path: bool,
     /// For each package tool.
     sides: Vec<RepositoryFiles>,
 }
@@ -89,19 +93,34 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         Some(RepositoryKey::Text(text)) => build_root_file(from, path, content(text), &values).map(Some),
         _ => build_root_file(from, path, None, &values).map(Some),
     };
+    // The package tools read their sources as root.
+    let mut source_values = values.clone();
+    if present && ADDRESSES.iter().any(|key| from.secrets.has(key)) {
+        source_values.set("mode", "0600");
+    }
+    let is_outside_login =
+        |(index, uri): (usize, &String)| from.secrets.has_item("uris", &index.to_string()) && !uri.contains('@');
+    let has_secret_path = words.uris.iter().enumerate().any(is_outside_login);
+
     let side = |tool: PackageTool| {
         let rules = tool.rules();
         let (key, source) = ((rules.key_path)(name, words.key_name.as_deref()), (rules.source_path)(name));
         let text = (rules.format_source)(&words, name, &key);
         let source_file = match rules.shares_source_file {
             true => build_section(from, &source, &text, &values)?,
-            false => build_root_file(from, &source, content(&text), &values)?,
+            false => build_root_file(from, &source, content(&text), &source_values)?,
         };
         let files = key_file(&key)?.into_iter().chain([source_file]).collect();
         Ok(RepositoryFiles { tool, files, source, lacking: (rules.find_lack)(&words) })
     };
     let sides = PackageTool::ALL.into_iter().map(side).collect::<Result<_, Problem>>()?;
-    Ok(Arc::new(RepositoryResource { common: from.common(name)?, enabled: words.enabled, present, sides }))
+    Ok(Arc::new(RepositoryResource {
+        common: from.common(name)?,
+        enabled: words.enabled,
+        present,
+        has_secret_path,
+        sides,
+    }))
 }
 
 /// The block that is a repository, for a tool without a folder for them.
@@ -163,6 +182,24 @@ impl Resource for RepositoryResource {
             }
         }
         Ok(verb.map(|verb| self.merge_changes(changes, side, verb, &effects)).into_iter().collect())
+    }
+
+    fn find_public_secret(&self, facts: &Facts) -> Option<PublicSecret> {
+        let side = self.find_side(facts).filter(|_| self.present)?;
+        let source = &side.source;
+
+        if side.tool.rules().shares_source_file && self.declaration().secrets.has("uris") {
+            return Some(PublicSecret {
+                whereabouts: format!("in `uris`, which all users can read in {source}"),
+                remedy: format!("write the repository with a `block`, and give `file {source}` a `mode`"),
+            });
+        }
+        (side.tool == PackageTool::Apt && self.has_secret_path).then(|| PublicSecret {
+            whereabouts: "in the path of an address, which all users can read in apt's cache".to_owned(),
+            remedy: format!(
+                "pass it as a login, as in `https://USER:TOKEN@example.com/`, or write `file {source}` yourself"
+            ),
+        })
     }
 
     fn simulate(&self, facts: &mut Facts) {

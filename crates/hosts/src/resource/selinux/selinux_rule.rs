@@ -56,7 +56,7 @@ pub(super) fn build_for_prune(
     build: impl FnOnce(CommonAttributes) -> Arc<dyn Resource>,
 ) -> BuiltResource {
     let values = PlainValue::map();
-    let from = ResourceAttributes { kind, name: id.name(), values: &values, content: None, place: None };
+    let from = ResourceAttributes::new(kind, id.name(), &values, None);
     Ok(build(from.common(id.name())?))
 }
 

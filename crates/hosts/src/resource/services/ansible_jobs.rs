@@ -159,6 +159,8 @@ pub(super) struct WantedJobs<'a> {
     pub name: &'a str,
     /// The content of its file in `/etc/cron.d`; empty if the job should be absent.
     pub content: &'a str,
+    /// True if a private script has its command, so that the job cannot stay in Ansible's line.
+    pub has_script: bool,
     /// The user of a job that should be absent.
     pub absent_user: Option<&'a str>,
     pub place: Option<&'a AnsiblePlace>,
@@ -176,7 +178,8 @@ impl WantedJobs<'_> {
         let twins = self.find_twins(&records);
         let is_own_file = |job: &AnsibleJob| job.file.strip_prefix("/etc/cron.d/") == Some(self.name);
         let is_new = changes.iter().any(|change| change.verb == OperationVerb::Create);
-        let single_job = CronLine::parse(self.content, None).filter(|_| self.content.lines().count() == 1);
+        let is_one_line = self.content.lines().count() == 1 && !self.has_script;
+        let single_job = if is_one_line { CronLine::parse(self.content, None) } else { None };
 
         match (single_job, twins.as_slice(), self.place) {
             (Some(wanted), [twin], _) if is_new || is_own_file(twin) => {

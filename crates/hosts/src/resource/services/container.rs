@@ -3,8 +3,9 @@
 //! It consists of a file with its secrets, a unit file or a quadlet, and the service. A label of the container has the
 //! digest of what was asked for, so a container that another person replaced is found.
 
-use super::container_spec::{ContainerSpec, UnitForm, read_spec};
+use super::container_spec::{ContainerSpec, UnitForm, find_companion_path, read_spec};
 use super::container_state::ContainerState;
+use super::private_file::PrivateFile;
 use super::service::UnitState;
 use super::unit;
 use crate::common_methods;
@@ -12,6 +13,7 @@ use crate::resource::AttributeType::{Code, Pairs, Text, Texts};
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::*;
+use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "container",
@@ -30,11 +32,11 @@ pub const KIND: ResourceKind = ResourceKind {
 };
 
 const ATTRIBUTES: &[Attribute] = &[
-    Attribute::ensure("`absent` removes the container, but keeps images and named volumes"),
+    Attribute::ensure("`absent` removes the container, but keeps images and volumes"),
     Text.named("image", "the image with its registry, such as `docker.io/library/nginx:1.28`").required(),
     Texts.named("ports", "the ports to publish, with the node's port first, such as `\"8080:80\"`"),
     Texts.named("volumes", "the folders or named volumes to mount, such as `/srv/data:/data`"),
-    Pairs.named("environment", "environment variables"),
+    Pairs.named("environment", "environment variables; secrets among them are kept in a private file"),
     Pairs.named("secrets", "environment variables that are kept in a file which only root can read"),
     Texts.named("networks", "the networks to join"),
     Code.named("command", "the command to run, as one line or a list of arguments").if_omitted("set by the image"),
@@ -59,9 +61,14 @@ struct ContainerResource {
     common: CommonAttributes,
     /// `None`: the container is absent.
     spec: Option<ContainerSpec>,
+    /// The same as 0.2.0 has written it. A container that runs in that form is not restarted for an upgrade alone.
+    earlier_spec: Option<ContainerSpec>,
     /// Empty if it is absent and the data does not say which program runs it. Then the node's unit file says it.
     engine: String,
     secrets: Arc<dyn Resource>,
+    secret_labels: PrivateFile,
+    /// Removes the file that the node writes for the volumes of the image.
+    volume_options: PrivateFile,
     unit: ContainerUnit,
     quadlet: ContainerUnit,
 }
@@ -76,15 +83,11 @@ struct ContainerUnit {
     removal: Arc<dyn Resource>,
 }
 
-/// Its paths are its secrets, its unit file and its quadlet.
 fn find_footprint(name: &str) -> Footprint {
     let units = Vec::from([UnitForm::Service, UnitForm::Quadlet].map(|form| form.file_name(name)));
-    let paths = [secrets_path(name)].into_iter().chain(units.iter().map(|unit| unit::find_unit_path(unit))).collect();
+    let companions = ["env", "labels", "volumes"].map(|ending| find_companion_path(name, ending));
+    let paths = companions.into_iter().chain(units.iter().map(|unit| unit::find_unit_path(unit))).collect();
     Footprint { paths, units, reach: Reach::Node }
-}
-
-fn secrets_path(name: &str) -> String {
-    format!("/etc/containers/env/{name}.env")
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -97,7 +100,14 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }
     let engine = from.choice("engine")?;
     let named_engine = if from.value("engine").is_some() { engine } else { "" };
-    let spec = if from.present()? { Some(read_spec(from, engine, &secrets_path(from.name))?) } else { None };
+    let earlier_spec = if from.present()? { Some(read_spec(from, engine)?) } else { None };
+    let spec = earlier_spec.as_ref().map(|spec| spec.to_safe_form(&from.secrets));
+
+    let labels = spec.as_ref().and_then(ContainerSpec::format_secret_labels);
+    let secret_labels = PrivateFile::build(from, &find_companion_path(from.name, "labels"), "root", labels)?;
+    let volume_options = PrivateFile::build(from, &find_companion_path(from.name, "volumes"), "root", None)?;
+
+    let secrets_path = find_companion_path(from.name, "env");
     let make = |kind: &str, name: &str, values: PlainValue| {
         build_resource::build_resource(kind, name, &values, None, from.place)
     };
@@ -106,9 +116,9 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         Some(text) => {
             let mode = PlainValue::from("0600");
             let values = [("content", text.into()), ("mode", mode), ("diff", PlainValue::Bool(false))];
-            make("file", &secrets_path(from.name), PlainValue::from_iter(values))?
+            make("file", &secrets_path, PlainValue::from_iter(values))?
         }
-        None => make("file", &secrets_path(from.name), absent())?,
+        None => make("file", &secrets_path, absent())?,
     };
     let make_unit = |form: UnitForm| -> Result<ContainerUnit, Problem> {
         let file_name = form.file_name(from.name);
@@ -116,7 +126,8 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         let Some(spec) = &spec else { return Ok(ContainerUnit { file: removal.clone(), service: None, removal }) };
         let content = PlainValue::from(spec.format_unit(form));
         let file = make("unit", &file_name, PlainValue::from_iter([("content", content)]))?;
-        let triggers = [secrets.id(), file.id()].map(|id| PlainValue::from(id.as_str())).to_vec();
+        let files = [&secrets, &file].into_iter().chain(secret_labels.find_wanted());
+        let triggers = Vec::from_iter(files.map(|file| PlainValue::from(file.id().as_str())));
         let mut state =
             PlainValue::from_iter([("running", PlainValue::Bool(true)), ("restart_on", PlainValue::from(triggers))]);
         if form == UnitForm::Service {
@@ -130,6 +141,9 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         unit: make_unit(UnitForm::Service)?,
         quadlet: make_unit(UnitForm::Quadlet)?,
         secrets,
+        secret_labels,
+        volume_options,
+        earlier_spec,
         engine: if spec.is_some() { engine } else { named_engine }.to_owned(),
         spec,
         common: from.common(from.name)?,
@@ -148,6 +162,8 @@ impl Resource for ContainerResource {
         let services = [&self.unit, &self.quadlet].into_iter().filter_map(|unit| unit.service.as_ref());
         let removals = [&self.unit.removal, &self.quadlet.removal];
         let mut requests = vec![self.request()];
+        requests.extend(self.secret_labels.requests());
+        requests.extend(self.spec.is_none().then(|| self.volume_options.requests()).into_iter().flatten());
         for request in parts.chain(services).chain(removals).flat_map(|part| part.requests()) {
             if !requests.contains(&request) {
                 requests.push(request);
@@ -165,11 +181,18 @@ impl Resource for ContainerResource {
         if !spec.secrets.is_empty() {
             wanted.set("secrets_sha256", self.secrets.wanted().get("sha256").cloned().unwrap_or_default());
         }
+        if let Some(labels) = self.secret_labels.find_wanted() {
+            wanted.set("labels_sha256", labels.wanted().get("sha256").cloned().unwrap_or_default());
+        }
         wanted
     }
 
     fn hashed_contents(&self) -> Vec<&[u8]> {
-        self.secrets.hashed_contents()
+        [&self.secrets]
+            .into_iter()
+            .chain(self.secret_labels.find_wanted())
+            .flat_map(|file| file.hashed_contents())
+            .collect()
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -187,6 +210,11 @@ impl Resource for ContainerResource {
         if let Some(problem) = found.find_refusal(spec) {
             return Err(path::add_place(self, problem));
         }
+        if !force && self.runs_in_earlier_form(&found, facts) {
+            return self.find_service(facts).map_or(Ok(Vec::new()), |service| service.compare(facts, effects, false));
+        }
+
+        let label_changes = self.secret_labels.compare(facts, effects, force)?;
         // The service itself is compared with facts that have its file already.
         let unit_state = UnitState::read(facts, &UnitForm::Service.file_name(self.name()));
         let is_new = unit_state.is_ok_and(|state| state.load == "not-found");
@@ -211,12 +239,15 @@ impl Resource for ContainerResource {
             }
             all.extend(changes);
         }
+        all = self.secret_labels.order_changes(label_changes, all);
         if found.form == UnitForm::Quadlet && !found.has_engine {
             // Which form the package reads was known from the release of the system only.
             if let Some(change) = all.last_mut() {
                 change.action.surround("", "container_reads_quadlets\n");
             }
         }
+        all.splice(..0, found.keep_unnamed_volumes(self.name(), Some(spec)));
+
         let is_other = found.state != "running" || found.digest != spec.digest;
         if let Some(service) = &own.service {
             let mut changes = service.compare(&facts, &effects, force)?;
@@ -226,6 +257,11 @@ impl Resource for ContainerResource {
             if is_other && let Some(change) = changes.last_mut() {
                 let diff = std::mem::take(&mut change.diff);
                 change.diff = diff.attribute("container", Some(found.describe(spec)), Some("as declared".to_owned()));
+            }
+            for change in changes.iter_mut().filter(|change| change.service.is_some()) {
+                let words = ["container_name_volumes", &self.engine, self.name(), &spec.image].into_iter();
+                change.preparation += &(shell::join(words.chain(spec.list_volumes().map(|(_, path)| path))) + "\n");
+                change.remarks.extend(found.describe_left_volumes(spec));
             }
             if self.engine == "docker" {
                 let starts = changes.iter_mut().filter(|change| change.service.is_some());
@@ -245,8 +281,21 @@ impl Resource for ContainerResource {
         Ok(all)
     }
 
-    fn warn(&self, facts: &Facts) -> Option<Problem> {
-        ContainerState::read(facts, &self.request()).ok()?.warn_of_unnamed_volumes(self.spec.as_ref()?)
+    fn find_public_secret(&self, facts: &Facts) -> Option<PublicSecret> {
+        let secrets = &self.declaration().secrets;
+        if let Some(attribute) = self.spec.as_ref()?.find_secret_in_unit(secrets) {
+            return Some(PublicSecret {
+                whereabouts: format!("of several lines in `{attribute}`, which `systemctl show` tells all users"),
+                remedy: "write it with a `file`, and mount that file with `volumes`".to_owned(),
+            });
+        }
+
+        let attribute = self.earlier_spec.as_ref()?.find_secret_in_unit(secrets)?;
+        let found = ContainerState::read(facts, &self.request()).ok()?;
+        self.runs_in_earlier_form(&found, facts).then(|| PublicSecret {
+            whereabouts: format!("in `{attribute}`, which `systemctl show` tells all users"),
+            remedy: "it moves to a private file with the next change of the container, or with `--force`".to_owned(),
+        })
     }
 
     fn triggers(&self) -> Vec<ResourceTrigger> {
@@ -266,6 +315,10 @@ impl Resource for ContainerResource {
         let (own, other) = (self.unit_of(form), self.unit_of(form.other()));
         other.removal.simulate(facts);
         self.secrets.simulate(facts);
+        self.secret_labels.simulate(facts);
+        if self.spec.is_none() {
+            self.volume_options.simulate(facts);
+        }
         own.file.simulate(facts);
         if let Some(service) = &own.service {
             service.simulate(facts);
@@ -278,6 +331,7 @@ impl Resource for ContainerResource {
                 fields.set("state", "running");
                 fields.set("digest", spec.digest.as_str());
                 fields.set("image", "yes");
+                fields.set("volumes", "");
             }
             None => {
                 fields.set("files", "");
@@ -292,6 +346,21 @@ impl ContainerResource {
         let (digest, image) = self.spec.as_ref().map_or(("", ""), |spec| (&spec.digest, &spec.image));
         let engine = if self.engine.is_empty() { "-" } else { &self.engine };
         FactRequest::new(CONTAINER_FACT, [self.name(), engine, digest, image])
+    }
+
+    /// False for a container with an anonymous volume, because its next restart would delete the data.
+    fn runs_in_earlier_form(&self, found: &ContainerState, facts: &Facts) -> bool {
+        let Some(earlier) = &self.earlier_spec else { return false };
+        let has_text = |file: &Arc<dyn Resource>, text: Option<String>| {
+            let fields = file.requests().first().and_then(|request| facts.known_fields(request).ok());
+            fields.and_then(|fields| fields.text("sha256")) == text.map(|text| digest::sha256(text.as_bytes()))
+        };
+
+        found.state == "running"
+            && found.digest == earlier.digest
+            && found.list_unnamed_volumes().next().is_none()
+            && has_text(&self.unit_of(found.form).file, Some(earlier.format_unit(found.form)))
+            && has_text(&self.secrets, earlier.format_secrets())
     }
 
     fn unit_of(&self, form: UnitForm) -> &ContainerUnit {
@@ -327,11 +396,13 @@ impl ContainerResource {
         facts: &Facts,
         effects: &PlannedEffects,
     ) -> Result<Vec<ResourceChange>, Problem> {
-        let mut all = Vec::new();
+        let mut all = found.keep_unnamed_volumes(self.name(), None);
         for form in &found.files {
             all.extend(self.unit_of(*form).removal.compare(facts, effects, false)?);
         }
         all.extend(self.secrets.compare(facts, effects, false)?);
+        all.extend(self.secret_labels.compare(facts, effects, false)?);
+        all.extend(self.volume_options.compare(facts, effects, false)?);
         if found.exists() {
             all.push(ResourceChange {
                 verb: OperationVerb::Remove,

@@ -1,7 +1,7 @@
 //! The declaration of a container, and the text of the unit file or quadlet that starts it.
 
 use super::unit_text::{escape_text, format_unit_value, quote_path, quote_text};
-use crate::resource::ResourceAttributes;
+use crate::resource::{ResourceAttributes, SecretParts};
 use regex::Regex;
 use std::sync::LazyLock;
 use suil_base::core::{PlainValue, Problem, digest, shell};
@@ -40,7 +40,7 @@ impl UnitForm {
 }
 
 /// The attributes of a container.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct ContainerSpec {
     pub name: String,
     engine: &'static str,
@@ -49,12 +49,14 @@ pub struct ContainerSpec {
     volumes: Vec<String>,
     environment: Vec<(String, String)>,
     pub secrets: Vec<(String, String)>,
-    secrets_path: String,
     networks: Vec<String>,
     command: Vec<String>,
     user: Option<String>,
     memory: Option<String>,
     labels: Vec<(String, String)>,
+    secret_labels: Vec<(String, String)>,
+    /// False for a unit of 0.2.0 or older, which leaves the volumes of the image without names.
+    names_image_volumes: bool,
     restart: &'static str,
     pub pull: &'static str,
     /// The digest of all that, without the values of the secrets: other users of the node can read it.
@@ -77,15 +79,11 @@ static VARIABLE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z
 static LABEL: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z0-9][A-Za-z0-9_./-]*$").ok());
 static WORD: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"^[A-Za-z0-9][^\s\\]*$").ok());
 
-/// Reads what the attributes ask for.
+/// Reads what the attributes ask for, in the form that 0.2.0 has written. [`ContainerSpec::to_safe_form`] completes it.
 ///
 /// # Errors
 /// A missing image, or a value that the container's program would refuse.
-pub fn read_spec(
-    from: &ResourceAttributes<'_>,
-    engine: &'static str,
-    secrets_path: &str,
-) -> Result<ContainerSpec, Problem> {
+pub fn read_spec(from: &ResourceAttributes<'_>, engine: &'static str) -> Result<ContainerSpec, Problem> {
     let list = |key: &str, form: &LazyLock<Option<Regex>>, expected: &str| {
         let items = from.lines(key)?;
         items.iter().try_for_each(|item| format_unit_value(from, key, item).map(drop))?;
@@ -128,7 +126,6 @@ pub fn read_spec(
         volumes: list("volumes", &VOLUME, "expected `SOURCE:/path/in/the/container`, such as `data:/var/lib/data`")?,
         environment,
         secrets,
-        secrets_path: secrets_path.to_owned(),
         networks: list("networks", &WORD, "expected the name of a network")?,
         command: read_command(from)?,
         user: word("user", &WORD, "expected a user of the image, or its number")?,
@@ -136,12 +133,20 @@ pub fn read_spec(
         labels: read_pairs(from, "labels", &LABEL)?,
         restart: from.choice("restart")?,
         pull: from.choice("pull")?,
-        digest: String::new(),
+        ..ContainerSpec::default()
     };
-    // The digest has the volumes already. Without their mounts, it is the same in all versions of suil.
-    let text = spec.format_sections(UnitForm::Service, "");
-    spec.digest = digest::sha256(text.as_bytes()).chars().take(16).collect();
+    spec.update_digest();
     Ok(spec)
+}
+
+/// The files beside the unit: `env` has the secret variables, `labels` the secret labels, and `volumes` the options that
+/// `container_name_volumes` has made for the volumes of the image.
+pub fn find_companion_path(container: &str, ending: &str) -> String {
+    format!("/etc/containers/env/{container}.{ending}")
+}
+
+fn format_lines(pairs: &[(String, String)]) -> Option<String> {
+    (!pairs.is_empty()).then(|| pairs.iter().map(|(name, value)| format!("{name}={value}\n")).collect())
 }
 
 fn matches(form: &LazyLock<Option<Regex>>, text: &str) -> bool {
@@ -189,10 +194,47 @@ fn read_command(from: &ResourceAttributes<'_>) -> Result<Vec<String>, Problem> {
 }
 
 impl ContainerSpec {
+    /// The same container with its secrets in private files, and with names for the volumes of its image. A file cannot hold a
+    /// value of several lines.
+    pub fn to_safe_form(&self, secrets: &SecretParts) -> ContainerSpec {
+        let take_secrets = |attribute: &str, pairs: &mut Vec<(String, String)>| {
+            let can_move = |(name, value): &mut (String, String)| {
+                secrets.has_item(attribute, name) && !value.trim_end_matches('\n').contains(['\n', '\r'])
+            };
+            Vec::from_iter(
+                pairs.extract_if(.., can_move).map(|(name, value)| (name, value.trim_end_matches('\n').to_owned())),
+            )
+        };
+
+        let mut spec = self.clone();
+        spec.secrets.extend(take_secrets("environment", &mut spec.environment));
+        spec.secret_labels = take_secrets("labels", &mut spec.labels);
+        spec.update_digest();
+        spec.names_image_volumes = true;
+        spec
+    }
+
+    /// The digest has the volumes already. Without their mounts, it is the same in all versions of suil.
+    fn update_digest(&mut self) {
+        self.digest.clear();
+        self.digest = digest::sha256(self.format_sections(UnitForm::Service, "").as_bytes()).chars().take(16).collect();
+    }
+
+    /// The attribute that has a secret in the unit itself.
+    pub fn find_secret_in_unit(&self, secrets: &SecretParts) -> Option<&'static str> {
+        let attributes = [("environment", &self.environment), ("labels", &self.labels)].into_iter();
+        let mut secret =
+            attributes.filter(|(attribute, pairs)| pairs.iter().any(|(name, _)| secrets.has_item(attribute, name)));
+        secret.next().map(|(attribute, _)| attribute)
+    }
+
     /// The content of the file with the secrets. Both programs take its lines literally.
     pub fn format_secrets(&self) -> Option<String> {
-        let lines = self.secrets.iter().map(|(name, value)| format!("{name}={value}\n"));
-        (!self.secrets.is_empty()).then(|| lines.collect())
+        format_lines(&self.secrets)
+    }
+
+    pub fn format_secret_labels(&self) -> Option<String> {
+        format_lines(&self.secret_labels)
     }
 
     /// The attributes as data, without the values of the secrets.
@@ -248,10 +290,15 @@ impl ContainerSpec {
         self.volumes.iter().filter_map(|volume| volume.split(':').next()).filter(|source| source.starts_with('/'))
     }
 
-    /// True if one of `volumes` is at this path of the container.
-    pub fn has_volume_at(&self, path: &str) -> bool {
-        let mut targets = self.volumes.iter().filter_map(|volume| volume.split(':').nth(1));
-        targets.any(|target| target.trim_end_matches('/') == path.trim_end_matches('/'))
+    /// The source of each of `volumes`, with its path in the container.
+    pub fn list_volumes(&self) -> impl Iterator<Item = (&str, &str)> {
+        let parts = self.volumes.iter().filter_map(|volume| volume.split_once(':'));
+        parts.map(|(source, rest)| (source, rest.split(':').next().unwrap_or(rest).trim_end_matches('/')))
+    }
+
+    /// The folder or volume that `volumes` has at this path of the container.
+    pub fn find_volume_at(&self, path: &str) -> Option<&str> {
+        self.list_volumes().find(|(_, target)| *target == path.trim_end_matches('/')).map(|(source, _)| source)
     }
 
     /// `mounts`: more lines for the section `[Unit]`.
@@ -269,6 +316,11 @@ impl ContainerSpec {
             _ => ("RequiresMountsFor=%t/containers\n".to_owned(), self.format_podman_service()),
         };
         let restart = self.restart;
+        let service = if self.names_image_volumes {
+            format!("EnvironmentFile=-{}\n{service}", find_companion_path(name, "volumes"))
+        } else {
+            service
+        };
         format!(
             "{head}{mounts}{extra}\n[Service]\nRestart={restart}\nRestartSec=2\nTimeoutStartSec=300\nTimeoutStopSec=70\n\
              {service}\n[Install]\nWantedBy=multi-user.target\n"
@@ -292,14 +344,14 @@ impl ContainerSpec {
             add("Environment", quote_word(&format!("{name}={value}")));
         }
         if !self.secrets.is_empty() {
-            add("EnvironmentFile", self.secrets_path.clone());
+            add("EnvironmentFile", find_companion_path(&self.name, "env"));
         }
         for label in self.list_labels() {
             add("Label", quote_word(&label));
         }
-        let options = self.list_limits();
+        let options = self.list_quoted_options();
         if !options.is_empty() {
-            add("PodmanArgs", join_words(&options));
+            add("PodmanArgs", options.join(" "));
         }
         if !self.command.is_empty() {
             add("Exec", join_words(&self.command));
@@ -313,7 +365,7 @@ impl ContainerSpec {
             "--cidfile=%t/%N.cid".to_owned(),
             "--replace --rm --detach --cgroups=no-conmon --sdnotify=conmon".to_owned(),
         ];
-        words.extend(self.list_arguments(&self.networks).iter().map(|word| quote_word(word)));
+        words.extend(self.list_arguments(&self.networks));
         format!(
             "Type=notify\nNotifyAccess=all\nEnvironment=PODMAN_SYSTEMD_UNIT=%n\nExecStartPre=/bin/rm -f %t/%N.cid\n\
              ExecStart=/usr/bin/podman run{}\nExecStop=/usr/bin/podman stop --ignore --cidfile=%t/%N.cid\n\
@@ -331,7 +383,7 @@ impl ContainerSpec {
             self.digest
         );
         let (first, others) = self.networks.split_at(self.networks.len().min(1));
-        let words: Vec<String> = self.list_arguments(first).iter().map(|word| quote_word(word)).collect();
+        let words = self.list_arguments(first);
         let join = |network: &String| {
             format!("ExecStartPre=-/usr/bin/docker network connect {} {name}\n", quote_word(network))
         };
@@ -344,19 +396,20 @@ impl ContainerSpec {
         )
     }
 
-    /// The arguments of `run` and `create`.
+    /// The arguments of `run` and `create`, quoted for the unit.
     fn list_arguments(&self, networks: &[String]) -> Vec<String> {
         let mut words = vec![format!("--name={}", self.name)];
         words.extend(self.ports.iter().map(|port| format!("--publish={port}")));
         words.extend(self.volumes.iter().map(|volume| format!("--volume={volume}")));
         words.extend(networks.iter().map(|network| format!("--network={network}")));
         words.extend(self.environment.iter().map(|(name, value)| format!("--env={name}={value}")));
-        words.extend((!self.secrets.is_empty()).then(|| format!("--env-file={}", self.secrets_path)));
+        words.extend(
+            (!self.secrets.is_empty()).then(|| format!("--env-file={}", find_companion_path(&self.name, "env"))),
+        );
         words.extend(self.list_labels().iter().map(|label| format!("--label={label}")));
-        words.extend(self.list_limits());
-        words.push(self.image.clone());
-        words.extend(self.command.iter().cloned());
-        words
+
+        let last_words = [&self.image].into_iter().chain(&self.command).map(|word| quote_word(word));
+        words.iter().map(|word| quote_word(word)).chain(self.list_quoted_options()).chain(last_words).collect()
     }
 
     fn list_labels(&self) -> Vec<String> {
@@ -364,12 +417,18 @@ impl ContainerSpec {
         self.labels.iter().map(|(name, value)| format!("{name}={value}")).chain(own).collect()
     }
 
-    fn list_limits(&self) -> Vec<String> {
+    /// The options for which a quadlet has no key.
+    fn list_quoted_options(&self) -> Vec<String> {
         let user = self.user.iter().map(|user| format!("--user={user}"));
         let memory = self.memory.iter().map(|memory| format!("--memory={memory}"));
         // suil has fetched the image. Without this, a start would look for a missing one.
         let pull = (self.pull == "never").then(|| "--pull=never".to_owned());
-        user.chain(memory).chain(pull).collect()
+        let labels =
+            self.format_secret_labels().map(|_| format!("--label-file={}", find_companion_path(&self.name, "labels")));
+
+        // systemd replaces the variable with any number of words.
+        let volumes = self.names_image_volumes.then(|| "$SUIL_VOLUMES".to_owned());
+        user.chain(memory).chain(pull).chain(labels).map(|word| quote_word(&word)).chain(volumes).collect()
     }
 }
 

@@ -15,10 +15,8 @@ pub(super) struct ContainerState {
     pub state: String,
     pub digest: String,
     pub has_image: bool,
-    /// The anonymous volumes, each with its path in the container.
-    unnamed_volumes: Vec<(String, String)>,
-    /// The paths for which the image asks for a volume.
-    image_volumes: Vec<String>,
+    /// The name of each volume, with its path in the container.
+    volumes: Vec<(String, String)>,
     /// The unit file of a package's service that has the container's name, and runs or is enabled. Otherwise empty.
     packaged_service: String,
 }
@@ -34,9 +32,8 @@ impl ContainerState {
         // Only Podman reads quadlets.
         let form = if text("engine") == "docker" { UnitForm::Service } else { parse(&text("form")) };
         let state = Some(text("state")).filter(|state| !state.is_empty() && state != "absent");
-        let is_unnamed = |name: &str| name.len() == 64 && name.chars().all(|c| c.is_ascii_hexdigit());
         let volumes = text("volumes");
-        let volumes = volumes.lines().filter_map(|line| line.split_once(' ')).filter(|(name, _)| is_unnamed(name));
+        let volumes = volumes.lines().filter_map(|line| line.split_once(' '));
         Ok(ContainerState {
             engine: text("engine"),
             has_engine: text("tool") != "no",
@@ -45,8 +42,7 @@ impl ContainerState {
             state: state.unwrap_or_else(|| "missing".to_owned()),
             digest: text("digest"),
             has_image: text("image") == "yes",
-            unnamed_volumes: volumes.map(|(name, path)| (name.to_owned(), path.to_owned())).collect(),
-            image_volumes: text("image_volumes").lines().filter(|path| !path.is_empty()).map(str::to_owned).collect(),
+            volumes: volumes.map(|(name, path)| (name.to_owned(), path.to_owned())).collect(),
             packaged_service: text("packaged_service"),
         })
     }
@@ -77,7 +73,7 @@ impl ContainerState {
             let what = format!("its service would take the place of {}", self.packaged_service);
             return Some(refuse(what).help("give the container another name, or stop and disable that service first"));
         }
-        let (volume, path) = self.unnamed_volumes.iter().find(|(_, path)| !spec.has_volume_at(path))?;
+        let (volume, path) = self.list_unnamed_volumes().find(|(_, path)| spec.find_volume_at(path).is_none())?;
         // Podman removes such a volume with the last container, also with one that names it. So the help is to copy it.
         self.is_foreign().then(|| {
             refuse(format!("it would start without the data that the present one has in {path}"))
@@ -90,15 +86,35 @@ impl ContainerState {
     }
 
     /// Such a volume is new and empty for each new container, and Podman removes the old one.
-    pub fn warn_of_unnamed_volumes(&self, spec: &ContainerSpec) -> Option<Problem> {
-        let present = self.unnamed_volumes.iter().map(|(_, path)| path);
-        let path = self.image_volumes.iter().chain(present).find(|path| !spec.has_volume_at(path))?;
-        let problem = Problem::warning(format!("container `{}` loses its data in {path} at each restart", spec.name));
-        Some(
-            problem
-                .note("the image asks for a volume there")
-                .help(format!("add `{}-data:{path}` to `volumes`. It starts empty, so save the data first", spec.name)),
-        )
+    pub fn list_unnamed_volumes(&self) -> impl Iterator<Item = &(String, String)> {
+        self.volumes.iter().filter(|(name, _)| name.len() == 64 && name.chars().all(|c| c.is_ascii_hexdigit()))
+    }
+
+    /// The changes that move the data of suil's own container into named volumes, before the container stops.
+    pub fn keep_unnamed_volumes(&self, container: &str, spec: Option<&ContainerSpec>) -> Vec<ResourceChange> {
+        let mut changes = Vec::new();
+        for (volume, path) in self.list_unnamed_volumes().filter(|_| !self.is_foreign()) {
+            let declared = spec.and_then(|spec| spec.find_volume_at(path)).filter(|source| !source.starts_with('/'));
+            let name = declared.map_or_else(|| name_image_volume(container, path), str::to_owned);
+
+            changes.push(ResourceChange {
+                title: format!("move the data in {path} of the container {container} into the volume {name}"),
+                action: OperationAction::call("container_move_volume", [self.engine.as_str(), volume, &name]),
+                undo: Undo::needless(),
+                ..ResourceChange::default()
+            });
+        }
+        changes
+    }
+
+    /// Names the volumes of the image whose place an entry of `volumes` takes.
+    pub fn describe_left_volumes(&self, spec: &ContainerSpec) -> Vec<(&'static str, String)> {
+        let is_left = |(name, path): &&(String, String)| {
+            *name == name_image_volume(&spec.name, path)
+                && spec.find_volume_at(path).is_some_and(|source| source != name)
+        };
+        let left = self.volumes.iter().filter(is_left);
+        left.map(|(name, path)| ("keeps", format!("the present data of {path} in the volume {name}, unused"))).collect()
     }
 
     /// The change that keeps a container of another person under another name.
@@ -112,4 +128,9 @@ impl ContainerState {
             ..ResourceChange::default()
         })
     }
+}
+
+/// `container_name_volumes` builds the same name on the node.
+fn name_image_volume(container: &str, path: &str) -> String {
+    format!("suil-{container}{}", path.trim_end_matches('/').replace('/', "_"))
 }

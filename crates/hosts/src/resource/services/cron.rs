@@ -1,16 +1,16 @@
 //! `cron`: one job, as a file of its own in `/etc/cron.d`, or under BusyBox as a line in the file of its user.
 
 use super::ansible_jobs::{self, AnsiblePlace, WantedJobs, request_ansible_jobs};
-use super::cron_schedule::check_schedule;
+use super::cron_job::{CronJob, find_script_path};
 use super::crontab_job::{CrontabJob, compare_crontab_job, request_crontab_job, simulate_crontab_job};
 use super::job_user::{check_job_user, list_crontab_users, request_account};
+use super::private_file::PrivateFile;
+use crate::file_methods;
 use crate::resource::AttributeType::{Code, Text, Texts};
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
 use crate::resource::files::path::{self, ContentDetail, PathState};
 use crate::resource::*;
-use crate::{file_content_methods, file_methods};
-use suil_base::core::shell::escape_for_cron;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "cron",
@@ -56,6 +56,10 @@ const CROND: &str = "/usr/sbin/crond";
 #[derive(Debug)]
 struct CronResource {
     file: FileResource,
+    /// Has the command and its variables if they contain a secret, and is absent otherwise.
+    script: PrivateFile,
+    /// The file as it would be without the script. Ansible's twins of the job are found by it.
+    written_crontab: String,
     /// The users of the jobs, except root.
     users: Vec<String>,
     /// The user whose job should be absent.
@@ -73,42 +77,54 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
             .expected("expected letters, digits, `-` and `_`"));
     }
     let present = from.present()?;
-    let content = match &from.content {
+    let ansible_place = AnsiblePlace::read(from)?;
+
+    let written = if present && from.content.is_none() { Some(CronJob::read(from)?) } else { None };
+    let mut job = written.clone();
+    // Ansible must find its own line again, so that line stays as it is.
+    let script = job.as_mut().filter(|_| ansible_place.is_none()).and_then(|job| job.move_secrets_to_script(from));
+    let script_owner = job.as_ref().map_or("root", |job| &job.user);
+    let script = PrivateFile::build(from, &find_script_path(from.name), script_owner, script)?;
+
+    let content = match (&from.content, &job) {
+        (_, Some(job)) => Some(FileContent::Bytes(job.format_crontab().into_bytes().into())),
         _ if !present => None,
         // cron ignores a file without a line end after the last line.
-        Some(FileContent::Bytes(bytes)) if !bytes.ends_with(b"\n") => {
+        (Some(FileContent::Bytes(bytes)), _) if !bytes.ends_with(b"\n") => {
             Some(FileContent::Bytes([&bytes[..], b"\n"].concat().into()))
         }
-        Some(content) => Some(content.clone()),
-        None => Some(FileContent::Bytes(build_crontab(from)?.into_bytes().into())),
+        (content, _) => content.clone(),
     };
-    let crontab_job = match &from.content {
-        _ if !present => None,
-        Some(_) => {
-            Some(Err("it has no files for several users: declare each job with `schedule` and `command`".to_owned()))
-        }
-        None => Some(build_crontab_job(from)?),
+    let crontab_job = present.then(|| match &job {
+        Some(job) => CrontabJob::new(&job.schedule, &job.user, &job.command, &job.list_settings()),
+        None => Err("it has no files for several users: declare each job with `schedule` and `command`".to_owned()),
+    });
+    let written_crontab = match (&written, &content) {
+        (Some(job), _) => job.format_crontab(),
+        (_, Some(FileContent::Bytes(bytes))) => String::from_utf8_lossy(bytes).into_owned(),
+        (_, Some(_)) => "?".to_owned(),
+        (_, None) => String::new(),
     };
-    let users = match &content {
-        Some(FileContent::Bytes(bytes)) => list_crontab_users(&String::from_utf8_lossy(bytes)),
-        _ => Vec::new(),
-    };
-    let path = format!("/etc/cron.d/{}", from.name);
+
+    // cron reads its files as root, and ignores those that others can write.
+    let access = DesiredAccess::root(from.secrets.choose_file_mode(false));
     let file = FileResource {
         sha256: content.as_ref().map(FileContent::sha256),
         content,
         present,
-        // cron ignores files that others can write.
-        ..FileResource::new("cron", from.common(from.name)?, path, DesiredAccess::root(0o644))
+        ..FileResource::new("cron", from.common(from.name)?, format!("/etc/cron.d/{}", from.name), access)
     };
     let absent_user = if present { None } else { Some(from.account("user")?.unwrap_or("root".to_owned())) };
-    Ok(Arc::new(CronResource { file, users, absent_user, ansible_place: AnsiblePlace::read(from)?, crontab_job }))
+    let users = list_crontab_users(&written_crontab);
+    Ok(Arc::new(CronResource { file, script, written_crontab, users, absent_user, ansible_place, crontab_job }))
 }
 
 /// The place does not count, so a job that gains or loses `ansible_name` has not left the data.
 fn find_footprint(entry: &str) -> Footprint {
     let name = AnsiblePlace::parse_entry(entry).map_or(entry, |(name, _)| name);
-    Footprint::of_path(&format!("/etc/cron.d/{name}"))
+    let mut footprint = Footprint::of_path(&format!("/etc/cron.d/{name}"));
+    footprint.paths.push(find_script_path(name));
+    footprint
 }
 
 fn build_removal(entry: &ResourceId) -> BuiltResource {
@@ -120,7 +136,34 @@ fn build_removal(entry: &ResourceId) -> BuiltResource {
 
 impl Resource for CronResource {
     file_methods!("cron");
-    file_content_methods!();
+
+    fn wanted(&self) -> PlainValue {
+        let mut wanted = self.file.wanted();
+        if let Some(script) = self.script.find_wanted() {
+            wanted.set("script", script.wanted());
+        }
+        wanted
+    }
+
+    fn texts(&self) -> Vec<(String, String)> {
+        self.script.find_wanted().into_iter().flat_map(|script| script.texts()).chain(self.file.texts()).collect()
+    }
+
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        let of_script = self.script.find_wanted().into_iter().flat_map(|script| script.hashed_contents());
+        of_script.chain(self.file.hashed_contents()).collect()
+    }
+
+    fn find_public_secret(&self, _facts: &Facts) -> Option<PublicSecret> {
+        let declaration = self.declaration();
+        let is_in_open_file =
+            declaration.attributes.get("ansible_file").is_some() && declaration.secrets.has("command");
+
+        is_in_open_file.then(|| PublicSecret {
+            whereabouts: "in Ansible's `cron_file`, which all users can read".to_owned(),
+            remedy: "remove `ansible_name` and `ansible_file`, and suil keeps the command in a private file".to_owned(),
+        })
+    }
 
     fn list_entry(&self) -> ResourceId {
         match &self.ansible_place {
@@ -133,9 +176,10 @@ impl Resource for CronResource {
         let program = self.file.present.then(request_any_daemon);
         let users = self.users.iter().map(|user| request_account(user));
         let job = request_crontab_job(self.name());
-        self.file
+        self.script
             .requests()
             .into_iter()
+            .chain(self.file.requests())
             .chain([request_daemon(), job, request_ansible_jobs()])
             .chain(program)
             .chain(users)
@@ -148,7 +192,7 @@ impl Resource for CronResource {
         if has_busybox_daemon(facts) && !effects.has(&cronie) && !effects.coming.contains(&cronie) {
             self.users.iter().try_for_each(|user| check_job_user(self, user, facts, effects))?;
             let job = self.crontab_job.as_ref().map(|job| job.as_ref().map_err(|why| self.build_busybox_problem(why)));
-            return Ok(self.wanted_jobs().replace_twins(facts, compare_crontab_job(self, job.transpose()?, facts)?));
+            return self.complete_changes(compare_crontab_job(self, job.transpose()?, facts)?, facts, effects, force);
         }
         let daemon = facts.known_fields(&request_any_daemon()).ok().and_then(|fields| fields.text("daemon"));
         let comes = effects.any_package()
@@ -161,7 +205,7 @@ impl Resource for CronResource {
             )));
         }
         self.users.iter().try_for_each(|user| check_job_user(self, user, facts, effects))?;
-        Ok(self.wanted_jobs().replace_twins(facts, self.file.compare(facts, effects, force)?))
+        self.complete_changes(self.file.compare(facts, effects, force)?, facts, effects, force)
     }
 
     fn request_verification(&self) -> Option<FactRequest> {
@@ -187,6 +231,7 @@ impl Resource for CronResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
+        self.script.simulate(facts);
         self.file.simulate(facts);
         let job = self.crontab_job.as_ref().and_then(|job| job.as_ref().ok());
         simulate_crontab_job(self.name(), job, facts);
@@ -195,15 +240,23 @@ impl Resource for CronResource {
 }
 
 impl CronResource {
+    /// Adds the changes of the script, and of Ansible's twins of the job.
+    fn complete_changes(
+        &self,
+        changes: Vec<ResourceChange>,
+        facts: &Facts,
+        effects: &PlannedEffects,
+        force: bool,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        let changes = self.wanted_jobs().replace_twins(facts, changes);
+        Ok(self.script.order_changes(self.script.compare(facts, effects, force)?, changes))
+    }
+
     fn wanted_jobs(&self) -> WantedJobs<'_> {
-        let content = match &self.file.content {
-            Some(FileContent::Bytes(bytes)) => std::str::from_utf8(bytes).unwrap_or("?"),
-            Some(_) => "?",
-            None => "",
-        };
         WantedJobs {
             name: self.name(),
-            content,
+            content: &self.written_crontab,
+            has_script: self.script.find_wanted().is_some(),
             absent_user: self.absent_user.as_deref(),
             place: self.ansible_place.as_ref(),
         }
@@ -214,13 +267,6 @@ impl CronResource {
         path::add_place(self, Problem::new(what))
             .help("install the package `cronie` before the job, and start its service")
     }
-}
-
-/// The job for the cron of BusyBox. [`build_crontab`] has checked the attributes.
-fn build_crontab_job(from: &ResourceAttributes<'_>) -> Result<Result<CrontabJob, String>, Problem> {
-    let user = from.account("user")?.unwrap_or_else(|| "root".to_owned());
-    let (schedule, command) = (from.line("schedule")?.unwrap_or_default(), from.line("command")?.unwrap_or_default());
-    Ok(CrontabJob::new(&schedule, &user, &command, &from.lines("environment")?))
 }
 
 /// Asks whether a program on the node reads /etc/cron.d, and whether it is switched on.
@@ -235,52 +281,4 @@ fn request_daemon() -> FactRequest {
 fn has_busybox_daemon(facts: &Facts) -> bool {
     let found = PathState::read(facts, &request_daemon()).ok();
     found.and_then(|found| found.real).is_some_and(|real| real.ends_with("/busybox"))
-}
-
-fn build_crontab(from: &ResourceAttributes<'_>) -> Result<String, Problem> {
-    let missing = |key: &str| from.attribute_problem(key, "is missing");
-    let schedule = from.line("schedule")?.ok_or_else(|| {
-        missing("schedule").expected("expected five fields such as `30 3 * * *`, or a word such as `@daily`")
-    })?;
-    check_schedule(&schedule)
-        .map_err(|expected| from.attribute_problem("schedule", &format!("is `{schedule}`")).expected(expected))?;
-    let command =
-        from.line("command")?.ok_or_else(|| missing("command").expected("expected a shell command on one line"))?;
-    let user = from.account("user")?.unwrap_or_else(|| "root".to_owned());
-    // cron would take the first word as the user, and run the others.
-    if user.contains(char::is_whitespace) {
-        return Err(from.attribute_problem("user", &format!("is `{user}`")).expected("expected a name without spaces"));
-    }
-    // With other characters, the line could be a job.
-    let is_name = |name: &str| !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c));
-    let mut text = String::new();
-    for setting in from.lines("environment")? {
-        if setting.split_once('=').is_none_or(|(name, _)| !is_name(name.trim())) {
-            return Err(from
-                .attribute_problem("environment", &format!("contains `{}`", setting.escape_debug()))
-                .expected("expected NAME=value"));
-        }
-        let (name, value) = setting.split_once('=').unwrap_or_default();
-        let value = quote_variable(value).ok_or_else(|| {
-            from.problem(&format!("`{name}` in `environment` begins with a quote, and has both kinds of quotes"))
-                .about_attribute("environment")
-                .expected("expected only one kind, since cron has no escapes")
-        })?;
-        text.push_str(&format!("{name}={value}\n"));
-    }
-    text.push_str(&format!("{} {user} {}\n", schedule.trim(), escape_for_cron(&command)));
-    Ok(text)
-}
-
-/// cron ignores an empty value, and the whole file if a value goes on after its closing quote. A value that is in quotes as a
-/// whole stays as it is.
-fn quote_variable(value: &str) -> Option<String> {
-    let Some(quote) = value.trim().chars().next().filter(|first| matches!(first, '"' | '\'')) else {
-        return Some(if value.is_empty() { "\"\"" } else { value }.to_owned());
-    };
-    let other = if quote == '"' { '\'' } else { '"' };
-    match value.matches(quote).count() == 2 && value.trim_end().ends_with(quote) {
-        true => Some(value.to_owned()),
-        false => (!value.contains(other)).then(|| format!("{other}{value}{other}")),
-    }
 }

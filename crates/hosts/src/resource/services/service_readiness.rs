@@ -26,7 +26,7 @@ impl ServiceReadiness {
             let problem = from.attribute_problem("ready", &format!("is {}", values.type_name()));
             return Err(problem.expected("expected a dict such as `{\"port\": 8080}`"));
         };
-        let ready = ResourceAttributes { kind: "`ready` of service", values, content: None, ..*from };
+        let ready = ResourceAttributes::new("`ready` of service", from.name, values, from.place);
         let known = Vec::from_iter(wait::KIND.attribute_names());
         if let Some(unknown) = map.keys().find(|key| !known.contains(&key.as_str())) {
             let problem = ready.problem(&format!("unknown key `{unknown}`"));

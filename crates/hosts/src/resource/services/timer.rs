@@ -2,6 +2,7 @@
 //! starts.
 
 use super::job_user::{check_job_user, request_account};
+use super::private_file::PrivateFile;
 use super::unit_text::{format_unit_value, quote_text};
 use super::{service, unit};
 use crate::common_methods;
@@ -49,6 +50,8 @@ struct TimerResource {
     common: CommonAttributes,
     /// In the order in which they are handled.
     parts: Vec<Arc<dyn Resource>>,
+    /// Has the command if that contains a secret, and is absent otherwise.
+    command_file: PrivateFile,
     /// The default is root.
     user: Option<String>,
     /// The file of the timer unit, without the reload of systemd. `None` if the timer is absent.
@@ -66,8 +69,13 @@ enum ScheduleKind {
 
 fn find_footprint(name: &str) -> Footprint {
     let units = vec![format!("{name}.service"), format!("{name}.timer")];
-    let paths = units.iter().map(|unit| unit::find_unit_path(unit)).collect();
+    let paths = units.iter().map(|unit| unit::find_unit_path(unit)).chain([find_command_path(name)]).collect();
     Footprint { paths, units, reach: Reach::Unit(service::add_suffix(name)) }
+}
+
+/// systemd reads this file as root, and ignores it as a unit.
+fn find_command_path(name: &str) -> String {
+    unit::find_unit_path(&format!("{name}.service.env"))
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
@@ -103,7 +111,12 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         [false, true, false] => ScheduleKind::Boot,
         _ => ScheduleKind::BootAndLater,
     };
-    Ok(Arc::new(TimerResource { common: from.common(name)?, parts, user, timer_file, schedule }))
+    let secret_command = if present && from.secrets.has("command") { from.line("command")? } else { None };
+    let variable =
+        secret_command.map(|text| format!("SUIL_JOB=\"{}\"\n", text.replace('\\', "\\\\").replace('"', "\\\"")));
+    let command_file = PrivateFile::build(from, &find_command_path(name), "root", variable)?;
+
+    Ok(Arc::new(TimerResource { common: from.common(name)?, command_file, parts, user, timer_file, schedule }))
 }
 
 fn format_service_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
@@ -114,9 +127,15 @@ fn format_service_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<Stri
     let description = format_description(from, name)?;
     let user = from.account("user")?.map(|user| format_unit_value(from, "user", &user)).transpose()?;
     let user = user.map(|user| format!("User={user}\n")).unwrap_or_default();
-    // systemd has no pipes, so a shell gets the command unchanged.
-    let quoted = quote_text(&command);
-    Ok(format!("[Unit]\nDescription={description}\n\n[Service]\nType=oneshot\n{user}ExecStart=/bin/sh -c {quoted}\n"))
+
+    // systemd has no pipes, so a shell gets the command unchanged. All users can read its arguments, but not its variables.
+    let start = if from.secrets.has("command") {
+        let evaluation = quote_text(r#"eval "unset SUIL_JOB; $SUIL_JOB""#);
+        format!("EnvironmentFile={}\nExecStart=/bin/sh -c {evaluation}", find_command_path(name).replace('%', "%%"))
+    } else {
+        format!("ExecStart=/bin/sh -c {}", quote_text(&command))
+    };
+    Ok(format!("[Unit]\nDescription={description}\n\n[Service]\nType=oneshot\n{user}{start}\n"))
 }
 
 fn format_description(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
@@ -192,6 +211,10 @@ fn replaces_repeated_first_run(change: &ResourceChange) -> bool {
 }
 
 impl TimerResource {
+    fn list_wanted_parts(&self) -> impl Iterator<Item = &Arc<dyn Resource>> {
+        self.command_file.find_wanted().into_iter().chain(&self.parts)
+    }
+
     /// The changes of the unit of an active timer, which must not run the job. `usual` writes the file and reloads systemd.
     fn change_active_timer(
         &self,
@@ -234,20 +257,21 @@ impl Resource for TimerResource {
 
     fn requests(&self) -> Vec<FactRequest> {
         let account = self.user.as_deref().filter(|user| *user != "root").map(request_account);
-        self.parts.iter().flat_map(|part| part.requests()).chain(account).collect()
+        let of_parts = self.parts.iter().flat_map(|part| part.requests());
+        self.command_file.requests().into_iter().chain(of_parts).chain(account).collect()
     }
 
     fn wanted(&self) -> PlainValue {
-        let parts = self.parts.iter().map(|part| (part.id().to_string(), part.wanted()));
+        let parts = self.list_wanted_parts().map(|part| (part.id().to_string(), part.wanted()));
         parts.collect()
     }
 
     fn texts(&self) -> Vec<(String, String)> {
-        self.parts.iter().flat_map(|part| part.texts()).collect()
+        self.list_wanted_parts().flat_map(|part| part.texts()).collect()
     }
 
     fn hashed_contents(&self) -> Vec<&[u8]> {
-        self.parts.iter().flat_map(|part| part.hashed_contents()).collect()
+        self.list_wanted_parts().flat_map(|part| part.hashed_contents()).collect()
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -260,6 +284,7 @@ impl Resource for TimerResource {
             check_job_user(self, user, facts, effects)?;
         }
 
+        let command_changes = self.command_file.compare(facts, effects, force)?;
         let (mut facts, mut effects) = (facts.clone(), effects.clone());
         let mut all: Vec<ResourceChange> = Vec::new();
         let mut has_new_unit = false;
@@ -289,6 +314,8 @@ impl Resource for TimerResource {
             }
             all.extend(changes);
         }
+        all = self.command_file.order_changes(command_changes, all);
+
         // The timer depends on the units that its own operations write.
         for service in all.iter_mut().filter_map(|change| change.service.as_mut()) {
             service.reacts_to.push(self.id());
@@ -297,6 +324,7 @@ impl Resource for TimerResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
+        self.command_file.simulate(facts);
         for part in &self.parts {
             part.simulate(facts);
         }

@@ -85,8 +85,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     };
     let quadlet = find_quadlet_service(unit);
     let system_name = quadlet.as_deref().unwrap_or(unit);
-    let named =
-        ResourceAttributes { kind: "unit", name: system_name, values: from.values, content: None, place: from.place };
+    let named = ResourceAttributes::new("unit", system_name, from.values, from.place);
     if service::read_unit_name(&named)? != system_name {
         return Err(from.problem("this unit has no suffix").expected("expected a name such as `app.service`"));
     }
@@ -101,14 +100,21 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }
     let path = find_unit_path(from.name);
     let is_quadlet = quadlet.is_some();
+    let file = build_root_file(from, &path, from.content.clone(), from.values)?;
     Ok(Arc::new(UnitResource {
-        file: build_root_file(from, &path, from.content.clone(), from.values)?,
+        file: if from.secrets.is_written() { keep_existing_mode(&file) } else { file },
         unit: system_name.to_owned(),
         is_quadlet,
         folder: (is_quadlet || drop_in.is_some()).then(|| path::parent_folder(&path).to_owned()),
         present,
         common: from.common(from.name)?,
     }))
+}
+
+/// A new file with a secret is private. Closing an existing one would hide nothing that systemd shows.
+fn keep_existing_mode(file: &Arc<dyn Resource>) -> Arc<dyn Resource> {
+    let private = add_secret_parts(file, &SecretParts::for_content());
+    private.spare_existing_access().unwrap_or(private)
 }
 
 /// Builds the `file` that another kind of resource consists of, owned by root.

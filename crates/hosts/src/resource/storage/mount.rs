@@ -127,6 +127,14 @@ fn build_removal(id: &ResourceId) -> BuiltResource {
 impl Resource for MountResource {
     common_methods!("mount");
 
+    fn find_public_secret(&self, _facts: &Facts) -> Option<PublicSecret> {
+        (self.is_wanted() && self.declaration().secrets.has("options")).then(|| PublicSecret {
+            whereabouts: "in `options`, which all users can read in /etc/fstab".to_owned(),
+            remedy: "write it with a `file`, and name that file in `options`, such as `credentials=/etc/nas-login`"
+                .to_owned(),
+        })
+    }
+
     fn is_mount(&self) -> bool {
         self.name().starts_with('/') && self.name() != "/"
     }

@@ -5,8 +5,8 @@ use super::undone_changes::{describe_values, forget_settled_undos, remember_roll
 use super::workspace_checkout::WorkspaceCheckout;
 use crate::plan::node_memory::{
     AppliedNote, AppliedRun, ApplyResult, MemoryEntry, MemoryUpdate, NodeEnvironment, NodeMemory, PendingCause,
-    PendingTrigger, StoredEntry, UndoMark, UndoneValues, WantedContent, WorkspaceIdentity, digest_declaration,
-    name_path_subject, name_secret_edit_subject, name_subject,
+    PendingTrigger, PublicLines, StoredEntry, UndoMark, UndoneValues, WantedContent, WorkspaceIdentity,
+    digest_declaration, name_path_subject, name_secret_edit_subject, name_subject,
 };
 use crate::plan::undo::JournalListing;
 use crate::plan::{NodePlan, Operation, Resource, ResourceId, TriggerAction};
@@ -63,6 +63,7 @@ impl MemoryWriter {
         writer.update_triggers(planned_node);
         writer.note_edits(planned_node, plan);
         writer.update_environment(plan);
+        writer.update_public_lines(planned_node);
         writer.upkeep.join(update_setup_commands(&planned_node.desired, &writer.memory, &writer.mask));
         writer.upkeep.join(update_makeup(&planned_node.desired, plan, &writer.memory));
         writer.upkeep.join(forget_settled_undos(&writer.memory, plan));
@@ -320,6 +321,23 @@ impl MemoryWriter {
         if same.is_empty() {
             self.upkeep.remember(&NodeEnvironment { name: name.to_owned() });
         }
+    }
+
+    fn update_public_lines(&mut self, PlannedNode { desired, facts, .. }: &PlannedNode) {
+        let files = desired.list_lines_beside_secrets(facts, &self.memory);
+
+        let mut updated = Vec::new();
+        for (path, lines) in files.iter().filter(|(path, _)| self.is_public(path)) {
+            updated.extend(PublicLines::update(self.memory.find_public_lines(path), path, lines, &self.mask, facts));
+        }
+
+        for stored in &self.memory.public_lines {
+            let has_left_data = desired.leftovers.knows_all_data && !files.contains_key(&stored.path);
+            if has_left_data || updated.iter().any(|lines| lines.path == stored.path) {
+                self.upkeep.forget(stored);
+            }
+        }
+        updated.iter().for_each(|lines| self.upkeep.remember(lines));
     }
 
     fn update_workspace(&mut self) {

@@ -30,7 +30,7 @@ pub fn compare_with_drafts(runner: &HostRunner, planned_node: &PlannedNode, plan
 fn read_marked_drafts(runner: &HostRunner, PlannedNode { entry, desired, .. }: &PlannedNode) -> Vec<MarkedDraft> {
     let HostRunner { context, options, .. } = runner;
     let is_left_out = |name: &&String| context.modules.stays_with_ansible(name) && !options.modules.contains(*name);
-    let spare_access = |resource: Arc<dyn Resource>| resource.spare_existing_access(false).unwrap_or(resource);
+    let spare_access = |resource: Arc<dyn Resource>| resource.spare_existing_access().unwrap_or(resource);
 
     let mut drafts = Vec::new();
     for module in entry.modules.iter().filter(is_left_out).filter_map(|name| context.modules.get(name)) {

@@ -1,11 +1,12 @@
 //! Redacts long texts, lists and maps in a plan's text whose key is the name of a secret.
 
-use crate::driver::secret_names::{COVER, NAMES};
+use crate::driver::secret_names::COVER;
 use regex::{Captures, Regex};
 use std::sync::LazyLock;
+use suil_base::core::secret_names::SECRET_NAMES;
 
 static OPENED: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(&format!(r#"(?i)(?:{NAMES})s?"?[ \t]*(?:=|:)[ \t]*(?:<<[-~]?([A-Za-z_]+)|([\[{{]))$"#)).ok()
+    Regex::new(&format!(r#"(?i)(?:{SECRET_NAMES})s?"?[ \t]*(?:=|:)[ \t]*(?:<<[-~]?([A-Za-z_]+)|([\[{{]))$"#)).ok()
 });
 
 /// A quoted text, with the characters that would make it a name.

@@ -1,13 +1,13 @@
 //! Builds scalars: resolves plain text, keeps quoted text, recognises secrets.
 
 use super::super::super::scalar_resolution::{ScalarError, resolve_scalar};
-use super::super::super::tagged_value::MergeStrategy;
+use super::super::super::tagged_value::{MergeStrategy, TaggedContent};
 use super::super::super::yaml_value::{ResolvedScalar, YamlScalar};
-use super::super::super::{TaggedValue, YamlKind, YamlValue};
+use super::super::super::{Ciphertext, TaggedValue, YamlKind, YamlValue};
 use super::super::misleading_characters::check_plain_text;
 use super::super::secret_marker;
 use super::tags::{CoreTag, ParsedTag};
-use super::{YamlBuilder, make_placeholder};
+use super::{KeyPathStep, YamlBuilder, make_placeholder};
 use crate::core::{Place, Problem};
 use granit_parser::ScalarStyle;
 use std::sync::Arc;
@@ -92,6 +92,19 @@ impl YamlBuilder<'_> {
             YamlKind::Scalar(YamlScalar { text: Arc::from(text), plain: false, resolved: ResolvedScalar::Str })
         };
         YamlValue { kind, place }.into()
+    }
+
+    /// A `plain_password` counts as a secret, even if it is written in plain text.
+    pub(super) fn hide_clear_password(&self, mut value: TaggedValue) -> TaggedValue {
+        if let [KeyPathStep::Key(top), .., KeyPathStep::Key(key)] = self.path.as_slice()
+            && (&**top, &**key) == ("resources", "plain_password")
+            && let TaggedContent::Plain(YamlValue { kind, .. }) = &mut value.content
+            && let YamlKind::Scalar(scalar) = kind
+            && scalar.resolved != ResolvedScalar::Null
+        {
+            *kind = YamlKind::Secret(Arc::new(Ciphertext::from_clear_text(&scalar.text)));
+        }
+        value
     }
 
     fn inline_secret(&mut self, marker: &str, place: Place, alone: bool) -> TaggedValue {

@@ -83,6 +83,7 @@ struct SchemaValidator<'a, 'r> {
     os_layer_note: Option<String>,
     revealed: bool,
     mask: Mask,
+    secret_pieces: RevealedConfig,
     path: Vec<ConfigPathStep>,
     /// The fields beside the present one that take a secret.
     secret_fields: Vec<String>,
@@ -109,6 +110,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             os_layer_note: None,
             revealed: true,
             mask: Mask::new(),
+            secret_pieces: RevealedConfig(PlainValue::map()),
             path: Vec::new(),
             secret_fields: Vec::new(),
             problems: Problems::new(),
@@ -167,6 +169,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             declared: None,
             data: None,
             mask: self.mask,
+            secret_pieces: self.secret_pieces,
             warnings: Default::default(),
             is_trial: false,
         })

@@ -6,7 +6,7 @@ use crate::module::{
     schema::{SchemaField, SchemaFields, SchemaType},
 };
 use suil_base::core::{Place, PlainValue, secret_digest};
-use suil_base::data::{self, Ciphertext, YamlValue};
+use suil_base::data::{self, Ciphertext, YamlValue, secret::is_maskable_in_text, yaml_value::TextPart};
 use zeroize::Zeroizing;
 
 /// True if a module without a schema can have no problem with this data: a mapping without secrets.
@@ -67,7 +67,10 @@ impl SchemaValidator<'_, '_> {
     pub fn reveal(&mut self, cipher: &Ciphertext, place: Place) -> CheckedValue {
         let path = self.dotted_path();
         match (self.reveal)(cipher, place, &path) {
-            Ok(RevealedSecret::Plaintext(plaintext)) => self.plaintext(&plaintext),
+            Ok(RevealedSecret::Plaintext(plaintext)) => match self.reveal_pieces(cipher, place, &plaintext) {
+                Some(pieces) => self.text_with_pieces(&plaintext, &pieces),
+                None => self.plaintext(&plaintext),
+            },
             Ok(RevealedSecret::Marker(marker)) => {
                 self.revealed = false;
                 CheckedValue { plain: PlainValue::Null, public: PlainValue::Str(marker) }
@@ -80,6 +83,33 @@ impl SchemaValidator<'_, '_> {
                 PlainValue::Null.into()
             }
         }
+    }
+
+    /// The secrets inside a `!TEXT`. `None` if the whole text must be masked.
+    fn reveal_pieces(&mut self, cipher: &Ciphertext, place: Place, text: &str) -> Option<Vec<Zeroizing<String>>> {
+        if cipher.parts.is_empty() {
+            return cipher.is_written_in_clear.then(Vec::new);
+        }
+
+        let path = self.dotted_path();
+        let mut pieces = Vec::new();
+        for part in cipher.parts.iter().filter_map(TextPart::cipher) {
+            let Ok(RevealedSecret::Plaintext(piece)) = (self.reveal)(part, place, &path) else { return None };
+            if !is_maskable_in_text(&piece) || !text.contains(piece.trim()) {
+                return None;
+            }
+            pieces.push(piece);
+        }
+        Some(pieces)
+    }
+
+    fn text_with_pieces(&mut self, text: &str, pieces: &[Zeroizing<String>]) -> CheckedValue {
+        pieces.iter().for_each(|piece| self.mask.add(piece));
+
+        let digest = secret_digest::digest_secret(text.as_bytes());
+        let pieces = pieces.iter().map(|piece| PlainValue::from(piece.trim()));
+        self.secret_pieces.0.set(digest.as_str(), pieces.collect::<PlainValue>());
+        CheckedValue { plain: PlainValue::from(text), public: PlainValue::Str(digest) }
     }
 
     pub fn plaintext(&mut self, plaintext: &str) -> CheckedValue {

@@ -48,7 +48,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     left_behind::check_commands,
     left_behind::check_settings,
     missing_reloads::check_reloads,
-    readable_secrets::check_modes,
+    readable_secrets::check_secrets,
     staying_lines::check_lines,
     module_messages::check_code,
     edited_checkouts::check_checkouts,

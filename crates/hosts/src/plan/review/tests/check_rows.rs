@@ -154,9 +154,17 @@ const ROWS: &[CheckRow] = &[
         ReviewCase::new(&format!("file('/etc/shop.conf', content = 'a'), service('shop', running = True, {trigger})"))
             .change("service", None, &[("load", "loaded"), ("active", "active")])
     }),
-    (Rule::ReadableSecret, "gets a secret and has no `mode`", |fires| {
-        let mode = choose(fires, "", "\n    mode: '0600'");
+    (Rule::ReadableSecret, "has a secret in /srv/a, which all users can read", |fires| {
+        let mode = choose(fires, "", "\n    mode: '0644'");
         ReviewCase::with_data(&format!("modules: [resources]\nresources:\n  file /srv/a:\n    content: SECRET{mode}\n"))
+            .with_file("/srv/a", "0644", "open-sesame-4711")
+    }),
+    (Rule::ExposedSecret, "would put a secret in /srv/a, which all users can read", |fires| {
+        ReviewCase::with_data("modules: [resources]\nresources:\n  file /srv/a:\n    content: SECRET\n").with_file(
+            "/srv/a",
+            choose(fires, "0644", "0640"),
+            "changeme",
+        )
     }),
     (Rule::LostModule, "what is left of role `web`", |fires| {
         let role = choose(fires, "web", "site");

@@ -38,6 +38,7 @@ pub(super) fn build_outcome(state: &RunState<'_>, pending_triggers: &[(String, S
     let harm = health_problems::explain_harm(state);
     let main = if harm.is_empty() { 0 } else { problems.len() };
     problems.extend(harm);
+    change_problem(&mut problems, main, |problem| note_private_file(state, problem));
     change_problem(&mut problems, main, |problem| restore_notes::explain_undos(state, problem));
     for undo in state.list_undos() {
         problems.extend(undo.result.problems.iter().cloned().map(note_undo));
@@ -144,6 +145,22 @@ fn explain_interruption(state: &RunState<'_>) -> Problem {
 pub(super) fn explain_abandonment(plan: &NodePlan, operation: Option<usize>) -> Problem {
     let activity = operation.map_or("its checks".to_owned(), |id| name_operation(plan, id));
     Problem::new(format!("node `{}`: stopped in the middle of {activity}", plan.node)).kind(ProblemKind::Interrupted)
+}
+
+/// A service that does not run as root cannot read a new file with a secret, and its own message may not say so.
+fn note_private_file(state: &RunState<'_>, problem: Problem) -> Problem {
+    let list_operations = |wanted| state.ledger.list(wanted).into_iter().filter_map(|id| state.plan.find_operation(id));
+    let has_failed_service = list_operations(OperationState::Failed).any(|failed| failed.change.service.is_some());
+    if !has_failed_service && state.list_losses().is_empty() {
+        return problem;
+    }
+
+    let paths = list_operations(OperationState::Done).filter_map(|operation| operation.change.closed_file.as_ref());
+    paths.take(NAMED_OPERATIONS).fold(problem, |problem, path| {
+        problem.note(format!(
+            "only root can read {path}, because it has a secret. If the service needs it, give the file an `owner`"
+        ))
+    })
 }
 
 fn add_pending_triggers(state: &RunState<'_>, problem: Problem, pending_triggers: &[(String, String)]) -> Problem {

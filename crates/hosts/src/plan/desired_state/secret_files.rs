@@ -1,0 +1,132 @@
+//! The files that have secrets: who may read them, and which of their old lines a plan may show.
+
+use super::{DesiredState, ModuleState};
+use crate::plan::NodePlan;
+use crate::plan::module_input::ModuleInput;
+use crate::resource::files::path::{ContentDetail, list_folders_above, request_path};
+use crate::resource::node_memory::{NodeMemory, PublicLines};
+use crate::resource::node_text::named_secrets::cover_named_secrets;
+use crate::resource::{
+    ActionCode, FactRequest, Facts, OperationVerb, Resource, SecretParts, add_secret_parts, is_open_file,
+    list_wanted_lines,
+};
+use std::collections::{BTreeMap, BTreeSet};
+use suil_base::core::shell;
+
+/// The path into which a `file`, a `unit` or an edit writes a secret. Other kinds choose the modes of their files themselves.
+pub fn find_secret_file(resource: &dyn Resource) -> Option<&str> {
+    let is_file = ["file", "unit"].contains(&resource.kind()) || resource.as_edit().is_some();
+    if !is_file || !resource.declaration().secrets.is_written() || !resource.is_wanted() {
+        return None;
+    }
+    resource.claim().map(|(path, _)| path)
+}
+
+/// Makes a new file private, whichever of its resources creates it.
+pub(super) fn close_shared_files(inputs: &mut [ModuleInput]) {
+    let resources = inputs.iter().flat_map(|input| &input.resources);
+    let paths: BTreeSet<String> = resources.filter_map(|one| find_secret_file(&**one)).map(str::to_owned).collect();
+
+    for resource in inputs.iter_mut().flat_map(|input| &mut input.resources) {
+        let is_beside_secret = resource.claim().is_some_and(|(path, _)| paths.contains(path));
+        if is_beside_secret && find_secret_file(&**resource).is_none() {
+            *resource = add_secret_parts(resource, &SecretParts::for_shared_file());
+        }
+    }
+}
+
+impl DesiredState {
+    /// True if a resource of this path has the attribute.
+    pub fn declares_for(&self, path: &str, attribute: &str) -> bool {
+        let mut owners = self.resources().filter(|one| one.claim().is_some_and(|(claimed, _)| claimed == path));
+        owners.any(|owner| owner.declaration().attributes.get(attribute).is_some())
+    }
+
+    /// A private folder anywhere above a file hides it.
+    pub(super) fn request_folders_of_secrets(&self) -> impl Iterator<Item = FactRequest> {
+        let paths = self.resources().filter_map(|resource| find_secret_file(&**resource));
+        paths.flat_map(list_folders_above).map(|folder| request_path(folder, ContentDetail::Nothing))
+    }
+
+    /// Lets the node refuse a secret for an open file that an earlier operation has brought. The review judges existing files.
+    pub(super) fn guard_secret_files(&self, plan: &mut NodePlan, facts: &Facts) {
+        for resource in self.resources() {
+            let Some(path) = find_secret_file(&**resource) else { continue };
+            if resource.kind() == "unit" || is_open_file(path, facts) || self.declares_for(path, "mode") {
+                continue;
+            }
+
+            let has_reader = ["owner", "group"].iter().any(|key| self.declares_for(path, key));
+            for operation in plan.operations.iter_mut().filter(|one| one.resources.contains(&resource.id())) {
+                let change = &mut operation.change;
+                if matches!(change.action.code, ActionCode::Script(_)) {
+                    change.preparation += &format!("refuse_open_file {}\n", shell::quote(path));
+                }
+                if change.verb == OperationVerb::Create && !has_reader {
+                    change.closed_file = Some(path.to_owned());
+                }
+            }
+        }
+    }
+
+    /// The lines that the data writes to each file that has or had a secret. A line that is made from a secret is left out.
+    pub fn list_lines_beside_secrets(&self, facts: &Facts, memory: &NodeMemory) -> BTreeMap<String, BTreeSet<String>> {
+        let with_secrets = self.resources().filter(|resource| !resource.declaration().secrets.is_empty());
+        let paths: BTreeSet<String> = with_secrets.flat_map(|resource| list_written_paths(&**resource)).collect();
+
+        let mut files: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
+        for part in &self.parts {
+            for resource in part.resources.iter().filter(|_| !paths.is_empty() || memory.has_secret_edits()) {
+                let is_beside_secret = |path: &String| paths.contains(path) || memory.has_secret_in(path);
+                for path in list_written_paths(&**resource).into_iter().filter(is_beside_secret) {
+                    let lines = part.list_shown_lines(&**resource, &path, facts);
+                    files.entry(path).or_default().extend(lines);
+                }
+            }
+        }
+        files
+    }
+
+    /// In a file that has or had a secret, shows only the old lines that the node remembers as public.
+    pub(super) fn show_public_lines(&self, plan: &mut NodePlan, facts: &Facts, memory: &NodeMemory) {
+        let Some(mask) = self.parts.first().map(|part| &part.run_mask) else { return };
+
+        for change in plan.operations.iter_mut().map(|operation| &mut operation.change) {
+            let Some(text) = &mut change.diff.text else { continue };
+            let paths = || change.replaces.iter().map(|file| file.path.as_str());
+            text.has_had_secret |= paths().any(|path| memory.has_secret_in(path));
+
+            let known: Vec<&PublicLines> = paths().filter_map(|path| memory.find_public_lines(path)).collect();
+            if known.is_empty() {
+                continue;
+            }
+            for line in text.before.lines() {
+                // A password that was written in plain text may have become a secret since.
+                let masked = mask.apply(line);
+                let may_be_password = masked == line && cover_named_secrets(line, &|_| String::new()) != line;
+                if !may_be_password && known.iter().any(|lines| lines.contains(&masked, facts)) {
+                    text.public_lines.insert(line.to_owned());
+                }
+            }
+        }
+    }
+}
+
+impl ModuleState {
+    fn list_shown_lines(&self, resource: &dyn Resource, path: &str, facts: &Facts) -> Vec<String> {
+        let lines = if resource.as_edit().is_some() {
+            Vec::from_iter(list_wanted_lines(resource, facts))
+        } else {
+            let texts = resource.texts().into_iter().filter(|(name, _)| name == path);
+            texts.flat_map(|(_, text)| Vec::from_iter(text.lines().map(str::to_owned))).collect()
+        };
+        lines.into_iter().filter(|line| !line.trim().is_empty() && !self.derived.contains(line)).collect()
+    }
+}
+
+fn list_written_paths(resource: &dyn Resource) -> Vec<String> {
+    match resource.as_edit() {
+        Some((edit, _)) => vec![edit.path.clone()],
+        None => resource.id().footprint().paths,
+    }
+}

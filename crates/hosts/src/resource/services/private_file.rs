@@ -1,0 +1,63 @@
+//! The file in which a timer, a cron job or a container has its secrets.
+
+use super::unit::stage_on_node;
+use crate::resource::files::path;
+use crate::resource::*;
+
+#[derive(Clone, Debug)]
+pub(super) struct PrivateFile(Arc<dyn Resource>);
+
+impl PrivateFile {
+    /// Without a text, the file is absent.
+    pub fn build(
+        from: &ResourceAttributes<'_>,
+        path: &str,
+        owner: &str,
+        text: Option<String>,
+    ) -> Result<PrivateFile, Problem> {
+        let values = match text {
+            Some(text) => vec![("content", text.into()), ("owner", owner.into()), ("mode", "0600".into())],
+            None => vec![("ensure", PlainValue::from("absent"))],
+        };
+        build_resource("file", path, &PlainValue::from_iter(values), None, from.place).map(PrivateFile)
+    }
+
+    pub fn find_wanted(&self) -> Option<&Arc<dyn Resource>> {
+        self.0.is_wanted().then_some(&self.0)
+    }
+
+    pub fn requests(&self) -> Vec<FactRequest> {
+        self.0.requests()
+    }
+
+    pub fn simulate(&self, facts: &mut Facts) {
+        self.0.simulate(facts);
+    }
+
+    /// The changes create the folder of the file. No package brings the file, and systemd need not reload for it.
+    pub fn compare(
+        &self,
+        facts: &Facts,
+        effects: &PlannedEffects,
+        force: bool,
+    ) -> Result<Vec<ResourceChange>, Problem> {
+        if !self.0.is_wanted() {
+            return self.0.compare(facts, &PlannedEffects::default(), false);
+        }
+
+        let mut effects = effects.clone();
+        effects.brought.insert(Effect::Path(path::parent_folder(self.0.name()).to_owned()));
+
+        let mut changes = self.0.compare(facts, &effects, force)?;
+        for change in &mut changes {
+            change.action = stage_on_node(std::mem::take(&mut change.action));
+            change.brings.clear();
+        }
+        Ok(changes)
+    }
+
+    /// The file exists for as long as its reader names it.
+    pub fn order_changes(&self, own: Vec<ResourceChange>, of_reader: Vec<ResourceChange>) -> Vec<ResourceChange> {
+        if self.0.is_wanted() { [own, of_reader].concat() } else { [of_reader, own].concat() }
+    }
+}
