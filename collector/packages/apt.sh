@@ -2,11 +2,13 @@
 # (common/base.sh and package.sh set the shared variables.)
 # Changes packages with apt (Debian, Ubuntu). package.sh calls these functions.
 
-# apt-get without prompts: debconf uses its defaults, conffiles are kept, needrestart only lists services.
+# apt-get without prompts: debconf uses its defaults, conffiles are kept, needrestart only lists services. The node's own settings
+# must not turn a removal into a purge, or add orphans to it.
 apt_get() {
     DEBIAN_FRONTEND=noninteractive DEBIAN_PRIORITY=critical APT_LISTCHANGES_FRONTEND=none APT_LISTBUGS_FRONTEND=none \
         UCF_FORCE_CONFFOLD=1 NEEDRESTART_MODE=l NEEDRESTART_UI=NeedRestart::UI::stdio \
         apt-get -q=1 -y -o Dpkg::Use-Pty=0 -o "DPkg::Lock::Timeout=$LOCK_WAIT" \
+        -o APT::Get::Purge=false -o APT::Get::AutomaticRemove=false -o APT::Get::AutoRemove=false \
         -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
 }
 
@@ -70,7 +72,11 @@ apt_exchange() {
         [ -z "$(apt-cache showpkg -- "$apt_name" 2>/dev/null)" ] || set -- "$@" "$apt_name-"
     done
     package_avoid=
-    apt_change "$@"
+    apt_change "$@" || return 1
+
+    # `--purge` would apply to all packages that the transaction removes.
+    [ -n "$package_purged" ] || return 0
+    with_words "$package_purged" package_transaction apt purge "$package_allow"
 }
 
 # The line of an upgrade has the old version in brackets after the name.
@@ -109,7 +115,7 @@ apt_change() {
         shift
         apt_count=$((apt_count - 1))
     done
-    apt_options=$package_purge apt_held=
+    apt_options='' apt_held=
     ! package_allows no-recommends || apt_options="$apt_options --no-install-recommends"
     if package_allows held; then
         apt_options="$apt_options --allow-change-held-packages"
@@ -192,6 +198,7 @@ apt_refuse() {
         case $apt_line in
             'Remv '* | 'Purg '*)
                 apt_name=${apt_line#???? } apt_name=${apt_name%% *}
+                case $package_verb$apt_line in installPurg* | removePurg*) apt_bad="$apt_bad${apt_bad:+, }purge $apt_name" && continue ;; esac
                 if [ "$package_verb" != install ] && apt_named "$apt_name" "$@"; then continue; fi
                 # shellcheck disable=SC2086 # a list of names
                 ! apt_named "$apt_name" $package_gone || continue

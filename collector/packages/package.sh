@@ -79,7 +79,7 @@ package_title() {
 }
 
 package_transaction() {
-    package_tool=$1 package_verb=$2 package_allow=$3 package_gone='' package_purge=
+    package_tool=$1 package_verb=$2 package_allow=$3 package_gone=
     shift 3
     if [ "$package_verb" = keep ]; then
         "${package_tool}_keep" "$@"
@@ -151,7 +151,7 @@ with_words() {
 }
 
 package_exchange() {
-    package_tool=$1 package_verb=install package_allow=- package_gone='' package_new='' package_purge='' package_avoid='' package_keep=
+    package_tool=$1 package_verb=install package_allow=- package_gone='' package_new='' package_purged='' package_avoid='' package_keep=
     shift
     while [ $# -gt 0 ]; do
         package_word=$1 package_allow=$package_allow,$2
@@ -164,9 +164,9 @@ package_exchange() {
                 keep) package_keep="$package_keep $1" ;;
                 *) package_new="$package_new $1" ;;
             esac
+            [ "$package_word" != purge ] || package_purged="$package_purged $1"
             shift
         done
-        [ "$package_word" != purge ] || package_purge=--purge
         [ $# = 0 ] || shift
     done
     case ",$package_allow," in *,repair,*) [ "$package_tool" != apt ] || apt_repair ;; esac

@@ -19,6 +19,27 @@ survey_packages() {
     awk '/^(earlier|package)\t/' "$installation_file"
 }
 
+# survey_orphans TOOL PACKAGES [SPEC…]: prints `orphan NAME` for each package that the tool itself would remove along with the PACKAGES,
+# if it also installed the SPECS. If the tool cannot tell, there are none.
+survey_orphans() {
+    survey_tool=$1 survey_dropped=$2
+    shift 2
+
+    if [ "$survey_tool" = apt ]; then
+        # apt removes packages whose names end with a dash. A SPEC may come from a repository that the node does not have yet.
+        survey_dropped=$(printf '%s \n' "$survey_dropped" | sed 's/ /- /g')
+        survey_steps=$(with_words "$survey_dropped" apt_get -s -o Dir::Log::Planner= --auto-remove install -- "$@" 2>/dev/null) ||
+            survey_steps=$(with_words "$survey_dropped" apt_get -s -o Dir::Log::Planner= --auto-remove install -- 2>/dev/null) || :
+        printf '%s\n' "$survey_steps" | awk '$1 == "Remv" { sub(":.*", "", $2); print "orphan\t" $2 }'
+    else
+        survey_logs=$(mktemp -d)
+        # The rows of its table begin with a space and the name.
+        with_words "$survey_dropped" "$(dnf_tool)" -C --assumeno --disablerepo='*' "--setopt=logdir=$survey_logs" \
+            --setopt=clean_requirements_on_remove=True remove 2>/dev/null | awk '/^ [^ ]/ { print "orphan\t" $1 }'
+        rm -f -- "$survey_logs"/* && rmdir -- "$survey_logs"
+    fi
+}
+
 survey_apt() {
     survey_steps='' survey_coming=''
     [ $# = 0 ] || survey_steps=$(apt_get -s -o Dir::Log::Planner= install -- "$@" 2>/dev/null) || echo unknown
@@ -92,6 +113,8 @@ survey_resolve() {
 #   setting PACKAGE FILE OWNERS              a file in /etc/PACKAGE or /etc/PACKAGE.d, and the packages that it came with
 #   deletes PACKAGE FOLDER                   its own script seems to delete this folder even without a purge
 #   deletes-user PACKAGE NAME                the same for an account. NAME may be a variable
+#   kernel PACKAGE                           the node runs this kernel
+#   mounts PACKAGE POINT                     a line of /etc/fstab needs a program of the package
 #   offered PACKAGE VERSION
 #   original PATH PACKAGES stays|goes COPY SHA256   `goes` if the tool removes the file with its package
 survey_contents() {
@@ -106,6 +129,7 @@ survey_contents() {
     survey_mentions
     survey_processes
     survey_settings
+    survey_boot
     with_words "$survey_names" survey_deletions
     with_words "$survey_names" survey_versions
     for survey_path; do survey_original "$survey_path"; done
@@ -194,6 +218,40 @@ survey_settings() {
     ' "$installation_file" - | while IFS=$fact_tab read -r survey_package survey_file survey_owners; do
         printf 'setting\t%s\t%s\t%s\n' "$survey_package" "$survey_file" "${survey_owners:-$(survey_owner "$survey_file")}"
     done
+}
+
+survey_boot() {
+    { survey_list_mount_programs && printf '%s\n' "$survey_paths"; } | awk -F '\t' -v release="$(uname -r)" '
+        $1 == "program" { points[$2] = points[$2] " " $3; next }
+        { sub("^/usr/", "/", $3) }
+        $3 == "/boot/vmlinuz-" release || $3 == "/lib/modules/" release "/vmlinuz" || index($3, "/lib/modules/" release "/kernel/") == 1 {
+            if (!seen[$2]++) print "kernel\t" $2
+        }
+        sub("^/(s?bin|lib/systemd)/", "", $3) && $3 in points {
+            for (n = split(points[$3], list, " "); n > 0; n--) print "mounts\t" $2 "\t" list[n]
+        }'
+}
+
+# survey_list_mount_programs: prints `program NAME POINT` for the programs that mount and check each line of /etc/fstab, and for those that
+# assemble its device.
+survey_list_mount_programs() {
+    [ -r /etc/fstab ] || return 0
+    while read -r survey_source survey_point survey_type _ || [ -n "$survey_source" ]; do
+        case $survey_source in '' | '#'*) continue ;; esac
+
+        survey_programs="mount.$survey_type fsck.$survey_type"
+        case $survey_type in fuse*) survey_programs="$survey_programs mount.fuse mount.fuse3 ${survey_type#fuse.} ${survey_source%%#*}" ;; esac
+        case $survey_source in [A-Z]*=*) survey_source=$(findfs "$survey_source" 2>/dev/null) || : ;; esac
+        for survey_layer in $([ ! -b "$survey_source" ] || lsblk -nrso TYPE -- "$survey_source" 2>/dev/null); do
+            case $survey_layer in
+                lvm) survey_programs="$survey_programs lvm" ;;
+                crypt) survey_programs="$survey_programs cryptsetup systemd-cryptsetup" ;;
+                raid*) survey_programs="$survey_programs mdadm" ;;
+                mpath) survey_programs="$survey_programs multipath" ;;
+            esac
+        done
+        for survey_program in $survey_programs; do printf 'program\t%s\t%s\n' "$survey_program" "$survey_point"; done
+    done </etc/fstab
 }
 
 # survey_owner PATH: prints the package that has the file, if any.

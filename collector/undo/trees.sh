@@ -2,14 +2,15 @@
 # (The files of undo/ share their variables, and common/base.sh sets entry. Subshells keep their own.)
 # Saves the content of folders in the journal. Which paths they have is known only while the operation runs.
 
-# journal_save_tree PATH: saves PATH with everything in it, as long as the operation stays within the limits.
+# journal_save_tree PATH [ORIGIN]: saves PATH with everything in it, as long as the operation stays within the limits. ORIGIN is the path
+# from which the operation has moved it.
 journal_save_tree() (
     if [ ! -d "$1" ] || [ -L "$1" ]; then
         journal_save_entry "$1" unknown
         exit
     fi
     go_beside "$1" || exit 1
-    journal_top_path=${PWD%/}/${entry#./} journal_lines=''
+    journal_top_path=${2:-${PWD%/}/${entry#./}} journal_lines=''
     journal_list=$(journal_list_tree "$entry" -depth) && journal_size=$(du -skx -- "$entry") || journal_size=''
     if journal_take_room "${journal_size%%[!0-9]*}" && journal_copy unknown "$entry"; then
         sync -f -- "$journal_file" 2>/dev/null || :
@@ -76,6 +77,19 @@ journal_save_new_tree() (
     journal_top_path=$PWD journal_lines=''
     rm -f -- "$journal_own/$journal_step-room"
     journal_list=$(journal_list_tree "$PWD" -mindepth 1) && journal_take_room 0 || exit 0
+    journal_for_each journal_add_new_entry
+    journal_write "$journal_lines"
+)
+
+# journal_save_replaced_tree FOLDER OLD LISTING: for a folder with paths that an undo must leave alone. OLD has its earlier content
+# without them, and LISTING, in the form of archive_listing, its new content.
+journal_save_replaced_tree() (
+    [ -n "${journal_step:-}" ] || exit 0
+    journal_save_tree "$2" "$1" || exit 1
+
+    journal_top_path=$1 journal_list=$3 journal_lines=''
+    rm -f -- "$journal_own/$journal_step-room"
+    journal_take_room 0 || exit 0
     journal_for_each journal_add_new_entry
     journal_write "$journal_lines"
 )

@@ -15,9 +15,8 @@ use std::path::PathBuf;
 #[derive(clap::Args, Debug)]
 #[command(
     args_conflicts_with_subcommands = true,
-    after_help = "A server for a workspace is read-only: nothing can be applied or unlocked through it. If it listens \
-                  only on local addresses, every user of this machine can read it. On other addresses a token is \
-                  required, and a proxy should add TLS. Ctrl-C stops the server.\n\nExamples:\n  suil serve --listen \
+    after_help = "A server for a workspace is read-only: nothing can be applied or unlocked through it. Every client \
+                  needs the token, and on other addresses a proxy should add TLS. Ctrl-C stops the server.\n\nExamples:\n  suil serve --listen \
                   0.0.0.0:8420 --token-file token --host suil.example.com\n  suil serve --config server.yaml"
 )]
 pub struct Args {
@@ -32,7 +31,7 @@ pub struct Args {
     /// Write the settings of a new GitHub App to this file instead of the page
     #[arg(long, value_name = "FILE")]
     write_app: Option<PathBuf>,
-    /// Require the token in this file from clients [default: SUIL_TOKEN, if it is set]
+    /// Require the token in this file from clients [default: SUIL_TOKEN, or ~/.config/suil/serve.token]
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
     /// Also accept this host name, besides addresses and `localhost`; may be given several times

@@ -3,6 +3,7 @@
 mod confirm_apply;
 pub mod editor;
 pub mod hosts;
+mod ignored_patterns;
 pub mod infra;
 pub mod modules;
 mod pager;

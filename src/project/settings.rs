@@ -217,11 +217,15 @@ fn unquote(value: &str) -> String {
 
 /// A file outside of the workspace, so that it is not committed with it.
 pub fn find_default_key_file() -> Result<PathBuf, Problem> {
-    let folders = read_variable("XDG_CONFIG_HOME").map(PathBuf::from).into_iter();
-    let folder = folders.chain([expand_home("~/.config")]).find(|folder| folder.is_absolute());
-    folder.map(|folder| folder.join("suil/age.key")).ok_or_else(|| {
+    find_user_folder().map(|folder| folder.join("age.key")).ok_or_else(|| {
         Problem::new("cannot choose a file for the key: HOME is not set").help("name one with SUIL_AGE_KEY_FILE")
     })
+}
+
+/// The folder for the user's own files, usually `~/.config/suil`.
+pub fn find_user_folder() -> Option<PathBuf> {
+    let folders = read_variable("XDG_CONFIG_HOME").map(PathBuf::from).into_iter();
+    folders.chain([expand_home("~/.config")]).find(|folder| folder.is_absolute()).map(|folder| folder.join("suil"))
 }
 
 #[cfg(test)]

@@ -30,6 +30,7 @@ use crate::ui::{self, ExitKind};
 use access_token::AccessToken;
 use graph_cache::{GraphSource, StackGraphCache};
 use server_state::ServerState;
+use std::io::IsTerminal;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -77,14 +78,12 @@ pub fn serve(args: ServeOptions, context: &CliContext) -> CliResult {
     }
     let settings = envelope_keys::read_settings(context)?;
     let listen = args.listen.unwrap_or(LOCAL);
-    let token = read_token(args.token_file.as_deref(), settings.token.clone())?;
-    if token.is_none() && !listen.ip().is_loopback() {
-        let what = format!("`{}` can be reached from other machines, and no token is set", listen);
-        return Err(Problem::usage(what)
-            .note("everyone who can reach it would see every stack, run and node")
-            .help("create a token with `openssl rand -hex 32 >FILE`, then use `--token-file FILE` or SUIL_TOKEN")
-            .into());
-    }
+    let token_file = match (args.token_file, &settings.token) {
+        (None, None) => Some(access_token::ensure_default_file()?),
+        (given, _) => given,
+    };
+    let token = read_token(token_file.as_deref(), settings.token.clone())?;
+
     let tree = StackGraphCache::new(
         tree_root::find_root(args.tree.repo_root.as_deref(), context)?,
         args.tree.repo,
@@ -173,7 +172,7 @@ fn read_token(path: Option<&Path>, setting: Option<Zeroizing<String>>) -> Result
         (None, Some(text)) => (text, "SUIL_TOKEN".to_owned()),
         (None, None) => return Ok(None),
     };
-    AccessToken::new(strip_byte_order_mark(&text).trim()).map(Some).ok_or_else(|| {
+    AccessToken::new(strip_byte_order_mark(&text).trim(), &origin).map(Some).ok_or_else(|| {
         Problem::usage(format!("the token of {origin} is too short to be secure"))
             .expected(format!("expected at least {} characters", access_token::LEAST))
             .help("`openssl rand -hex 32` makes a good one")
@@ -219,6 +218,17 @@ async fn run_server(
     Ok(ExitKind::Done)
 }
 
+/// A log may be read by others, so only a terminal gets a link.
+fn describe_access(token: &AccessToken, mut address: SocketAddr) -> String {
+    if address.ip().is_unspecified() {
+        address.set_ip(LOCAL.ip());
+    }
+
+    let code = if std::io::stdout().is_terminal() { token.create_login_code() } else { None };
+    let link = code.map(|code| format!("Sign in once with http://{address}/login?code={code}\n")).unwrap_or_default();
+    format!("{link}The token is in {}\n", token.origin)
+}
+
 /// Prints the address of the server to stdout, so that a script can find the port if it requested port 0.
 fn print_address(bound: SocketAddr, server: &ServerState, context: &CliContext) -> Result<(), Problem> {
     use suil_base::core::PlainValue;
@@ -230,12 +240,9 @@ fn print_address(bound: SocketAddr, server: &ServerState, context: &CliContext) 
     ]);
     let text = match context.output {
         ui::OutputFormat::Text => {
-            let readers = match server.token {
-                _ if server.github().is_some() => "",
-                Some(_) => "",
-                None => "Every user of this machine can read it: `--token-file FILE` requires a token\n",
-            };
-            format!("suil serves {} at {url}, Ctrl-C stops it\n{readers}", server.name())
+            let token = server.token.as_ref().filter(|_| server.github().is_none());
+            let access = token.map(|token| describe_access(token, bound)).unwrap_or_default();
+            format!("suil serves {} at {url}, Ctrl-C stops it\n{access}", server.name())
         }
         ui::OutputFormat::Json => hidden_characters::write_json_line(&value) + "\n",
         ui::OutputFormat::Yaml => hidden_characters::write_yaml(&value),

@@ -1,5 +1,6 @@
 //! The routes of the server, authentication, and the headers of all responses.
 
+use super::access_token::AccessToken;
 use super::page_response::respond_with_page;
 use super::server_state::ServerState;
 use super::{metrics, module_routes, node_routes, overview, repo_scope, run_routes, stack_routes};
@@ -102,7 +103,7 @@ fn is_own_host(host: &str, names: &[String]) -> bool {
         || names.iter().any(|own| own.eq_ignore_ascii_case(name))
 }
 
-/// Accepts requests with the token or a session, or all requests if no token is set.
+/// Accepts requests with the token or a session.
 async fn authenticate_request(State(server): State<Arc<ServerState>>, request: Request, next: Next) -> Response {
     let bearer = request.headers().get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     let bearer = bearer.map(|bearer| bearer.split_once(' ').unwrap_or_default());
@@ -113,7 +114,6 @@ async fn authenticate_request(State(server): State<Arc<ServerState>>, request: R
             Ok(response) => return response,
             Err(rest) => rest,
         },
-        None if server.token.is_none() => return next.run(request).await,
         None => (request, next),
     };
     if let Some(word) = bearer {
@@ -164,32 +164,39 @@ fn respond_with_login(server: &ServerState, is_wrong: bool) -> Response {
     respond_with_page(&page::render_login_page(page::LoginChoices { has_github, has_token, is_wrong }))
 }
 
-async fn get_login(State(server): State<Arc<ServerState>>, request: Request) -> Response {
-    match &server.token {
-        Some(token) if !find_session(request.headers()).is_some_and(|session| token.has_session(session)) => {
-            respond_with_login(&server, false)
-        }
-        None if server.github().is_some() => respond_with_login(&server, false),
-        _ => Redirect::to("/").into_response(),
+async fn get_login(State(server): State<Arc<ServerState>>, request: Request) -> Result<Response, ApiError> {
+    let Some(token) = &server.token else { return Ok(respond_with_login(&server, false)) };
+
+    let code = request.uri().query().and_then(|query| query.strip_prefix("code="));
+    if code.is_some_and(|code| token.use_login_code(code)) {
+        return begin_session(token, request.headers());
     }
+    if find_session(request.headers()).is_some_and(|session| token.has_session(session)) {
+        return Ok(Redirect::to("/").into_response());
+    }
+    Ok(respond_with_login(&server, false))
 }
 
-/// Reads the token from the form, and sets a cookie that browsers only send from this site.
+/// Reads the token from the form.
 async fn log_in(State(server): State<Arc<ServerState>>, request: Request) -> Result<Response, ApiError> {
     let Some(token) = &server.token else {
-        return match server.github() {
-            Some(_) => Err(ApiError::forbidden("this server has no token for the browser; sign in at /auth/login")),
-            None => Ok(Redirect::to("/").into_response()),
-        };
+        return Err(ApiError::forbidden("this server has no token for the browser; sign in at /auth/login"));
     };
-    let secure = request.headers().get("x-forwarded-proto").is_some_and(|proto| proto == "https");
-    let word = read_token_field(request.into_body()).await?;
-    if !token.matches(word.trim()) {
+
+    let (head, body) = request.into_parts();
+    if !token.matches(read_token_field(body).await?.trim()) {
         tokio::time::sleep(WRONG).await;
         return Ok((StatusCode::FORBIDDEN, respond_with_login(&server, true)).into_response());
     }
+    begin_session(token, &head.headers)
+}
+
+/// Sets a cookie that browsers only send from this site.
+fn begin_session(token: &AccessToken, headers: &HeaderMap) -> Result<Response, ApiError> {
     let session = token.begin_session().ok_or_else(|| ApiError::internal("the system's random numbers failed"))?;
-    let secure = if secure { "; Secure" } else { "" };
+    let is_secure = headers.get("x-forwarded-proto").is_some_and(|proto| proto == "https");
+
+    let secure = if is_secure { "; Secure" } else { "" };
     let cookie = format!("{COOKIE}={session}; Path=/; HttpOnly; SameSite=Strict; Max-Age=43200{secure}");
     Ok(([(header::SET_COOKIE, cookie)], Redirect::to("/")).into_response())
 }

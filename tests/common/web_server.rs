@@ -8,11 +8,16 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 use suil_base::core::PlainValue;
 
+/// Below the home folder.
+pub const TOKEN_FILE: &str = ".config/suil/serve.token";
+
 /// A process of `suil serve` that ends when this is dropped.
 pub struct WebServer {
     child: Child,
     /// `127.0.0.1:40123`
     pub address: String,
+    /// The token that the server has made for itself. Requests send it.
+    pub own_token: Option<String>,
 }
 
 /// The answer to a request.
@@ -55,7 +60,10 @@ impl WebServer {
         let told = PlainValue::from_json(&line).unwrap_or_else(|e| panic!("{e}: {line}"));
         let url = told.get("url").and_then(PlainValue::as_str).expect("a URL").to_owned();
         let address = url.trim_start_matches("http://").trim_end_matches('/').to_owned();
-        WebServer { child, address }
+
+        let home = command.get_envs().find(|(name, _)| *name == "HOME").and_then(|(_, home)| home);
+        let own_token = home.and_then(|home| std::fs::read_to_string(Path::new(home).join(TOKEN_FILE)).ok());
+        WebServer { child, address, own_token: own_token.map(|token| token.trim().to_owned()) }
     }
 
     pub fn url(&self, path: &str) -> String {
@@ -72,6 +80,9 @@ impl WebServer {
         let mut text = format!("{method} {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n");
         for (name, value) in headers.iter().filter(|(name, _)| *name != "Host") {
             text.push_str(&format!("{name}: {value}\r\n"));
+        }
+        if let Some(token) = &self.own_token {
+            text.push_str(&format!("Authorization: Bearer {token}\r\n"));
         }
         if !body.is_empty() {
             text.push_str(&format!("Content-Length: {}\r\n", body.len()));

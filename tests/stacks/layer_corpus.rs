@@ -277,7 +277,8 @@ fn compare(left: &Left) -> Result<(), String> {
     let (want, found) = (files(&left.folder.join("expected")), files(&left.out()));
     let names: BTreeSet<&String> = want.keys().chain(found.keys()).collect();
     let mut wrong = Vec::new();
-    for name in names {
+    // The original leaves the folder to git.
+    for name in names.into_iter().filter(|name| *name != ".gitignore") {
         if left.case.kept.contains_key(name) || left.case.ignore.iter().any(|path| path.ends_with(name.as_str())) {
             continue;
         }

@@ -54,12 +54,23 @@ archive_unpacked() {
         $1 <= written { print substr($0, length($1) + 2) }'
 }
 
-# archive_additions FOLDER: prints the paths that were added or changed since the archive was unpacked, top levels first.
+# archive_additions FOLDER: prints the files that were changed since the archive was unpacked. After them come the added paths, each
+# with a slash at its end, and without what is in them.
 archive_additions() (
     if [ -L "$1" ] || [ ! -d "$1" ]; then exit 0; fi
     archive_open_mark "$1" && [ -n "$archive_mark" ] && go_to "$1" || exit 1
     { archive_unpacked; echo /; archive_listing; } | awk '
         $0 == "/" { is_now = 1; next }
-        !is_now { unpacked[$0] = 1; next }
-        !($0 in unpacked) && sub(/^[^ ]* [^ ]* /, "") { print split($0, parts, "/"), $0 }' | sort -n | cut -d ' ' -f 2-
+        { path = $0 }
+        !sub(/^[^ ]* [^ ]* \./, ".", path) { next }
+        !is_now { unpacked[$0] = 1; is_old[path] = 1; next }
+        !(path in is_old) { is_added[path] = 1; next }
+        !($0 in unpacked) { print path }
+        END {
+            for (path in is_added) {
+                folder = path
+                sub("/[^/]*$", "", folder)
+                if (!(folder in is_added)) print path "/"
+            }
+        }'
 )

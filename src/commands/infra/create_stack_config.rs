@@ -2,6 +2,7 @@
 
 use super::variable_instances::{InstanceFile, write_variable_instances};
 use crate::commands::CliResult;
+use crate::commands::ignored_patterns::add_ignored_patterns;
 use crate::project::CliContext;
 use crate::project::stacks::layer_options;
 use crate::project::stacks::stack_discovery::{print_notes, refuse_terragrunt_tree};
@@ -15,6 +16,8 @@ use suil_base::core::{Mask, PlainValue, Problem, Problems, file, problem::Proble
 use suil_terraform::graph::{self, StackPatterns, StateUserQuery, StateUsers, WarningCode};
 
 const FILE: &str = "stackorder.yaml";
+const IGNORED: &str =
+    "# Terraform's states and plans contain secrets.\n.terraform/\n*.tfstate\n*.tfstate.*\n*.tfplan\n";
 
 /// Writes `stackorder.yaml` to the root of a tree. Its patterns match each folder with a backend, and later folders near them.
 pub fn create_stack_config(args: &StackTreeArgs, context: &CliContext) -> CliResult {
@@ -49,6 +52,7 @@ pub fn create_stack_config(args: &StackTreeArgs, context: &CliContext) -> CliRes
     let mut patterns = graph::propose_patterns(&stacks, &list_other_folders(&tree, &stacks)?);
     patterns.exclude = Vec::from_iter(templates.into_iter().chain(patterns.exclude).collect::<BTreeSet<_>>());
     file::write(&path, render_config(&patterns).as_bytes(), 0o644)?;
+    let ignored = if add_ignored_patterns(&root, IGNORED)? { "added Terraform's states to .gitignore\n" } else { "" };
 
     // The new file may have added stacks. If the tree cannot be read now, the last step says why.
     let instance_files = match stack_tree::open(args, None, context) {
@@ -59,7 +63,7 @@ pub fn create_stack_config(args: &StackTreeArgs, context: &CliContext) -> CliRes
     let text = || {
         let count = format_count(stacks.len() + layer_count, "stack");
         let instances: String = instance_files.iter().map(InstanceFile::describe).collect();
-        format!("wrote {}: {count}\n{instances}next: suil infra graph\n", path.display())
+        format!("wrote {}: {count}\n{instances}{ignored}next: suil infra graph\n", path.display())
     };
     let value = || {
         let stacks = stacks.iter().map(PlainValue::from).collect();

@@ -65,7 +65,6 @@ pub fn edit_secrets(file: &Path, context: &CliContext) -> CliResult {
         Some(saved) => saved,
         None => return print_changes(&subject, &SecretEditResult::default(), false, context),
     };
-    warn_plaintext_secrets(&saved, &subject, &mask);
     save_file(&subject, &saved, &root)?;
     print_changes(&subject, &saved, true, context)
 }
@@ -137,18 +136,27 @@ fn edit_view(
             }
             Err(_) => Err(Problem::new(format!("`{name}` is not UTF-8")).help("save the view as UTF-8").into()),
         };
-        let problems = match saved {
-            Ok(saved) => return Ok(Some(saved)),
-            Err(problems) => problems,
-        };
         let again = "editing again needs a terminal: nothing was written";
-        if ui::prompt::require_terminal("Edit again?", again).is_err() {
-            return Err(problems
-                .into_iter()
-                .map(|problem| problem.note("the line number refers to the view; nothing was written"))
-                .collect());
+        let has_terminal = ui::prompt::require_terminal("Edit again?", again).is_ok();
+
+        match saved {
+            Ok(saved) if saved.bare.is_empty() => return Ok(Some(saved)),
+            Ok(saved) => {
+                let problems = explain_plaintext_secrets(&saved, subject);
+                if !has_terminal {
+                    return Err(problems.into_iter().map(|problem| problem.note("nothing was written")).collect());
+                }
+                ui::print_warnings(&problems, mask);
+                if editor.confirm("Save it in plain text?", again)? {
+                    return Ok(Some(saved));
+                }
+            }
+            Err(problems) if has_terminal => ui::print_warnings(&problems, mask),
+            Err(problems) => {
+                let note = "the line number refers to the view; nothing was written";
+                return Err(problems.into_iter().map(|problem| problem.note(note)).collect());
+            }
         }
-        ui::print_warnings(&problems, mask);
         if !editor.confirm("Edit again? If not, your changes are lost.", again)? {
             return Err(Problem::new("nothing was written").into());
         }
@@ -164,13 +172,14 @@ fn mask_new_secrets(text: &str, mask: &Mask) {
     }
 }
 
-fn warn_plaintext_secrets(saved: &SecretEditResult, subject: &EditedFile, mask: &Mask) {
+fn explain_plaintext_secrets(saved: &SecretEditResult, subject: &EditedFile) -> Problems {
     let file = subject.shown.display();
-    let bare = |key: &String| {
-        Problem::warning(format!("the former secret `{key}` is now in plain text in `{file}`"))
-            .help("edit again, and write it as `!SECRET \"…\"`")
+    let explain = |key: &String| {
+        Problem::new(format!("the former secret `{key}` would be in plain text in `{file}`"))
+            .help("write it as `!SECRET \"…\"`. To make it public, confirm that at a terminal, or edit the file itself")
+            .kind(ProblemKind::Refused)
     };
-    ui::print_warnings(&saved.bare.iter().map(bare).collect::<Vec<_>>(), mask);
+    saved.bare.iter().map(explain).collect()
 }
 
 /// Writes the file, unless it changed since it was read. If that fails, the new content is kept beside it, encrypted.

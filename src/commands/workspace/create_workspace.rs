@@ -6,6 +6,7 @@ pub use host_address::HostAddress;
 
 use super::export_schemas::set_up_editor;
 use crate::commands::CliResult;
+use crate::commands::ignored_patterns::add_ignored_patterns;
 use crate::project::CliContext;
 use crate::project::workspace::digest_key;
 use crate::ui::{self, ExitKind};
@@ -113,7 +114,7 @@ pub fn create_files(
     }
 
     let mut paths = Vec::new();
-    if add_ignored_patterns(root)? {
+    if add_ignored_patterns(root, IGNORED.1)? {
         paths.push(IGNORED.0.to_owned());
     }
     if !exists(WorkspaceIdentity::MARK_FILE) {
@@ -128,21 +129,6 @@ pub fn create_files(
     }
     paths.extend(digest_key::create_in(root, &context.settings(root)?)?);
     Ok(paths)
-}
-
-/// Returns false if `.gitignore` has all patterns already.
-fn add_ignored_patterns(root: &Path) -> Result<bool, Problem> {
-    let (path, wanted) = (root.join(IGNORED.0), IGNORED.1);
-    if path.symlink_metadata().is_err() {
-        return write_file(&path, wanted.as_bytes()).map(|()| true);
-    }
-    let old = file::read(&path).map_err(|e| Problem::io("read", &path, &e))?;
-    let old = String::from_utf8_lossy(&old);
-    let missing: Vec<&str> = wanted.lines().filter(|line| !old.lines().any(|own| own.trim() == *line)).collect();
-    if missing.iter().all(|line| line.starts_with('#')) {
-        return Ok(false);
-    }
-    file::append_lines(&path, &missing, 0o644).map(|()| true)
 }
 
 fn write_file(path: &Path, content: &[u8]) -> Result<(), Problem> {

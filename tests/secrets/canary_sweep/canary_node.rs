@@ -33,6 +33,8 @@ pub struct CanaryNode {
 impl CanaryNode {
     pub fn start() -> CanaryNode {
         let node = CanaryNode { workspace: FleetWorkspace::new(&[NODE]), canary_count: Cell::new(0) };
+        std::fs::create_dir_all(node.workspace.path().join("templates")).expect("a folder");
+        std::fs::write(node.workspace.path().join("templates/token.j2"), "# {{ TOKEN }}\n").expect("a template");
         crate::e2e::containers_on_nodes::install_podman_stand_in(NODE);
 
         let build = format!("cc -shared -fPIC -Os -s -o log.so {FOLDER}/log-arguments.c && gzip <log.so | base64");
@@ -84,8 +86,8 @@ impl CanaryNode {
 
         // The search itself is in the process list, so its pattern must not match itself.
         let pattern = shell::quote(&format!("canar[y]{number}x"));
-        let use_script = if ran.status == 0 { use_script } else { "" };
-        let mut leaks = Vec::from_iter(self.run(&format!("{use_script}\nsearch {pattern}")).lines().map(str::to_owned));
+        self.run(if ran.status == 0 { use_script } else { "" });
+        let mut leaks = Vec::from_iter(self.run(&format!("search {pattern}")).lines().map(str::to_owned));
         leaks.extend(output.lines().find(|line| line.contains(&canary)).map(|line| format!("output: {line}")));
 
         let found = Command::new("grep").args(["-rl", &canary, "."]).current_dir(self.workspace.path()).output();

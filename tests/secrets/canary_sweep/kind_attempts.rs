@@ -36,23 +36,29 @@ pub fn list_attempts(kind: &'static ResourceKind) -> Vec<KindAttempt> {
 
         let case = example.list_cases("changes").find(|(name, _)| *name == listed.path).map(|(_, case)| case);
         let mut attributes = example.attributes();
-        for more in [case.and_then(|case| case.get("with")), additions.get("attributes")] {
-            more.and_then(PlainValue::as_map)
-                .into_iter()
-                .flatten()
-                .for_each(|(key, value)| attributes.set(key, value.clone()));
+        let beside_value = additions.get_path(&["with", &listed.path]);
+        for more in [case.and_then(|case| case.get("with")), additions.get("attributes"), beside_value] {
+            set_all(&mut attributes, more);
+        }
+        if listed.path == "vars" {
+            set_all(
+                &mut attributes,
+                Some(&PlainValue::from_yaml("{content: null, rule: null, template: token.j2}").expect("YAML")),
+            );
         }
         attributes.set("mode", PlainValue::Null);
 
         let usual = attributes.get(&listed.path).or(case.and_then(|case| case.get("to")));
-        let mut values = derive_values(listed.attribute.kind, usual);
-        values.extend(
-            additions.get_path(&["values", &listed.path]).and_then(PlainValue::as_list).into_iter().flatten().cloned(),
-        );
+        let list = |key: &str| additions.get_path(&[key, &listed.path]).and_then(PlainValue::as_list);
+        let mut values = list("only_values").map_or_else(|| derive_values(listed.attribute.kind, usual), <[_]>::to_vec);
+        values.extend(list("values").into_iter().flatten().cloned());
 
-        for value in values {
-            let title = format!("{}.{} = {}", kind.name, listed.path, value.to_json_line());
+        let variants = [None].into_iter().chain(additions.get("variant").map(Some));
+        for (variant, value) in variants.flat_map(|variant| values.iter().map(move |value| (variant, value.clone()))) {
+            let note = variant.map(|variant| format!(" with {}", variant.to_json_line())).unwrap_or_default();
+            let title = format!("{}.{} = {}{note}", kind.name, listed.path, value.to_json_line());
             let mut attributes = attributes.clone();
+            set_all(&mut attributes, variant);
             match listed.path.split_once('.') {
                 Some((outer, inner)) => attributes.set(outer, PlainValue::from_iter([(inner, value)])),
                 None => attributes.set(listed.path.as_str(), value),
@@ -69,6 +75,12 @@ pub fn list_attempts(kind: &'static ResourceKind) -> Vec<KindAttempt> {
         }
     }
     attempts
+}
+
+fn set_all(attributes: &mut PlainValue, more: Option<&PlainValue>) {
+    for (key, value) in more.and_then(PlainValue::as_map).into_iter().flatten() {
+        attributes.set(key, value.clone());
+    }
 }
 
 /// False for an exempt attribute, and for one with a fixed list of values.

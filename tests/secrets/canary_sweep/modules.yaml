@@ -21,7 +21,7 @@ certificates:
     server: https://localhost:14000/dir
     items: [{names: [a.example.com], by: dns, plugin: rfc2136, credentials: "dns_rfc2136_secret = SECRET\n"}]
 containers:
-  before: install_packages busybox && mkdir -p /srv/podman/registry && touch /srv/podman/registry/localhost_box:1
+  before: install_packages busybox && mkdir -p /etc/containers /srv/podman/registry && touch /srv/podman/registry/localhost_box:1
   fields: ["items[].secrets", "registries[].password"]
   data:
     items: [{name: web, image: "localhost/box:1", ports: ["8080:80"], secrets: {TOKEN: SECRET}}]

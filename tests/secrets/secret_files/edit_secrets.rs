@@ -292,16 +292,17 @@ fn new_secrets_without_recipients_are_refused_and_other_changes_are_not() {
 }
 
 #[test]
-fn a_plaintext_that_is_left_in_the_file_is_warned_of() {
+fn a_former_secret_is_not_saved_as_plain_text_unasked() {
     let anna = Key::new();
-    let sandbox = create_editable_workspace(&anna, &text(&anna));
-    let editor = editor(&sandbox, "sed -i 's/!SECRET \"oyster one\"/\"oyster one\"/' \"$1\"");
-    let left = sandbox.set("EDITOR", &editor).run(&["edit", FILE]);
-    assert_eq!((left.status, left.stdout.as_str()), (0, "1 secret removed in data/nodes/n.yaml\n"));
-    assert!(
-        left.stderr
-            .starts_with("suil: warning: the former secret `app.one` is now in plain text in `data/nodes/n.yaml`")
-    );
+    for plain in ["\"oyster one\"", "1234", "[oyster one]"] {
+        let sandbox = create_editable_workspace(&anna, &text(&anna));
+        let before = snapshot(&sandbox);
+
+        let (sandbox, left) = edit(sandbox, &format!("sed -i 's/!SECRET \"oyster one\"/{plain}/' \"$1\""));
+        assert_eq!((left.status, left.stdout.as_str()), (3, ""), "{left:?}");
+        assert!(left.stderr.starts_with("suil: the former secret `app.one` would be in plain text"), "{left:?}");
+        assert_eq!(snapshot(&sandbox), before);
+    }
 }
 
 fn start(sandbox: &Sandbox, script: &str, anna: &Key) -> Child {

@@ -2,10 +2,11 @@
 
 use crate::common::{
     served_workspace,
-    web_server::{WebServer, serve_command},
+    web_server::{TOKEN_FILE, WebServer, serve_command},
 };
 use std::fs;
 use std::io::{Read, Write};
+use std::os::unix::fs::PermissionsExt;
 use std::process::Stdio;
 
 const TOKEN: &str = "correct horse battery staple";
@@ -16,15 +17,29 @@ fn guarded(workspace: &served_workspace::ServedWorkspace) -> WebServer {
 }
 
 #[test]
-fn without_a_token_other_machines_are_not_let_in() {
+fn without_a_given_token_the_server_keeps_one_of_its_own() {
     let workspace = served_workspace::only_nodes();
-    for (address, token) in [("0.0.0.0:0", None), ("[::]:0", None), ("0.0.0.0:0", Some("short"))] {
-        let mut command = serve_command(&workspace.path(), &["--listen", address]);
-        token.map(|token| command.env("SUIL_TOKEN", token));
-        let output = command.stdin(Stdio::null()).output().expect("suil ends");
-        assert_eq!(output.status.code(), Some(64), "{address}");
-        assert!(output.stdout.is_empty(), "{address}");
+    let mut server = WebServer::start(&workspace.path(), &[]);
+    assert_eq!(server.get("/v1/overview").status, 200);
+
+    let token = server.own_token.take();
+    for (path, status) in
+        [("/v1/overview", 401), ("/metrics", 401), ("/", 303), ("/login?code=", 200), ("/healthz", 200)]
+    {
+        assert_eq!(server.get(path).status, status, "{path}");
     }
+    let mode = fs::metadata(workspace.path().join(TOKEN_FILE)).expect("a file").permissions().mode();
+    assert_eq!(mode & 0o777, 0o600);
+    assert_eq!(WebServer::start(&workspace.path(), &[]).own_token, token);
+}
+
+#[test]
+fn a_given_token_must_be_long_and_guards_every_address() {
+    let workspace = served_workspace::only_nodes();
+    let mut command = serve_command(&workspace.path(), &["--listen", "0.0.0.0:0"]);
+    let output = command.env("SUIL_TOKEN", "short").stdin(Stdio::null()).output().expect("suil ends");
+    assert_eq!((output.status.code(), output.stdout.len()), (Some(64), 0));
+
     let mut command = serve_command(&workspace.path(), &["--listen", "0.0.0.0:0", "--output", "json"]);
     command.env("SUIL_TOKEN", TOKEN);
     let mut server = WebServer::of(command);

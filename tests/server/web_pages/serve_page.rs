@@ -17,6 +17,15 @@ fn is_quiet(browser: &Browser, server: &WebServer) {
     assert_eq!(strange, [""; 0]);
 }
 
+fn sign_in(server: &WebServer, look: Look) -> Browser {
+    let browser = Browser::start(look);
+    browser.open(&server.url("login"));
+    browser.until("return document.activeElement.id === 'token'");
+    browser.keys(&format!("{}\u{e007}", server.own_token.as_deref().expect("a token")));
+    browser.until("return location.pathname === '/' && document.readyState === 'complete'");
+    browser
+}
+
 /// Opens a view, and waits until it shows these words.
 #[track_caller]
 fn see(browser: &Browser, server: &WebServer, view: &str, words: &[&str]) {
@@ -74,7 +83,7 @@ fn every_view_shows_what_the_store_and_the_tree_say() {
         ("audit", &["take", "release", "the run ended"]),
     ];
     for look in [Look::default(), Look { phone: true, dark: true }] {
-        let browser = Browser::start(look);
+        let browser = sign_in(&server, look);
         let name = if look.phone { "phone-dark" } else { "light" };
         for (n, (view, words)) in views.iter().enumerate() {
             see(&browser, &server, view, words);
@@ -91,7 +100,7 @@ fn every_view_shows_what_the_store_and_the_tree_say() {
 fn a_run_opens_stack_by_stack_and_is_replayed_on_the_graph() {
     let workspace = served_workspace::nodes_and_stacks();
     let server = WebServer::start(&workspace.path(), &[]);
-    let browser = Browser::start(Look::default());
+    let browser = sign_in(&server, Look::default());
     see(&browser, &server, &format!("runs/{}", workspace.failed), &["network:prod"]);
     browser
         .run("[...document.querySelectorAll('.card')].find((card) => card.innerText.includes('network:prod')).click()");
@@ -150,7 +159,7 @@ fn a_list_is_filtered_and_grows() {
         .expect("a file");
     }
     let server = WebServer::start(&workspace.path(), &[]);
-    let browser = Browser::start(Look::default());
+    let browser = sign_in(&server, Look::default());
     see(&browser, &server, "stacks", &["Show more"]);
     assert_eq!(browser.run("return document.querySelectorAll('tbody tr').length"), json!(50));
     browser.run("document.querySelector('button.main').click()");
@@ -199,7 +208,7 @@ fn a_browser_logs_in_and_out() {
 fn a_page_says_when_its_server_is_gone() {
     let workspace = served_workspace::only_nodes();
     let server = WebServer::start(&workspace.path(), &[]);
-    let browser = Browser::start(Look::default());
+    let browser = sign_in(&server, Look::default());
     see(&browser, &server, "nodes", &["web-01.example.com"]);
     assert_eq!(server.end("TERM"), Some(0));
     browser.run("dispatchEvent(new Event('visibilitychange')); document.dispatchEvent(new Event('visibilitychange'))");
@@ -218,7 +227,7 @@ fn nodes_lead_to_stacks_and_back_and_a_commit_is_shown_as_it_was() {
     std::fs::create_dir_all(workspace.path().join("stacks/net/layers/prod_blue")).expect("a folder");
     std::fs::write(workspace.path().join("stacks/net/layers/prod_blue/layer.tfvars"), "").expect("a file");
     let server = WebServer::start(&workspace.path(), &[]);
-    let browser = Browser::start(Look { dark: true, ..Look::default() });
+    let browser = sign_in(&server, Look { dark: true, ..Look::default() });
     let page = "nodes/web-1.example.com";
     let words = ["Reads outputs of", "stacks/net:prod", "infra.net/prod.address", "Read by", "stacks/hosts:prod"];
     see(&browser, &server, page, &words);

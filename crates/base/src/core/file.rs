@@ -158,6 +158,7 @@ fn persist_temporary(aside: NamedTempFile, path: &Path) -> Result<(), Problem> {
 /// Creates `path` and its parents; `path` itself gets mode 0700.
 pub fn ensure_private_folder(path: &Path) -> Result<(), Problem> {
     fs::create_dir_all(path).map_err(|e| Problem::io("make folder", path, &e))?;
+    ignore_enclosing_suil_folder(path)?;
     fs::set_permissions(path, fs::Permissions::from_mode(0o700)).map_err(|e| Problem::io("set the mode of", path, &e))
 }
 
@@ -167,7 +168,14 @@ pub fn ensure_private_folder(path: &Path) -> Result<(), Problem> {
 /// It cannot be made.
 pub fn create_private_folder(path: &Path) -> Result<(), Problem> {
     let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(path);
-    made.map_err(|e| Problem::io("make folder", path, &e))
+    made.map_err(|e| Problem::io("make folder", path, &e))?;
+
+    ignore_enclosing_suil_folder(path)
+}
+
+/// Any part of suil may be the first to write below `.suil`.
+fn ignore_enclosing_suil_folder(path: &Path) -> Result<(), Problem> {
+    path.ancestors().find(|folder| folder.ends_with(".suil")).map_or(Ok(()), ignore_in_git)
 }
 
 /// Creates suil's own folder `.suil` below `root`, for its owner alone, and makes git ignore it.
@@ -184,11 +192,13 @@ pub fn create_suil_folder(root: &Path) -> Result<std::path::PathBuf, Problem> {
             .help("remove it; suil creates the folder again"));
     }
     ensure_private_folder(&folder)?;
-    let ignored = folder.join(".gitignore");
-    if !ignored.exists() {
-        write_unsynced(&ignored, b"*\n", 0o600)?;
-    }
     Ok(folder)
+}
+
+/// Makes git ignore a generated folder, whatever its name is and whatever the repository's own rules say.
+pub fn ignore_in_git(folder: &Path) -> Result<(), Problem> {
+    let rules = folder.join(".gitignore");
+    if rules.exists() { Ok(()) } else { write_unsynced(&rules, b"*\n", 0o600) }
 }
 
 #[cfg(test)]

@@ -107,6 +107,7 @@ impl Leftovers {
     ) -> Leftovers {
         let mut found = Vec::new();
         let exclusive = Vec::from_iter(modules.iter().filter_map(|(_, resource)| resource.exclusive_folder()));
+        let sparing = Vec::from_iter(exclusive.iter().map(|folder| folder.spare_formerly_empty(list)));
         for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
             let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
             let spared = removal.spare_declared(modules);
@@ -115,7 +116,10 @@ impl Leftovers {
             if is_declared && spared.is_none() {
                 continue;
             }
-            let is_swept = removal.claim().is_some_and(|(path, _)| exclusive.iter().any(|folder| folder.removes(path)));
+            let path = removal.claim().map_or("", |(path, _)| path);
+            let is_swept = sparing.iter().any(|folder| folder.removes(path));
+            let is_spared_folder =
+                !is_swept && id.kind() == "directory" && exclusive.iter().any(|folder| folder.removes(path));
             let is_covered = spared.is_some() && !is_declared || is_swept;
             let removal = spared.unwrap_or(removal);
             let whole = removal.part_of().filter(|whole| declared.wholes.contains(whole));
@@ -128,6 +132,9 @@ impl Leftovers {
             }
             let (guard, mut kept, mut own_digests) = (rule.guard, None, Vec::new());
             match guard {
+                _ if is_spared_folder => {
+                    kept = Some("it was empty in the source, and git does not store empty folders")
+                }
                 _ if id.footprint().paths.iter().any(|path| is_firewall_file(path)) => {
                     kept = Some("the firewall needs it")
                 }

@@ -365,20 +365,7 @@ fn list_source_files(inspection: &LayerInspection) -> impl Iterator<Item = FileI
 fn reads_all_environments(inspection: &LayerInspection) -> bool {
     list_source_files(inspection).any(|file| {
         let text = file.text();
-        text.contains("stacks_environments") || uses_all_variables(&text)
-    })
-}
-
-/// True if a template uses `var` without a following `.` or `[`.
-fn uses_all_variables(text: &str) -> bool {
-    let word = |c: char| c.is_alphanumeric() || c == '_' || c == '.';
-    text.split("{{").skip(1).chain(text.split("{%").skip(1)).any(|inside| {
-        let inside = inside.split(['}']).next().unwrap_or_default();
-        inside.match_indices("var").any(|(at, _)| {
-            let before = inside.get(..at).and_then(|text| text.chars().next_back());
-            let after = inside.get(at + 3..).unwrap_or_default();
-            !before.is_some_and(word) && !after.starts_with(word) && !after.trim_start().starts_with(['.', '['])
-        })
+        text.contains("stacks_environments") || crate::layer::uses_all_variables(&text)
     })
 }
 

@@ -6,6 +6,7 @@
 pub mod compare;
 pub mod envelope;
 mod envelope_opener;
+mod environment_reads;
 mod generated_files;
 mod layer_inspection;
 mod layer_resolver;
@@ -31,13 +32,14 @@ pub mod unread_files;
 pub mod variable_levels;
 
 pub use envelope_opener::EnvelopeOpener;
+pub use environment_reads::uses_all_variables;
 pub use layer_inspection::{LayerInspection, TemplateDependencies, inspect_layer, to_tree_path};
 pub use layer_resolver::{NOT_READ, ResolverNotes, StateRead};
 pub use layer_settings::{LayerSettings, LayerSettingsReader};
 pub use layer_variables::{LayerVariable, LayerVariables};
 pub use node_lookup::{NodeLookupResult, NodeLookupSource};
 pub use output_entries::{OutputEntries, OutputEntry};
-pub use output_folder::{is_state_file, is_terraform_input};
+pub use output_folder::{IGNORE_RULES, is_state_file, is_terraform_input};
 pub use remote_state::error_lines;
 pub use render_context::RenderContext;
 pub use render_layer::{

@@ -1,15 +1,18 @@
 //! The settings and caches that all layers of a run share.
 
 use super::envelope_opener::EnvelopeOpener;
-use super::layer_variables::LayerVariables;
+use super::environment_reads::EnvironmentReads;
+use super::layer_variables::{LayerVariable, LayerVariables};
 use super::remote_state::{LayerChain, RemoteStateReader, StateCache, StateReadError};
 use super::source_tree::{SourceEntryKind, SourceTree};
-use super::{LayerSettingsReader, NodeLookupSource, StackLayer, TreeOptions};
+use super::{LayerSettingsReader, NodeLookupSource, OutputEntries, OutputEntry, StackLayer, TreeOptions};
 use crate::layer::envelope::EnvelopeKeys;
 use std::collections::HashMap;
+use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
-use suil_base::core::{JsonValue, Mask, Problem, Problems, Result, file_tree::FileTree};
+use suil_base::core::{JsonValue, Mask, Problem, Problems, Result, file_tree::FileTree, problem::ProblemKind, shell};
+use suil_base::git::{GitIndex, GitRepository};
 
 /// Variables, and whether they contained an envelope.
 type OpenedVariables = (Arc<LayerVariables>, bool);
@@ -33,7 +36,9 @@ pub struct RenderContext {
     /// True if suil starts Terraform in the folders that it renders.
     pub is_for_terraform: bool,
     root: PathBuf,
-    environments: OnceLock<Result<(Arc<JsonValue>, bool)>>,
+    /// The `env.tfvars` of all environments, sorted by name and not decrypted.
+    environments: OnceLock<Result<Vec<(String, LayerVariables)>>>,
+    git_index: OnceLock<Option<GitIndex>>,
     plain: Mutex<HashMap<PathBuf, Result<OpenedVariables>>>,
 }
 
@@ -100,47 +105,70 @@ impl RenderContext {
             needs_all_nodes: true,
             settings: LayerSettingsReader::default(),
             environments: OnceLock::new(),
+            git_index: OnceLock::new(),
             plain: Mutex::new(HashMap::new()),
             options,
         }
     }
 
-    /// The value of `stacks_environments`: the `env.tfvars` of all environments, sorted by name; and whether an
-    /// envelope in it was decrypted. Envelopes without a key stay encrypted, or all of them if the tree wants that.
-    ///
-    /// # Errors
-    /// A file cannot be read, or an envelope is invalid.
-    pub fn environments(&self) -> Result<(Arc<JsonValue>, bool)> {
-        self.environments.get_or_init(|| self.read_environments()).clone()
+    /// The value of `stacks_environments`, and whether an envelope in it was decrypted. Only the variables in `reads` are
+    /// decrypted. Envelopes without a key stay encrypted, or all of them if the tree wants that.
+    pub(super) fn open_environments(&self, reads: &EnvironmentReads) -> Result<(JsonValue, bool)> {
+        let environments = self.environments.get_or_init(|| self.read_environments()).as_ref().map_err(Clone::clone)?;
+        let is_closed = self.sources.settings()?.closed;
+
+        let mut values = indexmap::IndexMap::new();
+        let mut opened = false;
+        for (environment, variables) in environments {
+            let mut read = variables.clone();
+            read.0.retain(|name, _| !is_closed && reads.contains(environment, name));
+            opened |= self.secrets.open(&mut read, true).map_err(note_shared_file)?;
+
+            let choose = |(name, closed): (&String, &LayerVariable)| {
+                (name.clone(), read.0.get(name).unwrap_or(closed).value.clone())
+            };
+            values.insert(environment.clone(), variables.0.iter().map(choose).collect());
+        }
+        Ok((JsonValue::Map(values), opened))
     }
 
-    fn read_environments(&self) -> Result<(Arc<JsonValue>, bool)> {
-        let settings = self.sources.settings()?;
+    fn read_environments(&self) -> Result<Vec<(String, LayerVariables)>> {
+        let markers = self.sources.settings()?.markers;
         let folder = self.root.join(&self.options.environments);
-        let (mut found, mut opened, mut problems) = (indexmap::IndexMap::new(), false, Problems::new());
+
+        let (mut found, mut problems) = (Vec::new(), Problems::new());
         for item in self.sources.folder(&folder)?.iter().filter(|item| item.kind == SourceEntryKind::Folder) {
             let path = folder.join(&item.name).join("env.tfvars");
             let Some(kind) = self.sources.kind(&path) else { continue };
-            let read = || {
-                let mut variables = LayerVariables::new(settings.markers);
-                if kind == SourceEntryKind::File {
-                    variables.merge_file(&self.sources.variables(&path)?);
-                }
-                let opened = !settings.closed && self.secrets.open(&mut variables, true)?;
-                Ok::<_, Problems>((variables.value(), opened))
-            };
-            match read() {
-                Ok((value, any)) => {
-                    opened |= any;
-                    found.insert(item.text().to_owned(), value);
-                }
-                Err(more) => {
-                    let all = "every layer of the tree reads this file for `stacks_environments`";
-                    problems.extend(more.into_iter().map(|problem| problem.note(all)));
+
+            let mut variables = LayerVariables::new(markers);
+            if kind == SourceEntryKind::File {
+                match self.sources.variables(&path) {
+                    Ok(attributes) => variables.merge_file(&attributes),
+                    Err(more) => problems.extend(note_shared_file(more)),
                 }
             }
+            found.push((item.text().to_owned(), variables));
         }
-        if problems.is_empty() { Ok((Arc::new(JsonValue::Map(found)), opened)) } else { Err(problems) }
+        if problems.is_empty() { Ok(found) } else { Err(problems) }
+    }
+
+    /// A `.gitignore` has no effect on a file that git tracks already.
+    pub(super) fn refuse_tracked_secrets(&self, layer: &StackLayer, entries: &OutputEntries) -> Result<(), Problem> {
+        // A tree outside git has no index.
+        let index = self.git_index.get_or_init(|| GitRepository::containing(&self.root).tracked().ok());
+        let (Some(index), Ok(folder)) = (index, layer.output.strip_prefix(&self.root)) else { return Ok(()) };
+
+        let private = entries.iter().filter(|(_, entry)| matches!(entry, OutputEntry::Text { mode: 0o600, .. }));
+        let names = private.map(|(name, _)| name.as_os_str()).chain([OsStr::new("terraform.tfstate")]);
+        let mut paths = names.map(|name| folder.join(name).display().to_string());
+        let Some(tracked) = paths.find(|path| index.files.contains(path)) else { return Ok(()) };
+
+        let folder = shell::quote(&layer.output.display().to_string()).to_string();
+        Err(Problem::new(format!("git tracks `{tracked}`, which would get a decrypted secret"))
+            .note("if a commit has that secret already, replace the secret")
+            .help(format!("run `git rm -r --cached {folder}`. The files stay, and git ignores them from then on"))
+            .kind(ProblemKind::Refused))
     }
 
     /// The variables in a layer's plain files, decrypted, for `variable()` in templates of other layers; and whether
@@ -187,4 +215,11 @@ impl RenderContext {
             Err(problems) => Err(problems.into_iter().next().map(|p| p.what).unwrap_or_default()),
         }
     }
+}
+
+fn note_shared_file(problems: Problems) -> Problems {
+    problems
+        .into_iter()
+        .map(|problem| problem.note("every layer of the tree reads this file for `stacks_environments`"))
+        .collect()
 }

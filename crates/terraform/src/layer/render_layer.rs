@@ -1,6 +1,7 @@
 //! Renders one layer: collects its parts, renders the templates in two steps, generates declarations, and writes the
 //! output folder.
 
+use super::environment_reads::EnvironmentReads;
 use super::layer_resolver::{LayerResolver, ResolverNotes};
 use super::layer_variables::LayerVariables;
 use super::output_entries::{self, OutputEntries, OutputEntry};
@@ -11,7 +12,7 @@ use super::{RenderContext, StackLayer, generated_files, linked_sources, output_f
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use suil_base::core::{FileId, JsonValue, Problem, Problems, Result, parallel_map::parallel_map};
+use suil_base::core::{FileId, JsonValue, Problem, Problems, Result, file, parallel_map::parallel_map};
 use suil_base::template::layer_template::{JinjaEngine, JinjaResolver, JinjaVariables};
 
 /// A layer with a new output folder.
@@ -32,6 +33,8 @@ pub struct BuiltLayer {
     pub entries: OutputEntries,
     /// The variables of all levels, which the output folder sets.
     pub variables: LayerVariables,
+    /// True if the folder gets a decrypted secret.
+    pub has_secrets: bool,
     pub warnings: Problems,
     pub refused: Problems,
 }
@@ -54,11 +57,19 @@ pub fn render_layer_with_notes(
     notes: &Arc<ResolverNotes>,
 ) -> Result<RenderedLayer> {
     let built = build_layer_with_notes(context, layer, notes)?;
-    let BuiltLayer { entries: pieces, mut warnings, refused, .. } = built;
+    let BuiltLayer { entries: pieces, mut warnings, refused, has_secrets, .. } = built;
     warnings.extend(unread_files::warn_unread_files(context, layer)?);
     linked_sources::check_links(&context.sources, &pieces)?;
+    if has_secrets {
+        context.refuse_tracked_secrets(layer, &pieces)?;
+    }
+
     let files = pieces.len();
     output_folder::replace_output_folder(&layer.output, &layer.label(), pieces, context.is_for_terraform)?;
+    // Terraform's state and plans have the secrets too, and it creates them for all users to read.
+    if has_secrets {
+        file::ensure_private_folder(&layer.output)?;
+    }
     Ok(RenderedLayer { layer: layer.clone(), files, warnings, refused })
 }
 
@@ -112,18 +123,35 @@ pub(super) fn build_with_resolver(
     resolver: Arc<dyn JinjaResolver>,
     notes: &ResolverNotes,
 ) -> Result<BuiltLayer> {
-    let (environments, opened) = context.environments()?;
     let mut pieces = output_entries::collect_entries(context, layer)?;
+    let mut reads = EnvironmentReads::for_environment(&layer.name.environment);
+    reads.add_code(&context.sources, &pieces)?;
+    let (environments, opened) = context.open_environments(&reads)?;
+
     let predefined = list_predefined(context, layer, &environments)?;
     let sensitive = context.sources.settings()?.sensitive;
     let templates = LayerTemplates { jinja: JinjaEngine::new(resolver), notes };
     let private = render_variable_templates(context, layer, &templates, &predefined, &mut pieces)? || opened;
     let (mut variables, more) = open_all_variables(context, layer, &predefined, &pieces)?;
-    variables.0.entry("stacks_environments".to_owned()).and_modify(|all| all.secret = opened);
     render_code_templates(&templates, &variables, private || more, &mut pieces)?;
+
+    // A template may have written code that reads more.
+    let (environments, opened) = match reads.add_code(&context.sources, &pieces)? {
+        true => context.open_environments(&reads)?,
+        false => (environments, opened),
+    };
+    variables.set("stacks_environments", environments);
+    variables.0.entry("stacks_environments".to_owned()).and_modify(|all| all.secret = opened);
+
+    let is_private_code = |(name, piece): (&OsString, &OutputEntry)| {
+        Path::new(name).extension().is_some_and(|ending| ending == "tf")
+            && matches!(piece, OutputEntry::Text { mode: 0o600, .. })
+    };
+    let has_secrets = private || more || opened || pieces.iter().any(is_private_code);
+
     let declared = generated_files::generate_files(context, &variables, &pieces, sensitive)?;
     pieces.extend(declared.files);
-    Ok(BuiltLayer { entries: pieces, variables, warnings: declared.warnings, refused: declared.refused })
+    Ok(BuiltLayer { entries: pieces, variables, has_secrets, warnings: declared.warnings, refused: declared.refused })
 }
 
 /// The templates of a layer, and their lookups.

@@ -93,6 +93,8 @@ impl InitRequirements {
     pub fn remember(&self, stack: &TerraformStack) -> Result<(), Problem> {
         let data = stack.data_folder();
         fs::create_dir_all(&data).map_err(|e| Problem::io("make folder", &data, &e))?;
+        // Terraform stores the credentials of the backend there.
+        file::ignore_in_git(&data)?;
         file::write_unsynced(&stamp_path(stack), self.stamp_text(stack).as_bytes(), 0o644)
     }
 

@@ -107,8 +107,12 @@ fn read_inputs(root: &Path, parts: &[PathBuf], foreign: &BTreeSet<PathBuf>) -> R
                 file => file.map_err(failed)?,
             };
             let modified = file.metadata().and_then(|found| found.modified()).map_err(failed)?;
+            let sha256 = digest::sha256_reader(file).map_err(failed)?.1;
+            if shown.ends_with(".gitignore") && sha256 == digest::sha256(crate::layer::IGNORE_RULES.as_bytes()) {
+                continue;
+            }
             inputs.modified.insert(shown.display().to_string(), modified.max(SystemTime::UNIX_EPOCH));
-            lines.insert(shown, digest::sha256_reader(file).map_err(failed)?.1);
+            lines.insert(shown, sha256);
         }
     }
     let mut text = Vec::new();

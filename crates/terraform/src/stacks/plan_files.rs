@@ -207,7 +207,13 @@ impl PlanFiles {
     /// # Errors
     /// The folder cannot be created.
     pub fn prepare(&self) -> Result<(), Problem> {
+        // An existing folder may have files of the user.
+        let is_new = !self.folder.exists();
         file::create_private_folder(&self.folder)?;
+        if is_new {
+            file::ignore_in_git(&self.folder)?;
+        }
+
         self.remove_abandoned();
         remove_if_exists(&self.temporary_plan())
     }

@@ -21,6 +21,7 @@ use crate::store::PlanOptions;
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
+use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems, file_tree, problem::ProblemKind, shell};
@@ -373,14 +374,29 @@ impl TerraformSession<'_> {
     /// Reads the state from a local file without `init`, which would fail if a module is missing. `None` if Terraform
     /// is needed to read it, for example because it is encrypted.
     pub(super) fn read_local_state(&self) -> Option<Vec<u8>> {
-        let is_known = self.stack.stack.state.is_some() && self.stack.removed_source.is_none();
-        let path = find_state_file(&self.environment.root, &self.state_place().filter(|_| is_known)?.uri)?;
-        match std::fs::read(&path) {
+        match std::fs::read(self.find_local_state()?) {
             Ok(state) => {
                 let value: Value = serde_json::from_slice(&state).ok()?;
                 value.get("resources").is_some_and(Value::is_array).then_some(state)
             }
             Err(e) => (e.kind() == std::io::ErrorKind::NotFound).then(Vec::new),
+        }
+    }
+
+    fn find_local_state(&self) -> Option<PathBuf> {
+        let is_known = self.stack.stack.state.is_some() && self.stack.removed_source.is_none();
+        find_state_file(&self.environment.root, &self.state_place().filter(|_| is_known)?.uri)
+    }
+
+    /// Terraform writes a local state for all users to read. A group that may write the state keeps its access.
+    fn close_local_state(&self) {
+        let Some(state) = self.find_local_state() else { return };
+
+        for path in [state.with_added_extension("backup"), state] {
+            let Ok(mode) = path.metadata().map(|found| found.mode()) else { continue };
+            let kept = if mode & 0o020 == 0 { 0o700 } else { 0o770 };
+            // The state may belong to another member of that group.
+            let _ = std::fs::set_permissions(&path, std::fs::Permissions::from_mode(mode & kept));
         }
     }
 
@@ -397,6 +413,9 @@ impl TerraformSession<'_> {
         let block = self.block_errored_file()?;
         let observer: &dyn TerraformObserver = if has_changes { &progress } else { self.watch };
         let mut ended = self.start(&self.working_folder(TerraformPurpose::Apply), &words, observer)?;
+        if self.stack.layer.is_some() || self.stack.inputs.secrets.is_some() {
+            self.close_local_state();
+        }
         if ended.left {
             std::mem::forget(block);
         }

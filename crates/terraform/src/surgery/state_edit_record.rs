@@ -149,10 +149,6 @@ impl StateEditRecord {
             }
         }
         file::ensure_private_folder(&home)?;
-        let ignore = home.join(".gitignore");
-        if !ignore.exists() {
-            file::write(&ignore, b"*\n", 0o600)?;
-        }
         let (id, folder) = create_record_folder(&home, &manifest)?;
         let mut record = StateEditRecord { id, manifest, folder, lock: None };
         record.lock = record.take_lock()?;

@@ -2,12 +2,14 @@
 
 use super::super::secret::{self, Plaintext, Recipients};
 use super::super::yaml::secret_span::{OPEN, SecretContent, SecretSpan, SecretStyle};
-use super::super::yaml::{find_secrets, find_view_secrets};
+use super::super::yaml::{find_secrets, find_view_secrets, load_any_value};
 use super::ciphertext_layout::format_like_old;
 use super::decrypted_view::DecryptedView;
 use super::{find_key_column, replace_ranges};
 use crate::core::{FileId, Place, Problem, Problems, Result, problem};
-use crate::data::Ciphertext;
+use crate::data::{Ciphertext, TaggedContent, YamlKind};
+use std::fmt::Display;
+use std::path::Path;
 
 /// The result of an edit.
 #[derive(Debug, Default)]
@@ -84,7 +86,7 @@ impl DecryptedView {
         saved.removed = gone.map(|(_, (span, _))| span.key.clone()).collect();
         let text = self.write_secrets(edited, &found, &fates)?;
         self.check_leaks(&text)?;
-        saved.bare = self.find_exposed(&text);
+        saved.bare = self.find_exposed(&text, &saved.removed);
         saved.bytes = text.into_bytes();
         Ok(saved)
     }
@@ -195,17 +197,60 @@ impl DecryptedView {
         if problems.is_empty() { Ok(()) } else { Err(problems) }
     }
 
-    /// The plaintexts that are in the file now and were not before.
-    fn find_exposed(&self, text: &str) -> Vec<String> {
+    /// The keys of the former secrets that are in plain text now, also with a new value. `removed` have no secret any more.
+    fn find_exposed(&self, text: &str, removed: &[String]) -> Vec<String> {
         // A short one is found by chance.
         const LEAST: usize = 6;
         let stands = |text: &str, word: &str| word.len() >= LEAST && text.contains(word);
-        let open = self.open.iter().filter(|(_, plaintext)| {
-            let word = plaintext.as_str().unwrap_or_default().trim();
-            stands(text, word) && !stands(&self.source, word)
+
+        let (old_values, new_values) =
+            (list_plain_values(&self.path, &self.source), list_plain_values(&self.path, text));
+        let count = |values: &[(String, String)], text: &str| values.iter().filter(|(_, value)| value == text).count();
+        let added = Vec::from_iter(
+            new_values.iter().filter(|(_, value)| count(&new_values, value) > count(&old_values, value)),
+        );
+
+        let open = self.open.iter().filter(|(span, plaintext)| {
+            let secret = plaintext.as_str().unwrap_or_default().trim();
+            let has_lost_tag =
+                removed.contains(&span.key) && added.iter().any(|(key, value)| *key == span.key || value == secret);
+            has_lost_tag || secret.lines().any(|line| stands(text, line.trim()) && !stands(&self.source, line.trim()))
         });
         open.map(|(span, _)| span.key.clone()).collect()
     }
+}
+
+/// The dotted key and the trimmed text of each value that is not encrypted. The file has been read before, so it is valid.
+fn list_plain_values(path: &Path, text: &str) -> Vec<(String, String)> {
+    let root = load_any_value(path, text.as_bytes()).ok().flatten();
+    let mut open = Vec::from_iter(root.map(|root| (String::new(), root)));
+
+    let mut values = Vec::new();
+    while let Some((key, value)) = open.pop() {
+        let join = |step: &dyn Display| if key.is_empty() { step.to_string() } else { format!("{key}.{step}") };
+        match value.content {
+            TaggedContent::List(items) => {
+                open.extend(items.iter().enumerate().map(|(at, item)| (join(&at), item.clone())))
+            }
+            TaggedContent::Map(map) => open.extend(map.iter().map(|(name, entry)| (join(name), entry.value.clone()))),
+            TaggedContent::Plain(plain) => match &plain.kind {
+                YamlKind::List(items) => {
+                    open.extend(items.iter().enumerate().map(|(at, item)| (join(&at), item.clone().into())))
+                }
+                YamlKind::Map(map) => {
+                    open.extend(map.iter().map(|(name, entry)| (join(name), entry.value.clone().into())))
+                }
+                YamlKind::Scalar(scalar) => values.push((key, scalar.text.trim().to_owned())),
+                YamlKind::Secret(cipher) => {
+                    let clear = cipher.known.as_ref().and_then(|known| known.as_str());
+                    values.extend(clear.map(|text| (key, text.trim().to_owned())));
+                }
+                YamlKind::Lookup(_) => {}
+            },
+            TaggedContent::Nothing => {}
+        }
+    }
+    values
 }
 
 /// The anchor between the tag of a secret and its value.

@@ -5,7 +5,8 @@ use super::builtin::StarlarkCallContext;
 use super::resource_value::{add_call_place, declare_with_content};
 use crate::module::source_files::list_empty_folders;
 use crate::resource::FileContent;
-use crate::resource::files::path::{format_mode, parse_mode};
+use crate::resource::files::folder_content::{OF_TREE, is_placeholder_file};
+use crate::resource::files::path::{format_mode, is_below, parse_mode};
 use indexmap::IndexMap;
 use starlark::values::Value;
 use starlark::values::list::AllocList;
@@ -75,8 +76,10 @@ pub fn declare_tree<'v>(
     let folder_mode: Vec<(&str, Value<'v>)> = mode.iter().map(|_| ("mode", heap.alloc(open.as_str()))).collect();
     let mut own = folder_mode.clone();
     if only {
-        let files = files.iter().map(|(file, _)| format!("file {folder}/{file}"));
-        let ids: Vec<String> = files.chain(empty.iter().map(|inner| format!("directory {folder}/{inner}"))).collect();
+        let spared = empty.iter().map(String::as_str).chain(list_placeholder_folders(&files));
+        let mut ids = Vec::from_iter(files.iter().map(|(file, _)| format!("file {folder}/{file}")));
+        ids.extend(spared.map(|inner| format!("directory {folder}/{inner}")));
+        ids.push(format!("{OF_TREE} {folder}"));
         own.push(("only", heap.alloc(AllocList(ids.iter().map(String::as_str)))));
     }
     let mut made = vec![declare("directory", &folder, &own, None)?];
@@ -94,6 +97,16 @@ pub fn declare_tree<'v>(
         made.push(declare("file", &format!("{folder}/{file}"), &own, Some(content))?);
     }
     Ok(heap.alloc(AllocList(made)))
+}
+
+/// The folders that git has only because of a file such as `.gitkeep`. They count as empty.
+fn list_placeholder_folders(files: &[(String, FileContent)]) -> BTreeSet<&str> {
+    let paths = files.iter().map(|(path, _)| path.as_str());
+    let candidates =
+        paths.clone().filter(|path| is_placeholder_file(path)).filter_map(|path| Some(path.rsplit_once('/')?.0));
+
+    let has_content = |folder: &str| paths.clone().any(|path| is_below(path, folder) && !is_placeholder_file(path));
+    candidates.filter(|folder| !has_content(folder)).collect()
 }
 
 /// True for the files in which macOS keeps the view of a folder, or the attributes of another file.

@@ -45,7 +45,12 @@ impl<'a> PackageSurvey<'a> {
             Effect::Package(name) => Some(name.as_str()),
             _ => None,
         });
-        format!("survey_packages {} {}\n", self.tool.rules().name, shell::join(names))
+        let (tool, coming) = (self.tool.rules().name, shell::join(names));
+
+        let packages = self.resources.iter().filter(|one| one.id().has_removal_turn(RemovalTurn::Packages));
+        let absent = packages.filter(|one| !one.is_wanted() && exists(&***one, self.facts)).map(|one| one.name());
+        let leaving = Vec::from_iter(self.dropped.iter().map(String::as_str).chain(absent)).join(" ");
+        format!("survey_packages {tool} {coming}\nsurvey_orphans {tool} {} {coming}\n", shell::quote(&leaving))
     }
 
     pub fn read_graph(&self, answer: &str) -> LeavingPackages {
@@ -113,6 +118,10 @@ impl<'a> PackageSurvey<'a> {
             users.pruned_units.extend(list_real_units(&leftover.id, self.facts));
             users.pruned_paths.extend(leftover.id.footprint().paths);
         }
+        let removals = self.leftovers.found.iter().filter(|one| one.is_prunable()).map(|one| &one.removal);
+        let mounts = removals.chain(self.resources).filter(|one| one.is_mount() && !one.is_wanted());
+        users.removed_mounts.extend(mounts.map(|mount| mount.name().to_owned()));
+
         users.pruned_paths.extend(contents.originals.iter().map(|original| original.path.clone()));
         users
     }

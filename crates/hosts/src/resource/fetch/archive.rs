@@ -1,5 +1,5 @@
 //! `archive`: a folder with the content of an archive, from a web server, the module or the node. A new archive replaces
-//! the whole folder. A file beside the folder says which archive it is from, and which files it had.
+//! the files of the old one, and keeps all others. A file beside the folder says which archive it is from, and which files it had.
 
 use super::known_address::{to_address_entry, warn_of_new_address};
 use super::web_source;
@@ -42,6 +42,8 @@ const ATTRIBUTES: &[Attribute] = &[
 const FACT: &str = "archive";
 /// The request for the paths in it that were added or changed.
 pub const ADDITIONS_FACT: &str = "archive_additions";
+
+const NAMED_PATHS: usize = 5;
 
 #[derive(Debug)]
 struct ArchiveResource {
@@ -183,8 +185,15 @@ impl Resource for ArchiveResource {
         let (strip, mark_now) = (self.strip.to_string(), self.mark());
         let [owner, group] = self.access();
         let words = [owner, group, &mark_now, &strip].into_iter().chain(self.only.iter().map(String::as_str));
+
+        let on_node = facts.known_fields(&self.request_additions()).and_then(PathList::read);
+        let on_node = on_node.map_err(|words| path::unknown_state_problem(self, &words))?;
+        // A copy of the whole folder would let an undo take back what programs have written since.
+        let saved_tree = (on_node.count == 0).then(|| NodeState::Tree(self.name().to_owned()));
+
         let script = format!(
-            "{}unpack_archive {from} {} {} {}\n",
+            "{}{}unpack_archive {from} {} {} {}\n",
+            if saved_tree.is_some() { "" } else { "unpack_saves_itself=yes\n" },
             if uploads.is_empty() { "" } else { "unpack_upload=$1\n" },
             self.sha256,
             shell::quote(self.name()),
@@ -192,10 +201,10 @@ impl Resource for ArchiveResource {
         );
         let before = mark.split(' ').next().and_then(|sha256| sha256.get(..12)).map(str::to_owned);
         let mut diff = ResourceDiff::default().attribute("archive", before, Some(self.describe()));
-        let lost = facts.known_fields(&self.request_additions()).and_then(PathList::read);
-        let lost = lost.map_err(|words| path::unknown_state_problem(self, &words))?;
-        diff.attributes.extend(lost.to_attributes(self.name(), Some("added or changed on the node"), Some("removed")));
-        let lost: Vec<String> = lost.paths.iter().map(|path| format!("{}/{path}", self.name())).collect();
+        let (changed, mut remarks) = self.describe_paths_on_node(on_node);
+        diff.attributes.extend(changed);
+        remarks.extend(self.describe_settings().map(|text| ("with", text)));
+
         Ok(vec![ResourceChange {
             verb: if state == "full" { OperationVerb::Change } else { OperationVerb::Create },
             title: match state.as_str() {
@@ -205,17 +214,13 @@ impl Resource for ArchiveResource {
             diff,
             action: OperationAction { uploads, ..OperationAction::script(script) },
             undo: Undo {
-                states: vec![NodeState::Tree(self.name().to_owned()), NodeState::Entry(self.mark_path())],
+                states: saved_tree.into_iter().chain([NodeState::Entry(self.mark_path())]).collect(),
                 limit: (state == "full").then(|| UndoLimit::Unsaved(UndoLimit::LARGE_FOLDER.to_owned())),
                 ..Undo::default()
             },
             judged_then,
-            remarks: self.describe_settings().map(|text| ("with", text)).into_iter().collect(),
+            remarks,
             brings: vec![Effect::Path(self.name().to_owned()), Effect::Replaced(self.name().to_owned())],
-            replaces: (!lost.is_empty())
-                .then(|| ReplacedFile::new(self.name(), FoundFile::Folder(lost)))
-                .into_iter()
-                .collect(),
             ..ResourceChange::default()
         }])
     }
@@ -324,6 +329,29 @@ impl ArchiveResource {
     fn format_mark(&self, [owner, group]: [&str; 2]) -> String {
         let rest = format!("{} {owner}:{group} {:?}", self.strip, self.only);
         format!("{} {}", self.sha256, digest::sha256(rest.as_bytes()).get(..12).unwrap_or_default())
+    }
+
+    /// The files that were changed on the node, and the remarks about what stays.
+    fn describe_paths_on_node(&self, mut on_node: PathList) -> (Vec<AttributeDiff>, Vec<(&'static str, String)>) {
+        let added = Vec::from_iter(on_node.paths.extract_if(.., |path| path.ends_with('/')));
+        // The node lists the changed files first, so the paths that it has left out are added ones.
+        let added_count = if added.is_empty() { 0 } else { on_node.count - on_node.paths.len() };
+        on_node.count -= added_count;
+
+        let mut remarks = Vec::new();
+        if added_count > 0 {
+            let mut names =
+                Vec::from_iter(added.iter().take(NAMED_PATHS).map(|path| path.trim_end_matches('/').to_owned()));
+            names.extend((added_count > NAMED_PATHS).then(|| format!("and {} more", added_count - NAMED_PATHS)));
+            remarks.push((
+                "keeps",
+                format!("what was added on the node, unless the new archive has it: {}", names.join(", ")),
+            ));
+        }
+        if on_node.count > 0 {
+            remarks.push(("keeps", "the changed files, in /var/lib/suil/edits".to_owned()));
+        }
+        (on_node.to_attributes(self.name(), Some("changed on the node"), Some("replaced")), remarks)
     }
 
     fn describe_settings(&self) -> Option<String> {

@@ -189,7 +189,10 @@ impl Resource for DirectoryResource {
             PathType::Missing if found.kind == PathType::Missing => {
                 if effects.is_filled(self.name()) {
                     changes.extend(self.compare_below(facts, true)?);
-                    changes.extend(self.only.as_ref().map(|only| only.build_expected_removal(effects)));
+                    let list = &node_memory::NodeMemory::read(facts).managed;
+                    changes.extend(
+                        self.only.as_ref().map(|only| only.spare_formerly_empty(list).build_expected_removal(effects)),
+                    );
                 }
                 ResourceChange {
                     verb: OperationVerb::Create,

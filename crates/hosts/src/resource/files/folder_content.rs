@@ -2,15 +2,20 @@
 //! (`only`).
 
 use super::path::{add_place, is_below, unknown_state_problem};
-use super::{file_access, path};
+use super::{directory, file, file_access, path};
 use crate::resource::attributes::ResourceAttributes;
+use crate::resource::node_memory::{ManagedList, NodeMemory};
 use crate::resource::storage::mounts_below;
 use crate::resource::*;
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use suil_base::core::shell;
 
 const ACCESS_FACT: &str = "access_below";
 const STRAYS_FACT: &str = "strays";
+
+/// The kind of an entry in `only` which says that the others come from the source of a `tree`.
+pub const OF_TREE: &str = "tree";
 
 /// The number of paths that a plan lists.
 const SHOWN: usize = 100;
@@ -118,11 +123,17 @@ impl PathList {
 }
 
 /// A folder that may contain only the paths of some resources.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct ExclusiveFolder {
     folder: String,
     /// Relative to the folder, sorted.
     kept: Vec<String>,
+    is_of_tree: bool,
+}
+
+/// True for a file that is only there to make git store its folder.
+pub fn is_placeholder_file(path: &str) -> bool {
+    path.rsplit('/').next().is_some_and(|name| [".gitkeep", ".keep", ".gitignore"].contains(&name))
 }
 
 impl ExclusiveFolder {
@@ -139,8 +150,9 @@ impl ExclusiveFolder {
                 .attribute_problem("only", "would remove the content of a top-level folder of the node")
                 .expected("expected a deeper path"));
         }
+        let (marks, ids): (Vec<_>, Vec<_>) = from.ids("only")?.into_iter().partition(|id| id.kind() == OF_TREE);
         let mut kept = Vec::new();
-        for id in from.ids("only")? {
+        for id in ids {
             let paths = id.footprint().paths.into_iter();
             let inside = paths.filter_map(|path| Some(path.strip_prefix(folder)?.strip_prefix('/')?.to_owned()));
             let inside: Vec<String> = inside.filter(|path| !path.is_empty() && !path.contains('\n')).collect();
@@ -153,7 +165,30 @@ impl ExclusiveFolder {
         }
         kept.sort();
         kept.dedup();
-        Ok(Some(ExclusiveFolder { folder: folder.to_owned(), kept }))
+        Ok(Some(ExclusiveFolder { folder: folder.to_owned(), kept, is_of_tree: !marks.is_empty() }))
+    }
+
+    /// The same folder, which also keeps the folders that were empty in an earlier source. git does not store an empty folder, so
+    /// a clone lacks it by no choice of its user. In the node's list, such a folder has no files.
+    pub fn spare_formerly_empty(&self, list: &ManagedList) -> Cow<'_, ExclusiveFolder> {
+        if !self.is_of_tree {
+            return Cow::Borrowed(self);
+        }
+
+        let lost = |kind: &'static str| {
+            let paths = list.iter().filter(move |(id, _)| id.kind() == kind).map(|(id, _)| id.name());
+            paths.filter(|path| self.removes(path))
+        };
+        let filled: BTreeSet<&str> = lost(file::KIND.name)
+            .filter(|path| !is_placeholder_file(path))
+            .flat_map(path::list_folders_above)
+            .collect();
+
+        let mut spared = self.clone();
+        let empty = lost(directory::KIND.name).filter(|folder| !filled.contains(folder));
+        spared.kept.extend(empty.filter_map(|folder| folder.get(self.folder.len() + 1..)).map(str::to_owned));
+        spared.kept.sort();
+        Cow::Owned(spared)
     }
 
     pub fn request(&self) -> FactRequest {
@@ -183,6 +218,16 @@ impl ExclusiveFolder {
     ) -> Result<Option<ResourceChange>, Problem> {
         let known = facts.known_fields(&self.request()).map_err(|words| unknown_state_problem(resource, &words))?;
         let found = PathList::read(known).map_err(|words| unknown_state_problem(resource, &words))?;
+        self.spare_formerly_empty(&NodeMemory::read(facts).managed).remove_strays(resource, found, facts, effects)
+    }
+
+    fn remove_strays(
+        &self,
+        resource: &dyn Resource,
+        found: PathList,
+        facts: &Facts,
+        effects: &PlannedEffects,
+    ) -> Result<Option<ResourceChange>, Problem> {
         let lost = found.paths.iter().map(|path| format!("{}/{path}", self.folder));
         let loses_files = |point: &str| lost.clone().any(|path| is_below(&path, point) && self.removes(&path));
         let request = mounts_below::request_inner_mounts(&self.folder);
@@ -191,7 +236,9 @@ impl ExclusiveFolder {
         mounts.reject_removal(|path| self.removes(path) && loses_files(path))?;
         if found.count > found.paths.len() {
             let what = format!("{} `{}`: `only` would remove {} paths", resource.kind(), resource.name(), found.count);
-            return Err(add_place(resource, Problem::new(what)).help("remove them on the node, or check the folder"));
+            return Err(add_place(resource, Problem::new(what)).help(if self.is_of_tree {
+"to keep a subfolder, give the source a folder of that name with only a `.gitkeep`. Otherwise remove the paths on the node"
+} else { "remove them on the node, or check the folder" }));
         }
         let is_needed = |path: &&String| self.removes(&format!("{}/{path}", self.folder));
         let strays: Vec<String> = found.paths.iter().filter(is_needed).cloned().collect();

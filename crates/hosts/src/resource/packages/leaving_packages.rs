@@ -23,6 +23,11 @@ pub enum StayReason {
     /// A process, a file or a resource.
     UsedBy(String),
     Manual,
+    /// The package tool would keep it, for example because another package suggests it.
+    KeptByTool,
+    RunningKernel,
+    /// With the mount point.
+    Fstab(String),
     Protected,
     Login,
     UnknownArrivals,
@@ -38,6 +43,7 @@ pub struct PackageUsers {
     pub words: BTreeMap<String, String>,
     pub pruned_units: BTreeSet<String>,
     pub pruned_paths: BTreeSet<String>,
+    pub removed_mounts: BTreeSet<String>,
 }
 
 impl StayReason {
@@ -47,6 +53,9 @@ impl StayReason {
             StayReason::WantedBy(package) => format!("{package} can use it"),
             StayReason::UsedBy(user) => format!("{user} may use it"),
             StayReason::Manual => "it is marked as manually installed".to_owned(),
+            StayReason::KeptByTool => "the package tool would keep it".to_owned(),
+            StayReason::RunningKernel => "the node runs this kernel".to_owned(),
+            StayReason::Fstab(point) => format!("/etc/fstab needs it for {point}"),
             StayReason::Protected => "it is held or essential".to_owned(),
             StayReason::Login => "suil may need it to log in".to_owned(),
             StayReason::UnknownArrivals => "the new packages may need it".to_owned(),
@@ -55,7 +64,7 @@ impl StayReason {
     }
 
     pub fn is_dependency(&self) -> bool {
-        matches!(self, StayReason::NeededBy(_) | StayReason::WantedBy(_))
+        matches!(self, StayReason::NeededBy(_) | StayReason::WantedBy(_) | StayReason::KeptByTool)
     }
 }
 
@@ -109,6 +118,12 @@ impl LeavingPackages {
         let mut tools = self.dropped.clone();
         tools.retain(|name| self.graph.is_recorded(name) && !servers.contains(name));
 
+        for package in &contents.kernel {
+            self.keep(package, StayReason::RunningKernel);
+        }
+        for (package, point) in contents.mounts.iter().filter(|(_, point)| !users.removed_mounts.contains(point)) {
+            self.keep(package, StayReason::Fstab(point.clone()));
+        }
         for (unit, resource) in &users.wanted_units {
             if let Some(package) = contents.find_package(unit) {
                 self.keep(package, StayReason::NeededBy(format!("`{resource}`")));
@@ -136,6 +151,14 @@ impl LeavingPackages {
             };
             if !users.pruned_paths.contains(path) && owners.iter().all(has_come_to_stay) {
                 self.keep_companion(package, StayReason::UsedBy(path.clone()));
+            }
+        }
+
+        // suil's own reasons say more, so they come first.
+        self.keep_dependencies();
+        for name in self.list_companions() {
+            if !self.graph.orphans.contains(&name) {
+                self.keep(&name, StayReason::KeptByTool);
             }
         }
 
@@ -232,7 +255,7 @@ mod tests {
 
     /// `meta` has brought `server` and `lib`. The node had `old` and `cron` before.
     const NODE: &str = "installed meta 1;installed server 1;installed lib 1;installed old 1;installed cron 1;\
-        automatic server;automatic lib;automatic old;needs meta server;needs server lib;needs server old;recommends cron server";
+        orphan server;orphan lib;automatic server;automatic lib;automatic old;needs meta server;needs server lib;needs server old;recommends cron server";
     const RECORD: &str = "earlier old 1;earlier cron 1;package meta 1;package server 1;package lib 1";
     const CONTENTS: &str = "unit server.service server;name tool lib;process lib serverd server.service";
 
@@ -262,6 +285,9 @@ mod tests {
             ("needs cron lib|old", "lib meta server"),
             ("needs cron meta", "; lib: server needs it; meta: cron needs it; server: meta needs it"),
             ("needs cron meta|coming;replaced meta", "lib meta server"),
+            ("kernel server", "meta; lib: server needs it; server: the node runs this kernel"),
+            ("kernel meta", "; lib: server needs it; meta: the node runs this kernel; server: meta needs it"),
+            ("mounts lib /srv/nas", "meta server; lib: /etc/fstab needs it for /srv/nas"),
             ("essential lib", "meta server; lib: it is held or essential"),
             ("mention tool /etc/cron.d/a", "meta server; lib: /etc/cron.d/a may use it"),
             ("name m meta;mention m /job", "; lib: server needs it; meta: /job may use it; server: meta needs it"),
@@ -278,6 +304,9 @@ mod tests {
         ] {
             assert_eq!(prune_meta(&format!("{NODE};{RECORD};{CONTENTS};{more}")), wanted, "{more}");
         }
+
+        let suggested = format!("{NODE};{RECORD}").replace("orphan lib;", "");
+        assert_eq!(prune_meta(&suggested), "meta server; lib: the package tool would keep it");
 
         let marked = format!("{NODE};{RECORD}").replace("automatic server;", "");
         assert_eq!(prune_meta(&marked), "meta; lib: server needs it; server: it is marked as manually installed");

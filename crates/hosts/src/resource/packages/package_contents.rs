@@ -17,6 +17,10 @@ pub struct PackageContents {
     pub mentions: BTreeSet<(String, String)>,
     pub processes: BTreeSet<PackageProcess>,
     pub settings: Vec<PackageSetting>,
+    /// The packages of the running kernel.
+    pub kernel: BTreeSet<String>,
+    /// Each package, with a mount point in /etc/fstab that needs one of its programs.
+    pub mounts: BTreeSet<(String, String)>,
     /// Each package, with a folder of data that its own script may delete.
     pub deletions: BTreeSet<(String, String)>,
     /// The same with an account, or with the variable that names it.
@@ -68,6 +72,8 @@ impl PackageContents {
                 ["user", name, packages] => contents.accounts.push((name.into(), split(packages))),
                 ["name", name, package] => drop(contents.names.insert(name.into(), package.into())),
                 ["mention", name, file] => drop(contents.mentions.insert((name.into(), file.into()))),
+                ["kernel", package] => drop(contents.kernel.insert(package.into())),
+                ["mounts", package, point] => drop(contents.mounts.insert((package.into(), point.into()))),
                 ["offered", package, version] => drop(contents.offers.insert((package.into(), version.into()))),
                 ["setting", package, path, owners] => {
                     contents.settings.push(PackageSetting {

@@ -9,6 +9,8 @@ pub struct PackageGraph {
     pub automatic: BTreeSet<String>,
     /// The packages that are essential or held.
     pub protected: BTreeSet<String>,
+    /// The packages that the package tool itself would remove along with those that have left the data.
+    pub orphans: BTreeSet<String>,
     /// The packages that conflict with a package which the run installs.
     pub replaced: BTreeSet<String>,
     /// The first package of the data that causes such a conflict.
@@ -44,6 +46,7 @@ impl PackageGraph {
                 ["installed", name, version] => drop(graph.versions.insert(name.to_owned(), version.to_owned())),
                 ["automatic", name] => drop(graph.automatic.insert(name.to_owned())),
                 ["essential", name] => drop(graph.protected.insert(name.to_owned())),
+                ["orphan", name] => drop(graph.orphans.insert(name.to_owned())),
                 ["replaced", name] => drop(graph.replaced.insert(name.to_owned())),
                 ["successor", name] => graph.successor = Some(name.to_owned()),
                 ["unknown"] => graph.has_unknown_arrivals = true,

@@ -41,6 +41,7 @@ pub fn merge_shards(workspace: &Workspace, folders: &[PathBuf]) -> Result<RunRec
 
     let runs = workspace.root().join(".runs");
     file::ensure_private_folder(&runs)?;
+    file::ignore_in_git(&runs)?;
     let aside =
         file::create_temporary_folder(&runs, ".new-").map_err(|e| Problem::io("make a folder in", &runs, &e))?;
     write_new_file(&aside.path().join("run.yaml"), &describe_run(&shards).to_yaml())?;

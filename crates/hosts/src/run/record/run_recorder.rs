@@ -130,6 +130,7 @@ impl NewRunRecord<'_> {
         let NewRunRecord { root, started: at, about, ref configs, ref plan } = *self;
         let mask = plan.mask;
         file::ensure_private_folder(runs)?;
+        file::ignore_in_git(runs)?;
         let aside =
             file::create_temporary_folder(runs, ".new-").map_err(|e| Problem::io("make a folder in", runs, &e))?;
         configs.write(aside.path(), mask)?;

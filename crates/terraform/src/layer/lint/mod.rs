@@ -71,9 +71,11 @@ pub fn lint_layers(context: &Arc<RenderContext>, paths: &[PathBuf]) -> LintResul
         all.problems.extend(found.problems);
         all.warnings.extend(found.warnings);
     }
-    match shared_secrets::lint_shared_secrets(context) {
-        Ok(found) => all.findings.extend(found),
-        Err(found) => all.problems.extend(found),
+    if all.findings.iter().any(|finding| finding.rule == LintRule::EnvironmentOrder) {
+        match shared_secrets::lint_shared_secrets(context) {
+            Ok(found) => all.findings.extend(found),
+            Err(found) => all.problems.extend(found),
+        }
     }
     all.findings.sort_by_cached_key(LintFinding::order);
     all.findings.dedup_by(|a, b| a.order() == b.order());

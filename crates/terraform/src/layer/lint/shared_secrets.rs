@@ -7,7 +7,7 @@ use crate::layer::{
 };
 use suil_base::core::{JsonValue, Result};
 
-/// Finds the secrets of environments, which every layer of the tree receives.
+/// Finds the secrets of environments, which a layer may read through `stacks_environments`.
 ///
 /// # Errors
 /// A file cannot be read.
@@ -29,8 +29,7 @@ pub fn lint_shared_secrets(context: &RenderContext) -> Result<Vec<LintFinding>> 
         let Ok(attributes) = context.sources.variables(&path) else { continue };
         for attribute in attributes.iter().filter(|attribute| has_envelope(&attribute.value)) {
             let what = format!(
-                "the secret `{}` is passed to the layers of all environments, in `stacks_environments`: rendering one \
-                 with a key for it writes it to the output folder",
+                "the secret `{}` is decrypted for each layer whose code reads it or the whole of `stacks_environments`",
                 attribute.name
             );
             let help = "set it in a sub-environment, a stack or a layer, or give each environment its own key";
