@@ -94,22 +94,36 @@ user_set_shadow() {
     [ -z "$user_home" ] || set -- "$@" -d "$user_home"
     [ -z "$user_groups" ] || set -- "$@" -G "$user_groups"
     [ "$user_system" = no ] || set -- "$@" -r
-    if [ "$user_system" = no ] && [ -z "$user_uid" ] && user_first_uid=$(user_skip_left_homes); then
-        set -- "$@" -K "UID_MIN=$user_first_uid"
-    fi
+    if [ -z "$user_uid" ] && user_safe_uid=$(user_find_safe_uid); then set -- "$@" -u "$user_safe_uid"; fi
     if [ "$user_create" = yes ]; then set -- "$@" -m; else set -- "$@" -M; fi
     # No password matches `*`. The default, `!`, also locks the keys if sshd does not use PAM.
     useradd -p '*' "$@" -- "$user_name"
 }
 
-# Prints the first uid above those of removed users who have left a home, or fails if there are none. useradd would give such a
-# uid, and so that home, to the next new user.
-user_skip_left_homes() {
-    find /home/ -mindepth 1 -maxdepth 1 -type d -nouser ! -name "$user_name" -exec stat -c %u {} + 2>/dev/null |
-        awk 'BEGIN { limit["UID_MIN"] = 1000; limit["UID_MAX"] = 60000
-                while ((getline <"/etc/login.defs") > 0) if ($1 in limit) limit[$1] = $2 + 0 }
-            $1 >= limit["UID_MIN"] && $1 < limit["UID_MAX"] && $1 > last { last = $1 }
-            END { if (!last) exit 1; print last + 1 }'
+# Prints a free uid that owns no files, or fails if useradd cannot choose one that does. A removed user may have left files, and so may
+# a user who got another number. The owner of the new user's own home is its earlier self.
+user_find_safe_uid() {
+    user_left=$({
+        find /home/ -xdev -maxdepth 1 -nouser -exec stat -c %u {} +
+        find /var/lib/ /var/log/ /var/spool/ /var/www/ /var/opt/ /srv/ /opt/ -xdev -maxdepth 2 -nouser -prune -exec stat -c %u {} +
+    } 2>/dev/null | grep -vxF -e "$(stat -c %u -- "${user_home:-/home/$user_name}" 2>/dev/null)") || return 1
+
+    # As useradd does, people get the number after the highest one, and system accounts count down.
+    printf '%s\n' "$user_left" | awk -F : -v is_system="$user_system" '
+        BEGIN {
+            limit["UID_MIN"] = 1000; limit["UID_MAX"] = 60000; limit["SYS_UID_MIN"] = 101; limit["SYS_UID_MAX"] = 999
+            while ((getline line <"/etc/login.defs") > 0) if (split(line, words, " ") > 1 && words[1] in limit) limit[words[1]] = words[2] + 0
+            prefix = is_system == "no" ? "" : "SYS_"
+            first = limit[prefix "UID_MIN"]; last = limit[prefix "UID_MAX"]; highest = first - 1
+        }
+        NF == 1 { is_taken[$1] = 1; has_left = has_left || $1 >= first && $1 <= last; next }
+        { is_taken[$3] = 1; if ($3 > highest && $3 <= last) highest = $3 + 0 }
+        END {
+            step = prefix == "" ? 1 : -1
+            for (uid = step > 0 ? highest + 1 : last; has_left && uid >= first && uid <= last; uid += step)
+                if (!(uid in is_taken) && system("getent passwd " uid " >/dev/null")) { print uid; exit }
+            exit 1
+        }' - /etc/passwd
 }
 
 # Edits the files directly if there are no account tools, or only those of busybox, which cannot change a user.

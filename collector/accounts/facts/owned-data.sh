@@ -17,6 +17,15 @@ facts_owned_data() {
     done
 }
 
+# print_inherited_files NAME UID HOME: prints `NAME PATH` for the data that a new user with this number would get. The home of its present
+# owner does not count, since that follows its user to a new number.
+print_inherited_files() {
+    home=/home owned_home=$(awk -F : -v uid="$2" '$3 == uid { print $6; exit }' /etc/passwd)
+    list_owned_data -user "$2" | while IFS= read -r owned_path; do
+        case ${owned_path#.}/ in "$3"/* | "${owned_home:-$3}"/*) ;; *) printf '%s %s\n' "$1" "${owned_path#.}" ;; esac
+    done
+}
+
 # list_owned_data -user|-group NUMBER: prints the account's files, and its folders with content: at the top level, in its
 # home, and in the two top levels of the folders for data. The list of suil adds the folders that suil has made.
 list_owned_data() (

@@ -1,5 +1,6 @@
 load("@stock//lib/fail2ban.star", "check_ufw_jails")
 load("others.star", "HAS_FIREWALLD", "UFW_STARTS_AT_BOOT")
+load("rules.star", "list_admissions")
 
 def check_data(config, families):
     if config.suil.family not in families:
@@ -21,8 +22,7 @@ def check_closing_ports(config):
 # Open connections outlive a new rule, so no check would notice the cut until the client connects again.
 def check_connected_peers(config):
     may_admit_more = any([word in (config.extra or "") for word in ["tcp", "th dport", "saddr", "iif"]])
-    rules = ["%d,any" % config.suil.ssh_port]
-    rules += ["%s,%s" % (item.port, item["from"]) for item in config.allow if item.protocol == "tcp"]
+    rules = ["%s,%s" % (port, source) for protocol, port, source in list_admissions(config) if protocol == "tcp"]
     return in_force(
         "clients that the firewall cuts off",
         read = script("read-cut-peers.sh", allowed = rules),
@@ -59,11 +59,40 @@ def check_ports_of_firewalld(config, blocks):
         help = KEEP_PORTS + "To close them, remove their rules with `firewall-cmd`",
     ) if config.incoming == "drop" else None
 
+def build_library(config, path):
+    has_ufw = "has_ufw() { %s; }\n" % UFW_STARTS_AT_BOOT
+    return script(path = path, forward = config.forward) + has_ufw + script("read-chains.sh")
+
+# The access guard tests only the login of this client, and nothing would notice a port that has become open.
+def check_changed_access(config, path, blocks):
+    admitted = [",".join(rule) for rule in list_admissions(config)]
+    library = "".join([
+        build_library(config, path),
+        "filter_ufw_ports() (\n%s\n)\n" % script("keep-ufw-ports.sh", has_own_networks = False),
+        "filter_firewalld_ports() (\n%s\n)\n" % script("keep-firewalld-ports.sh", has_own_networks = False),
+        script("compare-access.sh", admitted = admitted, incoming = config.incoming, ssh_port = config.suil.ssh_port),
+    ])
+    return [
+        in_force(
+            "the new firewall would admit more than the present one",
+            read = library + "list_wider_access",
+            blocks = blocks,
+            consent = "nftables",
+            help = "to keep a restriction, use `from` in `allow`, add a rule to `extra`, or set `forward: drop`",
+        ),
+        in_force(
+            "the firewall would close the SSH port to all hosts that `from` does not list",
+            read = library + "print_open_ssh_port",
+            blocks = blocks[:1],
+            consent = "nftables",
+            help = "check that `from` has the addresses of your colleagues and of CI",
+        ) if config.limits_ssh and config.incoming == "drop" else None,
+    ]
+
 def check_other_rules(config, path, conf, stops):
     items = [item for item in config.allow if ":" not in item["from"]]
     allowed = ["%s,%s,%s" % (item.protocol, item.port, item["from"]) for item in items]
-    library = script(path = path, forward = config.forward, allowed = allowed)
-    library += "has_ufw() { %s; }\n" % UFW_STARTS_AT_BOOT + script("read-chains.sh")
+    library = script(allowed = allowed) + build_library(config, path)
     return [
         in_force(
             "the rules of the earlier firewall",
@@ -77,12 +106,6 @@ def check_other_rules(config, path, conf, stops):
         check_ufw_jails("the jails of fail2ban that need firewalld", HAS_FIREWALLD, [conf] + stops, "firewalld"),
         check_ports_of_ufw(config, blocks = [conf] + stops),
         check_ports_of_firewalld(config, blocks = [conf] + stops),
-        in_force(
-            "the limits of the earlier firewall",
-            read = library + "list_ending_limits",
-            warning = "these restrictions of the existing firewall will no longer be enforced",
-            help = "to keep a restriction, use `from` in `allow`, add a rule to `extra`, or set `forward: drop`",
-        ),
         in_force(
             "the open ports of the firewall",
             read = library + "list_dropping_tables",

@@ -13,7 +13,8 @@ Config = schema(
             **{"from": SOURCES}
         ),
         default = [],
-        doc = "ports to open, including ports that containers publish; the SSH port that suil uses is always open",
+        doc = "ports to open, including ports that containers publish; " +
+              "the SSH port is open to all unless it has a rule with `from`",
     ),
     forwarding = t.list(
         t.object(

@@ -1,8 +1,8 @@
 load("@stock//lib/lists.star", "split_by_source")
 load("checks.star", "check_advertisements", "check_closing_ports", "check_connected_peers", "check_data")
-load("checks.star", "check_other_rules")
+load("checks.star", "check_changed_access", "check_other_rules")
 load("others.star", "stop_other_firewalls")
-load("rules.star", "list_chains", "list_routed_versions")
+load("rules.star", "limits_ssh", "list_chains", "list_routed_versions")
 
 PATHS = {
     "arch": "/etc/nftables.conf",
@@ -14,6 +14,7 @@ PATHS = {
 FORWARDING = {"ip": "net.ipv4.ip_forward", "ip6": "net.ipv6.conf.all.forwarding"}
 
 def resources(config):
+    config = mapping(config, limits_ssh = limits_ssh(config))
     config = mapping(config, **{key: split_by_source(config[key]) for key in ["allow", "forwarding", "redirect"]})
     check_data(config, sorted(PATHS))
     path = PATHS[config.suil.family]
@@ -31,6 +32,7 @@ def resources(config):
         stops,
         [sysctl(FORWARDING[version], value = "1") for version in versions],
         check_other_rules(config, path, conf, stops),
+        check_changed_access(config, path, [conf] + stops),
         check_advertisements() if "ip6" in versions else None,
     ]
 

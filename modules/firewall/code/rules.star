@@ -3,17 +3,26 @@ load("@stock//lib/lists.star", "distinct")
 # The bridges of Docker and Podman.
 BRIDGES = ["docker0", "br-*", "podman*", "cni-podman*"]
 
+# True if the data says who may reach the SSH port. A range that merely contains the port does not.
+def limits_ssh(config):
+    rules = [item for item in config.allow if item.protocol == "tcp" and item.port == str(config.suil.ssh_port)]
+    return bool(rules) and not [item for item in rules if item["from"] == "any" or "any" in item["from"]]
+
+# The protocol, the port and the source of each rule. Without the first one, suil would shut itself out.
+def list_admissions(config):
+    ssh = [] if config.limits_ssh else [("tcp", str(config.suil.ssh_port), "any")]
+    return distinct(ssh + [(item.protocol, item.port, item["from"]) for item in config.allow])
+
 # The variables of nftables.conf.j2. Two modules may open the same port.
 def list_chains(config):
-    # Without the first rule, suil would shut itself out.
-    rules = ["tcp dport %d accept" % config.suil.ssh_port]
-    rules += ["%s%s dport %s accept" % (match_source(item), item.protocol, item.port) for item in config.allow]
+    admissions = list_admissions(config)
+    rules = ["%s%s dport %s accept" % (match_source({"from": source}), kind, port) for kind, port, source in admissions]
     forwarded = [match_networks(item) + " accept" for item in config.forwarding]
     forwarded += ["ct status dnat %s accept" % match_original_port(item) for item in config.redirect]
     published = [match_original_port(item) + " return" for item in list(config.allow) + list(config.redirect)]
     masqueraded = [match_networks(item) + " masquerade" for item in config.forwarding if item.masquerade]
     return {
-        "rules": distinct(rules),
+        "rules": rules,
         "published": distinct(published),
         "bridges": BRIDGES,
         "forwarded": distinct(forwarded),

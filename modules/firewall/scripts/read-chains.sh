@@ -61,7 +61,7 @@ list_ending_limits() {
     [ "$forward" = leave ] && grep -qsx 1 /proc/sys/net/ipv4/ip_forward /proc/sys/net/ipv6/conf/all/forwarding &&
         is_router=1 || is_router=0
     read_earlier_rules | awk -F '\t' -v path="$path" -v is_router="$is_router" '
-        $3 == "input" && $4 ~ /saddr/ || is_router && $3 $4 == "forwardpolicy drop" {
+        $3 == "input" && $4 ~ /saddr/ && $4 !~ /(^| )accept( |$)/ || is_router && $3 $4 == "forwardpolicy drop" {
             print path ": " $1 ", " $2 ": " $4
         }'
     ! has_firewalld || for file in /etc/firewalld/zones/*.xml /etc/firewalld/policies/*.xml \
@@ -69,11 +69,10 @@ list_ending_limits() {
         [ ! -f "$file" ] || awk '
             /<rule[ >]/ { place = FILENAME ":" FNR ":" }
             place != "" { $1 = $1; place = place " " $0 }
-            place == "" && /<source / { $1 = $1; print FILENAME ":" FNR ": " $0 }
-            /<\/rule>/ { print place; place = "" }' "$file"
+            /<\/rule>/ { if (place !~ /<accept *\/>/) print place; place = "" }' "$file"
     done
     has_ufw || return 0
-    awk '$2 == "tuple" && ($4 !~ /^allow/ || $9 !~ /\/0$/) {
+    awk '$2 == "tuple" && $4 !~ /^allow/ {
         sub(/^### tuple ### /, ""); print FILENAME ":" FNR ": " $0
     }' /etc/ufw/user*.rules
     [ "$is_router" = 0 ] || grep -HnE '^DEFAULT_FORWARD_POLICY="?(DROP|REJECT)' /etc/default/ufw || :

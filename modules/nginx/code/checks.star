@@ -3,7 +3,7 @@ load("@stock//lib/lists.star", "distinct")
 load("layout.star", "ACME", "MAIN", "find_site_path", "find_system", "list_absent_paths")
 load("layout.star", "list_default_settings", "list_http_settings")
 load("locations.star", "list_bypassed_locations", "list_directives", "list_locations_without_php")
-load("locations.star", "list_outer_directives")
+load("locations.star", "list_outer_directives", "list_sent_scripts")
 load("probes.star", "check_pages")
 load("sites.star", "covers", "find_socket", "list_certificates", "list_names", "list_pools", "list_ports")
 load("sites.star", "name_certificate")
@@ -103,7 +103,7 @@ def list_checks(config, text, sites, folders, needs):
         check_access(config, needs + folders),
         check_groups(find_system(config), needs),
         check_aliases([site for site in config.sites if site.certificate == "acme"]),
-        check_locations(config.sites),
+        check_locations(config, sites),
         check_main_file(config, text, own + list_absent_paths(config)),
         check_hidden_sites(config, own + list_absent_paths(config), sites),
         check_scripts(config, sites),
@@ -262,27 +262,49 @@ def check_aliases(sites):
         help = "add them to the certificate's `names` in `certificates.items`",
     )
 
-# suil cannot repair these locations without shutting out requests that work today. So they are only warnings.
-def check_locations(sites):
-    def describe(find):
-        return ["%s of the site `%s`" % (place, site.name) for site in sites if site.php for place in find(site.extra)]
-
+def check_locations(config, files):
+    with_php = [site for site in config.sites if site.php]
+    unrun = [(head, site.name) for site in with_php for head in list_locations_without_php(site.extra)]
     return [
-        warn_of(
+        refuse_new_lines(
             "limits in the sites with PHP",
-            describe(list_bypassed_locations),
-            warning = "these locations do not restrict access to PHP scripts, " +
-                      "because the PHP location takes precedence",
+            config,
+            [(site, lines + ["fastcgi_pass"]) for site in with_php for lines in list_bypassed_locations(site.extra)],
+            blocks = files,
+            fault = "does not restrict access to PHP scripts, because the PHP location takes precedence",
             help = "to deny all clients, write `if ($uri ~* PATTERN) { return 403; }`. " +
                    "The module's manual shows how to allow only some clients",
         ),
+        refuse_new_lines(
+            "scripts that nginx sends as text",
+            config,
+            [(site, lines) for site in config.sites for lines in list_sent_scripts(site.extra)],
+            blocks = files,
+            fault = "sends the source code of a script instead of running it",
+            help = "make the script the last argument, as in `try_files $uri /index.php$is_args$args`",
+        ),
         warn_of(
             "scripts in the sites with PHP",
-            describe(list_locations_without_php),
-            warning = "these locations serve the source code of PHP scripts instead of running them",
-            help = "add `fastcgi_pass`, as the module's manual shows, or a nested `location ~ \\.php$ { return 404; }`",
+            ["%s of the site `%s`" % pair for pair in unrun],
+            warning = "these locations answer 404 for PHP scripts instead of running them",
+            help = "add `fastcgi_pass`, as the module's manual shows",
         ),
     ]
+
+# A fault that the site has already is only a warning, so that it holds back no other change. Each finding is a site,
+# and the lines that make up its fault.
+def refuse_new_lines(name, config, findings, blocks, fault, help):
+    def read(state):
+        return "".join([
+            script("find-lines.sh", site = find_site_path(config, site.name), state = state,
+                   lines = "\n".join(lines), message = "%s of the site `%s` %s" % (lines[0], site.name, fault))
+            for site, lines in findings
+        ])
+
+    return [
+        in_force("new " + name, read = read("new"), blocks = blocks, help = help),
+        in_force(name, read = read("old"), warning = "a site exposes its PHP scripts", help = help),
+    ] if findings else None
 
 # Unlike `warn`, it lists several lines below one warning.
 def warn_of(name, lines, warning, help):

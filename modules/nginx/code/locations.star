@@ -1,7 +1,10 @@
 # Reads the blocks `location` in the lines that the data adds to a site.
 
-# Refuses hidden files in each location with a folder of its own, which the rules of the server do not know.
 def guard_locations(extra):
+    return guard_scripts(guard_hidden_files(extra))
+
+# Refuses hidden files in each location with a folder of its own, which the rules of the server do not know.
+def guard_hidden_files(extra):
     parts = extra.split("{")
     guarded = parts[:1]
     for before, body in zip(parts, parts[1:]):
@@ -9,6 +12,38 @@ def guard_locations(extra):
         own = list_directives(body.split("}")[0])
         guarded.append(NO_HIDDEN_FILES + body if is_location and ("alias" in own or "root" in own) else body)
     return "{".join(guarded)
+
+# Refuses the text of scripts in each location that serves files. The guard comes last, after the location's rewrites.
+def guard_scripts(extra):
+    guarded, blocks, statement, closer = "", [], "", ""
+    for c in extra.elems():
+        if closer or c in "\"'#":
+            closer = "" if c == closer and not guarded.endswith("\\") else closer or {"#": "\n"}.get(c, c)
+        elif c == "{" and guarded.endswith("$"):
+            closer = "}"
+        elif c == "{":
+            blocks.append({"is_location": statement.split()[:1] == ["location"], "names": []})
+            statement = ""
+        elif c == ";" and blocks:
+            blocks[-1]["names"].extend(statement.split()[:1])
+            statement = ""
+        elif c == "}" and blocks:
+            block = blocks.pop()
+            if block["is_location"] and not has_handler(block["names"]) and "return" not in block["names"]:
+                guarded += NO_SOURCE + " " if guarded.endswith(" ") else "    " + NO_SOURCE + "\n"
+            elif not block["is_location"] and blocks:
+                blocks[-1]["names"].extend([name for name in block["names"] if name.endswith("_pass")])
+        else:
+            statement = "" if c == ";" else statement + c
+        guarded += c
+    return guarded
+
+# True if one of these directives passes requests on. An included file may do that.
+def has_handler(names):
+    return bool([name for name in names if name.endswith("_pass") or name == "include"])
+
+# nginx.conf defines the variable. A script that is no file goes on to `try_files`, which may lead to a proxy.
+NO_SOURCE = "if (-f $suil_source) { return 404; }"
 
 NO_HIDDEN_FILES = ' if ($uri ~ "/\\.(?!well-known/)") { return 404; }'
 
@@ -19,11 +54,14 @@ def list_directives(text):
 
 # The directives outside all blocks.
 def list_outer_directives(text):
+    return [words[0] for words in list_outer_statements(text)]
+
+def list_outer_statements(text):
     outer, depth = "", 0
     for c in without_comments(text).elems():
         outer += c if depth == 0 or c == "}" and depth == 1 else ""
         depth += {"{": 1, "}": -1}.get(c, 0)
-    return list_directives(outer)
+    return list_statements(outer)
 
 # The words of each statement.
 def list_statements(text):
@@ -33,19 +71,34 @@ def without_comments(text):
     return " ".join([line.split("#")[0] for line in text.split("\n")])
 
 # The outer locations that limit access, and that lose against the location for PHP. nginx prefers a regular expression
-# to a prefix, and the first regular expression to later ones.
+# to a prefix, and the first regular expression to later ones. Each is a list: its head, and then its limits.
 def list_bypassed_locations(extra):
     found = []
     for words, body in list_outer_blocks(extra):
         statements = list_statements(body.replace("{", ";"))
-        has_own_scripts = not words[1:2] in [["~"], ["~*"]] and ["fastcgi_pass"] in [inner[:1] for inner in statements]
-        has_limit = [inner for inner in statements if limits_access(inner)]
-        if words[:1] == ["location"] and may_match_script(words[1:]) and has_limit and not has_own_scripts:
-            found.append(" ".join(words))
+        names = [inner[0] for inner in statements]
+        limits = [" ".join(inner) for inner in statements if limits_access(inner)]
+
+        is_prefix = words[1:2] not in [["~"], ["~*"]]
+        has_own_scripts = [inner for inner in statements if inner[0] == "location" and "php" in inner[-1]]
+        # No script of the site lies behind such a location.
+        is_elsewhere = [name for name in names if name.endswith("_pass") or name in ["alias", "root", "stub_status"]]
+        is_folder_of_scripts = "fastcgi_pass" in names and words[-1].endswith("/")
+        is_harmless = is_prefix and (has_own_scripts or is_elsewhere and not is_folder_of_scripts)
+        if words[:1] == ["location"] and may_match_script(words[1:]) and limits and not is_harmless:
+            found.append([" ".join(words)] + limits)
+    return found
+
+# The `try_files` that find a script in a location without a handler. nginx sends that file without a further test.
+def list_sent_scripts(extra):
+    found = []
+    for statements in [list_outer_statements(text) for text in [extra] + [body for _, body in list_outer_blocks(extra)]]:
+        tried = [words for words in statements if words[0] == "try_files" and ".php" in " ".join(words[:-1])]
+        found += [[" ".join(words)] for words in tried if not has_handler([inner[0] for inner in statements])]
     return found
 
 # The outer locations that win against the location for PHP, admit some clients, and have no way to run a script. nginx
-# sends its text.
+# answers 404.
 def list_locations_without_php(extra):
     found = []
     for words, body in list_outer_blocks(extra):

@@ -1,11 +1,13 @@
 # The files of a site.
 
 load("layout.star", "ACME", "find_site_path", "find_system", "to_file_name")
-load("locations.star", "guard_locations")
+load("locations.star", "NO_SOURCE", "guard_locations", "has_handler", "list_outer_statements", "list_statements")
 
 def write_site(config, site):
     defaults = [other for other in config.sites if other.default_site and other.certificate]
     has_acme = site.certificate == "acme"
+    statements = list_statements(site.extra.replace("{", ";"))
+    logins = [words for words in statements if words[0] == "auth_basic" and words[1:] != ["off"]]
     content = render(
         "site.conf.j2",
         site,
@@ -20,6 +22,11 @@ def write_site(config, site):
         # A rule for `/a.php` would not hold for `/a.php/b`.
         has_path_info = "php" not in site.extra,
         guarded_extra = guard_locations(site.extra),
+        no_source = NO_SOURCE,
+        has_handler = has_handler([words[0] for words in statements]),
+        # A location does not inherit it.
+        outer_try_files = [" ".join(words) for words in list_outer_statements(site.extra) if words[0] == "try_files"],
+        takes_password = site.users != None or bool(logins),
         # nginx accepts one location of each name.
         own_location = "location / {" in " ".join(site.extra.split()),
         # A regular expression keeps its `$` and its backslashes, and may contain braces.

@@ -216,7 +216,7 @@ impl NodeLookups {
                     YamlKind::List(items) => copy.extend(items.iter().cloned()),
                     _ => copy.push(found),
                 },
-                (_, Expansion::Value(changed)) => copy.push(changed),
+                (_, Expansion::Value(changed)) => copy.push(keep_lost_source(item, changed)),
                 (_, Expansion::Same) => copy.push(item.clone()),
                 (_, Expansion::Nothing) => {}
             }
@@ -237,6 +237,21 @@ impl NodeLookups {
             None => Arc::default(),
         }
     }
+}
+
+/// The key of a rule for the hosts that it admits.
+const SOURCE_KEY: &str = "from";
+
+/// A rule whose `from` has found no value admits nobody. Without the key, it would have its default and admit everybody.
+fn keep_lost_source(written: &YamlValue, mut expanded: YamlValue) -> YamlValue {
+    if let (Some((key, entry)), YamlKind::Map(rule)) =
+        (written.map().and_then(|rule| rule.get_key_value(SOURCE_KEY)), &mut expanded.kind)
+        && !rule.contains_key(key)
+    {
+        let nobody = YamlValue { kind: YamlKind::List(Arc::default()), place: entry.value.place };
+        Arc::make_mut(rule).insert(key.clone(), YamlEntry { key: entry.key, value: nobody });
+    }
+    expanded
 }
 
 /// The problem of a required lookup without a value, and of a lookup for one value that finds different ones.

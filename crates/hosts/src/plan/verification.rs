@@ -31,7 +31,11 @@ impl DesiredState {
                 Problem { what: format!("node `{}`: {}", self.node, difference.problem.what), ..difference.problem }
             });
 
-        let all = self.list_differences(facts).map(|(_, difference)| difference.problem).chain(of_removals);
+        let all = self.list_differences(facts).map(|(_, difference)| difference);
+        let all = all
+            .filter(|difference| difference.consent.is_none())
+            .map(|difference| difference.problem)
+            .chain(of_removals);
         all.filter(|problem| problem.kind != ProblemKind::Warning).collect()
     }
 

@@ -126,6 +126,8 @@ pub struct LastingDifference {
     pub subjects: Vec<String>,
     /// The resources that must not change while it lasts.
     pub blocks: Vec<ResourceId>,
+    /// The name for `--take-over`, if the user may accept the change of those resources. Then nothing else follows from it.
+    pub consent: Option<String>,
     /// The resources that cause it, by their normal names. If the data declares one, suil does not report it.
     pub excused_by: Vec<ResourceId>,
 }

@@ -15,7 +15,7 @@ pub enum ConsentFlag {
 /// The consents of the command line. Each field is a flag, and its comment is the help.
 #[derive(clap::Args, Clone, Debug, Default)]
 pub struct Consents {
-    /// Allow suil to replace the existing configuration of this running service, or Ansible's work that the plan lists under this name; may be given several times
+    /// Allow suil to replace the existing configuration of this running service, or whatever else the plan lists under this name; may be given several times
     #[arg(long, value_name = "SERVICE")]
     pub take_over: Vec<String>,
     /// Allow the plan to take back an undo, or work from commits which this checkout lacks; on all nodes, or only on these

@@ -32,6 +32,10 @@ rules! {
     Takeover: Ask, consent: TakeOver;
     /// The preview of a takeover fails.
     FailedPreview: Ask, consent: TakeOver;
+    /// The plan changes who can reach the node, in a way that the data may not mean.
+    ChangedAccess: Ask, consent: TakeOver;
+    /// A new user gets a number that still owns files.
+    ReusedUid: Ask, consent: TakeOver;
     /// The plan takes back work that this checkout lacks.
     NewerWork: Ask, consent: TakeBack;
     /// The plan repeats a change that was undone from another clone.

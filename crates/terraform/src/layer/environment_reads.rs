@@ -43,7 +43,7 @@ impl EnvironmentReads {
             let name = name.to_string_lossy();
             match entry {
                 OutputEntry::Template(file) if uses_all_variables(&file.text()) => {
-                    drop(self.paths.insert([None, None]))
+                    self.paths.insert([None, None]);
                 }
                 OutputEntry::Template(file) => self.add_text(&file.text()),
                 OutputEntry::Text { text, .. } => self.add_text(text),

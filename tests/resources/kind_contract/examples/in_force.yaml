@@ -14,6 +14,7 @@ changes:
   undo: it runs only if that login fails
   warning: it only replaces the failure
   blocks: it only makes the failure come earlier
+  consent: it only turns that failure into a question
   help: it is only a part of a message
 texts:
   name: {before: echo old >/srv/c/now, holds: is one cat /srv/c/now}

@@ -42,12 +42,12 @@ impl NodeValues<'_> {
         }
     }
 
-    /// An item of a list is often a rule, which allows more without one of its keys, such as `from`.
+    /// An item of a list is often a rule, which may allow more without one of its keys.
     fn warn_of_lost_keys(&mut self, item: &YamlValue) {
         for (key, YamlEntry { value, .. }) in item.map().into_iter().flatten() {
             let YamlKind::Lookup(lookup) = &value.kind else { continue };
             let Some((_, own)) = self.lookups.own.get(&to_address(lookup)) else { continue };
-            if own.value.is_some() || own.is_unknown || !self.problems.is_empty() {
+            if own.value.is_some() || own.is_unknown || &**key == super::SOURCE_KEY || !self.problems.is_empty() {
                 continue;
             }
 

@@ -4,6 +4,7 @@ use crate::plan::draft_overlap::DraftOverlap;
 use crate::plan::foreign_state::ForeignState;
 use crate::plan::node_memory::NodeMemory;
 use crate::plan::{CollectedFacts, DesiredState, Facts, NodePlan, ResourceId};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::{Place, Problem, Problems};
 
@@ -50,6 +51,8 @@ pub struct PlanEvidence {
     /// The user of the data, if the run logs in as another one, and the node neither has nor gets that user.
     pub missing_login_user: Option<String>,
     pub accidental_groups: Vec<AccidentalGroup>,
+    /// The new users whose `uid` owns files already, each with the first of these paths.
+    pub inherited_files: BTreeMap<String, Vec<String>>,
     /// The firewalls that the plan enables without starting them, and that do not run.
     pub stopped_firewalls: Vec<String>,
     /// The other nodes on the same machine. Only a plan with operations reads them.

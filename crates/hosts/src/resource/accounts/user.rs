@@ -643,7 +643,7 @@ impl UserResource {
         let list_lacking = |all: &[String], others: &[String]| {
             all.iter().filter(|group| !others.contains(group)).map(|group| self.to_membership(group)).collect()
         };
-        let home = new_home.map(|home| (home, "it may hold data; a later user may get its uid"));
+        let home = new_home.map(|home| (home, "it may hold data"));
         let key = differs("ssh_key").then(|| (format!("the ssh key of {}", self.name()), "others may know it by now"));
         ResourceChange {
             made_parts: list_lacking(&after, found),

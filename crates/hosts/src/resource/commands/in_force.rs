@@ -40,6 +40,8 @@ const ATTRIBUTES: &[Attribute] = &[
     Code.named("undo", "a shell command that takes `repair` back"),
     Text.named("warning", "a text to show as a warning if a value differs, instead of failing"),
     Ids.named("blocks", "resources that must not change while a value differs"),
+    Text.named("consent", "with `blocks`: the name for `--take-over`, with which the user accepts the difference")
+        .for_stock_modules(),
     Text.named("help", "advice to add to the message about a difference"),
 ];
 
@@ -56,6 +58,7 @@ struct InForceResource {
     guard: ScriptGuard,
     warning: Option<String>,
     blocks: Vec<ResourceId>,
+    consent: Option<String>,
     help: Option<String>,
 }
 
@@ -77,6 +80,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         guard: ScriptGuard::read(from)?,
         warning: from.line("warning")?,
         blocks: from.ids("blocks")?,
+        consent: from.line("consent")?,
         help: from.line("help")?,
     };
     let given = ["repair", "warning", "blocks"].into_iter().filter(|key| from.value(key).is_some());
@@ -111,7 +115,7 @@ impl Resource for InForceResource {
     }
 
     fn request_verification(&self) -> Option<FactRequest> {
-        self.warning.is_none().then(|| self.request())
+        (self.warning.is_none() && self.consent.is_none()).then(|| self.request())
     }
 
     fn wanted(&self) -> PlainValue {
@@ -151,11 +155,18 @@ impl Resource for InForceResource {
             Ok(found) if found.is_empty() || self.warning.is_some() || self.find_repair(&found).is_some() => None,
             Ok(found) => {
                 let settings = found.iter().take(NAMED).flat_map(ValueDifference::list_settings);
-                let problem = Problem::new(format!("the check `{}` failed", self.name())).about(settings);
+                // A question has no failed check, so its name says what would happen.
+                let what = if self.consent.is_some() {
+                    self.name().to_owned()
+                } else {
+                    format!("the check `{}` failed", self.name())
+                };
+                let problem = Problem::new(what).about(settings);
                 Some(LastingDifference {
                     problem: add_place(self, self.explain(problem, &found)),
                     subjects: found.iter().take(NAMED).flat_map(ValueDifference::list_subjects).collect(),
                     blocks: self.blocks.clone(),
+                    consent: self.consent.clone(),
                     excused_by: Vec::new(),
                 })
             }

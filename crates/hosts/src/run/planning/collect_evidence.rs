@@ -12,8 +12,8 @@ use crate::run::history::machine_names::read_neighbours;
 use crate::run::history::undone_changes::find_repeated_change;
 use crate::run::node::journal::journal_records::estimate_room;
 use crate::run::read::further_packages::{add_ending_units, add_further_packages};
-use crate::run::read::group_rights::find_accidental_groups;
 use crate::run::read::marked_drafts::compare_with_drafts;
+use crate::run::read::new_user_rights::{find_accidental_groups, find_inherited_files};
 use crate::run::read::packaged_defaults::mark_packaged_defaults;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::read_takeovers::read_takeovers;
@@ -50,6 +50,7 @@ pub(super) async fn collect_evidence(
             evidence.drafts = compare_with_drafts(runner, planned_node, plan);
         }
         evidence.accidental_groups = find_accidental_groups(&mut planned_node.session, plan).await?;
+        evidence.inherited_files = find_inherited_files(&mut planned_node.session, &planned_node.desired, plan).await?;
         plan.takeovers = read_takeovers(planned_node, plan, context.vault.mask()).await?;
     }
     evidence.unknown_packages = add_further_packages(&mut planned_node.session, plan).await;

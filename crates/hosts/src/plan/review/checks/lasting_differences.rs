@@ -1,5 +1,6 @@
 //! Judges the differences that no operation removes, such as a setting that another file overrides.
 
+use super::takeovers::ask_for_consent;
 use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::resource::LastingDifference;
 use crate::rules::Rule;
@@ -16,8 +17,12 @@ pub(super) fn check_differences(input: &ReviewInput<'_>) -> Vec<Concern> {
     let mut concerns = Vec::new();
     let mut expected_failures = Vec::new();
     let mut is_blocked = false;
-    for (resource, LastingDifference { problem, blocks, .. }) in desired.list_differences(facts) {
-        if let Some(blocked) = blocks.iter().find(|id| changed.contains(id)) {
+    for (resource, LastingDifference { problem, blocks, consent, .. }) in desired.list_differences(facts) {
+        let blocked = blocks.iter().find(|id| changed.contains(id));
+
+        if let Some(name) = consent {
+            concerns.extend(blocked.map(|_| ask_for_consent(Rule::ChangedAccess, problem, &name)));
+        } else if let Some(blocked) = blocked {
             let problem = problem.note(format!("so suil does not change `{blocked}`, or anything else on the node"));
             concerns.push(Concern::new(Rule::BlockedChange, problem));
             is_blocked = true;

@@ -1,6 +1,6 @@
 //! The checks. Each is a pure function that returns concerns. Messages appear in the order of the lists below.
 
-mod accidental_groups;
+mod accidental_rights;
 mod contested_resources;
 mod damaged_memory;
 mod draft_overlaps;
@@ -67,7 +67,8 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     left_behind::check_staying_rights,
     left_behind::check_old_rights,
     earlier_runs::check_finished_work,
-    accidental_groups::check_new_users,
+    accidental_rights::check_new_users,
+    accidental_rights::check_numbers,
     later_logins::check_login_user,
     later_logins::check_firewalls,
     lost_modules::check_makeup,

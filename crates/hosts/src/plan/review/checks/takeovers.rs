@@ -3,7 +3,7 @@
 use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::plan::{MissingPreview, Takeover};
 use crate::rules::Rule;
-use suil_base::core::{Problem, problem::ProblemKind};
+use suil_base::core::{Problem, problem::ProblemKind, shell};
 
 pub(super) fn check_takeovers(input: &ReviewInput<'_>) -> Vec<Concern> {
     let mut concerns = Vec::new();
@@ -16,6 +16,15 @@ pub(super) fn check_takeovers(input: &ReviewInput<'_>) -> Vec<Concern> {
         concerns.push(concern.about(&takeover.service));
     }
     concerns
+}
+
+/// A concern that `--take-over NAME` settles. The plan does not show it by itself.
+pub(super) fn ask_for_consent(rule: Rule, problem: Problem, name: &str) -> Concern {
+    let other_way = problem.help.as_ref().map(|help| format!("{help}. Or ")).unwrap_or_default();
+    let help = format!("{other_way}accept this with `--take-over {}`", shell::quote(name));
+
+    let refusal = problem.clone().kind(ProblemKind::Refused).help(help);
+    Concern::new(rule, refusal).about(name).with_notice(problem)
 }
 
 fn report_losses(input: &ReviewInput<'_>, takeover: &Takeover) -> Concern {

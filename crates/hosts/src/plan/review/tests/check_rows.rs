@@ -166,6 +166,18 @@ const ROWS: &[CheckRow] = &[
             "changeme",
         )
     }),
+    (Rule::ChangedAccess, "the door would open", |fires| {
+        let question = "in_force('the door would open', read = 'a', blocks = ['file /a'], consent = 'door')";
+        ReviewCase::new(&format!("file('/a'), {question}")).change(
+            "in_force",
+            None,
+            &[("status", "0"), ("stdout", choose(fires, "to all\n", "")), ("stderr", "")],
+        )
+    }),
+    (Rule::ReusedUid, "the `uid` of the new user `kim` still owns files", |fires| {
+        let files = fires.then(|| ("kim".to_owned(), vec!["/srv/shop".to_owned()]));
+        ReviewCase::new("user('kim', uid = 1500)").edit(|case| case.plan_evidence.inherited_files.extend(files))
+    }),
     (Rule::LostModule, "what is left of role `web`", |fires| {
         let role = choose(fires, "web", "site");
         ReviewCase::new("")

@@ -1,0 +1,65 @@
+//! Asks a node what its new users would get from the groups that only share their names, and from their numbers.
+
+use crate::node::{NodeFailure, NodeSession};
+use crate::plan::review::evidence::AccidentalGroup;
+use crate::plan::{DesiredState, NodePlan, Operation, Resource, to_user_id};
+use crate::resource::files::path::is_below;
+use std::collections::BTreeMap;
+use std::time::Duration;
+use suil_base::core::{PlainValue, shell};
+
+const LIMIT: Duration = Duration::from_secs(120);
+
+pub(crate) async fn find_accidental_groups(
+    session: &mut NodeSession,
+    plan: &NodePlan,
+) -> Result<Vec<AccidentalGroup>, NodeFailure> {
+    let users = Vec::from_iter(plan.operations.iter().filter_map(Operation::find_user_with_unnamed_group));
+    if users.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let questions: String = users.iter().map(|user| format!("print_group_rights {}\n", shell::quote(user))).collect();
+    let script = format!("skip_silent_dns\n{questions}");
+    let output = session.run("asking sudo about the groups of new users", &script, LIMIT).await?;
+
+    let answers = output.stdout.lines().filter_map(|line| line.split_once(' '));
+    let answers = answers.filter(|(name, _)| users.contains(name));
+    Ok(answers.map(|(name, rights)| AccidentalGroup { name: name.to_owned(), rights: rights.to_owned() }).collect())
+}
+
+/// The paths that the `uid` of each new user owns already, except those that the data gives to that user.
+pub(crate) async fn find_inherited_files(
+    session: &mut NodeSession,
+    desired: &DesiredState,
+    plan: &NodePlan,
+) -> Result<BTreeMap<String, Vec<String>>, NodeFailure> {
+    let created = plan.operations.iter().flat_map(|operation| &operation.created);
+    let created: Vec<_> = created.filter(|id| **id == to_user_id(id.name())).collect();
+
+    let mut script = String::new();
+    for user in desired.resources().filter(|resource| !created.is_empty() && created.contains(&&resource.id())) {
+        let wanted = user.wanted();
+        let Some(uid) = wanted.get("uid").and_then(PlainValue::as_int) else { continue };
+        let home =
+            wanted.get("home").and_then(PlainValue::as_str).map_or(format!("/home/{}", user.name()), str::to_owned);
+        script += &(shell::join(["print_inherited_files", user.name(), &uid.to_string(), &home]) + "\n");
+    }
+    if script.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let output = session.run("looking for the files of new users", &script, LIMIT).await?;
+
+    let mut files: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    for (user, path) in output.stdout.lines().filter_map(|line| line.split_once(' ')) {
+        if !desired.resources().any(|resource| gives_path_to(&**resource, path, user)) {
+            files.entry(user.to_owned()).or_default().push(path.to_owned());
+        }
+    }
+    Ok(files)
+}
+
+fn gives_path_to(resource: &dyn Resource, path: &str, user: &str) -> bool {
+    let owner = resource.declaration().attributes.get("owner").and_then(PlainValue::as_str);
+    owner == Some(user) && is_below(path, resource.name())
+}
