@@ -135,7 +135,7 @@ unpack_clear_work() (
 # unpack_keep_edits: moves what `old` has besides its archive to the folder that keep_edits uses.
 unpack_keep_edits() {
     # Programs of the old owner may still be in `old`, and must not be able to exchange its folders.
-    chown -hR -- "$(archive_access - -)" old && chmod -R go-w old || return 1
+    chown -hR -- "$(archive_access - -)" old && chmod -R go-w old && (cd old && archive_listing) >listed || return 1
     awk 'FILENAME == "unpacked" { known[$0] = 1; next } ($0 in known) && !/^0 0 / && sub(/^[^ ]* [^ ]* \./, "old")' unpacked listed |
         tr '\n' '\0' | xargs -0r rm -f -- || return 1
     find old -depth -type d -exec rmdir '{}' + 2>/dev/null || :

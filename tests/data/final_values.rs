@@ -223,9 +223,9 @@ fn diff_says_that_it_uses_stored_facts() {
 
 #[test]
 fn an_item_that_loses_a_key_gets_a_warning() {
-    let sandbox = create_sandbox("it: [{port: 22, from: !VALUE suil.address6}]");
+    let sandbox = create_sandbox("it: [{port: 22, to: !VALUE suil.address6}]");
     sandbox.write("facts/r/suil.yaml", PROBE);
 
     let warnings = sandbox.run(&["validate"]).expect(0).stderr;
-    assert!(warnings.contains("so `from` of this item has its default"), "{warnings}");
+    assert!(warnings.contains("so `to` of this item has its default"), "{warnings}");
 }

@@ -37,6 +37,12 @@ pub fn find_faults(node: &dyn TrialNode, examples: &[Example], rows: &[(&str, Ro
     faults
 }
 
+/// Runs a script on a node of the fleet, with the helpers of the contract. Its last command counts even if `set -e` would ignore it.
+pub fn run_script(node: &str, script: &str) -> Result<String, String> {
+    let script = format!("{}\n[ $? = 0 ]", script.trim_end());
+    trial::run_with_functions(&script, |whole| run_on_console(node, whole).expect("the console answers"))
+}
+
 /// A container of the fleet, which is the node `debian1` of its workspace.
 struct Container(FleetWorkspace);
 

@@ -120,8 +120,12 @@ fn answer(fields: &PlainValue) -> FactAnswer {
 }
 
 fn unsaid(request: &FactRequest) -> Option<FactAnswer> {
+    let is_private_file = request.args.first().is_some_and(|path| {
+        path.starts_with("/etc/suil-cron/")
+            || [".labels", ".volumes", ".service.env"].iter().any(|end| path.ends_with(end))
+    });
     let fields = match (request.kind, request.args.get(1).map(String::as_str)) {
-        ("path", Some("-")) => FactFields::from_pairs([("type", "directory")]),
+        ("path", Some("-")) if !is_private_file => FactFields::from_pairs([("type", "directory")]),
         ("path", _) => FactFields::from_pairs([("type", "missing")]),
         ("service", _) => FactFields::from_pairs([("load", "not-found"), ("active", "inactive")]),
         ("mtime" | "user" | "group", _) => FactFields::from_pairs([("state", "absent")]),

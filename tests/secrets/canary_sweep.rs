@@ -88,7 +88,8 @@ fn the_sweep_has_data_for_each_secret_field_of_the_stock_modules() {
     let mut declared = BTreeSet::new();
     for module in modules.iter() {
         let fields = module.fields().expect("a schema").unwrap_or_default();
-        let secrets = fields.into_iter().filter(|field| field.kind.contains("secret"));
+        let secrets =
+            fields.into_iter().filter(|field| field.kind.contains("secret") || field.path.ends_with("secrets"));
         declared.extend(secrets.map(|field| format!("{} {}", module.name(), field.path)));
     }
 

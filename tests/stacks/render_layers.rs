@@ -99,7 +99,10 @@ fn a_layer_is_rendered_where_one_stands() {
     let left = tree.render(LAYER, &[]);
     assert_eq!((left.status, left.stderr.as_str()), (0, ""));
     assert_eq!(left.stdout, "stacks/kiln/layers/harbor: rendered, 3 files\n");
-    assert_eq!(tree.names(&format!("{LAYER}/stacks.out")), ["base_main.tf", "stacks.tf.json", "zzz.auto.tfvars.json"]);
+    assert_eq!(
+        tree.names(&format!("{LAYER}/stacks.out")),
+        [".gitignore", "base_main.tf", "stacks.tf.json", "zzz.auto.tfvars.json"]
+    );
     assert_eq!(tree.names(LAYER), ["l.tfvars", "stacks.out"]);
 }
 
@@ -347,7 +350,7 @@ fn two_renders_at_once_both_end_well() {
         assert!(child.wait().expect("an end").success());
     }
     assert_eq!(tree.names(LAYER), ["l.tfvars", "stacks.out"]);
-    assert_eq!(tree.names(&format!("{LAYER}/stacks.out")).len(), 3);
+    assert_eq!(tree.names(&format!("{LAYER}/stacks.out")).len(), 4);
 }
 
 #[test]

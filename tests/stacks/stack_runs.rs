@@ -51,6 +51,11 @@ fn hook(sandbox: &Sandbox, path: &str, text: &str) {
     write_program(&sandbox.path().join(path), text);
 }
 
+fn count_plan_files(sandbox: &Sandbox) -> usize {
+    let entries = fs::read_dir(sandbox.path().join(".suil/plans")).expect("a folder").flatten();
+    entries.filter(|entry| entry.file_name() != ".gitignore").count()
+}
+
 #[test]
 fn terraform_is_started_as_the_tree_says() {
     let sandbox = tree(&[("a", &[])]);
@@ -86,8 +91,7 @@ fn terraform_is_started_as_the_tree_says() {
             && calls[1].starts_with(&format!("a: apply -input=false -no-color -lock-timeout=60s {plan}")),
         "no second init: {calls:?}"
     );
-    let files = fs::read_dir(sandbox.path().join(".suil/plans")).expect("a folder").count();
-    assert_eq!(files, 0, "a plan that was applied is gone");
+    assert_eq!(count_plan_files(&sandbox), 0, "a plan that was applied is gone");
 }
 
 #[test]
@@ -298,7 +302,7 @@ fn a_run_whose_lock_is_taken_away_begins_no_other_stack_and_resume_finishes() {
     well(&sandbox.run(&["infra", "resume", "--parallel", "1"]));
     assert_eq!(applied(&sandbox), ["a", "b", "c", "d"]);
     assert_eq!(calls(&sandbox).iter().filter(|call| call.starts_with("c: plan")).count(), 1, "its plan still held");
-    assert_eq!(fs::read_dir(sandbox.path().join(".suil/plans")).expect("a folder").count(), 0);
+    assert_eq!(count_plan_files(&sandbox), 0);
 }
 
 #[test]

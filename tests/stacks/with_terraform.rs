@@ -13,6 +13,7 @@ mod node_layers; // layers that a node holds by its role
 mod partial_plans; // `--target`, and arguments that narrow a plan
 mod plain_secrets; // encrypted variables of stacks without layers, and outputs as literals
 mod planned_actions; // every action of a plan is shown, counted and applied
+mod private_files; // secrets stay out of git, and away from other users
 mod provider_installs; // the plugin cache, and when `init` runs again
 mod provisional_plans; // plans with outputs that other stacks are about to change
 mod real_jobs; // jobs of GitHub Actions for a suil server

@@ -18,7 +18,8 @@ filter_earlier_ports() {
                 if (ends[1] + 0 <= port && port <= ends[2] + 0) return 1
             }
         }
-        NF > 1 { if ($3 != "forward" && $3 != "output" && $4 ~ /(^| )accept( |$)/ && $4 !~ /^policy/) rules[$4] = 1; next }
+        NF > 1 && $3 != "forward" && $3 != "output" && $4 ~ /(^| )accept( |$)/ && $4 !~ /^policy/ { rules[$4] = 1 }
+        NF > 1 { next }
         {
             found = ""
             for (rule in rules) if (has_port(rule, $0 + 0) && rule !~ ($0 ~ /\/tcp/ ? "udp dport" : "tcp dport")) {
@@ -38,8 +39,8 @@ list_wider_access() {
         (at = index($0, ", but only ")) {
             source = $4; sub(/,$/, "", source); sub(/\/(32|128)$/, "", source)
             limit = substr($0, at + 11); words = " " limit " "; gsub(/,|\/(32|128) /, " ", words)
-            if (!index(words, " " source " "))
-                print $3 " would be open to " (source == "any" ? "everyone" : source) ", but " $1 " allows it only " limit
+            if (index(words, " " source " ")) next
+            print $3 " would be open to " (source == "any" ? "everyone" : source) ", but " $1 " allows it only " limit
         }'
 }
 

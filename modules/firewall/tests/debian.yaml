@@ -80,5 +80,5 @@ resources:
   - in_force the jails of fail2ban that need firewalld
   - in_force the ports that ufw has opened
   - in_force the ports that firewalld has opened
-  - in_force the limits of the earlier firewall
   - in_force the open ports of the firewall
+  - in_force the new firewall would admit more than the present one

@@ -11,4 +11,4 @@ resources:
   - in_force the rules of the earlier firewall
   - in_force the jails of fail2ban that need ufw
   - in_force the jails of fail2ban that need firewalld
-  - in_force the limits of the earlier firewall
+  - in_force the new firewall would admit more than the present one

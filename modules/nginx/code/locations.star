@@ -92,7 +92,8 @@ def list_bypassed_locations(extra):
 # The `try_files` that find a script in a location without a handler. nginx sends that file without a further test.
 def list_sent_scripts(extra):
     found = []
-    for statements in [list_outer_statements(text) for text in [extra] + [body for _, body in list_outer_blocks(extra)]]:
+    for text in [extra] + [body for _, body in list_outer_blocks(extra)]:
+        statements = list_outer_statements(text)
         tried = [words for words in statements if words[0] == "try_files" and ".php" in " ".join(words[:-1])]
         found += [[" ".join(words)] for words in tried if not has_handler([inner[0] for inner in statements])]
     return found

@@ -35,6 +35,9 @@ resources:
             location ~ /\.(?!well-known/) {
                 return 404;
             }
+
+            # A script is never sent as text.
+            if (-f $suil_source) { return 404; }
         }
   - file /etc/nginx/conf.d/api.example.com.conf
   - file /etc/nginx/conf.d/old.example.com.conf: {ensure: absent}

@@ -22,6 +22,9 @@ resources:
             location ~ /\.(?!well-known/) {
                 return 404;
             }
+
+            # A script is never sent as text.
+            if (-f $suil_source) { return 404; }
         }
   - file /etc/nginx/conf.d/_.example.com.conf:
       content: |

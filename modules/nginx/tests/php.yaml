@@ -20,6 +20,7 @@ resources:
 
             location / {
                 try_files $uri $uri/ /index.php$is_args$args;
+                if (-f $suil_source) { return 404; }
             }
 
             # Hidden files, such as .env and .git.

@@ -21,6 +21,9 @@ resources:
 
             index start.html;
             autoindex on;
+
+            # A script is never sent as text.
+            if (-f $suil_source) { return 404; }
         }
   - file /etc/nginx/nginx.conf
   - service nginx

@@ -39,6 +39,9 @@ resources:
             location ~ /\.(?!well-known/) {
                 return 404;
             }
+
+            # A script is never sent as text.
+            if (-f $suil_source) { return 404; }
         }
   - file /etc/nginx/nginx.conf
   - service nginx

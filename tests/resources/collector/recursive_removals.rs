@@ -6,6 +6,8 @@ use std::path::Path;
 /// The end of a file's path, and a text in its lines that may remove a folder.
 const ALLOWED: &[(&str, &str)] = &[
     ("common/remove.sh", "rm -rf -- \"$entry\""),
+    // Single files, in a folder that only root can change.
+    ("fetch/unpack.sh", "xargs -0r rm -f --"),
     // Temporary folders of suil.
     ("session.sh", "rm -rf -- \"$suil_"),
     ("services/container.sh", "rm -rf -- \"$container_folder\""),

@@ -52,12 +52,7 @@ impl<'a> Trial<'a> {
 
     /// Runs a script on the node, and returns its output.
     pub fn read(&self, script: &str) -> Result<String, String> {
-        let whole = format!("{FUNCTIONS}\n(set -e\n{script}\n:) 2>&1 </dev/null; printf '\\n%s' $?");
-        let output = self.node.run(&whole);
-        match output.rsplit_once('\n') {
-            Some((text, "0")) => Ok(text.to_owned()),
-            _ => Err(format!("`{}` failed:\n{output}", script.trim())),
-        }
+        run_with_functions(script, |whole| self.node.run(whole))
     }
 
     /// `what` is the fault if the script fails. Its last command counts even if `set -e` would ignore it.
@@ -100,6 +95,15 @@ impl<'a> Trial<'a> {
     pub fn has_plan(&self) -> Result<bool, String> {
         let ran = self.run_suil(&["--dry-run"]);
         if ran.status == 0 { Ok(has_operations(&ran.stdout)) } else { Err(format!("the plan failed:\n{}", ran.stderr)) }
+    }
+}
+
+/// Runs a script that may call `functions.sh`, and that stops at its first failure. Returns its output.
+pub fn run_with_functions(script: &str, run: impl FnOnce(&str) -> String) -> Result<String, String> {
+    let output = run(&format!("{FUNCTIONS}\n(set -e\n{script}\n:) 2>&1 </dev/null; printf '\\n%s' $?"));
+    match output.rsplit_once('\n') {
+        Some((text, "0")) => Ok(text.to_owned()),
+        _ => Err(format!("`{}` failed:\n{output}", script.trim())),
     }
 }
 

@@ -3,6 +3,7 @@
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use crate::common::terraform_tree::assert_says;
 use crate::common::test_key::{IDENTITY, RECIPIENT};
+use std::os::unix::fs::PermissionsExt;
 
 fn create_sandbox(entries: &[&str]) -> NodeSandbox {
     let sandbox = NodeSandbox::new(&[]);
@@ -157,7 +158,7 @@ fn own_modules_and_groups_of_these_names_keep_their_meaning() {
 }
 
 #[test]
-fn a_secret_in_a_readable_file_gets_a_warning_and_stays_hidden_when_it_leaves_the_data() {
+fn a_secret_stays_hidden_when_it_leaves_the_data() {
     for (with_secret, without) in [
         (
             "'line @/a: x': {line: !TEXT 'guest {vars.word}', create: yes}",
@@ -167,7 +168,9 @@ fn a_secret_in_a_readable_file_gets_a_warning_and_stays_hidden_when_it_leaves_th
     ] {
         let sandbox = create_sandbox(&[with_secret]);
         set_secret_word(&sandbox, "Canary71");
-        assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["has no `mode`"]);
+        assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["mode  0600", "!warning"]);
+        // Without the private mode, only the node's memory hides the old line.
+        std::fs::set_permissions(sandbox.node().join("a"), PermissionsExt::from_mode(0o644)).expect("a mode");
 
         sandbox.data("");
         sandbox.resources(&[without]);

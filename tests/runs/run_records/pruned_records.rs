@@ -19,7 +19,7 @@ fn create_old_records(days: &[u32]) -> NodeSandbox {
 fn ids(sandbox: &NodeSandbox) -> Vec<String> {
     let entries = fs::read_dir(sandbox.path().join(".runs")).expect(".runs").flatten();
     let mut ids: Vec<String> = entries.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
-    ids.retain(|id| id != "latest" && !id.starts_with(char::is_alphabetic));
+    ids.retain(|id| id.starts_with(char::is_numeric));
     ids.sort();
     ids
 }

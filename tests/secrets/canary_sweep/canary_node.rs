@@ -1,9 +1,10 @@
 //! Applies data with a new canary to a node, and searches for the canary.
 
 use super::kind_attempts::KindAttempt;
-use crate::common::fleet::{FleetWorkspace, run_on_console, run_on_node};
+use crate::common::fleet::{FleetWorkspace, run_on_node};
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{KEY_FILE, RECIPIENT};
+use crate::resources::kind_contract::run_script;
 use std::cell::Cell;
 use std::path::Path;
 use std::process::Command;
@@ -12,7 +13,7 @@ use suil_base::data::secret::{Recipients, encrypt};
 
 pub const NODE: &str = "debian1";
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/secrets/canary_sweep");
-const FUNCTIONS: &str = concat!(include_str!("../../resources/kind_contract/functions.sh"), include_str!("search.sh"));
+const SEARCH: &str = include_str!("search.sh");
 
 pub fn read_table(name: &str) -> PlainValue {
     let text = std::fs::read_to_string(Path::new(FOLDER).join(format!("{name}.yaml"))).expect("a table");
@@ -53,10 +54,7 @@ impl CanaryNode {
 
     /// Runs a script that must succeed, and returns its output.
     pub fn run(&self, script: &str) -> String {
-        let output =
-            run_on_console(NODE, &format!("{FUNCTIONS}\n(set -e\n{script}\n:) 2>&1 </dev/null; printf '\\n%s' $?"));
-        let output = output.expect("the console answers");
-        output.strip_suffix("\n0").unwrap_or_else(|| panic!("{script}:\n{output}")).to_owned()
+        run_script(NODE, &format!("{SEARCH}\n{script}\n:")).unwrap_or_else(|output| panic!("{output}"))
     }
 
     pub fn apply(&self, attempt: &KindAttempt) -> CanaryOutcome {

@@ -59,6 +59,7 @@ command:
   # The commands of these two examples write the value to a public file.
   with: {environment: {run: touch /srv/c/ran, creates: /srv/c/ran}}
 in_force:
-  only_values: {values: []}
+  # The same applies to this example.
+  with: {values: {read: "cat /root/values 2>/dev/null || true", repair: 'printf "%s\t\n" "$values" >/root/values'}}
 health_check:
   with: {url: {path: null}, run: {path: null}, urls: {path: null}, probes: {path: null}}

@@ -8,10 +8,13 @@ apps:
     install_packages git
     git init -qb main /srv/source && cd /srv/source && printf '#!/bin/sh\nexec sleep infinity\n' >serve && chmod +x serve
     git add . && git -c user.name=a -c user.email=a@example.com commit -qm one
+    ssh-keygen -q -t ed25519 -N '' -f /root/deploy-key && cat /root/deploy-key.pub >>/root/.ssh/authorized_keys
+  # ssh ignores the text after a key.
+  key_file: /root/deploy-key
   fields: ["items[].key", "items[].secrets"]
   data:
     items:
-      - {name: wiki, repo: /srv/source, secrets: {TOKEN: SECRET}, build: "true", migrate: "true", run: ./serve,
+      - {name: wiki, repo: "root@localhost:/srv/source", key: "KEY_FILESECRET\n", secrets: {TOKEN: SECRET}, build: "true", migrate: "true", run: ./serve,
          jobs: [{name: mail, run: "true", every: 1h}]}
 certificates:
   # The node has no ACME server, so certbot fails after suil has written the credentials.

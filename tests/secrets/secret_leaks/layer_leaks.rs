@@ -91,7 +91,7 @@ fn no_plaintext_of_a_layer_leaves() {
         for (args, status) in [
             (&["infra", "render", "--all", "--init", "never"][..], 0),
             (&["infra", "diff", "--all"], 1),
-            (&["infra", "lint", "--all"], 1),
+            (&["infra", "lint", "--all"], 0),
             (&["infra", "rekey", "--dry-run"], 0),
             (&["infra", "rekey"], 0),
             (&["infra", "diff", LAYER], 1),

@@ -18,7 +18,7 @@ fn no_variable_leaves_through_a_template_a_command_or_its_output() {
         "command words: {run: [echo, !VALUE vars.quoted, !VALUE vars.pem], triggered_by: file @/all}",
         "command text: {run: !TEXT 'echo {vars.short} \"$A\"', environment: {A: !VALUE vars.quoted}, triggered_by: file @/all}",
     ]);
-    assert_says(&run(&sandbox, &["plan", "--node", NODE, "--full"]).expect(0), &["runs: echo", "no `mode`", "!$6$"]);
+    assert_says(&run(&sandbox, &["plan", "--node", NODE, "--full"]).expect(0), &["runs: echo", "!warning", "!$6$"]);
 
     through_all(&sandbox, 0);
     assert!(ALL.iter().all(|(_, secret)| sandbox.read_node_file("all").contains(secret)));

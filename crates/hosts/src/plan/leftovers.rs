@@ -19,6 +19,7 @@ pub use login_sudo::LoginSudo;
 
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
+use crate::resource::files::directory;
 use crate::resource::files::file_access::is_firewall_file;
 use crate::resource::files::{
     folder_content::PathList,
@@ -119,7 +120,7 @@ impl Leftovers {
             let path = removal.claim().map_or("", |(path, _)| path);
             let is_swept = sparing.iter().any(|folder| folder.removes(path));
             let is_spared_folder =
-                !is_swept && id.kind() == "directory" && exclusive.iter().any(|folder| folder.removes(path));
+                !is_swept && id.kind() == directory::KIND.name && exclusive.iter().any(|folder| folder.removes(path));
             let is_covered = spared.is_some() && !is_declared || is_swept;
             let removal = spared.unwrap_or(removal);
             let whole = removal.part_of().filter(|whole| declared.wholes.contains(whole));

@@ -39,7 +39,7 @@ mod verification;
 pub use crate::catalogue::{ChosenWitness, NodeCount};
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::commands::script_lines::FailedLines;
-pub use crate::resource::files::{shared_content, written_file};
+pub use crate::resource::files::{path::is_below, shared_content, written_file};
 pub use crate::resource::node_text::OutputFilter;
 pub use crate::resource::packages::package_contents::PackageContents;
 pub use crate::resource::services::crashing_units;

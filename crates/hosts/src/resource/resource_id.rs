@@ -73,7 +73,10 @@ mod tests {
         assert_eq!(paths("line /etc/fstab: /data"), "/etc/fstab");
         assert_eq!(paths("file /srv/a: b"), "/srv/a: b");
         assert_eq!(paths("unit web.container"), "/etc/containers/systemd/web.container");
-        assert_eq!(paths("timer backup"), "/etc/systemd/system/backup.service /etc/systemd/system/backup.timer");
+        assert_eq!(
+            paths("timer backup"),
+            "/etc/systemd/system/backup.service /etc/systemd/system/backup.timer /etc/systemd/system/backup.service.env"
+        );
         assert!(paths("repository docker").contains("/etc/apt/sources.list.d/docker.sources"));
         assert_eq!([paths("package vim"), paths("command /opt/setup")], ["", ""]);
     }

@@ -409,7 +409,8 @@ mod tests {
         plan_files.prepare().expect("prepared");
         assert_eq!(mode(&plan_files.folder), 0o755);
         plan_files.remove().expect("removed");
-        assert_eq!(std::fs::read_dir(&plan_files.folder).expect("a folder").count(), 0);
+        let left = std::fs::read_dir(&plan_files.folder).expect("a folder").flatten().map(|entry| entry.file_name());
+        assert_eq!(Vec::from_iter(left), [".gitignore"]);
     }
 
     #[test]

@@ -63,10 +63,18 @@ pub fn find_unreplaced_variables(data: &YamlValue, modules: &[String]) -> Vec<Un
 
 fn may_name_a_value(kind: &YamlKind) -> bool {
     match kind {
-        YamlKind::Scalar(scalar) => scalar.text.bytes().any(|byte| matches!(byte, b'{' | b'!')),
         YamlKind::Map(map) => map.keys().any(|key| key.bytes().any(|byte| byte == b'{')),
         YamlKind::Lookup(lookup) => lookup.field.contains("{{"),
-        YamlKind::List(_) | YamlKind::Secret(_) => false,
+        _ => read_written_text(kind).is_some_and(|text| text.bytes().any(|byte| matches!(byte, b'{' | b'!'))),
+    }
+}
+
+/// The text of a scalar, or of a password that is written in plain text.
+fn read_written_text(kind: &YamlKind) -> Option<&str> {
+    match kind {
+        YamlKind::Scalar(scalar) => Some(&scalar.text),
+        YamlKind::Secret(secret) if secret.is_written_in_clear => secret.known.as_ref()?.as_str(),
+        _ => None,
     }
 }
 
@@ -97,8 +105,9 @@ impl<'a> DataSearch<'a> {
         let key = position.keys.last().copied().filter(|_| !position.is_list_item);
 
         match &value.kind {
-            YamlKind::Scalar(scalar) if may_name_a_value(&value.kind) => {
-                self.check_text(&scalar.text, value.place, find_purpose(&scalar.text), key);
+            YamlKind::Scalar(_) | YamlKind::Secret(_) if may_name_a_value(&value.kind) => {
+                let Some(text) = read_written_text(&value.kind) else { return };
+                self.check_text(text, value.place, find_purpose(text), key);
             }
             YamlKind::List(items) => {
                 items.iter().for_each(|item| self.check_value(item, ValuePosition { is_list_item: true, ..position }));

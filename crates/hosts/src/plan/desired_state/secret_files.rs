@@ -3,9 +3,11 @@
 use super::{DesiredState, ModuleState};
 use crate::plan::NodePlan;
 use crate::plan::module_input::ModuleInput;
+use crate::resource::files::file;
 use crate::resource::files::path::{ContentDetail, list_folders_above, request_path};
 use crate::resource::node_memory::{NodeMemory, PublicLines};
 use crate::resource::node_text::named_secrets::cover_named_secrets;
+use crate::resource::services::unit;
 use crate::resource::{
     ActionCode, FactRequest, Facts, OperationVerb, Resource, SecretParts, add_secret_parts, is_open_file,
     list_wanted_lines,
@@ -15,7 +17,7 @@ use suil_base::core::shell;
 
 /// The path into which a `file`, a `unit` or an edit writes a secret. Other kinds choose the modes of their files themselves.
 pub fn find_secret_file(resource: &dyn Resource) -> Option<&str> {
-    let is_file = ["file", "unit"].contains(&resource.kind()) || resource.as_edit().is_some();
+    let is_file = [file::KIND.name, unit::KIND.name].contains(&resource.kind()) || resource.as_edit().is_some();
     if !is_file || !resource.declaration().secrets.is_written() || !resource.is_wanted() {
         return None;
     }
@@ -52,7 +54,7 @@ impl DesiredState {
     pub(super) fn guard_secret_files(&self, plan: &mut NodePlan, facts: &Facts) {
         for resource in self.resources() {
             let Some(path) = find_secret_file(&**resource) else { continue };
-            if resource.kind() == "unit" || is_open_file(path, facts) || self.declares_for(path, "mode") {
+            if resource.kind() == unit::KIND.name || is_open_file(path, facts) || self.declares_for(path, "mode") {
                 continue;
             }
 

@@ -3,8 +3,8 @@
 pub(super) mod acl;
 pub(super) mod block;
 mod copied_file;
-pub(super) mod directory;
-pub(super) mod file;
+pub(crate) mod directory;
+pub(crate) mod file;
 pub mod file_access;
 pub mod file_edit;
 pub mod folder_content;

@@ -17,5 +17,5 @@ pub(super) mod service_readiness;
 pub(super) mod service_settings;
 pub(super) mod timer;
 mod timestamp;
-pub(super) mod unit;
+pub(crate) mod unit;
 mod unit_text;

@@ -2,8 +2,7 @@
 
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::review::evidence::AccidentalGroup;
-use crate::plan::{DesiredState, NodePlan, Operation, Resource, to_user_id};
-use crate::resource::files::path::is_below;
+use crate::plan::{DesiredState, NodePlan, Operation, Resource, is_below, to_user_id};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use suil_base::core::{PlainValue, shell};

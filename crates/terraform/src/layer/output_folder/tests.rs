@@ -37,7 +37,7 @@ fn what_terraform_left_moves_into_the_new_folder_and_the_rest_goes() {
     fs::write(out.join("odd-name"), plan).expect("a plan");
     fs::set_permissions(&out, fs::Permissions::from_mode(0o750)).expect("a mode");
     replace_output_folder(&out, "x", pieces(&[("new.tf", "new"), (".terraformrc", "own")])).expect("written");
-    let want = [".terraform", ".terraformrc", "new.tf", "odd-name", "saved.plan", "terraform.tfstate"];
+    let want = [".gitignore", ".terraform", ".terraformrc", "new.tf", "odd-name", "saved.plan", "terraform.tfstate"];
     assert_eq!(names(&out), want);
     assert_eq!(names(&out.join(".terraform/providers")), ["x", "y"]);
     assert_eq!(fs::read_to_string(out.join(".terraformrc")).expect("a file"), "own");
@@ -125,7 +125,7 @@ fn a_folder_that_holds_all_already_is_left_where_it_is() {
     let before = place();
     replace_output_folder(&out, "x", all()).expect("written");
     assert_eq!(place(), before, "nothing differs");
-    assert_eq!(names(&out), ["a.tf", "base", "terraform.tfstate"]);
+    assert_eq!(names(&out), [".gitignore", "a.tf", "base", "terraform.tfstate"]);
     type Spoil = fn(&Path) -> std::io::Result<()>;
     let spoils: [Spoil; 5] = [
         |out| fs::write(out.join("a.tf"), "b"),
@@ -240,7 +240,7 @@ fn a_render_removes_only_what_an_earlier_render_wrote() {
     fs::rename(base.join("old.py"), base.join("new.py")).expect("renamed");
     for _ in 0..2 {
         render(&[("a.tf", "2")], &["src"]);
-        assert_eq!(names(&out), [".terraform", "a.tf", "builds", "f.zip", "gone", "src"]);
+        assert_eq!(names(&out), [".gitignore", ".terraform", "a.tf", "builds", "f.zip", "gone", "src"]);
         assert_eq!([names(&out.join("src")), names(&out.join("gone"))].concat(), ["g.zip", "new.py", "h.zip"]);
     }
 }

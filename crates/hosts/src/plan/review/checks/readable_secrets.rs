@@ -48,7 +48,11 @@ impl SecretSearch<'_> {
             }
         }
 
-        let owner = if self.resource.kind() == "unit" { "the unit".to_owned() } else { format!("`file {path}`") };
+        let owner = if self.resource.as_edit().is_some() {
+            format!("`file {path}`")
+        } else {
+            format!("the {}", self.resource.kind())
+        };
         (is_open_file(path, self.input.facts) && !self.input.desired.declares_for(path, "mode")).then(|| PublicSecret {
             whereabouts: format!("in {path}, which all users can read"),
             remedy: format!(
