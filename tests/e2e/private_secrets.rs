@@ -11,6 +11,7 @@ const CONFIG: &str = r#"file /etc/shop.conf: {content: !TEXT "password = {vars.p
 fn a_new_file_is_private_unless_it_has_a_mode() {
     let story = NodeStory::start();
     let entries = [
+        "directory /srv/new: {}",
         "file /srv/new/token: {content: SECRET(canary)}",
         "file /srv/new/shared: {content: SECRET(canary), group: mail}",
         "file /srv/new/open: {content: SECRET(canary), mode: '0644'}",
@@ -33,7 +34,7 @@ fn an_open_file_gets_no_new_secret_without_a_mode() {
 
     let setting = "'setting /etc/shop.conf: password': {value: SECRET(canary)}";
     for entry in [CONFIG, setting] {
-        story.declare_resources(1, &[entry]).run("apply --confirm", 3, &["would put a secret", "`mode`"]);
+        story.declare_resources(1, &[entry]).run("apply --confirm", 1, &["would put a secret", "`mode`"]);
         story.check("is 'user = shop' cat /etc/shop.conf; is 644 stat -c %a /etc/shop.conf");
     }
 
@@ -67,7 +68,7 @@ fn a_secret_in_an_open_file_is_named_and_can_be_rotated() {
 
     let second = CONFIG.replace(r"\n", r"\ntoken = {vars.pw}-{vars.pw}\n").replace("{vars.pw}", "{vars.other}");
     let role = format!("modules: [resources]\nvars: {{other: SECRET(canary-3)}}\nresources:\n  {second}\n");
-    story.declare(&role).run("apply --confirm", 3, &["would put a secret"]);
+    story.declare(&role).run("apply --confirm", 1, &["would put a secret"]);
 }
 
 #[test]
@@ -78,11 +79,13 @@ fn a_unit_gets_its_secret_from_a_file() {
         format!(r#"unit shop.service: {{mode: "0600", content: !TEXT "[Service]\n{setting}\nExecStart=sleep 1000\n"}}"#)
     };
     let unit = declare_unit("Environment=PW={vars.pw}");
-    story.declare_resources(1, &[&unit]).run("apply --confirm", 3, &["`systemctl show`", "EnvironmentFile="]);
+    story.declare_resources(1, &[&unit]).run("apply --confirm", 1, &["`systemctl show`", "EnvironmentFile="]);
 
     let file = r#"file /etc/shop.env: {content: !TEXT "PW={vars.pw}\n"}"#;
     let unit = declare_unit("EnvironmentFile=/etc/shop.env");
-    story.declare_resources(1, &[file, &unit, "service shop: {running: yes}"]).apply(&["!warning"]);
+    story
+        .declare_resources(1, &[file, &unit, "service shop: {running: yes, restart_on: [file /etc/shop.env]}"])
+        .apply(&["!warning"]);
     story.check("grep -z PW=canary-1 /proc/$(systemctl show -P MainPID shop)/environ");
 }
 
@@ -93,7 +96,7 @@ fn timers_and_cron_jobs_get_their_secrets_unchanged() {
     let story = NodeStory::start();
     let role = format!(
         "modules: [resources]\nvars: {{pw: SECRET({SECRET})}}\nresources:
-  timer mail: {{user: mail, every: 1d, environment: {{PW: !VALUE vars.pw, HOST: db}}, command: 'printenv HOST PW >/tmp/by-timer'}}
+  timer mail: {{user: mail, every: 1d, command: !TEXT 'HOST=db PW={{vars.pw}} printenv HOST PW >/tmp/by-timer'}}
   cron mail: {{user: mail, schedule: '@reboot', environment: [HOST=db, !TEXT 'PW={{vars.pw}}'], command: 'printenv HOST PW >/tmp/by-cron'}}"
     );
     story.check("install_packages cron");
@@ -140,7 +143,7 @@ fn a_diff_of_another_file_hides_what_looks_like_a_secret() {
 #[ignore = "needs the fleet"]
 fn a_clear_password_and_a_private_key_count_as_secrets() {
     let story = NodeStory::start();
-    let key = "-----BEGIN PRIVATE KEY-----\ncanaryMC4CAQAwBQYDK2VwBCIEIHw3Zq8mV5\n-----END PRIVATE KEY-----\n";
+    let key = "-----BEGIN PRIVATE KEY-----\ncanaryMC4CAQAwBQYDK2VwBCIEIHw3Zq8mV5MC4CAQAwBQYDK2VwBCIEIHw3Zq8mV5\n-----END PRIVATE KEY-----\n";
     story.workspace.write("files/shop.key", key);
     story.declare(
         "modules: [resources]\nresources:

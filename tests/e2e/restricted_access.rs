@@ -86,7 +86,7 @@ fn nginx_never_sends_the_source_of_a_script() {
         )
     };
 
-    story.declare(&declare("location ^~ /lib/ { expires 1d; }")).apply(&["answer 404"]);
+    story.declare(&declare("location ^~ /lib/ { expires 1d; }")).apply(&[]);
     story.check(
         "soon is 200 status static.test /; is 404 status static.test /config.php; is 404 status static.test /config.php.bak
         is 404 status proxy.test /config.php; is 200 status proxy.test /lib/db.php; is 200 status proxy.test /
@@ -94,7 +94,7 @@ fn nginx_never_sends_the_source_of_a_script() {
     );
 
     story.declare(&declare("location /admin/ { deny all; }"));
-    story.run("apply --confirm", 3, &["location /admin/ of the site `php.test` does not restrict access"]);
+    story.run("apply --confirm", 1, &["location /admin/ of the site `php.test` does not restrict access"]);
 }
 
 #[test]

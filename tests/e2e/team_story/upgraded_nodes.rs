@@ -3,6 +3,8 @@
 use super::*;
 use crate::common::fleet::{file_exists, install_package, wait_for_success};
 use crate::common::processes::wait_until;
+use crate::e2e::containers_on_nodes::install_podman_stand_in;
+use crate::e2e::node_story::NodeStory;
 use crate::e2e::sample_services::{SampleService, declare, start_services};
 use std::process::Stdio;
 
@@ -248,4 +250,52 @@ fn this_build_finishes_and_undoes_a_killed_run_of_the_release() {
 
     declare_shop(&workspace, "old", true);
     assert_eq!(run_this_build("plan --detailed-exitcode", 0).stderr, "");
+}
+
+#[test]
+#[ignore = "needs the fleet and a released suil"]
+fn secrets_of_the_release_stay_usable_and_can_be_rotated() {
+    let story = NodeStory::start();
+    let entries = [
+        r#"file /etc/shop.conf: {content: !TEXT "password = {vars.pw}\n"}"#,
+        "file /etc/shop.token: {content: !VALUE vars.pw}",
+        r#"unit shop.service: {content: !TEXT "[Service]\nEnvironment=PW={vars.pw}\nExecStart=true\n"}"#,
+        "timer mail: {every: 1d, command: !TEXT 'PW={vars.pw} printenv PW >/root/by-timer'}",
+        "cron mail: {schedule: '@daily', environment: [!TEXT 'PW={vars.pw}'], command: 'true'}",
+    ];
+    story.check("install_packages cron");
+    story.declare_resources(1, &entries).run_program(&find_released_suil(), "apply --confirm", 0, &[]);
+    story.check("soon is canary-1 cat /root/by-timer");
+
+    let warnings =
+        ["has a secret in /etc/shop.conf", "has a secret in /etc/shop.token", "has a secret in `Environment=`"];
+    let find_open = "find /etc -type f -perm -o=r -exec grep -l canary {} + | sort | xargs";
+    for number in [1, 2] {
+        story.declare_resources(number, &entries).apply(&warnings);
+        story.check(&format!(
+            "is '/etc/shop.conf /etc/shop.token /etc/systemd/system/shop.service' sh -c '{find_open}'"
+        ));
+    }
+    story.check("is canary-2 cat /etc/shop.token; is canary-1 cat /root/by-timer; systemctl start mail; is canary-2 cat /root/by-timer");
+}
+
+#[test]
+#[ignore = "needs the fleet and a released suil"]
+fn a_container_of_the_release_restarts_only_to_keep_its_data() {
+    let story = NodeStory::start();
+    install_podman_stand_in(NODE);
+    story.check("install_packages busybox; mkdir -p /srv/podman/registry; cd /srv/podman/registry; touch localhost_web:1; echo /data >localhost_db:1");
+    let entries = [
+        "container web: {image: 'localhost/web:1', ports: ['8080:80'], environment: {PW: !VALUE vars.pw}}",
+        "container db: {image: 'localhost/db:1', ports: ['8081:80']}",
+    ];
+    story.declare_resources(1, &entries).run_program(&find_released_suil(), "apply --confirm", 0, &[]);
+    let data = "/srv/podman/volumes/$(cut -d ' ' -f 1 /srv/podman/containers/db/volumes)/_data/db";
+    story.check(&format!("echo data >{data}"));
+
+    story.apply(&["restart db", "!restart web", "container `web` has a secret"]);
+    story.check(&format!("systemctl restart db; is data cat {data}"));
+
+    story.declare_resources(2, &entries).apply(&["restart web", "!has a secret"]);
+    story.check("has canary-2 cat /srv/podman/containers/web/environment; lacks canary systemctl cat web");
 }

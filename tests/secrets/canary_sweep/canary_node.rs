@@ -13,6 +13,8 @@ use suil_base::data::secret::{Recipients, encrypt};
 
 pub const NODE: &str = "debian1";
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/secrets/canary_sweep");
+/// A plan gets a canary with this end, which each format escapes in its own way. Most programs of a node would reject it.
+const AWKWARD_END: &str = r#"'a"b\c$d%e&f"#;
 const SEARCH: &str = include_str!("search.sh");
 
 pub fn read_table(name: &str) -> PlainValue {
@@ -69,30 +71,37 @@ impl CanaryNode {
     pub fn apply_module(&self, module: &str, data: &PlainValue, use_script: &str) -> CanaryOutcome {
         let number = self.canary_count.replace(self.canary_count.get() + 1);
         let canary = format!("canary{number}x");
-        let beside = if self.workspace.path().join("modules/beside").exists() { "beside, " } else { "" };
-        self.workspace.role(&format!(
-            "modules: [{beside}{module}]\nvars: {{canary: '{}'}}\n{module}: {}\n",
-            encrypt_text(&canary),
-            format_yaml(data)
-        ));
+        self.declare(module, data, &format!("{canary}{AWKWARD_END}"));
+        let planned = self.run_suil(&["plan", "--full", "-vv"]);
 
+        self.declare(module, data, &canary);
         self.run("begin_search");
-        let mut command =
-            self.workspace.command(&["apply", "--node", NODE, "--confirm", "-vv", "--report=markdown=report.md"]);
-        let ran = CommandOutput::from(command.env("SUIL_AGE_KEY_FILE", KEY_FILE).output().expect("suil runs"));
+        let ran = self.run_suil(&["apply", "--confirm", "-vv", "--report=markdown=report.md"]);
         let output = ran.stdout + &ran.stderr;
 
         // The search itself is in the process list, so its pattern must not match itself.
         let pattern = shell::quote(&format!("canar[y]{number}x"));
         self.run(if ran.status == 0 { use_script } else { "" });
         let mut leaks = Vec::from_iter(self.run(&format!("search {pattern}")).lines().map(str::to_owned));
-        leaks.extend(output.lines().find(|line| line.contains(&canary)).map(|line| format!("output: {line}")));
+        let all_output = format!("{output}{}{}", planned.stdout, planned.stderr);
+        leaks.extend(all_output.lines().find(|line| line.contains(&canary)).map(|line| format!("output: {line}")));
 
         let found = Command::new("grep").args(["-rl", &canary, "."]).current_dir(self.workspace.path()).output();
         leaks.extend(
             CommandOutput::from(found.expect("grep runs")).stdout.lines().map(|path| format!("workspace: {path}")),
         );
         CanaryOutcome { exit: ran.status, output, leaks }
+    }
+
+    fn declare(&self, module: &str, data: &PlainValue, canary: &str) {
+        let beside = if self.workspace.path().join("modules/beside").exists() { "beside, " } else { "" };
+        let (secret, data) = (encrypt_text(canary), format_yaml(data));
+        self.workspace.role(&format!("modules: [{beside}{module}]\nvars: {{canary: '{secret}'}}\n{module}: {data}\n"));
+    }
+
+    fn run_suil(&self, words: &[&str]) -> CommandOutput {
+        let mut command = self.workspace.command(&[words, &["--node", NODE]].concat());
+        CommandOutput::from(command.env("SUIL_AGE_KEY_FILE", KEY_FILE).output().expect("suil runs"))
     }
 }
 

@@ -55,8 +55,9 @@ steps:
   - data: |
       modules: [containers]
       containers: {items: [{name: cache, image: localhost/db, pull: never, networks: [none], command: [/busybox, httpd, -f]}]}
-    says: ["container `cache` loses its data in /data at each restart"]
-    holds: podman exec cache /busybox ls /data
+    holds: |
+      podman exec cache /busybox touch /data/kept; systemctl restart cache
+      is kept podman exec cache /busybox ls /data
   - data: |
       modules: [storage]
       storage:

@@ -41,6 +41,9 @@ use suil_base::core::shell;
 /// The module of the operations of `--prune`. No module can have this name, since the facts of the node itself use it.
 pub const PRUNE_MODULE: &str = "suil";
 
+/// Such a folder stays in the node's list, because nothing else protects it from `only`.
+const SPARED: &str = "git has lost this empty folder; add it again, with a `.gitkeep`";
+
 const RESTORED: &str = "changed by suil, restored by --prune";
 
 /// A resource that was removed from the data.
@@ -133,9 +136,7 @@ impl Leftovers {
             }
             let (guard, mut kept, mut own_digests) = (rule.guard, None, Vec::new());
             match guard {
-                _ if is_spared_folder => {
-                    kept = Some("it was empty in the source, and git does not store empty folders")
-                }
+                _ if is_spared_folder => kept = Some(SPARED),
                 _ if id.footprint().paths.iter().any(|path| is_firewall_file(path)) => {
                     kept = Some("the firewall needs it")
                 }
@@ -214,6 +215,11 @@ impl Leftovers {
         // Mounts come first, and the content of a folder comes before the folder.
         for leftover in &mut self.found {
             let removal = &*leftover.removal;
+            if leftover.kept == Some(SPARED) && exists(removal, facts) {
+                self.postponed.insert(leftover.id.clone());
+                continue;
+            }
+
             leftover.is_covered |= self.declared.overwrites(removal, facts);
             let name = removal.name();
             let read = |request: FactRequest, field: &str| facts.known_fields(&request).ok()?.text(field);

@@ -61,7 +61,8 @@ impl DesiredState {
             let has_reader = ["owner", "group"].iter().any(|key| self.declares_for(path, key));
             for operation in plan.operations.iter_mut().filter(|one| one.resources.contains(&resource.id())) {
                 let change = &mut operation.change;
-                if matches!(change.action.code, ActionCode::Script(_)) {
+                // A new file gets its mode, unless a script first looks for an existing file.
+                if change.verb != OperationVerb::Create || matches!(change.action.code, ActionCode::Script(_)) {
                     change.preparation += &format!("refuse_open_file {}\n", shell::quote(path));
                 }
                 if change.verb == OperationVerb::Create && !has_reader {

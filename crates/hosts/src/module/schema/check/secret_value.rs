@@ -67,7 +67,7 @@ impl SchemaValidator<'_, '_> {
     pub fn reveal(&mut self, cipher: &Ciphertext, place: Place) -> CheckedValue {
         let path = self.dotted_path();
         match (self.reveal)(cipher, place, &path) {
-            Ok(RevealedSecret::Plaintext(plaintext)) => match self.reveal_pieces(cipher, place, &plaintext) {
+            Ok(RevealedSecret::Plaintext(plaintext)) => match self.reveal_pieces(cipher, place) {
                 Some(pieces) => self.text_with_pieces(&plaintext, &pieces),
                 None => self.plaintext(&plaintext),
             },
@@ -85,8 +85,9 @@ impl SchemaValidator<'_, '_> {
         }
     }
 
-    /// The secrets inside a `!TEXT`. `None` if the whole text must be masked.
-    fn reveal_pieces(&mut self, cipher: &Ciphertext, place: Place, text: &str) -> Option<Vec<Zeroizing<String>>> {
+    /// The secrets inside a `!TEXT`. `None` if the whole text must be masked. The vault must decide alike, because a text that only this
+    /// mask hides would be taken for safe.
+    fn reveal_pieces(&mut self, cipher: &Ciphertext, place: Place) -> Option<Vec<Zeroizing<String>>> {
         if cipher.parts.is_empty() {
             return cipher.is_written_in_clear.then(Vec::new);
         }
@@ -95,7 +96,7 @@ impl SchemaValidator<'_, '_> {
         let mut pieces = Vec::new();
         for part in cipher.parts.iter().filter_map(TextPart::cipher) {
             let Ok(RevealedSecret::Plaintext(piece)) = (self.reveal)(part, place, &path) else { return None };
-            if !is_maskable_in_text(&piece) || !text.contains(piece.trim()) {
+            if !is_maskable_in_text(&piece) {
                 return None;
             }
             pieces.push(piece);
@@ -107,7 +108,10 @@ impl SchemaValidator<'_, '_> {
         pieces.iter().for_each(|piece| self.mask.add(piece));
 
         let digest = secret_digest::digest_secret(text.as_bytes());
-        let pieces = pieces.iter().map(|piece| PlainValue::from(piece.trim()));
+        // A command has its secrets in quotes.
+        let find_written =
+            |piece: &str| if text.contains(piece) { piece.to_owned() } else { piece.replace('\'', r"'\''") };
+        let pieces = pieces.iter().map(|piece| PlainValue::from(find_written(piece.trim())));
         self.secret_pieces.0.set(digest.as_str(), pieces.collect::<PlainValue>());
         CheckedValue { plain: PlainValue::from(text), public: PlainValue::Str(digest) }
     }
