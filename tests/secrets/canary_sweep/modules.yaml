@@ -7,14 +7,18 @@ apps:
   before: |
     install_packages git
     git init -qb main /srv/source && cd /srv/source && printf '#!/bin/sh\nexec sleep infinity\n' >serve && chmod +x serve
+    export GIT_AUTHOR_DATE='@1 +0000' GIT_COMMITTER_DATE='@1 +0000'
     git add . && git -c user.name=a -c user.email=a@example.com commit -qm one
     ssh-keygen -q -t ed25519 -N '' -f /root/deploy-key && cat /root/deploy-key.pub >>/root/.ssh/authorized_keys
+    ssh-keyscan localhost >/etc/ssh/ssh_known_hosts
   # ssh ignores the text after a key.
   key_file: /root/deploy-key
   fields: ["items[].key", "items[].secrets"]
   data:
     items:
-      - {name: wiki, repo: "root@localhost:/srv/source", key: "KEY_FILESECRET\n", secrets: {TOKEN: SECRET}, build: "true", migrate: "true", run: ./serve,
+      # With a commit as `revision`, only the node connects to the repository.
+      - {name: wiki, repo: "root@localhost:/srv/source", revision: a07b1d7bb2d53e178d008a1739e109646b226119,
+         key: "KEY_FILESECRET\n", secrets: {TOKEN: SECRET}, build: "true", migrate: "true", run: ./serve,
          jobs: [{name: mail, run: "true", every: 1h}]}
 certificates:
   # The node has no ACME server, so certbot fails after suil has written the credentials.
