@@ -4,7 +4,7 @@
 
 # unpack_archive SOURCE SHA256 FOLDER OWNER GROUP MARK STRIP PATTERN…: replaces FOLDER by the content of the archive at
 # SOURCE, a URL or a path (with unpack_upload set, it is removed afterwards). STRIP is the number of top levels to leave out; with patterns, only matching files stay. The
-# new content is complete before the old one goes, and gets the paths that neither archive has. OWNER and GROUP `-`: those of the session.
+# new content is complete before the old one goes, and gets the paths that neither archive has. `-` as OWNER or GROUP means the session's account.
 unpack_archive() {
     unpack_from=$1 unpack_sum=$2 unpack_access=$(archive_access "$4" "$5") unpack_mark=$6$fact_newline$4:$5 unpack_strip=$7
     go_beside "$3" make || exit 1
@@ -113,7 +113,7 @@ unpack_swap() {
     rename_path mark "../.$unpack_name.archive"
 }
 
-# unpack_clear_work: removes the work folder, also that of a killed run. Of the old folder, only the unchanged files of its archive
+# unpack_clear_work: removes the work folder, even if a killed run has left it. Of the old folder, only the unchanged files of its archive
 # are deleted. The rest joins the other edits that suil has replaced.
 unpack_clear_work() (
     # shellcheck disable=SC3067 # dash, bash and busybox know -O
@@ -161,7 +161,7 @@ keep_folder_acl() {
     fi
 }
 
-# archive_access OWNER GROUP: prints them for chown, with those of the session for `-`.
+# archive_access OWNER GROUP: prints them for chown, with the session's account for `-`.
 archive_access() {
     own_ids
     if [ "$1" = - ]; then set -- "$own_uid" "$2"; fi

@@ -80,6 +80,13 @@ choose_access() {
     [ "$3" != - ] || given_group=${given_now%% *}
 }
 
+# set_mode_if_present PATH MODE
+set_mode_if_present() {
+    [ -f "$1" ] || return 0
+    present_file=$(end_of_links "$1") || exit 1
+    set_given_access "$present_file" - - "$2"
+}
+
 # refuse_open_file PATH: fails if all users can read the file, which is about to get a secret.
 refuse_open_file() {
     [ -f "$1" ] || return 0
@@ -89,7 +96,7 @@ refuse_open_file() {
     while open_folder=${open_folder%/*} && [ -n "$open_folder" ]; do
         case $(stat -L -c %a -- "$open_folder") in *[0246]) return 0 ;; esac
     done
-    fail "all users can read $1, so it does not get the secret. Give \`file $1\` a \`mode\`, and an \`owner\` or \`group\` for the program that reads it"
+    fail "all users can read $1, so suil does not write the secret there. Give \`file $1\` a \`mode\`, and an \`owner\` or \`group\` for the program that reads it"
 }
 
 # enter_folder_of FOLDER OWNER: changes to the folder. If it is missing, it is made for OWNER.

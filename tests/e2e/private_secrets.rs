@@ -47,6 +47,69 @@ fn an_open_file_gets_no_new_secret_without_a_mode() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn the_owner_of_the_folder_and_a_later_group_can_read_a_secret() {
+    let story = NodeStory::start();
+    story.check("install -d -o mail /srv/old");
+    let mut entries = vec![
+        "directory /srv/new: {owner: news}",
+        "file /srv/new/config: {content: SECRET(canary)}",
+        "file /srv/old/config: {content: SECRET(canary)}",
+        "file /srv/old/of-root: {content: SECRET(canary), owner: root}",
+        "'setting /srv/old/edited: password': {value: SECRET(canary), create: yes}",
+        "file /srv/token: {content: SECRET(canary)}",
+    ];
+    story.declare_resources(1, &entries).apply(&["owner  news"]);
+    story.check("cd /srv; is 'news:600 mail:600 root:600 mail:600' sh -c 'stat -c %U:%a new/config old/config old/of-root old/edited | xargs'");
+
+    entries[5] = "file /srv/token: {content: SECRET(canary), group: mail}";
+    story.declare_resources(1, &entries).apply(&["0600 → 0640"]);
+    story.check("is canary runuser -u mail cat /srv/token");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_file_is_closed_before_it_gets_a_secret_whatever_the_order_of_the_data() {
+    let story = NodeStory::start();
+    story.check("echo 'user = shop' >/etc/shop.conf");
+    let entries = [
+        "'setting /etc/shop.conf: password': {value: SECRET(canary)}",
+        "command look: {run: 'stat -c %a /etc/shop.conf >/root/mode', creates: /root/mode}",
+        "file /etc/shop.conf: {mode: '0640'}",
+    ];
+    story.declare_resources(1, &entries).apply(&[]);
+    story.check("is 640 cat /root/mode");
+
+    story.run("undo --confirm", 0, &[]);
+    story.check("is 'user = shop' cat /etc/shop.conf; is 644 stat -c %a /etc/shop.conf");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_service_gets_the_exact_secret_of_its_environment_file() {
+    const SECRET: &str = r#"canary p$x%d"q\n'e#1"#;
+    let story = NodeStory::start();
+    let declare = |text: &str| {
+        story.declare(&format!(
+            r#"modules: [resources]
+vars: {{pw: SECRET({SECRET})}}
+resources:
+  file /etc/shop.env: {{{text}}}
+  unit shop.service: {{content: "[Service]\nType=oneshot\nEnvironmentFile=/etc/shop.env\nExecStart=sh -c 'printenv PW >/root/got'"}}"#
+        ))
+    };
+    declare("content: !TEXT 'PW={vars.pw}'").run(
+        "apply --confirm",
+        1,
+        &["would change the secret of `PW`", "single quotes"],
+    );
+
+    story.workspace.write("templates/shop.env.j2", r#"PW="{{ pw | replace('\\', '\\\\') | replace('"', '\\"') }}""#);
+    declare("template: shop.env.j2").apply(&[]);
+    story.check(&format!("systemctl start shop; cmp /root/got - <<'END'\n{SECRET}\nEND"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn an_open_file_that_the_same_run_brings_gets_no_secret() {
     let story = NodeStory::start();
     let install = "command install: {run: 'echo shipped >/etc/shop.conf', creates: /etc/shop.conf}";
@@ -97,7 +160,7 @@ fn timers_and_cron_jobs_get_their_secrets_unchanged() {
     let role = format!(
         "modules: [resources]\nvars: {{pw: SECRET({SECRET})}}\nresources:
   timer mail: {{user: mail, every: 1d, command: !TEXT 'HOST=db PW={{vars.pw}} printenv HOST PW >/tmp/by-timer'}}
-  cron mail: {{user: mail, schedule: '@reboot', environment: [HOST=db, !TEXT 'PW={{vars.pw}}'], command: 'printenv HOST PW >/tmp/by-cron'}}"
+  cron mail: {{user: mail, schedule: '@reboot', environment: [HOST=db, !TEXT 'PW={{vars.pw}}'], command: 'printenv HOST PW >\"/tmp/by\\%cron\"'}}"
     );
     story.check("install_packages cron");
     story.declare(&role).apply(&["!warning"]);
@@ -105,7 +168,7 @@ fn timers_and_cron_jobs_get_their_secrets_unchanged() {
     story.check(&format!(
         "cat >/root/wanted <<'END'\ndb\n{SECRET}\nEND
         systemctl start mail; rm -f /run/crond.reboot; systemctl restart cron
-        cmp /root/wanted /tmp/by-timer; soon cmp /root/wanted /tmp/by-cron"
+        cmp /root/wanted /tmp/by-timer; soon cmp /root/wanted /tmp/by%cron"
     ));
 
     story.declare_resources(1, &["file /etc/other: {}"]).apply(&[]);

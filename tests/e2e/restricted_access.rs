@@ -3,7 +3,7 @@
 use super::node_story::{NODE, NodeStory};
 use crate::common::fleet::run_on_node;
 
-/// `far` stands for a host that the data does not list.
+/// `far` plays a host that the data does not list.
 const FAR_HOST: &str = "install_packages nftables iproute2 python3
     ip netns add far; ip link add wan0 type veth peer eth0 netns far; ip addr add 172.30.3.1/24 dev wan0; ip link set wan0 up
     ip -n far addr add 172.30.3.2/24 dev eth0; ip -n far link set eth0 up";

@@ -25,9 +25,7 @@ fn sweep_kinds(share: usize) {
 
     for kind in TABLE.iter().skip(share).step_by(3).filter(|kind| is_chosen(kind.name)) {
         for attempt in list_attempts(kind) {
-            let outcome = node.apply(&attempt);
-            println!("{}: exit {}, {} leaks", attempt.title, outcome.exit, outcome.leaks.len());
-            leaks.extend(outcome.leaks.iter().map(|leak| format!("{}: {leak}", attempt.title)));
+            leaks.extend(node.apply(&attempt).leaks.iter().map(|leak| format!("{}: {leak}", attempt.title)));
         }
     }
     assert!(leaks.is_empty(), "{} leaks:\n{}", leaks.len(), leaks.join("\n"));

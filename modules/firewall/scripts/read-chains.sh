@@ -69,6 +69,8 @@ list_ending_limits() {
         [ ! -f "$file" ] || awk '
             /<rule[ >]/ { place = FILENAME ":" FNR ":" }
             place != "" { $1 = $1; place = place " " $0 }
+            /<zone .*target="(DROP|%%REJECT%%)"/ { is_closed = 1 }
+            is_closed && place == "" && /<source / { $1 = $1; print FILENAME ":" FNR ": " $0 }
             /<\/rule>/ { if (place !~ /<accept *\/>/) print place; place = "" }' "$file"
     done
     has_ufw || return 0

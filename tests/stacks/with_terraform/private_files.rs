@@ -104,10 +104,10 @@ fn a_changed_variable_outdates_a_plan_whatever_its_name() {
             "net",
             &format!("variable \"{name}\" {{}}\nresource \"terraform_data\" \"a\" {{ input = var.{name} }}\n"),
         );
-        tree.write("stacks/net/.stackorder.yaml", &format!("env: {{TF_VAR_{name}: first}}\n"));
+        tree.write("stackorder.yaml", &format!("{}env: {{TF_VAR_{name}: first}}\n", tree.read("stackorder.yaml")));
         tree.infra("plan --all").expect(0);
 
-        tree.edit("stacks/net/.stackorder.yaml", "first", "second");
+        tree.edit("stackorder.yaml", "first", "second");
         assert_says(&tree.infra("apply --all --confirm").expect(3), &["plan it again"]);
     }
 }

@@ -4,6 +4,7 @@ use super::module_config::RevealedConfig;
 use super::{Module, ModuleConfig};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use suil_base::core::OrderBy;
 use suil_base::core::{PlainValue, Result, secret_digest::HIDDEN_SECRET};
 use suil_base::data::secret::NO_KEY;
 use zeroize::Zeroizing;
@@ -78,6 +79,11 @@ impl ModuleConfig {
         secrets
     }
 
+    /// True if the text has one of its secrets without any escapes.
+    pub fn has_whole_secret_in(&self, text: &str) -> bool {
+        self.list_secrets().iter().any(|secret| text.contains(secret.trim()))
+    }
+
     /// `None` for a text that is secret as a whole.
     fn find_secret_pieces(&self, digest: &str) -> Option<Vec<&str>> {
         Some(self.secret_pieces.get(digest)?.as_list()?.iter().filter_map(PlainValue::as_str).collect())
@@ -87,7 +93,7 @@ impl ModuleConfig {
 /// The longest piece comes first, because it may contain another one.
 fn replace_pieces(text: &str, pieces: &[&str], replace: &dyn Fn(&str) -> String) -> String {
     let mut pieces = pieces.to_vec();
-    pieces.sort_by_key(|piece| std::cmp::Reverse(piece.len()));
+    pieces.order_by_key(|piece| std::cmp::Reverse(piece.len()));
     pieces.into_iter().fold(text.to_owned(), |text, piece| text.replace(piece, &replace(piece)))
 }
 

@@ -54,6 +54,8 @@ rules! {
     AccidentalGroup: Refuse;
     /// The plan puts a new secret where all users can read it.
     ExposedSecret: Refuse;
+    /// systemd would read a secret with other characters than it has.
+    GarbledSecret: Refuse;
     /// A setting is removed, but stays in force for its service.
     NeededSetting: Warn;
     /// A command writes to a file whose whole content another module manages. The check after the run finds the difference.

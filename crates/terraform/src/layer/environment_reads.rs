@@ -20,7 +20,7 @@ static STEP: LazyLock<Option<Regex>> = LazyLock::new(|| {
 
 pub struct EnvironmentReads {
     own_environment: String,
-    /// An environment and one of its variables. `None` stands for all.
+    /// An environment and one of its variables. `None` means all.
     paths: BTreeSet<[Option<String>; 2]>,
 }
 

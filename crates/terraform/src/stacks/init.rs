@@ -24,7 +24,7 @@ pub struct InitRequirements {
     pub far: bool,
     /// True if `init` and the commands that use the state need the values of variables.
     pub needs_variables: bool,
-    /// Those of the stack itself, without its modules.
+    /// Only the variables of the stack itself, without its modules.
     pub ephemeral_variables: BTreeSet<String>,
     /// The folders whose code uses the provider `archive`, which writes files during a plan.
     pub archive_folders: BTreeSet<PathBuf>,

@@ -36,6 +36,7 @@ steps:
       printf '*nat\n-A POSTROUTING -s 10.9.0.0/24 -j MASQUERADE\nCOMMIT\n' >>/etc/ufw/before.rules
     fails: ["-A POSTROUTING -s 10.9.0.0/24 -j MASQUERADE\nnote: so suil does not change"]
   - run: sed -i /MASQUERADE/d /etc/ufw/before.rules
+    take_over: nftables
     says: ["deny any any 0.0.0.0/0 any 192.0.2.8 in\nnote: /etc/default/ufw", "chain input: ip saddr 192.0.2.9 drop", "chain forward: policy drop"]
     fails: [9000/tcp of python3, "note: the TCP port `9001` stays closed: chain input of table inet filter drops it\nhelp"]
     holds: is ENABLED=no grep ^ENABLED /etc/ufw/ufw.conf

@@ -10,6 +10,7 @@ steps:
     fails: ["/etc/firewalld/zones/public.xml:", <masquerade/>, so suil does not change]
     holds: is running firewall-cmd --state; lacks suil nft list tables
   - run: firewall-cmd --permanent --remove-masquerade; firewall-cmd --reload
+    take_over: nftables
     says: ['<rule family="ipv4"> <source address="198.51.100.0/24"/> <drop/> </rule>', 'drop.xml:5: <source address="203.0.113.0/24"/>']
     holds: lacks firewalld nft list tables; has 8080 nft list table inet suil; has disabled systemctl show -P UnitFileState firewalld
   - run: |

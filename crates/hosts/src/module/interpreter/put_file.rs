@@ -90,7 +90,7 @@ fn take_content<'v>(
     Ok(FileContent::Bytes(text.as_bytes().into()))
 }
 
-/// The lines before `put_file`, and its arguments: owner, group and mode, or `-` to keep those of an existing file.
+/// The lines before `put_file`, and its arguments: owner, group and mode, or `-` to keep the values of an existing file.
 fn take_access(args: &mut StarlarkArguments, has_secret: bool) -> Result<(String, String), Problem> {
     let owner = args.text("owner")?;
     let group = args.text("group")?;

@@ -13,7 +13,8 @@ use crate::resource::{
     list_wanted_lines,
 };
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::shell;
+use std::sync::Arc;
+use suil_base::core::{PlainValue, shell};
 
 /// The path into which a `file`, a `unit` or an edit writes a secret. Other kinds choose the modes of their files themselves.
 pub fn find_secret_file(resource: &dyn Resource) -> Option<&str> {
@@ -38,10 +39,10 @@ pub(super) fn close_shared_files(inputs: &mut [ModuleInput]) {
 }
 
 impl DesiredState {
-    /// True if a resource of this path has the attribute.
-    pub fn declares_for(&self, path: &str, attribute: &str) -> bool {
+    /// The resource of this path that has the attribute.
+    pub fn find_declaring(&self, path: &str, attribute: &str) -> Option<&Arc<dyn Resource>> {
         let mut owners = self.resources().filter(|one| one.claim().is_some_and(|(claimed, _)| claimed == path));
-        owners.any(|owner| owner.declaration().attributes.get(attribute).is_some())
+        owners.find(|owner| owner.declaration().attributes.get(attribute).is_some())
     }
 
     /// A private folder anywhere above a file hides it.
@@ -50,24 +51,31 @@ impl DesiredState {
         paths.flat_map(list_folders_above).map(|folder| request_path(folder, ContentDetail::Nothing))
     }
 
-    /// Lets the node refuse a secret for an open file that an earlier operation has brought. The review judges existing files.
+    /// Makes sure that no file is open when it gets a secret. The review judges the existing files that have no `mode`.
     pub(super) fn guard_secret_files(&self, plan: &mut NodePlan, facts: &Facts) {
-        for resource in self.resources() {
+        for resource in self.resources().filter(|resource| resource.kind() != unit::KIND.name) {
             let Some(path) = find_secret_file(&**resource) else { continue };
-            if resource.kind() == unit::KIND.name || is_open_file(path, facts) || self.declares_for(path, "mode") {
-                continue;
-            }
 
-            let has_reader = ["owner", "group"].iter().any(|key| self.declares_for(path, key));
-            for operation in plan.operations.iter_mut().filter(|one| one.resources.contains(&resource.id())) {
-                let change = &mut operation.change;
-                // A new file gets its mode, unless a script first looks for an existing file.
-                if change.verb != OperationVerb::Create || matches!(change.action.code, ActionCode::Script(_)) {
-                    change.preparation += &format!("refuse_open_file {}\n", shell::quote(path));
-                }
-                if change.verb == OperationVerb::Create && !has_reader {
-                    change.closed_file = Some(path.to_owned());
-                }
+            match self.find_declaring(path, "mode") {
+                Some(with_mode) => set_mode_first(plan, path, &**resource, &**with_mode),
+                None if is_open_file(path, facts) => {}
+                None => self.refuse_brought_file(plan, path, &**resource),
+            }
+        }
+    }
+
+    /// Lets the node refuse an open file that an earlier operation has brought.
+    fn refuse_brought_file(&self, plan: &mut NodePlan, path: &str, writer: &dyn Resource) {
+        let has_reader = ["owner", "group"].iter().any(|key| self.find_declaring(path, key).is_some());
+
+        for operation in plan.operations.iter_mut().filter(|one| one.resources.contains(&writer.id())) {
+            let change = &mut operation.change;
+            // A new file gets its mode, unless a script first looks for an existing file.
+            if change.verb != OperationVerb::Create || matches!(change.action.code, ActionCode::Script(_)) {
+                change.preparation += &format!("refuse_open_file {}\n", shell::quote(path));
+            }
+            if change.verb == OperationVerb::Create && !has_reader {
+                change.closed_file = Some(path.to_owned());
             }
         }
     }
@@ -112,6 +120,20 @@ impl DesiredState {
                 }
             }
         }
+    }
+}
+
+/// If the plan sets the mode only after the secret is written, the file gets that mode before.
+fn set_mode_first(plan: &mut NodePlan, path: &str, writer: &dyn Resource, with_mode: &dyn Resource) {
+    let find_operation =
+        |resource: &dyn Resource| plan.operations.iter().position(|one| one.resources.contains(&resource.id()));
+    let (Some(writing), Some(closing)) = (find_operation(writer), find_operation(with_mode)) else { return };
+
+    if writing < closing
+        && let Some(mode) = with_mode.wanted().get("mode").and_then(PlainValue::as_str)
+        && let Some(operation) = plan.operations.get_mut(writing)
+    {
+        operation.change.preparation += &(shell::join(["set_mode_if_present", path, mode]) + "\n");
     }
 }
 

@@ -355,6 +355,9 @@ impl FileResource {
         if self.keep && !fresh {
             return Ok(Vec::new());
         }
+        if let Some(access) = self.access.admit_reader(&self.path, found, facts) {
+            return FileResource { access, ..self.clone() }.compare_found(found, facts, effects, force);
+        }
         let content = self.content_differs(found, fresh);
         let is_brought = fresh && effects.may_bring_file(&self.path);
         // Only the node finds out whether there is a file whose access stays.

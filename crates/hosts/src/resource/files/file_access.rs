@@ -1,8 +1,8 @@
 //! The desired owner, group and mode of a path.
 
-use super::path::{self, PathState, format_mode};
+use super::path::{self, ContentDetail, PathState, PathType, format_mode};
 use crate::resource::attributes::ResourceAttributes;
-use crate::resource::{AttributeDiff, FactFields};
+use crate::resource::{AttributeDiff, FactFields, Facts};
 use std::borrow::Cow;
 use suil_base::core::{PlainValue, Problem, shell};
 
@@ -55,6 +55,25 @@ impl DesiredAccess {
     pub fn limit_to_given(&self, has_secret: bool) -> Option<DesiredAccess> {
         let is_settled = self.mode.is_some() && (has_secret || self.owner.is_some() && self.group.is_some());
         (self.whole && !is_settled).then(|| DesiredAccess { whole: false, ..self.clone() })
+    }
+
+    /// For a file with a secret and without `mode`: the access with which its likely reader can read it, if that is another one. A new
+    /// file belongs to the owner of its folder, and a new group gets the right to read.
+    pub fn admit_reader(&self, path: &str, found: &PathState, facts: &Facts) -> Option<DesiredAccess> {
+        if self.default_mode == 0o644 || self.mode.is_some() || self.whole {
+            return None;
+        }
+
+        match found.follow_links() {
+            (PathType::Missing, _) if self.owner.is_none() && self.group.is_none() => {
+                Some(DesiredAccess { owner: Some(find_folder_owner(path, found, facts)?), ..self.clone() })
+            }
+            (PathType::File, there) if there.mode == Some(0o600) => {
+                let has_new_group = self.differs(found, there).iter().any(|attribute| attribute.name == "group");
+                has_new_group.then(|| DesiredAccess { mode: Some(self.default_mode), ..self.clone() })
+            }
+            _ => None,
+        }
     }
 
     /// The given ones as `OWNER GROUP MODE`, with `-` for the others.
@@ -145,6 +164,15 @@ impl DesiredAccess {
             into.set(part.name, part.wanted.into_owned());
         }
     }
+}
+
+/// The owner of the folder of `path`, if suil works as root and the folder belongs to another user.
+pub fn find_folder_owner(path: &str, found: &PathState, facts: &Facts) -> Option<String> {
+    let folder = PathState::read(facts, &path::request_path(path::parent_folder(path), ContentDetail::Nothing)).ok()?;
+    let (name, number) = folder.follow_links().1.part("owner");
+
+    let number = number.filter(|number| number != "0" && found.me.0 == "0")?;
+    Some(name.filter(|name| name != "UNKNOWN").unwrap_or(number))
 }
 
 /// The line that tells the functions of `common/base.sh` the mode of a new file; empty for the usual mode.

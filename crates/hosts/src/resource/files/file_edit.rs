@@ -131,6 +131,18 @@ impl FileEdit {
         }
         let real = path::resolve_links(resource, &self.path, &found)?;
         let judged = if fresh { path::check_parent(resource, &self.path, facts, effects)? } else { None };
+
+        let mut change = self.change(resource, &found, real, before, after);
+        if fresh
+            && self.new_file_mode != 0o644
+            && let Some(owner) = file_access::find_folder_owner(&self.path, &found, facts)
+        {
+            change.action.surround("", &(shell::join(["set_given_access", real, &owner, "-", "-"]) + "\n"));
+            change
+                .diff
+                .attributes
+                .insert(0, AttributeDiff { name: "owner".to_owned(), before: None, after: Some(owner) });
+        }
         Ok(vec![ResourceChange {
             judged_then: judged.or(self.validate.as_deref().map(ChangeNote::validated_by)),
             preparation: if effects.may_have_side_effects {
@@ -138,7 +150,7 @@ impl FileEdit {
             } else {
                 String::new()
             },
-            ..self.change(resource, &found, real, before, after)
+            ..change
         }])
     }
 

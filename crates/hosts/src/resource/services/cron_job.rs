@@ -68,7 +68,8 @@ impl CronJob {
         }
 
         let command = std::mem::replace(&mut self.command, format!(". {}", find_script_path(from.name)));
-        Some(format!("{exports}{command}\n"))
+        // cron would have removed this escape.
+        Some(format!("{exports}{}\n", command.replace("\\%", "%")))
     }
 
     /// The variables as `NAME=value`.

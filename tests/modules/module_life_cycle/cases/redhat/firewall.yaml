@@ -36,6 +36,7 @@ steps:
     holds: is running firewall-cmd --state
   # As the message advises. fail2ban is not in the data, and reads the file at its next start.
   - run: sed -i 's/firewallcmd-rich-rules/nftables-multiport/' /etc/fail2ban/jail.d/00-firewalld.conf
+    take_over: nftables
     says: ["fail2ban  · with firewalld, and suil starts it again"]
   - data: "{modules: [firewall, fail2ban], firewall: {allow: [{port: 80}, {port: 8080}, {port: 8081}]}}"
     holds: lacks firewalld nft list tables; is open reach 8081; is disabled systemctl show -P UnitFileState firewalld

@@ -1,4 +1,4 @@
-//! Objects to a new user who would get rights by accident: those of a group with the same name, or the files of an earlier user with
+//! Objects to a new user who would get rights by accident: the rights of a group with the same name, or the files of an earlier user with
 //! the same number.
 
 use super::takeovers::ask_for_consent;

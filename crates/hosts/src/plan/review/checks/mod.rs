@@ -6,6 +6,7 @@ mod damaged_memory;
 mod draft_overlaps;
 mod earlier_runs;
 mod edited_checkouts;
+mod garbled_secrets;
 mod lasting_differences;
 mod later_logins;
 mod left_behind;
@@ -49,6 +50,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     left_behind::check_settings,
     missing_reloads::check_reloads,
     readable_secrets::check_secrets,
+    garbled_secrets::check_environment_files,
     staying_lines::check_lines,
     module_messages::check_code,
     edited_checkouts::check_checkouts,

@@ -53,7 +53,7 @@ impl SecretSearch<'_> {
         } else {
             format!("the {}", self.resource.kind())
         };
-        (is_open_file(path, self.input.facts) && !self.input.desired.declares_for(path, "mode")).then(|| PublicSecret {
+        (is_open_file(path, self.input.facts) && self.input.desired.find_declaring(path, "mode").is_none()).then(|| PublicSecret {
             whereabouts: format!("in {path}, which all users can read"),
             remedy: format!(
                 "give {owner} a `mode`: \"0600\", or \"0640\" with the `group` of the program that reads it. \"0644\" keeps it open"

@@ -23,7 +23,8 @@ pub(super) fn ask_for_consent(rule: Rule, problem: Problem, name: &str) -> Conce
     let other_way = problem.help.as_ref().map(|help| format!("{help}. Or ")).unwrap_or_default();
     let help = format!("{other_way}accept this with `--take-over {}`", shell::quote(name));
 
-    let refusal = problem.clone().kind(ProblemKind::Refused).help(help);
+    // The notice has the details.
+    let refusal = Problem::new(problem.what.clone()).kind(ProblemKind::Refused).help(help);
     Concern::new(rule, refusal).about(name).with_notice(problem)
 }
 

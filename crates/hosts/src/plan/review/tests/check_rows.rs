@@ -166,6 +166,13 @@ const ROWS: &[CheckRow] = &[
             "changeme",
         )
     }),
+    (Rule::GarbledSecret, "systemd would change the secret of `PW` in /srv/a", |fires| {
+        let line = choose(fires, "'PW=\"\"{vars.pw}\\'", "'PW=\"{vars.pw}\"'");
+        ReviewCase::with_data(&format!(
+            "modules: [resources]\nvars: {{pw: SECRET}}\nresources:\n  file /srv/a: {{content: !TEXT {line}}}\n  \
+             unit shop.service: {{content: \"[Service]\\nEnvironmentFile=-/srv/a\"}}\n"
+        ))
+    }),
     (Rule::ChangedAccess, "the door would open", |fires| {
         let question = "in_force('the door would open', read = 'a', blocks = ['file /a'], consent = 'door')";
         ReviewCase::new(&format!("file('/a'), {question}")).change(
