@@ -61,11 +61,29 @@ steps:
               location /admin/ { allow 127.0.0.2; deny all; }
               location = /login.php { allow 127.0.0.2; deny all; }
               location ^~ /tools/ { allow 127.0.0.2; deny all; }
+    fails:
+      - "^\nnote: location ~* ^/uploads/.*\\.php$ of the site `shop` does not restrict access"
+      - "precedence\nnote: location /admin/ of the site `shop` does not restrict access to PHP scripts, because the PHP location takes precedence\nnote: so"
+    holds: lacks admin cat /etc/nginx/conf.d/shop.conf
+  # A limit that the site has already holds back no other change.
+  - run: sed -i '$i location /admin/ { allow 127.0.0.2; deny all; }' /etc/nginx/conf.d/shop.conf
+    data: |
+      modules: [php, nginx]
+      php: {pools: [{name: shop}]}
+      nginx:
+        sites:
+          - name: shop
+            root: /srv/shop
+            php: shop
+            extra: |
+              location ^~ /vendor/ { deny all; }
+              location /admin/ { allow 127.0.0.2; deny all; }
+              location = /login.php { allow 127.0.0.2; deny all; }
+              location ^~ /tools/ { allow 127.0.0.2; deny all; }
     says:
       - "running them\n --> data/roles/"
       - "^\nnote: location = /login.php of the site `shop`\nnote: location ^~ /tools/ of the site `shop`\nhelp"
-      - "takes precedence\n --> data/roles/"
-      - "^\nnote: location ~* ^/uploads/.*\\.php$ of the site `shop`\nnote: location /admin/ of the site `shop`\nhelp"
+      - "a site exposes its PHP scripts"
     holds: soon is 403 status /vendor/a.php; is 200 status /admin/a.php
   # The forms of the manual. A deployment has not made the root of the first site yet.
   - data: |
