@@ -80,6 +80,12 @@ choose_access() {
     [ "$3" != - ] || given_group=${given_now%% *}
 }
 
+# give_to_folder_owner PATH
+give_to_folder_owner() {
+    go_beside "$1" && folder_owner=$(stat -c %u .) || exit 1
+    set_given_access "$1" "$folder_owner" - -
+}
+
 # set_mode_if_present PATH MODE
 set_mode_if_present() {
     [ -f "$1" ] || return 0

@@ -57,9 +57,13 @@ fn the_owner_of_the_folder_and_a_later_group_can_read_a_secret() {
         "file /srv/old/of-root: {content: SECRET(canary), owner: root}",
         "'setting /srv/old/edited: password': {value: SECRET(canary), create: yes}",
         "file /srv/token: {content: SECRET(canary)}",
+        "user bob: {}",
+        "file /home/bob/.pgpass: {content: SECRET(canary)}",
     ];
     story.declare_resources(1, &entries).apply(&["owner  news"]);
     story.check("cd /srv; is 'news:600 mail:600 root:600 mail:600' sh -c 'stat -c %U:%a new/config old/config old/of-root old/edited | xargs'");
+
+    story.check("is canary runuser -u bob cat /home/bob/.pgpass");
 
     entries[5] = "file /srv/token: {content: SECRET(canary), group: mail}";
     story.declare_resources(1, &entries).apply(&["0600 → 0640"]);
@@ -170,6 +174,10 @@ fn timers_and_cron_jobs_get_their_secrets_unchanged() {
         systemctl start mail; rm -f /run/crond.reboot; systemctl restart cron
         cmp /root/wanted /tmp/by-timer; soon cmp /root/wanted /tmp/by%cron"
     ));
+
+    let job = "cron mail: {schedule: '@daily', command: !TEXT 'echo {vars.pw}'}";
+    story.declare(&format!("modules: [resources]\nvars: {{pw: SECRET(canary\\%a)}}\nresources: {{{job}}}"));
+    story.run("apply --confirm", 1, &["would lose a backslash", "`environment`"]);
 
     story.declare_resources(1, &["file /etc/other: {}"]).apply(&[]);
     story.check("! grep -rls canary /etc");

@@ -99,6 +99,22 @@ fn nginx_never_sends_the_source_of_a_script() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_run_fails_if_php_cannot_read_its_secret() {
+    let story = NodeStory::start();
+    story.check(SITES);
+    let declare = |access: &str| {
+        story.declare(&format!(
+            "modules: [php, nginx, resources]\nphp: {{pools: [{{name: a}}]}}\nnginx: {{sites: [{{name: a.test, root: /srv/a, php: a}}]}}
+resources: {{file /srv/a/lib/password.php: {{content: SECRET(canary){access}}}}}"
+        ))
+    };
+
+    declare("").run("apply --confirm", 1, &["the user a cannot read /srv/a/lib/password.php", "`owner`"]);
+    declare(", group: a").apply(&[]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_site_with_a_certificate_takes_no_password_over_http() {
     let story = NodeStory::start();
     story.check(&format!(

@@ -33,7 +33,7 @@ filter_earlier_ports() {
 list_wider_access() {
     list_ending_limits
     has_earlier_firewall || return 0
-    [ "$incoming" = drop ] || echo 'all ports would be open, because `incoming` is `accept`'
+    [ "$incoming" = drop ] || echo 'all ports would be open, because the data accepts all incoming traffic'
 
     filter_earlier_ports "$(printf '%s\n' "$admitted" | tr ' ' '\n' | awk -F , '{ print $2 "/" $1, $3 }')" | awk '
         (at = index($0, ", but only ")) {

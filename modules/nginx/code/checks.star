@@ -107,6 +107,7 @@ def list_checks(config, text, sites, folders, needs):
         check_main_file(config, text, own + list_absent_paths(config)),
         check_hidden_sites(config, own + list_absent_paths(config), sites),
         check_scripts(config, sites),
+        check_secret_files(config, needs),
         check_pages(config),
     ]
 
@@ -233,6 +234,17 @@ def check_scripts(config, files):
         blocks = files,
         help = "set the pool's `user` and the site's `owner` to the owner of these files",
     ) if reads else None
+
+# A file with a secret is private, and a new site has no earlier answer that would show the fault.
+def check_secret_files(config, needs):
+    served = [site for site in config.sites if site.php]
+    reads = [script("read-closed-secrets.sh", root = site.root, socket = find_socket(config, site)) for site in served]
+    return in_force(
+        "access of PHP to its private files",
+        read = "".join(reads),
+        help = "give the `file` that user as its `owner`, or a `group` of that user",
+        needs = needs,
+    ) if served else None
 
 # Without the other module, only the node knows whether it has a pool or a certificate.
 def check_other_modules(config, needs):

@@ -26,6 +26,17 @@ archive:
   data: /srv/c/wiki/data/wiki.db /srv/c/wiki/.env /srv/c/wiki/lib/cache/page
   holds: is 'cache new' sh -c 'ls /srv/c/wiki/lib | xargs' && is anna stat -c %U /srv/c/wiki/data/wiki.db
   undo: yes
+archive with a running program:
+  # It uses the first archive of the case above.
+  versions:
+    - &notes
+      archive /srv/c/notes: {source: /srv/one.tar, sha256: 5896e732e2c0239825504067df687e4f22b0d992f51200a297f460381755282c}
+      unit notes.service: {content: "[Service]\nExecStart=sh -c 'echo data >/srv/c/notes/db; exec sleep infinity'\n"}
+      service notes: {running: true, restart_on: [archive /srv/c/notes]}
+    - *notes
+  write: systemctl show -P MainPID notes >/root/pid && write_data /srv/c/notes/export
+  data: /srv/c/notes/db /srv/c/notes/export
+  holds: is "$(cat /root/pid)" systemctl show -P MainPID notes
 tree:
   # The first source has the empty folder `uploads`, which git would not store.
   files: [first/index.html, first/old/page.html, first/uploads/, clone/index.html]

@@ -38,6 +38,7 @@ publish() (
 
 is_installed() {
     for is_package; do
+        # shellcheck disable=SC2016 # for dpkg-query
         is installed dpkg-query -Wf '${db:Status-Status}' "$is_package" || return 1
     done
 }

@@ -12,6 +12,7 @@ begin_search() {
 # search PATTERN: prints each place where the user `nobody` finds it. Root lists the files, because a folder may allow access without a listing.
 search() {
     grep -a -m 1 -e "$1" /var/log/arguments | cut -c 1-200 | sed 's/^/process list: /'
+    # shellcheck disable=SC2094 # find only skips the list
     find / \( -path /proc -o -path /sys -o -path /dev -o -path /var/log/arguments -o -path /var/log/search-files -o -path /srv/podman -o -path /usr/share \) -prune \
         -o -cnewer /var/log/search-begun -print0 2>/dev/null >/var/log/search-files
     grep -z -e "$1" /var/log/search-files | as_nobody xargs -0r ls -d | sed 's/^/file name: /'

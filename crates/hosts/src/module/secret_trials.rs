@@ -64,7 +64,7 @@ impl Module {
 
 impl ModuleConfig {
     /// The plaintexts of its secrets, without placeholders.
-    pub(super) fn list_secrets(&self) -> Vec<Zeroizing<String>> {
+    pub(crate) fn list_secrets(&self) -> Vec<Zeroizing<String>> {
         let mut secrets = Vec::new();
         for (key, value) in self.plain.as_map().into_iter().flatten() {
             // Only values with secrets are copied: another one may list thousands of nodes.
@@ -77,11 +77,6 @@ impl ModuleConfig {
             }
         }
         secrets
-    }
-
-    /// True if the text has one of its secrets without any escapes.
-    pub fn has_whole_secret_in(&self, text: &str) -> bool {
-        self.list_secrets().iter().any(|secret| text.contains(secret.trim()))
     }
 
     /// `None` for a text that is secret as a whole.

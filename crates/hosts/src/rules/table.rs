@@ -54,7 +54,7 @@ rules! {
     AccidentalGroup: Refuse;
     /// The plan puts a new secret where all users can read it.
     ExposedSecret: Refuse;
-    /// systemd would read a secret with other characters than it has.
+    /// systemd or cron would pass on a secret with other characters than it has.
     GarbledSecret: Refuse;
     /// A setting is removed, but stays in force for its service.
     NeededSetting: Warn;

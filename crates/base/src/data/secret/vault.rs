@@ -201,7 +201,7 @@ fn quote_secret(secret: &Plaintext, can_be_quoted: bool) -> Result<Arc<Plaintext
         return Err(Problem::new(
             "a secret has special characters, and suil cannot quote it at its place in this command",
         )
-        .help("leave out the quotes around it, because suil adds its own. Or pass it in a variable"));
+        .help("leave out the quotes around it, as in `\"Bearer \"{vars.token}`, because suil adds its own"));
     }
     Ok(Arc::new(quoted))
 }

@@ -113,7 +113,7 @@ impl NodeValues<'_> {
                 ))
                 .at(place)
                 .note("it comes from a lookup or a fact")
-                .help("leave out the quotes around it, because suil adds its own. Or pass it in a variable"),
+                .help("leave out the quotes around it, as in `\"Bearer \"{vars.token}`, because suil adds its own"),
             );
         }
         quoted

@@ -1,7 +1,7 @@
 //! `file`: content, owner, group and mode of a regular file.
 
 use super::copied_file;
-use super::file_access::{DesiredAccess, format_new_mode};
+use super::file_access::{DesiredAccess, format_new_mode, give_to_folder_owner};
 use super::kept_lines::KeptLines;
 use super::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::AttributeType::{Code, Flag, Text};
@@ -355,7 +355,7 @@ impl FileResource {
         if self.keep && !fresh {
             return Ok(Vec::new());
         }
-        if let Some(access) = self.access.admit_reader(&self.path, found, facts) {
+        if let Some(access) = self.access.admit_new_group(found) {
             return FileResource { access, ..self.clone() }.compare_found(found, facts, effects, force);
         }
         let content = self.content_differs(found, fresh);
@@ -386,6 +386,13 @@ impl FileResource {
                 let access = r#""$given_owner" "$given_group" "$given_mode""#;
                 change.action.code =
                     ActionCode::Script(build_put_script(real, access, self.validate.as_deref(), Some(&choice)));
+            }
+            if inherits_access && self.access.mode.is_none() && self.access.default_mode != 0o644 {
+                let mode = format!("{}, unless the file exists by then", path::format_mode(self.access.default_mode));
+                change.remarks.push(("mode", mode));
+            }
+            if fresh && self.access.lacks_reader() {
+                give_to_folder_owner(&mut change, real, found, facts);
             }
             // The plan has promised a new file, and has not named the target of a link that a package brings.
             if self.content.is_some() && (self.replaces_link || is_brought && !self.keep) {

@@ -1,8 +1,8 @@
 //! The desired owner, group and mode of a path.
 
-use super::path::{self, ContentDetail, PathState, PathType, format_mode};
+use super::path::{self, ContentDetail, PathState, format_mode};
 use crate::resource::attributes::ResourceAttributes;
-use crate::resource::{AttributeDiff, FactFields, Facts};
+use crate::resource::{AttributeDiff, FactFields, Facts, ResourceChange};
 use std::borrow::Cow;
 use suil_base::core::{PlainValue, Problem, shell};
 
@@ -57,23 +57,18 @@ impl DesiredAccess {
         (self.whole && !is_settled).then(|| DesiredAccess { whole: false, ..self.clone() })
     }
 
-    /// For a file with a secret and without `mode`: the access with which its likely reader can read it, if that is another one. A new
-    /// file belongs to the owner of its folder, and a new group gets the right to read.
-    pub fn admit_reader(&self, path: &str, found: &PathState, facts: &Facts) -> Option<DesiredAccess> {
-        if self.default_mode == 0o644 || self.mode.is_some() || self.whole {
-            return None;
-        }
+    /// For an existing file with a secret and without `mode`: the access that lets its new group read it.
+    pub fn admit_new_group(&self, found: &PathState) -> Option<DesiredAccess> {
+        let there = found.follow_links().1;
+        let is_closed = self.default_mode == 0o640 && self.mode.is_none() && there.mode == Some(0o600);
 
-        match found.follow_links() {
-            (PathType::Missing, _) if self.owner.is_none() && self.group.is_none() => {
-                Some(DesiredAccess { owner: Some(find_folder_owner(path, found, facts)?), ..self.clone() })
-            }
-            (PathType::File, there) if there.mode == Some(0o600) => {
-                let has_new_group = self.differs(found, there).iter().any(|attribute| attribute.name == "group");
-                has_new_group.then(|| DesiredAccess { mode: Some(self.default_mode), ..self.clone() })
-            }
-            _ => None,
-        }
+        let has_new_group = || self.differs(found, there).iter().any(|attribute| attribute.name == "group");
+        (is_closed && has_new_group()).then(|| DesiredAccess { mode: Some(0o640), ..self.clone() })
+    }
+
+    /// True if a new file has a secret, and the data does not say who reads it.
+    pub fn lacks_reader(&self) -> bool {
+        self.default_mode == 0o600 && self.owner.is_none() && self.mode.is_none() && !self.whole
     }
 
     /// The given ones as `OWNER GROUP MODE`, with `-` for the others.
@@ -166,13 +161,24 @@ impl DesiredAccess {
     }
 }
 
-/// The owner of the folder of `path`, if suil works as root and the folder belongs to another user.
-pub fn find_folder_owner(path: &str, found: &PathState, facts: &Facts) -> Option<String> {
-    let folder = PathState::read(facts, &path::request_path(path::parent_folder(path), ContentDetail::Nothing)).ok()?;
-    let (name, number) = folder.follow_links().1.part("owner");
+/// Gives a new file with a secret to the owner of its folder, who most likely reads it. An earlier operation may create that folder, or
+/// bring a file that keeps its owner, so only the node can tell.
+pub fn give_to_folder_owner(change: &mut ResourceChange, path: &str, found: &PathState, facts: &Facts) {
+    let request = path::request_path(path::parent_folder(path), ContentDetail::Nothing);
+    let Ok(folder) = PathState::read(facts, &request) else { return };
+    let owner = match folder.follow_links().1.part("owner") {
+        (_, Some(number)) if number == found.me.0 => return,
+        _ if found.me.0 != "0" => return,
+        (name, number) => name.or(number).unwrap_or_else(|| "the owner of its folder".to_owned()),
+    };
 
-    let number = number.filter(|number| number != "0" && found.me.0 == "0")?;
-    Some(name.filter(|name| name != "UNKNOWN").unwrap_or(number))
+    let path = shell::quote(path);
+    change.action.surround(
+        &format!("was_missing=$([ -e {path} ] || echo yes)\n"),
+        &format!("[ -z \"$was_missing\" ] || give_to_folder_owner {path}\n"),
+    );
+    change.diff.attributes.retain(|attribute| attribute.name != "owner");
+    change.diff.attributes.insert(0, AttributeDiff { name: "owner".to_owned(), before: None, after: Some(owner) });
 }
 
 /// The line that tells the functions of `common/base.sh` the mode of a new file; empty for the usual mode.

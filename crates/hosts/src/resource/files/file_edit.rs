@@ -133,15 +133,8 @@ impl FileEdit {
         let judged = if fresh { path::check_parent(resource, &self.path, facts, effects)? } else { None };
 
         let mut change = self.change(resource, &found, real, before, after);
-        if fresh
-            && self.new_file_mode != 0o644
-            && let Some(owner) = file_access::find_folder_owner(&self.path, &found, facts)
-        {
-            change.action.surround("", &(shell::join(["set_given_access", real, &owner, "-", "-"]) + "\n"));
-            change
-                .diff
-                .attributes
-                .insert(0, AttributeDiff { name: "owner".to_owned(), before: None, after: Some(owner) });
+        if fresh && self.new_file_mode != 0o644 {
+            file_access::give_to_folder_owner(&mut change, real, &found, facts);
         }
         Ok(vec![ResourceChange {
             judged_then: judged.or(self.validate.as_deref().map(ChangeNote::validated_by)),

@@ -5,7 +5,7 @@ pub(super) mod container;
 mod container_spec;
 mod container_state;
 pub mod crashing_units;
-pub(super) mod cron;
+pub(crate) mod cron;
 mod cron_job;
 mod cron_schedule;
 mod crontab_job;

@@ -7,6 +7,7 @@ use super::unit;
 use crate::common_methods;
 use crate::resource::AttributeType::{Any, Code, Flag, Ids, Nested, Text, Texts};
 use crate::resource::fact_simulation::simulate_answer;
+use crate::resource::fetch::{archive, checkout};
 use crate::resource::files::{file_access, path};
 use crate::resource::*;
 use std::time::Duration;
@@ -374,8 +375,8 @@ impl Resource for ServiceResource {
         let mut owed: Vec<(TriggerAction, String)> = self
             .triggers
             .iter()
-            // The time of a folder changes with each file in it, also with the files of other services.
-            .filter(|trigger| trigger.on.kind() != directory::KIND.name || trigger.on.name().ends_with("/*"))
+            // The time of a folder changes with each file in it, also with the data of a program.
+            .filter(|trigger| !FOLDER_KINDS.contains(&trigger.on.kind()) || trigger.on.name().ends_with("/*"))
             .filter_map(|trigger| match trigger.action {
                 TriggerAction::Reload => newer(trigger, found.changed_at).map(|path| {
                     (TriggerAction::Reload, format!("{} was last loaded before {path} was written", self.name()))
@@ -618,6 +619,8 @@ fn request_mtime(path: &str) -> FactRequest {
 fn read_mtime(facts: &Facts, path: &str) -> Option<FactTimestamp> {
     FactTimestamp::parse(&facts.known_fields(&request_mtime(path)).ok()?.text("at")?)
 }
+
+const FOLDER_KINDS: [&str; 3] = [archive::KIND.name, checkout::KIND.name, directory::KIND.name];
 
 /// The file whose age shows whether a trigger is still pending.
 fn find_watched_file(id: &ResourceId) -> Option<String> {

@@ -1,10 +1,10 @@
-//! Finds the secrets that a service would get with other characters, because systemd takes their quotes and backslashes for syntax.
+//! Finds the secrets that a program would get with other characters, because systemd or cron takes some of them for syntax.
 
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::resource::list_wanted_lines;
+use crate::resource::{list_wanted_lines, services::cron};
 use crate::rules::Rule;
 use std::collections::BTreeSet;
-use suil_base::core::Problem;
+use suil_base::core::{PlainValue, Problem, shell};
 
 const REMEDY: &str = r#"put the value in single quotes. If the secret has one itself, use a `template` with `"{{ NAME | replace('\\', '\\\\') | replace('"', '\\"') }}"`"#;
 
@@ -30,9 +30,10 @@ pub(super) fn check_environment_files(input: &ReviewInput<'_>) -> Vec<Concern> {
         for (name, written) in new_lines.filter_map(|line| line.split_once('=')) {
             let value = read_value(written);
             let is_changed = value != written.trim() && !is_only_quoted(written.trim(), &value);
+            let is_intact = || part.config.list_secrets().iter().any(|secret| value.contains(secret.trim()));
             let is_name = !name.trim_start().starts_with(['#', ';']) && !part.has_secret_in(name);
 
-            if is_name && is_changed && part.has_secret_in(written) && !part.config.has_whole_secret_in(&value) {
+            if is_name && is_changed && part.has_secret_in(written) && !is_intact() {
                 let problem = Problem::new(format!(
                     "systemd would change the secret of `{}` in {}, because it has a backslash or a quote",
                     name.trim(),
@@ -43,6 +44,33 @@ pub(super) fn check_environment_files(input: &ReviewInput<'_>) -> Vec<Concern> {
                     Rule::GarbledSecret,
                     input.name_node(Problem { place: operation.place, ..problem }),
                 ));
+            }
+        }
+    }
+    concerns
+}
+
+/// suil cannot tell a secret's `\%` from the escape that people write in `date +\%F`.
+pub(super) fn check_cron_jobs(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let mut concerns = Vec::new();
+
+    for part in &input.desired.parts {
+        for job in part
+            .resources
+            .iter()
+            .filter(|one| one.kind() == cron::KIND.name && one.declaration().secrets.has("command"))
+        {
+            let command = job.declaration().attributes.get("command").and_then(PlainValue::as_str).unwrap_or_default();
+            let is_garbled = |secret: &str| {
+                secret.contains("\\%") && secret != command.trim() && command.contains(&*shell::quote(secret))
+            };
+            let is_written = input.plan.operations.iter().any(|operation| operation.resources.contains(&job.id()));
+
+            if is_written && part.config.list_secrets().iter().any(|secret| is_garbled(secret.trim())) {
+                let what = format!("cron `{}` would lose a backslash of the secret in its command", job.name());
+                let problem =
+                    Problem { place: job.place(), ..Problem::new(what).help("pass the secret in `environment`") };
+                concerns.push(Concern::new(Rule::GarbledSecret, input.name_node(problem)));
             }
         }
     }

@@ -51,6 +51,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     missing_reloads::check_reloads,
     readable_secrets::check_secrets,
     garbled_secrets::check_environment_files,
+    garbled_secrets::check_cron_jobs,
     staying_lines::check_lines,
     module_messages::check_code,
     edited_checkouts::check_checkouts,

@@ -56,7 +56,7 @@ impl SecretSearch<'_> {
         (is_open_file(path, self.input.facts) && self.input.desired.find_declaring(path, "mode").is_none()).then(|| PublicSecret {
             whereabouts: format!("in {path}, which all users can read"),
             remedy: format!(
-                "give {owner} a `mode`: \"0600\", or \"0640\" with the `group` of the program that reads it. \"0644\" keeps it open"
+                "give {owner} a `mode`: \"0600\" with the `owner`, or \"0640\" with the `group` of the program that reads it. \"0644\" keeps it open"
             ),
         })
     }
