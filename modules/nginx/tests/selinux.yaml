@@ -26,5 +26,6 @@ resources:
   - in_force servers in /etc/nginx/nginx.conf
   - in_force settings of nginx in other files
   - in_force sites that were made by hand
+  - in_force access of PHP to its private files
   - health_check nginx
   - health_check nginx.sites

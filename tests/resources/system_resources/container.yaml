@@ -45,6 +45,7 @@ a container of Podman becomes a unit where Podman reads no quadlets:
       + RestartSec=2
       + TimeoutStartSec=300
       + TimeoutStopSec=70
+      + EnvironmentFile=-/etc/containers/env/web.volumes
       + Type=notify
       + NotifyAccess=all
       + Environment=PODMAN_SYSTEMD_UNIT=%n
@@ -61,6 +62,7 @@ a container of Podman becomes a unit where Podman reads no quadlets:
       +     --env-file=/etc/containers/env/web.env \
       +     --label=suil.digest=f88a4913456f4a70 \
       +     --memory=128m \
+      +     $SUIL_VOLUMES \
       +     docker.io/library/nginx:1.28
       + ExecStop=/usr/bin/podman stop --ignore --cidfile=%t/%N.cid
       + ExecStopPost=/usr/bin/podman rm --force --ignore --cidfile=%t/%N.cid
@@ -72,7 +74,7 @@ a container of Podman becomes a unit where Podman reads no quadlets:
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/web.service root root 0644
       $ load_new_unit web.service /etc/systemd/system/web.service
-      > 1048 bytes to /etc/systemd/system/web.service
+      > 1117 bytes to /etc/systemd/system/web.service
     Change: enable and start web.service
       enabled: no -> yes
       running: no -> yes
@@ -109,7 +111,7 @@ a container of Podman becomes a quadlet from version 4.4 on, and the old unit go
       + Network=shop
       + Label="a=b c"
       + Label=suil.digest=06ccb8ff596e7f93
-      + PodmanArgs=--user=nginx
+      + PodmanArgs=--user=nginx $SUIL_VOLUMES
       + Exec=nginx -g "daemon off;"
       + 
       + [Service]
@@ -117,6 +119,7 @@ a container of Podman becomes a quadlet from version 4.4 on, and the old unit go
       + RestartSec=2
       + TimeoutStartSec=300
       + TimeoutStopSec=70
+      + EnvironmentFile=-/etc/containers/env/web.volumes
       + 
       + [Install]
       + WantedBy=multi-user.target
@@ -128,7 +131,7 @@ a container of Podman becomes a quadlet from version 4.4 on, and the old unit go
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/containers/systemd/web.container root root 0644
       $ systemctl daemon-reload
-      > 449 bytes to the private folder
+      > 512 bytes to the private folder
     Change: start web.service
       running: no -> yes
       container: started from an older declaration -> as declared
@@ -157,10 +160,12 @@ a container of Docker is kept while Docker restarts:
       + RestartSec=2
       + TimeoutStartSec=300
       + TimeoutStopSec=70
+      + EnvironmentFile=-/etc/containers/env/web.volumes
       + ExecStartPre=/bin/sh -c "[ \"$$(docker inspect -f '{{.State.Running}} {{index .Config.Labels \"suil.digest\"}}' web 2>/dev/null)\" = 'true 032023b1f0fe47d3' ] || { docker rm -f web >/dev/null 2>&1; docker create \"$$@\"; }" sh \
       +     --name=web \
       +     --network=a \
       +     --label=suil.digest=032023b1f0fe47d3 \
+      +     $SUIL_VOLUMES \
       +     nginx:1.28
       + ExecStartPre=-/usr/bin/docker network connect b web
       + ExecStart=/usr/bin/docker start --attach web
@@ -173,7 +178,7 @@ a container of Docker is kept while Docker restarts:
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/web.service root root 0644
       $ load_new_unit web.service /etc/systemd/system/web.service
-      > 752 bytes to /etc/systemd/system/web.service
+      > 821 bytes to /etc/systemd/system/web.service
     Change: enable and start web.service
       enabled: no -> yes
       running: no -> yes
@@ -205,6 +210,7 @@ a container that another person replaced or stopped is started again:
       + RestartSec=2
       + TimeoutStartSec=300
       + TimeoutStopSec=70
+      + EnvironmentFile=-/etc/containers/env/a.volumes
       + Type=notify
       + NotifyAccess=all
       + Environment=PODMAN_SYSTEMD_UNIT=%n
@@ -214,6 +220,7 @@ a container that another person replaced or stopped is started again:
       +     --replace --rm --detach --cgroups=no-conmon --sdnotify=conmon \
       +     --name=a \
       +     --label=suil.digest=d5447f5648ceee6e \
+      +     $SUIL_VOLUMES \
       +     x.example/a
       + ExecStop=/usr/bin/podman stop --ignore --cidfile=%t/%N.cid
       + ExecStopPost=/usr/bin/podman rm --force --ignore --cidfile=%t/%N.cid
@@ -225,7 +232,7 @@ a container that another person replaced or stopped is started again:
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/a.service root root 0644
       $ load_new_unit a.service /etc/systemd/system/a.service
-      > 723 bytes to /etc/systemd/system/a.service
+      > 790 bytes to /etc/systemd/system/a.service
     Change: enable and start a.service
       enabled: no -> yes
       running: no -> yes
@@ -250,6 +257,7 @@ a container that another person replaced or stopped is started again:
       + RestartSec=2
       + TimeoutStartSec=300
       + TimeoutStopSec=70
+      + EnvironmentFile=-/etc/containers/env/b.volumes
       + Type=notify
       + NotifyAccess=all
       + Environment=PODMAN_SYSTEMD_UNIT=%n
@@ -259,6 +267,7 @@ a container that another person replaced or stopped is started again:
       +     --replace --rm --detach --cgroups=no-conmon --sdnotify=conmon \
       +     --name=b \
       +     --label=suil.digest=abefb22c5aa6345c \
+      +     $SUIL_VOLUMES \
       +     x.example/b
       + ExecStop=/usr/bin/podman stop --ignore --cidfile=%t/%N.cid
       + ExecStopPost=/usr/bin/podman rm --force --ignore --cidfile=%t/%N.cid
@@ -270,7 +279,7 @@ a container that another person replaced or stopped is started again:
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/b.service root root 0644
       $ load_new_unit b.service /etc/systemd/system/b.service
-      > 723 bytes to /etc/systemd/system/b.service
+      > 790 bytes to /etc/systemd/system/b.service
     Change: stop the container b that suil did not start, and keep it as b-before-suil
       $ container_set_aside podman b b-before-suil
     Change: enable and start b.service

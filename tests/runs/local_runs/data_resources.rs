@@ -168,7 +168,7 @@ fn a_secret_stays_hidden_when_it_leaves_the_data() {
     ] {
         let sandbox = create_sandbox(&[with_secret]);
         set_secret_word(&sandbox, "Canary71");
-        assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["mode  0600", "!warning"]);
+        assert_says(&sandbox.apply(&["--confirm"]).expect(0), &[" 0600", "!warning"]);
         // Without the private mode, only the node's memory hides the old line.
         std::fs::set_permissions(sandbox.node().join("a"), PermissionsExt::from_mode(0o644)).expect("a mode");
 

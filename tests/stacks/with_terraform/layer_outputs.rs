@@ -83,10 +83,10 @@ fn outputs_and_resources_of_another_layer_are_values() {
     let text = sandbox.read(&format!("{out}/base_main.tf"));
     assert_eq!(text, "\n# clay 4\n# {\"size\": 3, \"town\": \"harbor\"}\n# instead");
     assert_eq!(sandbox.mode(&format!("{out}/base_main.tf")), 0o644);
-    assert_eq!(sandbox.files(".suil"), [".suil/states"], "nothing is left of what was read");
+    assert_eq!(sandbox.files(".suil"), [".suil/.gitignore", ".suil/states"], "nothing is left of what was read");
     assert_eq!(sandbox.mode(".suil"), 0o700);
     let names: Vec<String> = sandbox.files(&out).into_iter().filter(|name| !name.ends_with(".json")).collect();
-    assert_eq!(names, ["base_main.tf", "common_backend.tf"].map(|name| format!("{out}/{name}")));
+    assert_eq!(names, [".gitignore", "base_main.tf", "common_backend.tf"].map(|name| format!("{out}/{name}")));
 }
 
 #[test]

@@ -139,7 +139,7 @@ fn a_folder_that_holds_all_already_is_left_where_it_is() {
         spoil(&out).expect("spoiled");
         replace_output_folder(&out, "x", all()).expect("written");
         assert_ne!(place(), before);
-        assert_eq!(names(&out), ["a.tf", "base", "terraform.tfstate"]);
+        assert_eq!(names(&out), [".gitignore", "a.tf", "base", "terraform.tfstate"]);
         assert_eq!(names(&out.join("base/deep")), ["a"]);
         assert_eq!(fs::metadata(out.join("a.tf")).expect("a file").mode() & 0o777, 0o644);
     }

@@ -61,9 +61,8 @@ pub(super) fn check_cron_jobs(input: &ReviewInput<'_>) -> Vec<Concern> {
             .filter(|one| one.kind() == cron::KIND.name && one.declaration().secrets.has("command"))
         {
             let command = job.declaration().attributes.get("command").and_then(PlainValue::as_str).unwrap_or_default();
-            let is_garbled = |secret: &str| {
-                secret.contains("\\%") && secret != command.trim() && command.contains(&*shell::quote(secret))
-            };
+            let has_secret = |secret: &str| command.contains(secret) || command.contains(&*shell::quote(secret));
+            let is_garbled = |secret: &str| secret.contains("\\%") && secret != command.trim() && has_secret(secret);
             let is_written = input.plan.operations.iter().any(|operation| operation.resources.contains(&job.id()));
 
             if is_written && part.config.list_secrets().iter().any(|secret| is_garbled(secret.trim())) {

@@ -167,11 +167,16 @@ const ROWS: &[CheckRow] = &[
         )
     }),
     (Rule::GarbledSecret, "systemd would change the secret of `PW` in /srv/a", |fires| {
-        let line = choose(fires, "'PW=\"\"{vars.pw}\\'", "'PW=\"{vars.pw}\"'");
+        let line = choose(fires, "PW={vars.pw}", "PW='{vars.pw}'");
         ReviewCase::with_data(&format!(
-            "modules: [resources]\nvars: {{pw: SECRET}}\nresources:\n  file /srv/a: {{content: !TEXT {line}}}\n  \
+            "modules: [resources]\nvars: {{pw: ESCAPED}}\nresources:\n  file /srv/a: {{content: !TEXT \"{line}\"}}\n  \
              unit shop.service: {{content: \"[Service]\\nEnvironmentFile=-/srv/a\"}}\n"
         ))
+    }),
+    (Rule::GarbledSecret, "cron `a` would lose a backslash", |fires| {
+        let job = "cron a: {schedule: '@daily', command: !TEXT 'echo {vars.pw} \\%'}";
+        let secret = choose(fires, "ESCAPED", "SECRET");
+        ReviewCase::with_data(&format!("modules: [resources]\nvars: {{pw: {secret}}}\nresources:\n  {job}\n"))
     }),
     (Rule::ChangedAccess, "the door would open", |fires| {
         let question = "in_force('the door would open', read = 'a', blocks = ['file /a'], consent = 'door')";

@@ -41,17 +41,18 @@ impl ReviewCase {
         ReviewCase::open(&format!("modules: [{}]\n", names.join(", ")), files)
     }
 
-    /// A node with this data for stock modules. `SECRET` in it becomes an encrypted value.
+    /// A node with this data for stock modules. `SECRET` in it becomes an encrypted value, and so does `ESCAPED`, which has a backslash.
     pub fn with_data(data: &str) -> ReviewCase {
         ReviewCase::open(data, Vec::new())
     }
 
     fn open(data: &str, mut files: Vec<(String, String)>) -> ReviewCase {
         let keys = SecretKeys::parse(&SecretKeys::generate_file_text(), "a test").expect("a key");
-        let secret = encrypt(b"open-sesame-4711", &keys.recipients()).expect("a secret").marker();
+        let [secret, escaped] = ["open-sesame-4711", "open\\%sesame"]
+            .map(|text| encrypt(text.as_bytes(), &keys.recipients()).expect("a secret").marker());
 
         files.push(("data/common.yaml".to_owned(), String::new()));
-        files.push(("data/roles/site.yaml".to_owned(), data.replace("SECRET", &secret)));
+        files.push(("data/roles/site.yaml".to_owned(), data.replace("SECRET", &secret).replace("ESCAPED", &escaped)));
         let node = "role: site\ndeployment: {transport: local}\n";
         files.push((format!("data/nodes/{NODE}.yaml"), node.to_owned()));
         files.push((format!("facts/{NODE}/suil.yaml"), "facts: {family: debian, release: 12}\n".to_owned()));
