@@ -17,6 +17,9 @@ apply 1 "archive('@/app', $one, owner = 'daemon')"
 two=$(pack 2)
 chmod 700 app
 apply 0 "archive('@/app', $two), archive('@/early', $two)"
-for path in app/up/photo early/up/photo app/settings early/settings; do says "@/$path"; done
+says '@/app/settings  changed on the node'
+says 'unless the new archive has it: hard, up/photo'
+[ "$(cat app/up/photo early/up/photo app/settings early/settings | xargs)" = 'added added 2 2' ]
+[ "$(cat "$XDG_STATE_HOME"/suil/edits/*"$node"/*/settings | xargs)" = 'added added' ]
 omits /version
 [ "$(stat -c %a app early | xargs)" = '700 755' ]

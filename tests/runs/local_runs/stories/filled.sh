@@ -17,7 +17,7 @@ echo upload >app/up/photo
 apply 0 "$(inside "$second")"
 [ "$(cat app/settings app/version app/up/config | xargs)" = 'a {path} b = 1 two mine' ]
 [ "$(stat -c %a app/version) $(stat -c %u app/up) $(readlink app/up/l)" = '600 1 ..' ]
-[ "$(cat "$XDG_STATE_HOME/suil/originals$node/app/up/photo")" = upload ]
+[ "$(cat app/up/photo)" = upload ]
 # The removal found nothing.
 [ ! -e reactions ]
 apply 0 "$(inside "$second")"
