@@ -1,7 +1,8 @@
 //! What happens around a secret on a node: who can still read it, what is refused, and what a diff shows. `secrets::canary_sweep`
 //! searches for leaks in all kinds.
 
-use super::node_story::NodeStory;
+use super::node_story::{NODE, NodeStory};
+use crate::common::fleet::FleetWorkspace;
 use std::process::Command;
 
 const CONFIG: &str = r#"file /etc/shop.conf: {content: !TEXT "password = {vars.pw}\n"}"#;
@@ -232,4 +233,22 @@ fn a_clear_password_and_a_private_key_count_as_secrets() {
         .args(["-rl", "--exclude-dir=data", "--exclude-dir=files", "canary", "."])
         .current_dir(story.workspace.path());
     assert_eq!(String::from_utf8_lossy(&search.output().expect("grep runs").stdout), "");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_saved_plan_with_a_clear_password_needs_no_key_and_notices_another_password() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    let declare = |password: &str| {
+        workspace.role(&format!("modules: [resources]\nresources: {{user carla: {{plain_password: {password}}}}}"));
+    };
+    let apply = || workspace.suil(&["apply", "--plan", "saved.json", "--confirm"]);
+    declare("canary-1");
+    workspace.suil(&["plan", "--node", NODE, "--out", "saved.json"]).expect(0);
+    assert!(!workspace.read("saved.json").contains("canary"));
+
+    declare("canary-2");
+    apply().expect(3);
+    declare("canary-1");
+    apply().expect(0);
 }

@@ -105,6 +105,8 @@ impl Vault {
             return Ok(plaintext);
         }
         let plaintext = match (&cipher.known, &cipher.stored, &self.keys) {
+            // Everyone with the workspace can read it, so it needs neither a mask nor a key.
+            (Some(known), ..) if cipher.is_written_in_clear => return Ok(known.clone()),
             (Some(known), ..) => known.clone(),
             (_, Some(secret), _) => self.fetch(secret, key).map_err(|problem| problem.at(place))?,
             _ if !cipher.parts.is_empty() => Arc::new(self.join_parts(&cipher.parts, key, place)?),
@@ -119,7 +121,7 @@ impl Vault {
             }
             (.., None) => return Err(explain_missing_key(&format!("the secret `{key}`")).at(place)),
         };
-        if !cipher.is_written_in_clear && !self.has_masked_parts(cipher) {
+        if !self.has_masked_parts(cipher) {
             self.mask.add(&String::from_utf8_lossy(plaintext.as_bytes()));
         }
 
@@ -161,8 +163,7 @@ impl Vault {
     /// True for a `!TEXT` whose own text may be shown, because the mask finds each secret in it.
     fn has_masked_parts(&self, cipher: &Ciphertext) -> bool {
         let is_masked = |secret: &Ciphertext| {
-            let is_maskable = self.find_opened(secret).is_some_and(|one| one.as_str().is_some_and(is_maskable_in_text));
-            is_maskable && !secret.is_written_in_clear
+            self.find_opened(secret).is_some_and(|one| one.as_str().is_some_and(is_maskable_in_text))
         };
         !cipher.parts.is_empty() && cipher.parts.iter().filter_map(TextPart::cipher).all(is_masked)
     }
